@@ -290,6 +290,13 @@ impl Client {
         })
     }
 
+    /// Like [`Client::read`], but answered by this server from its own state: any that is near, also one that only learns. It asks the
+    /// leader how far its state must go, and waits until it does. Others are asked if it does not answer.
+    pub fn read_at(&self, query: impl AsRef<[u8]>, server: Address) -> Pending<Vec<u8>> {
+        let read = Operation::ReadHere(query.as_ref().into());
+        self.begin_at(Whom::Server(server), read, |ended| Ok(value(ended)?.value))
+    }
+
     /// Asks the state machine of one server, however old its state is: `server` if one is named and answers, else
     /// any. It needs no leader and no quorum.
     pub fn read_stale(&self, query: impl AsRef<[u8]>, server: Option<Address>) -> Pending<Stale> {
@@ -416,6 +423,7 @@ fn refused(outcome: &Outcome) -> ClientError {
 fn too_long(operation: &Operation) -> Option<ClientError> {
     let (Operation::Propose(Payload(sent))
     | Operation::Read(Payload(sent))
+    | Operation::ReadHere(Payload(sent))
     | Operation::ReadStale(Payload(sent))) = operation
     else {
         return None;

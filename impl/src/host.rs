@@ -6,6 +6,7 @@
 pub(crate) mod change_feed;
 pub(crate) mod consistency;
 mod error;
+pub(crate) mod follower_reads;
 pub(crate) mod local_proposals;
 pub(crate) mod local_reads;
 
@@ -29,6 +30,7 @@ use change_feed::ChangeFeed;
 use consistency::Digest;
 pub use consistency::Diverged;
 pub use error::NodeError;
+use follower_reads::FollowerReads;
 pub use local_proposals::Applied;
 use local_proposals::LocalProposals;
 use local_reads::LocalReads;
@@ -99,6 +101,7 @@ pub(crate) struct Host<S> {
     digest: Digest,
     proposals: LocalProposals,
     questions: LocalReads,
+    follower_reads: FollowerReads,
     /// When to tell the state machine of the time, and the update that it made of it last.
     time: (LocalTime, Option<oneshot::Receiver<Result<Applied, NodeError>>>),
     work: Work,
@@ -112,7 +115,7 @@ impl<S: StateMachine> Host<S> {
         group: u16,
         addresses: BTreeMap<ServerId, SocketAddr>,
         machine: S,
-        (proposals, questions): (LocalProposals, LocalReads),
+        (proposals, questions, follower_reads): (LocalProposals, LocalReads, FollowerReads),
         incoming: Option<Content>,
     ) -> Self {
         Self {
@@ -130,6 +133,7 @@ impl<S: StateMachine> Host<S> {
             digest: Digest::default(),
             proposals,
             questions,
+            follower_reads,
             time: (LocalTime(i64::MIN), None),
             work: Work::default(),
             waited: Histogram::default(),
@@ -168,6 +172,11 @@ impl<S: StateMachine> Host<S> {
     /// The questions of the program around this node.
     pub(crate) fn questions(&mut self) -> &mut LocalReads {
         &mut self.questions
+    }
+
+    /// The reads that this server answers though another one leads.
+    pub(crate) fn follower_reads(&mut self) -> &mut FollowerReads {
+        &mut self.follower_reads
     }
 
     /// Tells the state machine of the time, if it is time to. For a server that leads.
@@ -258,6 +267,11 @@ impl<S: StateMachine> Host<S> {
         }
         self.listed = listed; // Keeps the allocation.
         self.feed.advance(replica.history().base(), replica.applied());
+        while let Some(((address, number), query)) = self.follower_reads.take(replica.applied()) {
+            self.work.reads += 1;
+            let answer = self.value(&query);
+            replies.push(Reply::Client(address, self.group, Response { number, answer }));
+        }
         Ok(())
     }
 
@@ -426,7 +440,8 @@ mod tests {
         for (bytes, expected) in [(100, 1), (TIME_UPDATE_LONG, 3)] {
             let proposals = LocalProposals::new(Rng::seeded(1), &config);
             let questions = LocalReads::new(Rng::seeded(1), &config);
-            let mut host = Host::new(0, BTreeMap::new(), Timed(bytes, 0), (proposals, questions), None);
+            let asked = (proposals, questions, FollowerReads::new(1));
+            let mut host = Host::new(0, BTreeMap::new(), Timed(bytes, 0), asked, None);
             (0..3).for_each(|_| host.pass_time(ServerId(0), LocalTime(0)));
             assert_eq!(host.machine.1, expected, "{bytes} bytes");
         }

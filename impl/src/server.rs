@@ -32,6 +32,7 @@ use spec::{
 use crate::clock::{Clock, Steady};
 use crate::generation::Generation;
 use crate::handlers::{self, Replica, Rules};
+use crate::host::follower_reads::FollowerReads;
 use crate::host::local_proposals::LocalProposals;
 use crate::host::local_reads::{Leader, LocalReads};
 use crate::host::{Applied, Asker, Diverged, Done, Host, Reply, Work};
@@ -340,13 +341,14 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         self.peers.know_incarnations(&durable.noted);
         let proposals = LocalProposals::new(self.io.new_rng(), &config);
         let questions = LocalReads::new(self.io.new_rng(), &config);
+        let reads = FollowerReads::new(self.io.rng().next_u64());
         if let Some(recorder) = self.io.recorder() {
             recorder.start(id, now, &config, &durable);
         }
         let mut effects = Effects::new();
         let (replica, listed) = handlers::start(self.setup.rules, config, durable, now, &mut effects)?;
         let addresses = self.io.endpoint.addresses().clone();
-        let host = Host::new(id, addresses, machine, (proposals, questions), content);
+        let host = Host::new(id, addresses, machine, (proposals, questions, reads), content);
         let mut group = Group::new(id, replica, host, now);
         self.io.execute(listed, &mut group, now);
         self.io.step(&mut group, Input::Doubt(self.peers.doubted()), now);
@@ -529,8 +531,13 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
                     self.on_request(group, (address, peer), request, now);
                 }
             }
-            PeerMessage::Response(_) // To what was asked before this server had the group.
-            | PeerMessage::Heartbeat(_)
+            PeerMessage::Response(Response { number, answer }) => {
+                let reads = self.groups.get_mut(&group).map(|group| group.host.follower_reads());
+                if let Some((address, number)) = reads.and_then(|reads| reads.on_answer(number, &answer)) {
+                    self.replies.push(Reply::Client(address, group, Response { number, answer }));
+                }
+            }
+            PeerMessage::Heartbeat(_)
             | PeerMessage::Settings { .. }
             | PeerMessage::LogExtent(_)
             | PeerMessage::Fenced(_) => {}
@@ -557,7 +564,14 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         };
         let asker = Asker::Client { address, number };
         let answer = match ask {
-            Ask::Open { .. } | Ask::Update(_) | Ask::Read(_) | Ask::Transfer(_) | Ask::Change(_) if aside => {
+            Ask::Open { .. }
+            | Ask::Update(_)
+            | Ask::Read(_)
+            | Ask::ReadHere(_)
+            | Ask::Transfer(_)
+            | Ask::Change(_)
+                if aside =>
+            {
                 Some(Answer::Redirect { view: View::NONE, leader: None })
             }
             Ask::Open { .. } | Ask::Update(_) | Ask::Transfer(_) if !peer.may_write() => {
@@ -579,6 +593,18 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
                 self.read(id, asker, query, now);
                 None
             }
+            Ask::ReadHere(query) => match replica.leader_hint().and_then(|it| self.io.endpoint.address(it)) {
+                Some(leader) => {
+                    let number = host.follower_reads().push((address, number), query, now);
+                    let ask = Ask::Read(Payload::default());
+                    self.io.endpoint.ask(leader, id, Request { number, ask });
+                    None
+                }
+                None => {
+                    self.read(id, asker, query, now); // It leads, or knows nobody who does.
+                    None
+                }
+            },
             Ask::ReadStale(query) => Some(host.value(&query)),
             Ask::Since(first) => Some(host.changes_since(first, replica)),
             Ask::Learnt(slot) => Some(Answer::Learnt(replica.history().committed_command(slot).cloned())),

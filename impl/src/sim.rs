@@ -99,6 +99,8 @@ pub struct Plan {
     pub clients_think: Span,
     /// How many operations in a hundred are reads.
     pub reads_percent: u64,
+    /// How many of a hundred reads are answered by any server, whoever leads.
+    pub follower_reads_percent: u64,
     /// How long updates are in a rush.
     pub rush_bytes: usize,
     /// What strikes from time to time; other faults come with what is done.
@@ -147,6 +149,7 @@ impl Plan {
             clients_think: span_ms(one_of(&[100, 400, 1_000])),
             strikes: if one_of(&[0, 0, 0, 1]) == 0 { STRIKES.into() } else { with_bad_clocks() },
             reads_percent: 40,
+            follower_reads_percent: 0,
             rush_bytes: 0,
             fault_every: span_ms(one_of(&[150, 500, 1_500])),
             faults_last: millis(4_000),
@@ -213,7 +216,7 @@ impl Plan {
     pub fn with_shards(self) -> Self {
         let shards = 2 + u16::from(self.seed % 2 == 1);
         // Whoever pays has several sessions.
-        Self { shards, spares: 0, sessions: self.sessions.max(100), ..self }
+        Self { shards, spares: 0, sessions: self.sessions.max(100), follower_reads_percent: 50, ..self }
     }
 
     /// Runs it.

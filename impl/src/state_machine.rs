@@ -73,7 +73,7 @@ pub trait StateMachine {
     /// `slot` rises from call to call, with gaps where the log holds no update.
     fn apply(&mut self, slot: Slot, update: &[u8]) -> Vec<u8>;
 
-    /// Answers a query from the state as it is now.
+    /// Answers a query from the state as it is now. The leader is asked an empty one for each read that another server answers.
     fn query(&self, query: &[u8]) -> Vec<u8>;
 
     /// Whether an update with this result changed nothing, and whoever asked for it will ask again, maybe elsewhere. Clients that

@@ -174,6 +174,8 @@ pub enum Ask {
     Members,
     /// Change the members.
     Change(Change),
+    /// Query the state machine of this very server, once it has all that was acknowledged before.
+    ReadHere(Payload),
 }
 
 /// A server's answer.

@@ -161,6 +161,15 @@ fn a_learner_answers_by_itself_and_nobody_waits_for_it_until_it_gets_a_vote() {
         let stale = client.read_stale(&question, from()).wait().unwrap();
         stale.server == cluster.addresses[3] && Reply::decode(&stale.value) == Ok(Reply::Found("v7".into()))
     });
+    // Whatever was acknowledged before is in its answer.
+    let reads = || cluster.nodes[3].as_ref().unwrap().status().unwrap().counters.reads;
+    for index in 8..40 {
+        put(&client, index);
+        let question = Question::Get { key: format!("k{index}").into() }.encode();
+        let found = client.read_at(&question, cluster.addresses[3].into()).wait().unwrap();
+        assert_eq!(Reply::decode(&found), Ok(Reply::Found(format!("v{index}").into())));
+    }
+    assert!(reads() > 16, "it was mostly the learner that answered");
     cluster.assert_says("add 3", 0, &["the members are servers 0, 1, 2, 3 now"]);
     votes(&[0, 1, 2, 3]);
 }

@@ -40,7 +40,9 @@ pub enum Operation {
     Propose(Payload),
     /// Answer a query.
     Read(Payload),
-    /// Answer a query from the state of whichever server is asked.
+    /// The same, from the state of whichever server is asked.
+    ReadHere(Payload),
+    /// Answer a query from the state of whichever server is asked, however old it is.
     ReadStale(Payload),
     /// Tell what was learnt from a slot on.
     Since(Slot),
@@ -267,6 +269,7 @@ impl Session {
         current.send_at = now + Span(current.retry_after.0 / i64::from(current.sends));
         let ask = match (&current.operation, self.session) {
             (Operation::Read(query), _) => Ask::Read(query.clone()),
+            (Operation::ReadHere(query), _) => Ask::ReadHere(query.clone()),
             (Operation::ReadStale(query), _) => Ask::ReadStale(query.clone()),
             (Operation::Since(first), _) => Ask::Since(*first),
             (Operation::Transfer(to), _) => Ask::Transfer(*to),
@@ -307,9 +310,10 @@ impl Session {
                 Outcome::SessionLost
             }
             (Answer::Forbidden, _) => Outcome::Forbidden,
-            (Answer::Value { value, as_of }, Operation::Read(_) | Operation::ReadStale(_)) => {
-                Outcome::Value { value, as_of }
-            }
+            (
+                Answer::Value { value, as_of },
+                Operation::Read(_) | Operation::ReadHere(_) | Operation::ReadStale(_),
+            ) => Outcome::Value { value, as_of },
             (Answer::Since(events), Operation::Since(_)) => Outcome::Since(events),
             (Answer::Compacted(first), Operation::Since(_)) => Outcome::Compacted(first),
             (Answer::Leading(to) | Answer::Transferred(to), Operation::Transfer(_)) => {

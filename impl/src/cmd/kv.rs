@@ -65,8 +65,8 @@ enum Operation {
         /// Any server's answer will do, however old: needs no leader and no quorum
         #[arg(long)]
         stale: bool,
-        /// With --stale: ask this server; others only if it does not answer
-        #[arg(long, value_name = "ADDRESS", requires = "stale")]
+        /// Let this server answer from its own state; others only if it does not
+        #[arg(long, value_name = "ADDRESS")]
         from: Option<Address>,
     },
     /// Give a key a value
@@ -172,7 +172,7 @@ pub(crate) fn run(arguments: Arguments) -> Result<Exit, Failure> {
             watch::watch(&store, &watch::Wanted { prefix, from, count, moments })
         }
         Operation::Get { key, stale, from } => {
-            single::get(&store, &key.into_vec(), stale.then_some(from), arguments.json)
+            single::get(&store, &key.into_vec(), stale, from, arguments.json)
         }
         Operation::Put { key, value, if_absent, if_equal, if_revision, ttl } => {
             let condition = match (if_equal, if_revision) {

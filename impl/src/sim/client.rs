@@ -47,8 +47,9 @@ pub(super) struct Client {
     current: Option<Current>,
     /// How long it thinks between two operations, at most.
     thinks: Span,
-    /// How many of its operations in a hundred are reads.
+    /// How many of its operations in a hundred are reads, and how many of these any server answers.
     reads_percent: u64,
+    follower_reads_percent: u64,
     pace: Pace,
     rest_until: i64,
 }
@@ -88,6 +89,7 @@ impl Client {
             current: None,
             thinks: plan.clients_think,
             reads_percent: plan.reads_percent,
+            follower_reads_percent: plan.follower_reads_percent,
             pace: Pace::Usual,
             rest_until: 0,
         }
@@ -154,20 +156,24 @@ impl Client {
     fn begin(&mut self, now: i64, judge: &Judge) {
         let is_rush = matches!(self.pace, Pace::Rush(_));
         let reads = !is_rush && self.rng.percent(self.reads_percent);
-        let (update, operation) = if reads {
-            (None, Operation::Read(Vec::new().into()))
-        } else {
-            let number = self.next_update;
-            self.next_update += self.clients;
-            let mut bytes = number.to_le_bytes().to_vec();
-            if let Pace::Rush(length) = self.pace {
-                bytes.resize(length, 0xA5);
-            } else if self.rng.percent(10) {
-                let more = usize::try_from(self.rng.below(UPDATE_BYTES_MAX)).unwrap_or(0);
-                bytes.resize(bytes.len() + more, 0xA5);
-            }
-            (Some(number), Operation::Propose(bytes.into()))
-        };
+        let (update, operation) =
+            if reads && self.follower_reads_percent > 0 && self.rng.percent(self.follower_reads_percent) {
+                self.session.rotate(LocalTime(now));
+                (None, Operation::ReadHere(Vec::new().into()))
+            } else if reads {
+                (None, Operation::Read(Vec::new().into()))
+            } else {
+                let number = self.next_update;
+                self.next_update += self.clients;
+                let mut bytes = number.to_le_bytes().to_vec();
+                if let Pace::Rush(length) = self.pace {
+                    bytes.resize(length, 0xA5);
+                } else if self.rng.percent(10) {
+                    let more = usize::try_from(self.rng.below(UPDATE_BYTES_MAX)).unwrap_or(0);
+                    bytes.resize(bytes.len() + more, 0xA5);
+                }
+                (Some(number), Operation::Propose(bytes.into()))
+            };
         self.session.begin(operation, LocalTime(now));
         self.current = Some(Current { update, told: judge.told(), begun: now });
     }

@@ -33,18 +33,23 @@ impl Told {
     }
 }
 
-/// Prints a key's value. `stale`: any server's answer will do, best that of the one that is named.
+/// Prints a key's value. The server `from` is asked first, if one is named.
 pub(super) fn get(
     store: &StoreClient,
     key: &[u8],
-    stale: Option<Option<Address>>,
+    may_be_stale: bool,
+    from: Option<Address>,
     json: bool,
 ) -> Result<Exit, Failure> {
     let steps = vec![Step::new(key, Action::Get)];
-    let (mut found, stale) = match stale {
-        None => (store.read(steps).wait().map_err(|error| failure(&error))?, None),
-        Some(from) => {
-            let question = Question::Read(steps).encode();
+    let question = Question::Read(steps.clone()).encode();
+    let here = from.clone().filter(|_| !may_be_stale).map(|from| store.of_key(key).read_at(&question, from));
+    let here = here.map(|read| read.wait().map_err(|error| failure(&error))).transpose()?;
+    let (mut found, stale) = match here.as_deref().map(Reply::decode) {
+        Some(Ok(Reply::Outcomes(found))) => (found, None),
+        // The key is moving, or has moved to another group.
+        _ if !may_be_stale => (store.read(steps).wait().map_err(|error| failure(&error))?, None),
+        _ => {
             let stale = store.of_key(key).read_stale(&question, from).wait();
             let stale = stale.map_err(|error| failure(&error))?;
             (outcomes(&stale.value)?, Some(stale))
