@@ -80,7 +80,7 @@ pub enum ClientError {
     /// The session was evicted, or the client's role changed meanwhile.
     #[error(
         "outcome unknown: the servers no longer know this client's session, because too many others were \
-         opened since, or its key may no longer write; the update may be applied, also later. Repeat it only under a \
+         opened since, its group was removed, or its key may no longer write; the update may be applied, also later. Repeat it only under a \
          condition or if twice does no harm"
     )]
     SessionLost,
@@ -135,6 +135,11 @@ pub enum ClientError {
         /// The first slot that is there.
         first: Slot,
     },
+    /// The group is removed. Its log changed nothing after this slot.
+    #[error(
+        "that group was removed; nothing was changed. `leasehold groups list` names those that there are"
+    )]
+    Removed(Slot),
     /// The leader has not heard of a server that could take over.
     #[error(
         "the leader has heard nothing lately of a server that could take over, and leads on; see `leasehold status`"
@@ -398,6 +403,10 @@ impl Groups for Client {
     fn unexpected() -> ClientError {
         ClientError::Unexpected
     }
+
+    fn is_removed(error: &ClientError) -> bool {
+        matches!(error, ClientError::Removed(_))
+    }
 }
 
 /// The state machine's answer, and whose it is.
@@ -413,6 +422,7 @@ fn refused(outcome: &Outcome) -> ClientError {
     match outcome {
         Outcome::SessionLost => ClientError::SessionLost,
         Outcome::Forbidden => ClientError::Forbidden,
+        Outcome::Removed(last) => ClientError::Removed(*last),
         Outcome::NoSuccessor => ClientError::NoSuccessor,
         Outcome::Superseded => ClientError::Superseded,
         Outcome::Refused(refusal) => ClientError::NotTheseMembers(*refusal),

@@ -63,11 +63,25 @@ pub(crate) struct Found {
 }
 
 impl Found {
-    /// How many groups there are now: more than the configuration says where some were added.
-    pub(crate) fn groups(&self, timeout: Duration) -> Result<u16, Failure> {
+    /// The groups that there are now, which need not be those of the configuration; or that one of them.
+    pub(crate) fn groups(&self, only: Option<u16>, timeout: Duration) -> Result<Vec<u16>, Failure> {
         let founders = self.settings.map_or(1, |settings| settings.groups);
-        Ok(groups(&self.destination, timeout).map_err(Failure::runtime)?.unwrap_or(founders))
+        let all = groups(&self.destination, timeout).map_err(Failure::runtime)?;
+        let all = all.unwrap_or_else(|| (0..founders).collect());
+        match only {
+            Some(group) => check_group(group, &all).map(|()| vec![group]),
+            None => Ok(all),
+        }
     }
+}
+
+/// Fails if a group that the user has named is none of these.
+fn check_group(group: u16, all: &[u16]) -> Result<(), Failure> {
+    if all.contains(&group) {
+        return Ok(());
+    }
+    let all: Vec<_> = all.iter().map(u16::to_string).collect();
+    Err(Failure::usage(format!("there is no group {group}: the groups are {}", all.join(", "))))
 }
 
 impl Servers {

@@ -145,4 +145,8 @@ impl Groups for Handle {
     fn unexpected() -> NodeError {
         NodeError::Busy
     }
+
+    fn is_removed(error: &NodeError) -> bool {
+        *error == NodeError::Removed
+    }
 }

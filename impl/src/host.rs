@@ -439,7 +439,7 @@ mod tests {
         config.waiting_max = 0; // Each has its result at once.
         for (bytes, expected) in [(100, 1), (TIME_UPDATE_LONG, 3)] {
             let proposals = LocalProposals::new(Rng::seeded(1), &config);
-            let questions = LocalReads::new(Rng::seeded(1), &config);
+            let questions = LocalReads::new(1, &config);
             let asked = (proposals, questions, FollowerReads::new(1));
             let mut host = Host::new(0, BTreeMap::new(), Timed(bytes, 0), asked, None);
             (0..3).for_each(|_| host.pass_time(ServerId(0), LocalTime(0)));

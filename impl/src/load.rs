@@ -14,7 +14,7 @@ use std::time::{Duration, Instant};
 use hdrhistogram::Histogram;
 use spec::shard::GroupId;
 
-use crate::client::{Client, Destination};
+use crate::client::{self, Client, Destination};
 use crate::clock::{BootClock, Clock, millis};
 use crate::kv::partition_of;
 use crate::rng::Rng;
@@ -164,8 +164,9 @@ pub enum LoadError {
 struct Owners(Arc<[GroupId]>, u16);
 
 impl Owners {
-    fn of(destination: &Destination) -> Result<Self, LoadError> {
-        if destination.groups <= 1 {
+    fn of(destination: &Destination, timeout: Duration) -> Result<Self, LoadError> {
+        let is_alone = |groups: Vec<GroupId>| groups == [GROUP];
+        if destination.groups <= 1 && client::groups(destination, timeout)?.is_none_or(is_alone) {
             return Ok(Self::default());
         }
         let client = Client::connect(destination)?;
@@ -192,7 +193,7 @@ pub fn run(
     stop: &AtomicBool,
     on_begin: impl FnOnce(),
 ) -> Result<Measured, LoadError> {
-    let (mut rng, owners) = (Rng::seeded(load.seed), Owners::of(destination)?);
+    let (mut rng, owners) = (Rng::seeded(load.seed), Owners::of(destination, timeout)?);
     let sockets = load.clients.div_ceil(CLIENTS_PER_SOCKET).max(1);
     let mut workers = Vec::with_capacity(sockets);
     for index in 0..sockets {

@@ -48,7 +48,7 @@ use crate::storage::checkpoint::{self, Start};
 use crate::storage::{Storage, WrittenSnapshot};
 use crate::telemetry::{Event, Events, Heartbeat, Histogram, Report, Telemetry, verdict};
 use crate::trace::{Origin as TraceOrigin, Out, Recorder};
-use crate::wire::{Answer, Ask, PeerMessage, Request, Response, SnapshotAsk, SnapshotPiece};
+use crate::wire::{Answer, Ask, GROUP, PeerMessage, Request, Response, SnapshotAsk, SnapshotPiece};
 #[cfg(test)]
 pub(crate) use clocks::AGREE_FOR;
 use elsewhere::Elsewhere;
@@ -111,7 +111,7 @@ pub struct Server<C, D, N, S> {
     groups: BTreeMap<u16, Group<S>>,
     /// How many of them are in the configuration.
     founders: usize,
-    /// The groups that only other servers have.
+    /// The groups that only other servers have, and those that are removed.
     elsewhere: BTreeMap<u16, Elsewhere>,
     /// How far those of them had come, in thousandths of the way from one snapshot to the next, that were here and are not any more.
     way_of_left: u64,
@@ -234,7 +234,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         Ok(())
     }
 
-    /// How many groups there are, also those that only other servers have.
+    /// How many groups there are, also those that only other servers have, and those that are removed.
     pub fn groups(&self) -> usize {
         self.groups.len() + self.elsewhere.len()
     }
@@ -261,32 +261,43 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         None
     }
 
-    /// Gives up the groups that this server may be switched off for, but for the first, which every server has.
+    /// Stops the groups that are removed, and those that this server is removed from; never the first, which every server has.
     fn leave_groups(&mut self) {
-        let may_leave = |(&id, Group { replica, .. }): (&u16, &Group<S>)| {
-            let is_told = replica.applied() > replica.epoch().name;
-            (is_told && replica.may_be_switched_off()).then_some(id)
-        };
-        let left: Vec<_> = self.groups.iter().skip(1).filter_map(may_leave).collect();
-        for id in left {
-            let Some(Group { replica, host, .. }) = self.groups.remove(&id) else { continue };
-            self.way_of_left += way(self.snapshot_policy, host.work());
-            let snapshot = replica.snapshot();
-            let behind = checkpoint::checkpoint(replica.durable(), snapshot.slot);
-            let kept: Vec<_> = [Record::Snapshot(snapshot)].into_iter().chain(behind).collect();
-            kept.iter().for_each(|record| self.io.journal.append(id, record));
-            self.keep_away(id, &replica.epoch().membership, kept);
+        let (mut removed, mut left) = (Vec::new(), Vec::new());
+        for (&id, Group { replica, host, .. }) in &self.groups {
+            removed.extend(host.machine().removed().iter().map(|&(group, last)| (id + group, last)));
+            if id != GROUP && replica.applied() > replica.epoch().name && replica.may_be_switched_off() {
+                left.push(id);
+            }
+        }
+        left.into_iter().for_each(|id| self.leave_group(id));
+        for (id, last) in removed {
+            self.leave_group(id);
+            if let Some(group) = self.elsewhere.get_mut(&id) {
+                group.remove(last);
+            }
         }
     }
 
-    /// A group that this server was removed from.
-    fn keep_away(&mut self, id: u16, membership: &Membership, kept: Vec<Record<Payload>>) {
-        let (members, rng) = (membership.members().collect(), self.io.new_rng());
-        let group = Elsewhere::new(members, self.io.endpoint.addresses(), rng);
-        self.elsewhere.insert(id, group.keeping(kept));
+    fn leave_group(&mut self, id: u16) {
+        let Some(Group { replica, host, .. }) = self.groups.remove(&id) else { return };
+        self.way_of_left += way(self.snapshot_policy, host.work());
+        if let Some(recorder) = self.io.recorder() {
+            recorder.left(id);
+        }
+        let tombstone = elsewhere::tombstone(replica.epoch(), replica.applied(), self.setup.server);
+        self.io.journal.append(id, &tombstone);
+        self.keep_away(id, &replica.epoch().membership, tombstone);
     }
 
-    /// Begins such a group, or goes on with it: with its records, if it has some.
+    /// Notes a group that this server has left.
+    fn keep_away(&mut self, id: u16, membership: &Membership, tombstone: Record<Payload>) {
+        let (members, rng) = (membership.members().collect(), self.io.new_rng());
+        let group = Elsewhere::new(members, self.io.endpoint.addresses(), rng);
+        self.elsewhere.insert(id, group.keeping(tombstone));
+    }
+
+    /// Begins a group that was founded, or goes on with it: with its records, if it has some.
     ///
     /// # Errors
     /// As [`Self::add_group`].
@@ -311,10 +322,10 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
     ) -> Result<(), GroupError> {
         // Before anything else: nothing else may be heard without it.
         self.tell_extent();
-        if let Some((epoch, farewell)) = elsewhere::farewell(&records, self.setup.server)
+        if let Some((epoch, tombstone)) = elsewhere::find_tombstone(&records, self.setup.server)
             && !self.groups.is_empty()
         {
-            self.keep_away(id, &epoch.membership, vec![farewell.clone()]);
+            self.keep_away(id, &epoch.membership, tombstone.clone());
             return Ok(());
         }
         let now = self.clock.now();
@@ -340,8 +351,8 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         }
         self.peers.know_incarnations(&durable.noted);
         let proposals = LocalProposals::new(self.io.new_rng(), &config);
-        let questions = LocalReads::new(self.io.new_rng(), &config);
-        let reads = FollowerReads::new(self.io.rng().next_u64());
+        let random = self.io.new_rng().next_u64();
+        let (questions, reads) = (LocalReads::new(random, &config), FollowerReads::new(random));
         if let Some(recorder) = self.io.recorder() {
             recorder.start(id, now, &config, &durable);
         }

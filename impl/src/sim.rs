@@ -62,6 +62,9 @@ pub use fault::{Class, Fault, Tally};
 use inject::{DUELS, LASTING, STRIKES, with_bad_clocks};
 use world::World;
 
+/// How many clients a store of several groups has. The first one does what the servers' stewards do, and the last one what operators do.
+const PAYERS: u8 = 6;
+
 /// What a run is like.
 #[derive(Clone, Debug)]
 pub struct Plan {
@@ -249,6 +252,8 @@ pub struct Findings {
     pub founded: u64,
     /// Changes of their members.
     pub resettled: u64,
+    /// Groups that were removed.
+    pub removed: u64,
     /// Records that a crash lost.
     pub records_lost: u64,
     /// The faults that struck.
@@ -301,6 +306,7 @@ impl Findings {
         self.moves += other.moves;
         self.founded += other.founded;
         self.resettled += other.resettled;
+        self.removed += other.removed;
         self.records_lost += other.records_lost;
         self.faults.add(&other.faults);
         self.leader_changes += other.leader_changes;

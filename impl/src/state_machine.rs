@@ -100,6 +100,12 @@ pub trait StateMachine {
         &[]
     }
 
+    /// For the same machine: the groups that servers are to stop for good, counted from this machine's own. Each comes with the last slot
+    /// of its log that changed anything, which its clients are told.
+    fn removed(&self) -> &[(u16, Slot)] {
+        &[]
+    }
+
     /// The whole state as bytes, for [`Self::restore`]. Equal states should give equal bytes, so that a server
     /// which fetches a snapshot can go on with another server's copy of it.
     ///
@@ -142,6 +148,10 @@ impl StateMachine for Box<dyn StateMachine> {
 
     fn founded(&self) -> &[Vec<u8>] {
         (**self).founded()
+    }
+
+    fn removed(&self) -> &[(u16, Slot)] {
+        (**self).removed()
     }
 
     fn snapshot(&self) -> Option<Vec<u8>> {

@@ -73,6 +73,8 @@ enum Entry<'a> {
     Synced { records: u64 },
     /// The server put a timer off by itself, which may always be.
     PutOff { group: u16, timer: Timer, until: LocalTime },
+    /// The server has left a group for good.
+    Left { group: u16 },
 }
 
 /// The time with which an input was given.

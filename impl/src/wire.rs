@@ -247,6 +247,8 @@ pub enum Answer {
     Superseded(Slot),
     /// Nothing was changed.
     Refused(Refusal),
+    /// The group is removed. Its log changed nothing after this slot.
+    Removed(Slot),
 }
 
 /// What a slot holds, and what became of it.

@@ -327,6 +327,7 @@ fn answers() -> Vec<Answer> {
         Answer::Members(Box::new(members())),
         Answer::Changed(Slot(9)),
         Answer::Superseded(Slot(9)),
+        Answer::Removed(Slot(9)),
         Answer::Refused(Refusal::Removed([ServerId(3)].into_iter().collect())),
     ]
 }
@@ -353,6 +354,7 @@ fn name_of_answer(answer: &Answer) -> &'static str {
         Answer::Members(_) => "members",
         Answer::Changed(_) => "changed",
         Answer::Superseded(_) => "superseded",
+        Answer::Removed(_) => "removed",
         Answer::Refused(_) => "refused",
     }
 }
@@ -431,6 +433,8 @@ fn changes() -> Vec<Change> {
         Change::End { id: TRANSACTION, commit: true, since: Slot(301) },
         Change::Forget(vec![Slot(300)]),
         Change::Found { group: 5, foundation: vec![1, 2, 3] },
+        Change::Close(5),
+        Change::Remove { group: 5, last: Slot(9) },
     ]
 }
 
@@ -465,6 +469,8 @@ fn name_of_change(change: &Change) -> &'static str {
         Change::End { .. } => "end",
         Change::Forget(_) => "forget",
         Change::Found { .. } => "found-group",
+        Change::Close(_) => "close-group",
+        Change::Remove { .. } => "remove-group",
     }
 }
 
@@ -497,7 +503,14 @@ fn replies() -> Vec<Reply> {
         Reply::Revised { revision: Slot(300), outcomes: vec![Outcome::Done] },
         Reply::Prepared { revision: Slot(300), outcomes: vec![Outcome::Done] },
         Reply::Decided(Some(true)),
-        Reply::Directory { founders: 5, groups: 6, moved: vec![(7, 1)], version: Slot(300) },
+        Reply::Directory {
+            founders: 5,
+            groups: 6,
+            moved: vec![(7, 1)],
+            version: Slot(300),
+            closed: vec![2, 3],
+            removed: vec![2],
+        },
         Reply::Unfinished {
             prepared: vec![(TRANSACTION, Slot(301))],
             committed: vec![(Slot(300), vec![1, 2])],

@@ -5,7 +5,7 @@ use std::process::{Command, Output};
 use crate::support::{PROGRAM, configs, connect, wait_until};
 use leasehold::config::NodeConfig;
 use leasehold::kv::{Action, Change, Condition, Guard, Outcome, Question, Reply, Step, Store, partition_of};
-use leasehold::node::Node;
+use leasehold::node::{Node, NodeError};
 
 const GROUPS: u16 = 5;
 const KEYS: usize = 40;
@@ -15,13 +15,24 @@ fn start(config: &NodeConfig) -> Node {
     Node::start_groups(config, move |group| Store::shard(group, founders), |_| {}).unwrap()
 }
 
-fn kv(config: &NodeConfig, arguments: &[&str]) -> Output {
+fn command(config: &NodeConfig, name: &str, arguments: &[&str]) -> Output {
     let servers: Vec<_> = config.servers.iter().map(ToString::to_string).collect();
     Command::new(PROGRAM)
-        .args(["kv", "--timeout-ms", "60000", "--servers", &servers.join(",")])
+        .args([name, "--timeout-ms", "60000", "--servers", &servers.join(",")])
         .args(arguments)
         .output()
         .unwrap()
+}
+
+fn kv(config: &NodeConfig, arguments: &[&str]) -> Output {
+    command(config, "kv", arguments)
+}
+
+/// What a command prints that must not fail.
+fn succeed(config: &NodeConfig, arguments: &[&str]) -> String {
+    let ended = command(config, arguments[0], &arguments[1..]);
+    assert!(ended.status.success(), "{arguments:?}: {}", String::from_utf8_lossy(&ended.stderr));
+    String::from_utf8(ended.stdout).unwrap()
 }
 
 fn key(index: usize) -> String {
@@ -137,14 +148,7 @@ fn a_group_is_at_the_servers_that_were_named_and_is_reached_by_way_of_any() {
     let data = tempfile::tempdir().unwrap();
     let configs = configs(data.path(), 4);
     let mut nodes: Vec<_> = configs.iter().map(|config| Some(start(config))).collect();
-    let servers = configs[0].servers.iter().map(ToString::to_string).collect::<Vec<_>>().join(",");
-    let run = |arguments: &[&str]| {
-        let mut command = Command::new(PROGRAM);
-        command.arg(arguments[0]).args(["--timeout-ms", "60000", "--servers", &servers]);
-        let ended = command.args(&arguments[1..]).output().unwrap();
-        assert!(ended.status.success(), "{arguments:?}: {}", String::from_utf8_lossy(&ended.stderr));
-        String::from_utf8(ended.stdout).unwrap()
-    };
+    let run = |arguments: &[&str]| succeed(&configs[0], arguments);
     run(&["groups", "add", "--at", "1,2,3"]);
     run(&["groups", "spread", "--over", "1"]);
     let table = run(&["groups", "list"]);
@@ -178,6 +182,30 @@ fn a_group_is_at_the_servers_that_were_named_and_is_reached_by_way_of_any() {
     assert_eq!((has_it(last), Reply::decode(&found)), (false, Ok(Reply::Found(b"1".to_vec()))));
     assert_eq!(store.get("a").wait().unwrap(), Some(b"1".to_vec()));
     assert_eq!(store.get("b").wait().unwrap(), Some(b"2".to_vec()));
+}
+
+#[test]
+fn a_removed_group_stays_stopped_and_a_client_that_knew_it_finds_its_keys() {
+    let data = tempfile::tempdir().unwrap();
+    let mut configs = configs(data.path(), 3);
+    configs.iter_mut().for_each(|config| config.groups = 3);
+    let mut nodes: Vec<_> = configs.iter().map(start).collect();
+    let store = connect(&configs[0].destination(None).unwrap()).store();
+    (0..KEYS).for_each(|index| store.put(key(index), key(index)).wait().unwrap());
+
+    nodes.pop(); // It hears of the removal when it is back.
+    succeed(&configs[0], &["groups", "remove", "1"]);
+    nodes.clear();
+    nodes.extend(configs.iter().map(start));
+    for node in &nodes {
+        wait_until("it knows", || node.group(1).read("").wait() == Err(NodeError::Removed));
+    }
+    (0..KEYS).for_each(|index| assert_eq!(store.get(key(index)).wait().unwrap(), Some(key(index).into())));
+    assert_eq!(succeed(&configs[0], &["kv", "export"]).lines().count(), KEYS);
+    succeed(&configs[0], &["members", "list"]);
+    for group in ["0", "1", "3"] {
+        assert_eq!(command(&configs[0], "groups", &["remove", group]).status.code(), Some(2));
+    }
 }
 
 #[test]

@@ -88,6 +88,7 @@ fn whatever_faults_strike_nothing_acknowledged_is_lost_and_everything_is_answere
 fn payments_between_groups_are_whole_whatever_faults_strike_while_keys_move() {
     let (sum, are_many) = run_all(SEEDS_WITH_SHARDS, |seed| Plan::of_seed(seed).with_shards());
     assert!(!are_many || (sum.payments > 100 && sum.audits > 50 && sum.moves > 50), "{sum:?}");
+    assert!(!are_many || (sum.founded > 0 && sum.removed > 0), "{sum:?}");
 }
 
 #[test]

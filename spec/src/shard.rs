@@ -144,6 +144,12 @@ impl<K: Ord, W> Shard<K, W> {
         &self.moved
     }
 
+    /// Whether a group has one of so many partitions, or may get one by a move that is under way. Only the directory knows.
+    pub fn uses(&self, group: GroupId, partitions: Partition) -> bool {
+        let mut moves = self.prepared.values().flat_map(|part| part.moves.values());
+        moves.any(|way| way.to == group) || (0..partitions).any(|partition| self.owner(partition) == group)
+    }
+
     /// Which group this is.
     pub fn group(&self) -> GroupId {
         self.group
@@ -375,6 +381,17 @@ mod tests {
             Err(Denial::Elsewhere),
             "it is not there any more"
         );
+    }
+
+    #[test]
+    fn a_group_is_in_use_while_it_has_a_partition_or_may_get_one() {
+        let mut directory = Shard::new(DIRECTORY, 2);
+        let used = |directory: &Shard<char, Work>| [1, 2, 3].map(|group| directory.uses(group, 2));
+        assert_eq!(used(&directory), [true, false, false]);
+        directory.begin(ID.slot, moving(1, 1, 2)).unwrap();
+        assert_eq!(used(&directory), [true, true, false]);
+        directory.decide(ID.slot, true);
+        assert_eq!(used(&directory), [false, true, false]);
     }
 
     #[test]

@@ -65,16 +65,25 @@ pub fn settings(destination: &Destination, timeout: Duration) -> io::Result<Opti
     Ok(heard.into_iter().find_map(|(_, settings)| settings))
 }
 
-/// How many groups there are, as whichever server says that answers first; none if none does within `timeout`.
+/// The groups that there are, as whichever server says that answers first; none if none does within `timeout`.
 ///
 /// # Errors
 /// If no socket can be had, or it fails.
-pub fn groups(destination: &Destination, timeout: Duration) -> io::Result<Option<u16>> {
+pub fn groups(destination: &Destination, timeout: Duration) -> io::Result<Option<Vec<u16>>> {
     let heard = ask_all(destination, GROUP, timeout, 1, &Ask::Status, |answer| match answer {
         Answer::Status(status) => Some(status.groups),
         _ => None,
     })?;
-    Ok(heard.into_iter().find_map(|(_, groups)| groups))
+    let Some(ever) = heard.into_iter().find_map(|(_, groups)| groups) else { return Ok(None) };
+    let mut groups = vec![GROUP];
+    for group in GROUP + 1..ever {
+        let is_removed = |answer| Some(matches!(answer, Answer::Removed(_)));
+        let heard = ask_all(destination, group, timeout, 1, &Ask::Status, is_removed)?;
+        if heard.iter().all(|(_, is_removed)| *is_removed != Some(true)) {
+            groups.push(group);
+        }
+    }
+    Ok(Some(groups))
 }
 
 /// Asks until so many have answered.

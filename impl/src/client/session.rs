@@ -92,6 +92,8 @@ pub enum Outcome {
     Superseded,
     /// The leader did not take the members that were asked for: nothing was changed.
     Refused(Refusal),
+    /// The group is removed, and nothing was changed. Its log changed nothing after this slot.
+    Removed(Slot),
 }
 
 /// One client: at most one operation at a time.
@@ -304,12 +306,13 @@ impl Session {
                 self.session = None;
                 Outcome::SessionLost
             }
-            // A role changes server by server: another one may have applied an earlier copy.
-            (Answer::Forbidden, Operation::Propose(_)) if current.is_repeated => {
+            // An earlier copy may have been applied: at a server where the role has not changed yet, or before the group was emptied.
+            (Answer::Forbidden | Answer::Removed(_), Operation::Propose(_)) if current.is_repeated => {
                 self.session = None;
                 Outcome::SessionLost
             }
             (Answer::Forbidden, _) => Outcome::Forbidden,
+            (Answer::Removed(last), _) => Outcome::Removed(last),
             (
                 Answer::Value { value, as_of },
                 Operation::Read(_) | Operation::ReadHere(_) | Operation::ReadStale(_),

@@ -136,16 +136,30 @@ impl StoreClient {
     }
 
     /// Has another group founded, at these servers, or at those of the first one: its number, once it is there. It has no keys yet.
-    pub fn add_group(&self, voters: Option<ServerSet>) -> Pending<GroupId> {
+    /// None if the cluster has had [`GROUPS_MAX`](crate::kv::GROUPS_MAX) groups.
+    pub fn add_group(&self, voters: Option<ServerSet>) -> Pending<Option<GroupId>> {
         let router = self.0.clone();
         Pending::begin(async move {
             let members = router.reach().in_group(DIRECTORY).members().await?;
             let like = Foundation::like(&members);
             let foundation = if let Some(voters) = voters { like.at(voters) } else { like };
-            let group = router.found(foundation.encode()).await?;
+            let Some(group) = router.found(foundation.encode()).await? else { return Ok(None) };
             router.reach().in_group(group).read(Question::Directory.encode()).await?;
-            Ok(group)
+            Ok(Some(group))
         })
+    }
+
+    /// Removes a group for good, which takes a few seconds. False if it has partitions or is the first one: then nothing has changed.
+    /// After an error the group may be [closed](Self::is_closed); another call goes on from there.
+    pub fn remove_group(&self, group: GroupId) -> Pending<bool> {
+        let router = self.0.clone();
+        Pending::begin(async move { router.remove(group).await })
+    }
+
+    /// Whether a group takes no partitions any more, because its removal has begun; as far as is known.
+    #[must_use]
+    pub fn is_closed(&self, group: GroupId) -> bool {
+        self.0.is_closed(group)
     }
 
     /// Moves partitions from one group to another while they are used; changes of their keys wait meanwhile. Whether it was done. If

@@ -1,8 +1,7 @@
-//! `leasehold groups`: which group has how much of the keys, more groups, and the keys divided anew while they are used.
+//! `leasehold groups`: which group has how much of the keys, more groups or fewer, and the keys divided anew while they are used.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{IsTerminal, stderr};
-use std::ops::Range;
 use std::time::{Duration, Instant};
 
 use clap::{Args, Subcommand};
@@ -10,13 +9,13 @@ use comfy_table::Table;
 use comfy_table::presets::NOTHING;
 use leasehold::client::{Client, StoreClient};
 use leasehold::exit::{Exit, Failure, print};
-use leasehold::kv::{Question, Reply};
+use leasehold::kv::{GROUPS_MAX, Question, Reply};
 use leasehold::members::name;
-use leasehold::spec::shard::{GroupId, Move, Partition};
+use leasehold::spec::shard::{DIRECTORY, GroupId, Move, Partition};
 use leasehold::spec::{ServerId, ServerSet};
 use serde_json::json;
 
-use super::{JSON_SCHEMA, Servers, kv, members};
+use super::{JSON_SCHEMA, Servers, check_group, kv, members};
 
 const EXAMPLES: &str = "\
 Examples:
@@ -25,13 +24,14 @@ Examples:
   leasehold groups --config 0.toml add --at 3,4,5       one that only these servers have
   leasehold groups --config 0.toml spread               as many partitions for each group
   leasehold groups --config 0.toml spread --over 0,1    and none for the others
+  leasehold groups --config 0.toml remove 2             give its keys to the others, and stop it
 
 Every server has the first group, which knows where the others are; it may be one that only learns it (`leasehold members`).
 
 A key is in one of some 4,000 partitions, and each partition in one group. Whoever reads or writes a key whose partition moves
 waits for some milliseconds. Ctrl-C leaves the partitions that have not moved where they are; call it again to go on.
 
-Exit codes: 0 done · 1 no answer · 2 there is no such group";
+Exit codes: 0 done · 2 there is no such group · 24 no answer in time";
 
 /// How long partitions should take that move together: their keys wait meanwhile.
 const MOVE_TIME: Duration = Duration::from_millis(100);
@@ -69,6 +69,11 @@ enum Action {
         #[arg(long, value_name = "GROUP,…", value_delimiter = ',')]
         over: Vec<GroupId>,
     },
+    /// Move a group's partitions to the other groups that have some, and stop it for good
+    Remove {
+        /// The group; its number is not used again
+        group: GroupId,
+    },
 }
 
 pub(crate) fn run(arguments: Arguments) -> Result<Exit, Failure> {
@@ -78,7 +83,7 @@ pub(crate) fn run(arguments: Arguments) -> Result<Exit, Failure> {
     match arguments.action {
         Action::List => list(&client.store(), arguments.json),
         Action::Add { at } => {
-            let group = add(&client, &at)?;
+            let group = add(&client.store(), voters(&client, &at)?)?;
             if arguments.json {
                 print(&json!({"schema": JSON_SCHEMA, "command": "groups", "added": group}))?;
             } else {
@@ -88,11 +93,24 @@ pub(crate) fn run(arguments: Arguments) -> Result<Exit, Failure> {
             }
             Ok(Exit::Done)
         }
-        Action::Spread { over } => spread(0..found.groups(timeout)?, &client.store(), over, arguments.json),
+        Action::Spread { over } => {
+            let all = found.groups(None, timeout)?;
+            over.iter().try_for_each(|&group| check_group(group, &all))?;
+            spread(
+                &client.store(),
+                &BTreeSet::from_iter(if over.is_empty() { all } else { over }),
+                arguments.json,
+            )
+        }
+        Action::Remove { group } => {
+            found.groups(Some(group), timeout)?;
+            remove(&client.store(), group, arguments.json)
+        }
     }
 }
 
-fn add(client: &Client, at: &[ServerId]) -> Result<GroupId, Failure> {
+/// The servers that were named for a new group, if any were.
+fn voters(client: &Client, at: &[ServerId]) -> Result<Option<ServerSet>, Failure> {
     let failed = |error| kv::failure(&error);
     let voters: Option<ServerSet> = (!at.is_empty()).then(|| at.iter().copied().collect());
     if let Some(voters) = voters {
@@ -107,7 +125,38 @@ fn add(client: &Client, at: &[ServerId]) -> Result<GroupId, Failure> {
             )));
         }
     }
-    client.store().add_group(voters).wait().map_err(failed)
+    Ok(voters)
+}
+
+pub(super) fn add(store: &StoreClient, voters: Option<ServerSet>) -> Result<GroupId, Failure> {
+    store.add_group(voters).wait().map_err(|error| kv::failure(&error))?.ok_or_else(|| {
+        Failure::runtime(format!(
+            "a cluster has {GROUPS_MAX} groups at most, those that were removed included. Nothing was changed"
+        ))
+    })
+}
+
+fn remove(store: &StoreClient, group: GroupId, json: bool) -> Result<Exit, Failure> {
+    if group == DIRECTORY {
+        let message =
+            "group 0 knows where every key is, and cannot be removed. `spread --over` takes its keys away";
+        return Err(Failure::usage(message));
+    }
+    let (failed, mut moved) = (|error| kv::failure(&error), 0);
+    while !store.remove_group(group).wait().map_err(failed)? {
+        let mut heirs = BTreeSet::from_iter(store.partitions().wait().map_err(failed)?);
+        heirs.remove(&group);
+        if heirs.is_empty() {
+            heirs.extend(store.shards().map(|(other, _)| other).filter(|&other| other != group));
+        }
+        moved += divide_with_progress(store, &heirs)?.0;
+    }
+    if json {
+        print(&json!({"schema": JSON_SCHEMA, "command": "groups", "removed": group, "moved": moved}))?;
+    } else {
+        eprintln!("group {group} is removed; {moved} partitions moved");
+    }
+    Ok(Exit::Done)
 }
 
 fn list(store: &StoreClient, json: bool) -> Result<Exit, Failure> {
@@ -146,13 +195,8 @@ fn list(store: &StoreClient, json: bool) -> Result<Exit, Failure> {
     Ok(Exit::Done)
 }
 
-fn spread(all: Range<GroupId>, store: &StoreClient, over: Vec<GroupId>, json: bool) -> Result<Exit, Failure> {
-    if let Some(unknown) = over.iter().find(|group| !all.contains(group)) {
-        let message = format!("there is no group {unknown}: the cluster has {}, numbered from 0", all.end);
-        return Err(Failure::usage(message));
-    }
-    let over: BTreeSet<GroupId> = if over.is_empty() { all.collect() } else { over.into_iter().collect() };
-    let (moved, longest) = divide(store, &over, |moved| {
+fn divide_with_progress(store: &StoreClient, over: &BTreeSet<GroupId>) -> Result<(usize, Duration), Failure> {
+    let (moved, longest) = divide(store, over, |moved| {
         if stderr().is_terminal() {
             eprint!("\r{moved} partitions moved");
         }
@@ -160,6 +204,11 @@ fn spread(all: Range<GroupId>, store: &StoreClient, over: Vec<GroupId>, json: bo
     if stderr().is_terminal() && moved > 0 {
         eprintln!();
     }
+    Ok((moved, longest))
+}
+
+fn spread(store: &StoreClient, over: &BTreeSet<GroupId>, json: bool) -> Result<Exit, Failure> {
+    let (moved, longest) = divide_with_progress(store, over)?;
     let longest = u64::try_from(longest.as_millis()).unwrap_or(u64::MAX);
     if json {
         let object =
@@ -183,7 +232,13 @@ pub(super) fn divide(
     let (mut together, mut moved, mut longest) = (TOGETHER, 0, Duration::ZERO);
     loop {
         let owners = store.partitions().wait().map_err(|error| kv::failure(&error))?;
-        let Some((way, mut partitions)) = next_move(&owners, over) else { return Ok((moved, longest)) };
+        let open: BTreeSet<_> = over.iter().copied().filter(|&group| !store.is_closed(group)).collect();
+        if open.is_empty() {
+            let message =
+                "these groups take no keys, for their removal has begun: `leasehold groups remove` ends it";
+            return Err(Failure::usage(message));
+        }
+        let Some((way, mut partitions)) = next_move(&owners, &open) else { return Ok((moved, longest)) };
         partitions.truncate(together);
         let (count, begun) = (partitions.len(), Instant::now());
         if !store.move_partitions(partitions, way).wait().map_err(|error| kv::failure(&error))? {

@@ -257,7 +257,7 @@ pub(super) fn failure(error: &ClientError) -> Failure {
         | ClientError::ChangeUnknown(_)
         | ClientError::SessionLost
         | ClientError::NoAnswer(_) => Exit::OutcomeUnknown,
-        ClientError::TooLong { .. } => Exit::Usage,
+        ClientError::TooLong { .. } | ClientError::Removed(_) => Exit::Usage,
         ClientError::Io(_)
         | ClientError::Forbidden
         | ClientError::Refused(_)

@@ -158,7 +158,7 @@ pub(crate) fn run(arguments: Arguments) -> Result<Exit, Failure> {
     let timeout = Duration::from_millis(arguments.timeout_ms);
     let found = arguments.servers.find(timeout)?;
     let client = Client::connect(&found.destination).map_err(Failure::runtime)?;
-    let groups = groups(&client, arguments.group, &arguments.action, found.groups(timeout)?)?;
+    let groups = groups(&client, &found.groups(arguments.group, timeout)?, &arguments.action)?;
     if arguments.dry_run {
         return foretell(&groups[0], &arguments.action);
     }
@@ -184,18 +184,13 @@ pub(crate) fn run(arguments: Arguments) -> Result<Exit, Failure> {
     Ok(Exit::Done)
 }
 
-/// The groups that an action is about, of so many: that one, or all. If it is about none, the first one will say why.
-fn groups(client: &Client, given: Option<u16>, action: &Action, all: u16) -> Result<Vec<Client>, Failure> {
-    let groups = match given {
-        Some(group) if group >= all => {
-            let message = format!("there is no group {group}: the cluster has {all}, numbered from 0");
-            return Err(Failure::usage(message));
-        }
-        Some(group) => return Ok(vec![client.in_group(group)]),
-        None => (0..all).map(|group| client.in_group(group)),
-    };
+/// Those of these groups that an action is about. If it is about none, the first one will say why.
+fn groups(client: &Client, groups: &[u16], action: &Action) -> Result<Vec<Client>, Failure> {
+    if let [only] = *groups {
+        return Ok(vec![client.in_group(only)]);
+    }
     let mut concerned = Vec::new();
-    for client in groups {
+    for client in groups.iter().map(|&group| client.in_group(group)) {
         if action.is_about(&client.members().wait().map_err(|error| kv::failure(&error))?) {
             concerned.push(client);
         }

@@ -42,6 +42,9 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
         if group >= founders && foundation.is_none() {
             break;
         }
+        if stores.get(&0).is_some_and(|first| first.removed().iter().any(|&(other, _)| other == group)) {
+            continue;
+        }
         let empty = Store::shard(group, founders);
         let Left { machine, certain, last } =
             survivors.group(group, foundation.as_ref(), empty).map_err(failed)?;

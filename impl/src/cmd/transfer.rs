@@ -48,20 +48,12 @@ pub(crate) struct Arguments {
 pub(crate) fn run(arguments: Arguments) -> Result<Exit, Failure> {
     let timeout = Duration::from_millis(arguments.timeout_ms);
     let found = arguments.servers.find(timeout)?;
-    let all = found.groups(timeout)?;
-    let groups = match arguments.group {
-        Some(group) if group >= all => {
-            let message = format!("there is no group {group}: the cluster has {all}, numbered from 0");
-            return Err(Failure::usage(message));
-        }
-        Some(group) => group..group + 1,
-        None => 0..all,
-    };
+    let groups = found.groups(arguments.group, timeout)?;
     let mut leaders = Vec::new();
-    for group in groups {
+    for &group in &groups {
         let (to, ms) = hand_over(&found, group, arguments.to, timeout)?;
         if !arguments.json {
-            let of = if all > 1 { format!(" group {group}") } else { String::new() };
+            let of = if groups != [0] { format!(" group {group}") } else { String::new() };
             eprintln!("server {to} leads{of}, {ms} ms after it was asked for");
         }
         leaders.push(json!({"group": group, "leader": to.0, "took_ms": ms}));

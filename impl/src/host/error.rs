@@ -15,6 +15,9 @@ pub enum NodeError {
     /// The node has stopped, and a question has no answer.
     #[error("no answer: this node has stopped. Nothing was changed")]
     Stopped,
+    /// The group is removed.
+    #[error("that group was removed. Nothing was changed")]
+    Removed,
     /// Too much waits. The request was not sent.
     #[error(
         "busy: too many requests wait at this server, because it is overloaded or reaches no quorum. Nothing was changed; \

@@ -8,7 +8,6 @@ use spec::{Config, LocalTime, Span};
 use super::Done;
 use super::error::NodeError;
 use crate::payload::Payload;
-use crate::rng::Rng;
 
 /// A node's own questions.
 #[derive(Debug)]
@@ -45,12 +44,12 @@ pub(crate) enum Leader {
 }
 
 impl LocalReads {
-    pub(crate) fn new(mut rng: Rng, config: &Config) -> Self {
+    pub(crate) fn new(random: u64, config: &Config) -> Self {
         Self {
             patience: config.forward_interval,
             pause: config.retry_interval,
             waiting_max: config.waiting_max,
-            number: rng.next_u64() >> 1,
+            number: random >> 1,
             waiting: BTreeMap::new(),
             due: BTreeSet::new(),
         }
@@ -121,7 +120,7 @@ mod tests {
     #[test]
     fn a_question_is_asked_again_until_it_is_answered_and_answered_once() {
         let config = Config::new(ServerId(0), 3, Span(1000));
-        let mut reads = LocalReads::new(Rng::seeded(1), &config);
+        let mut reads = LocalReads::new(1, &config);
         let (done, mut answer) = oneshot::channel();
         reads.push("q".into(), done);
         let now = LocalTime(0);

@@ -82,12 +82,16 @@ pub enum Reply {
     Directory {
         /// How many groups there were at first. A partition that is not listed is in the group of its number, modulo this.
         founders: u16,
-        /// How many there are.
+        /// How many there are, with those that were removed.
         groups: u16,
         /// The others.
         moved: Vec<(Partition, GroupId)>,
-        /// Where a partition moved last, or a group was founded.
+        /// Where a partition moved last, or the groups changed.
         version: Slot,
+        /// The groups that take no partitions any more.
+        closed: Vec<GroupId>,
+        /// Those of them that are removed.
+        removed: Vec<GroupId>,
     },
     /// What has not ended.
     Unfinished {

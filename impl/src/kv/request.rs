@@ -92,6 +92,15 @@ pub enum Change<B = Vec<u8>> {
         /// Its members, an encoded [`Foundation`](crate::members::Foundation).
         foundation: Vec<u8>,
     },
+    /// A group that has no partitions is never to get one again. Said to the first group.
+    Close(GroupId),
+    /// The servers are to stop a group that is closed, and whose decisions no other group waits for. Said to the first group.
+    Remove {
+        /// Its number, which is not used again.
+        group: GroupId,
+        /// The slot of its log in which its last partition left, for those who follow the log.
+        last: Slot,
+    },
 }
 
 /// A group's part of a transaction over several. It is as a [`Change::Transaction`], which is done later, or never.
@@ -330,7 +339,12 @@ impl<B: AsRef<[u8]>> Change<B> {
             Self::Transaction { guards, steps } | Self::Prepare(Prepare { guards, steps, .. }) => {
                 (None, guards, steps)
             }
-            Self::Tick(_) | Self::End { .. } | Self::Forget(_) | Self::Found { .. } => (None, &[], &[]),
+            Self::Tick(_)
+            | Self::End { .. }
+            | Self::Forget(_)
+            | Self::Found { .. }
+            | Self::Close(_)
+            | Self::Remove { .. } => (None, &[], &[]),
         }
     }
 }

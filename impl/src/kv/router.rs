@@ -38,15 +38,19 @@ pub(crate) trait Groups: Clone + Send + Sync + 'static {
     fn late(&self) -> Self::Error;
     /// The answer is none to what was asked.
     fn unexpected() -> Self::Error;
+    /// Whether the group that was asked is removed, and the request has changed nothing.
+    fn is_removed(error: &Self::Error) -> bool;
 }
 
 /// Where the partitions are, as was heard last.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, Default, PartialEq, Eq, Debug)]
 struct Directory {
     founders: u16,
     groups: u16,
     moved: BTreeMap<Partition, GroupId>,
     version: Slot,
+    closed: Vec<GroupId>,
+    removed: Vec<GroupId>,
 }
 
 impl Directory {
@@ -100,7 +104,7 @@ impl<G> Router<G> {
     /// One to so many groups, as far as is known.
     pub(crate) fn new(groups: G, founders: u16) -> Self {
         let founders = founders.max(1);
-        let directory = Directory { founders, groups: founders, moved: BTreeMap::new(), version: Slot::NONE };
+        let directory = Directory { founders, groups: founders, ..Directory::default() };
         Self { groups, directory: Arc::new(RwLock::new(directory)) }
     }
 
@@ -116,7 +120,12 @@ impl<G> Router<G> {
 
     /// Which groups there are.
     pub(crate) fn groups(&self) -> BTreeSet<GroupId> {
-        self.read_directory(|directory| (0..directory.groups).collect())
+        self.read_directory(|it| (0..it.groups).filter(|group| !it.removed.contains(group)).collect())
+    }
+
+    /// Whether a group takes no partitions any more.
+    pub(crate) fn is_closed(&self, group: GroupId) -> bool {
+        self.read_directory(|directory| directory.closed.contains(&group))
     }
 
     /// Where a key is, as far as is known.
@@ -215,13 +224,17 @@ impl<G: Groups> Router<G> {
             Question::Scan { prefix, after, max, values }.encode()
         };
         'anew: loop {
+            let version = self.read_directory(|directory| directory.version);
             let groups = self.groups();
             let asked: Vec<_> =
                 groups.iter().map(|&group| (group, self.groups.read(group, question()))).collect();
             let (mut found, mut end, mut total) = (BTreeMap::new(), None::<Vec<u8>>, 0);
             for (group, answer) in asked {
-                let mut reply = decode::<G>(&answer.await?)?;
+                let mut reply = decode::<G>(answer.await)?;
                 while self.heed(group, &reply, &mut waited).await? {
+                    if reply == REMOVED {
+                        continue 'anew;
+                    }
                     reply = self.question(group, question()).await?;
                 }
                 let Reply::Scanned { entries, more, total: held } = reply else {
@@ -236,7 +249,7 @@ impl<G: Groups> Router<G> {
                 found.extend(entries);
             }
             // A key that has moved meanwhile may have been missed on both sides.
-            if self.learn().await? {
+            if self.learn().await? || self.read_directory(|directory| directory.version) != version {
                 continue 'anew;
             }
             let mut more = end.is_some();
@@ -250,12 +263,11 @@ impl<G: Groups> Router<G> {
     }
 
     async fn propose(&self, group: GroupId, change: Vec<u8>) -> Result<(Slot, Reply), G::Error> {
-        let (slot, reply) = self.groups.propose(group, change).await?;
-        Ok((slot, decode::<G>(&reply)?))
+        decode_applied::<G>(self.groups.propose(group, change).await)
     }
 
     async fn question(&self, group: GroupId, question: Vec<u8>) -> Result<Reply, G::Error> {
-        decode::<G>(&self.groups.read(group, question).await?)
+        decode::<G>(self.groups.read(group, question).await)
     }
 
     /// Does what a denial asks for. Whether the same is to be asked again.
@@ -286,8 +298,9 @@ impl<G: Groups> Router<G> {
     pub(crate) async fn learn(&self) -> Result<bool, G::Error> {
         let reply = self.question(DIRECTORY, Question::Directory.encode()).await?;
         let learnt = match reply {
-            Reply::Directory { founders, groups, moved, version } => {
-                Directory { founders: founders.max(1), groups, moved: moved.into_iter().collect(), version }
+            Reply::Directory { founders, groups, moved, version, closed, removed } => {
+                let moved = moved.into_iter().collect();
+                Directory { founders: founders.max(1), groups, moved, version, closed, removed }
             }
             Reply::Malformed => return Ok(false), // From a release whose partitions never move.
             _ => return Err(G::unexpected()),
@@ -313,7 +326,7 @@ impl<G: Groups> Router<G> {
             self.rest(pause, waited).await?;
             pause = (2 * pause).min(PAUSE_MAX);
             let decided = self.question(id.coordinator, Question::Decision(id.slot).encode()).await?;
-            match decided {
+            match if decided == REMOVED { Reply::Decided(Some(false)) } else { decided } {
                 Reply::Decided(Some(_)) if group == id.coordinator => return Ok(()),
                 // Who may only read waits for somebody else to do it.
                 Reply::Decided(Some(commit)) => {
@@ -339,6 +352,7 @@ impl<G: Groups> Router<G> {
     ) -> Result<bool, G::Error> {
         match self.propose(group, Change::End { id, commit, since }.encode()).await? {
             (_, Reply::Decided(Some(committed))) => Ok(committed),
+            (_, REMOVED) => Ok(false),
             _ => Err(G::unexpected()),
         }
     }
@@ -405,11 +419,7 @@ impl<G: Groups> Router<G> {
             .collect();
         let mut refused = None;
         for (group, answer) in asked {
-            let reply = match answer.await {
-                Ok((slot, reply)) => decode::<G>(&reply).map(|reply| (slot, reply)),
-                Err(error) => Err(error),
-            };
-            match reply {
+            match decode_applied::<G>(answer.await) {
                 Ok((slot, Reply::Prepared { revision, outcomes })) => {
                     prepared.slots.insert(group, slot);
                     prepared.outcomes.insert(group, outcomes);
@@ -451,7 +461,14 @@ impl<G: Groups> Router<G> {
             self.learn().await?;
             let freeze = || Prepare { freezes: true, ..Prepare::default() };
             match self.prepare(self.groups().into_iter().map(|group| (group, freeze())).collect()).await? {
-                Ok(Prepared { id, slots, .. }) => return Ok(Frozen { id, slots }),
+                Ok(prepared) => {
+                    // Keys may have moved to a new group since the directory was asked. From now on none can.
+                    self.learn().await?;
+                    if self.groups().iter().all(|group| prepared.slots.contains_key(group)) {
+                        return Ok(Frozen { id: prepared.id, slots: prepared.slots });
+                    }
+                    self.give_up(&prepared).await;
+                }
                 Err((group, reply)) => {
                     if !self.heed(group, &reply, &mut waited).await? {
                         return Err(G::unexpected());
@@ -517,6 +534,9 @@ impl<G: Groups> Router<G> {
         loop {
             let question = Question::Partitions { partitions: partitions.to_vec(), after };
             let reply = self.question(way.from, question.encode()).await?;
+            if reply == REMOVED {
+                return Ok(false); // This move was aborted, and another one has emptied the group.
+            }
             let Reply::Scanned { entries, more, .. } = reply else { return Err(G::unexpected()) };
             after = entries.last().map(|(key, _)| key.clone());
             if entries.is_empty() {
@@ -539,13 +559,46 @@ impl<G: Groups> Router<G> {
         }
     }
 
-    /// Has another group founded, with these members, unless somebody else was quicker. Its number.
-    pub(crate) async fn found(&self, foundation: Vec<u8>) -> Result<GroupId, G::Error> {
+    /// Has another group founded, with these members. Returns its number; none if all numbers are used.
+    pub(crate) async fn found(&self, foundation: Vec<u8>) -> Result<Option<GroupId>, G::Error> {
+        loop {
+            let group = self.read_directory(|directory| directory.groups);
+            let is_founded = self.regroup(Change::Found { group, foundation: foundation.clone() }).await?;
+            if is_founded || group == self.read_directory(|directory| directory.groups) {
+                return Ok(is_founded.then_some(group));
+            }
+        }
+    }
+
+    /// Removes a group. Returns false, and changes nothing, if it has partitions or is getting some.
+    pub(crate) async fn remove(&self, group: GroupId) -> Result<bool, G::Error> {
+        if !self.regroup(Change::Close(group)).await? {
+            return Ok(false);
+        }
+        // It coordinates nothing new, but other groups may still have to hear what it has committed.
+        let (mut unfinished, mut waited) = (BTreeSet::new(), Duration::ZERO);
+        loop {
+            self.tend(group, &mut unfinished).await?;
+            // Also after the last look: whoever watches the group reads the rest of its log meanwhile.
+            self.rest(PATIENCE, &mut waited).await?;
+            if unfinished.is_empty() {
+                break;
+            }
+        }
+        match self.question(group, Question::Directory.encode()).await? {
+            Reply::Directory { version, .. } => self.regroup(Change::Remove { group, last: version }).await,
+            REMOVED => Ok(true),
+            _ => Err(G::unexpected()),
+        }
+    }
+
+    /// Asks the directory to change which groups there are. Returns whether it did.
+    async fn regroup(&self, change: Change) -> Result<bool, G::Error> {
+        let (_, Reply::Decided(Some(is_done))) = self.propose(DIRECTORY, change.encode()).await? else {
+            return Err(G::unexpected());
+        };
         self.learn().await?;
-        let group = self.read_directory(|directory| directory.groups);
-        self.propose(DIRECTORY, Change::Found { group, foundation }.encode()).await?;
-        self.learn().await?;
-        Ok(group)
+        Ok(is_done)
     }
 
     /// Ends what a group has prepared, or coordinated, and nobody goes on with. `known` is what was found there the last time that
@@ -555,13 +608,15 @@ impl<G: Groups> Router<G> {
         group: GroupId,
         known: &mut BTreeSet<TransactionId>,
     ) -> Result<(), G::Error> {
-        let reply = self.question(group, Question::Unfinished.encode()).await?;
-        let Reply::Unfinished { prepared, committed } = reply else { return Err(G::unexpected()) };
+        let (prepared, committed) = self.unfinished(group).await?;
         let mut found = BTreeSet::new();
         for (id, since) in prepared {
             found.insert(id);
             if !known.contains(&id) {
                 continue;
+            }
+            if !self.groups().contains(&id.coordinator) {
+                self.learn().await?; // It may be a new group, which has committed.
             }
             let is_there = self.groups().contains(&id.coordinator); // Whatever a client says.
             let commit = is_there && self.end(id.coordinator, id, false, Slot::NONE).await?;
@@ -569,12 +624,21 @@ impl<G: Groups> Router<G> {
                 self.end(group, id, commit, since).await?;
             }
         }
-        let mut over = Vec::new();
+        // Each of the other groups is asked once, after all of these were committed.
+        let (mut over, mut elsewhere) = (Vec::new(), BTreeMap::new());
         for (slot, others) in committed {
             let id = TransactionId { coordinator: group, slot };
-            found.insert(id);
-            if known.contains(&id) && self.have_finished(id, others).await? {
+            let mut is_over = known.contains(&id);
+            for other in others {
+                if is_over && !elsewhere.contains_key(&other) {
+                    elsewhere.insert(other, self.unfinished(other).await?.0);
+                }
+                is_over = is_over && elsewhere[&other].iter().all(|&(prepared, _)| prepared != id);
+            }
+            if is_over {
                 over.push(slot);
+            } else {
+                found.insert(id);
             }
         }
         if !over.is_empty() {
@@ -584,18 +648,17 @@ impl<G: Groups> Router<G> {
         Ok(())
     }
 
-    /// Whether none of these groups has a part of a transaction any more.
-    async fn have_finished(&self, id: TransactionId, groups: Vec<GroupId>) -> Result<bool, G::Error> {
-        for group in groups {
-            let reply = self.question(group, Question::Unfinished.encode()).await?;
-            let Reply::Unfinished { prepared, .. } = reply else { return Err(G::unexpected()) };
-            if prepared.iter().any(|(other, _)| *other == id) {
-                return Ok(false);
-            }
+    async fn unfinished(&self, group: GroupId) -> Result<Unfinished, G::Error> {
+        match self.question(group, Question::Unfinished.encode()).await? {
+            Reply::Unfinished { prepared, committed } => Ok((prepared, committed)),
+            REMOVED => Ok(Unfinished::default()),
+            _ => Err(G::unexpected()),
         }
-        Ok(true)
     }
 }
+
+/// The fields of [`Reply::Unfinished`].
+type Unfinished = (Vec<(TransactionId, Slot)>, Vec<(Slot, Vec<GroupId>)>);
 
 /// What every group has prepared.
 struct Prepared {
@@ -607,8 +670,19 @@ struct Prepared {
     revision: Slot,
 }
 
-fn decode<G: Groups>(reply: &[u8]) -> Result<Reply, G::Error> {
-    Reply::decode(reply).map_err(|_| G::unexpected())
+/// Stands for the reply of a group that is removed. All keys are elsewhere, and every transaction that still waits for it was aborted.
+const REMOVED: Reply = Reply::Elsewhere { shards: 0 };
+
+fn decode<G: Groups>(answer: Result<Vec<u8>, G::Error>) -> Result<Reply, G::Error> {
+    match answer {
+        Err(error) if G::is_removed(&error) => Ok(REMOVED),
+        answer => Reply::decode(&answer?).map_err(|_| G::unexpected()),
+    }
+}
+
+fn decode_applied<G: Groups>(answer: Result<(Slot, Vec<u8>), G::Error>) -> Result<(Slot, Reply), G::Error> {
+    let slot = answer.as_ref().map_or(Slot::NONE, |&(slot, _)| slot);
+    Ok((slot, decode::<G>(answer.map(|(_, reply)| reply))?))
 }
 
 #[cfg(test)]

@@ -4,10 +4,11 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 use spec::Slot;
-use spec::shard::{Denial, GroupId, Partition, Shard, TransactionId};
+use spec::shard::{DIRECTORY, Denial, GroupId, Partition, Shard, TransactionId};
 
 use super::request::Step;
-use super::{Reply, partition_of};
+use super::{GROUPS_MAX, Reply, partition_of, partitions};
+use crate::members::Foundation;
 
 /// What a store knows of the others.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -15,10 +16,21 @@ pub(super) struct Sharing {
     pub(super) shard: Shard<Vec<u8>, Portion>,
     /// How much higher revisions are than slots: those of keys that come from another group go on rising.
     pub(super) ahead: u64,
-    /// Where a partition moved last, or a group was founded.
+    /// Where a partition moved last, or the groups changed.
     pub(super) version: Slot,
     /// The groups that were founded later, in the first one.
     pub(super) founded: Vec<Vec<u8>>,
+    /// A part of its own in a snapshot, which earlier formats lack.
+    #[serde(skip)]
+    pub(super) retired: Retired,
+}
+
+/// The groups that are closed or removed, as the first one knows.
+#[derive(Clone, Default, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub(super) struct Retired {
+    pub(super) closed: BTreeSet<GroupId>,
+    /// Each with the slot in which its last partition left.
+    pub(super) removed: Vec<(GroupId, Slot)>,
 }
 
 /// What is done if a transaction commits, from one request.
@@ -39,7 +51,13 @@ impl Default for Sharing {
 
 impl Sharing {
     pub(super) fn new(group: GroupId, founders: u16) -> Self {
-        Self { shard: Shard::new(group, founders.max(1)), ahead: 0, version: Slot::NONE, founded: Vec::new() }
+        Self {
+            shard: Shard::new(group, founders.max(1)),
+            ahead: 0,
+            version: Slot::NONE,
+            founded: Vec::new(),
+            retired: Retired::default(),
+        }
     }
 
     /// Whether there is nothing to know yet but how many groups there are.
@@ -112,9 +130,44 @@ impl Sharing {
 
     pub(super) fn directory(&self) -> Reply {
         let moved = self.shard.moved().iter().map(|(&partition, &group)| (partition, group)).collect();
-        let founders = self.shard.founders();
-        let groups = founders + u16::try_from(self.founded.len()).unwrap_or(0);
-        Reply::Directory { founders, groups, moved, version: self.version }
+        let (founders, groups) = (self.shard.founders(), self.groups());
+        let closed = self.retired.closed.iter().copied().collect();
+        let removed = self.retired.removed.iter().map(|&(group, _)| group).collect();
+        Reply::Directory { founders, groups, moved, version: self.version, closed, removed }
+    }
+
+    fn groups(&self) -> u16 {
+        self.shard.founders() + u16::try_from(self.founded.len()).unwrap_or(0)
+    }
+
+    /// Founds a group, if its number is the next one. Returns whether it did.
+    pub(super) fn found(&mut self, group: GroupId, foundation: &[u8]) -> bool {
+        let is_next =
+            group == self.groups() && group < GROUPS_MAX && Foundation::decode(foundation).is_some();
+        if is_next {
+            self.founded.push(foundation.into());
+        }
+        is_next
+    }
+
+    /// Closes a group, unless it is in use. Returns whether it is closed now.
+    pub(super) fn close(&mut self, group: GroupId) -> bool {
+        let is_free = self.shard.group() == DIRECTORY
+            && (DIRECTORY + 1..self.groups()).contains(&group)
+            && !self.shard.uses(group, partitions(self.shard.founders()));
+        if is_free {
+            self.retired.closed.insert(group);
+        }
+        is_free
+    }
+
+    /// Removes a group, if it is closed. Returns whether it is removed now.
+    pub(super) fn remove(&mut self, group: GroupId, last: Slot) -> bool {
+        let Retired { closed, removed } = &mut self.retired;
+        if closed.contains(&group) && removed.iter().all(|&(other, _)| other != group) {
+            removed.push((group, last));
+        }
+        closed.contains(&group)
     }
 
     pub(super) fn unfinished(&self) -> Reply {

@@ -11,9 +11,8 @@ use spec::{LocalTime, ServerId, Slot};
 use super::lifetimes::{End, Lifetimes, Stopwatch};
 use super::request::{Action, Change, Condition, Guard, Key, Lifetime, Question, STEPS_MAX, Step, Tick};
 use super::sharing::Sharing;
-use super::{Entry, GROUPS_MAX, Outcome, Reply, encode, partition_of};
+use super::{Entry, Outcome, Reply, encode, partition_of};
 use crate::byte_string;
-use crate::members::Foundation;
 use crate::state_machine::{NotASnapshot, StateMachine};
 
 /// About how many bytes one page of a list takes; a single pair always fits a message, because its update did.
@@ -107,20 +106,20 @@ impl Store {
                 slots.iter().for_each(|slot| self.sharing.shard.forget(*slot));
                 Reply::Decided(None)
             }
-            Change::Found { group, foundation } => {
-                let Reply::Directory { groups, .. } = self.sharing.directory() else {
-                    return Reply::Malformed;
-                };
-                let is_next =
-                    *group == groups && groups < GROUPS_MAX && Foundation::decode(foundation).is_some();
-                if is_next {
-                    self.note_transaction(slot);
-                    self.sharing.version = slot;
-                    self.sharing.founded.push(foundation.clone());
-                }
-                Reply::Decided(Some(is_next))
-            }
+            Change::Found { group, foundation } => self.regroup(slot, |it| it.found(*group, foundation)),
+            Change::Close(group) => self.regroup(slot, |it| it.close(*group)),
+            Change::Remove { group, last } => self.regroup(slot, |it| it.remove(*group, *last)),
         }
+    }
+
+    /// Tries to change which groups there are.
+    fn regroup(&mut self, slot: Slot, change: impl FnOnce(&mut Sharing) -> bool) -> Reply {
+        let is_done = change(&mut self.sharing);
+        if is_done {
+            self.note_transaction(slot);
+            self.sharing.version = slot;
+        }
+        Reply::Decided(Some(is_done))
     }
 
     /// There is a transaction: from the first one on, snapshots have more than pairs.
@@ -461,6 +460,10 @@ impl StateMachine for Store {
         &self.sharing.founded
     }
 
+    fn removed(&self) -> &[(GroupId, Slot)] {
+        &self.sharing.retired.removed
+    }
+
     fn was_refused(&self, result: &[u8]) -> bool {
         let refused = || {
             matches!(
@@ -498,10 +501,17 @@ impl StateMachine for Store {
             Saved { key, value: &record.value, revision: self.revision(record), end }
         });
         let records = records.collect();
-        let format = if self.sharing.is_new() { FORMAT_ALONE } else { FORMAT };
+        let format = match &self.sharing {
+            sharing if sharing.is_new() => FORMAT_ALONE,
+            sharing if sharing.retired.closed.is_empty() => FORMAT_SHARED,
+            _ => FORMAT,
+        };
         let mut image = encode(&Image { pairs: u64::MAX, format, since: self.since, now, tick, records });
-        if format == FORMAT {
+        if format >= FORMAT_SHARED {
             image.extend(encode(&self.sharing));
+        }
+        if format == FORMAT {
+            image.extend(encode(&self.sharing.retired));
         }
         Some(image)
     }
@@ -534,7 +544,9 @@ impl StateMachine for Store {
 }
 
 /// Of a snapshot. A later one cannot be read.
-const FORMAT: u8 = 2;
+const FORMAT: u8 = 3;
+/// The same where no group was ever closed.
+const FORMAT_SHARED: u8 = 2;
 /// The same without what a store knows of other groups, which ends a snapshot.
 const FORMAT_ALONE: u8 = 1;
 /// How a snapshot with a format begins: [`Image::pairs`].
@@ -580,9 +592,13 @@ impl<'a> Image<'a> {
             Some([FORMAT_ALONE, ..]) => {
                 postcard::from_bytes(snapshot).map(|image| (image, None)).map_err(no_store)
             }
-            Some([FORMAT, ..]) => {
+            Some([format @ (FORMAT_SHARED | FORMAT), ..]) => {
                 let (image, rest) = postcard::take_from_bytes(snapshot).map_err(no_store)?;
-                Ok((image, Some(postcard::from_bytes(rest).map_err(no_store)?)))
+                let (mut sharing, rest) = postcard::take_from_bytes::<Sharing>(rest).map_err(no_store)?;
+                if *format == FORMAT {
+                    sharing.retired = postcard::from_bytes(rest).map_err(no_store)?;
+                }
+                Ok((image, Some(sharing)))
             }
             Some([format, ..]) => {
                 Err(NotASnapshot(format!("a key-value store of a later release, in format {format}")))

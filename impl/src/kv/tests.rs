@@ -263,8 +263,8 @@ fn a_restored_store_is_the_one_that_the_snapshot_was_taken_of() {
     assert_eq!(restored, store);
     restored.restore(&Store::default().snapshot().unwrap()).unwrap();
     assert_eq!(restored, Store::default());
-    let later = restored.restore(&[&[255; 9][..], &[1, 3]].concat()).unwrap_err();
-    assert!(later.to_string().contains("later release, in format 3"), "{later}");
+    let later = restored.restore(&[&[255; 9][..], &[1, 4]].concat()).unwrap_err();
+    assert!(later.to_string().contains("later release, in format 4"), "{later}");
 }
 
 /// Servers take snapshots by turns. So after an upgrade one restores an old snapshot where another applies its whole log.

@@ -17,6 +17,9 @@ impl Store {
     /// Prepares this group's part of a transaction, if nothing is in the way.
     pub(super) fn prepare<B: AsRef<[u8]>>(&mut self, slot: Slot, asked: &Prepare<B>) -> Reply {
         self.note_transaction(slot);
+        if asked.moves.iter().any(|(_, way)| self.sharing.retired.closed.contains(&way.to)) {
+            return Reply::Elsewhere { shards: self.sharing.shard.founders() };
+        }
         let (guards, steps) =
             (owned(&asked.guards), asked.steps.iter().map(Step::to_owned).collect::<Vec<_>>());
         let mut keys = BTreeMap::<Partition, BTreeSet<Vec<u8>>>::new();

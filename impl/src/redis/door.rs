@@ -281,7 +281,7 @@ impl House {
             let code = match error {
                 NodeError::OutcomeUnknown => "UNKNOWN",
                 NodeError::Stopped => "CLUSTERDOWN",
-                NodeError::Busy => "TRYAGAIN",
+                NodeError::Busy | NodeError::Removed => "TRYAGAIN",
                 NodeError::TooLong { .. } => "ERR",
             };
             format!("{code} {error}")

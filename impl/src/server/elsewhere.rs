@@ -1,13 +1,13 @@
 //! A group that other servers have. Clients who ask for it are sent to them. What the program around this server asks of it goes there, too,
 //! as a client's requests do: several at once, each in a session, until there is an answer.
 //!
-//! A server that was a member and is none any more keeps in its log who was in its place, and nothing else. It must never take itself for a
-//! member again, for it has forgotten what it promised.
+//! A server that has left a group keeps one record of it, a *tombstone*. It must never take itself for a member again, for it has
+//! forgotten what it promised. A group that is removed has been left by all servers, and whoever asks for it is told so.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
 
-use spec::{Epoch, LocalTime, Record, ServerId, ServerSet, Snapshot, View};
+use spec::{Epoch, LocalTime, Record, ServerId, ServerSet, Slot, Snapshot, View};
 
 use crate::client::{Operation, Outcome, Session};
 use crate::host::{Applied, Done, NodeError};
@@ -30,13 +30,15 @@ pub(super) struct Elsewhere {
     /// Where all servers are: there may be other members by now, and whoever is asked knows some.
     servers: Vec<SocketAddr>,
     /// What the log must keep, if this server was one of them.
-    kept: Vec<Record<Payload>>,
+    tombstone: Option<Record<Payload>>,
     /// How far all groups had come when that was logged last.
     logged_at: u64,
     /// To whom of them a client is sent next.
     next: usize,
     /// Whether they have spoken to this server as to one of theirs.
     calls: bool,
+    /// If the group is removed: the last slot that changed anything.
+    removed: Option<Slot>,
     rng: Rng,
     lanes: Vec<Lane>,
     waiting: VecDeque<Asked>,
@@ -71,6 +73,7 @@ impl Waits {
     /// Whoever asked may have stopped waiting.
     fn end(self, ended: Result<Outcome, NodeError>) {
         match (self, ended) {
+            (waits, Ok(Outcome::Removed(_))) => waits.end(Err(NodeError::Removed)),
             (Self::Update(done), Ok(Outcome::Applied { slot, result })) => {
                 let _ = done.send(Ok((slot, result.0.to_vec())));
             }
@@ -90,19 +93,18 @@ impl Waits {
 impl Elsewhere {
     /// A group that these servers have.
     pub(super) fn new(members: ServerSet, all: &BTreeMap<ServerId, SocketAddr>, rng: Rng) -> Self {
-        let (addresses, servers, kept) = (Vec::new(), Vec::new(), Vec::new());
-        let (lanes, waiting) = (Vec::new(), VecDeque::new());
         let mut group = Self {
             members,
-            addresses,
-            servers,
-            kept,
+            addresses: Vec::new(),
+            servers: Vec::new(),
+            tombstone: None,
             logged_at: 0,
             next: 0,
             calls: false,
+            removed: None,
             rng,
-            lanes,
-            waiting,
+            lanes: Vec::new(),
+            waiting: VecDeque::new(),
         };
         group.set_addresses(all, LocalTime(0));
         group
@@ -110,17 +112,22 @@ impl Elsewhere {
 
     /// What the log must keep of it from now on.
     #[must_use]
-    pub(super) fn keeping(self, kept: Vec<Record<Payload>>) -> Self {
-        Self { kept, ..self }
+    pub(super) fn keeping(self, tombstone: Record<Payload>) -> Self {
+        Self { tombstone: Some(tombstone), ..self }
+    }
+
+    /// No server has the group any more. Requests that are under way hear so from the server that they ask.
+    pub(super) fn remove(&mut self, last: Slot) {
+        self.removed = Some(last);
     }
 
     /// What is to be logged again, now that all groups have come so far: the log begins where the first group needs it.
-    pub(super) fn log_again(&mut self, all: u64) -> &[Record<Payload>] {
-        if self.kept.is_empty() || all < self.logged_at.saturating_add(LOGGED_EVERY) {
-            return &[];
+    pub(super) fn log_again(&mut self, all: u64) -> Option<&Record<Payload>> {
+        if all < self.logged_at.saturating_add(LOGGED_EVERY) {
+            return None;
         }
         self.logged_at = all;
-        &self.kept
+        self.tombstone.as_ref()
     }
 
     /// The other servers are there from now on.
@@ -135,7 +142,7 @@ impl Elsewhere {
 
     /// A server has spoken to this one as to a member. If it was removed before, that was said earlier, or by one that does not know it.
     pub(super) fn call(&mut self) {
-        self.calls = self.kept.is_empty();
+        self.calls = self.tombstone.is_none() && self.removed.is_none();
     }
 
     /// Whether this server is to have the group as well.
@@ -145,6 +152,9 @@ impl Elsewhere {
 
     /// For a client that asks here.
     pub(super) fn redirect(&mut self) -> Answer {
+        if let Some(last) = self.removed {
+            return Answer::Removed(last);
+        }
         self.next = (self.next + 1) % self.addresses.len().max(1);
         let leader = self.addresses.get(self.next).copied();
         // Of some view: who is asked there knows which.
@@ -162,7 +172,9 @@ impl Elsewhere {
     }
 
     fn ask(&mut self, asked: Asked) {
-        if self.waiting.len() < WAITING_MAX {
+        if self.removed.is_some() {
+            asked.1.end(Err(NodeError::Removed));
+        } else if self.waiting.len() < WAITING_MAX {
             self.waiting.push_back(asked);
         } else {
             asked.1.end(Err(NodeError::Busy));
@@ -223,8 +235,19 @@ impl Elsewhere {
     }
 }
 
-/// The record of a group by which a server that was removed knows that it may be switched off, if it is among these.
-pub(super) fn farewell(records: &[Record<Payload>], me: ServerId) -> Option<(&Epoch, &Record<Payload>)> {
+/// The tombstone of a group that is left in this epoch: the record of a snapshot in which this server is removed. It has no file.
+pub(super) fn tombstone(epoch: &Epoch, applied: Slot, me: ServerId) -> Record<Payload> {
+    let mut epoch = epoch.clone();
+    epoch.removed.insert(me);
+    let slot = applied.max(epoch.name).next();
+    Record::Snapshot(Snapshot { slot, epoch: Some(epoch), ..Snapshot::default() })
+}
+
+/// The tombstone among a group's records, if there is one.
+pub(super) fn find_tombstone(
+    records: &[Record<Payload>],
+    me: ServerId,
+) -> Option<(&Epoch, &Record<Payload>)> {
     records.iter().rev().find_map(|record| {
         let Record::Snapshot(Snapshot { slot, epoch: Some(epoch), .. }) = record else { return None };
         (epoch.removed.contains(me) && *slot > epoch.name).then_some((epoch, record))
@@ -233,7 +256,7 @@ pub(super) fn farewell(records: &[Record<Payload>], me: ServerId) -> Option<(&Ep
 
 #[cfg(test)]
 mod tests {
-    use spec::{SessionId, Slot};
+    use spec::SessionId;
     use tokio::sync::oneshot;
 
     use super::*;

@@ -9,8 +9,8 @@ use leasehold_transport::{
     Socket,
 };
 
+use super::PAYERS;
 use super::Plan;
-use super::payers::PAYERS;
 
 /// Keys wear out so fast that they are renewed many times in a run.
 const POLICY: RekeyPolicy = RekeyPolicy {

@@ -13,7 +13,7 @@ use spec::{ServerSet, Slot};
 
 use super::card::{Card, Mail};
 use super::payments::{self, Tally};
-use super::{Plan, keys};
+use super::{PAYERS, Plan, keys};
 use crate::client::{Client, ClientError, Conversation, Link, Pending};
 use crate::clock::to_duration;
 use crate::kv::router::{Groups, Router};
@@ -21,9 +21,7 @@ use crate::members::{Contacts, Foundation};
 use crate::node::GROUP;
 use crate::rng::Rng;
 
-/// How many there are. The first one does what the servers' stewards do, and the last one what operators do.
-pub(super) const PAYERS: u8 = 6;
-/// How many groups are founded on the way, at most.
+/// How many groups that were founded on the way there are at once, at most.
 const FOUNDED_MAX: usize = 2;
 /// How many servers have such a group at least: with fewer, a disk that is lost may have held what nobody else knows.
 const VOTERS_MIN: u8 = 3;
@@ -63,6 +61,10 @@ impl Groups for Shards {
 
     fn unexpected() -> ClientError {
         panic!("the store has said something that is no answer")
+    }
+
+    fn is_removed(error: &ClientError) -> bool {
+        Client::is_removed(error)
     }
 }
 
@@ -180,7 +182,7 @@ impl Payer {
     }
 }
 
-/// Founds groups at some of the servers, and lets others take their places.
+/// Founds groups at some of the servers, lets others take their places, and removes the groups again.
 async fn operate(client: Client, router: Router<Shards>, mut rng: Rng, tally: Tally) {
     let founders = router.groups().len();
     loop {
@@ -195,8 +197,13 @@ async fn operate(client: Client, router: Router<Shards>, mut rng: Rng, tally: Ta
             }
             continue;
         }
-        let group = founders + usize::try_from(rng.below(FOUNDED_MAX as u64)).unwrap_or(0);
-        let client = client.in_group(u16::try_from(group + 1).unwrap_or(u16::MAX));
+        let place = founders + usize::try_from(rng.below(FOUNDED_MAX as u64)).unwrap_or(0);
+        let Some(group) = router.groups().into_iter().nth(place) else { continue };
+        if rng.percent(40) {
+            payments::remove(&router, group, &tally).await;
+            continue;
+        }
+        let client = client.in_group(group + 1);
         let Ok(members) = client.members().await else { continue };
         let voters = some_of(servers.without(members.epoch.removed), &mut rng);
         let change = members.change(voters, ServerSet::EMPTY, Contacts::new(), rng.next_u64());

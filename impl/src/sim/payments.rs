@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use spec::shard::{GroupId, Move};
+use spec::shard::{DIRECTORY, GroupId, Move};
 
 use crate::kv::router::{Groups, Router, Scan};
 use crate::kv::{Action, Change, Condition, Entry, Guard, Outcome, Question, Reply, Step, partition_of};
@@ -26,6 +26,8 @@ pub(crate) struct Counts {
     pub(crate) moves: u64,
     /// How many groups were founded.
     pub(crate) founded: u64,
+    /// How many were removed.
+    pub(crate) removed: u64,
     /// How often the members of one have changed.
     pub(crate) changes: u64,
     /// How often somebody has seen all the money.
@@ -146,9 +148,8 @@ impl<G: Groups> Client<G> {
             let Ok(owners) = self.router.partitions().await else { continue };
             let partition = partition_of(&self.account(), self.groups);
             let from = owners[usize::from(partition)];
-            let groups = u16::try_from(self.router.groups().len()).unwrap_or(u16::MAX);
-            let others = self.rng.below(u64::from(groups) - 1);
-            let to = (from + 1 + u16::try_from(others).unwrap_or(0)) % groups;
+            let others: Vec<_> = self.router.groups().into_iter().filter(|&group| group != from).collect();
+            let to = others[usize::try_from(self.rng.below(others.len() as u64)).unwrap_or(0)];
             if let Ok(true) = self.router.move_partitions(&[partition], Move { from, to }).await {
                 self.tally.with(|counts| counts.moves += 1);
             }
@@ -158,6 +159,16 @@ impl<G: Groups> Client<G> {
     fn account(&mut self) -> Vec<u8> {
         format!("account {}", self.rng.below(ACCOUNTS)).into()
     }
+}
+
+/// Empties a group and removes it, while others go on moving partitions there.
+pub(crate) async fn remove<G: Groups>(router: &Router<G>, group: GroupId, tally: &Tally) {
+    while !matches!(router.remove(group).await, Ok(true)) {
+        let Ok(owners) = router.partitions().await else { continue };
+        let own: Vec<_> = (0..).zip(owners).filter(|&(_, owner)| owner == group).map(|(it, _)| it).collect();
+        let _ = router.move_partitions(&own, Move { from: group, to: DIRECTORY }).await;
+    }
+    tally.with(|counts| counts.removed += 1);
 }
 
 /// Ends what clients have left, as the servers' stewards do.

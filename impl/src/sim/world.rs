@@ -16,16 +16,16 @@ use super::hardware::{DRIFT_PPM, Hardware, SimClock, SimDisk, SimNetwork};
 use super::judge::{Judge, Ledger};
 use super::keys::{self, Keys};
 use super::links::Links;
-use super::payers::{PAYERS, Payer};
+use super::payers::Payer;
 use super::payments::{self, Tally};
 use super::program::Program;
 use super::trace::{Event, Trace};
 use super::votes::Votes;
-use super::{Findings, Plan};
+use super::{Findings, PAYERS, Plan};
 use crate::clock::{NANOS_PER_MILLI, millis};
 use crate::config::NodeConfig;
 use crate::generation::Generation;
-use crate::kv::Store;
+use crate::kv::{GROUPS_MAX, Store};
 use crate::node::GROUP;
 use crate::payload::Payload;
 use crate::rng::Rng;
@@ -206,6 +206,7 @@ impl World {
             self.findings.payments = counts.paid().unsigned_abs();
             (self.findings.audits, self.findings.moves) = (counts.audits, counts.moves);
             (self.findings.founded, self.findings.resettled) = (counts.founded, counts.changes);
+            self.findings.removed = counts.removed;
         });
         self.findings.faults.add(&self.links.tally);
         self.findings.excused = self.judge.borrow().excused();
@@ -539,7 +540,7 @@ impl World {
     /// Whether the servers that have a group which was founded on the way have applied the same of it.
     fn are_founded_equal(&self) -> bool {
         let processes = || self.servers.iter().filter_map(|server| server.process.as_ref());
-        (self.plan.groups()..).map_while(|group| self.voter_of(group).map(|_| group)).all(|group| {
+        (self.plan.groups()..GROUPS_MAX).filter(|&group| self.voter_of(group).is_some()).all(|group| {
             let applied: BTreeSet<_> =
                 processes().filter_map(|process| Some(process.replica(group)?.applied())).collect();
             applied.len() == 1
@@ -578,7 +579,7 @@ impl World {
 
     /// What answers for the groups of the store.
     fn stores(&self) -> impl Iterator<Item = impl Fn(&[u8]) -> Vec<u8>> {
-        let machines = (GROUP + 1..).map_while(|group| self.voter_of(group)?.machine(group));
+        let machines = (GROUP + 1..GROUPS_MAX).filter_map(|group| self.voter_of(group)?.machine(group));
         machines.map(|machine| |question: &[u8]| machine.query(question))
     }
 

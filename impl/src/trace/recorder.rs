@@ -190,6 +190,10 @@ impl Recorder {
         self.note(&Entry::Start(Box::new(Start { group, now, config, durable })));
     }
 
+    pub(crate) fn left(&mut self, group: u16) {
+        self.note(&Entry::Left { group });
+    }
+
     /// Something has arrived that may become an input.
     pub(crate) fn arrived(&mut self, at: LocalTime) {
         self.arrived = at;

@@ -146,7 +146,16 @@ impl Life {
                 Ok(())
             }
             Entry::Input { group, time, input } => self.input(group, time, input.into_owned(), judge),
+            Entry::Left { group } => {
+                if let Some(lease) = self.groups.remove(&group).and_then(|group| group.lease) {
+                    judge.held(self.server, &lease, &self.clocks);
+                }
+                Ok(())
+            }
             Entry::Own { time } => {
+                while self.own.front().is_some_and(|(group, _)| !self.groups.contains_key(group)) {
+                    self.own.pop_front(); // The server has left that group since.
+                }
                 let Some((group, message)) = self.own.pop_front() else {
                     return fault(
                         "only messages that were sent",

@@ -116,7 +116,7 @@ impl Demo {
         watch(self)?;
         self.servers.launch(leader)?;
 
-        let added = store.add_group(None).wait().map_err(|error| kv::failure(&error))?;
+        let added = groups::add(store, None)?;
         eprintln!(
             "\nServer {leader} is back, and there is another group, {added}. Every group gets its share …"
         );

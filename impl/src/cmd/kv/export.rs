@@ -65,8 +65,8 @@ pub(super) fn export(store: &StoreClient, prefix: &[u8]) -> Result<(Vec<Slot>, b
             Err(ClientError::Forbidden) => break,
             Err(error) => return Err(failed(error)),
         };
-        if frozen.slots().len() != copies.len() {
-            return Err(Failure::runtime("keys were moved to another group during the export: export again"));
+        if !frozen.slots().keys().eq(copies.iter().map(|(group, ..)| group)) {
+            return Err(Failure::runtime("a group was added or removed during the export: export again"));
         }
         for (group, slot, copy) in &mut copies {
             *slot = copy.catch_up(frozen.slots()[group])?;

@@ -1,12 +1,12 @@
 //! `kv watch`: each change as it is learnt.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, ErrorKind, Write};
 use std::sync::mpsc::TryRecvError;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use leasehold::client::{Client, StoreClient};
+use leasehold::client::{Client, ClientError, StoreClient};
 use leasehold::exit::{Exit, Failure};
 use leasehold::kv::{Action, Change, Condition, Lifetime, Question, Step};
 use leasehold::spec::Slot;
@@ -41,6 +41,8 @@ struct Watcher<'a> {
     store: &'a StoreClient,
     wanted: &'a Wanted,
     feeds: BTreeMap<GroupId, Feed>,
+    /// The groups that were read to their ends.
+    removed: BTreeSet<GroupId>,
     printed: u64,
 }
 
@@ -104,12 +106,12 @@ impl<'a> Watcher<'a> {
             .iter()
             .zip(from)
             .map(|((group, client), first)| (*group, Feed::new(*group, client, first)));
-        Ok(Self { store, wanted, feeds: feeds.collect(), printed: 0 })
+        Ok(Self { store, wanted, feeds: feeds.collect(), removed: BTreeSet::new(), printed: 0 })
     }
 
     /// A group that is new is told from its beginning: all that it has was given to it since. Its first slot brought its members.
     fn add_groups(&mut self) {
-        for (group, client) in self.store.shards() {
+        for (group, client) in self.store.shards().filter(|(group, _)| !self.removed.contains(group)) {
             self.feeds.entry(group).or_insert_with(|| Feed::new(group, &client, Slot(2)));
         }
     }
@@ -144,11 +146,15 @@ impl<'a> Watcher<'a> {
         }
         self.add_groups();
         let before = self.printed;
+        let gone: Vec<_> = self.feeds.keys().copied().filter(|group| !slots.contains_key(group)).collect();
+        for group in gone.into_iter().filter(|&group| self.store.is_closed(group)) {
+            while self.print_next(group, self.store.timeout())? {}
+        }
         let printed = self.feeds.iter().map(|(&group, feed)| (group, feed.next_slot().0 - 1));
         let mut cuts = Cuts::after(printed.collect());
         cuts.cut(slots.iter().map(|(&group, slot)| (group, slot.0)).collect());
         while let Some(group) = cuts.next() {
-            if self.print_next(group, self.store.timeout())? {
+            if self.print_next(group, self.store.timeout())? || self.removed.contains(&group) {
                 cuts.take();
             }
         }
@@ -171,13 +177,27 @@ impl<'a> Watcher<'a> {
         }
         let next = self.next();
         let Some(feed) = self.feeds.get_mut(&group) else { return Ok(false) };
-        let (is_there, done) = feed.next_within(wait).map_err(|error| {
-            let Failure { exit, message } = failure(&error);
-            Failure::new(exit, format!("{message}. Resume with --from {next}"))
-        })?;
+        let (is_there, done) = match feed.next_within(wait) {
+            Ok(next) => next,
+            Err(ClientError::Removed(last)) if feed.next_slot() > last => {
+                self.feeds.remove(&group);
+                self.removed.insert(group);
+                return Ok(false);
+            }
+            Err(ClientError::Removed(_)) => {
+                let message = format!(
+                    "group {group} was removed before all its changes were read: read the state afresh, and watch from there on"
+                );
+                return Err(Failure::runtime(message).into());
+            }
+            Err(error) => {
+                let Failure { exit, message } = failure(&error);
+                return Err(Failure::new(exit, format!("{message}. Resume with --from {next}")).into());
+            }
+        };
         if let Some(Done { slot, change, is_move: false }) = done {
             for mut line in lines(slot, &change, &self.wanted.prefix) {
-                if self.feeds.len() > 1 {
+                if self.feeds.len() + self.removed.len() > 1 {
                     line["group"] = group.into();
                 }
                 print(&line)?;
@@ -228,7 +248,12 @@ fn lines(slot: Slot, change: &Change, prefix: &[u8]) -> Vec<Value> {
                 .map(|key| line("expire", key, &[]).into())
                 .collect();
         }
-        Change::Prepare(_) | Change::End { .. } | Change::Forget(_) | Change::Found { .. } => {
+        Change::Prepare(_)
+        | Change::End { .. }
+        | Change::Forget(_)
+        | Change::Found { .. }
+        | Change::Close(_)
+        | Change::Remove { .. } => {
             return Vec::new();
         } // A feed tells what they come to.
         Change::Transaction { guards, steps } => {

@@ -21,6 +21,7 @@ enum Failed {
     /// It may have been carried out, or may be later.
     Unknown,
     Late,
+    Removed,
 }
 
 /// A request that is on its way.
@@ -37,6 +38,12 @@ struct World {
     stores: Vec<(Store, u64)>,
     under_way: Vec<Request>,
     pauses: Vec<oneshot::Sender<()>>,
+}
+
+impl World {
+    fn is_removed(&self, group: GroupId) -> bool {
+        self.stores[0].0.removed().iter().any(|&(other, _)| other == group)
+    }
 }
 
 #[derive(Clone)]
@@ -72,6 +79,9 @@ impl Simulated {
             let Request { group, bytes, done, is_change } = world.under_way.swap_remove(at);
             if loses && rng.percent(1) {
                 return; // The client will be told that the outcome is unknown.
+            }
+            if world.is_removed(group) {
+                return drop(done.send(Err(Failed::Removed)));
             }
             let (store, slot) = &mut world.stores[usize::from(group)];
             let answer = if is_change {
@@ -116,6 +126,10 @@ impl Groups for Simulated {
     fn unexpected() -> Failed {
         panic!("the store has said something that is no answer")
     }
+
+    fn is_removed(error: &Failed) -> bool {
+        *error == Failed::Removed
+    }
 }
 
 fn place(rng: &mut Rng, length: usize) -> usize {
@@ -124,7 +138,7 @@ fn place(rng: &mut Rng, length: usize) -> usize {
 
 type Task = Pin<Box<dyn Future<Output = ()>>>;
 
-fn run(seed: u64) -> (i64, u64) {
+fn run(seed: u64) -> (i64, u64, u64) {
     let (mut rng, groups, tally) = (Rng::seeded(seed), Simulated::new(), Tally::default());
     let router = || Router::new(groups.clone(), GROUPS);
     let mut begun = 0;
@@ -135,7 +149,14 @@ fn run(seed: u64) -> (i64, u64) {
         Box::pin(client.work(begun))
     };
     let mut tasks: Vec<Task> = (0..5).map(|_| begin(&mut rng)).collect();
-    for _ in 0..6_000 {
+    for step in 0..6_000 {
+        if step % 1_000 == 999 && seed % 2 == 1 {
+            let (router, tally) = (router(), tally.clone());
+            tasks[0] = Box::pin(async move {
+                payments::remove(&router, 1, &tally).await;
+                std::future::pending::<()>().await;
+            });
+        }
         let at = place(&mut rng, tasks.len());
         if rng.below(200) == 0 {
             tasks[at] = begin(&mut rng); // It dies, and another one comes.
@@ -157,11 +178,12 @@ fn run(seed: u64) -> (i64, u64) {
         }
     });
     groups.world(|world| {
-        let stores = || world.stores.iter().map(|(store, _)| |question: &[u8]| store.query(question));
+        let there = || (0..).zip(&world.stores).filter(|&(group, _)| !world.is_removed(group));
+        let stores = || there().map(|(_, (store, _))| |question: &[u8]| store.query(question));
         assert!(stores().all(payments::is_settled));
         payments::check(stores(), &tally).unwrap();
     });
-    tally.with(|counts| (counts.paid(), counts.moves))
+    tally.with(|counts| (counts.paid(), counts.moves, counts.removed.min(1)))
 }
 
 /// Runs something to its end, without faults.
@@ -175,12 +197,58 @@ fn finish(groups: &Simulated, rng: &mut Rng, future: impl Future<Output = ()>) {
 #[test]
 fn money_is_neither_made_nor_lost_while_clients_die_and_keys_move() {
     let seeds = std::env::var("SEEDS").map_or(100, |seeds| seeds.parse().unwrap());
-    let (mut paid, mut moved) = (0, 0);
+    let (mut paid, mut moved, mut removed) = (0, 0, 0);
     for seed in 0..seeds {
         let run = std::panic::catch_unwind(|| run(seed));
-        let (of_run, moves) = run.unwrap_or_else(|_| panic!("seed {seed}"));
+        let (of_run, moves, removals) = run.unwrap_or_else(|_| panic!("seed {seed}"));
         paid += of_run;
         moved += moves;
+        removed += removals;
     }
     assert!(paid > 2_000 && moved > 100, "{paid} payments, {moved} partitions moved");
+    assert!(removed > 10, "{removed} groups removed");
+}
+
+/// Has group 1 commit a transaction whose client dies before group 2 hears of it. Returns the key that group 2 is to set to 1.
+async fn half_finished(router: &Router<Simulated>) -> Vec<u8> {
+    let key = |group| (0..).map(|byte| vec![byte]).find(|key| router.group_of(key) == group).unwrap();
+    let part =
+        |group| (group, Prepare { steps: vec![Step::new(key(group), Action::Add(1))], ..Prepare::default() });
+    let Prepared { id, .. } = router.prepare(vec![part(1), part(2)]).await.unwrap().ok().unwrap();
+    assert_eq!(router.end(1, id, true, id.slot).await, Ok(true));
+    key(2)
+}
+
+#[test]
+fn a_group_is_removed_only_when_it_is_empty_and_nobody_waits_for_its_decisions() {
+    let groups = Simulated::new();
+    let router = Router::new(groups.clone(), GROUPS);
+    finish(&groups, &mut Rng::seeded(1), async {
+        let key = half_finished(&router).await;
+        assert_eq!(router.remove(1).await, Ok(false));
+        let all: Vec<_> = (1..partitions(GROUPS)).step_by(GROUPS.into()).collect();
+        assert_eq!(router.move_partitions(&all, Move { from: 1, to: 0 }).await, Ok(true));
+        assert_eq!(router.remove(1).await, Err(Failed::Late));
+        assert_eq!(router.move_partitions(&all, Move { from: 0, to: 1 }).await, Ok(false), "it is closed");
+        assert_eq!(router.ask(Question::Get { key }).await, Ok(Reply::Found("1".into())));
+        assert_eq!(router.remove(1).await, Ok(true));
+    });
+    groups.world(|world| {
+        let (directory, mut restored) = (&world.stores[0].0, Store::shard(0, GROUPS));
+        restored.restore(&directory.snapshot().unwrap()).unwrap();
+        assert_eq!(restored.sharing, directory.sharing);
+    });
+}
+
+#[test]
+fn a_steward_that_has_not_heard_of_the_coordinator_aborts_nothing_that_was_committed() {
+    let groups = Simulated::new();
+    let (router, steward) = (Router::new(groups.clone(), GROUPS), Router::new(groups.clone(), 1));
+    finish(&groups, &mut Rng::seeded(1), async {
+        let (key, mut known) = (half_finished(&router).await, BTreeSet::new());
+        for _ in 0..2 {
+            steward.tend(2, &mut known).await.unwrap();
+        }
+        assert_eq!(router.ask(Question::Get { key }).await, Ok(Reply::Found("1".into())));
+    });
 }
