@@ -39,7 +39,11 @@ pub use crate::wire::GROUP;
 /// How often what is shown is brought up to date, at most; beats see to it that it is about as often at least.
 const PUBLISH_INTERVAL: Span = millis(100);
 
-type NodeServer<S> = Server<BootClock, Log, Udp, S>;
+/// Boxed, so that the server is compiled once, here, and not again in every program that embeds one.
+type Machine = Box<dyn StateMachine + Send>;
+/// Makes the empty state machine of a group; none if the program has no more.
+type Machines = Box<dyn FnMut(u16) -> Option<Machine> + Send>;
+type NodeServer = Server<BootClock, Log, Udp, Machine>;
 
 /// Why a node could not start. Nothing was sent.
 #[derive(Debug, Error)]
@@ -229,8 +233,13 @@ impl Node {
         if config.groups != 1 {
             return Err(StartError::OneMachine(config.groups));
         }
-        let mut machine = Some(machine);
-        Self::start_with_machines(config, move |_| machine.take(), notify)
+        let mut machine: Option<Machine> = Some(Box::new(machine));
+        Self::start_with_machines(
+            config,
+            TypeId::of::<S>(),
+            Box::new(move |_| machine.take()),
+            Box::new(notify),
+        )
     }
 
     /// Like [`Node::start_with`], with a state machine for each of the groups that the configuration asks for. They share
@@ -246,21 +255,21 @@ impl Node {
     where
         S: StateMachine + Send + 'static,
     {
-        Self::start_with_machines(config, move |group| Some(machine(group)), notify)
+        let machines: Machines = Box::new(move |group| Some(Box::new(machine(group))));
+        Self::start_with_machines(config, TypeId::of::<S>(), machines, Box::new(notify))
     }
 
     /// `machine` has one for each group of the configuration at least.
-    fn start_with_machines<S>(
+    fn start_with_machines(
         config: &NodeConfig,
-        mut machine: impl FnMut(u16) -> Option<S> + Send + 'static,
-        mut notify: impl FnMut(&Notice) + Send + 'static,
-    ) -> Result<Self, StartError>
-    where
-        S: StateMachine + Send + 'static,
-    {
+        kind: TypeId,
+        mut machine: Machines,
+        mut notify: Box<dyn FnMut(&Notice) + Send>,
+    ) -> Result<Self, StartError> {
+        let is_store = kind == TypeId::of::<Store>();
         let Plan { protocol, bind, credentials, redis } = Plan::of(config)?;
         let needs_store = redis.is_some() || config.page_store.is_some();
-        if needs_store && TypeId::of::<S>() != TypeId::of::<Store>() {
+        if needs_store && !is_store {
             return Err(StartError::NotTheStore);
         }
         let identity = wal::Identity { cluster: config.cluster, server: config.server };
@@ -289,7 +298,7 @@ impl Node {
         let store = Router::new(handle.clone(), config.groups);
         let page = Page::start(config, Arc::clone(&board), &store)?;
         let redis = redis.map(|redis| redis.start(config, store.clone())).transpose()?;
-        let steward = (TypeId::of::<S>() == TypeId::of::<Store>()).then_some(store);
+        let steward = is_store.then_some(store);
         log.write_behind(move || woken.wake()).map_err(StartError::Thread)?;
 
         opened.torn.into_iter().for_each(|torn| notify(&Notice::TornTail(torn)));
@@ -310,7 +319,7 @@ impl Node {
             server.add_group(group, protocol.clone(), records, machine)?;
         }
         server.tell_peers();
-        let mut founder = Founder { protocol, records, machine: Box::new(machine), steward };
+        let mut founder = Founder { protocol, records, machine, steward };
         // Those that are known already: the program may ask for them as soon as this returns.
         founder.found(&mut server)?.iter().for_each(&mut notify);
         if let Some(page) = &page {
@@ -398,18 +407,18 @@ impl Drop for Node {
 }
 
 /// What a server needs to begin groups while it runs.
-struct Founder<S> {
+struct Founder {
     protocol: Config,
     /// What its log has of groups that are not in the configuration.
     records: BTreeMap<u16, Vec<Record<Payload>>>,
-    machine: Box<dyn FnMut(u16) -> Option<S> + Send>,
+    machine: Machines,
     /// For the key-value store, whose groups need somebody who looks after them once there are several.
     steward: Option<Router<Handle>>,
 }
 
-impl<S: StateMachine> Founder<S> {
+impl Founder {
     /// Begins the groups that were founded. What is to be said of it, if anything.
-    fn found(&mut self, server: &mut NodeServer<S>) -> Result<Option<Notice>, GroupError> {
+    fn found(&mut self, server: &mut NodeServer) -> Result<Option<Notice>, GroupError> {
         while let Some((group, foundation)) = server.next_founded(|group| self.records.contains_key(&group)) {
             let Some(machine) = (self.machine)(group) else { break }; // The program around this server has one machine.
             let records = self.records.remove(&group).unwrap_or_default();
@@ -423,9 +432,9 @@ impl<S: StateMachine> Founder<S> {
     }
 }
 
-fn run<S: StateMachine>(
-    mut server: NodeServer<S>,
-    mut founder: Founder<S>,
+fn run(
+    mut server: NodeServer,
+    mut founder: Founder,
     mut names: Names,
     orders: &Receiver<Order>,
     board: &LatestReport,
@@ -472,7 +481,7 @@ fn run<S: StateMachine>(
     }
 }
 
-fn carry_out<S: StateMachine>(server: &mut NodeServer<S>, order: Order) {
+fn carry_out(server: &mut NodeServer, order: Order) {
     // Whoever asked may have stopped waiting; that is theirs to decide.
     match order {
         Order::Propose(group, value, done) => server.propose(group, value, done),

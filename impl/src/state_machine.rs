@@ -128,8 +128,7 @@ pub trait StateMachine {
     }
 }
 
-/// Machines of several kinds, one for each group.
-impl StateMachine for Box<dyn StateMachine> {
+impl<S: StateMachine + ?Sized> StateMachine for Box<S> {
     fn apply(&mut self, slot: Slot, update: &[u8]) -> Vec<u8> {
         (**self).apply(slot, update)
     }
