@@ -1,7 +1,8 @@
 //! Zbikowski, Zanella and McElroy, *Paxos Made Experimentally*, Figures 1 to 9: the latency of each of 100 operations on a hash
 //! table of five partitions, each a Paxos group of its own on every node, for 3, 7 and 15 nodes and 1, 2 and 4 clients.
 //!
-//! Here the partitions are groups of one node (`groups = 5`), over one log and one socket; a key's hash says which it belongs to.
+//! A sixth group, the directory, is the paper's top level. Each figure is measured twice: with clients that ask the directory before
+//! every operation, as the paper's go through its top level, and with clients that remember what it said, as ours usually do.
 
 use std::sync::Barrier;
 use std::thread;
@@ -9,15 +10,19 @@ use std::time::{Duration, Instant};
 
 use leasehold::client::{Client, ClientError, Destination, StoreClient};
 use leasehold::exit::Failure;
+use leasehold::spec::shard::{DIRECTORY, Move};
 
 use super::Figure;
-use super::lab::{Lab, colour_of};
+use super::lab::Lab;
 use super::table::{Table, row, short};
-use crate::plot::{Axis, Mark, Plot, Series, Size};
+use crate::plot::{Axis, Colour, Mark, Plot, Series, Size};
 
 const PARTITIONS: u16 = 5;
 /// How long an operation may take before it counts as lost.
 const PUT_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// Whether clients ask the directory before every operation, and how that is shown.
+const WAYS: [(bool, &str, Colour); 2] = [(true, "asked", Colour::Orange), (false, "cached", Colour::Blue)];
 
 /// The latencies of one client's operations, in milliseconds, in order; none of one that was lost.
 type Trials = Vec<Option<f64>>;
@@ -25,57 +30,62 @@ type Trials = Vec<Option<f64>>;
 /// Figures 1 to 9.
 pub(super) fn operations(lab: &Lab) -> Result<Vec<Figure>, Failure> {
     let trials: u32 = if lab.is_quick() { 20 } else { 100 };
-    let mut data = Table::new(&["nodes", "clients", "client", "trial", "latency_ms"]);
-    let mut beside =
-        Table::new(&["figure", "nodes", "clients", "puts", "lost", "mean ms", "median ms", "slowest ms"]);
-    let (mut measured, mut means) = (Vec::new(), Vec::new());
-    for (row, nodes) in [3_u8, 7, 15].into_iter().enumerate() {
-        let cluster = lab.start(nodes, &format!("groups = {PARTITIONS}\n"))?;
+    let mut data = Table::new(&["nodes", "clients", "directory", "client", "trial", "latency_ms"]);
+    let mut beside = Table::new(&[
+        "figure",
+        "nodes",
+        "clients",
+        "directory",
+        "lost",
+        "mean ms",
+        "median ms",
+        "slowest ms",
+    ]);
+    let (mut measured, mut means, mut lost) = (Vec::new(), [Vec::new(), Vec::new()], 0);
+    for nodes in [3_u8, 7, 15] {
+        let cluster = lab.start(nodes, &format!("groups = {}\n", PARTITIONS + 1))?;
         let destination = cluster.destination()?;
-        for (column, clients) in [1_usize, 2, 4].into_iter().enumerate() {
-            let number = 3 * row + column + 1;
-            let of_clients = push(&destination, clients, trials)?;
-            for (client, latencies) in of_clients.iter().enumerate() {
-                for (trial, latency) in (1_usize..).zip(latencies) {
-                    data.push(row![nodes, clients, client + 1, trial, latency.unwrap_or(f64::NAN)]);
+        empty_directory(&destination).map_err(Failure::runtime)?;
+        for clients in [1_usize, 2, 4] {
+            let (figure, mut runs) = (format!("Figure {}", measured.len() + 1), Vec::new());
+            for ((asks, way, _), means) in WAYS.into_iter().zip(&mut means) {
+                let of_clients = push(&destination, clients, trials, asks)?;
+                for (client, latencies) in (1_usize..).zip(&of_clients) {
+                    for (trial, latency) in (1_usize..).zip(latencies) {
+                        data.push(row![nodes, clients, way, client, trial, latency.unwrap_or(f64::NAN)]);
+                    }
                 }
+                let mut all: Vec<f64> = of_clients.iter().flatten().copied().flatten().collect();
+                all.sort_by(f64::total_cmp);
+                let missing = of_clients.iter().map(Vec::len).sum::<usize>() - all.len();
+                #[expect(clippy::cast_precision_loss, reason = "there are a few hundred")]
+                let mean = all.iter().sum::<f64>() / all.len().max(1) as f64;
+                let [median, slowest] =
+                    [all.get(all.len() / 2), all.last()].map(|ms| *ms.unwrap_or(&f64::NAN));
+                beside.push(row![figure.clone(), nodes, clients, way, missing, mean, median, slowest]);
+                means.push(mean);
+                lost += missing;
+                runs.push(of_clients);
             }
-            let mut all: Vec<f64> = of_clients.iter().flatten().copied().flatten().collect();
-            all.sort_by(f64::total_cmp);
-            let puts = of_clients.iter().map(Vec::len).sum::<usize>();
-            let lost = puts - all.len();
-            #[expect(clippy::cast_precision_loss, reason = "there are a few hundred")]
-            let mean = all.iter().sum::<f64>() / all.len().max(1) as f64;
-            let (median, slowest) = (all.get(all.len() / 2), all.last());
-            beside.push(row![
-                format!("Figure {number}"),
-                nodes,
-                clients,
-                puts,
-                lost,
-                mean,
-                median.copied().unwrap_or(f64::NAN),
-                slowest.copied().unwrap_or(f64::NAN)
-            ]);
-            means.push(mean);
-            measured.push((number, nodes, clients, mean, lost, of_clients));
+            let plural = if clients == 1 { "" } else { "s" };
+            measured.push((format!("{figure}: {nodes} nodes, {clients} client{plural}"), runs));
         }
     }
-    let lost: usize = measured.iter().map(|row| row.4).sum();
-    let exceptions = exceptions(&means);
+    let exceptions = exceptions(&means[0]);
+    let [asked, cached] = means.map(|means| format!("{} ms to {} ms", short(means[0]), short(means[8])));
     let plots = plots(&measured, trials);
     Ok(vec![Figure {
         name: "000",
         title: format!("Figures 1 to 9: {trials} operations on a table of five partitions"),
         shows: format!(
-            "From 3 nodes and 1 client to 15 nodes and 4 clients the mean latency of a put goes from {} ms to {} ms, and {lost} puts \
-             were lost; the paper finds that it rises with nodes and clients but for one case, and here it does{exceptions}.",
-            short(means[0]),
-            short(means[means.len() - 1])
+            "From 3 nodes and 1 client to 15 nodes and 4 clients the mean latency of a put through the top level goes from {asked} \
+             ({cached} where clients cache it), and {lost} puts were lost; the paper finds that it rises with nodes and clients but for \
+             one case, and here it does{exceptions}."
         ),
         how: format!(
-            "Each node runs {PARTITIONS} Paxos groups, one for each partition, over one log and one socket; every client puts {trials} \
-             values of {} bytes one after the other, each into the partition that its key's hash names. A dot is a put. The paper \
+            "Each node runs the directory and {PARTITIONS} more Paxos groups, one for each partition, over one log and one socket; every \
+             client puts {trials} values of {} bytes one after the other. 'Asked': it first reads from the directory where the keys are; \
+             'cached': it remembers that. A dot is a put. The paper \
              gives its latencies in plots only; it ran in an interpreted language on as many workstations as nodes, and lost operations now and then. \
              Here all nodes share 2 CPUs and one disk.",
             benches::VALUE_BYTES
@@ -86,28 +96,27 @@ pub(super) fn operations(lab: &Lab) -> Result<Vec<Figure>, Failure> {
     }])
 }
 
-/// A figure's number, nodes, clients, mean, puts that were lost, and all of them.
-type Measured = (usize, u8, usize, f64, usize, Vec<Trials>);
+/// A figure's title, and the trials of every client for each of the [`WAYS`].
+type Measured = (String, Vec<Vec<Trials>>);
 
 fn plots(measured: &[Measured], trials: u32) -> Vec<Plot> {
-    let all = || measured.iter().flat_map(|row| row.5.iter().flatten()).copied().flatten();
+    let all = || measured.iter().flat_map(|(_, runs)| runs.iter().flatten().flatten()).copied().flatten();
     let (least, most) = (all().fold(f64::MAX, f64::min), all().fold(0.0, f64::max));
-    let plot = |(number, nodes, clients, mean, _, of_clients): &Measured| {
-        let points = of_clients
-            .iter()
-            .flat_map(|latencies| (1..=trials).zip(latencies))
-            .filter_map(|(trial, latency)| latency.map(|ms| (f64::from(trial), ms)));
+    let plot = |(title, runs): &Measured| {
+        let series = WAYS.into_iter().zip(runs).map(|((_, way, colour), of_clients)| {
+            let points = of_clients
+                .iter()
+                .flat_map(|latencies| (1..=trials).zip(latencies))
+                .filter_map(|(trial, latency)| latency.map(|ms| (f64::from(trial), ms)));
+            Series::new(way, colour, Mark::Cloud, points.collect())
+        });
         Plot {
-            title: format!(
-                "Figure {number}: {nodes} nodes, {clients} client{}, mean {} ms",
-                if *clients == 1 { "" } else { "s" },
-                short(*mean)
-            ),
+            title: title.clone(),
             size: Size::Third,
             x: Axis::linear("trial"),
             // The same for all nine, so that they compare.
             y: Axis::log("latency, ms").reaching([least, most]),
-            series: vec![Series::new("", colour_of(*nodes), Mark::Cloud, points.collect())],
+            series: series.collect(),
             moments: Vec::new(),
         }
     };
@@ -130,7 +139,7 @@ fn exceptions(means: &[f64]) -> String {
 }
 
 /// Lets each client put its values one after the other, all clients at once.
-fn push(destination: &Destination, clients: usize, trials: u32) -> Result<Vec<Trials>, Failure> {
+fn push(destination: &Destination, clients: usize, trials: u32, asks: bool) -> Result<Vec<Trials>, Failure> {
     let start = Barrier::new(clients);
     thread::scope(|scope| {
         let run = |number: usize| {
@@ -139,7 +148,7 @@ fn push(destination: &Destination, clients: usize, trials: u32) -> Result<Vec<Tr
                 let ready = open_sessions(destination);
                 start.wait();
                 let store = ready?;
-                (0..trials).map(|trial| put(&store, number, trial)).collect()
+                (0..trials).map(|trial| put(&store, number, trial, asks)).collect()
             })
         };
         let threads: Vec<_> = (0..clients).map(run).collect();
@@ -151,24 +160,33 @@ fn push(destination: &Destination, clients: usize, trials: u32) -> Result<Vec<Tr
 /// One put into each partition, which is not measured: by then each has a leader, and knows this client.
 fn open_sessions(destination: &Destination) -> Result<StoreClient, ClientError> {
     let store = Client::connect(destination)?.with_timeout(PUT_TIMEOUT).store();
-    let mut opened = vec![false; usize::from(PARTITIONS)];
-    for number in 0_u32.. {
-        let key = format!("warm-up {number}").into_bytes();
-        let part = usize::from(leasehold::kv::partition_of(&key, PARTITIONS) % PARTITIONS);
-        if !std::mem::replace(&mut opened[part], true) {
-            store.put(&key, [b'v'; benches::VALUE_BYTES]).wait()?;
-        }
-        if opened.iter().all(|opened| *opened) {
-            break;
-        }
+    store.partitions().wait()?;
+    for group in 1..=PARTITIONS {
+        let mut keys = (0_u32..).map(|number| format!("warm-up {number}"));
+        let key = keys.find(|key| store.is_in(group, key.as_bytes())).unwrap_or_default();
+        store.put(key, [b'v'; benches::VALUE_BYTES]).wait()?;
     }
     Ok(store)
 }
 
+/// Deals the directory's own keys out to the other groups.
+fn empty_directory(destination: &Destination) -> Result<(), ClientError> {
+    let store = Client::connect(destination)?.with_timeout(PUT_TIMEOUT).store();
+    let owners = (0..).zip(store.partitions().wait()?);
+    let own: Vec<_> = owners.filter(|&(_, owner)| owner == DIRECTORY).map(|(it, _)| it).collect();
+    for (to, share) in (1..).zip(own.chunks(own.len().div_ceil(PARTITIONS.into()))) {
+        while !store.move_partitions(share.into(), Move { from: DIRECTORY, to }).wait()? {}
+    }
+    Ok(())
+}
+
 /// How long a put took; none if it was lost.
-fn put(store: &StoreClient, client: usize, trial: u32) -> Result<Option<f64>, ClientError> {
+fn put(store: &StoreClient, client: usize, trial: u32, asks: bool) -> Result<Option<f64>, ClientError> {
     let key = format!("client {client} value {trial}");
     let begun = Instant::now();
+    if asks {
+        store.partitions().wait()?;
+    }
     match store.put(key, [b'v'; benches::VALUE_BYTES]).wait() {
         Ok(()) => Ok(Some(begun.elapsed().as_secs_f64() * 1e3)),
         Err(ClientError::OutcomeUnknown(_) | ClientError::SessionLost) => Ok(None),
