@@ -12,6 +12,7 @@ mod files;
 mod judge;
 mod recorder;
 mod replay;
+mod series;
 mod shorten;
 #[cfg(test)]
 mod tests;
@@ -20,7 +21,7 @@ mod verifier;
 use std::borrow::Cow;
 
 use serde::{Deserialize, Serialize};
-use spec::{Config, Durable, Input, LocalTime, Message, Record, ServerId, Slot, Span, Timer};
+use spec::{Command, Config, Durable, Input, LocalTime, Message, Record, ServerId, Slot, Span, Timer};
 
 use crate::handlers::Replica;
 use crate::payload::Payload;
@@ -59,6 +60,8 @@ enum Entry<'a> {
     Held { group: u16, to: ServerId, message: Cow<'a, Message<Payload>>, records: u64 },
     /// The handlers are given an input.
     Input { group: u16, time: Time, input: Cow<'a, Input<Payload>> },
+    /// They are given the next message of a [`series`], at the time of the one before; a proposal has a command.
+    Next(Option<Cow<'a, Command<Payload>>>),
     /// They are given the first message of those that this server has sent to itself.
     Own { time: Time },
     /// Since the last entry, but for deliveries, the server did so much of what its handlers had listed: it appended records to the log,

@@ -40,7 +40,7 @@ pub(super) struct Deeds {
 }
 
 impl Deeds {
-    #[inline]
+    #[inline(always)]
     pub(super) fn add(&mut self, group: u16, deed: Deed<'_>) {
         let mut hasher = Folding(u64::from(self.digest) | u64::from(group) << 32);
         match deed {

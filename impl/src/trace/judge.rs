@@ -1,6 +1,6 @@
 //! What must hold between servers: one command for each slot of a group, and one holder of its lease at a time.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::BTreeMap;
 use std::fmt;
 
 use spec::{Command, LocalTime, ServerId, Slot, Span, View};
@@ -64,10 +64,13 @@ struct Tenure {
 /// What all servers have shown so far.
 #[derive(Default, Debug)]
 pub(super) struct Judge {
-    /// The command of each slot, and who had learnt it first.
-    chosen: BTreeMap<u16, HashMap<Slot, (u64, ServerId)>>,
+    /// The command of each slot, and who had learnt it first, by group and page.
+    chosen: BTreeMap<(u16, u64), Box<Page>>,
     tenures: Vec<Tenure>,
 }
+
+/// The slots that differ in their last byte only. They are learnt one after the other, so they lie together in memory.
+type Page = [Option<(u64, ServerId)>; 256];
 
 impl Judge {
     /// A server has learnt what is chosen for a slot.
@@ -79,7 +82,8 @@ impl Judge {
         server: ServerId,
     ) -> Result<(), Fault> {
         let own = hash(command);
-        let &mut (chosen, first) = self.chosen.entry(group).or_default().entry(slot).or_insert((own, server));
+        let page = self.chosen.entry((group, slot.0 >> 8)).or_insert_with(|| Box::new([None; 256]));
+        let &mut (chosen, first) = page[usize::from(slot.0.to_le_bytes()[0])].get_or_insert((own, server));
         if chosen == own {
             return Ok(());
         }
@@ -91,7 +95,7 @@ impl Judge {
 
     /// How many slots were compared.
     pub(super) fn slots(&self) -> usize {
-        self.chosen.values().map(HashMap::len).sum()
+        self.chosen.values().map(|page| page.iter().flatten().count()).sum()
     }
 
     /// How often a server came to hold a lease.

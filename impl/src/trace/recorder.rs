@@ -8,6 +8,7 @@ use spec::{Config, Delivery, Durable, Input, LocalTime, Message, Record, ServerI
 
 use super::deeds::{Deed, Deeds};
 use super::files::{FRAME_HEADER_BYTES, Out, preamble, seal};
+use super::series::Series;
 use super::{Entry, Origin, Start, State, Time, shorten};
 use crate::clock::millis;
 use crate::handlers::Replica;
@@ -17,7 +18,7 @@ use crate::storage::snapshot::Content;
 use crate::storage::{SnapshotError, Storage, StorageError, WrittenSnapshot};
 
 /// Entries are written at the latest when there are so many bytes of them,
-const FRAME_BYTES: usize = 16 << 10;
+const FRAME_BYTES: usize = 64 << 10;
 /// or have waited for so long.
 const WRITE_EVERY: Span = millis(200);
 /// A file's entries take at least so many times the bytes of the state at its head.
@@ -41,6 +42,8 @@ pub(crate) struct Recorder {
     latest: LocalTime,
     /// When the latest thing arrived that may become an input.
     arrived: LocalTime,
+    /// The input that would continue the latest one in this file.
+    expected: Option<Series>,
     /// What was done since the last entry, and what was delivered of a group that is at it.
     done: Deeds,
     delivered: Deeds,
@@ -66,6 +69,7 @@ impl Recorder {
             written: LocalTime(i64::MIN),
             latest: LocalTime(0),
             arrived: LocalTime(i64::MIN),
+            expected: None,
             done: Deeds::default(),
             delivered: Deeds::default(),
             appended: 0,
@@ -83,7 +87,7 @@ impl Recorder {
         self.write();
         let begun = self.out.begin(&self.origin, self.number).and_then(|()| self.out.write(&preamble()));
         self.note_failure(begun);
-        self.file_bytes = 0;
+        (self.file_bytes, self.expected) = (0, None);
         self.encode(&(self.origin.clone(), self.number));
         self.number += 1;
     }
@@ -202,8 +206,12 @@ impl Recorder {
     pub(crate) fn input(&mut self, group: u16, now: LocalTime, input: &Input<Payload>) {
         let time = Time { since: now - self.latest, early: (self.arrived - now).max(Span::ZERO) };
         self.latest = now;
+        let (series, command) = Series::split(group, input).unzip();
+        let expected = std::mem::replace(&mut self.expected, series.map(Series::next));
+        let is_next = series.is_some() && series == expected && [time.since, time.early] == [Span::ZERO; 2];
         match input {
             Input::Receive { from, .. } if *from == self.origin.server => self.note(&Entry::Own { time }),
+            _ if is_next => self.note(&Entry::Next(command.flatten().map(Cow::Borrowed))),
             _ => self.note(&Entry::Input { group, time, input: Cow::Borrowed(input) }),
         }
     }

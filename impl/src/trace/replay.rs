@@ -3,6 +3,7 @@
 //! What is listed must be done in its order, without gaps and without more, before the next input: but a message that waits for
 //! records is due as soon as those are durable, and not before, and what is delivered may take until the server has done all else.
 
+use std::borrow::Cow;
 use std::collections::{BTreeMap, VecDeque};
 use std::fmt::Debug;
 
@@ -13,6 +14,7 @@ use spec::{
 
 use super::deeds::{Deed, Deeds};
 use super::judge::{Clocks, Fault, Judge, Lease};
+use super::series::Series;
 use super::{Entry, Start, State, Time};
 use crate::handlers::{Replica, Rules};
 use crate::payload::Payload;
@@ -146,6 +148,14 @@ impl Life {
                 Ok(())
             }
             Entry::Input { group, time, input } => self.input(group, time, input.into_owned(), judge),
+            Entry::Next(command) => {
+                let before = self.given.as_ref().and_then(|(group, input)| Series::split(*group, input));
+                let Some((series, _)) = before else {
+                    return fault("a whole input", "it continues a series that has not begun");
+                };
+                let input = series.next().join(command.map(Cow::into_owned));
+                self.input(series.group, Time { since: Span::ZERO, early: Span::ZERO }, input, judge)
+            }
             Entry::Left { group } => {
                 if let Some(lease) = self.groups.remove(&group).and_then(|group| group.lease) {
                     judge.held(self.server, &lease, &self.clocks);

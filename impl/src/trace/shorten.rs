@@ -36,12 +36,17 @@ impl ser_flavors::Flavor for Shortening<'_> {
         Ok(())
     }
 
-    #[inline]
+    #[inline(always)]
     fn try_extend(&mut self, bytes: &[u8]) -> Result<()> {
-        match (bytes.first_chunk::<END_BYTES>(), bytes.last_chunk::<END_BYTES>()) {
-            (Some(begin), Some(end)) if bytes.len() >= LONG_BYTES => {
-                self.0.extend_from_slice(begin);
-                self.0.extend_from_slice(end);
+        match *bytes {
+            // Nearly everything is a small number, for which a call of `memcpy` would cost more than all else.
+            [a] => self.0.push(a),
+            [a, b] => self.0.extend([a, b]),
+            [a, b, c] => self.0.extend([a, b, c]),
+            [a, b, c, d] => self.0.extend([a, b, c, d]),
+            _ if bytes.len() >= LONG_BYTES => {
+                self.0.extend_from_slice(&bytes[..END_BYTES]);
+                self.0.extend_from_slice(&bytes[bytes.len() - END_BYTES..]);
             }
             _ => self.0.extend_from_slice(bytes),
         }

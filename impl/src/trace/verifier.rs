@@ -97,7 +97,7 @@ impl Verifier {
                 && let Some(entry) = frames.entry::<Entry<'_>>(&mut body)?
             {
                 match entry {
-                    Entry::Input { .. } | Entry::Own { .. } => inputs += 1,
+                    Entry::Input { .. } | Entry::Next(_) | Entry::Own { .. } => inputs += 1,
                     Entry::Clock { wall, .. } => {
                         let (first, last) = server.walls.unwrap_or((wall, wall));
                         server.walls = Some((first, last.max(wall)));
