@@ -6,7 +6,7 @@
 # network that loses datagrams, one try each; impl/examples/torture/recipes.rs is the table.
 # ci/torture.sh --minutes N [--seed N] [--faults NAME,…] [--servers N] [--groups N] [--json]: one cluster under random faults that overlap, and
 # whose kinds, lengths and pauses follow from the seed; impl/examples/torture/storm/faults.rs has them all. Every call of its clients is
-# written down, and judged for linearizability. With several groups, money goes between them while keys move, and none may be made or lost.
+# written down, and judged for linearizability. With several groups, money goes between them while keys move, and all accounts are judged together.
 #
 # --help says more. Linux, as root. What is known of whatever failed is left in target/torture.
 source "$(dirname "$0")/env.sh"

@@ -88,9 +88,6 @@ impl Storm {
         let clients = Clients::new(&destination, self.seed);
         let background = Load { seed: self.seed, ..background() };
         let (money, parts) = (Money::default(), if self.groups > 1 { &Part::ALL[..] } else { &[] });
-        if !parts.is_empty() {
-            Money::begin(&clients)?;
-        }
         let (past, until, mut histories) = scope(|scope| {
             let run = |client| {
                 let clients = &clients;
@@ -121,12 +118,9 @@ impl Storm {
             Ok::<_, Box<dyn Error>>((past?, until, histories))
         })?;
         let mut failures: Vec<_> = at_rest(servers).err().into_iter().collect();
+        let told = [&money.payments, &money.audits, &money.moves].map(|count| count.load(Ordering::Relaxed));
         if !parts.is_empty() {
-            failures.extend(Money::end(&servers.destination).err().map(|error| error.to_string()));
-            let told =
-                [&money.payments, &money.audits, &money.moves].map(|count| count.load(Ordering::Relaxed));
-            let [payments, audits, moves] = told;
-            eprintln!("{payments} payments between groups, {audits} audits, {moves} moves of keys");
+            failures.extend(money.end(&servers.destination).err().map(|error| error.to_string()));
             if told.contains(&0) {
                 failures.push("nothing was paid, audited or moved".into());
             }
@@ -148,13 +142,17 @@ impl Storm {
             failures.push(format!("what clients were told of key {key} cannot be: key-{key}.txt"));
             self.save(&format!("key-{key}.txt"), &written(calls))?;
         }
+        let verifying = Instant::now();
         if let Some(violation) = servers.verify(&self.program, &self.logs)? {
             failures.push(format!("the servers' traces, which are there: {violation}"));
         }
         let report = Report {
             seed: self.seed,
             servers: self.servers,
+            groups: self.groups,
+            money: told,
             elapsed: until,
+            verified_in: verifying.elapsed(),
             answered,
             unknown,
             void: clients.void.into_inner(),

@@ -1,20 +1,24 @@
-//! Where several groups share the keys: money that goes from one to another while keys move between groups, too. At every moment there must be
-//! as much as there was at first.
+//! Where several groups share the keys: money that goes from one to another while keys move between groups, too.
+//!
+//! This judges linearizability over many keys together. Each payer counts its payments on a key of its own, in the same transaction. So an
+//! audit, which reads all keys at once, says which payments came before it: the accounts must be just what those made of them, and none
+//! may be missing that had ended before the audit began, or before one of the others did.
 
 use std::error::Error;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Mutex, MutexGuard};
 use std::thread::sleep;
 use std::time::Duration;
 
 use leasehold::client::{Client, ClientError, Destination, StoreClient};
-use leasehold::kv::{Action, Outcome, Step};
+use leasehold::kv::{Action, Change, Condition, Guard, Outcome, Reply, Step};
 use leasehold::rng::Rng;
 use leasehold::spec::shard::{GroupId, Move, Partition};
 
 use super::clients::Clients;
 
-const ACCOUNTS: u64 = 40;
-const TOTAL: i64 = 1_000;
+const ACCOUNTS: usize = 40;
+const PAYERS: usize = 3;
 /// The longest pause between two payments, and between two moves.
 const PAUSE_MS_MAX: u64 = 50;
 /// How many partitions move at once, at most.
@@ -26,94 +30,144 @@ pub(super) struct Money {
     pub(super) payments: AtomicU64,
     pub(super) audits: AtomicU64,
     pub(super) moves: AtomicU64,
+    books: Mutex<Books>,
+}
+
+/// A number of payments for each payer.
+type Counts = [usize; PAYERS];
+
+#[derive(Clone, Copy)]
+struct Payment {
+    from: usize,
+    to: usize,
+    amount: i64,
+    /// The payments that were known to have happened when it began.
+    after: Counts,
+}
+
+#[derive(Default)]
+struct Books {
+    begun: [Vec<Payment>; PAYERS],
+    /// The payments that were acknowledged, or seen by an audit.
+    known: Counts,
+}
+
+impl Books {
+    /// Judges what an audit has read that began after so many payments.
+    fn judge(&mut self, after: Counts, counts: Counts, accounts: &[i64]) -> Result<(), String> {
+        let lacks = |earlier: &Counts| earlier.iter().zip(&counts).any(|(earlier, seen)| seen < earlier);
+        if lacks(&after) {
+            return Err(format!("an audit saw {counts:?} payments, and {after:?} had happened before"));
+        }
+        let mut expected = [0; ACCOUNTS];
+        for (begun, &count) in self.begun.iter().zip(&counts) {
+            let seen = begun.get(..count).ok_or("an audit saw more payments than were begun")?;
+            if let Some(Payment { after, .. }) = seen.last().filter(|last| lacks(&last.after)) {
+                return Err(format!("an audit saw {counts:?} payments, one of which came after {after:?}"));
+            }
+            for &Payment { from, to, amount, .. } in seen {
+                expected[from] -= amount;
+                expected[to] += amount;
+            }
+        }
+        if accounts != expected {
+            return Err(format!("after {counts:?} payments the accounts had {accounts:?}, not {expected:?}"));
+        }
+        self.known = std::array::from_fn(|payer| self.known[payer].max(counts[payer]));
+        Ok(())
+    }
 }
 
 /// What somebody does until all is over.
 #[derive(Clone, Copy)]
 pub(super) enum Part {
-    Payer,
+    Payer(usize),
     Auditor,
     Mover,
 }
 
 impl Part {
-    pub(super) const ALL: [Self; 5] = [Self::Payer, Self::Payer, Self::Payer, Self::Auditor, Self::Mover];
+    pub(super) const ALL: [Self; 5] =
+        [Self::Payer(0), Self::Payer(1), Self::Payer(2), Self::Auditor, Self::Mover];
 }
 
 impl Money {
-    /// Gives the first account everything.
-    pub(super) fn begin(clients: &Clients<'_>) -> Result<(), ClientError> {
-        let steps = vec![Step::new(account(0), Action::Add(TOTAL))];
-        store(clients)?.steps(steps).wait().map(drop)
-    }
-
     /// Plays a part until all is over.
     pub(super) fn play(&self, part: Part, clients: &Clients<'_>, seed: u64) -> Result<(), String> {
-        let store = store(clients).map_err(|error| error.to_string())?;
+        let store = Client::connect(clients.destination).map_err(|error| error.to_string())?.store();
         let mut rng = Rng::seeded(seed);
         while !clients.is_over.load(Ordering::Relaxed) {
             let (done, ended) = match part {
-                Part::Payer => (&self.payments, pay(&store, &mut rng)),
-                Part::Auditor => (&self.audits, sum(&store).map(|sum| sum == TOTAL)),
-                Part::Mover => (&self.moves, rearrange(&store, &mut rng)),
+                Part::Payer(payer) => (&self.payments, self.pay(payer, &store, &mut rng)),
+                Part::Auditor => (&self.audits, self.audit(&store).map(|()| true)),
+                Part::Mover => (&self.moves, rearrange(&store, &mut rng).map_err(Box::from)),
             };
-            match (ended, part) {
-                (Ok(true), _) => _ = done.fetch_add(1, Ordering::Relaxed),
-                (Ok(false), Part::Auditor) => return Err(self.wrong(&store)),
-                (Ok(false), _)
-                | (
-                    Err(ClientError::OutcomeUnknown(_) | ClientError::SessionLost | ClientError::NoAnswer(_)),
-                    _,
-                ) => {}
-                (Err(error), _) => return Err(error.to_string()),
+            match ended {
+                Ok(is_done) => _ = done.fetch_add(is_done.into(), Ordering::Relaxed),
+                Err(error) => match error.downcast_ref() {
+                    Some(
+                        ClientError::OutcomeUnknown(_) | ClientError::SessionLost | ClientError::NoAnswer(_),
+                    ) => {}
+                    _ => return Err(error.to_string()),
+                },
             }
             sleep(Duration::from_millis(rng.below(PAUSE_MS_MAX)));
         }
         Ok(())
     }
 
-    fn wrong(&self, store: &StoreClient) -> String {
-        let audits = self.audits.load(Ordering::Relaxed);
-        format!(
-            "after {audits} audits the accounts did not have {TOTAL} together; now they have {:?}",
-            sum(store)
-        )
+    /// The last audit.
+    pub(super) fn end(&self, destination: &Destination) -> Result<(), Box<dyn Error>> {
+        self.audit(&Client::connect(destination)?.store())
     }
 
-    /// Whether all is there at the end.
-    pub(super) fn end(destination: &Destination) -> Result<(), Box<dyn Error>> {
-        match sum(&Client::connect(destination)?.store())? {
-            TOTAL => Ok(()),
-            sum => Err(format!("the accounts have {sum} together at the end, and had {TOTAL}").into()),
+    fn books(&self) -> MutexGuard<'_, Books> {
+        self.books.lock().expect("nobody panics with them")
+    }
+
+    /// Makes the next payment, or repeats one whose outcome is unknown: its guard lets it happen once.
+    fn pay(&self, payer: usize, store: &StoreClient, rng: &mut Rng) -> Result<bool, Box<dyn Error>> {
+        let mut books = self.books();
+        let (after, number) = (books.known, books.known[payer]);
+        if books.begun[payer].len() == number {
+            let [from, to] = [(); 2].map(|()| usize::try_from(rng.below(ACCOUNTS as u64)).unwrap_or(0));
+            books.begun[payer].push(Payment { from, to, amount: 1 + rng.below(9).cast_signed(), after });
         }
+        let Payment { from, to, amount, .. } = books.begun[payer][number];
+        drop(books);
+        let condition =
+            if number == 0 { Condition::Absent } else { Condition::Equals(number.to_string().into()) };
+        let guards = vec![Guard { key: counter(payer).into(), condition }];
+        let steps = [(account(from), -amount), (account(to), amount), (counter(payer), 1)];
+        let steps = steps.map(|(key, by)| Step::new(key, Action::Add(by))).into();
+        match store.change(Change::Transaction { guards, steps }).wait()?.1 {
+            Reply::Outcomes(_) | Reply::Unmet(_) => self.books().known[payer] = number + 1,
+            reply => return Err(format!("{reply:?} is no answer to a payment").into()),
+        }
+        Ok(true)
+    }
+
+    fn audit(&self, store: &StoreClient) -> Result<(), Box<dyn Error>> {
+        let after = self.books().known;
+        let keys = (0..PAYERS).map(counter).chain((0..ACCOUNTS).map(account));
+        let mut numbers = Vec::<i64>::new();
+        for outcome in store.read(keys.map(|key| Step::new(key, Action::Get)).collect()).wait()? {
+            numbers.push(match outcome {
+                Outcome::Found(entry) => std::str::from_utf8(&entry.value)?.parse()?,
+                _ => 0,
+            });
+        }
+        let counts = std::array::from_fn(|payer| usize::try_from(numbers[payer]).unwrap_or(usize::MAX));
+        Ok(self.books().judge(after, counts, &numbers[PAYERS..])?)
     }
 }
 
-fn store(clients: &Clients<'_>) -> Result<StoreClient, ClientError> {
-    Ok(Client::connect(clients.destination)?.store())
-}
-
-fn account(number: u64) -> String {
+fn account(number: usize) -> String {
     format!("account-{number}")
 }
 
-fn pay(store: &StoreClient, rng: &mut Rng) -> Result<bool, ClientError> {
-    let (from, to, amount) = (rng.below(ACCOUNTS), rng.below(ACCOUNTS), 1 + rng.below(9));
-    let amount = i64::try_from(amount).unwrap_or(1);
-    let steps =
-        vec![Step::new(account(from), Action::Add(-amount)), Step::new(account(to), Action::Add(amount))];
-    store.steps(steps).wait().map(|_| true)
-}
-
-/// What all accounts have together at one moment.
-fn sum(store: &StoreClient) -> Result<i64, ClientError> {
-    let outcomes =
-        store.read((0..ACCOUNTS).map(|number| Step::new(account(number), Action::Get)).collect()).wait()?;
-    let amount = |outcome: &Outcome| match outcome {
-        Outcome::Found(entry) => std::str::from_utf8(&entry.value).ok()?.parse::<i64>().ok(),
-        _ => None,
-    };
-    Ok(outcomes.iter().filter_map(amount).sum())
+fn counter(payer: usize) -> String {
+    format!("payer-{payer}")
 }
 
 /// Takes some partitions from one group to another. Whether it did.
@@ -132,4 +186,24 @@ fn rearrange(store: &StoreClient, rng: &mut Rng) -> Result<bool, ClientError> {
     let begin = usize::try_from(rng.below((of_group.len() - count + 1) as u64)).unwrap_or(0);
     of_group = of_group[begin..begin + count].to_vec();
     store.move_partitions(of_group, Move { from, to }).wait()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_audit_that_is_stale_out_of_order_or_sees_half_a_payment_is_found() {
+        let judge = |after, counts, first: [i64; 2]| {
+            let paid = |after| vec![Payment { from: 0, to: 1, amount: 5, after }];
+            let mut books = Books { begun: [paid([0; 3]), paid([1, 0, 0]), Vec::new()], known: after };
+            books.judge(after, counts, &[&first[..], &[0; ACCOUNTS - 2]].concat())
+        };
+        assert_eq!(judge([1, 0, 0], [1, 0, 0], [-5, 5]), Ok(()));
+        assert_eq!(judge([1, 0, 0], [1, 1, 0], [-10, 10]), Ok(()));
+        assert!(judge([1, 0, 0], [0, 0, 0], [0, 0]).is_err(), "stale");
+        assert!(judge([0, 0, 0], [0, 1, 0], [-5, 5]).is_err(), "the later one without the earlier");
+        assert!(judge([0, 0, 0], [1, 0, 0], [-5, 0]).is_err(), "half");
+        assert!(judge([0, 0, 0], [2, 0, 0], [-10, 10]).is_err(), "twice");
+    }
 }

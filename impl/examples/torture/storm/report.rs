@@ -14,7 +14,12 @@ use crate::report::{JSON_SCHEMA, millis};
 pub(crate) struct Report {
     pub(super) seed: u64,
     pub(super) servers: u8,
+    pub(super) groups: u16,
+    /// Payments between groups, audits, and moves of keys.
+    pub(super) money: [u64; 3],
     pub(super) elapsed: Duration,
+    /// How long the replay of all traces took.
+    pub(super) verified_in: Duration,
     /// Calls that had an answer.
     pub(super) answered: usize,
     /// Updates that may or may not have happened.
@@ -89,7 +94,12 @@ impl Report {
             "command": "torture",
             "seed": self.seed,
             "servers": self.servers,
+            "groups": self.groups,
+            "payments": self.money[0],
+            "audits": self.money[1],
+            "moves": self.money[2],
             "seconds": self.elapsed.as_secs(),
+            "verify_seconds": self.verified_in.as_secs(),
             "answered": self.answered,
             "unknown": self.unknown,
             "void": self.void,
@@ -130,6 +140,9 @@ impl Report {
             self.elapsed.as_secs(),
             millis(BUDGET),
         )?;
+        if let (groups @ 2.., [payments, audits, moves]) = (self.groups, self.money) {
+            writeln!(out, "{groups} groups: {payments} payments, {audits} audits, {moves} moves of keys")?;
+        }
         self.failures().try_for_each(|failure| writeln!(out, "FAILED: {failure}"))
     }
 }
