@@ -1,6 +1,6 @@
 //! What a group is for: its state machine, the results of its sessions, and the clients that wait for an answer.
 //!
-//! What the handlers deliver is listed, and done in its order once messages and records are on their way (`settle`): others wait for
+//! What the handlers deliver is listed, and done in its order once messages and records are on their way (`deliver_listed`): others wait for
 //! those, and nothing waits for this but the clients.
 
 pub(crate) mod change_feed;
@@ -231,7 +231,7 @@ impl<S: StateMachine> Host<S> {
         self.last_read
     }
 
-    /// Lists what handlers deliver, for [`Self::settle`].
+    /// Lists what handlers deliver, for [`Self::deliver_listed`].
     pub(crate) fn list(&mut self, delivery: Delivery<Payload>) {
         self.listed.push(delivery);
     }
@@ -240,7 +240,7 @@ impl<S: StateMachine> Host<S> {
     ///
     /// # Errors
     /// If the state machine does not take a snapshot.
-    pub(crate) fn settle(
+    pub(crate) fn deliver_listed(
         &mut self,
         replica: &Replica,
         now: LocalTime,

@@ -103,6 +103,9 @@
 //! 8. `host.rs`: the state machine applies it, and the client's answer is made;
 //! 9. `server/endpoint.rs`, and `socket.rs` again: the answer leaves.
 //!
+//! **To follow a start**, after a crash or not: `start_with_machines` in `node.rs`; `storage/wal/replay.rs` reads the log; `begin_group` in
+//! `server.rs` has `storage/checkpoint.rs` add snapshot and records up; `Replica::start` of `spec` begins as a follower.
+//!
 //! Where several groups share the key-value store, `kv/router.rs` finds the one to ask, and `kv/transaction.rs` does what they do together.
 
 mod byte_string;

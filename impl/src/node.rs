@@ -277,7 +277,7 @@ impl Node {
             notify(&Notice::Insecure);
         }
         let (mut log, opened) = Log::open(&config.data, identity)?;
-        wal::hold_to(&config.data, config.settings(), &opened.records)?;
+        wal::check_settings(&config.data, config.settings(), &opened.records)?;
         let board = Arc::new(LatestReport::default());
         let setup = Setup {
             cluster: config.cluster,
@@ -318,7 +318,7 @@ impl Node {
             let machine = machine(group).ok_or(StartError::OneMachine(config.groups))?;
             server.add_group(group, protocol.clone(), records, machine)?;
         }
-        server.tell_peers();
+        server.begin_heartbeats();
         let mut founder = Founder { protocol, records, machine, steward };
         // Those that are known already: the program may ask for them as soon as this returns.
         founder.found(&mut server)?.iter().for_each(&mut notify);

@@ -209,7 +209,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
     }
 
     /// From now on tells the other servers how this one is, a few times a second, so that each knows all.
-    pub fn tell_peers(&mut self) {
+    pub fn begin_heartbeats(&mut self) {
         self.peers.begin_heartbeats(self.clock.now());
     }
 
@@ -365,7 +365,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         self.io.step(&mut group, Input::Doubt(self.peers.doubted()), now);
         self.groups.insert(id, group);
         self.elsewhere.remove(&id); // What the program had asked there, it is told, may be applied.
-        self.settle()?;
+        self.apply_and_reply()?;
         Ok(())
     }
 
@@ -406,7 +406,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         self.flush();
         // Before anybody here is answered: the other servers wait for what these records promise, and more clients for them.
         self.sync()?;
-        self.settle()?;
+        self.apply_and_reply()?;
         self.compare_states()?;
         self.leave_groups();
         self.begin_snapshots();
@@ -806,11 +806,11 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
     }
 
     /// Applies what is committed and answers who waits.
-    fn settle(&mut self) -> Result<(), NotASnapshot> {
+    fn apply_and_reply(&mut self) -> Result<(), NotASnapshot> {
         self.follow_members();
         let now = self.clock.now();
         for Group { host, replica, .. } in self.groups.values_mut() {
-            host.settle(replica, now, &mut self.replies, self.io.recorder())?;
+            host.deliver_listed(replica, now, &mut self.replies, self.io.recorder())?;
         }
         for reply in self.replies.drain(..) {
             match reply {
@@ -1148,7 +1148,8 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         updates
     }
 
-    /// Notes what this step has changed, and tells the others how this server is, if it is time. No decision rests on it.
+    /// Notes what this step has changed, and tells the others how this server is, if it is time. With each heartbeat, groups go back to
+    /// their usual leaders.
     fn observe(&mut self) {
         let Some((&id, group)) = self.groups.first_key_value() else { return };
         let (now, recovery) = (self.clock.now(), self.recovery());

@@ -55,7 +55,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
         }
     }
 
-    /// Figure 5.6, acceptor: upon receiving Propose.
+    /// Figure 5.6, acceptor: upon receiving Propose. `receive` has checked the sender, the epoch, and that this server takes part.
     pub(crate) fn on_propose(
         &mut self,
         view: View,

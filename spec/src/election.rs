@@ -181,7 +181,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
             self.reconcile(ahead, said.committed, effects);
         }
         self.take_waiting(effects);
-        self.settle(now, effects);
+        self.advance_committed(now, effects);
         // The first request for the lease, and what it repeats, are the caller's next steps.
         effects.arm(Timer::Renew, Span::ZERO, Span::ZERO);
         effects.arm(Timer::Retry, self.config.retry_interval, Span::ZERO);

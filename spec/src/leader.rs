@@ -215,7 +215,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
         proposal.votes.insert(from);
         if self.rules.is_quorum(&self.epoch.membership, Phase::Two, proposal.votes) {
             proposal.chosen = true;
-            self.settle(now, effects);
+            self.advance_committed(now, effects);
         }
     }
 
@@ -243,7 +243,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
     }
 
     /// Brings everything that depends on the committed slots in line with them.
-    pub(crate) fn settle(&mut self, now: LocalTime, effects: &mut Effects<V>) {
+    pub(crate) fn advance_committed(&mut self, now: LocalTime, effects: &mut Effects<V>) {
         self.apply_committed(effects); // What another server told may have ended the epoch.
         self.commit_chosen(effects);
         self.apply_committed(effects);

@@ -41,7 +41,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
         for (slot, command) in (first.0..).map(Slot).zip(commands) {
             self.learn(slot, command, effects);
         }
-        self.settle(now, effects);
+        self.advance_committed(now, effects);
     }
 
     /// Notes one chosen value that came with its slot.
@@ -97,7 +97,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
                 self.step_down(effects);
             }
             self.persist(Record::Committed(slot), effects);
-            self.settle(now, effects);
+            self.advance_committed(now, effects);
         }
     }
 

@@ -173,10 +173,10 @@ impl<V: Value, R: Rules> Replica<V, R> {
         self.epoch = epoch;
         let recovers = self.recovering.is_some();
         if is_another {
-            self.recover_in_epoch(effects);
+            self.decide_whether_to_recover(effects);
         }
         if recovers && self.recovering.is_none() {
-            self.await_part(effects); // It need not any more, or has no vote.
+            self.repair_or_await_leader(effects); // It need not any more, or has no vote.
         }
         self.answer_waiting(effects);
         if !self.members().any(|member| member == self.config.me) {

@@ -125,7 +125,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
     /// An epoch begins, and with it the question whether what this disk says counts. If the epoch names it, what an earlier disk
     /// of this server said does not matter there; if it names another, the server has to recover, also if it had in the epoch
     /// before.
-    pub(crate) fn recover_in_epoch(&mut self, effects: &mut Effects<V>) {
+    pub(crate) fn decide_whether_to_recover(&mut self, effects: &mut Effects<V>) {
         let named = self.epoch.membership.incarnation(self.config.me);
         let Durable { incarnation, recovering, attempted, .. } = self.durable;
         let is_named = named.is_some_and(|named| self.rules.is_named(named, incarnation));
@@ -140,7 +140,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
     /// Asks, if the server has to recover and has asked nobody yet.
     pub(crate) fn begin_recovery(&mut self, effects: &mut Effects<V>) {
         if self.recovering.as_ref().is_some_and(|recovering| !recovering.has_asked) {
-            self.ask_again(effects);
+            self.ask_unanswered(effects);
         }
     }
 
@@ -211,7 +211,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
         recovering.noted.insert(from);
         let noted = recovering.noted;
         if !self.ends_round(RecoveryRound::Note, before) && self.ends_round(RecoveryRound::Note, noted) {
-            self.ask_again(effects);
+            self.ask_unanswered(effects);
         }
     }
 
@@ -281,7 +281,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
             None => recovering.told.insert(from),
         }
         reports.into_iter().for_each(|report| self.keep_report(report, effects));
-        self.settle(now, effects);
+        self.advance_committed(now, effects);
         self.wait_for_grants(now, effects);
         if next.is_some() {
             self.ask_to_tell(from, effects);
@@ -328,13 +328,13 @@ impl<V: Value, R: Rules> Replica<V, R> {
                 if let Some(recovering) = &mut self.recovering {
                     recovering.patience = (recovering.patience + 1).min(PATIENCE_MAX);
                 }
-                self.ask_again(effects);
+                self.ask_unanswered(effects);
             }
         }
     }
 
     /// Both rounds, the server that recovers: asks those that have not answered.
-    pub(crate) fn ask_again(&mut self, effects: &mut Effects<V>) {
+    pub(crate) fn ask_unanswered(&mut self, effects: &mut Effects<V>) {
         let Some(recovering) = &mut self.recovering else { return };
         recovering.has_asked = true;
         let (noted, told, patience) = (recovering.noted, recovering.told, recovering.patience);
@@ -368,7 +368,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
         let attempted = if seen.epoch == self.epoch.name { seen } else { self.first_view() };
         self.persist(Record::Recovered { promised, attempted, grant_term }, effects);
         self.seen = self.seen.max(seen);
-        self.await_part(effects);
+        self.repair_or_await_leader(effects);
     }
 }
 

@@ -36,7 +36,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
     }
 
     /// Waits for a leader, or first for what is needed to take part.
-    pub(crate) fn await_part(&mut self, effects: &mut Effects<V>) {
+    pub(crate) fn repair_or_await_leader(&mut self, effects: &mut Effects<V>) {
         match self.others().next() {
             Some(next) if !self.takes_part() => {
                 self.repairing = Some(Repairing { next });

@@ -119,13 +119,13 @@ impl<V: Value, R: Rules> Replica<V, R> {
         if replica.applied > Slot::NONE {
             effects.deliver(Delivery::Restore(replica.applied));
         }
-        replica.recover_in_epoch(effects);
+        replica.decide_whether_to_recover(effects);
         replica.apply_committed(effects);
         if replica.recovering.is_some() {
-            replica.ask_again(effects);
+            replica.ask_unanswered(effects);
             return Ok(replica);
         }
-        replica.await_part(effects);
+        replica.repair_or_await_leader(effects);
         if replica.durable.attempted > View::NONE && replica.config.lease_term > Span::ZERO {
             // 4.3.3: a restarted leader tells the others that its leadership is free to compete for.
             replica.release(replica.durable.attempted, effects);

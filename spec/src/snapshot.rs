@@ -125,7 +125,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
             Role::Leading(leading) => leading.drop_requests(slot),
             Role::Follower | Role::Preparing(_) => {}
         }
-        self.settle(now, effects);
+        self.advance_committed(now, effects);
     }
 
     /// Whether a snapshot up to `last` covers a slot where this leader has proposed a value and does not know

@@ -9,7 +9,9 @@ use crate::byte_string;
 
 /// A change of the store. `B` is how it holds bytes: its own, or slices of those that it was read from.
 ///
-/// A new one goes last, for its place is its number in the log; [`Store`](super::Store) says what it does. It may be used once all servers
+/// A new operation on one key is an [`Action`], so that transactions have it, too.
+///
+/// In both, a new one goes last, for its place is its number in the log; [`Store`](super::Store) says what it does. It may be used once all servers
 /// know it.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[serde(bound(serialize = "B: AsRef<[u8]>", deserialize = "B: From<&'de [u8]>"))]

@@ -332,7 +332,7 @@ impl World {
         let process = process.with_snapshots(SnapshotPolicy { slots, ..SnapshotPolicy::default() });
         let mut process = process.with_trace(server.record.clone());
         let protocol = self.plan.protocol(id, &self.addresses);
-        process.tell_peers();
+        process.begin_heartbeats();
         for group in GROUP..self.plan.groups() {
             let records = records.iter().filter(|(of, _)| *of == group).map(|(_, record)| record.clone());
             let machine: Box<dyn StateMachine> = match group {

@@ -69,7 +69,7 @@ pub use replay::{SegmentState, SegmentSummary, TornTail};
 pub use segment::LogOptions;
 use segment::{Place, Segment};
 pub use settings::SettingsError;
-pub(crate) use settings::{hold_to, noted as noted_settings};
+pub(crate) use settings::{check_settings, noted as noted_settings};
 use snapshot_writer::SnapshotWriter;
 pub use snapshots::SnapshotSummary;
 use snapshots::{DataDir, Marks};

@@ -54,7 +54,7 @@ pub enum SettingsError {
 ///
 /// # Errors
 /// If it was made with others, or the disk fails.
-pub(crate) fn hold_to(
+pub(crate) fn check_settings(
     dir: &Path,
     wanted: Settings,
     records: &[(u16, Record<Payload>)],
@@ -120,15 +120,18 @@ mod tests {
         let settings =
             |groups| Settings { servers: 3, phase1_quorum: 2, phase2_quorum: 2, groups, sessions: 9 };
         let records = [(0, Record::Committed(Slot(1)))];
-        assert!(hold_to(dir.path(), settings(7), &[]).is_ok(), "there is no data yet");
-        assert!(hold_to(dir.path(), settings(5), &records).is_err(), "one group, if nothing says more");
+        assert!(check_settings(dir.path(), settings(7), &[]).is_ok(), "there is no data yet");
+        assert!(
+            check_settings(dir.path(), settings(5), &records).is_err(),
+            "one group, if nothing says more"
+        );
         fs::write(dir.path().join(GROUPS_FILE), "5\n").unwrap();
-        let error = hold_to(dir.path(), settings(1), &records).unwrap_err();
+        let error = check_settings(dir.path(), settings(1), &records).unwrap_err();
         assert!(
             matches!(error, SettingsError::Changed { made_with, .. } if made_with == settings(5)),
             "{error}"
         );
-        hold_to(dir.path(), settings(5), &records).unwrap();
+        check_settings(dir.path(), settings(5), &records).unwrap();
         assert!(dir.path().join(FILE).exists());
     }
 }
