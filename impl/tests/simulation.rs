@@ -34,7 +34,7 @@ fn run(plan: &Plan) -> Result<Findings, String> {
 
 /// Runs what seeds stand for on two threads, and adds up what was found: one seed if one is named, else so many, or more.
 fn run_all(seeds: u64, plan: impl Fn(u64) -> Plan + Sync) -> (Findings, bool) {
-    let wanted = number("SEEDS").map_or(seeds, |wanted| wanted * seeds / SEEDS);
+    let wanted = number("SEEDS").unwrap_or(seeds);
     let seeds = number("SEED").map_or(0..wanted, |seed| seed..seed + 1);
 
     let part = |first: u64| {
@@ -56,7 +56,13 @@ fn run_all(seeds: u64, plan: impl Fn(u64) -> Plan + Sync) -> (Findings, bool) {
         (sum, failures)
     });
     assert!(failures.is_empty(), "{} runs failed:\n{}", failures.len(), failures.join("\n"));
-    println!("{sum:?}");
+    // A row of the table in docs/evidence.md.
+    let Findings { acknowledged, reads, payments, moves, founded, removed, silent_ms, .. } = sum;
+    let groups = if plan(0).shards == 0 { "one" } else { "several" };
+    let (runs, minutes) = (seeds.end - seeds.start, sum.simulated_ms / 60_000);
+    println!(
+        "\n| {groups} | {runs} | {minutes} | {acknowledged} | {reads} | {payments} | {moves} | {founded}; {removed} | {silent_ms} |"
+    );
     (sum, seeds.end - seeds.start > 1)
 }
 
