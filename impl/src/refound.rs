@@ -110,6 +110,15 @@ impl Survivors {
         self.settings.groups
     }
 
+    /// Whether one of the disks has anything of a group: it may have been at other servers only.
+    #[must_use]
+    pub fn have(&self, group: u16) -> bool {
+        self.disks.iter().any(|(identity, found)| {
+            let records = records_of(found, group);
+            !records.is_empty() && checkpoint::find_tombstone(&records, ServerId(identity.server)).is_none()
+        })
+    }
+
     /// What is left of a group, in a machine that was empty. One that was founded while the cluster ran began with `foundation`.
     ///
     /// # Errors
@@ -149,8 +158,7 @@ type Start = (Durable<Payload>, Option<Content>);
 
 /// What one disk has of a group, from its newest snapshot that is whole.
 fn start(identity: Identity, found: &Examination, group: u16, founded: &Option<Content>) -> Option<Start> {
-    let records: Vec<_> =
-        found.records.iter().filter(|(of, _)| *of == group).map(|(_, record)| record.clone()).collect();
+    let records = records_of(found, group);
     let snapshots = found.snapshots.iter().rev().filter(|it| it.group == group);
     let contents = snapshots.filter_map(|it| read(identity, group, it.slot, &it.path));
     let mut starts = contents.map(Some).chain([founded.clone()]).filter_map(|content| {
@@ -158,6 +166,10 @@ fn start(identity: Identity, found: &Examination, group: u16, founded: &Option<C
         Some((checkpoint::sum(protocol, &records)?, content))
     });
     starts.next()
+}
+
+fn records_of(found: &Examination, group: u16) -> Vec<Record<Payload>> {
+    found.records.iter().filter(|(of, _)| *of == group).map(|(_, record)| record.clone()).collect()
 }
 
 fn read(identity: Identity, group: u16, slot: Slot, path: &Path) -> Option<Content> {

@@ -285,7 +285,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         if let Some(recorder) = self.io.recorder() {
             recorder.left(id);
         }
-        let tombstone = elsewhere::tombstone(replica.epoch(), replica.applied(), self.setup.server);
+        let tombstone = checkpoint::tombstone(replica.epoch(), replica.applied(), self.setup.server);
         self.io.journal.append(id, &tombstone);
         self.keep_away(id, &replica.epoch().membership, tombstone);
     }
@@ -322,7 +322,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
     ) -> Result<(), GroupError> {
         // Before anything else: nothing else may be heard without it.
         self.tell_extent();
-        if let Some((epoch, tombstone)) = elsewhere::find_tombstone(&records, self.setup.server)
+        if let Some((epoch, tombstone)) = checkpoint::find_tombstone(&records, self.setup.server)
             && !self.groups.is_empty()
         {
             self.keep_away(id, &epoch.membership, tombstone.clone());

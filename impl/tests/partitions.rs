@@ -182,6 +182,11 @@ fn a_group_is_at_the_servers_that_were_named_and_is_reached_by_way_of_any() {
     assert_eq!((has_it(last), Reply::decode(&found)), (false, Ok(Reply::Found(b"1".to_vec()))));
     assert_eq!(store.get("a").wait().unwrap(), Some(b"1".to_vec()));
     assert_eq!(store.get("b").wait().unwrap(), Some(b"2".to_vec()));
+
+    nodes.clear();
+    let saved = Command::new(PROGRAM).arg("refound").arg(&configs[3].data).output().unwrap();
+    let said = String::from_utf8_lossy(&saved.stderr);
+    assert!(saved.status.success() && said.contains("none of these servers has group 1"), "{said}");
 }
 
 #[test]

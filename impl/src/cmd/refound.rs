@@ -45,6 +45,12 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
         if stores.get(&0).is_some_and(|first| first.removed().iter().any(|&(other, _)| other == group)) {
             continue;
         }
+        if group > 0 && !survivors.have(group) {
+            eprintln!(
+                "warning: none of these servers has group {group}, so all its keys are missing. Add the directory of one that has"
+            );
+            continue;
+        }
         let empty = Store::shard(group, founders);
         let Left { machine, certain, last } =
             survivors.group(group, foundation.as_ref(), empty).map_err(failed)?;

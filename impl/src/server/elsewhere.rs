@@ -7,7 +7,7 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
 
-use spec::{Epoch, LocalTime, Record, ServerId, ServerSet, Slot, Snapshot, View};
+use spec::{LocalTime, Record, ServerId, ServerSet, Slot, View};
 
 use crate::client::{Operation, Outcome, Session};
 use crate::host::{Applied, Done, NodeError};
@@ -233,25 +233,6 @@ impl Elsewhere {
             waits.end(Ok(outcome));
         }
     }
-}
-
-/// The tombstone of a group that is left in this epoch: the record of a snapshot in which this server is removed. It has no file.
-pub(super) fn tombstone(epoch: &Epoch, applied: Slot, me: ServerId) -> Record<Payload> {
-    let mut epoch = epoch.clone();
-    epoch.removed.insert(me);
-    let slot = applied.max(epoch.name).next();
-    Record::Snapshot(Snapshot { slot, epoch: Some(epoch), ..Snapshot::default() })
-}
-
-/// The tombstone among a group's records, if there is one.
-pub(super) fn find_tombstone(
-    records: &[Record<Payload>],
-    me: ServerId,
-) -> Option<(&Epoch, &Record<Payload>)> {
-    records.iter().rev().find_map(|record| {
-        let Record::Snapshot(Snapshot { slot, epoch: Some(epoch), .. }) = record else { return None };
-        (epoch.removed.contains(me) && *slot > epoch.name).then_some((epoch, record))
-    })
 }
 
 #[cfg(test)]

@@ -1,6 +1,6 @@
 //! What a snapshot and the records behind it amount to, and what must be kept of the records before it.
 
-use spec::{Durable, Record, Slot, Snapshot, View};
+use spec::{Durable, Epoch, Record, ServerId, Slot, Snapshot, View};
 
 use super::Storage;
 use super::snapshot::Content;
@@ -50,6 +50,25 @@ pub fn checkpoint(durable: &Durable<Payload>, slot: Slot) -> Vec<Record<Payload>
 pub(crate) fn founded(foundation: &Foundation, machine: &impl StateMachine) -> Content {
     let (protocol, state) = (foundation.snapshot(), machine.snapshot().unwrap_or_default().into());
     Content { protocol, state, ..Content::default() }
+}
+
+/// The tombstone of a group that is left in this epoch: the record of a snapshot in which this server is removed. It has no file.
+pub(crate) fn tombstone(epoch: &Epoch, applied: Slot, me: ServerId) -> Record<Payload> {
+    let mut epoch = epoch.clone();
+    epoch.removed.insert(me);
+    let slot = applied.max(epoch.name).next();
+    Record::Snapshot(Snapshot { slot, epoch: Some(epoch), ..Snapshot::default() })
+}
+
+/// The tombstone among a group's records, if there is one.
+pub(crate) fn find_tombstone(
+    records: &[Record<Payload>],
+    me: ServerId,
+) -> Option<(&Epoch, &Record<Payload>)> {
+    records.iter().rev().find_map(|record| {
+        let Record::Snapshot(Snapshot { slot, epoch: Some(epoch), .. }) = record else { return None };
+        (epoch.removed.contains(me) && *slot > epoch.name).then_some((epoch, record))
+    })
 }
 
 /// What a group starts from.
