@@ -36,7 +36,7 @@ use crate::telemetry::{LatestReport, LoggedEvent};
 use crate::trace::Directory;
 pub use crate::wire::GROUP;
 
-/// How often what is shown is brought up to date, at most; beats see to it that it is about as often at least.
+/// How often what is shown is brought up to date, at most; heartbeats see to it that it is about as often at least.
 const PUBLISH_INTERVAL: Span = millis(100);
 
 /// Boxed, so that the server is compiled once, here, and not again in every program that embeds one.

@@ -153,7 +153,7 @@ impl Stepper {
     /// A server at the beginning: every client's session is open.
     pub fn first(&self, me: ServerId) -> NodeRef {
         let durable = self.first_disk(me);
-        let (replica, effects) = self.recover(self.scope.config(me), durable.clone());
+        let (replica, effects) = self.start_replica(self.scope.config(me), durable.clone());
         let armed = effects.as_slice().iter().filter_map(|effect| match effect {
             Effect::Arm { timer, .. } if self.scope.recovery => Some(timer_bit(*timer)),
             _ => None,
@@ -310,7 +310,7 @@ impl Stepper {
                 let (unwritten, held) = (run.node.unwritten.len(), run.node.held.len());
                 let durable = run.crash(kept.into());
                 let me = run.node.replica.config().me;
-                let (recovered, listed) = self.recover(self.scope.restart_config(me), durable);
+                let (recovered, listed) = self.start_replica(self.scope.restart_config(me), durable);
                 // A crash that loses nothing is none: it need not be counted.
                 let lost = recovered != run.node.replica || usize::from(kept) < unwritten || held > 0;
                 run.node.crashes += u8::from(lost);
@@ -323,7 +323,7 @@ impl Stepper {
                     Input::Damage(snapshot) => run.damage(snapshot),
                     _ => run.wipe(),
                 };
-                let (recovered, listed) = self.recover(self.scope.restart_config(me), durable);
+                let (recovered, listed) = self.start_replica(self.scope.restart_config(me), durable);
                 run.node.replica = recovered;
                 effects = listed;
             }
@@ -342,7 +342,11 @@ impl Stepper {
         (run.finish(), outcomes)
     }
 
-    fn recover(&self, config: Config, durable: Durable<Value>) -> (Replica<Value, Watched>, Effects<Value>) {
+    fn start_replica(
+        &self,
+        config: Config,
+        durable: Durable<Value>,
+    ) -> (Replica<Value, Watched>, Effects<Value>) {
         let mut effects = Effects::new();
         let replica =
             Replica::start(self.variant.config(config), Watched(self.variant), durable, NOW, &mut effects)

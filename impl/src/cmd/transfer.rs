@@ -51,7 +51,7 @@ pub(crate) fn run(arguments: Arguments) -> Result<Exit, Failure> {
     let groups = found.groups(arguments.group, timeout)?;
     let mut leaders = Vec::new();
     for &group in &groups {
-        let (to, ms) = hand_over(&found, group, arguments.to, timeout)?;
+        let (to, ms) = transfer(&found, group, arguments.to, timeout)?;
         if !arguments.json {
             let of = if groups != [0] { format!(" group {group}") } else { String::new() };
             eprintln!("server {to} leads{of}, {ms} ms after it was asked for");
@@ -73,7 +73,7 @@ pub(crate) fn run(arguments: Arguments) -> Result<Exit, Failure> {
 }
 
 /// Has another server lead one group: which does, and after how many milliseconds.
-fn hand_over(
+fn transfer(
     found: &Found,
     group: u16,
     to: Option<u8>,

@@ -13,7 +13,7 @@ use crate::payload::Payload;
 #[derive(Debug)]
 pub(crate) struct LocalReads {
     /// How long to wait for an answer before it is asked for again.
-    patience: Span,
+    timeout: Span,
     /// How long to wait where nobody could answer.
     pause: Span,
     waiting_max: usize,
@@ -46,7 +46,7 @@ pub(crate) enum Leader {
 impl LocalReads {
     pub(crate) fn new(random: u64, config: &Config) -> Self {
         Self {
-            patience: config.forward_interval,
+            timeout: config.forward_interval,
             pause: config.retry_interval,
             waiting_max: config.waiting_max,
             number: random >> 1,
@@ -84,7 +84,7 @@ impl LocalReads {
             match leader {
                 Leader::Here => return Some((number, query)),
                 Leader::There => {
-                    self.ask_at(number, now + self.patience);
+                    self.ask_at(number, now + self.timeout);
                     return Some((number, query));
                 }
                 Leader::Unknown => self.ask_at(number, now + self.pause),

@@ -165,7 +165,7 @@ fn peers(report: &Report, to: &mut DescriptorEncoder<'_>) -> Result<(), Error> {
     family(
         to,
         "peer_loss",
-        "The part of the peer's beats that were lost lately",
+        "The part of the peer's heartbeats that were lost lately",
         Some(&Unit::Other(RATIO.into())),
         loss,
         ConstGauge::new,

@@ -12,7 +12,7 @@ use crate::server::AGREE_FOR;
 
 /// When the clock goes wrong.
 const WRONG_AT_MS: i64 = 3_000;
-/// As long as it may take on this network until all that hear each other know it: a few beats.
+/// As long as it may take on this network until all that hear each other know it: a few heartbeats.
 const NOTICED_WITHIN_MS: i64 = 1_000;
 /// How long the network fails then.
 const ADVERSITY_MS: i64 = 45_000;

@@ -118,7 +118,7 @@ pub struct Log {
     frame: Vec<u8>,
     buffered_records: u64,
     /// What all records amount to, with those that are buffered.
-    words: Totals,
+    totals: Totals,
     /// Where snapshots stand in the log, with those of the records that are buffered.
     marks: Marks,
     /// Whether a snapshot is among the records that are buffered.
@@ -190,7 +190,7 @@ impl Log {
             position: replay.position,
             frame: vec![0; FRAME_HEADER_BYTES],
             buffered_records: 0,
-            words: replay.words,
+            totals: replay.totals,
             marks: replay.marks,
             is_snapshot_buffered: false,
             writer: None,
@@ -213,7 +213,7 @@ impl Log {
         self.frame = postcard::to_extend(&(group, record), frame)
             .expect("records are plain data, and writing them to memory cannot fail");
         self.buffered_records += 1;
-        self.words.add(group, record);
+        self.totals.add(group, record);
         // Should the frame go to the next segment, what is kept is a segment more than is needed.
         self.marks.note(group, record, self.segment.number);
         self.is_snapshot_buffered |= matches!(record, spec::Record::Snapshot(_));
@@ -379,7 +379,7 @@ impl Log {
         if records.is_none() {
             self.frame.clear();
         }
-        (records, self.words.sum(boots, self.incarnation).write(&mut self.frame))
+        (records, self.totals.sum(boots, self.incarnation).write(&mut self.frame))
     }
 
     /// Goes on to the next segment if this one is full, and sees to it that the write does not make the file longer.

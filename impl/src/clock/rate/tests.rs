@@ -3,7 +3,7 @@ use proptest::prelude::*;
 
 const BEAT: i64 = 250_000_000;
 
-/// Two servers that tell each other their time every beat, as an outsider with a true clock sees them.
+/// Two servers that tell each other their time every heartbeat, as an outsider with a true clock sees them.
 struct Pair {
     meter: RateMeter,
     /// The true time.
@@ -28,7 +28,7 @@ impl Pair {
         self.theirs += i64::try_from(theirs).unwrap();
     }
 
-    /// One beat goes there, and one comes back that says so, each with its delay; then it is quiet.
+    /// One heartbeat goes there, and one comes back that says so, each with its delay; then it is quiet.
     fn exchange(&mut self, there: i64, back: i64) {
         let left = LocalTime(self.ours);
         self.pass(there);
@@ -90,7 +90,7 @@ proptest! {
         excess in 2_000..500_000_i64, slower in any::<bool>(), jitter in proptest::collection::vec((delay(), delay()), 600),
     ) {
         const BOUND: i64 = 10_000;
-        // Every tenth beat is as quick as can be, there and back: 0.8 ms.
+        // Every tenth heartbeat is as quick as can be, there and back: 0.8 ms.
         const SHORTEST: i64 = 400_000;
         let mut pair = Pair::new(if slower { -BOUND - excess } else { BOUND + excess });
         let shown = |pair: &Pair| if slower { pair.most() < -BOUND } else { pair.least() > BOUND };
@@ -122,8 +122,8 @@ proptest! {
 fn a_clock_of_ones_own_that_stands_still_makes_the_peers_run_beyond_any_bound() {
     let mut meter = RateMeter::default();
     let echo = Some(Reached { left: LocalTime(5), came: Span(100) });
-    for beat in 0..3 {
-        meter.note(Sample { sent: Span(200 + beat * BEAT), came: LocalTime(5), echo });
+    for heartbeat in 0..3 {
+        meter.note(Sample { sent: Span(200 + heartbeat * BEAT), came: LocalTime(5), echo });
     }
     let least = meter.until_now().map(|(_, rates)| rates.least_ppm).max();
     assert!(least > Some(100_000_000), "{least:?}");
@@ -138,7 +138,7 @@ fn an_hour_of_beats_is_kept_in_few_windows_that_narrow_the_rate_to_a_millionth()
     }
     let rates = pair.meter.rates().unwrap();
     assert!(rates.width() <= 2, "{rates:?}");
-    // A change shows in the first beats after it.
+    // A change shows in the first heartbeats after it.
     pair.ppm = 50_000;
     for _ in 0..3 {
         pair.exchange(150_000, 150_000);
@@ -155,5 +155,5 @@ fn after_a_restart_only_what_comes_counts() {
     assert_eq!(pair.meter.until_now().count(), 0);
     pair.ppm = 0;
     (0..9).for_each(|_| pair.exchange(100_000, 100_000));
-    assert!(pair.most() < 11_000, "all but a beat: {}", pair.most());
+    assert!(pair.most() < 11_000, "all but a heartbeat: {}", pair.most());
 }

@@ -90,7 +90,7 @@ impl World {
         hardware.jump(by);
         drop(hardware);
         self.clocks.wrong.insert(index);
-        // Those that have its grants learn of it by the next beat; itself when it next looks.
+        // Those that have its grants learn of it by the next heartbeat; itself when it next looks.
         self.excuse(EXCUSED_FOR);
     }
 

@@ -69,14 +69,14 @@ impl fmt::Display for DamagedRange {
 
 /// Where what is whole ended.
 #[derive(Clone, Debug)]
-pub(super) struct Lost {
+pub(super) struct DamageStart {
     pub(super) path: PathBuf,
     pub(super) offset: u64,
     pub(super) record: u64,
     pub(super) damage: Damage,
 }
 
-impl Lost {
+impl DamageStart {
     /// Nothing whole follows.
     pub(super) fn refusal(self) -> LogError {
         let Self { path, offset, record, damage } = self;
@@ -117,7 +117,12 @@ pub(super) struct ResyncPoint {
 ///
 /// A stale block is passed over: it was written before the directory was opened again, or whole frames stand behind
 /// it that do not follow from it.
-pub(super) fn island(segment: &[u8], offset: usize, seed: u32, position: Position) -> Option<ResyncPoint> {
+pub(super) fn resync_point(
+    segment: &[u8],
+    offset: usize,
+    seed: u32,
+    position: Position,
+) -> Option<ResyncPoint> {
     (offset..segment.len()).step_by(FRAME_HEADER_BYTES).find_map(|offset| {
         let first = whole_frame(segment, offset, seed).filter(|frame| frame.records >= position.records)?;
         let sum = first_sum(segment, offset, first, seed).filter(|sum| sum.boots >= position.boots)?;

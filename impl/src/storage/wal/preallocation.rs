@@ -43,9 +43,9 @@ impl Preallocated {
             Self::None | Self::Failed => None,
             #[cfg(test)]
             Self::Made(file) => Some(file),
-            Self::Making(maker) if maker.is_done() => maker.finish().ok(),
-            Self::Making(maker) => {
-                *self = Self::Making(maker); // The segment that comes instead will be half full one day, too.
+            Self::Making(preallocator) if preallocator.is_done() => preallocator.finish().ok(),
+            Self::Making(preallocator) => {
+                *self = Self::Making(preallocator); // The segment that comes instead will be half full one day, too.
                 None
             }
         }
@@ -54,7 +54,7 @@ impl Preallocated {
     /// Whether one is there to be taken.
     #[cfg(test)]
     pub(super) fn is_there(&self) -> bool {
-        matches!(self, Self::Made(_)) || matches!(self, Self::Making(maker) if maker.is_done())
+        matches!(self, Self::Made(_)) || matches!(self, Self::Making(preallocator) if preallocator.is_done())
     }
 
     /// Makes one here and now.

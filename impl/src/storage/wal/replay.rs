@@ -15,7 +15,9 @@ use std::path::{Path, PathBuf};
 
 use spec::Record;
 
-use super::damage::{DamagedRange, Lost, ResyncPoint, body_of, end_of_chain, island, whole_frame};
+use super::damage::{
+    DamageStart, DamagedRange, ResyncPoint, body_of, end_of_chain, resync_point, whole_frame,
+};
 use super::error::{Damage, LogError};
 use super::format::{
     FRAME_HEADER_BYTES, FrameHeader, FrameKind, HeaderError, Position, SECTOR_BYTES, SEGMENT_HEADER_BYTES,
@@ -84,7 +86,7 @@ pub(super) struct Replay {
     /// How far the log has come.
     pub(super) position: Position,
     /// What all records amount to.
-    pub(super) words: Totals,
+    pub(super) totals: Totals,
     /// The number of the last segment; 0 if there is none.
     pub(super) segment: u64,
     /// Where its next write goes, in bytes; 0 if not even its header was written.
@@ -101,7 +103,7 @@ pub(super) struct Replay {
     /// What is damaged.
     pub(super) gaps: Vec<DamagedRange>,
     /// Damage behind which nothing whole was found so far.
-    lost: Option<Lost>,
+    lost: Option<DamageStart>,
     /// The first sum, and whether it stands for what came before it.
     first_sum: Option<Summary>,
     begins_with_sum: bool,
@@ -141,7 +143,7 @@ impl Replay {
     /// Something is wrong from here on.
     fn lose(&mut self, path: PathBuf, offset: u64, damage: Damage) {
         let record = self.position.records + 1;
-        self.lost.get_or_insert(Lost { path, offset, record, damage });
+        self.lost.get_or_insert(DamageStart { path, offset, record, damage });
     }
 
     /// Only what a snapshot stands for is ever removed. Where no snapshot explains that the log does not begin with the
@@ -151,7 +153,7 @@ impl Replay {
             return Ok(());
         }
         let (path, damage) = (path_of(dir, first - 1), Damage::SegmentMissing);
-        let lost = Lost { path, offset: 0, record: 1, damage };
+        let lost = DamageStart { path, offset: 0, record: 1, damage };
         let Some(sum) = self.first_sum.take() else { return Err(lost.refusal()) };
         let start = self.segments.first().map_or(0, |segment| segment.start);
         self.gaps.insert(0, lost.up_to((path_of(dir, first), 0), start, Some(&sum)));
@@ -163,7 +165,7 @@ impl Replay {
 
     /// Adds what stands for the records that are lost.
     fn add_lost(&mut self, sum: &Summary) {
-        self.words.add_sum(sum);
+        self.totals.add_sum(sum);
         sum.groups.iter().for_each(|group| self.marks.note_group(group.group));
         self.records.extend(sum.stand_in());
     }
@@ -240,10 +242,10 @@ impl Reader<'_> {
         loop {
             if self.replay.lost.is_some() {
                 count.is_damaged = true;
-                let Some(island) = island(self.bytes, from, seed, self.replay.position) else {
+                let Some(point) = resync_point(self.bytes, from, seed, self.replay.position) else {
                     return Ok(());
                 };
-                self.go_on(&island);
+                self.go_on(&point);
             }
             match self.find(seed) {
                 Found::Frame(header) => self.read_frame(&header, count)?,
@@ -323,14 +325,15 @@ impl Reader<'_> {
     /// Notes damage from here up to `end` of which nothing is lost.
     fn note_harmless(&mut self, damage: Damage, end: usize) {
         let records = self.replay.position.records;
-        let lost = Lost { path: self.path.clone(), offset: self.offset as u64, record: records + 1, damage };
+        let lost =
+            DamageStart { path: self.path.clone(), offset: self.offset as u64, record: records + 1, damage };
         self.replay.gaps.push(lost.up_to((self.path.clone(), end as u64), records, None));
     }
 
     /// The log goes on behind damage: the sum there stands for what is lost.
-    fn go_on(&mut self, island: &ResyncPoint) {
+    fn go_on(&mut self, point: &ResyncPoint) {
         let Some(lost) = self.replay.lost.take() else { return };
-        let ResyncPoint { offset, first, sum } = island;
+        let ResyncPoint { offset, first, sum } = point;
         let position = self.replay.position;
         // Only sums are damaged if no record is missing, unless a block is stale.
         let is_harmless = first.records == position.records && lost.damage != Damage::Chain;
@@ -354,7 +357,7 @@ impl Reader<'_> {
         // Behind records stands their sum, and behind a sum another one if the log was opened then.
         let back = self.replay.unsummed;
         let boots = if back > 0 { position.boots } else { position.boots + 1 };
-        let due = self.replay.words.sum(boots, self.replay.incarnation);
+        let due = self.replay.totals.sum(boots, self.replay.incarnation);
         let (frame, checksum) = due.frame(position, back, self.offset as u64, seed);
         let end = self.offset + frame.len();
         let next = whole_frame(self.bytes, end, seed);
@@ -442,7 +445,7 @@ impl Reader<'_> {
         let mut count = 0;
         while !body.is_empty() {
             let ((group, record), rest) = postcard::take_from_bytes(body).ok()?;
-            self.replay.words.add(group, &record);
+            self.replay.totals.add(group, &record);
             self.replay.marks.note(group, &record, self.replay.segment);
             self.replay.records.push((group, record));
             body = rest;
@@ -455,7 +458,7 @@ impl Reader<'_> {
         let sum = Summary::decode(body)?;
         self.replay.position.boots = self.replay.position.boots.max(sum.boots);
         self.replay.incarnation = self.replay.incarnation.max(sum.incarnation);
-        self.replay.words.add_sum(&sum);
+        self.replay.totals.add_sum(&sum);
         self.replay.first_sum.get_or_insert(sum);
         Some(0)
     }

@@ -49,18 +49,18 @@ impl Totals {
     /// Takes over what a sum says.
     pub(super) fn add_sum(&mut self, sum: &Summary) {
         for GroupSummary { group, highest, records } in &sum.groups {
-            let word = self.0.entry(*group).or_default();
-            records.iter().for_each(|record| word.add(record));
-            word.highest = word.highest.max(*highest);
+            let totals = self.0.entry(*group).or_default();
+            records.iter().for_each(|record| totals.add(record));
+            totals.highest = totals.highest.max(*highest);
         }
     }
 
     /// The sum of the records so far.
     pub(super) fn sum(&self, boots: u64, incarnation: u64) -> Summary {
-        let group = |(&group, word): (&u16, &GroupTotals)| GroupSummary {
+        let group = |(&group, totals): (&u16, &GroupTotals)| GroupSummary {
             group,
-            highest: word.highest,
-            records: checkpoint(&word.durable, Slot::NONE),
+            highest: totals.highest,
+            records: checkpoint(&totals.durable, Slot::NONE),
         };
         Summary { boots, incarnation, groups: self.0.iter().map(group).collect() }
     }
@@ -70,9 +70,9 @@ impl Totals {
 pub(crate) fn stand_in<'a>(
     records: impl IntoIterator<Item = &'a (u16, Record<Payload>)>,
 ) -> Vec<(u16, Record<Payload>)> {
-    let mut words = Totals::default();
-    records.into_iter().for_each(|(group, record)| words.add(*group, record));
-    words.sum(0, 0).stand_in().collect()
+    let mut totals = Totals::default();
+    records.into_iter().for_each(|(group, record)| totals.add(*group, record));
+    totals.sum(0, 0).stand_in().collect()
 }
 
 /// What a frame holds that sums up.
@@ -152,14 +152,14 @@ mod tests {
             vote(6, 5),
             Record::Learnt { slot: Slot(12), command: Command::NoOp },
         ];
-        let mut words = Totals::default();
-        records.iter().for_each(|record| words.add(3, record));
-        let sum = words.sum(2, 9);
-        let [GroupSummary { group: 3, highest: Slot(12), records: word }] = &sum.groups[..] else {
+        let mut totals = Totals::default();
+        records.iter().for_each(|record| totals.add(3, record));
+        let sum = totals.sum(2, 9);
+        let [GroupSummary { group: 3, highest: Slot(12), records: summed }] = &sum.groups[..] else {
             panic!("{sum:?}")
         };
         let [whole, summed]: [Durable<Payload>; 2] =
-            [records.to_vec(), word.clone()].map(|records| records.into_iter().collect());
+            [records.to_vec(), summed.clone()].map(|records| records.into_iter().collect());
         assert_eq!(
             (whole.attempted, whole.promised, whole.grant_term),
             (summed.attempted, summed.promised, summed.grant_term)
@@ -171,15 +171,15 @@ mod tests {
 
     #[test]
     fn a_sum_of_one_group_is_a_frame_of_64_bytes() {
-        let mut words = Totals::default();
+        let mut totals = Totals::default();
         [
             Record::Attempt(View::new(900, ServerId(2))),
             vote(1_000_000, 901),
             Record::GrantTerm(Span(612_000_000)),
         ]
         .iter()
-        .for_each(|record| words.add(0, record));
-        let (frame, _) = words.sum(7, 0).frame(Position::default(), 96, 160, 5);
+        .for_each(|record| totals.add(0, record));
+        let (frame, _) = totals.sum(7, 0).frame(Position::default(), 96, 160, 5);
         assert_eq!(frame.len(), 64);
     }
 }
