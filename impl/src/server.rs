@@ -335,6 +335,8 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         });
         let Start { mut durable, content, alarms } =
             checkpoint::start(self.io.journal.storage(), id, founded, &records);
+        let snapshot = content.as_ref().map(|content| &content.protocol);
+        let unlogged = snapshot.filter(|it| !checkpoint::is_logged(it.slot, &records)).cloned();
         let slot = durable.lacks;
         let members = durable.epoch.as_ref().map_or(config.servers, |epoch| epoch.membership.voters.len());
         if slot > durable.history.committed() && members < 2 {
@@ -362,6 +364,11 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         let host = Host::new(id, addresses, machine, (proposals, questions, reads), content);
         let mut group = Group::new(id, replica, host, now);
         self.io.execute(listed, &mut group, now);
+        if let Some(snapshot) = unlogged {
+            // A crash may come between a snapshot's file and its record. If the file is damaged later, only the record tells this server
+            // that it has forgotten something, and must not vote.
+            group.log_checkpoint(snapshot, self.way_of_all(), &mut self.io.journal);
+        }
         self.io.step(&mut group, Input::Doubt(self.peers.doubted()), now);
         self.groups.insert(id, group);
         self.elsewhere.remove(&id); // What the program had asked there, it is told, may be applied.

@@ -120,7 +120,12 @@ impl<S: StateMachine> Group<S> {
     }
 
     /// A snapshot's record goes into the log, with what must be kept of the records before it; one frame of the log holds all of that.
-    fn log_checkpoint<D: Storage>(&mut self, snapshot: Snapshot, all: u64, journal: &mut Journal<D>) {
+    pub(super) fn log_checkpoint<D: Storage>(
+        &mut self,
+        snapshot: Snapshot,
+        all: u64,
+        journal: &mut Journal<D>,
+    ) {
         let slot = snapshot.slot;
         self.snapshots.note_checkpoint(all);
         journal.append(self.id, &Record::Snapshot(snapshot));

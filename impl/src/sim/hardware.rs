@@ -16,6 +16,7 @@ use crate::clock::{Clock, millis, since_ever};
 use crate::payload::Payload;
 use crate::rng::Rng;
 use crate::settings::Settings;
+use crate::storage::checkpoint::is_logged;
 use crate::storage::snapshot::Content;
 use crate::storage::wal;
 use crate::storage::{SnapshotError, Storage, StorageError, WrittenSnapshot};
@@ -289,6 +290,12 @@ impl Hardware {
             })
         };
         self.incarnation > 0 && (0..self.groups).any(|group| has_recovered(group) != Some(true))
+    }
+
+    /// Whether a group's log tells of a snapshot up to this slot, with the next sync at the latest.
+    pub(super) fn logs_snapshot(&self, group: u16, slot: Slot) -> bool {
+        let records = self.durable.iter().chain(&self.written).filter(|(of, _)| *of == group);
+        is_logged(slot, records.map(|(_, record)| record))
     }
 
     /// What is durable of a group.

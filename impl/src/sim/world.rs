@@ -344,6 +344,12 @@ impl World {
         }
         if let Some(replica) = process.replica(GROUP) {
             self.votes.started(index, replica);
+            let (base, hardware) = (replica.history().base(), server.hardware.borrow());
+            if base > Slot::NONE && !hardware.dead && !hardware.logs_snapshot(GROUP, base) {
+                let complaint =
+                    || format!("server {index} started from a snapshot whose loss it would not notice");
+                self.judge.borrow_mut().complain(complaint);
+            }
         }
         server.of_founded = BTreeMap::new();
         for (group, record) in records.into_iter().filter(|(group, _)| *group >= self.plan.groups()) {

@@ -52,6 +52,11 @@ pub(crate) fn founded(foundation: &Foundation, machine: &impl StateMachine) -> C
     Content { protocol, state, ..Content::default() }
 }
 
+/// Whether a group's records say that they rest on a snapshot up to this slot, or on a later one.
+pub(crate) fn is_logged<'a>(slot: Slot, records: impl IntoIterator<Item = &'a Record<Payload>>) -> bool {
+    records.into_iter().any(|record| matches!(record, Record::Snapshot(snapshot) if snapshot.slot >= slot))
+}
+
 /// The tombstone of a group that is left in this epoch: the record of a snapshot in which this server is removed. It has no file.
 pub(crate) fn tombstone(epoch: &Epoch, applied: Slot, me: ServerId) -> Record<Payload> {
     let mut epoch = epoch.clone();
