@@ -4,7 +4,7 @@
 #
 # ci/evidence.sh PART...: only these of
 #   storms        real processes under faults: 30 minutes with one group, and 15 with three
-#   simulation    1,000 seeds with one group, and as many with several
+#   simulation    SEEDS=1000 runs with one group, and as many with several
 #   detection     servers are built with each of the model's variants; one that is not found must have a reason
 source "$(dirname "$0")/env.sh"
 need jq
@@ -26,7 +26,7 @@ storms() {
 }
 
 simulation() {
-    SEEDS=1000 cargo test --quiet --release --locked -p leasehold --test all simulation:: -- --nocapture | tee "$scratch/runs" >&2
+    SEEDS="${SEEDS:-1000}" cargo test --quiet --release --locked -p leasehold --test all simulation:: -- --nocapture | tee "$scratch/runs" >&2
     echo '| groups | seeds | simulated minutes | updates | reads | payments | moves of keys | groups added; removed | longest silence, ms |'
     echo '| --- | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: |'
     grep '^| ' "$scratch/runs" | sort

@@ -50,7 +50,7 @@ const NOT_FOUND: &[(&str, &str)] = &[
         "vote-promises-nothing",
         "shows only if who votes for a leader whose Prepare it missed then hears an older leader",
     ),
-    ("one-view-field", RARE),
+    ("snapshot-forgets-promise", "shows only if an older leader is heard right after a snapshot"),
     ("stale-promise", "shows only if who promised the earlier view has voted for something else since"),
     (
         "thesis-votes-without-view",
@@ -100,8 +100,8 @@ const NOT_FOUND: &[(&str, &str)] = &[
     ("thesis-grant-forgotten", "shows only if a grantor restarts and elects another within the term"),
     ("release-with-renewal", "shows only if another is elected in the time that a renewal takes"),
     (
-        "grants-of-other-rounds",
-        "shows only if several rounds in a row lose grants, and another is elected meanwhile",
+        "rounds-outlast-doubt",
+        "shows only if another is elected within the term of a grant from the time of the doubt",
     ),
     ("old-votes-kept", "shows only if a vote on the lost disk is what makes a quorum"),
     ("snapshot-without-epoch", RARE),

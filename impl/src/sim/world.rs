@@ -356,7 +356,7 @@ impl World {
             server.of_founded.entry(group).or_default().push(record);
         }
         server.process = Some(process);
-        server.busy_until = self.now;
+        server.busy_until = self.now + server.hardware.borrow().ahead.0;
         self.trace.note(self.now, Event::Started { server: index, boots: server.boots });
         Ok(())
     }
