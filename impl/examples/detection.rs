@@ -103,6 +103,10 @@ const NOT_FOUND: &[(&str, &str)] = &[
         "rounds-outlast-doubt",
         "shows only if another is elected within the term of a grant from the time of the doubt",
     ),
+    (
+        "grants-of-other-rounds",
+        "shows only if several rounds in a row lose grants, and another is elected meanwhile",
+    ),
     ("old-votes-kept", "shows only if a vote on the lost disk is what makes a quorum"),
     ("snapshot-without-epoch", RARE),
     ("membership-from-vote", "shows only if a change is voted for, and another value is chosen in its slot"),
