@@ -4,7 +4,7 @@
 //! caller does wrong what that variant does at the boundary of the handlers, so that it shows which of them are found from outside
 //! (`examples/detection`). The variant is chosen where a server is started.
 
-use spec::{Config, ConfigError, Durable, Effect, Effects, Input, LocalTime};
+use spec::{Config, ConfigError, Durable, Effect, Effects, LocalTime};
 
 use crate::payload::Payload;
 
@@ -59,22 +59,15 @@ pub(crate) fn start(
     Ok((replica, listed))
 }
 
-/// Gives a replica an input; and what there is to do about it.
-pub(crate) fn step<'a>(
+/// Gives a replica an input as its variant has it; and what there is to do about it.
+#[cfg(feature = "variants")]
+pub(crate) fn step_of_variant(
     replica: &mut Replica,
-    input: Input<Payload>,
+    input: spec::Input<Payload>,
     now: LocalTime,
-    effects: &'a mut Effects<Payload>,
-) -> impl Iterator<Item = Effect<Payload>> + use<'a> {
-    #[cfg(feature = "variants")]
-    {
-        let (rules, cause) = (*replica.rules(), Cause::of(&input));
-        rules.give(replica, input, now, effects);
-        rules.effects(replica, cause, effects.drain()).into_iter()
-    }
-    #[cfg(not(feature = "variants"))]
-    {
-        replica.step(input, now, effects);
-        effects.drain()
-    }
+    effects: &mut Effects<Payload>,
+) -> std::vec::IntoIter<Effect<Payload>> {
+    let (rules, cause) = (*replica.rules(), Cause::of(&input));
+    rules.give(replica, input, now, effects);
+    rules.effects(replica, cause, effects.drain()).into_iter()
 }

@@ -204,7 +204,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         let mut recorder =
             Recorder::new(TraceOrigin { version, cluster, server, generation: generation.number() }, out);
         recorder.clocks(self.clock.both());
-        self.io.journal.storage().begin(recorder);
+        self.io.journal.begin_trace(recorder);
         self
     }
 
@@ -598,13 +598,13 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
             Ask::Change(_) if !peer.may_operate() => Some(Answer::Forbidden),
             Ask::Open { nonce } => {
                 host.await_request(RequestId::Open { nonce }, asker, now);
-                self.submit(id, Command::Open { nonce });
+                self.input_at(id, now, Input::Submit(Command::Open { nonce }));
                 None
             }
             Ask::Update(update) => {
                 let (session, sequence) = (update.session, update.sequence);
                 host.await_request(RequestId::Update { session, sequence }, asker, now);
-                self.submit(id, Command::Update(update));
+                self.input_at(id, now, Input::Submit(Command::Update(update)));
                 None
             }
             Ask::Read(query) => {
@@ -761,8 +761,12 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
 
     fn deliver_to_self(&mut self) {
         let (from, incarnation) = (self.setup.server, self.setup.generation.incarnation());
-        while let Some((group, message)) = self.io.take_own() {
-            self.input(group, Input::Receive { from, incarnation, message });
+        while let arrived @ 1.. = self.io.own_messages() {
+            let now = self.clock.now();
+            for _ in 0..arrived {
+                let Some((group, message)) = self.io.take_own() else { return };
+                self.input_at(group, now, Input::Receive { from, incarnation, message });
+            }
         }
     }
 
@@ -1197,12 +1201,12 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
 
     /// Writes the trace, if there is one and it is time to; begins another file where the last one is long enough.
     fn go_on_tracing(&mut self) {
-        let Some(recorder) = self.io.journal.storage().recorder() else { return };
+        let Some(recorder) = self.io.recorder() else { return };
         if recorder.is_due(self.clock.now()) {
             recorder.clocks(self.clock.both());
             self.alarms.extend(recorder.take_alarm());
         }
-        if !self.io.has_own()
+        if self.io.own_messages() == 0
             && let Some(recorder) = self.io.recorder()
             && recorder.begins_another()
         {

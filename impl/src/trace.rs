@@ -29,7 +29,7 @@ use deeds::Deeds;
 pub(crate) use files::Memory;
 pub use files::{Directory, Out, Unreadable};
 pub use judge::{LEASE_TOLERANCE, Violation};
-pub(crate) use recorder::{Recorder, Traced};
+pub(crate) use recorder::Recorder;
 pub use verifier::{Verdict, Verifier};
 
 /// What a trace says about itself, at the head of each file.
@@ -48,6 +48,13 @@ pub struct Origin {
 /// One thing that happened at a server. Records are counted from its start.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 enum Entry<'a> {
+    /// Since the last entry, but for deliveries, the server did so much of what its handlers had listed: it appended records to the log,
+    /// armed timers, and sent messages.
+    Did(Deeds),
+    /// The handlers are given the first message of those that this server has sent to itself.
+    Own { time: Time },
+    /// They are given the next input of a [`series`], at the time of the one before, with its command if it has one.
+    Next(Option<Cow<'a, Command<Payload>>>),
     /// The local time, and the time of the day in nanoseconds, read one after the other.
     Clock { now: LocalTime, wall: i64 },
     /// A group is started.
@@ -58,15 +65,8 @@ enum Entry<'a> {
     State(Box<State<'a>>),
     /// A message that waits at the beginning of a file until so many records are durable.
     Held { group: u16, to: ServerId, message: Cow<'a, Message<Payload>>, records: u64 },
-    /// The handlers are given an input.
+    /// The handlers are given any other input.
     Input { group: u16, time: Time, input: Cow<'a, Input<Payload>> },
-    /// They are given the next message of a [`series`], at the time of the one before; a proposal has a command.
-    Next(Option<Cow<'a, Command<Payload>>>),
-    /// They are given the first message of those that this server has sent to itself.
-    Own { time: Time },
-    /// Since the last entry, but for deliveries, the server did so much of what its handlers had listed: it appended records to the log,
-    /// armed timers, and sent messages.
-    Did(Deeds),
     /// So much reached a group's state machine and its clients.
     Delivered { group: u16, deeds: Deeds },
     /// A record was appended that the server may also write by itself: which disk it has, or a snapshot. Then what must be kept of the

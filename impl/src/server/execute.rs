@@ -7,19 +7,18 @@ use spec::{Effect, Effects, Input, LocalTime, Message, Record, ServerId, When};
 use super::endpoint::Endpoint;
 use super::group::Group;
 use super::journal::Journal;
-use crate::handlers;
 use crate::payload::Payload;
 use crate::rng::Rng;
 use crate::state_machine::StateMachine;
 use crate::storage::Storage;
-use crate::trace::{Recorder, Traced};
+use crate::trace::Recorder;
 use crate::wire::PeerMessage;
 use leasehold_transport::Network;
 
 /// What effects are carried out with.
 #[derive(Debug)]
 pub(super) struct Io<D, N> {
-    pub(super) journal: Journal<Traced<D>>,
+    pub(super) journal: Journal<D>,
     pub(super) endpoint: Endpoint<N>,
     /// What this server says to itself.
     to_self: VecDeque<(u16, Message<Payload>)>,
@@ -30,7 +29,7 @@ pub(super) struct Io<D, N> {
 
 impl<D: Storage, N: Network> Io<D, N> {
     pub(super) fn new(storage: D, endpoint: Endpoint<N>, rng: Rng) -> Self {
-        let (journal, effects) = (Journal::new(Traced::new(storage)), Effects::new());
+        let (journal, effects) = (Journal::new(storage), Effects::new());
         Self { journal, endpoint, to_self: VecDeque::new(), effects, rng }
     }
 
@@ -48,14 +47,20 @@ impl<D: Storage, N: Network> Io<D, N> {
             recorder.input(group.id, now, &input);
         }
         let mut effects = std::mem::take(&mut self.effects);
-        let listed = handlers::step(&mut group.replica, input, now, &mut effects);
+        #[cfg(not(feature = "variants"))]
+        let listed = {
+            group.replica.step(input, now, &mut effects);
+            effects.drain()
+        };
+        #[cfg(feature = "variants")]
+        let listed = crate::handlers::step_of_variant(&mut group.replica, input, now, &mut effects);
         self.execute(listed, group, now);
         self.effects = effects;
     }
 
     /// Where it is written down what happens, if that is wanted.
     pub(super) fn recorder(&mut self) -> Option<&mut Recorder> {
-        self.journal.storage().recorder()
+        self.journal.recorder()
     }
 
     /// Carries out what a group's handlers have listed at `now`.
@@ -111,12 +116,12 @@ impl<D: Storage, N: Network> Io<D, N> {
 
     /// Whether there is something to do at once.
     pub(super) fn is_due(&self) -> bool {
-        self.journal.is_due() || self.has_own()
+        self.journal.is_due() || !self.to_self.is_empty()
     }
 
-    /// Whether a message of this server to itself is on its way.
-    pub(super) fn has_own(&self) -> bool {
-        !self.to_self.is_empty()
+    /// How many messages of this server to itself are on their way.
+    pub(super) fn own_messages(&self) -> usize {
+        self.to_self.len()
     }
 
     /// Another generator of random numbers.

@@ -17,6 +17,7 @@ use crate::clock::millis;
 use crate::payload::Payload;
 use crate::settings::Settings;
 use crate::storage::{Storage, StorageError};
+use crate::trace::Recorder;
 
 /// Records that wait for no message are kept in memory at most up to this number.
 const UNSYNCED_RECORDS_MAX: usize = 1024;
@@ -35,6 +36,7 @@ pub(super) type Held = (u16, ServerId, Message<Payload>);
 #[derive(Debug)]
 pub(super) struct Journal<D> {
     storage: D,
+    recorder: Option<Box<Recorder>>,
     /// What the server runs with, until the storage has noted it.
     unnoted: Option<Settings>,
     /// Whether a record was appended that rests on it.
@@ -87,6 +89,7 @@ impl<D: Storage> Journal<D> {
     pub(super) fn new(storage: D) -> Self {
         Self {
             storage,
+            recorder: None,
             unnoted: None,
             bears_settings: false,
             unsynced: 0,
@@ -103,6 +106,15 @@ impl<D: Storage> Journal<D> {
         &mut self.storage
     }
 
+    /// Everything is traced from now on.
+    pub(super) fn begin_trace(&mut self, recorder: Recorder) {
+        self.recorder = Some(Box::new(recorder));
+    }
+
+    pub(super) fn recorder(&mut self) -> Option<&mut Recorder> {
+        self.recorder.as_deref_mut()
+    }
+
     pub(super) fn counts(&self) -> Counts {
         self.counts
     }
@@ -115,6 +127,9 @@ impl<D: Storage> Journal<D> {
     /// Adds a record after those appended before.
     pub(super) fn append(&mut self, group: u16, record: &Record<Payload>) {
         self.storage.append(group, record);
+        if let Some(recorder) = &mut self.recorder {
+            recorder.appended(group, record);
+        }
         self.bears_settings |= Settings::bear(record);
         self.unsynced += 1;
         self.counts.records += 1;
@@ -175,6 +190,9 @@ impl<D: Storage> Journal<D> {
             }
             begun => begun?,
         }
+        if let Some(recorder) = &mut self.recorder {
+            recorder.sync_begun();
+        }
         let held = mem::replace(&mut self.held, mem::take(&mut self.spare));
         self.under_way = Some(Sync { begun: now, records: mem::take(&mut self.unsynced), held });
         Ok(if self.full_until.take().is_some() { Begun::HasRoom } else { Begun::Sync })
@@ -188,6 +206,9 @@ impl<D: Storage> Journal<D> {
         let waits = self.storage.buffered_bytes() > BUFFERED_BYTES_MAX;
         if self.under_way.is_none() || !self.storage.end_sync(waits)? {
             return Ok(None);
+        }
+        if let Some(recorder) = &mut self.recorder {
+            recorder.sync_ended();
         }
         let Some(Sync { begun, records, held }) = self.under_way.take() else { return Ok(None) };
         self.counts.syncs += 1;

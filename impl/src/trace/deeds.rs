@@ -36,7 +36,7 @@ impl<'a> From<&'a Effect<Payload>> for Deed<'a> {
 pub(super) struct Deeds {
     pub(super) number: u32,
     #[serde(with = "postcard::fixint::le")]
-    digest: u32,
+    pub(super) digest: u32,
 }
 
 impl Deeds {

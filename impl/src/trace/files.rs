@@ -13,7 +13,7 @@ use thiserror::Error;
 use super::{Origin, shorten};
 
 /// The format's version. Version and magic number are read before anything else.
-const FORMAT: u8 = 5;
+const FORMAT: u8 = 6;
 const MAGIC: [u8; 7] = *b"LEASTRC";
 /// Length and checksum of a frame.
 pub(super) const FRAME_HEADER_BYTES: usize = 8;

@@ -13,9 +13,6 @@ use super::{Entry, Origin, Start, State, Time, shorten};
 use crate::clock::millis;
 use crate::handlers::Replica;
 use crate::payload::Payload;
-use crate::settings::Settings;
-use crate::storage::snapshot::Content;
-use crate::storage::{SnapshotError, Storage, StorageError, WrittenSnapshot};
 
 /// Entries are written at the latest when there are so many bytes of them,
 const FRAME_BYTES: usize = 64 << 10;
@@ -23,6 +20,13 @@ const FRAME_BYTES: usize = 64 << 10;
 const WRITE_EVERY: Span = millis(200);
 /// A file's entries take at least so many times the bytes of the state at its head.
 const FILE_HEADS: usize = 4;
+
+// How the most frequent entries begin, as `postcard` would write them: that takes it longer than all else here. Every simulation reads
+// them back.
+const DID: u8 = 0;
+const OWN_AT_SAME_TIME: [u8; 3] = [1, 0, 0];
+const NEXT_VOTE: [u8; 2] = [2, 0];
+const NEXT_COMMAND: [u8; 2] = [2, 1];
 
 /// The trace of one server, from its start on.
 #[derive(Debug)]
@@ -42,8 +46,8 @@ pub(crate) struct Recorder {
     latest: LocalTime,
     /// When the latest thing arrived that may become an input.
     arrived: LocalTime,
-    /// The input that would continue the latest one in this file.
-    expected: Option<Series>,
+    /// The series that the latest input in this file belongs to.
+    series: Option<Series>,
     /// What was done since the last entry, and what was delivered of a group that is at it.
     done: Deeds,
     delivered: Deeds,
@@ -69,7 +73,7 @@ impl Recorder {
             written: LocalTime(i64::MIN),
             latest: LocalTime(0),
             arrived: LocalTime(i64::MIN),
-            expected: None,
+            series: None,
             done: Deeds::default(),
             delivered: Deeds::default(),
             appended: 0,
@@ -87,7 +91,7 @@ impl Recorder {
         self.write();
         let begun = self.out.begin(&self.origin, self.number).and_then(|()| self.out.write(&preamble()));
         self.note_failure(begun);
-        (self.file_bytes, self.expected) = (0, None);
+        (self.file_bytes, self.series) = (0, None);
         self.encode(&(self.origin.clone(), self.number));
         self.number += 1;
     }
@@ -107,10 +111,14 @@ impl Recorder {
         self.encode(entry);
     }
 
+    #[inline(always)]
     fn note_deeds(&mut self) {
         let done = std::mem::take(&mut self.done);
-        if done.number > 0 {
-            self.encode(&Entry::Did(done));
+        let [a, b, c, d] = done.digest.to_le_bytes();
+        match u8::try_from(done.number) {
+            Ok(0) => {}
+            Ok(number @ ..0x80) => self.frame.extend_from_slice(&[DID, number, a, b, c, d]),
+            _ => self.encode(&Entry::Did(done)),
         }
     }
 
@@ -204,18 +212,32 @@ impl Recorder {
     }
 
     pub(crate) fn input(&mut self, group: u16, now: LocalTime, input: &Input<Payload>) {
+        self.note_deeds();
+        let is_own = matches!(input, Input::Receive { from, .. } if *from == self.origin.server);
+        if now == self.latest && self.arrived <= now {
+            if is_own {
+                self.series = None;
+                return self.frame.extend_from_slice(&OWN_AT_SAME_TIME);
+            }
+            match self.series.as_mut().and_then(|series| series.continue_with(group, input)) {
+                Some(None) => return self.frame.extend_from_slice(&NEXT_VOTE),
+                Some(Some(command)) => {
+                    self.frame.extend_from_slice(&NEXT_COMMAND);
+                    return self.encode(command);
+                }
+                None => {}
+            }
+        }
         let time = Time { since: now - self.latest, early: (self.arrived - now).max(Span::ZERO) };
-        self.latest = now;
-        let (series, command) = Series::split(group, input).unzip();
-        let expected = std::mem::replace(&mut self.expected, series.map(Series::next));
-        let is_next = series.is_some() && series == expected && [time.since, time.early] == [Span::ZERO; 2];
-        match input {
-            Input::Receive { from, .. } if *from == self.origin.server => self.note(&Entry::Own { time }),
-            _ if is_next => self.note(&Entry::Next(command.flatten().map(Cow::Borrowed))),
-            _ => self.note(&Entry::Input { group, time, input: Cow::Borrowed(input) }),
+        (self.latest, self.series) = (now, Series::begun_by(group, input));
+        if is_own {
+            self.encode(&Entry::Own { time });
+        } else {
+            self.encode(&Entry::Input { group, time, input: Cow::Borrowed(input) });
         }
     }
 
+    #[inline]
     pub(crate) fn sent(&mut self, group: u16, to: ServerId, message: &Message<Payload>) {
         self.done.add(group, Deed::Sent(to, message));
     }
@@ -244,7 +266,8 @@ impl Recorder {
         }
     }
 
-    fn appended(&mut self, group: u16, record: &Record<Payload>) {
+    #[inline]
+    pub(crate) fn appended(&mut self, group: u16, record: &Record<Payload>) {
         self.appended += 1;
         match record {
             Record::Snapshot(_) | Record::Recovering(_) => {
@@ -253,6 +276,16 @@ impl Recorder {
             record => self.done.add(group, Deed::Appended(record)),
         }
     }
+
+    /// A sync of all records so far begins.
+    pub(crate) fn sync_begun(&mut self) {
+        self.syncing = self.appended;
+    }
+
+    pub(crate) fn sync_ended(&mut self) {
+        self.synced = self.syncing;
+        self.note(&Entry::Synced { records: self.synced });
+    }
 }
 
 /// What is not written yet is lost with a server that is killed, and with no other.
@@ -260,79 +293,5 @@ impl Drop for Recorder {
     fn drop(&mut self) {
         self.note_deeds();
         self.write();
-    }
-}
-
-/// A disk, and the trace of what goes there, if one is wanted.
-#[derive(Debug)]
-pub(crate) struct Traced<D> {
-    disk: D,
-    recorder: Option<Box<Recorder>>,
-}
-
-impl<D> Traced<D> {
-    /// A disk without a trace.
-    pub(crate) fn new(disk: D) -> Self {
-        Self { disk, recorder: None }
-    }
-
-    /// From now on everything is traced.
-    pub(crate) fn begin(&mut self, recorder: Recorder) {
-        self.recorder = Some(Box::new(recorder));
-    }
-
-    /// Where the rest is noted.
-    pub(crate) fn recorder(&mut self) -> Option<&mut Recorder> {
-        self.recorder.as_deref_mut()
-    }
-}
-
-impl<D: Storage> Storage for Traced<D> {
-    fn note_settings(&mut self, settings: Settings) -> Result<(), StorageError> {
-        self.disk.note_settings(settings)
-    }
-
-    fn append(&mut self, group: u16, record: &Record<Payload>) {
-        if let Some(recorder) = &mut self.recorder {
-            recorder.appended(group, record);
-        }
-        self.disk.append(group, record);
-    }
-
-    fn begin_sync(&mut self, overlaps: bool) -> Result<(), StorageError> {
-        if let Some(recorder) = &mut self.recorder {
-            recorder.syncing = recorder.appended;
-        }
-        self.disk.begin_sync(overlaps)
-    }
-
-    fn end_sync(&mut self, waits: bool) -> Result<bool, StorageError> {
-        let is_over = self.disk.end_sync(waits)?;
-        if is_over && let Some(recorder) = &mut self.recorder {
-            let records = recorder.syncing;
-            recorder.synced = records;
-            recorder.note(&Entry::Synced { records });
-        }
-        Ok(is_over)
-    }
-
-    fn buffered_bytes(&self) -> usize {
-        self.disk.buffered_bytes()
-    }
-
-    fn begin_snapshot(&mut self, group: u16, content: Content) {
-        self.disk.begin_snapshot(group, content);
-    }
-
-    fn end_snapshot(&mut self) -> Result<Option<WrittenSnapshot>, StorageError> {
-        self.disk.end_snapshot()
-    }
-
-    fn snapshots(&self, group: u16) -> Vec<Slot> {
-        self.disk.snapshots(group)
-    }
-
-    fn read_snapshot(&self, group: u16, slot: Slot) -> Result<Content, SnapshotError> {
-        self.disk.read_snapshot(group, slot)
     }
 }

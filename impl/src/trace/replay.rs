@@ -149,11 +149,11 @@ impl Life {
             }
             Entry::Input { group, time, input } => self.input(group, time, input.into_owned(), judge),
             Entry::Next(command) => {
-                let before = self.given.as_ref().and_then(|(group, input)| Series::split(*group, input));
-                let Some((series, _)) = before else {
+                let series = self.given.as_ref().and_then(|(group, input)| Series::begun_by(*group, input));
+                let input = series.and_then(|series| series.input(command.map(Cow::into_owned)));
+                let Some((series, input)) = series.zip(input) else {
                     return fault("a whole input", "it continues a series that has not begun");
                 };
-                let input = series.next().join(command.map(Cow::into_owned));
                 self.input(series.group, Time { since: Span::ZERO, early: Span::ZERO }, input, judge)
             }
             Entry::Left { group } => {

@@ -1,14 +1,21 @@
-//! Under load, most inputs are proposals and votes that came in one datagram, for one slot after the other. Only the first of such a
-//! series is written in full.
+//! Under load, most inputs come in series, each in one datagram: commands of clients, or proposals or votes for one slot after the
+//! other. Only the first input of a series is written in full.
 
 use spec::{Command, Input, Message, ServerId, Slot, View};
 
 use crate::payload::Payload;
 
-/// All of a received proposal or vote but the command.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+/// The next input of a series, without its command.
+#[derive(Clone, Copy, Debug)]
 pub(super) struct Series {
     pub(super) group: u16,
+    /// None in a series of clients' commands.
+    header: Option<Header>,
+}
+
+/// A received proposal or vote, without the command.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+struct Header {
     from: ServerId,
     incarnation: u64,
     view: View,
@@ -18,32 +25,56 @@ pub(super) struct Series {
 }
 
 impl Series {
-    /// Takes an input apart; none if it is neither a proposal nor a vote.
-    #[inline]
-    pub(super) fn split(group: u16, input: &Input<Payload>) -> Option<(Self, Option<&Command<Payload>>)> {
-        let &Input::Receive { from, incarnation, ref message } = input else { return None };
-        let (view, slot, committed, command) = match *message {
-            Message::Propose { view, slot, ref command, committed } => {
-                (view, slot, Some(committed), Some(command))
-            }
-            Message::Accept { view, slot } => (view, slot, None, None),
-            _ => return None,
+    /// None if inputs of this kind make no series.
+    pub(super) fn begun_by(group: u16, input: &Input<Payload>) -> Option<Self> {
+        let mut series = Self { group, header: split(input)?.0 };
+        series.advance();
+        Some(series)
+    }
+
+    /// If this is the next input: its command, if it has one.
+    #[inline(always)]
+    pub(super) fn continue_with<'a>(
+        &mut self,
+        group: u16,
+        input: &'a Input<Payload>,
+    ) -> Option<Option<&'a Command<Payload>>> {
+        let (header, command) = split(input)?;
+        (group == self.group && header == self.header).then(|| {
+            self.advance();
+            command
+        })
+    }
+
+    fn advance(&mut self) {
+        if let Some(Header { slot, .. }) = &mut self.header {
+            slot.0 = slot.0.wrapping_add(1);
+        }
+    }
+
+    /// The next input; none if it needs a command and there is none.
+    pub(super) fn input(self, command: Option<Command<Payload>>) -> Option<Input<Payload>> {
+        let Some(Header { from, incarnation, view, slot, committed }) = self.header else {
+            return command.map(Input::Submit);
         };
-        Some((Self { group, from, incarnation, view, slot, committed }, command))
-    }
-
-    /// The same for the next slot.
-    pub(super) fn next(self) -> Self {
-        Self { slot: Slot(self.slot.0.wrapping_add(1)), ..self }
-    }
-
-    /// Puts the input together again.
-    pub(super) fn join(self, command: Option<Command<Payload>>) -> Input<Payload> {
-        let Self { from, incarnation, view, slot, committed, .. } = self;
-        let message = match command.zip(committed) {
-            Some((command, committed)) => Message::Propose { view, slot, command, committed },
+        let message = match committed {
+            Some(committed) => Message::Propose { view, slot, command: command?, committed },
             None => Message::Accept { view, slot },
         };
-        Input::Receive { from, incarnation, message }
+        Some(Input::Receive { from, incarnation, message })
+    }
+}
+
+#[inline(always)]
+fn split(input: &Input<Payload>) -> Option<(Option<Header>, Option<&Command<Payload>>)> {
+    match *input {
+        Input::Submit(ref command) => Some((None, Some(command))),
+        Input::Receive { from, incarnation, message: Message::Accept { view, slot } } => {
+            Some((Some(Header { from, incarnation, view, slot, committed: None }), None))
+        }
+        Input::Receive { from, incarnation, message: Message::Propose { view, slot, ref command, committed } } => {
+            Some((Some(Header { from, incarnation, view, slot, committed: Some(committed) }), Some(command)))
+        }
+        _ => None,
     }
 }
