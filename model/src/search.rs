@@ -17,7 +17,7 @@ use crate::system::properties::{PROPERTIES, REFINEMENT};
 use crate::system::refinement::{Guard, Refused};
 use crate::system::{Action, System};
 use crate::variants::Variant;
-use crate::variants::watched::Branch;
+use crate::variants::rules::Branch;
 
 /// What to explore, and how far.
 #[derive(Clone)]

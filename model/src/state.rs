@@ -17,7 +17,7 @@ use spec::{
 
 use crate::scope::{SERVERS_MAX, Value};
 use crate::state::intern::Interned;
-use crate::variants::watched::Watched;
+use crate::variants::rules::Watched;
 
 /// Each server is placed at this time of its own clock, always: after a tick every time that it stores is
 /// shifted back.

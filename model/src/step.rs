@@ -13,7 +13,7 @@ use crate::scope::{Scope, Value};
 use crate::state::intern::Interner;
 use crate::state::{Choice, Envelope, Facts, FactsRef, Kept, MessageRef, NOW, Node, NodeRef, members};
 use crate::variants::Variant;
-use crate::variants::watched::{self, Branch, Watched};
+use crate::variants::rules::{self, Branch, Watched};
 use run::Run;
 
 /// What can happen to one server.
@@ -338,7 +338,7 @@ impl Stepper {
         }
         self.variant.afterwards(input, &node, &mut run.node);
         run.carry_out(&mut effects);
-        let outcomes = watched::take();
+        let outcomes = rules::take_outcomes();
         (run.finish(), outcomes)
     }
 

@@ -31,7 +31,7 @@ use crate::system::properties::{PROPERTIES, RECOVERABILITY, REFINEMENT, Rule, Se
 use crate::system::refinement::{Guard, Machine, Refused, Whole};
 use crate::system::tick::Tick;
 use crate::variants::Variant;
-use crate::variants::watched::{self, Branch};
+use crate::variants::rules::{self, Branch};
 
 /// One step of the whole system.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
@@ -155,7 +155,7 @@ impl System {
 
     /// What the rules answer in a step at one server, in the order in which they are asked.
     pub fn answers(&self, state: &State, server: ServerId, input: Input) -> Vec<Branch> {
-        watched::take(); // What this thread was told since the last step.
+        rules::take_outcomes(); // What this thread was told since the last step.
         self.stepper.step(state.nodes[usize::from(server.0)], input).1
     }
 

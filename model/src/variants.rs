@@ -10,124 +10,11 @@
 pub mod boundary;
 pub mod rules;
 pub mod table;
-pub mod watched;
 
-use serde::{Deserialize, Serialize};
 use spec::Paxos;
 
 use crate::scope::Reductions;
-
-/// Which Paxos is checked. What each one does is said in the [`table`].
-#[derive(Clone, Copy, Default, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-#[serde(from = "Paxos", into = "Paxos")]
-#[expect(missing_docs, reason = "the table describes each of them, in public")]
-pub enum Variant {
-    /// The rules as they are meant.
-    #[default]
-    Correct,
-
-    AcceptBeforeDurable,
-    AcceptsBelowPromise,
-    AcknowledgedWhenProposed,
-    AnyChangeCounts,
-    AppliedAcrossGap,
-    ChangeWithoutQuorum,
-    ClockSetBack,
-    ClockStops,
-    CommitsBehindChange,
-    CommittedForgotten,
-    CommittedSlotIgnored,
-    CopiesRestartTimers,
-    DoubtedGrantsCount,
-    EpochFromHearsay,
-    EverybodyCounts,
-    EvictedSessionApplied,
-    FailedWrite,
-    ForgottenTakenForHole,
-    ForgottenUnreported,
-    GrantForgotten,
-    GrantFromEarlier,
-    GrantIgnored,
-    GrantShortened,
-    GrantTermForgotten,
-    GrantsOfOtherRounds,
-    GrantsOfOtherViews,
-    GrantsUncounted,
-    HoleFilledWithAnything,
-    HolesStayOpen,
-    JoinsTooEarly,
-    LastPromise,
-    LateCopyExtends,
-    LateRelease,
-    LeaseBeforePhase1,
-    LeaseFromAck,
-    LeaseHeldAtItsEnd,
-    LeaseOutlastsDoubt,
-    LeaseOutlivesEpoch,
-    LeaseResumed,
-    LogReplayedTwice,
-    LowestView,
-    MarkOfAnyView,
-    MembershipFromVote,
-    MinorityUnreported,
-    MinorityVoteIgnored,
-    NewUpdateInReportedSlot,
-    NoDriftMargin,
-    NoRetry,
-    OlderSnapshotTruncates,
-    OldIncarnationHeard,
-    OldNameAgain,
-    OldVotesKept,
-    OneViewField,
-    OwnVoteBeforeWrite,
-    PrepareBeforeDurable,
-    PromiseBeforeDurable,
-    PromiseInOnePiece,
-    PromiseOffByOne,
-    PromiseWithoutItsEnd,
-    PromisesBelow,
-    QuorumHalf,
-    QuorumsMiss,
-    ReadByRole,
-    ReadWithEarlierTime,
-    ReadsBeforeOlderViews,
-    RecoveredForEver,
-    RecoversFromQuorum,
-    RecoversWithoutWait,
-    RefusalIsPromise,
-    RefusalQuits,
-    RefutedLeaderStays,
-    RejectionRollsBack,
-    ReleaseWithRenewal,
-    ReportedVotesDropped,
-    RequestKeepsRound,
-    RetryExecutedTwice,
-    RoundsOutlastDoubt,
-    SilenceConfirms,
-    SnapshotForgetsPromise,
-    SnapshotRefutesNobody,
-    SnapshotWithoutEpoch,
-    SnapshotWithoutSessions,
-    StalePromise,
-    StandsDespiteGrant,
-    SwitchedOffAtOnce,
-    TermOverBound,
-    TermUnchecked,
-    TransferKeepsLease,
-    UnfinishedSlots,
-    UnsentTakenForHole,
-    ViewBelowSeen,
-    ViewFromClock,
-    ViewTakenUpAgain,
-    VotePromisesNothing,
-    VoterCountedTwice,
-    VotesExpire,
-    VotesOfAnyView,
-    VotesPassedOn,
-    VotesWhileDamaged,
-    VotesWhileRecovering,
-    WipedDisk,
-}
+pub use table::Variant;
 
 /// Whoever reads what a server wrote down judges it by the rules as they are meant.
 impl From<Paxos> for Variant {
@@ -172,21 +59,6 @@ pub struct Description {
 }
 
 impl Description {
-    /// What most have in common.
-    const BASE: Self = Self {
-        variant: Variant::Correct,
-        name: "",
-        alias: None,
-        deviation: "",
-        source: "literature",
-        rule: "",
-        scope: "agreement",
-        falls: None,
-        harmless: None,
-        refused: "",
-        reductions: Reductions::ON,
-    };
-
     /// What the machine that is proved has against it, if it has.
     pub fn refused_by(&self) -> Option<&'static str> {
         (!self.refused.starts_with('(')).then_some(self.refused)
@@ -200,7 +72,7 @@ impl Description {
 
 /// All of them, in the order of the [`table`].
 pub fn all() -> impl Iterator<Item = &'static Description> {
-    table::TABLES.iter().flat_map(|&part| part)
+    table::TABLE.iter()
 }
 
 /// The variant of that name, or former name.

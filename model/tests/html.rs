@@ -7,7 +7,7 @@ use model::tell::explore::meant::reason;
 use model::tell::explore::page::{live, menu};
 use model::tell::explore::server::{Asked, Pages, World};
 use model::tell::html::{Cell, markdown, page, table, utc};
-use model::variants::watched::OUTCOMES;
+use model::variants::rules::OUTCOMES;
 use model::variants::{self, Variant};
 
 #[test]

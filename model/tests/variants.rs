@@ -11,7 +11,7 @@ use model::system::System;
 use model::system::branch_coverage::{actions, branches};
 use model::system::properties::PROPERTIES;
 use model::tell::{report, tour, trials};
-use model::variants::{self, Description, watched};
+use model::variants::{self, Description, rules};
 
 /// The functions of `trait Rules`, read from its text.
 fn rules() -> BTreeSet<&'static str> {
@@ -148,7 +148,7 @@ fn every_rule_is_watched() {
     let rules = include_str!("../../spec/src/rules.rs");
     let names = rules.lines().filter_map(|line| line.strip_prefix("    fn ")?.split(['(', '<']).next());
     for name in names {
-        assert!(watched::OUTCOMES.iter().any(|(rule, _)| *rule == name), "{name} is not watched");
+        assert!(rules::OUTCOMES.iter().any(|(rule, _)| *rule == name), "{name} is not watched");
     }
 }
 

@@ -72,7 +72,11 @@ fn split(input: &Input<Payload>) -> Option<(Option<Header>, Option<&Command<Payl
         Input::Receive { from, incarnation, message: Message::Accept { view, slot } } => {
             Some((Some(Header { from, incarnation, view, slot, committed: None }), None))
         }
-        Input::Receive { from, incarnation, message: Message::Propose { view, slot, ref command, committed } } => {
+        Input::Receive {
+            from,
+            incarnation,
+            message: Message::Propose { view, slot, ref command, committed },
+        } => {
             Some((Some(Header { from, incarnation, view, slot, committed: Some(committed) }), Some(command)))
         }
         _ => None,

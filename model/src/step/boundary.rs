@@ -7,7 +7,7 @@ use super::Variant;
 use crate::scope::{CLOCKS, Clocks, Scope, Value};
 use crate::state::{Kept, NOW, Node};
 use crate::step::Input;
-use crate::variants::watched::Watched;
+use crate::variants::rules::Watched;
 
 impl Variant {
     /// The bounds of the scope, as the variant would have them.

@@ -9,7 +9,7 @@ use super::{Event, Input, Local, Stepper, covered, timer_bit};
 use crate::scope::Value;
 use crate::state::{Envelope, Held, Kept, MessageRef, NOW, Node};
 use crate::variants::boundary::Cause;
-use crate::variants::watched::Watched;
+use crate::variants::rules::Watched;
 
 /// One input being carried out.
 pub(super) struct Run<'a> {

@@ -2,7 +2,7 @@
 //! exercised in no default scope fails the check: whatever it does wrong, nobody would see.
 //!
 //! Every delivery of a message takes one branch of its kind, told by what came of it. What the rules answered is noted
-//! by [`watched`] while the handlers run.
+//! by [`rules`] while the handlers run.
 
 use std::collections::BTreeSet;
 use std::sync::Mutex;
@@ -14,7 +14,7 @@ use crate::state::Node;
 use crate::step::{Input, Local};
 use crate::system::observer::Judged;
 use crate::system::refinement;
-use crate::variants::watched::{self, Branch};
+use crate::variants::rules::{self, Branch};
 
 /// A kind of message, what its delivery came to, and whether it did.
 type Outcome = (&'static str, &'static str, fn(&Delivered<'_>) -> bool);
@@ -162,7 +162,7 @@ fn confirmed(node: &Node) -> u64 {
 
 /// Every branch of the handlers and every outcome of the rules.
 pub fn branches() -> impl Iterator<Item = Branch> {
-    DELIVERIES.iter().map(|&(of, what, _)| (of, what)).chain(watched::OUTCOMES.iter().copied())
+    DELIVERIES.iter().map(|&(of, what, _)| (of, what)).chain(rules::OUTCOMES.iter().copied())
 }
 
 /// Every action of the machine that is proved.

@@ -97,12 +97,8 @@ pub fn receiver_says(receiver: &Node, envelope: &Envelope) -> Says {
         }
         // F3: neither what it offers nor the snapshot that comes with it is of use.
         Message::SnapshotOffer { slot } => one(receiver.durable.history.base() >= *slot),
-        Message::Forward(_)
-        | Message::Redirect { .. }
-        | Message::CatchUp { .. }
-        | Message::PreVoteRequest { .. }
-        | Message::PreVote { .. }
-        | Message::Recovery(_) => [false; 2],
+        // To keep a message is always sound.
+        _ => [false; 2],
     }
 }
 

@@ -16,7 +16,7 @@ use crate::system::refinement::exercise::idle_guards;
 use crate::tell::published;
 use crate::tell::why::reason;
 use crate::tell::words::steps;
-use crate::variants::watched::Branch;
+use crate::variants::rules::Branch;
 use crate::variants::{Description, Variant};
 
 /// What the outcomes come to.

@@ -27,7 +27,7 @@ use spec::{
 use super::value::Value;
 use crate::scope::Scope;
 use crate::state::{Broken, Choice, Envelope, Ghost, Held, NOW, Node};
-use crate::variants::watched::Watched;
+use crate::variants::rules::Watched;
 
 /// Writes states of one scope as the module has them.
 pub struct Projection {

@@ -1,5 +1,7 @@
-//! Variants that replace one function of the rules page. Each match has the variants first and the rule as it is
-//! meant last.
+//! The rules as the model asks them. Each function has the variants that replace the rule first, and the rule as it is meant last. Above
+//! it stand the outcomes that some scope must exercise, as patterns for its answer.
+
+use std::cell::RefCell;
 
 use spec::rules::{Admission, Choice, Departure, Promises};
 use spec::{
@@ -9,7 +11,62 @@ use spec::{
 
 use super::Variant;
 
-impl Rules for Variant {
+/// A branch of the code: of which handler or rule, and what it comes to.
+pub type Branch = (&'static str, &'static str);
+
+/// A variant's rules, which note the outcome of each question for [`take_outcomes`].
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub struct Watched(pub Variant);
+
+thread_local! {
+    /// The outcomes since they were last taken.
+    static NOTED: RefCell<Vec<Branch>> = const { RefCell::new(Vec::new()) };
+}
+
+/// The outcomes that this thread noted since it was last asked.
+pub fn take_outcomes() -> Vec<Branch> {
+    NOTED.take()
+}
+
+/// Notes an outcome of a rule.
+fn note(rule: &'static str, outcome: &'static str) {
+    NOTED.with_borrow_mut(|noted| {
+        if !noted.contains(&(rule, outcome)) {
+            noted.push((rule, outcome));
+        }
+    });
+}
+
+/// Implements [`Rules`] for [`Variant`] by the functions as they stand, and for [`Watched`] by the same with their outcomes noted.
+macro_rules! rules {
+    ($(
+        #[outcomes($($answer:pat $(if $guard:expr)? => $outcome:literal),+)]
+        fn $rule:ident $(<$value:ident: Value>)? (&$self:ident $(, $argument:ident: $type:ty)* $(,)?) -> $result:ty $body:block
+    )*) => {
+        /// The outcomes of each rule that make a difference.
+        pub const OUTCOMES: &[Branch] = &[$($((stringify!($rule), $outcome),)+)*];
+
+        impl Rules for Variant {
+            $(fn $rule $(<$value: Value>)? (&$self $(, $argument: $type)*) -> $result $body)*
+        }
+
+        impl Rules for Watched {
+            $(fn $rule $(<$value: Value>)? (&self $(, $argument: $type)*) -> $result {
+                let answer = self.0.$rule($($argument),*);
+                note(stringify!($rule), match &answer { $($answer $(if $guard)? => $outcome,)+ });
+                answer
+            })*
+        }
+    };
+}
+
+rules! {
+    #[outcomes(
+        true if phase == Phase::One => "phase 1: yes",
+        false if phase == Phase::One => "phase 1: no",
+        true => "phase 2: yes",
+        false => "phase 2: no"
+    )]
     fn is_quorum(&self, membership: &Membership, phase: Phase, votes: ServerSet) -> bool {
         let voters = membership.voters.len();
         match (self, phase) {
@@ -22,26 +79,32 @@ impl Rules for Variant {
         }
     }
 
+    #[outcomes(true => "yes", false => "no")]
     fn may_join(&self, epoch: Slot, committed: Slot) -> bool {
         *self == Self::JoinsTooEarly || Paxos.may_join(epoch, committed)
     }
 
+    #[outcomes(true => "yes", false => "no")]
     fn is_named(&self, named: Incarnation, own: Incarnation) -> bool {
         *self == Self::OldNameAgain || Paxos.is_named(named, own)
     }
 
+    #[outcomes(true => "yes", false => "no")]
     fn has_recovered(&self, recovered: Slot, epoch: Slot) -> bool {
         *self == Self::RecoveredForEver || Paxos.has_recovered(recovered, epoch)
     }
 
+    #[outcomes(true => "yes", false => "no")]
     fn in_epoch(&self, epoch: Slot, view: View) -> bool {
         matches!(self, Self::CommitsBehindChange | Self::LeaseOutlivesEpoch) || Paxos.in_epoch(epoch, view)
     }
 
+    #[outcomes(true => "yes", false => "no")]
     fn ends_epoch(&self, epoch: Slot, replaces: Slot) -> bool {
         *self == Self::AnyChangeCounts || Paxos.ends_epoch(epoch, replaces)
     }
 
+    #[outcomes(epoch if epoch == own => "its own", _ => "another")]
     fn epoch_by_snapshot(&self, own: &Epoch, snapshot: Epoch) -> Epoch {
         match self {
             Self::SnapshotWithoutEpoch => own.clone(),
@@ -49,6 +112,11 @@ impl Rules for Variant {
         }
     }
 
+    #[outcomes(
+        true => "yes",
+        false if view < promised => "no: it has left that view",
+        false => "no: a grant runs"
+    )]
     fn may_promise(&self, promised: View, grant: Option<Grant>, view: View, now: LocalTime) -> bool {
         match self {
             Self::GrantIgnored => Paxos.may_promise(promised, None, view, now),
@@ -57,18 +125,22 @@ impl Rules for Variant {
         }
     }
 
+    #[outcomes(true => "yes", false => "no")]
     fn counts_promise(&self, preparing: View, promised: View) -> bool {
         *self == Self::StalePromise || Paxos.counts_promise(preparing, promised)
     }
 
+    #[outcomes(true => "yes: nothing", false => "no")]
     fn counts_promise_lacking(&self, missing: &[Slots]) -> bool {
         *self == Self::PromiseWithoutItsEnd || Paxos.counts_promise_lacking(missing)
     }
 
+    #[outcomes(true => "yes", false => "no")]
     fn may_accept(&self, promised: View, view: View) -> bool {
         *self == Self::AcceptsBelowPromise || Paxos.may_accept(promised, view)
     }
 
+    #[outcomes(after if *after <= promised => "the same view", _ => "a higher view")]
     fn promised_by_vote(&self, promised: View, view: View) -> View {
         match self {
             Self::VotePromisesNothing => promised,
@@ -76,6 +148,7 @@ impl Rules for Variant {
         }
     }
 
+    #[outcomes(_ => "the same view")]
     fn promised_by_snapshot(&self, promised: View) -> View {
         match self {
             Self::SnapshotForgetsPromise => View::NONE,
@@ -83,6 +156,12 @@ impl Rules for Variant {
         }
     }
 
+    #[outcomes(
+        Choice::Learn(_) => "learn",
+        Choice::Fetch => "fetch",
+        Choice::Propose(Command::NoOp) => "fill a hole",
+        Choice::Propose(_) => "propose a vote"
+    )]
     fn value_to_propose<V: Value>(&self, slot: Slot, promises: &Promises<V>) -> Choice<V> {
         let reports =
             || promises.values().flat_map(|said| &said.reports).filter(|report| report.slot == slot);
@@ -110,6 +189,7 @@ impl Rules for Variant {
         }
     }
 
+    #[outcomes(_ if reported <= committed => "above what is committed", _ => "above what was reported")]
     fn first_free_slot(&self, committed: Slot, reported: Slot) -> Slot {
         match self {
             Self::NewUpdateInReportedSlot => committed.next(),
@@ -117,6 +197,7 @@ impl Rules for Variant {
         }
     }
 
+    #[outcomes(_ => "a view")]
     fn next_view(&self, me: ServerId, epoch: Slot, attempted: View, seen: View) -> View {
         match self {
             // The clock shows what it showed when the server stood for the first time.
@@ -128,14 +209,17 @@ impl Rules for Variant {
         }
     }
 
+    #[outcomes(true => "yes", false => "no")]
     fn counts_vote(&self, leading: View, vote: View) -> bool {
         *self == Self::VotesOfAnyView || Paxos.counts_vote(leading, vote)
     }
 
+    #[outcomes(true => "yes", false => "no")]
     fn may_learn(&self, voted: View, marked: View) -> bool {
         *self == Self::MarkOfAnyView || Paxos.may_learn(voted, marked)
     }
 
+    #[outcomes(true => "yes", false => "no")]
     fn refutes<V: Value>(&self, own: Option<&Command<V>>, learnt: Option<&Command<V>>) -> bool {
         match (self, learnt) {
             (Self::RefutedLeaderStays, _) | (Self::SnapshotRefutesNobody, None) => false,
@@ -143,14 +227,21 @@ impl Rules for Variant {
         }
     }
 
+    #[outcomes(true => "yes", false => "no")]
     fn may_pass_on(&self, committed: bool) -> bool {
         *self == Self::VotesPassedOn || Paxos.may_pass_on(committed)
     }
 
+    #[outcomes(true => "yes", false => "no")]
     fn may_apply(&self, applied: Slot, slot: Slot) -> bool {
         *self == Self::AppliedAcrossGap || Paxos.may_apply(applied, slot)
     }
 
+    #[outcomes(
+        true => "yes",
+        false if view != promised => "no: the view is not promised",
+        false => "no: the term is too long"
+    )]
     fn may_grant(&self, config: &Config, promised: View, view: View, term: Span) -> bool {
         match self {
             Self::TermUnchecked => view == promised,
@@ -158,6 +249,7 @@ impl Rules for Variant {
         }
     }
 
+    #[outcomes(end if current.is_none_or(|current| current.until != *end) => "later", _ => "as before")]
     fn grant_end(
         &self,
         current: Option<Grant>,
@@ -177,6 +269,7 @@ impl Rules for Variant {
         }
     }
 
+    #[outcomes(None => "none", Some(_) => "to the promised view's leader")]
     fn grant_after_restart(&self, promised: View, grant_term: Span, now: LocalTime) -> Option<Grant> {
         match self {
             Self::GrantForgotten => None,
@@ -186,10 +279,12 @@ impl Rules for Variant {
         }
     }
 
+    #[outcomes(true => "yes", false => "no")]
     fn may_end_grant(&self, granted: View, released: View) -> bool {
         *self == Self::LateRelease || Paxos.may_end_grant(granted, released)
     }
 
+    #[outcomes(_ => "a round")]
     fn next_round(&self, requested: u64) -> u64 {
         match self {
             Self::RequestKeepsRound => 1,
@@ -197,6 +292,7 @@ impl Rules for Variant {
         }
     }
 
+    #[outcomes(true => "yes", false => "no")]
     fn counts_grant(&self, asked: (View, u64), granted: (View, u64)) -> bool {
         match self {
             Self::GrantsOfOtherRounds => asked.0 == granted.0,
@@ -205,6 +301,7 @@ impl Rules for Variant {
         }
     }
 
+    #[outcomes(relied_on if *relied_on == grants => "all", _ => "not those of clocks in doubt")]
     fn grants_to_rely_on(&self, grants: ServerSet, doubted: ServerSet) -> ServerSet {
         match self {
             Self::DoubtedGrantsCount => grants,
@@ -212,14 +309,17 @@ impl Rules for Variant {
         }
     }
 
+    #[outcomes(_ => "yes")]
     fn doubt_ends_lease(&self) -> bool {
         *self != Self::LeaseOutlastsDoubt && Paxos.doubt_ends_lease()
     }
 
+    #[outcomes(_ => "yes")]
     fn doubt_ends_rounds(&self) -> bool {
         *self != Self::RoundsOutlastDoubt && Paxos.doubt_ends_rounds()
     }
 
+    #[outcomes(true => "yes", false => "no")]
     fn makes_lease(&self, membership: &Membership, grants: ServerSet) -> bool {
         match self {
             Self::GrantsUncounted => !grants.is_empty(),
@@ -227,6 +327,7 @@ impl Rules for Variant {
         }
     }
 
+    #[outcomes(_ => "a time")]
     fn lease_end(&self, sent: LocalTime, acknowledged: LocalTime, lease_term: Span) -> LocalTime {
         match self {
             Self::LeaseFromAck => acknowledged + lease_term,
@@ -234,6 +335,7 @@ impl Rules for Variant {
         }
     }
 
+    #[outcomes(true => "yes", false => "no")]
     fn holds_lease(&self, until: Option<LocalTime>, now: LocalTime) -> bool {
         match self {
             Self::LeaseHeldAtItsEnd => until.is_some_and(|until| now <= until),
@@ -241,6 +343,12 @@ impl Rules for Variant {
         }
     }
 
+    #[outcomes(
+        true if lease => "yes: under the lease",
+        true => "yes: confirmed",
+        false if !lease && !confirmed => "no: neither",
+        false => "no: not everything is applied"
+    )]
     fn may_serve_read(&self, lease: bool, confirmed: bool, applied: Slot, known: Slot) -> bool {
         match self {
             Self::ReadByRole => applied >= known,
@@ -249,6 +357,12 @@ impl Rules for Variant {
         }
     }
 
+    #[outcomes(
+        Admission::Fresh => "fresh",
+        Admission::Repeat => "repeat",
+        Admission::Stale => "stale",
+        Admission::Unknown => "unknown"
+    )]
     fn admit(&self, last: Option<u64>, sequence: u64) -> Admission {
         match (self, last) {
             (Self::RetryExecutedTwice, Some(_)) | (Self::EvictedSessionApplied, None) => Admission::Fresh,
@@ -256,6 +370,11 @@ impl Rules for Variant {
         }
     }
 
+    #[outcomes(
+        Departure::StepDown => "step down",
+        Departure::PrepareHigher => "prepare a higher view",
+        Departure::Stay => "stay"
+    )]
     fn departure(&self, lease: bool, quiet: bool) -> Departure {
         match self {
             Self::RefusalQuits => Departure::StepDown,
@@ -263,22 +382,32 @@ impl Rules for Variant {
         }
     }
 
+    #[outcomes(true => "yes", false => "no")]
     fn takes_part(&self, recovering: bool) -> bool {
         *self == Self::VotesWhileRecovering || Paxos.takes_part(recovering)
     }
 
+    #[outcomes(true => "yes", false => "no")]
     fn has_repaired(&self, lacks: Slot, committed: Slot) -> bool {
         *self == Self::VotesWhileDamaged || Paxos.has_repaired(lacks, committed)
     }
 
+    #[outcomes(true => "yes", false => "no")]
     fn counts_incarnation(&self, noted: Incarnation, incarnation: Incarnation) -> bool {
         *self == Self::OldIncarnationHeard || Paxos.counts_incarnation(noted, incarnation)
     }
 
+    #[outcomes(_ => "yes")]
     fn forgets_old_incarnation(&self) -> bool {
         *self != Self::OldVotesKept && Paxos.forgets_old_incarnation()
     }
 
+    #[outcomes(
+        true if round == RecoveryRound::Note => "first round: yes",
+        false if round == RecoveryRound::Note => "first round: no",
+        true => "second round: yes",
+        false => "second round: no"
+    )]
     fn recovery_round_ends(&self, others: ServerSet, round: RecoveryRound, answered: ServerSet) -> bool {
         match (self, round) {
             (Self::RecoversFromQuorum, RecoveryRound::Tell) => answered.len() >= others.len().div_ceil(2),
@@ -286,10 +415,12 @@ impl Rules for Variant {
         }
     }
 
+    #[outcomes(true => "yes", false => "no")]
     fn keeps_reported_vote(&self, held: View, reported: View) -> bool {
         *self != Self::ReportedVotesDropped && Paxos.keeps_reported_vote(held, reported)
     }
 
+    #[outcomes(_ => "a time")]
     fn recovery_wait_ends(&self, told: LocalTime, grant_term: Span) -> LocalTime {
         match self {
             Self::RecoversWithoutWait => told,

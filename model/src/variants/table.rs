@@ -1,24 +1,1069 @@
 //! The table of variants, by what they endanger.
 
-mod agreement;
-mod disk;
-mod lease;
-mod members;
-mod reads;
-mod recovery;
-mod snapshots;
+use serde::{Deserialize, Serialize};
+use spec::Paxos;
 
 use super::Description;
+use crate::scope::Reductions;
 
-/// The parts of the table, in order.
-pub const TABLES: &[&[Description]] = &[
-    agreement::VARIANTS,
-    disk::VARIANTS,
-    lease::VARIANTS,
-    reads::VARIANTS,
-    recovery::VARIANTS,
-    members::VARIANTS,
-    snapshots::VARIANTS,
+/// Makes a [`Variant`] and its [`Description`] of each row.
+macro_rules! table {
+    ($($variant:ident { $($fields:tt)* },)*) => {
+        /// Which Paxos is checked.
+        #[derive(Clone, Copy, Default, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+        #[serde(from = "Paxos", into = "Paxos")]
+        #[expect(missing_docs, reason = "each has its description")]
+        pub enum Variant {
+            /// The rules as they are meant.
+            #[default]
+            Correct,
+            $($variant,)*
+        }
+
+        pub(super) static TABLE: &[Description] = &[$(Description { variant: Variant::$variant, $($fields)* },)*];
+    };
+}
+
+/// What most have in common.
+const BASE: Description = Description {
+    variant: Variant::Correct,
+    name: "",
+    alias: None,
+    deviation: "",
+    source: "literature",
+    rule: "",
+    scope: "agreement",
+    falls: None,
+    harmless: None,
+    refused: "",
+    reductions: Reductions::ON,
+};
+
+/// What a leader knows of clocks beyond the bound.
+const OUT_OF_BOUND: Description = Description {
+    source: "thesis 4.3.4, which takes the bound for granted",
+    scope: "out-of-bound",
+    falls: Some("lease exclusivity"),
+    refused: "(the machine knows of no clocks beyond the bound)",
+    reductions: Reductions { symmetric: false, ..Reductions::ON },
+    ..BASE
+};
+
+/// Where disks are lost, nothing can be reduced, and the machine that knows of no such thing is not asked.
+const DISK_LOST: Description = Description {
+    source: "this protocol's own recovery, as the machine `recover` has it",
+    reductions: Reductions { drop_dead: false, symmetric: false, ..Reductions::ON },
+    refused: "(the machine knows of no lost disks)",
+    ..BASE
+};
+
+/// Where disks are lost nothing can be reduced, and the handlers are not refined to the machine.
+const MEMBER_LOST: Description = Description {
+    reductions: Reductions { drop_dead: false, symmetric: false, ..Reductions::ON },
+    refused: "(the machine is not asked where disks are lost)",
+    ..BASE
+};
+
+table![
+    // Variants of the two phases: what is promised, proposed, voted for, counted and learnt.
+    QuorumHalf {
+        name: "thesis-quorum-half",
+        alias: Some("quorum-half"),
+        deviation: "⌊N/2⌋ servers make a quorum, the leader among them",
+        source: "thesis 5.1, 5.3, 5.4 and Figures 5.4 and 5.6, against Figure 5.5",
+        rule: "is_quorum",
+        scope: "quorum",
+        falls: Some("agreement"),
+        refused: "establish.quorum",
+        ..BASE
+    },
+    QuorumsMiss {
+        name: "quorums-of-n",
+        deviation: "the quorums of the two phases add up to N, and not to more",
+        source: "literature (flexible quorums)",
+        rule: "is_quorum",
+        scope: "quorums-duel",
+        falls: Some("agreement"),
+        refused: "establish.quorum",
+        ..BASE
+    },
+    VoterCountedTwice {
+        name: "voter-counted-twice",
+        deviation: "a Promise that comes twice counts as two servers'",
+        source: "n2paxos",
+        rule: "boundary: the sender of a Promise",
+        scope: "quorums-duel",
+        falls: Some("agreement"),
+        reductions: Reductions { drop_dead: false, ..Reductions::ON },
+        refused: "establish.quorum",
+        ..BASE
+    },
+    LastPromise {
+        name: "thesis-apply-in-any-order",
+        deviation: "a new leader takes the value that the last promise reports, whatever its view",
+        source: "thesis, Figure 5.4, handle_promise_msg: 'for each entry e in info: apply e to local data structures'",
+        rule: "value_to_propose",
+        scope: "three-leaders",
+        falls: Some("agreement"),
+        reductions: Reductions { symmetric: false, ..Reductions::ON },
+        refused: "propose.value",
+        ..BASE
+    },
+    LowestView {
+        name: "lowest-view",
+        deviation: "a new leader takes the value of the lowest view that it hears of",
+        rule: "value_to_propose",
+        falls: Some("agreement"),
+        refused: "propose.value",
+        ..BASE
+    },
+    MinorityVoteIgnored {
+        name: "minority-vote-ignored",
+        deviation: "a new leader fills a slot with a no-op unless every promise reports a vote for it",
+        source: "scylladb #6299, CASSANDRA-12126",
+        rule: "value_to_propose",
+        scope: "reads",
+        falls: Some("old views under a lease"),
+        refused: "propose.value",
+        ..BASE
+    },
+    UnsentTakenForHole {
+        name: "unsent-taken-for-hole",
+        deviation: "a slot that a promiser has committed without sending its value is taken for a hole",
+        source: "found by exploring this protocol",
+        rule: "value_to_propose",
+        scope: "cut-short",
+        falls: Some("agreement"),
+        refused: "propose.value",
+        ..BASE
+    },
+    HoleFilledWithAnything {
+        name: "hole-filled-with-anything",
+        deviation: "a hole is filled with what nobody submitted, and not with a no-op",
+        rule: "value_to_propose",
+        falls: Some("validity"),
+        refused: "(what clients submit is not in the machine)",
+        ..BASE
+    },
+    HolesStayOpen {
+        name: "thesis-holes-stay-open",
+        deviation: "a new leader leaves a slot open that nobody reported a vote for, below one that somebody did",
+        source: "thesis, Figure 5.6: starts_propose has a value for a slot only if a promise reported one or a client asked for one",
+        rule: "value_to_propose",
+        scope: "recovers",
+        falls: Some("recoverability"),
+        refused: "(safe: nothing gets done)",
+        ..BASE
+    },
+    UnfinishedSlots {
+        name: "thesis-unfinished-slots",
+        deviation: "a new leader does not propose again what an old one began",
+        source: "thesis, Figure 5.6: starts_propose runs 'while pendingUpdates is not empty'",
+        rule: "value_to_propose",
+        scope: "recovers",
+        falls: Some("recoverability"),
+        refused: "(safe: nothing gets done)",
+        ..BASE
+    },
+    NewUpdateInReportedSlot {
+        name: "new-update-in-reported-slot",
+        deviation: "a new leader's own updates begin in a slot that a promise reported as voted for",
+        rule: "first_free_slot",
+        scope: "three-leaders",
+        falls: Some("one value per view"),
+        refused: "propose.fresh",
+        ..BASE
+    },
+    ViewBelowSeen {
+        name: "view-below-seen",
+        deviation: "a candidate counts its own attempts, and does not look at the views that it has seen",
+        source: "found by editing the rules",
+        rule: "next_view",
+        scope: "lasting-crash",
+        falls: Some("recoverability"),
+        refused: "(safe: nothing gets done)",
+        ..BASE
+    },
+    VotePromisesNothing {
+        name: "vote-promises-nothing",
+        deviation: "a vote in a higher view than the promised one does not raise the promise",
+        source: "Brooker 2021, on Paxos Made Simple",
+        rule: "promised_by_vote",
+        scope: "three-leaders",
+        falls: Some("agreement"),
+        reductions: Reductions { own_at_once: false, ..Reductions::ON },
+        refused: "vote sets left",
+        ..BASE
+    },
+    AcceptsBelowPromise {
+        name: "accepts-below-promise",
+        deviation: "an acceptor votes in a view below the promised one",
+        rule: "may_accept",
+        scope: "three-leaders",
+        falls: Some("agreement"),
+        refused: "vote.not-left",
+        ..BASE
+    },
+    PromisesBelow {
+        name: "promises-below",
+        deviation: "an acceptor promises a view below the promised one",
+        rule: "may_promise",
+        scope: "three-leaders",
+        falls: Some("refinement"),
+        refused: "promise.not-left",
+        ..BASE
+    },
+    StalePromise {
+        name: "stale-promise",
+        deviation: "a Promise of an earlier attempt of the same server counts for a later one",
+        rule: "counts_promise",
+        scope: "comeback",
+        falls: Some("agreement"),
+        reductions: Reductions { drop_dead: false, ..Reductions::ON },
+        refused: "establish.quorum",
+        ..BASE
+    },
+    RefusalIsPromise {
+        name: "refusal-is-promise",
+        deviation: "a refusal that names a higher view is counted as a promise",
+        source: "openraft #1220",
+        rule: "boundary: a Reject is taken for a Promise",
+        scope: "three-leaders",
+        falls: Some("agreement"),
+        refused: "establish.quorum",
+        ..BASE
+    },
+    OneViewField {
+        name: "one-view-field",
+        deviation: "a Promise reports the view that is promised as the view of the vote",
+        source: "epaxos #20",
+        rule: "boundary: the reports of a Promise",
+        scope: "three-leaders",
+        falls: Some("agreement"),
+        reductions: Reductions { symmetric: false, ..Reductions::ON },
+        refused: "promise sets report",
+        ..BASE
+    },
+    PromiseOffByOne {
+        name: "promise-off-by-one",
+        deviation: "a Promise reports votes from one slot too far on",
+        source: "omnipaxos #19, #101",
+        rule: "boundary: the reports of a Promise",
+        scope: "duel",
+        falls: Some("agreement"),
+        refused: "promise sets report",
+        ..BASE
+    },
+    CommittedForgotten {
+        name: "committed-forgotten",
+        deviation: "an acceptor forgets a slot once it is committed, and promises as if nothing were there",
+        source: "scylladb #6154",
+        rule: "boundary: the reports of a Promise",
+        scope: "quorums-duel",
+        falls: Some("agreement"),
+        refused: "promise sets report",
+        ..BASE
+    },
+    VotesOfAnyView {
+        name: "thesis-votes-without-view",
+        deviation: "a vote of an older view counts for the value of the newer one",
+        source: "thesis, Figure 5.1: boolean[] acceptVotes, which nothing resets when a slot is proposed again; Figure 5.6",
+        rule: "counts_vote",
+        scope: "all-must-vote",
+        falls: Some("learnt is chosen"),
+        reductions: Reductions { drop_dead: false, ..Reductions::ON },
+        refused: "choose.quorum",
+        ..BASE
+    },
+    MarkOfAnyView {
+        name: "thesis-bare-decided-range",
+        deviation: "'committed up to slot s' is applied to values of any view",
+        source: "thesis 4.3.5: the set of decided numbers goes with the lease messages",
+        rule: "may_learn",
+        falls: Some("learnt is chosen"),
+        refused: "follow.voted",
+        ..BASE
+    },
+    VotesPassedOn {
+        name: "votes-passed-on",
+        deviation: "a server that is asked for chosen values sends what it has only voted for",
+        rule: "may_pass_on",
+        scope: "asked-for",
+        falls: Some("learnt is chosen"),
+        refused: "learn.decided",
+        ..BASE
+    },
+    RefutedLeaderStays {
+        name: "refuted-leader-stays",
+        deviation: "a leader that learns another value than it proposed goes on leading, and its next mark commits its own value elsewhere",
+        source: "found by exploring this protocol",
+        rule: "refutes",
+        scope: "five",
+        falls: Some("learnt is chosen"),
+        refused: "mark.unrefuted",
+        ..BASE
+    },
+    AppliedAcrossGap {
+        name: "applied-across-gap",
+        deviation: "committed slots are applied although a slot below is missing",
+        source: "bigeasy/paxos #213",
+        rule: "may_apply",
+        falls: Some("prefixes"),
+        refused: "(the state machine is not in the machine)",
+        ..BASE
+    },
+    NoRetry {
+        name: "no-retry",
+        deviation: "a Propose whose votes were lost is never repeated",
+        rule: "boundary: Timer::Retry",
+        scope: "recovers",
+        falls: Some("recoverability"),
+        refused: "(safe: nothing gets done)",
+        ..BASE
+    },
+    PromiseWithoutItsEnd {
+        name: "promise-without-its-end",
+        deviation: "a promise counts as soon as one of its parts has arrived",
+        source: "found by editing the rules",
+        rule: "counts_promise_lacking",
+        scope: "short-messages",
+        falls: Some("agreement"),
+        refused: "propose.value",
+        ..BASE
+    },
+    PromiseInOnePiece {
+        name: "thesis-promise-in-one-piece",
+        deviation: "a Promise carries every vote, however many, and the network loses it for its length each time",
+        source: "thesis, Figure 5.2: info has an entry for each update in the history",
+        rule: "configuration: part_bytes",
+        scope: "short-messages",
+        falls: Some("recoverability"),
+        refused: "(safe: nothing gets done)",
+        ..BASE
+    },
+    SilenceConfirms {
+        name: "silence-confirms",
+        deviation: "a leader that hears nobody goes on asking for its lease, and the grants keep all others out",
+        source: "found in the cluster",
+        rule: "boundary: the grants that a leader has heard of",
+        scope: "lease-recovery",
+        falls: Some("recoverability"),
+        refused: "(safe: nothing gets done)",
+        ..BASE
+    },
+    CopiesRestartTimers {
+        name: "copies-restart-timers",
+        deviation: "each copy of a Prepare makes a follower wait for a leader anew: a candidate that hears nobody keeps all others from standing",
+        source: "found in the cluster",
+        rule: "boundary: Timer::Election",
+        scope: "lasting-crash",
+        falls: Some("recoverability"),
+        refused: "(safe: nothing gets done)",
+        ..BASE
+    },
+    CommittedSlotIgnored {
+        name: "thesis-committed-slot-ignored",
+        deviation: "a Propose for a slot that is committed already is not answered",
+        source: "thesis, Figure 5.4, handle_propose_msg: 'if history[updateSeq].committed is true, ignore this message'",
+        rule: "boundary: the Commit that answers a Propose",
+        scope: "recovers",
+        harmless: Some(
+            "nothing is contradicted; the leader learns the slot by reconciliation when it renews",
+        ),
+        refused: "(safe)",
+        ..BASE
+    },
+    // Variants of what is durable, of restarts, and of the state machine.
+    PromiseBeforeDurable {
+        name: "promise-before-durable",
+        deviation: "a Promise leaves before its record is durable",
+        source: "nodedb #161",
+        rule: "boundary: When::Durable",
+        scope: "flush",
+        falls: Some("agreement"),
+        refused: "disk: a message says what is not durable yet",
+        ..BASE
+    },
+    AcceptBeforeDurable {
+        name: "accept-before-durable",
+        deviation: "an Accept leaves before its record is durable",
+        source: "cockroach #15648, epaxos #28",
+        rule: "boundary: When::Durable",
+        scope: "flush",
+        falls: Some("covered by the disk"),
+        refused: "disk: a message says what is not durable yet",
+        ..BASE
+    },
+    OwnVoteBeforeWrite {
+        name: "thesis-own-vote-before-write",
+        deviation: "the leader counts its own vote before it has written it",
+        source: "thesis 4.2.2: the leader 'writes to disk immediately after sending its accept message'; 5.4",
+        rule: "boundary: When::Durable",
+        scope: "flush",
+        falls: Some("acknowledged survives"),
+        refused: "disk: a message says what is not durable yet",
+        ..BASE
+    },
+    PrepareBeforeDurable {
+        name: "prepare-before-durable",
+        deviation: "a Prepare leaves before its attempt is durable, and the restarted server attempts the view again",
+        source: "phxpaxos #145",
+        rule: "boundary: When::Durable",
+        scope: "reborn",
+        falls: Some("one value per view"),
+        reductions: Reductions { drop_dead: false, ..Reductions::ON },
+        refused: "disk: a message says what is not durable yet",
+        ..BASE
+    },
+    ViewFromClock {
+        name: "thesis-view-from-clock",
+        deviation: "the number of a view is read from a clock, which shows the same again after a restart",
+        source: "thesis 5.3 and Figure 5.5: System.currentTimeMillis; scylladb #7975",
+        rule: "next_view",
+        scope: "reborn",
+        falls: Some("one value per view"),
+        reductions: Reductions { drop_dead: false, ..Reductions::ON },
+        refused: "propose.fresh",
+        ..BASE
+    },
+    FailedWrite {
+        name: "failed-write-reported-done",
+        deviation: "the disk loses votes and reports them written",
+        source: "dragonboat #409",
+        rule: "environment: votes are not written",
+        scope: "duel",
+        falls: Some("acknowledged survives"),
+        reductions: Reductions { drop_dead: false, ..Reductions::ON },
+        refused: "disk: a message says what is not durable yet",
+        ..BASE
+    },
+    VotesExpire {
+        name: "votes-expire",
+        deviation: "votes that are not known to be committed expire while the server is down",
+        source: "scylladb #6149",
+        rule: "environment: the disk after a crash",
+        scope: "duel-restart",
+        falls: Some("agreement"),
+        reductions: Reductions { drop_dead: false, ..Reductions::ON },
+        refused: "disk: what was durable is lost",
+        ..BASE
+    },
+    WipedDisk {
+        name: "wiped-disk",
+        deviation: "a server whose disk was wiped votes as if it were new",
+        source: "tigerbeetle #2767, openraft #898",
+        rule: "environment: the disk after a crash",
+        scope: "duel-restart",
+        falls: Some("agreement"),
+        reductions: Reductions { drop_dead: false, ..Reductions::ON },
+        refused: "disk: what was durable is lost",
+        ..BASE
+    },
+    RejectionRollsBack {
+        name: "rejection-rolls-back",
+        deviation: "a refusal makes its receiver take back its last committed slot",
+        source: "CCF #5991",
+        rule: "boundary: durable records at a Reject",
+        scope: "duel",
+        falls: Some("acknowledged survives"),
+        reductions: Reductions { drop_dead: false, ..Reductions::ON },
+        refused: "disk: what was durable is lost",
+        ..BASE
+    },
+    LogReplayedTwice {
+        name: "log-replayed-twice",
+        deviation: "the log is replayed onto a state machine that has applied it already",
+        source: "shaj13/raft #27",
+        rule: "boundary: the state machine after a crash",
+        scope: "duel-restart",
+        falls: Some("at most once"),
+        refused: "(sessions are not in the machine)",
+        ..BASE
+    },
+    RetryExecutedTwice {
+        name: "thesis-update-in-two-slots",
+        deviation: "an update that was decided in two slots is applied twice",
+        source: "thesis, Figure 5.6, which applies each committed slot; scylladb #25602, cockroach #10602, etcd #18424",
+        rule: "admit",
+        scope: "retries",
+        falls: Some("at most once"),
+        refused: "(sessions are not in the machine)",
+        ..BASE
+    },
+    EvictedSessionApplied {
+        name: "evicted-session-applied",
+        deviation: "an update of an evicted session is applied as if it were new",
+        source: "etcd #18424, in kind",
+        rule: "admit",
+        scope: "evicted",
+        falls: Some("at most once"),
+        refused: "(sessions are not in the machine)",
+        ..BASE
+    },
+    // Variants of the lease: grants, terms, clocks, and who leaves a view.
+    GrantForgotten {
+        name: "thesis-grant-forgotten",
+        alias: Some("grant-forgotten"),
+        deviation: "a grantor forgets its grant in a restart",
+        source: "thesis 4.3.3, which treats the restart of the leader only; tikv #15035",
+        rule: "grant_after_restart",
+        scope: "lease-restart",
+        falls: Some("lease exclusivity"),
+        refused: "restart.long",
+        ..BASE
+    },
+    GrantTermForgotten {
+        name: "grant-term-forgotten",
+        deviation: "a grantor that restarts with a shorter term takes its old grant for as short",
+        source: "found by exploring this protocol",
+        rule: "grant_after_restart",
+        scope: "lease-reconfigured",
+        falls: Some("lease exclusivity"),
+        refused: "restart.long",
+        ..BASE
+    },
+    GrantShortened {
+        name: "grant-shortened",
+        deviation: "a grant in a shorter term replaces a longer one",
+        source: "cockroach #23104, #123442",
+        rule: "grant_end",
+        scope: "lease-reconfigured",
+        falls: Some("refinement"),
+        refused: "grant.kept",
+        ..BASE
+    },
+    TermUnchecked {
+        name: "term-unchecked",
+        deviation: "a grantor does not look at the term that the request names",
+        source: "found by exploring this protocol",
+        rule: "may_grant",
+        scope: "lease-reconfigured",
+        falls: Some("lease exclusivity"),
+        refused: "grant.long",
+        ..BASE
+    },
+    LateCopyExtends {
+        name: "late-copy-extends",
+        deviation: "a late copy of a request extends the grant",
+        source: "found by exploring this protocol",
+        rule: "grant_end",
+        scope: "lease-restart",
+        harmless: Some("the grant only keeps others out for longer than the holder counts on"),
+        refused: "(safe)",
+        ..BASE
+    },
+    GrantFromEarlier {
+        name: "grant-from-earlier",
+        deviation: "the grantor measures from a time read before the request came in",
+        rule: "grant_end",
+        scope: "lease-moves",
+        falls: Some("lease exclusivity"),
+        refused: "grant.long",
+        ..BASE
+    },
+    GrantIgnored {
+        name: "thesis-promise-despite-lease",
+        deviation: "a grantor promises to another server while its grant runs",
+        source: "thesis, Figure 5.3, whose conflict check of Prepare knows no lease, against 4.3.2",
+        rule: "may_promise",
+        scope: "lease-moves",
+        falls: Some("lease exclusivity"),
+        refused: "promise.no-lease",
+        ..BASE
+    },
+    StandsDespiteGrant {
+        name: "stands-despite-grant",
+        deviation: "a grantor stands for leader while its grant to another server runs",
+        source: "thesis 4.3.2 left out",
+        rule: "boundary: the time of an election",
+        scope: "lease-moves",
+        harmless: Some(
+            "its own acceptor refuses its Prepare like anybody's, and so does every other that has granted",
+        ),
+        refused: "(safe)",
+        ..BASE
+    },
+    LateRelease {
+        name: "thesis-forsake-without-view",
+        deviation: "a Release that comes late ends a grant of a newer view",
+        source: "thesis 4.3.2: 'unless the leaseholder forsake its lease', without a message or a view for it",
+        rule: "may_end_grant",
+        scope: "lease-three",
+        falls: Some("lease exclusivity"),
+        reductions: Reductions { drop_dead: false, ..Reductions::ON },
+        refused: "forget.remembered",
+        ..BASE
+    },
+    ReleaseWithRenewal {
+        name: "release-with-renewal",
+        deviation: "a renewal first gives back the grants that the lease still rests on",
+        source: "found by exploring this protocol",
+        rule: "boundary: Renew",
+        scope: "lease-renewed",
+        falls: Some("lease exclusivity"),
+        refused: "forget.quit",
+        ..BASE
+    },
+    TransferKeepsLease {
+        name: "transfer-keeps-lease",
+        deviation: "a leader that resigns goes on using its lease",
+        source: "tikv #1593",
+        rule: "boundary: resign",
+        scope: "lease-resigned",
+        falls: Some("lease exclusivity"),
+        refused: "forget.quit",
+        ..BASE
+    },
+    LeaseResumed {
+        name: "lease-resumed",
+        deviation: "a restarted leader resumes its lease, with a whole term before it",
+        source: "cockroach #23105; thesis 4.3.3",
+        rule: "boundary: restart",
+        scope: "lease-restart",
+        falls: Some("lease exclusivity"),
+        reductions: Reductions { drop_dead: false, ..Reductions::ON },
+        refused: "serve.leads",
+        ..BASE
+    },
+    ViewTakenUpAgain {
+        name: "view-taken-up-again",
+        deviation: "a restarted leader takes its old view up again, and with it a late grant of its old lease",
+        source: "thesis 4.3.3, where it must tell grant and extension apart",
+        rule: "next_view",
+        scope: "lease-comeback",
+        falls: Some("lease exclusivity"),
+        reductions: Reductions { drop_dead: false, ..Reductions::ON },
+        refused: "forget.quit",
+        ..BASE
+    },
+    GrantsOfOtherViews {
+        name: "grants-of-other-views",
+        deviation: "a grant of an earlier view of the same server counts for the later one",
+        rule: "counts_grant",
+        scope: "lease-handed-back",
+        falls: Some("lease exclusivity"),
+        reductions: Reductions { drop_dead: false, ..Reductions::ON },
+        refused: "hold.quorum",
+        ..BASE
+    },
+    GrantsOfOtherRounds {
+        name: "grants-of-other-rounds",
+        deviation: "grants of different rounds are added up",
+        rule: "counts_grant",
+        scope: "lease-renewed",
+        falls: Some("lease exclusivity"),
+        refused: "hold.quorum",
+        ..BASE
+    },
+    GrantsUncounted {
+        name: "grants-uncounted",
+        deviation: "a leader takes the first grant for a lease",
+        source: "MultiPaxos-LeaderLeases",
+        rule: "makes_lease",
+        scope: "lease-moves",
+        falls: Some("lease exclusivity"),
+        refused: "hold.quorum",
+        ..BASE
+    },
+    LeaseBeforePhase1 {
+        name: "lease-before-phase-1",
+        deviation: "a lease counts before phase 1 of its view is complete",
+        source: "found by exploring this protocol",
+        rule: "is_quorum",
+        scope: "lease-quorums",
+        falls: Some("lease exclusivity"),
+        refused: "establish.quorum",
+        ..BASE
+    },
+    LeaseFromAck {
+        name: "lease-from-ack",
+        deviation: "the holder counts its term from the acknowledgement, not from before the request left",
+        source: "etcd-raft #166, RATIS-1864",
+        rule: "lease_end",
+        scope: "lease-moves",
+        falls: Some("lease exclusivity"),
+        refused: "serve.in-time",
+        ..BASE
+    },
+    RequestKeepsRound {
+        name: "thesis-request-sent-again",
+        deviation: "a request that is sent again keeps its round and takes a new send time",
+        source: "thesis 4.3.4: the term 'starts before it sends out the request', and does not say which sending",
+        rule: "next_round",
+        scope: "lease-renewed",
+        falls: Some("lease exclusivity"),
+        refused: "request.latest",
+        ..BASE
+    },
+    LeaseHeldAtItsEnd {
+        name: "lease-held-at-its-end",
+        deviation: "the holder believes in its lease in the moment in which it ends",
+        rule: "holds_lease",
+        scope: "lease-moves",
+        falls: Some("lease exclusivity"),
+        refused: "serve.in-time",
+        ..BASE
+    },
+    TermOverBound {
+        name: "thesis-shorter-term",
+        alias: Some("term-over-bound"),
+        deviation: "the holder's term is shorter than the grantor's, but not by what clocks may drift",
+        source: "thesis 4.3.2: the leader's term 'is shorter than that granted by the acceptors'; Paxos Made Live; riak_ensemble #49",
+        rule: "configuration: grant_term",
+        scope: "lease-moves",
+        falls: Some("lease exclusivity"),
+        refused: "grant.long",
+        ..BASE
+    },
+    NoDriftMargin {
+        name: "no-drift-margin",
+        deviation: "the holder's term is as long as the grantor's",
+        source: "Paxos Made Live; riak_ensemble #49",
+        rule: "configuration: lease_term",
+        scope: "lease-moves",
+        falls: Some("lease exclusivity"),
+        refused: "grant.long",
+        ..BASE
+    },
+    ClockSetBack {
+        name: "clock-set-back",
+        deviation: "a clock is set back while a lease runs",
+        source: "cockroach #23104",
+        rule: "environment: clocks",
+        scope: "lease-moves",
+        falls: Some("lease exclusivity"),
+        refused: "clock: it did not go on by what passed",
+        ..BASE
+    },
+    ClockStops {
+        name: "clock-stops",
+        deviation: "a clock stops while its machine sleeps",
+        source: "etcd #12291",
+        rule: "environment: clocks",
+        scope: "lease-moves",
+        falls: Some("lease exclusivity"),
+        refused: "clock: it did not go on by what passed",
+        ..BASE
+    },
+    RefusalQuits {
+        name: "thesis-refusal-quits",
+        deviation: "a single refusal ends the view of a leader with a valid lease",
+        source: "thesis, Figure 5.6: 'if isAccepted is false, state ← CLOSED, quit this view'; etcd-raft, 'disruptive server'",
+        rule: "departure",
+        scope: "stable",
+        falls: Some("stable leader"),
+        refused: "(safe: it is about stability)",
+        ..BASE
+    },
+    DoubtedGrantsCount {
+        name: "doubted-grants-count",
+        deviation: "a lease rests on grants of a clock that is known to be beyond the bound",
+        rule: "grants_to_rely_on",
+        ..OUT_OF_BOUND
+    },
+    LeaseOutlastsDoubt {
+        name: "lease-outlasts-doubt",
+        deviation: "a leader that comes to doubt a clock keeps the lease that it holds",
+        rule: "doubt_ends_lease",
+        ..OUT_OF_BOUND
+    },
+    RoundsOutlastDoubt {
+        name: "rounds-outlast-doubt",
+        deviation: "what a clock granted while it was in doubt counts when it no longer is",
+        rule: "doubt_ends_rounds",
+        ..OUT_OF_BOUND
+    },
+    // Variants of reads and answers.
+    ReadByRole {
+        name: "read-by-role",
+        deviation: "a server that takes itself for the leader serves reads",
+        source: "tikv #964, jraft #25",
+        rule: "may_serve_read",
+        scope: "confirmed-reads",
+        falls: Some("reads"),
+        refused: "confirm.quorum",
+        ..BASE
+    },
+    ReadWithEarlierTime {
+        name: "read-with-earlier-time",
+        deviation: "the lease is checked with a time read before the read came in",
+        source: "riak_ensemble #41, etcd #20418",
+        rule: "boundary: the time of a read",
+        scope: "reads",
+        falls: Some("reads"),
+        refused: "serve.in-time",
+        ..BASE
+    },
+    ReadsBeforeOlderViews {
+        name: "thesis-read-after-catch-up",
+        deviation: "a leader serves reads before it has committed what it learnt while preparing",
+        source: "thesis 4.3.2: a new leader 'catches up with the leader replica'; consul #2644, tikv #9239",
+        rule: "may_serve_read",
+        scope: "reads",
+        falls: Some("reads"),
+        refused: "serve.horizon",
+        ..BASE
+    },
+    MinorityUnreported {
+        name: "minority-unreported",
+        deviation: "a Promise leaves out what is voted for and not known to be committed, so that a read does not wait for it",
+        source: "scylladb #6299, CASSANDRA-12126",
+        rule: "boundary: the reports of a Promise",
+        scope: "reads",
+        falls: Some("reads"),
+        refused: "promise sets report",
+        ..BASE
+    },
+    AcknowledgedWhenProposed {
+        name: "acknowledged-when-proposed",
+        deviation: "an update is acknowledged before it is applied where reads are served",
+        rule: "boundary: the answer to a client",
+        scope: "reads",
+        falls: Some("reads"),
+        refused: "acknowledge.decided",
+        ..BASE
+    },
+    // Variants of how a server that lost its disk takes part again.
+    VotesWhileRecovering {
+        name: "votes-while-recovering",
+        deviation: "a server that lost its disk votes and promises before it has recovered",
+        rule: "takes_part",
+        scope: "lost-disk-duel",
+        falls: Some("agreement"),
+        ..DISK_LOST
+    },
+    VotesWhileDamaged {
+        name: "votes-while-damaged",
+        deviation: "a server whose disk lost votes votes and promises at once",
+        source: "literature",
+        rule: "has_repaired",
+        scope: "damaged",
+        falls: Some("agreement"),
+        ..DISK_LOST
+    },
+    OldIncarnationHeard {
+        name: "old-incarnation-heard",
+        deviation: "what a server said before it lost its disk counts also after it was noted",
+        rule: "counts_incarnation",
+        scope: "lost-disk",
+        falls: Some("learnt is chosen"),
+        ..DISK_LOST
+    },
+    OldVotesKept {
+        name: "old-votes-kept",
+        deviation: "a leader that notes a new incarnation keeps the old one's votes and promises that it has counted",
+        rule: "forgets_old_incarnation",
+        scope: "lost-disk",
+        falls: Some("learnt is chosen"),
+        ..DISK_LOST
+    },
+    RecoversFromQuorum {
+        name: "recovers-from-quorum",
+        deviation: "a server that lost its disk asks a majority only",
+        rule: "recovery_round_ends",
+        scope: "lost-disk-duel",
+        falls: Some("agreement"),
+        ..DISK_LOST
+    },
+    ReportedVotesDropped {
+        name: "reported-votes-dropped",
+        deviation: "of what is reported only chosen values are kept",
+        rule: "keeps_reported_vote",
+        scope: "lost-disk-duel",
+        falls: Some("agreement"),
+        ..DISK_LOST
+    },
+    RecoversWithoutWait {
+        name: "recovers-without-wait",
+        deviation: "a server that lost its disk does not wait for the grants that it may have given",
+        rule: "recovery_wait_ends",
+        scope: "lost-grant",
+        falls: Some("lease exclusivity"),
+        ..DISK_LOST
+    },
+    // Variants of how the members of a running group change.
+    JoinsTooEarly {
+        name: "joins-too-early",
+        deviation: "a server promises and votes in an epoch whose past it does not know",
+        source: "Camunda Zeebe #56808, TiKV #9579, Redpanda PR #3055",
+        rule: "may_join",
+        scope: "taken-in",
+        falls: Some("acknowledged survives"),
+        refused: "promise.whole",
+        ..BASE
+    },
+    CommitsBehindChange {
+        name: "commits-behind-change",
+        deviation: "a leader goes on in its view behind the change that ends the epoch, and commits by votes of the old members",
+        source: "openraft PR #364, OmniPaxos #96",
+        rule: "in_epoch",
+        scope: "replaced",
+        falls: Some("learnt is chosen"),
+        refused: "choose.current",
+        ..BASE
+    },
+    AnyChangeCounts {
+        name: "any-change-counts",
+        deviation: "a change counts that was meant for a membership which another change has replaced",
+        source: "Raft as first published (raft-dev 2015), braft #182, Valkey #3926",
+        rule: "ends_epoch",
+        scope: "joined",
+        falls: Some("learnt is chosen"),
+        refused: "change.current",
+        ..BASE
+    },
+    EverybodyCounts {
+        name: "everybody-counts",
+        deviation: "votes of servers count that only learn",
+        source: "CCF #3948, Camunda Zeebe #57387",
+        rule: "is_quorum",
+        scope: "taught",
+        falls: Some("acknowledged survives"),
+        refused: "establish.quorum",
+        ..BASE
+    },
+    OldNameAgain {
+        name: "old-name-again",
+        deviation: "a server that lost its disk acts under its old name",
+        source: "openraft PR #2002, TiKV #10533",
+        rule: "is_named",
+        scope: "lost-disk-duel",
+        falls: Some("agreement"),
+        ..MEMBER_LOST
+    },
+    RecoveredForEver {
+        name: "recovered-for-ever",
+        deviation: "a server that recovered among the members before takes part among the next, where its lost disk may have voted as well",
+        source: "CockroachDB #756",
+        rule: "has_recovered",
+        scope: "lost-disk-alone",
+        falls: Some("agreement"),
+        ..MEMBER_LOST
+    },
+    SnapshotWithoutEpoch {
+        name: "snapshot-without-epoch",
+        deviation: "a server that takes over a snapshot keeps the members that it knew",
+        source: "openraft #1808, etcd #13196, MatrixOne PR #23383",
+        rule: "epoch_by_snapshot",
+        scope: "replaced",
+        falls: Some("recoverability"),
+        refused: "(safe: nothing gets done)",
+        ..BASE
+    },
+    MembershipFromVote {
+        name: "membership-from-vote",
+        deviation: "a change of the members counts as soon as a server has voted for it",
+        source: "openraft #2091, canonical/raft #250, Camunda Zeebe #57393",
+        rule: "boundary: the votes for a change",
+        scope: "members-lease",
+        falls: Some("learnt is chosen"),
+        refused: "learn.decided",
+        ..BASE
+    },
+    ChangeWithoutQuorum {
+        name: "change-without-quorum",
+        deviation: "a leader's own vote is enough for a change of the members",
+        source: "NATS PR #7561, Redpanda PR #18021",
+        rule: "boundary: the votes for a change",
+        scope: "members-lease",
+        falls: Some("learnt is chosen"),
+        refused: "learn.decided",
+        ..BASE
+    },
+    LeaseOutlivesEpoch {
+        name: "lease-outlives-epoch",
+        deviation: "a leader goes on in its view behind the change that ends the epoch, and serves reads by its lease",
+        source: "TiKV #1593, CockroachDB PR #132150",
+        rule: "in_epoch",
+        scope: "replaced-lease",
+        falls: Some("reads"),
+        refused: "serve.epoch",
+        ..BASE
+    },
+    SwitchedOffAtOnce {
+        name: "switched-off-at-once",
+        deviation: "a server that was removed goes when it hears of the change, and not when the next members need it no more",
+        source: "CCF PR #5973, Redpanda PR #3055",
+        rule: "environment: when a server may go",
+        scope: "replaced",
+        falls: Some("recoverability"),
+        refused: "(safe: nothing gets done)",
+        ..BASE
+    },
+    EpochFromHearsay {
+        name: "epoch-from-hearsay",
+        deviation: "a server stands in an epoch that it has only heard of",
+        source: "etcd #12133, TiKV raft-rs #221",
+        rule: "next_view",
+        scope: "members-lease",
+        harmless: Some(
+            "who is to promise there knows every slot before, and the server itself does not promise",
+        ),
+        refused: "(safe)",
+        ..BASE
+    },
+    // Variants of snapshots: of what they stand for, and of how a server is brought up to date by one.
+    ForgottenUnreported {
+        name: "forgotten-unreported",
+        deviation: "a Promise leaves out what its sender has forgotten, also that it was chosen",
+        source: "omnipaxos #58",
+        rule: "boundary: the committed slot of a Promise",
+        scope: "forgotten",
+        falls: Some("agreement"),
+        refused: "promise sets report",
+        ..BASE
+    },
+    ForgottenTakenForHole {
+        name: "forgotten-taken-for-hole",
+        deviation: "a new leader takes for chosen what a Promise reports, and a slot that its sender has forgotten for a hole",
+        source: "found by exploring this protocol",
+        rule: "boundary: the committed slot of a Promise, as it is read",
+        scope: "forgotten",
+        falls: Some("agreement"),
+        refused: "establish sets horizon",
+        ..BASE
+    },
+    SnapshotForgetsPromise {
+        name: "snapshot-forgets-promise",
+        deviation: "a snapshot takes the place of all that is on disk, and the promise is gone",
+        rule: "promised_by_snapshot",
+        scope: "forgotten-between",
+        falls: Some("agreement"),
+        reductions: Reductions { drop_dead: false, ..Reductions::ON },
+        refused: "disk: what was durable is lost",
+        ..BASE
+    },
+    SnapshotRefutesNobody {
+        name: "snapshot-refutes-nobody",
+        deviation: "a leader whose proposal a snapshot covers goes on leading, as if its own value were the chosen one",
+        source: "found by exploring this protocol",
+        rule: "refutes",
+        scope: "five-forgotten",
+        falls: Some("learnt is chosen"),
+        refused: "mark.unrefuted",
+        ..BASE
+    },
+    OlderSnapshotTruncates {
+        name: "older-snapshot-truncates",
+        deviation: "a snapshot that comes late takes the place of a newer state and log",
+        source: "etcd #1763",
+        rule: "boundary: how a snapshot is put in place",
+        scope: "compaction",
+        falls: Some("acknowledged survives"),
+        reductions: Reductions { drop_dead: false, ..Reductions::ON },
+        refused: "disk: what was durable is lost",
+        ..BASE
+    },
+    SnapshotWithoutSessions {
+        name: "snapshot-without-sessions",
+        deviation: "the session table is no part of the snapshot: the one that was there stays",
+        source: "redisraft #568",
+        rule: "boundary: what a snapshot holds",
+        scope: "forgotten-retry",
+        falls: Some("at most once"),
+        refused: "(sessions are not in the machine)",
+        ..BASE
+    },
 ];
 
 /// The whole table, in Markdown: what `model/README.md` has between its marks.

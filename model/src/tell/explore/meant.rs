@@ -10,7 +10,7 @@ use crate::system::{Action, System};
 use crate::tell::act::Act;
 use crate::tell::why::Steps;
 use crate::tell::words;
-use crate::variants::watched::Branch;
+use crate::variants::rules::Branch;
 
 const RULES: &str = include_str!("../../../../spec/src/rules.rs");
 
