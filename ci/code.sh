@@ -17,7 +17,7 @@ done
 built_files=$(git ls-files -- ':(glob)**/target/**')
 [[ -z $built_files ]] || fail "what a build wrote is kept by git: $(head -1 <<<"$built_files")"
 echo "all code is formatted"
-! git grep -n '#\[test\]' -- model/src || fail "tests in model/src never run (model/Cargo.toml): they belong to model/tests"
+! git grep -n '#\[test\]' -- model/src model/checker || fail "these tests never run (model/Cargo.toml): they belong to model/tests"
 
 metadata=$(mktemp)
 trap 'rm -f "$metadata"' EXIT

@@ -12,7 +12,9 @@
 //! - [`search`] exhausts scopes, [`simulate`] walks at random where that is too much.
 //! - [`tell`] says what was found, in words, diagrams, files and tables.
 //!
-//! [`proof`] proves a small machine for every size, by a solver; [`tlc`] compares the states with those of another checker.
+//! The layers up to [`search`] are in the folder `checker`.
+//!
+//! [`proof`] proves a small [`machine`] for every size, by a solver; [`tlc`] compares the states with those of another checker.
 //!
 //! What a scope does not cover, no run of `check` says anything about: more servers, views, slots, crashes or rounds
 //! than its bounds; other ratios of clock rates.
@@ -20,12 +22,8 @@
 pub mod exit;
 pub mod groups;
 pub mod proof;
-pub mod scope;
-pub mod search;
 pub mod simulate;
-pub mod state;
-pub mod step;
-pub mod system;
 pub mod tell;
 pub mod tlc;
-pub mod variants;
+
+pub use model_checker::{machine, scope, search, state, step, system, variants};

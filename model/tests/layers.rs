@@ -13,7 +13,7 @@ struct Package {
     layers: &'static [&'static [&'static str]],
 }
 
-const PACKAGES: &[Package] = &[MODEL, TRANSPORT, LEASEHOLD, BENCHES];
+const PACKAGES: &[Package] = &[CHECKER, MODEL, TRANSPORT, LEASEHOLD, BENCHES];
 
 const TRANSPORT: Package = Package {
     source: concat!(env!("CARGO_MANIFEST_DIR"), "/../impl/transport/src"),
@@ -59,22 +59,24 @@ const BENCHES: Package = Package {
     layers: &[&["plot", "servers"], &["figures", "peers"], &["main"]],
 };
 
-const MODEL: Package = Package {
-    source: concat!(env!("CARGO_MANIFEST_DIR"), "/src"),
-    roots: &["crate", "model"],
+const CHECKER: Package = Package {
+    source: concat!(env!("CARGO_MANIFEST_DIR"), "/checker/src"),
+    roots: &["crate"],
     layers: &[
-        &["exit"],
-        &["groups", "proof", "scope"],
+        &["machine", "scope"],
         &["variants"],
         &["state"],
         &["step"],
         &["system"],
         &["search"],
-        &["tell"],
-        &["simulate", "tlc"],
-        &["cmd"],
-        &["lib", "main"],
+        &["lib"],
     ],
+};
+
+const MODEL: Package = Package {
+    source: concat!(env!("CARGO_MANIFEST_DIR"), "/src"),
+    roots: &["crate", "model"],
+    layers: &[&["exit"], &["groups", "proof"], &["tell"], &["simulate", "tlc"], &["cmd"], &["lib", "main"]],
 };
 
 /// A module by its path, such as `system::refinement`; a file is the module that it is.

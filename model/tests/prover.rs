@@ -3,12 +3,12 @@
 use std::sync::atomic::AtomicBool;
 use std::time::{Duration, Instant};
 
-use model::proof::ast::{Machine, Sort};
+use model::machine::ast::{Machine, Sort};
+use model::machine::read::read;
+use model::machine::sexpr::{self, Form, Position};
 use model::proof::counterexample::Value;
 use model::proof::obligation::{Hypotheses, Obligation, obligations};
 use model::proof::query::{finite, query};
-use model::proof::read::read;
-use model::proof::sexpr::{self, Form, Position};
 use model::proof::solver::{Answer, Kind, Patience, Solver};
 
 pub(crate) const PAXOS: &str = include_str!("prover/paxos.machine");

@@ -7,15 +7,15 @@ use std::time::{Duration, Instant, SystemTime};
 
 use clap::{Args, ValueEnum};
 use model::exit::{Exit, Failure};
-use model::proof::ast::Machine;
+use model::machine::ast::Machine;
+use model::machine::read::read;
 use model::proof::necessity::Necessity;
 use model::proof::obligation::{Hypotheses, Obligation};
 use model::proof::prove::{Progress, Settings, prove};
 use model::proof::query::query;
-use model::proof::read::read;
 use model::proof::report::Proved;
+use model::proof::select;
 use model::proof::solver::{self, Kind, Solver};
-use model::proof::{self, select};
 use model::tell::page;
 
 use super::check::seconds;
@@ -96,7 +96,7 @@ impl SolverName {
 pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
     let machines = machines(&arguments.machine)?;
     if arguments.list {
-        print(&proof::report::list(&machines))?;
+        print(&model::proof::report::list(&machines))?;
         return Ok(Exit::Done);
     }
     if arguments.necessary {
@@ -132,7 +132,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
 /// The machines of these files; those of the project if there are none.
 fn machines(files: &[PathBuf]) -> Result<Vec<Machine>, Failure> {
     if files.is_empty() {
-        return proof::machines().map_err(|wrong| Failure::new(Exit::Runtime, wrong));
+        return model::machine::machines().map_err(|wrong| Failure::new(Exit::Runtime, wrong));
     }
     let machine = |file: &PathBuf| {
         let name = file.display().to_string();

@@ -2,9 +2,9 @@
 
 use std::fmt;
 
-use super::ast::{Machine, Sort};
 use super::query::{Asked, Query};
-use super::sexpr::Form;
+use crate::machine::ast::{Machine, Sort};
+use crate::machine::sexpr::Form;
 
 /// A value in a finite instance.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -14,13 +14,13 @@ use comfy_table::presets::NOTHING;
 use comfy_table::{ContentArrangement, Table};
 use serde_json::{Value, json};
 
-use super::ast::Machine;
 use super::obligation::{Goal, Obligation, obligations};
 use super::prove::{INSTANCES, parallel, sizes};
 use super::query::{step, together};
 use super::solver::{Patience, Solver};
-use super::without::Part;
 use crate::exit::Exit;
+use crate::machine::ast::Machine;
+use crate::machine::without::Part;
 
 /// How long the solver may take for each.
 const LIMIT: Duration = Duration::from_secs(60);

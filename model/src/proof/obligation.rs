@@ -1,7 +1,7 @@
 //! What has to be shown of a machine: that the invariants hold in the first states, that each action keeps each of
 //! them, that the properties follow from them, and the lemmas from the axioms.
 
-use super::ast::{Machine, Statement};
+use crate::machine::ast::{Machine, Statement};
 
 /// What is to be shown. The numbers are indices of the machine's tables.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

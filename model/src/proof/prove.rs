@@ -8,11 +8,11 @@ use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
-use super::ast::Machine;
 use super::counterexample::Counterexample;
 use super::obligation::{Hypotheses, Obligation};
 use super::query::{fewer, finite, query};
 use super::solver::{Answer, Kind, Patience, Solver};
+use crate::machine::ast::Machine;
 
 /// How many servers, views, and elements of each other sort the finite instances have, in the order in which they are
 /// tried.

@@ -6,9 +6,9 @@
 
 use std::fmt::Write;
 
-use super::ast::{Machine, Node, Quantifier, Sort, Statement, Term, Variable};
 use super::obligation::{Goal, Hypotheses, Obligation};
 use super::smt::{Sizes, Smt, Writer, combinations};
+use crate::machine::ast::{Machine, Node, Quantifier, Sort, Statement, Term, Variable};
 
 /// Of whose value a finite instance tells.
 #[derive(Clone, Debug)]
@@ -138,7 +138,8 @@ impl<'a> Page<'a> {
         };
         self.comment(&format!("Machine {}: {what}.", self.machine().name));
         if let Some(sizes) = self.writer.sizes {
-            let size = |(sort, size): (&super::ast::Declared, &usize)| format!("{} {size}", sort.name);
+            let size =
+                |(sort, size): (&crate::machine::ast::Declared, &usize)| format!("{} {size}", sort.name);
             let sizes: Vec<_> = self.machine().sorts.iter().zip(sizes).map(size).collect();
             self.comment(&format!("A finite instance: {}.", sizes.join(", ")));
         }

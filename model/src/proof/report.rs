@@ -7,11 +7,11 @@ use comfy_table::presets::NOTHING;
 use comfy_table::{CellAlignment, ContentArrangement, Table};
 use serde_json::{Value, json};
 
-use super::ast::Machine;
 use super::prove::{Finding, Outcome, Verdict};
 use super::solver::Kind;
 use super::words::words;
 use crate::exit::Exit;
+use crate::machine::ast::Machine;
 
 /// What a run of the prover came to.
 pub struct Proved<'a> {

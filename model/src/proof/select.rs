@@ -1,8 +1,8 @@
 //! What to prove, by the names that people type.
 
-use super::ast::Machine;
 use super::obligation::{Obligation, obligations};
-use super::without::Part;
+use crate::machine::ast::Machine;
+use crate::machine::without::Part;
 
 /// The obligations that a name selects: a machine, an action, what is to be shown, or `ACTION:INVARIANT`. All of
 /// them if there is no name.

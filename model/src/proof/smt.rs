@@ -1,6 +1,6 @@
 //! SMT-LIB: terms as a solver reads them, laid out so that a person can, too.
 
-use super::ast::{Machine, Node, Operator, Quantifier, Sort, Term, Variable};
+use crate::machine::ast::{Machine, Node, Operator, Quantifier, Sort, Term, Variable};
 
 /// Lines are broken here.
 const WIDTH: usize = 100;

@@ -1,9 +1,9 @@
 //! A counterexample in words: the state before, the action, what it changed, and what is broken then.
 
-use super::ast::{Machine, Sort, Variable};
 use super::counterexample::{Counterexample, Value};
 use super::obligation::{Goal, Obligation};
 use super::query::Asked;
+use crate::machine::ast::{Machine, Sort, Variable};
 
 /// A counterexample, line by line; what belongs to a line is indented below it.
 pub fn words(obligation: &Obligation<'_>, found: &Counterexample) -> Vec<String> {
@@ -74,7 +74,7 @@ impl<'a> Teller<'a> {
     }
 
     fn sizes(&self) -> String {
-        let size = |(sort, size): (&super::ast::Declared, &usize)| {
+        let size = |(sort, size): (&crate::machine::ast::Declared, &usize)| {
             format!("{size} {}{}", sort.name, if *size == 1 { "" } else { "s" })
         };
         let sizes: Vec<_> = self.machine.sorts.iter().zip(&self.found.sizes).map(size).collect();

@@ -6,7 +6,7 @@ use std::time::SystemTime;
 
 use super::facts;
 use crate::exit::Exit;
-use crate::proof::ast::{Machine, Statement};
+use crate::machine::ast::{Machine, Statement};
 use crate::proof::obligation::Goal;
 use crate::proof::prove::{Outcome, Verdict};
 use crate::proof::report::Proved;

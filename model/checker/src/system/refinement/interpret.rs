@@ -2,9 +2,9 @@
 //! piece of state what it says of which elements. Numbers are whole: the caller chooses a unit that all times are multiples
 //! of.
 
-use std::collections::HashMap;
+use foldhash::HashMap;
 
-use crate::proof::ast::{Action, Machine, Node, Operator, Quantifier, Sort, Term};
+use crate::machine::ast::{Action, Machine, Node, Operator, Quantifier, Sort, Term};
 
 /// A value of a term.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
@@ -197,7 +197,7 @@ impl<'a> Structure<'a> {
         domains: Vec<Vec<u64>>,
         rigid: impl Fn(&str, &[Value]) -> Value + 'a,
     ) -> Self {
-        let state = machine.symbols.iter().map(|_| Says::new()).collect();
+        let state = machine.symbols.iter().map(|_| Says::default()).collect();
         Self { machine, domains, rigid: Box::new(rigid), state }
     }
 
@@ -234,7 +234,7 @@ impl<'a> Structure<'a> {
     pub fn after(&self, action: &Action, arguments: &[Value]) -> Vec<Says> {
         let mut next = self.state.clone();
         for set in &action.sets {
-            let mut says = Says::new();
+            let mut says = Says::default();
             let mut environment = arguments.to_vec();
             let sorts: Vec<Sort> = set.variables.iter().map(|variable| variable.sort).collect();
             each(self, &sorts, &mut environment, &mut |environment| {

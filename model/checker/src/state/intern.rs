@@ -37,9 +37,24 @@ type FastMap<K, V> = HashMap<K, V, BuildHasherDefault<Identity>>;
 
 /// The hash of a value's content: the same in every run.
 pub fn content_hash(value: &impl Hash) -> u64 {
-    let mut hasher = DefaultHasher::new();
+    let mut hasher = Buffered(Vec::with_capacity(1024));
     value.hash(&mut hasher);
     hasher.finish()
+}
+
+/// The standard hasher, given all bytes at once: number by number it takes several times as long.
+struct Buffered(Vec<u8>);
+
+impl Hasher for Buffered {
+    fn finish(&self) -> u64 {
+        let mut hasher = DefaultHasher::new();
+        hasher.write(&self.0);
+        hasher.finish()
+    }
+    #[inline]
+    fn write(&mut self, bytes: &[u8]) {
+        self.0.extend_from_slice(bytes);
+    }
 }
 
 /// One interned value.
@@ -121,7 +136,7 @@ impl<R> Memo<R> {
 
 /// Keeps each different value once.
 pub struct Interner<T: 'static> {
-    by_hash: Mutex<HashMap<u64, Vec<Interned<T>>>>,
+    by_hash: Mutex<FastMap<u64, Vec<Interned<T>>>>,
     by_index: RwLock<Vec<Interned<T>>>,
 }
 

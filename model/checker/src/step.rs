@@ -376,7 +376,7 @@ fn lease_read(replica: &Replica<Value, Watched>, now: LocalTime) -> Option<Slot>
 }
 
 /// Whether what a message says of its sender is durable there.
-pub(crate) fn covered(durable: &Durable<Value>, message: &Message<Value>) -> bool {
+pub fn covered(durable: &Durable<Value>, message: &Message<Value>) -> bool {
     match message {
         Message::Prepare { view, .. } => durable.attempted >= *view,
         Message::Promise { view, .. } | Message::Grant { view, .. } => durable.promised >= *view,

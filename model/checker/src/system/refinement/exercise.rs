@@ -98,11 +98,14 @@ pub fn idle_without(off: Option<Guard>) -> Vec<Guard> {
         for scope in WALKED.iter().filter_map(|name| scope::named(name)).chain([&LEASED_SLOTS, &TWO_CHANGES])
         {
             let system = System::without(scope, Variant::Correct, REDUCTIONS, off);
+            let mut forged = forgeries(&system);
             for (state, action) in walk(&system, seed, STEPS) {
+                let wanted: BTreeSet<_> = idle.iter().map(|guard| guard.0).collect();
+                forged.retain(|acts| acts.iter().any(|(_, act)| wanted.contains(act.name())));
                 let heard = system.in_flight(&state).into_iter();
                 let deliveries = heard.map(|message| Action::At(message.to, Input::Deliver(message)));
                 for action in deliveries.chain(action) {
-                    forge(&system, &state, action, &mut idle);
+                    forge(&system, &state, action, &forged, &mut idle);
                 }
                 // A guard that is left out refuses nothing, however long the walks.
                 if idle.iter().all(|guard| off == Some(*guard)) {
@@ -115,7 +118,7 @@ pub fn idle_without(off: Option<Guard>) -> Vec<Guard> {
 }
 
 /// Forges actions at one step, and strikes out the guards that refuse them.
-fn forge(system: &System, before: &State, action: Action, idle: &mut BTreeSet<Guard>) {
+fn forge(system: &System, before: &State, action: Action, forged: &[Vec<Taken>], idle: &mut BTreeSet<Guard>) {
     let Action::At(server, input) = action else { return };
     let after = system.next_state(before, action).unwrap_or(*before);
     let was = &before.nodes[usize::from(server.0)];
@@ -124,10 +127,8 @@ fn forge(system: &System, before: &State, action: Action, idle: &mut BTreeSet<Gu
     let messages = system.in_flight(before);
     let in_flight = || messages.clone();
     let whole = Whole { before, after: &after, ghost: &after.ghost, was, in_flight: &in_flight };
-    let asks_for = |act: &Act| idle.iter().any(|guard| guard.0 == act.name());
-    let wanted = |acts: &Vec<Taken>| acts.iter().any(|(_, act)| asks_for(act));
-    for acts in forgeries(system).into_iter().filter(wanted).collect::<Vec<_>>() {
-        let alone = Judge::new(machine, &step, &acts).judge();
+    for acts in forged {
+        let alone = Judge::new(machine, &step, acts).judge();
         let with_others = acts.iter().map(|(_, act)| machine.with_others(&whole, act));
         for verdict in with_others.chain([alone]) {
             if let Err(Refused::Guard(guard)) = verdict {

@@ -16,9 +16,10 @@
 
 mod network;
 
-use std::collections::{BTreeMap, HashMap, HashSet, VecDeque};
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::Mutex;
 
+use foldhash::{HashMap, HashSet};
 use spec::{Role, ServerId, Slot, Span, Timer};
 
 use crate::scope::{SERVERS_MAX, Scope, Value};

@@ -33,7 +33,7 @@ mod memberships;
 
 use std::sync::OnceLock;
 
-use crate::proof;
+use crate::machine;
 use crate::scope::{Clocks, Scope};
 use crate::state::Node;
 use crate::step::{Input, Local};
@@ -48,10 +48,10 @@ use judge::Judge;
 ///
 /// # Panics
 /// If the file is not well-formed, which the tests see.
-pub fn file() -> &'static proof::ast::Machine {
-    static FILE: OnceLock<proof::ast::Machine> = OnceLock::new();
+pub fn file() -> &'static machine::ast::Machine {
+    static FILE: OnceLock<machine::ast::Machine> = OnceLock::new();
     FILE.get_or_init(|| {
-        let machines = proof::machines().expect("the files are well-formed");
+        let machines = machine::machines().expect("the files are well-formed");
         machines.into_iter().find(|machine| machine.name == "leasehold").expect("it is one")
     })
 }

@@ -1,7 +1,7 @@
 //! A system as the search sees it: states in a few words, and properties that are judged once for all states that look
 //! the same to them.
 
-use std::collections::HashMap;
+use foldhash::HashMap;
 
 use crate::scope::SERVERS_MAX;
 use crate::search::engine::Space;

@@ -4,9 +4,9 @@
 //! what they promised and voted. So a guard is evaluated over the few facts that bear on it; whatever else it asks about is
 //! not so. The same few cases come again and again, and each is evaluated once.
 
-use std::collections::HashMap;
 use std::sync::RwLock;
 
+use foldhash::HashMap;
 use spec::{Command, Phase, ServerId, ServerSet, Slot, View};
 
 use super::act::Act;
@@ -14,7 +14,7 @@ use super::guards::{Guard, Refused};
 use super::interpret::{Value, World};
 use super::memberships::{FOUNDERS, Memberships, mask, membership_of};
 use super::{Verdict, file};
-use crate::proof::ast;
+use crate::machine::ast;
 use crate::scope::Scope;
 use crate::state::{Choice, Node};
 

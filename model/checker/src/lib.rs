@@ -1,0 +1,11 @@
+//! The layers of `model` that visit states, from the bounds to the search. `model` describes them, and tells what they find.
+//!
+//! They are a package of their own because they are optimised in every build. The rest of `model` is not, and compiles quickly.
+
+pub mod machine;
+pub mod scope;
+pub mod search;
+pub mod state;
+pub mod step;
+pub mod system;
+pub mod variants;

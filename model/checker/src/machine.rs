@@ -1,0 +1,26 @@
+//! The abstract machines of `spec/proof`. [`read`](read::read) makes an [`ast::Machine`] of a file. A solver proves its invariants, and
+//! each step of the handlers is judged by its guards.
+
+pub mod ast;
+pub mod read;
+pub mod sexpr;
+mod terms;
+pub mod without;
+
+use ast::Machine;
+use sexpr::Wrong;
+
+/// The files of `spec/proof`, as they were when this program was built: where each stands, and what is in it.
+pub const SOURCES: &[(&str, &str)] = &[
+    ("spec/proof/leasehold.machine", include_str!("../../../spec/proof/leasehold.machine")),
+    ("spec/proof/recover.machine", include_str!("../../../spec/proof/recover.machine")),
+    ("spec/proof/clocks.machine", include_str!("../../../spec/proof/clocks.machine")),
+];
+
+/// All machines, in the order of [`SOURCES`].
+///
+/// # Errors
+/// If one is not well-formed; the tests read them all.
+pub fn machines() -> Result<Vec<Machine>, Wrong> {
+    SOURCES.iter().map(|(file, text)| read::read(file, text)).collect()
+}
