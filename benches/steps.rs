@@ -53,7 +53,7 @@ impl Server {
     #[must_use]
     pub fn leading() -> Self {
         let mut leader = Self::new(LEADER);
-        leader.replica.step(Input::Stand, NOW, &mut leader.effects);
+        leader.replica.step(Input::Campaign, NOW, &mut leader.effects);
         leader.carry_out();
         let promise = Message::Promise {
             view: VIEW,

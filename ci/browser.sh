@@ -24,7 +24,7 @@ browse() {
 }
 
 # drive: starts a browser for `open`, `ask`, `await` and `picture`, which speak to it over a pipe, by its DevTools
-# protocol, and wait for it for `$PATIENCE_S`. It ends when descriptor 8 is closed.
+# protocol, and wait for it for `$TIMEOUT_S`. It ends when descriptor 8 is closed.
 drive() {
     number=0 session=
     mkfifo "$directory/to" "$directory/from"
@@ -39,7 +39,7 @@ call() {
     jq -cnj --argjson id "$number" --arg method "$1" --argjson params "${2:-{\}}" --arg session "$session" \
         '{$id, $method, $params} + if $session == "" then {} else {sessionId: $session} end' >&8
     printf '\0' >&8
-    while IFS= read -r -t "${PATIENCE_S:?}" -d '' answer <&9; do
+    while IFS= read -r -t "${TIMEOUT_S:?}" -d '' answer <&9; do
         [[ $answer == "{\"id\":$number,"* ]] || continue
         [[ $answer != *'"error":'* ]] || fail "$1: ${answer:0:500}"
         return
@@ -56,7 +56,7 @@ ask() {
 await() {
     local begun=$SECONDS
     until ask "$1" && [[ $told == true ]]; do
-        ((SECONDS - begun < PATIENCE_S)) || { ask 'document.body.innerText' && echo "$told" >&2; fail "$2"; }
+        ((SECONDS - begun < TIMEOUT_S)) || { ask 'document.body.innerText' && echo "$told" >&2; fail "$2"; }
         sleep 0.2
     done
 }
@@ -82,7 +82,7 @@ explorer() (
         log-replayed-twice failed-write-reported-done accept-before-durable minority-vote-ignored read-by-role thesis-refusal-quits
         promises-below no-retry thesis-grant-forgotten)
     readonly DIAGRAM=('server 2' 'crashes and restarts' 'holds the lease' 'Grant(' 'its grant is forgotten')
-    readonly PATIENCE_S=60
+    readonly TIMEOUT_S=60
     local into=target/browser/explorer
     mkdir -p "$into"
 
@@ -111,7 +111,7 @@ explorer() (
         explorer=$!
         until read -r link <"$directory/link"; do
             kill -0 "$explorer" 2>/dev/null || { cat "$directory/err" >&2; fail "model explore has ended"; }
-            ((SECONDS - begun < PATIENCE_S)) || fail "model explore prints no link"
+            ((SECONDS - begun < TIMEOUT_S)) || fail "model explore prints no link"
             sleep 0.1
         done
         open "$link"
@@ -379,7 +379,7 @@ FRAME
 # A server's status page while the leader is killed: it shows the whole cluster, goes on by itself, and nothing overflows; text that
 # looks like markup stays text.
 status() (
-    readonly PATIENCE_S=60
+    readonly TIMEOUT_S=60
     local into=target/browser/status
     mkdir -p "$into"
     cluster=$(built leasehold)
@@ -399,7 +399,7 @@ status() (
     begun=$SECONDS
     until grep -q 'leasehold status$' "$directory/err" && pages=$(grep -o '^  http://[^ ]*/$' "$directory/err"); do
         kill -0 "$demo" 2>/dev/null || { cat "$directory/err" >&2; fail "the demo has ended"; }
-        ((SECONDS - begun < PATIENCE_S)) || { cat "$directory/err" >&2; fail "the demo does not serve"; }
+        ((SECONDS - begun < TIMEOUT_S)) || { cat "$directory/err" >&2; fail "the demo does not serve"; }
         sleep 0.1
     done
     mapfile -t pages < <(tr -d ' ' <<<"$pages")

@@ -8,7 +8,7 @@
 source "$(dirname "$0")/env.sh"
 need jq
 
-readonly PATIENCE_S=30 SERVERS=3 CLIENTS=64 RSS_GROWTH_KB_MAX=65536 RSS_KB_MAX=524288
+readonly TIMEOUT_S=30 SERVERS=3 CLIENTS=64 RSS_GROWTH_KB_MAX=65536 RSS_KB_MAX=524288
 seconds=30 rate=50000 profile=dev
 while (($#)); do
     case $1 in
@@ -72,7 +72,7 @@ told() { as_ann status --json --timeout-ms 5000 2>/dev/null | jq -e "$1"; }
 settled() { told '[.servers[].role] | sort == ["follower", "follower", "leading"]' >/dev/null; }
 begun=$SECONDS
 until settled 2>/dev/null; do
-    ((SECONDS - begun < PATIENCE_S)) || { cat ./*.err >&2; fail "the cluster does not start"; }
+    ((SECONDS - begun < TIMEOUT_S)) || { cat ./*.err >&2; fail "the cluster does not start"; }
     sleep 0.2
 done
 as_ann kv put honest work

@@ -8,7 +8,7 @@ need redis-benchmark redis-tools
 need node nodejs
 need npm
 
-readonly PATIENCE_S=60
+readonly TIMEOUT_S=60
 cluster=$(built leasehold)
 directory=$(mktemp -d)
 servers=()
@@ -68,7 +68,7 @@ expect() { # WANTED SERVER WORD...
 }
 begun=$SECONDS
 until [[ $(cli 0 SET colour blue 2>/dev/null) == OK ]]; do
-    ((SECONDS - begun < PATIENCE_S)) || { cat "$directory"/*.log >&2; fail "the servers do not answer"; }
+    ((SECONDS - begun < TIMEOUT_S)) || { cat "$directory"/*.log >&2; fail "the servers do not answer"; }
     sleep 0.1
 done
 

@@ -3,7 +3,7 @@
 source "$(dirname "$0")/env.sh"
 need jq
 
-readonly PATIENCE_S=60
+readonly TIMEOUT_S=60
 cluster=$(built leasehold)
 directory=$(mktemp -d)
 demo=
@@ -37,7 +37,7 @@ demo=$!
 begun=$SECONDS
 until grep -q 'leasehold status$' "$directory/err"; do
     kill -0 "$demo" 2>/dev/null || { cat "$directory/err" >&2; fail "the demo has ended"; }
-    ((SECONDS - begun < PATIENCE_S)) || { cat "$directory/err" >&2; fail "the demo does not serve"; }
+    ((SECONDS - begun < TIMEOUT_S)) || { cat "$directory/err" >&2; fail "the demo does not serve"; }
     sleep 0.1
 done
 LEASEHOLD_CONFIG=$(sed -n 's/^  export LEASEHOLD_CONFIG=//p' "$directory/err")

@@ -7,7 +7,7 @@
 source "$(dirname "$0")/env.sh"
 need jq
 
-readonly PATIENCE_S=60 ROUNDS=40 YEAR_S=31536000
+readonly TIMEOUT_S=60 ROUNDS=40 YEAR_S=31536000
 library=$(find /usr/lib* -name libfaketimeMT.so.1 2>/dev/null | head -1)
 if [[ -z $library && $EUID -eq 0 ]] && command -v apt-get >/dev/null; then
     apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -qq -y libfaketime >/dev/null
@@ -44,7 +44,7 @@ done
 status() { "$cluster" status --config "$directory/0.toml" --json 2>/dev/null; }
 begun=$SECONDS
 until view=$(status | jq -er '[.servers[] | select(.lease_remaining_ms != null and .role == "leading")][0].view'); do
-    ((SECONDS - begun < PATIENCE_S)) || { cat "$directory"/*.log >&2; fail "nobody holds a lease"; }
+    ((SECONDS - begun < TIMEOUT_S)) || { cat "$directory"/*.log >&2; fail "nobody holds a lease"; }
     sleep 0.1
 done
 for server in 0 1 2; do

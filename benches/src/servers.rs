@@ -33,7 +33,7 @@ pub(crate) fn serve(arguments: &Arguments) -> Result<Exit, Failure> {
         .map_err(|error| Failure::new(error.exit(), error))?;
     for line in std::io::stdin().lock().lines().map_while(Result::ok) {
         if line == STAND {
-            node.stand();
+            node.campaign();
         }
     }
     node.stop().map_err(Failure::runtime)?;
@@ -54,7 +54,7 @@ pub(crate) fn start(
 }
 
 /// Has a server stand for election, whoever leads.
-pub(crate) fn stand(servers: &mut LocalServers, server: u8) -> Result<(), Failure> {
+pub(crate) fn campaign(servers: &mut LocalServers, server: u8) -> Result<(), Failure> {
     let process = servers.process(server);
     let Some(input) = process.and_then(|process| process.stdin.as_mut()) else { return Ok(()) };
     writeln!(input, "{STAND}")

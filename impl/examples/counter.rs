@@ -5,10 +5,10 @@
 
 use std::error::Error;
 
+use leasehold::Node;
 use leasehold::client::Client;
 use leasehold::config::NodeConfig;
 use leasehold::data;
-use leasehold::node::Node;
 use leasehold::spec::Slot;
 use leasehold::state_machine::StateMachine;
 use leasehold::testbed::free_addresses;

@@ -10,11 +10,11 @@ use std::error::Error;
 use std::thread;
 use std::time::Duration;
 
+use leasehold::Node;
 use leasehold::client::{Client, ClientError};
 use leasehold::config::NodeConfig;
 use leasehold::data;
 use leasehold::kv::{Action, Condition, Lifetime, Outcome, Step, Store};
-use leasehold::node::Node;
 use leasehold::rng::Rng;
 use leasehold::testbed::free_addresses;
 

@@ -3,8 +3,8 @@
 //!
 //! The key-value store is asked by [`Client::store`]; a state machine of one's own by [`Client::propose`] and [`Client::read`], in bytes.
 
-mod conversation;
 mod link;
+mod multiplexer;
 mod poll;
 mod session;
 mod store;
@@ -34,21 +34,21 @@ use crate::names::{Address, Resolver};
 use crate::payload::Payload;
 use crate::rng::Rng;
 pub use crate::wire::Event;
-pub(crate) use conversation::Conversation;
-use conversation::{Order, Ordered, Whom};
+pub(crate) use multiplexer::Multiplexer;
+use multiplexer::{Order, Ordered, Whom};
 
 /// The result of an operation that has begun. It goes on if this is dropped, as long as there is a clone of the client.
 pub type Pending<T> = crate::pending::Pending<T, ClientError>;
 
 /// How an operation ended, and which server has said so.
 #[derive(Debug)]
-struct Ended {
+struct Completion {
     outcome: Outcome,
     server: SocketAddr,
 }
 
 /// Who waits for an operation to end.
-type Done = oneshot::Sender<Result<Ended, ClientError>>;
+type Done = oneshot::Sender<Result<Completion, ClientError>>;
 
 /// Where a client's requests go.
 #[derive(Clone, Debug)]
@@ -229,8 +229,8 @@ impl Client {
     fn start(destination: &Destination) -> io::Result<(Self, JoinHandle<()>)> {
         let link = Link::to_any(destination)?;
         let waker = link.waker();
-        let (client, conversation) = Self::over(link, Some(waker), destination.groups, Rng::from_system());
-        let handle = thread::Builder::new().name("client".into()).spawn(move || conversation.run())?;
+        let (client, multiplexer) = Self::over(link, Some(waker), destination.groups, Rng::from_system());
+        let handle = thread::Builder::new().name("client".into()).spawn(move || multiplexer.run())?;
         Ok((client, handle))
     }
 
@@ -240,11 +240,11 @@ impl Client {
         waker: Option<Waker>,
         groups: u16,
         rng: Rng,
-    ) -> (Self, Conversation<N>) {
+    ) -> (Self, Multiplexer<N>) {
         let (orders, inbox) = mpsc::channel();
         let thread = Arc::new(Thread { orders, bell: Bell(waker) });
         let client = Self { thread, router: Router::new((), groups), group: 0, timeout: TIMEOUT };
-        (client, Conversation::new(link, inbox, rng))
+        (client, Multiplexer::new(link, inbox, rng))
     }
 
     /// The same client, which waits for an answer as long as this.
@@ -316,7 +316,7 @@ impl Client {
     }
 
     /// Has `to` lead; [`successor`] says which server is the best for it. It stands for election at once, or leads already, and
-    /// whether it won is for a survey to say.
+    /// whether it won is for [`poll_status`] to say.
     ///
     /// The server is named by the client, because a request whose answer was lost is sent again: one for just any other server
     /// would reach the new leader, and change it again.
@@ -348,7 +348,7 @@ impl Client {
     fn begin<T: 'static>(
         &self,
         operation: Operation,
-        read: fn(Ended) -> Result<T, ClientError>,
+        read: fn(Completion) -> Result<T, ClientError>,
     ) -> Pending<T> {
         self.begin_at(Whom::Any, operation, read)
     }
@@ -357,7 +357,7 @@ impl Client {
         &self,
         whom: Whom,
         operation: Operation,
-        read: fn(Ended) -> Result<T, ClientError>,
+        read: fn(Completion) -> Result<T, ClientError>,
     ) -> Pending<T> {
         let (done, answer) = oneshot::channel();
         if let Some(error) = too_long(&operation) {
@@ -410,7 +410,7 @@ impl Groups for Client {
 }
 
 /// The state machine's answer, and whose it is.
-fn value(ended: Ended) -> Result<Stale, ClientError> {
+fn value(ended: Completion) -> Result<Stale, ClientError> {
     match ended.outcome {
         Outcome::Value { value, as_of } => Ok(Stale { value: value.0.to_vec(), as_of, server: ended.server }),
         other => Err(refused(&other)),

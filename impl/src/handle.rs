@@ -21,7 +21,7 @@ pub(crate) enum Order {
     Status(u16, Sender<Status>),
     Learnt(u16, Slot, Sender<Option<Command<Payload>>>),
     Transfer(u16, Option<ServerId>, Sender<bool>),
-    Stand(u16),
+    Campaign(u16),
     Stop,
 }
 
@@ -98,8 +98,8 @@ impl Handle {
     }
 
     /// Stands for election at once, whoever leads: a rival without a lease is deposed by it, a lease is waited for.
-    pub fn stand(&self) {
-        self.order(Order::Stand(self.group));
+    pub fn campaign(&self) {
+        self.order(Order::Campaign(self.group));
     }
 
     /// What the node's thread answers at once; none if it has stopped.

@@ -2,7 +2,7 @@
 //! replicate a state machine of your own.
 //!
 //! ```
-//! use leasehold::{client::Client, config::NodeConfig, data, kv::Store, node::Node, testbed::free_addresses};
+//! use leasehold::{client::Client, config::NodeConfig, data, kv::Store, Node, testbed::free_addresses};
 //!
 //! # fn main() -> Result<(), Box<dyn std::error::Error>> {
 //! // A cluster of one server. It comes from a file in service: `NodeConfig::load`.
@@ -37,13 +37,13 @@
 //!
 //! # How to embed it
 //!
-//! Implement [`StateMachine`](state_machine::StateMachine), start a [`Node`](node::Node) on each server, and
+//! Implement [`StateMachine`](state_machine::StateMachine), start a [`Node`] on each server, and
 //! propose and read through the node or a [`Client`](client::Client) anywhere:
 //!
 //! ```
 //! use leasehold::config::NodeConfig;
 //! use leasehold::data;
-//! use leasehold::node::Node;
+//! use leasehold::Node;
 //! use leasehold::spec::Slot;
 //! use leasehold::state_machine::StateMachine;
 //!
@@ -73,7 +73,7 @@
 //! # }
 //! ```
 //!
-//! [`Node::handle`](node::Node::handle) gives what can be cloned and moved to other threads and tasks. Many updates can be under way at
+//! [`Node::handle`] gives what can be cloned and moved to other threads and tasks. Many updates can be under way at
 //! once, and every server answers reads. `examples/counter.rs` is a whole program with three servers and a client.
 //!
 //! Have cargo optimise dependencies in development, too, in the `Cargo.toml` of your workspace. Without it handshakes take
@@ -146,4 +146,5 @@ pub mod timers;
 pub mod trace;
 pub mod wire;
 
+pub use node::Node;
 pub use spec;

@@ -253,20 +253,20 @@ impl Names {
         found.into_iter().filter_map(|found| self.note(found, now)).collect()
     }
 
-    /// Looks up all names, and waits for as long as it takes, but not longer than `patience`; once one is found, not longer than
+    /// Looks up all names, and waits for as long as it takes, but not longer than `timeout`; once one is found, not longer than
     /// `for_more`.
     pub(crate) fn find_all(
         &mut self,
         now: LocalTime,
-        patience: Duration,
+        timeout: Duration,
         for_more: Duration,
     ) -> Vec<Result<(ServerId, SocketAddr), LookUpError>> {
         let begun = Instant::now();
         let mut news = self.tend(now, |_| true);
         while self.named.iter().any(|named| named.look_at.is_none()) {
             let is_any_found = self.named.iter().any(|named| named.address.is_some());
-            let patience = if is_any_found { for_more } else { patience };
-            let Ok(found) = self.found.recv_timeout(patience.saturating_sub(begun.elapsed())) else { break };
+            let timeout = if is_any_found { for_more } else { timeout };
+            let Ok(found) = self.found.recv_timeout(timeout.saturating_sub(begun.elapsed())) else { break };
             news.extend(self.note(found, now));
         }
         news
@@ -327,7 +327,7 @@ mod tests {
 
     use super::*;
 
-    const PATIENCE: Duration = Duration::from_secs(60);
+    const TIMEOUT: Duration = Duration::from_secs(60);
 
     #[test]
     fn an_address_is_an_ip_address_or_a_name_with_a_port_and_is_shown_as_it_was_given() {
@@ -373,25 +373,25 @@ mod tests {
         let said = |news: Vec<Result<_, LookUpError>>| -> Vec<_> {
             news.into_iter().map(|new| new.map_err(|error| error.to_string())).collect()
         };
-        let failed = said(names.find_all(at(0), PATIENCE, PATIENCE));
+        let failed = said(names.find_all(at(0), TIMEOUT, TIMEOUT));
         assert!(
             matches!(&failed[..], [Err(said)] if said.contains("b.example:7000") && said.contains("server 1"))
         );
-        assert_eq!(said(names.find_all(at(2), PATIENCE, PATIENCE)), [], "it is told once");
+        assert_eq!(said(names.find_all(at(2), TIMEOUT, TIMEOUT)), [], "it is told once");
 
         let [old, new] = [1, 2].map(|host| SocketAddr::from(([10, 0, 0, host], 7000)));
         *known.lock().unwrap() = vec![([0; 16], 7000).into(), old];
         assert_eq!(
-            said(names.find_all(at(4), PATIENCE, PATIENCE)),
+            said(names.find_all(at(4), TIMEOUT, TIMEOUT)),
             [Ok((ServerId(1), old))],
             "the socket speaks IPv4"
         );
         *known.lock().unwrap() = vec![new];
         assert_eq!(said(names.tend(at(9), |_| false)), []);
         assert!(names.named[0].look_at.is_some(), "a server that is heard is where it was");
-        assert_eq!(said(names.find_all(at(9), PATIENCE, PATIENCE)), [Ok((ServerId(1), new))]);
+        assert_eq!(said(names.find_all(at(9), TIMEOUT, TIMEOUT)), [Ok((ServerId(1), new))]);
         *known.lock().unwrap() = vec![([0; 16], 7000).into()];
-        let failed = said(names.find_all(at(11), PATIENCE, PATIENCE));
+        let failed = said(names.find_all(at(11), TIMEOUT, TIMEOUT));
         assert!(matches!(&failed[..], [Err(said)] if said.contains("no IPv4 address")), "{failed:?}");
     }
 
@@ -399,13 +399,13 @@ mod tests {
     fn a_look_up_that_hangs_holds_nobody_up() {
         let resolver = Resolver::new(|host, _| {
             if host == "hangs.example" {
-                thread::sleep(PATIENCE * 10);
+                thread::sleep(TIMEOUT * 10);
             }
             Ok(vec![([10, 0, 0, 1], 1).into()])
         });
         let servers = ["hangs.example:1", "a.example:1"].map(|text| text.parse().unwrap());
         let mut names = Names::of((0..).map(ServerId).zip(&servers), &resolver, None);
-        let mut found = names.find_all(LocalTime(0), PATIENCE * 20, Duration::from_millis(100));
+        let mut found = names.find_all(LocalTime(0), TIMEOUT * 20, Duration::from_millis(100));
         while found.is_empty() {
             found = names.tend(LocalTime(0), |_| true);
         }

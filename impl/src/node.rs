@@ -278,7 +278,7 @@ impl Node {
         }
         let (mut log, opened) = Log::open(&config.data, identity)?;
         wal::check_settings(&config.data, config.settings(), &opened.records)?;
-        let board = Arc::new(LatestReport::default());
+        let latest = Arc::new(LatestReport::default());
         let setup = Setup {
             cluster: config.cluster,
             server: ServerId(config.server),
@@ -296,13 +296,13 @@ impl Node {
         let (orders, inbox) = mpsc::channel();
         let handle = Handle::new(GROUP, orders, waker);
         let store = Router::new(handle.clone(), config.groups);
-        let page = Page::start(config, Arc::clone(&board), &store)?;
+        let page = Page::start(config, Arc::clone(&latest), &store)?;
         let redis = redis.map(|redis| redis.start(config, store.clone())).transpose()?;
         let steward = is_store.then_some(store);
         log.write_behind(move || woken.wake()).map_err(StartError::Thread)?;
 
         opened.torn.into_iter().for_each(|torn| notify(&Notice::TornTail(torn)));
-        opened.gaps.iter().for_each(|gap| notify(&Notice::Alarm(format!("{gap}. It stays as it is"))));
+        opened.damaged.iter().for_each(|gap| notify(&Notice::Alarm(format!("{gap}. It stays as it is"))));
         notify(&Notice::Started { boots: opened.boots, records: opened.records.len() });
         let server = Server::new(setup, BootClock, log, socket, Rng::from_system());
         let mut server = server.with_snapshots(config.snapshots());
@@ -333,8 +333,8 @@ impl Node {
         let thread = thread::Builder::new()
             .name(format!("server {}", config.server))
             .spawn(move || {
-                let ended = run(server, founder, names, &inbox, &board, notify);
-                board.close();
+                let ended = run(server, founder, names, &inbox, &latest, notify);
+                latest.close();
                 ended
             })
             .map_err(StartError::Thread)?;
@@ -437,7 +437,7 @@ fn run(
     mut founder: Founder,
     mut names: Names,
     orders: &Receiver<Order>,
-    board: &LatestReport,
+    latest: &LatestReport,
     mut notify: impl FnMut(&Notice),
 ) -> Result<(), Stopped> {
     let (mut told, mut publish_at) = (0, server.now());
@@ -464,7 +464,7 @@ fn run(
         server.step()?;
         server.take_named().iter().for_each(|(id, address)| names.add(*id, address));
         server.take_alarms().into_iter().for_each(|alarm| notify(&Notice::Alarm(alarm)));
-        while let Some(line) = server.complaint() {
+        while let Some(line) = server.take_warning() {
             notify(&Notice::Refused(line));
         }
         for event in server.events().after(told) {
@@ -474,7 +474,7 @@ fn run(
         let now = server.now();
         if now >= publish_at
             && let Some(report) = server.report()
-            && board.publish(report, server.events())
+            && latest.publish(report, server.events())
         {
             publish_at = now + PUBLISH_INTERVAL;
         }
@@ -498,7 +498,7 @@ fn carry_out(server: &mut NodeServer, order: Order) {
             let to = to.or_else(|| server.successor(group));
             let _ = done.send(to.is_some_and(|to| server.transfer(group, to)));
         }
-        Order::Stand(group) => server.stand(group),
+        Order::Campaign(group) => server.campaign(group),
         Order::Stop => {}
     }
 }

@@ -78,7 +78,7 @@ pub enum PageError {
 /// What all connections share.
 #[derive(Debug)]
 struct Site {
-    board: Arc<LatestReport>,
+    latest: Arc<LatestReport>,
     hosts: Vec<String>,
     servers: Vec<Address>,
     /// The server's data directory, of which the page tells the size.
@@ -109,17 +109,17 @@ impl Page {
         }
     }
 
-    /// Serves what is on the board, where the configuration says, and the store of this node if it says so.
+    /// Serves the latest report, where the configuration says, and the store of this node if it says so.
     ///
     /// # Errors
     /// If the address cannot be had, or as [`Self::wanted`].
     pub(crate) fn start(
         config: &NodeConfig,
-        board: Arc<LatestReport>,
+        latest: Arc<LatestReport>,
         store: &Router<Handle>,
     ) -> Result<Option<Self>, PageError> {
         let Some(address) = Self::wanted(config)? else { return Ok(None) };
-        let site = Arc::new(Site::new(board, config, store));
+        let site = Arc::new(Site::new(latest, config, store));
         let door = Door {
             name: "page",
             address,
@@ -138,10 +138,10 @@ impl Page {
 }
 
 impl Site {
-    fn new(board: Arc<LatestReport>, config: &NodeConfig, store: &Router<Handle>) -> Self {
+    fn new(latest: Arc<LatestReport>, config: &NodeConfig, store: &Router<Handle>) -> Self {
         let store = |role| Store { groups: store.clone(), role };
         Self {
-            board,
+            latest,
             hosts: config.page_hosts.clone(),
             servers: config.servers.clone(),
             data: config.data.clone(),
@@ -214,8 +214,8 @@ impl Site {
     }
 
     fn report(&self, show: impl Fn(&crate::telemetry::Report) -> Answer) -> Answer {
-        match self.board.report() {
-            Some(report) if !self.board.is_over() => show(&report),
+        match self.latest.report() {
+            Some(report) if !self.latest.is_over() => show(&report),
             _ => say_again("this server is starting or has stopped"),
         }
     }

@@ -529,7 +529,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
                 self.peers.note_progress(from, group, &message, now);
                 self.input_at(group, now, Input::Receive { from, incarnation, message });
             }
-            PeerMessage::TimeoutNow => self.stand(group),
+            PeerMessage::TimeoutNow => self.campaign(group),
             PeerMessage::SnapshotAsk(ask) => self.on_snapshot_ask(group, from, ask),
             PeerMessage::SnapshotPiece(piece) => self.on_snapshot_piece(group, from, piece),
             PeerMessage::StateHash(report) => {
@@ -979,8 +979,8 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
 
     /// Stands for election in a group, because its leader gives way to this server. Safe whoever asks for it, and whenever;
     /// where another server's lease runs it does nothing yet.
-    pub fn stand(&mut self, group: u16) {
-        self.input(group, Input::Stand);
+    pub fn campaign(&mut self, group: u16) {
+        self.input(group, Input::Campaign);
     }
 
     /// The server that would lead a group best if this one stopped: the one that has most, of those that were
@@ -1144,7 +1144,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
             lease_term: group.replica.config().lease_term,
             status: self.status(id)?,
             peers: self.peers.reports(now, self.io.endpoint.addresses()),
-            tally: self.telemetry.tally(),
+            event_counts: self.telemetry.event_counts(),
             drops: self.io.endpoint.drops(),
             syncs: *self.telemetry.syncs(),
             updates: self.updates(),
@@ -1235,8 +1235,8 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
     }
 
     /// What is to be said about somebody who was not let in.
-    pub fn complaint(&mut self) -> Option<String> {
-        self.io.endpoint.complaint()
+    pub fn take_warning(&mut self) -> Option<String> {
+        self.io.endpoint.take_warning()
     }
 
     /// The local time.

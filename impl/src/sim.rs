@@ -58,7 +58,7 @@ use crate::clock::millis;
 use crate::config::LEASE_MS_DEFAULT;
 use crate::handlers::Rules;
 use crate::rng::Rng;
-pub use fault::{Class, Fault, Tally};
+pub use fault::{Class, Fault, FaultCounts};
 use inject::{DUELS, LASTING, STRIKES, with_bad_clocks};
 use world::World;
 
@@ -257,7 +257,7 @@ pub struct Findings {
     /// Records that a crash lost.
     pub records_lost: u64,
     /// The faults that struck.
-    pub faults: Tally,
+    pub faults: FaultCounts,
     /// Times that another server led than before.
     pub leader_changes: u64,
     /// Times that some server was seen to hold the lease.
@@ -282,7 +282,7 @@ pub struct Findings {
     pub records_trimmed: u64,
     /// Disks that were begun anew, with what the others told.
     pub disks_recovered: u64,
-    /// Datagrams that servers with keys dropped: altered, come again, or of a life that is over.
+    /// Datagrams that servers with keys dropped: altered, come again, or of a generation that is over.
     pub unauthentic: u64,
     /// For how long nobody was answered, at most, while a majority could talk, in simulated milliseconds.
     pub silent_ms: i64,

@@ -17,7 +17,7 @@ use thiserror::Error;
 /// use std::collections::BTreeMap; // in an order that is the same everywhere
 ///
 /// use leasehold::config::NodeConfig;
-/// use leasehold::node::Node;
+/// use leasehold::Node;
 /// use leasehold::spec::Slot;
 /// use leasehold::state_machine::{NotASnapshot, StateMachine};
 ///

@@ -1,16 +1,15 @@
 //! What a server shows of itself while it runs: events with numbers, counters, latencies, and what it hears of
 //! its peers. The server notes it on its own thread, with a few comparisons a step; others look at a [`LatestReport`].
 
-mod board;
 mod drops;
 mod events;
 mod heartbeats;
 mod histogram;
 mod history;
+mod latest_report;
 mod observer;
 mod report;
 
-pub use board::LatestReport;
 pub(crate) use drops::reason_name;
 pub use drops::{Drops, Reason};
 pub use events::{EVENTS_MAX, Event, EventCounts, Events, LoggedEvent};
@@ -18,6 +17,7 @@ pub use heartbeats::{Echo, Heartbeat, PeerReport};
 pub(crate) use heartbeats::{Heartbeats, Reachability};
 pub use histogram::{BOUNDS_S, Histogram};
 pub use history::Work;
+pub use latest_report::LatestReport;
 pub(crate) use observer::Telemetry;
 pub use report::Report;
 pub(crate) use report::verdict;

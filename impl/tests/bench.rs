@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use crate::support::{PATIENCE, PROGRAM};
+use crate::support::{PROGRAM, TIMEOUT};
 use leasehold::client::Destination;
 use leasehold::config::{DEFAULT_CLUSTER, DEFAULT_DATAGRAM_BYTES, NodeConfig};
 use leasehold::load::{self, Load};
@@ -61,7 +61,7 @@ fn slow_operations(rate: Option<f64>) -> u64 {
         scope.spawn(|| answer(socket, &begun, &over));
         let stop = AtomicBool::new(false);
         let on_begin = || begun.store(true, Ordering::Relaxed);
-        let measured = load::run(&destination, &load, PATIENCE, &stop, on_begin);
+        let measured = load::run(&destination, &load, TIMEOUT, &stop, on_begin);
         over.store(true, Ordering::Relaxed);
         let measured = measured.unwrap();
         let half = STALL / 2;
@@ -114,7 +114,7 @@ fn the_command_starts_servers_with_keys_or_without_and_prints_one_object() {
 #[test]
 fn a_cluster_that_is_not_there_is_named() {
     let nobody: SocketAddr = UdpSocket::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
-    let (load, patience) = (Load::default(), Duration::from_millis(50));
-    let error = load::run(&destination(nobody), &load, patience, &AtomicBool::new(false), || ());
+    let (load, timeout) = (Load::default(), Duration::from_millis(50));
+    let error = load::run(&destination(nobody), &load, timeout, &AtomicBool::new(false), || ());
     assert!(error.unwrap_err().to_string().contains("no client was answered within 50 ms"));
 }

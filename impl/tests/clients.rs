@@ -5,7 +5,7 @@ use std::net::{SocketAddr, UdpSocket};
 use std::process::{Command, Output, Stdio};
 use std::time::{Duration, Instant};
 
-use crate::support::{Cluster, PATIENCE, PROGRAM, wait_for, wait_until};
+use crate::support::{Cluster, PROGRAM, TIMEOUT, wait_for, wait_until};
 use leasehold::client::{Client, ClientError, REQUEST_BYTES_MAX};
 use leasehold::config::DEFAULT_CLUSTER;
 use leasehold::kv::{Change, Question, Reply};
@@ -96,7 +96,7 @@ fn a_watch_tells_every_update_once_and_in_order_while_leaders_are_stopped() {
         let leader = cluster.leader();
         cluster.stop(leader).unwrap();
         while seen.len() < expected.len() {
-            let event = watch.next_within(PATIENCE).unwrap().expect("an update was acknowledged");
+            let event = watch.next_within(TIMEOUT).unwrap().expect("an update was acknowledged");
             slots.push(event.slot.0);
             let spec::Command::Update(update) = event.command else { continue };
             if let Some(Change::Put { value, .. }) = Change::decode(&update.value.0).filter(|_| event.applied)
@@ -113,7 +113,7 @@ fn a_watch_tells_every_update_once_and_in_order_while_leaders_are_stopped() {
     assert_eq!(resume, Slot(length + 1));
     let slot = writer.propose(put("k", "more")).wait().unwrap().0;
     let mut again = writer.watch(slot);
-    assert_eq!(again.next_within(PATIENCE).unwrap().unwrap().slot, slot);
+    assert_eq!(again.next_within(TIMEOUT).unwrap().unwrap().slot, slot);
 }
 
 #[test]

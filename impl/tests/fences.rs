@@ -157,8 +157,8 @@ fn a_leader_that_stood_still_and_hears_only_a_read_knows_by_its_clock_that_its_l
         cluster.write(next, &format!("new {round}"));
 
         // It goes on with this read in its socket, and nothing else comes from anybody.
-        let patience = Duration::from_millis(1_500);
-        let reader = Client::connect(&cluster.destination(&[leader])).unwrap().with_timeout(patience);
+        let timeout = Duration::from_millis(1_500);
+        let reader = Client::connect(&cluster.destination(&[leader])).unwrap().with_timeout(timeout);
         let read = reader.store().get("now");
         sleep(Duration::from_millis(300));
         kill_process(process, Signal::CONT).unwrap();

@@ -167,7 +167,7 @@ fn name_of_message(message: &Message<Payload>) -> &'static str {
         Message::Grant { .. } => "grant",
         Message::Release { .. } => "release",
         Message::SnapshotOffer { .. } => "snapshot-offer",
-        Message::Recovery(_) => "recovery",
+        Message::DiskLoss(_) => "recovery",
     }
 }
 
@@ -255,12 +255,12 @@ fn name_of_between(between: &PeerMessage<Message<Payload>>) -> &'static str {
         PeerMessage::SnapshotAsk(_) => "snapshot-ask",
         PeerMessage::SnapshotPiece(_) => "snapshot-piece",
         PeerMessage::StateHash(_) => "state-hash",
-        PeerMessage::Heartbeat(_) => "beat",
+        PeerMessage::Heartbeat(_) => "heartbeat",
         PeerMessage::Settings { .. } => "settings",
-        PeerMessage::LogExtent(_) => "holding",
-        PeerMessage::Fenced(Fenced::NewerGeneration(_)) => "void-outlived",
-        PeerMessage::Fenced(Fenced::RolledBack { .. }) => "void-set-back",
-        PeerMessage::Fenced(Fenced::DuplicateStart { .. }) => "void-twice",
+        PeerMessage::LogExtent(_) => "log-extent",
+        PeerMessage::Fenced(Fenced::NewerGeneration(_)) => "fenced-newer-generation",
+        PeerMessage::Fenced(Fenced::RolledBack { .. }) => "fenced-rolled-back",
+        PeerMessage::Fenced(Fenced::DuplicateStart { .. }) => "fenced-duplicate-start",
         PeerMessage::Read { .. } => "read",
         PeerMessage::ReadAnswer { .. } => "read-answer",
         PeerMessage::Request(_) => "request",

@@ -2,6 +2,7 @@
 //! recovery::` runs the tests of one file.
 
 mod bench;
+mod campaign;
 mod clients;
 mod divergence;
 mod doctor;
@@ -27,5 +28,4 @@ mod scripts;
 mod settings;
 mod simulation;
 mod snapshots;
-mod stand;
 mod support;

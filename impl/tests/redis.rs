@@ -9,7 +9,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::{scope, sleep};
 use std::time::{Duration, Instant};
 
-use crate::support::{Cluster, PATIENCE, wait_for, wait_until};
+use crate::support::{Cluster, TIMEOUT, wait_for, wait_until};
 use leasehold::rng::Rng;
 use leasehold::testbed::free_addresses;
 use stateright::semantics::register::{Register, RegisterOp, RegisterRet};
@@ -25,7 +25,7 @@ impl Client {
     fn new(server: SocketAddr) -> io::Result<Self> {
         let stream = TcpStream::connect(server)?;
         stream.set_nodelay(true)?;
-        stream.set_read_timeout(Some(PATIENCE))?;
+        stream.set_read_timeout(Some(TIMEOUT))?;
         Ok(Self(BufReader::new(stream)))
     }
 

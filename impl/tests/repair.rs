@@ -56,7 +56,7 @@ fn a_server_with_a_flipped_byte_in_its_log_votes_only_once_it_has_learnt_again_w
     let mut cluster = killed();
     let at = flip(&cluster, 0, "v25");
     let before = fs::read(cluster.segment(0)).unwrap();
-    let gaps = found(&cluster, 0).gaps;
+    let gaps = found(&cluster, 0).damaged;
     assert!(gaps.len() == 1 && !gaps[0].is_harmless(), "{gaps:?}");
 
     // Nobody is there to learn from, and it stands for nothing.
@@ -81,7 +81,7 @@ fn a_server_with_a_flipped_byte_in_its_log_votes_only_once_it_has_learnt_again_w
     let place = |gaps: Vec<leasehold::storage::wal::DamagedRange>| {
         gaps.into_iter().map(|gap| (gap.offset, gap.end_offset)).collect()
     };
-    let places: [Vec<_>; 2] = [place(found(&cluster, 0).gaps), place(gaps)];
+    let places: [Vec<_>; 2] = [place(found(&cluster, 0).damaged), place(gaps)];
     assert!(places[0] == places[1] && places[0][0].0 < at && at < places[0][0].1, "{places:?}");
     (1..3).for_each(|server| cluster.kill(server));
     cluster.launch(0);
@@ -152,7 +152,7 @@ fn a_promise_that_was_flipped_is_still_known_and_kept() {
     let bytes = fs::read(&path).unwrap();
     let first = (128..bytes.len()).step_by(32).find(|&at| bytes[at..at + 4] == [0xA3, 0xF2, 1, 0]).unwrap();
     flip_at(&path, first as u64 + 33);
-    assert!(!found(&cluster, 0).gaps[0].is_harmless());
+    assert!(!found(&cluster, 0).damaged[0].is_harmless());
     assert_eq!(promised(&cluster), before);
     cluster.launch(0);
     assert_eq!(cluster.await_status(0, |_| true).view, before.0);

@@ -5,7 +5,7 @@ use std::sync::mpsc::{self, Receiver};
 use std::thread;
 use std::time::Duration;
 
-use crate::support::{PATIENCE, configs};
+use crate::support::{TIMEOUT, configs};
 use leasehold::config::NodeConfig;
 use leasehold::exit::Exit;
 use leasehold::kv::Store;
@@ -35,11 +35,11 @@ fn a_server_with_other_quorums_is_left_alone_until_it_is_configured_as_the_rest(
     let (odd, alarms) = start(&other);
 
     for _ in 0..2 {
-        let alarm = alarms.recv_timeout(PATIENCE).unwrap();
+        let alarm = alarms.recv_timeout(TIMEOUT).unwrap();
         assert!(alarm.contains("phase1_quorum is 3 here and 2 there"), "{alarm}");
     }
     for (node, alarms) in &nodes {
-        let alarm = alarms.recv_timeout(PATIENCE).unwrap();
+        let alarm = alarms.recv_timeout(TIMEOUT).unwrap();
         assert!(
             alarm.contains("server 2") && alarm.contains("phase2_quorum is 2 here and 1 there"),
             "{alarm}"

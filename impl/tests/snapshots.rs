@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc;
 use std::thread;
 
-use crate::support::{self, PATIENCE, configs};
+use crate::support::{self, TIMEOUT, configs};
 use leasehold::config::NodeConfig;
 use leasehold::kv::{Change, Store};
 use leasehold::node::{Node, Notice};
@@ -104,7 +104,7 @@ fn a_server_whose_snapshots_are_all_damaged_says_so_and_makes_up_for_it() {
             let _ = alarms.send(alarm.clone());
         }
     });
-    let alarm = alarmed.recv_timeout(PATIENCE).unwrap();
+    let alarm = alarmed.recv_timeout(TIMEOUT).unwrap();
     assert!(alarm.contains("fails its checksum") && alarm.contains("snapshot"), "{alarm}");
     let goal = nodes[0].status().unwrap().applied;
     wait_for(&again, |status| status.applied >= goal);
@@ -122,7 +122,7 @@ fn a_snapshot_that_cannot_be_written_is_an_alarm_and_the_log_is_kept() {
         }
     });
     (0..120).for_each(|key| put(&node, key, 20));
-    let alarm = alarmed.recv_timeout(PATIENCE).unwrap();
+    let alarm = alarmed.recv_timeout(TIMEOUT).unwrap();
     assert!(alarm.contains("0.unfinished") && alarm.contains("log is kept"), "{alarm}");
     let status = wait_for(&node, |status| status.counters.snapshots_failed >= 2);
     assert!(status.counters.snapshots == 0 && status.applied.0 >= 120, "it goes on: {status:?}");

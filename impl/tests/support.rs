@@ -26,7 +26,7 @@ use leasehold_transport::{Entropy, Socket, Udp};
 
 pub(crate) const PROGRAM: &str = env!("CARGO_BIN_EXE_leasehold");
 /// Generous: a busy machine must not fail a test.
-pub(crate) const PATIENCE: Duration = Duration::from_secs(60);
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Looks again and again until there is what is wanted.
 pub(crate) fn wait_for<T>(what: &str, mut look: impl FnMut() -> Option<T>) -> T {
@@ -35,7 +35,7 @@ pub(crate) fn wait_for<T>(what: &str, mut look: impl FnMut() -> Option<T>) -> T 
         if let Some(found) = look() {
             return found;
         }
-        assert!(begun.elapsed() < PATIENCE, "never: {what}");
+        assert!(begun.elapsed() < TIMEOUT, "never: {what}");
         sleep(Duration::from_millis(10));
     }
 }
@@ -194,7 +194,7 @@ impl Cluster {
 
 /// A client that is as patient as a busy machine needs.
 pub(crate) fn connect(destination: &Destination) -> Client {
-    Client::connect(destination).unwrap().with_timeout(PATIENCE)
+    Client::connect(destination).unwrap().with_timeout(TIMEOUT)
 }
 
 pub(crate) fn put(client: &Client, index: u32) {

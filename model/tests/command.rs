@@ -135,7 +135,7 @@ fn both_pages_name_what_a_state_breaks_and_claim_nothing_else() {
     let file = directory("explorer").join("found.json");
     printed(&["check", "--variant", "quorum-half", "--save", text(&file)], Exit::Violated);
     let mut explore = command(&["explore", "--address", "127.0.0.1:0", "--path", text(&file)]);
-    let mut explorer = Ended(explore.stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap());
+    let mut explorer = KillOnDrop(explore.stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap());
     let mut link = String::new();
     BufReader::new(explorer.0.stdout.take().unwrap()).read_line(&mut link).expect("it prints the link");
     let (address, run) =
@@ -187,9 +187,9 @@ fn both_pages_name_what_a_state_breaks_and_claim_nothing_else() {
 }
 
 /// A process that ends with the test.
-struct Ended(Child);
+struct KillOnDrop(Child);
 
-impl Drop for Ended {
+impl Drop for KillOnDrop {
     fn drop(&mut self) {
         let _ = self.0.kill().and_then(|()| self.0.wait());
     }

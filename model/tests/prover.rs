@@ -9,7 +9,7 @@ use model::machine::sexpr::{self, Form, Position};
 use model::proof::counterexample::Value;
 use model::proof::obligation::{Hypotheses, Obligation, obligations};
 use model::proof::query::{finite, query};
-use model::proof::solver::{Answer, Kind, Patience, Solver};
+use model::proof::solver::{Answer, Budget, Kind, Solver};
 
 pub(crate) const PAXOS: &str = include_str!("prover/paxos.machine");
 
@@ -197,8 +197,8 @@ fn what_a_solver_says_is_told_apart() {
 #[test]
 fn a_program_that_is_not_there_is_no_answer() {
     let stop = AtomicBool::new(false);
-    let patience = Patience { until: Instant::now() + Duration::from_secs(9), stop: &stop };
+    let budget = Budget { until: Instant::now() + Duration::from_secs(9), stop: &stop };
     let solver = Solver { kind: Kind::Z3, program: "/nowhere/z3".into() };
-    let Answer::Unknown(why) = solver.ask("(check-sat)", false, patience) else { panic!() };
+    let Answer::Unknown(why) = solver.ask("(check-sat)", false, budget) else { panic!() };
     assert!(why.contains("cannot start /nowhere/z3"), "{why}");
 }

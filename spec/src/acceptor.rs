@@ -89,7 +89,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
             }
             self.arm_election(effects); // A leader that repeats itself may hear nobody.
         }
-        effects.send(view.leader, Message::Accept { view, slot });
+        effects.send_when_durable(view.leader, Message::Accept { view, slot });
         self.on_committed(view, committed, now, effects);
     }
 

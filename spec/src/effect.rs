@@ -147,7 +147,7 @@ impl<V> Effects<V> {
     }
 
     /// Sends once every record listed so far is durable.
-    pub(crate) fn send(&mut self, to: ServerId, message: Message<V>) {
+    pub(crate) fn send_when_durable(&mut self, to: ServerId, message: Message<V>) {
         self.0.push(Effect::Send { to, message, when: When::Durable });
     }
 

@@ -38,7 +38,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
         }
         if let Role::Preparing(preparing) = &self.role {
             if preparing.view >= self.seen {
-                return self.stand(now, effects);
+                return self.campaign(now, effects);
             }
             self.step_down(effects);
         }
@@ -46,7 +46,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
     }
 
     /// Stands for leader, or goes on standing.
-    pub(crate) fn stand(&mut self, now: LocalTime, effects: &mut Effects<V>) {
+    pub(crate) fn campaign(&mut self, now: LocalTime, effects: &mut Effects<V>) {
         if !self.may_stand(effects) {
             return;
         }
@@ -105,7 +105,10 @@ impl<V: Value, R: Rules> Replica<V, R> {
             None => (false, &[Slots::ALL][..]),
         };
         for &Slots { above, up_to } in missing {
-            effects.send(to, Message::Prepare { view: *view, committed: own.max(above), up_to, hears });
+            effects.send_when_durable(
+                to,
+                Message::Prepare { view: *view, committed: own.max(above), up_to, hears },
+            );
         }
     }
 
@@ -250,7 +253,7 @@ mod tests {
     #[test]
     fn a_candidate_that_is_refused_stands_for_a_higher_view_next() {
         let mut replica = start(three());
-        replica.stand(NOW, &mut Effects::new());
+        replica.campaign(NOW, &mut Effects::new());
         give(&mut replica, OTHER, reject(STALE, HIGHER));
         assert_eq!(replica.seen(), MINE, "it was not for this view");
         give(&mut replica, OTHER, reject(MINE, HIGHER));

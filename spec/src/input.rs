@@ -3,9 +3,9 @@
 use serde::{Deserialize, Serialize};
 
 use crate::command::{Command, Value};
+use crate::disk_loss::Incarnation;
 use crate::effect::{Effects, ReadId, Timer};
 use crate::message::Message;
-use crate::recovery::Incarnation;
 use crate::replica::Replica;
 use crate::rules::Rules;
 use crate::snapshot::Snapshot;
@@ -42,7 +42,7 @@ pub enum Input<V> {
     Install(Snapshot),
     /// The leader gives way to this server, which stands for leader, or goes on standing. Safe at any time; who asks nobody
     /// before ends the view of a leader that the others may be content with.
-    Stand,
+    Campaign,
     /// The server is to give its leadership up, so that another one can take it at once (4.3.2: 'unless the leaseholder
     /// forsake its lease').
     Resign,
@@ -62,7 +62,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
             Input::Submit(command) => self.submit(command, effects),
             Input::Read(read) => self.read(read, now, effects),
             Input::Install(snapshot) => self.install(snapshot, now, effects),
-            Input::Stand => self.stand(now, effects),
+            Input::Campaign => self.campaign(now, effects),
             Input::Resign => self.resign(effects),
             Input::Doubt(servers) => self.doubt(servers, now, effects),
         }

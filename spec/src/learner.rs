@@ -26,7 +26,7 @@ pub(crate) struct CatchingUp {
     /// `committedSeq` when it asked last.
     pub committed: Slot,
     /// How much longer than at first it waits for answers, in doublings.
-    pub patience: u8,
+    pub backoff: u8,
 }
 
 impl<V: Value, R: Rules> Replica<V, R> {
@@ -113,31 +113,30 @@ impl<V: Value, R: Rules> Replica<V, R> {
         }
     }
 
-    pub(crate) fn arm_catch_up(&self, patience: u8, effects: &mut Effects<V>) {
+    pub(crate) fn arm_catch_up(&self, backoff: u8, effects: &mut Effects<V>) {
         let first = Span((self.config.retry_interval.0 / 4).max(1));
-        effects.arm(Timer::CatchUp, first.times(1 << patience), Span::ZERO);
+        effects.arm(Timer::CatchUp, first.times(1 << backoff), Span::ZERO);
     }
 
     /// Asks for what is still missing, and goes on until nothing is: each time sooner if there was an answer, and later if
     /// there was none. A follower asks the leader, and a leader the others in turn.
     pub(crate) fn on_catch_up_timeout(&mut self, effects: &mut Effects<V>) {
         let committed = self.durable.history.committed();
-        let patience = match self.catching_up.take() {
+        let backoff = match self.catching_up.take() {
             None => 0,
-            Some(asked) if asked.committed < committed => asked.patience.saturating_sub(1),
-            Some(asked) => asked.patience + 1,
+            Some(asked) if asked.committed < committed => asked.backoff.saturating_sub(1),
+            Some(asked) => asked.backoff + 1,
         };
         let heard = if self.lacks_an_epoch() { self.seen } else { self.durable.promised };
         let leader = Some(heard.leader).filter(|&leader| leader != self.config.me);
-        let asked =
-            leader.or_else(|| self.others().nth(usize::from(patience) % self.others().count().max(1)));
+        let asked = leader.or_else(|| self.others().nth(usize::from(backoff) % self.others().count().max(1)));
         let gaps: Vec<_> = self.gaps().take(QUESTIONS_MAX).collect();
-        if let Some(to) = asked.filter(|_| patience < REPEATS_MAX && !gaps.is_empty()) {
+        if let Some(to) = asked.filter(|_| backoff < REPEATS_MAX && !gaps.is_empty()) {
             for (first, last) in gaps {
                 effects.send_at_once(to, Message::CatchUp { first, last }); // A question promises nothing.
             }
-            self.catching_up = Some(CatchingUp { committed, patience });
-            self.arm_catch_up(patience, effects);
+            self.catching_up = Some(CatchingUp { committed, backoff });
+            self.arm_catch_up(backoff, effects);
         }
     }
 

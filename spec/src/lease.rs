@@ -136,7 +136,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
         if self.rules.may_grant(&self.config, self.durable.promised, view, term) {
             let known = self.grant.map(|grant| (grant.view, grant.round));
             self.extend_grant(view, round, now, effects);
-            effects.send(
+            effects.send_when_durable(
                 view.leader,
                 Message::Grant { view, round, committed: self.durable.history.committed() },
             );

@@ -69,7 +69,7 @@
 //!
 //! A server whose disk is lost, or damaged beyond repair, must not start from nothing: what it promised binds it. Its
 //! caller gives it a disk with one record, [`Record::Recovering`], whose [`Incarnation`] is above every one that this
-//! server had; [`Replica::start`] then asks the others ([`Recovery`]) and votes, promises, grants and leads again
+//! server had; [`Replica::start`] then asks the others ([`DiskLoss`]) and votes, promises, grants and leads again
 //! once [`Record::Recovered`] is durable. Servers tell each other their incarnation with every message, and the caller
 //! gives it to [`Input::Receive`]: what an older incarnation said is void.
 //!
@@ -94,7 +94,7 @@
 //!     .collect();
 //! effects = Effects::new(); // the timers: in this example nobody waits for one
 //!
-//! servers[0].step(Input::Stand, now, &mut effects);
+//! servers[0].step(Input::Campaign, now, &mut effects);
 //! let mut log = Vec::new();
 //! let mut network: Vec<(ServerId, Effect<u8>)> = effects.drain().map(|effect| (ServerId(0), effect)).collect();
 //! servers[0].step(Input::Submit(Command::Open { nonce: 7 }), now, &mut effects); // waits for the election
@@ -124,6 +124,7 @@ mod acceptor;
 mod client;
 mod command;
 mod config;
+mod disk_loss;
 mod effect;
 mod election;
 mod history;
@@ -136,7 +137,6 @@ pub mod merge;
 mod message;
 mod pre_vote;
 mod record;
-mod recovery;
 mod repair;
 mod replica;
 mod report;
@@ -151,6 +151,7 @@ mod view;
 
 pub use command::{Change, Command, Outcome, RequestId, SessionId, Update, Value};
 pub use config::{Config, ConfigError};
+pub use disk_loss::{DiskLoss, Incarnation, Recovering};
 pub use effect::{Delivery, Effect, Effects, ReadId, Timer, When};
 pub use election::Preparing;
 pub use history::{Entry, History, Slot};
@@ -161,7 +162,6 @@ pub use membership::{Epoch, Membership, Refusal};
 pub use message::{Message, Report};
 pub use pre_vote::PreVotes;
 pub use record::{Durable, Record};
-pub use recovery::{Incarnation, Recovering, Recovery};
 pub use repair::Repairing;
 pub use replica::{Replica, Role};
 pub use report::{Reported, Slots};

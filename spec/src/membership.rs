@@ -9,7 +9,7 @@
 //! those who are removed may go as soon as a slot of the next epoch is committed.
 //!
 //! A voter is a server and one of its disks. A server that lost that disk recovers within an epoch, by asking every other voter of
-//! it (`recovery.rs`), and in the next epoch once more, for the lost disk may have voted there as well; unless the change names its
+//! it (`disk_loss.rs`), and in the next epoch once more, for the lost disk may have voted there as well; unless the change names its
 //! new disk, of which there is no vote there yet.
 
 use alloc::collections::BTreeMap;
@@ -18,11 +18,11 @@ use alloc::vec::Vec;
 use serde::{Deserialize, Serialize};
 
 use crate::command::{Change, Outcome, Value};
+use crate::disk_loss::{DiskLoss, Incarnation};
 use crate::effect::Effects;
 use crate::election::Preparing;
 use crate::history::Slot;
 use crate::message::Message;
-use crate::recovery::{Incarnation, Recovery};
 use crate::replica::{Replica, Role};
 use crate::rules::Rules;
 use crate::view::{ServerId, ServerSet, View};
@@ -150,7 +150,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
         match led {
             Some(view) => view.leader == from && (votes || view.epoch != self.epoch.name),
             None => {
-                votes || !matches!(message, Message::Recovery(it) if !matches!(it, Recovery::Lack { .. }))
+                votes || !matches!(message, Message::DiskLoss(it) if !matches!(it, DiskLoss::Lack { .. }))
             }
         }
     }
@@ -463,9 +463,9 @@ mod tests {
     fn who_was_removed_is_told_what_its_disk_lost_and_does_not_recover() {
         let mut replica = start(three());
         give(&mut replica, OTHER, commit(1, [change(1, 0, &[ME, OTHER])]));
-        let mut asks = |recovery| sent(&give(&mut replica, THIRD, Message::Recovery(recovery)));
-        assert!(asks(Recovery::Note(7)).is_empty());
-        let told = asks(Recovery::Lack { first: Slot(1), up_to: Slot::NONE });
+        let mut asks = |recovery| sent(&give(&mut replica, THIRD, Message::DiskLoss(recovery)));
+        assert!(asks(DiskLoss::Note(7)).is_empty());
+        let told = asks(DiskLoss::Lack { first: Slot(1), up_to: Slot::NONE });
         assert!(matches!(told[..], [(THIRD, Message::Commit { first: Slot(1), .. })]), "{told:?}");
     }
 
@@ -476,7 +476,7 @@ mod tests {
         let taught =
             Command::Change(Change { nonce: 1, replaces: Slot::NONE, membership, contacts: Vec::new() });
         give(&mut replica, OTHER, commit(1, [taught]));
-        let asked = told(|effects| replica.stand(NOW, effects));
+        let asked = told(|effects| replica.campaign(NOW, effects));
         assert_eq!(sent(&asked).into_iter().map(|(to, _)| to).collect::<Vec<_>>(), [ME, OTHER, THIRD]);
         let view = View { epoch: Slot(1), ..MINE };
         let mut leads = |from| {
@@ -504,7 +504,7 @@ mod tests {
             give(&mut named, OTHER, commit(1, [change(&[(ME, 1)])]));
             let mut unnamed = begin();
             let asked = give(&mut unnamed, OTHER, commit(1, [change(&[])]));
-            let note = Message::Recovery(Recovery::Note(1));
+            let note = Message::DiskLoss(DiskLoss::Note(1));
             assert!([OTHER, THIRD].into_iter().all(|to| asked.contains(&at_once(to, note.clone()))));
             for (replica, recovers) in [(named, false), (unnamed, true)] {
                 assert_eq!(replica.recovering().is_some(), recovers);

@@ -7,8 +7,8 @@ use core::fmt::Debug;
 use serde::{Deserialize, Serialize};
 
 use crate::command::{Command, RequestId};
+use crate::disk_loss::DiskLoss;
 use crate::history::{Entry, Slot};
-use crate::recovery::Recovery;
 use crate::time::Span;
 use crate::view::View;
 
@@ -157,7 +157,8 @@ pub enum Message<V> {
     },
 
     /// How a server that lost its disk takes part again.
-    Recovery(Recovery<V>),
+    #[serde(alias = "Recovery")] // In counterexamples that were saved.
+    DiskLoss(DiskLoss<V>),
 
     /// Before phase 1: would the receiver promise this view? Only a server that misses a leader, too, does anything about it,
     /// so a server that hears nobody disturbs nobody.

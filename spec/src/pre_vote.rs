@@ -3,7 +3,7 @@
 //!
 //! Without it a server that is heard and hears nobody stands again and again, and each of its views ends the one of a leader
 //! that the others are content with. A pre-vote promises nothing, and safety does not rest on it: a candidate may stand without
-//! ([`Input::Stand`](crate::Input::Stand)).
+//! ([`Input::Campaign`](crate::Input::Campaign)).
 
 use serde::{Deserialize, Serialize};
 
@@ -80,7 +80,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
         let Some(votes) = self.pre_votes.as_mut().filter(|votes| votes.view == view) else { return };
         votes.from.insert(from);
         if self.rules.is_quorum(&self.epoch.membership, Phase::One, votes.from) {
-            self.stand(now, effects);
+            self.campaign(now, effects);
         }
     }
 }

@@ -10,9 +10,9 @@ use core::fmt::Debug;
 use serde::{Deserialize, Serialize};
 
 use crate::command::{Command, Value};
+use crate::disk_loss::Incarnation;
 use crate::history::{History, Slot};
 use crate::membership::Epoch;
-use crate::recovery::Incarnation;
 use crate::rules::{Paxos, Rules};
 use crate::session::Sessions;
 use crate::snapshot::Snapshot;

@@ -5,7 +5,7 @@
 //! before it knows what is chosen in each slot up to there ([`Rules::has_repaired`]): of such a slot its vote is no longer
 //! needed. It asks *every* other server in turn, for it may be that only one knows a value, which need not be the leader
 //! nor take part itself; and each passes on what it knows as chosen, as values or as a snapshot. A leader fills the slots
-//! up to there where nothing is proposed ([`Recovery::Lack`]), or the server would wait for the next updates.
+//! up to there where nothing is proposed ([`DiskLoss::Lack`]), or the server would wait for the next updates.
 //!
 //! So servers whose disks are damaged in different places repair one another, as long as each value has one server that knows
 //! it as chosen, or a quorum that can still choose. If neither, they wait, and nothing wrong is ever said.
@@ -13,10 +13,10 @@
 use serde::{Deserialize, Serialize};
 
 use crate::command::Value;
+use crate::disk_loss::DiskLoss;
 use crate::effect::{Effects, Timer};
 use crate::history::Slot;
 use crate::message::Message;
-use crate::recovery::Recovery;
 use crate::replica::Replica;
 use crate::rules::Rules;
 use crate::time::Span;
@@ -50,8 +50,8 @@ impl<V: Value, R: Rules> Replica<V, R> {
     pub(crate) fn ask_for_lost(&mut self, effects: &mut Effects<V>) {
         let Some(Repairing { next: to }) = self.repairing else { return };
         let lack =
-            Recovery::Lack { first: self.durable.history.committed().next(), up_to: self.durable.lacks };
-        effects.send_at_once(to, Message::Recovery(lack)); // A question promises nothing.
+            DiskLoss::Lack { first: self.durable.history.committed().next(), up_to: self.durable.lacks };
+        effects.send_at_once(to, Message::DiskLoss(lack)); // A question promises nothing.
         let after = self.others().find(|&server| server > to).or_else(|| self.others().next());
         self.repairing = after.map(|next| Repairing { next });
         effects.arm(Timer::Retry, self.config.retry_interval, Span::ZERO);
@@ -95,7 +95,7 @@ mod tests {
     }
 
     fn lack(first: u64, up_to: u64) -> Message<u8> {
-        Message::Recovery(Recovery::Lack { first: Slot(first), up_to: Slot(up_to) })
+        Message::DiskLoss(DiskLoss::Lack { first: Slot(first), up_to: Slot(up_to) })
     }
 
     /// A server that knows slot 1 and has lost what it voted for in slots 2 and 3.
@@ -110,12 +110,12 @@ mod tests {
         let mut replica = damaged();
         let before = replica.clone();
         let (view, committed) = (View::new(4, OTHER), Slot(1));
-        let tell = Recovery::Tell { incarnation: 0, first: Slot(1) };
+        let tell = DiskLoss::Tell { incarnation: 0, first: Slot(1) };
         let asks = [
             prepare(view, 1),
             propose(view, 5, open(1)),
             Message::Renew { view, round: 1, term: Span(8), committed },
-            Message::Recovery(tell),
+            Message::DiskLoss(tell),
         ];
         for message in asks {
             assert_eq!(give(&mut replica, OTHER, message), []);

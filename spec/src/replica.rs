@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::command::{Command, RequestId, Value};
 use crate::config::{Config, ConfigError};
+use crate::disk_loss::{Incarnation, Recovering};
 use crate::effect::{Delivery, Effect, Effects, Timer};
 use crate::election::Preparing;
 use crate::history::{History, Slot};
@@ -16,7 +17,6 @@ use crate::membership::Epoch;
 use crate::message::Message;
 use crate::pre_vote::PreVotes;
 use crate::record::{Durable, Record};
-use crate::recovery::{Incarnation, Recovering};
 use crate::repair::Repairing;
 use crate::report::Slots;
 use crate::rules::{Paxos, Promised, Rules};
@@ -201,7 +201,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
             }
             Message::Release { view } => self.on_release(view, now, effects),
             Message::SnapshotOffer { slot } => self.on_snapshot_offer(from, slot, effects),
-            Message::Recovery(recovery) => self.on_recovery(from, recovery, now, effects),
+            Message::DiskLoss(recovery) => self.on_recovery(from, recovery, now, effects),
         }
     }
 

@@ -122,6 +122,9 @@ impl<V: Value> Part<V> {
 
     fn send(self, view: View, up_to: Slot, (committed, more): (Slot, bool), effects: &mut Effects<V>) {
         let Self { above, reports, .. } = self;
-        effects.send(view.leader, Message::Promise { view, committed, reports, above, up_to, more });
+        effects.send_when_durable(
+            view.leader,
+            Message::Promise { view, committed, reports, above, up_to, more },
+        );
     }
 }

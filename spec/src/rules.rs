@@ -37,11 +37,11 @@ use serde::{Deserialize, Serialize};
 
 use crate::command::{Command, Value};
 use crate::config::Config;
+use crate::disk_loss::Incarnation;
 use crate::history::Slot;
 use crate::lease::Grant;
 use crate::membership::{Epoch, Membership};
 use crate::message::Report;
-use crate::recovery::Incarnation;
 use crate::report::Slots;
 use crate::time::{LocalTime, Span};
 use crate::view::{ServerId, ServerSet, View};

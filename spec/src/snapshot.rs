@@ -184,7 +184,7 @@ mod tests {
     fn lagging_leader(effects: &mut Effects<u8>) -> Replica<u8> {
         let config = Config::new(ME, 3, Span::ZERO);
         let mut replica = Replica::start(config, Paxos, Durable::default(), NOW, effects).unwrap();
-        replica.stand(NOW, effects);
+        replica.campaign(NOW, effects);
         for (from, committed) in [(ME, 0), (OTHER, 1)] {
             replica.receive(from, promise_of(VIEW, committed, vec![]), NOW, effects);
         }

@@ -47,7 +47,7 @@ pub(crate) fn start_from(config: Config, durable: Durable<u8>) -> Replica<u8> {
 /// A server that stood for its first view and has a quorum of promises, its own among them.
 pub(crate) fn leader(config: Config) -> Replica<u8> {
     let mut replica = start(config);
-    replica.stand(NOW, &mut Effects::new());
+    replica.campaign(NOW, &mut Effects::new());
     for from in [ME, OTHER] {
         give(&mut replica, ME, prepare(MINE, 0));
         give(&mut replica, from, promise(MINE));

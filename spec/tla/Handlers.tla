@@ -101,13 +101,13 @@ StartPrepare(n, view, stalled) ==
 NextViewOf(n) == NextView(n.me, n.epoch, n.durable.attempted, n.seen)
 
 \* No sign of a leader (4.3.1).  If nobody is ahead, the view that is being prepared will do.
-Stand(n) ==
+Campaign(n) ==
     IF n.me \notin Members(n.epoch) THEN Done(n)
     ELSE IF IsPreparing(n) /\ n.lead.view >= n.seen THEN SendPrepare(n)
     ELSE IF ~MayPromise(Promised(n), n.grant, NextViewOf(n)) THEN Done(n)
     ELSE StartPrepare(n, NextViewOf(n), FALSE)
 
-OnElectionTimeout(n) == Then(Step(n, AskForEpoch(n)), Stand)
+OnElectionTimeout(n) == Then(Step(n, AskForEpoch(n)), Campaign)
 
 \* CLOSED, Figure 5.6.
 StepDown(n) == [n EXCEPT !.lead = Closed]

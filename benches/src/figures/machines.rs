@@ -28,7 +28,7 @@ const SAY_EVERY: Nanos = 1_000_000;
 /// By when all clients have begun.
 const BEGIN: Nanos = 20_000_000;
 /// How long a client waits before it asks another server.
-const PATIENCE: Nanos = 100_000_000;
+const TIMEOUT: Nanos = 100_000_000;
 
 pub(super) type Nanos = u64;
 
@@ -219,7 +219,7 @@ impl World {
             }
             self.schedule(
                 0,
-                Event::Step { server: self.server(group, ServerId(0)), input: Input::Stand, costs: 0 },
+                Event::Step { server: self.server(group, ServerId(0)), input: Input::Campaign, costs: 0 },
             );
             self.add_client(group);
             if self.executor.is_some() {
@@ -425,7 +425,7 @@ impl World {
         let server = self.server(group, server);
         let costs = self.plan.costs.request;
         self.schedule(at + WAY, Event::Step { server, input: Input::Submit(command), costs });
-        self.schedule(at + PATIENCE, Event::AskAgain { client, sequence });
+        self.schedule(at + TIMEOUT, Event::AskAgain { client, sequence });
     }
 
     fn hear(&mut self, client: usize, sequence: u64, outcome: Outcome, at: Nanos) {

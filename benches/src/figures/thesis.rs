@@ -220,7 +220,7 @@ fn compete(stage: &mut Stage<'_>, pause: Duration, until: Duration) -> Result<us
                 turns += usize::from(last.replace(server).is_some_and(|before| before != server));
             } else if now - led[&server] >= pause.as_secs_f64() {
                 led.insert(server, now);
-                servers::stand(stage.servers, server)?;
+                servers::campaign(stage.servers, server)?;
             }
         }
         thread::sleep(LOOK_EVERY);

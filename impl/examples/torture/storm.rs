@@ -4,10 +4,10 @@
 mod clients;
 mod faults;
 mod history;
+mod inject;
 mod money;
 mod report;
 mod silence;
-mod strikes;
 
 use std::error::Error;
 use std::fmt::Write as _;
@@ -26,11 +26,11 @@ use crate::{FIRST_ANSWER_TIMEOUT, LOAD_MAX};
 use clients::{Clients, Histories};
 pub(crate) use faults::Kind;
 use history::{Call, is_linearizable};
+use inject::harms;
 use money::{Money, Part};
 pub(crate) use report::Report;
 use report::Told;
 use silence::{Silences, length};
-use strikes::harms;
 
 /// The longest time in which nobody may be answered while a majority can talk.
 const BUDGET: Duration = Duration::from_secs(2);
@@ -102,7 +102,7 @@ impl Storm {
             let load = scope.spawn(|| {
                 load::run(&destination, &background, FIRST_ANSWER_TIMEOUT, &clients.is_over, || ())
             });
-            let past = self.strike(servers, clients.begun);
+            let past = self.inject(servers, clients.begun);
             let until = clients.begun.elapsed();
             clients.is_over.store(true, Ordering::Relaxed);
             load.join().map_err(|_| "the load panicked")??;

@@ -164,7 +164,7 @@ fuzz_target!(|data: &[u8]| {
                     "heard from somebody else"
                 );
             }
-            while one.complaint().is_some() {}
+            while one.take_warning().is_some() {}
         }
     }
 });

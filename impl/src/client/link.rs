@@ -52,8 +52,8 @@ impl Link {
         let mut servers: Vec<_> = servers.iter().map(|server| (server.clone(), server.ip())).collect();
         let (mut found, mut unknown) = (Vec::new(), Vec::new());
         let is_any_known = servers.iter().any(|(_, address)| address.is_some());
-        let patience = if is_any_known { for_more } else { LOOK_UP_TIMEOUT };
-        for news in names.find_all(BootClock.now(), patience, for_more) {
+        let timeout = if is_any_known { for_more } else { LOOK_UP_TIMEOUT };
+        for news in names.find_all(BootClock.now(), timeout, for_more) {
             match news {
                 Ok((server, address)) => {
                     servers[usize::from(server.0)].1 = Some(address);

@@ -10,8 +10,8 @@ use std::time::{Duration, Instant};
 
 use spec::Slot;
 
-use super::conversation::Whom;
-use super::{Client, ClientError, Ended, Event, Operation, Outcome, refused};
+use super::multiplexer::Whom;
+use super::{Client, ClientError, Completion, Event, Operation, Outcome, refused};
 
 /// How long a watch rests where there is nothing new.
 const REST: Duration = Duration::from_millis(20);
@@ -61,12 +61,15 @@ impl Watch {
 
     fn ask(&mut self) -> Result<(), ClientError> {
         let whom = if self.idle < IDLE_ANSWERS_MAX { Whom::Any } else { Whom::Next };
-        let asked =
-            self.client.begin_at(whom, Operation::Since(self.next), |Ended { outcome, .. }| match outcome {
+        let asked = self.client.begin_at(
+            whom,
+            Operation::Since(self.next),
+            |Completion { outcome, .. }| match outcome {
                 Outcome::Since(events) => Ok(Ok(events)),
                 Outcome::Compacted(first) => Ok(Err(first)),
                 other => Err(refused(&other)),
-            });
+            },
+        );
         let events = asked.wait()?.map_err(|first| ClientError::Compacted { asked: self.next, first })?;
         let is_idle = events.is_empty() && self.idle < IDLE_ANSWERS_MAX;
         self.idle = if is_idle { self.idle + 1 } else { 0 };

@@ -146,7 +146,7 @@ impl Diagnosis<'_> {
                 json!({"file": path.display().to_string(), "offset": offset, "bytes": bytes})
             }),
             "snapshots": self.snapshots(),
-            "gaps": self.gaps(),
+            "gaps": self.damaged(),
             "damage": self.refused(),
             "advice": self.advice.iter().map(Advice::object).collect::<Vec<_>>(),
         })
@@ -183,7 +183,7 @@ impl Diagnosis<'_> {
     }
 
     /// What is damaged, and the log goes on behind it.
-    fn gaps(&self) -> Vec<Value> {
+    fn damaged(&self) -> Vec<Value> {
         let gap = |gap: &DamagedRange| {
             let lacks = gap.lacks.iter().map(|(group, slot)| json!({"group": group, "up_to_slot": slot}));
             json!({
@@ -197,7 +197,7 @@ impl Diagnosis<'_> {
                 "lacks": lacks.collect::<Vec<_>>(),
             })
         };
-        self.found.gaps.iter().map(gap).collect()
+        self.found.damaged.iter().map(gap).collect()
     }
 
     fn snapshots(&self) -> Vec<Value> {

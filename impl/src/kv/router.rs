@@ -17,7 +17,7 @@ use super::{
 use crate::pending::Pending;
 
 /// How long whoever waits for a transaction leaves it to whoever began it, who may be on a long link.
-const PATIENCE: Duration = Duration::from_secs(1);
+const TIMEOUT: Duration = Duration::from_secs(1);
 /// How long it is waited at first, and at most, before the next look.
 const PAUSE: Duration = Duration::from_millis(1);
 const PAUSE_MAX: Duration = Duration::from_millis(20);
@@ -333,7 +333,7 @@ impl<G: Groups> Router<G> {
                     let _ = self.end(group, id, commit, since).await;
                     return Ok(());
                 }
-                Reply::Decided(None) if *waited >= met + PATIENCE => {
+                Reply::Decided(None) if *waited >= met + TIMEOUT => {
                     let _ = self.end(id.coordinator, id, false, Slot::NONE).await;
                 }
                 Reply::Decided(None) => {}
@@ -382,7 +382,7 @@ impl<G: Groups> Router<G> {
         };
         let (id, since) = (prepared.id, prepared.slots[&prepared.id.coordinator]);
         if !self.end(id.coordinator, id, true, since).await? {
-            // Somebody has lost their patience. Nothing has changed.
+            // Somebody has given up waiting. Nothing has changed.
             self.finish(&prepared, false).await;
             return Ok((id.coordinator, Slot::NONE, Reply::Locked { id, since }));
         }
@@ -454,7 +454,7 @@ impl<G: Groups> Router<G> {
         }
     }
 
-    /// Keeps everything from changing until [`Self::thaw`], or until somebody loses their patience.
+    /// Keeps everything from changing until [`Self::thaw`], or until somebody gives up waiting.
     pub(crate) async fn freeze(&self) -> Result<Frozen, G::Error> {
         let mut waited = Duration::ZERO;
         loop {
@@ -580,7 +580,7 @@ impl<G: Groups> Router<G> {
         loop {
             self.tend(group, &mut unfinished).await?;
             // Also after the last look: whoever watches the group reads the rest of its log meanwhile.
-            self.rest(PATIENCE, &mut waited).await?;
+            self.rest(TIMEOUT, &mut waited).await?;
             if unfinished.is_empty() {
                 break;
             }

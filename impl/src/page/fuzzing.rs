@@ -26,11 +26,11 @@ pub(super) fn stopped_store() -> Router<Handle> {
 /// What the page of a server that has stopped answers to these bytes, all that come over a connection. It has the store, too.
 #[must_use]
 pub fn answers_of_page(request: &[u8], names: &[String]) -> Vec<u8> {
-    let board = LatestReport::default();
-    board.close();
+    let latest = LatestReport::default();
+    latest.close();
     let mut config = NodeConfig::new(0, PathBuf::new(), Vec::new());
     (config.page_hosts, config.page_store) = (names.to_vec(), Some(Role::ReadWrite));
-    let site = Arc::new(Site::new(board.into(), &config, &stopped_store()));
+    let site = Arc::new(Site::new(latest.into(), &config, &stopped_store()));
     let runtime =
         runtime::Builder::new_current_thread().enable_time().build().expect("nothing is asked of the system");
     runtime.block_on(async {

@@ -27,7 +27,7 @@ pub(super) fn report(report: &Report, servers: &[Address]) -> Value {
         "verdict": report.verdict(),
         "status": report.status.to_json(),
         "peers": peers,
-        "tally": report.tally,
+        "tally": report.event_counts,
         "drops": drops(&report.drops),
         "bounds_s": BOUNDS_S,
         "syncs": histogram(&report.syncs),

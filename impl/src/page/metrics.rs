@@ -120,20 +120,20 @@ fn state(report: &Report, to: &mut DescriptorEncoder<'_>) -> Result<(), Error> {
 }
 
 fn counters(report: &Report, to: &mut DescriptorEncoder<'_>) -> Result<(), Error> {
-    let (counters, tally) = (&report.status.counters, &report.tally);
+    let (counters, event_counts) = (&report.status.counters, &report.event_counts);
     let all = [
-        ("view_changes", "Times that the promised view rose", tally.view_changes),
-        ("elections", "Times that the server stood for election", tally.elections),
-        ("elections_won", "Times that the server was elected", tally.elections_won),
-        ("leases_gained", "Times that the server got a lease", tally.leases_gained),
-        ("leases_renewed", "Times that the server prolonged its lease", tally.leases_renewed),
-        ("leases_lost", "Times that the server's lease ended", tally.leases_lost),
-        ("catch_ups", "Times that the server lagged behind a peer", tally.catch_ups),
-        ("slow_syncs", "Syncs of the disk that took 100 ms or more", tally.slow_syncs),
+        ("view_changes", "Times that the promised view rose", event_counts.view_changes),
+        ("elections", "Times that the server stood for election", event_counts.elections),
+        ("elections_won", "Times that the server was elected", event_counts.elections_won),
+        ("leases_gained", "Times that the server got a lease", event_counts.leases_gained),
+        ("leases_renewed", "Times that the server prolonged its lease", event_counts.leases_renewed),
+        ("leases_lost", "Times that the server's lease ended", event_counts.leases_lost),
+        ("catch_ups", "Times that the server lagged behind a peer", event_counts.catch_ups),
+        ("slow_syncs", "Syncs of the disk that took 100 ms or more", event_counts.slow_syncs),
         (
             "clock_alarms",
             "Times that a clock was found out of step, or that this server's own went back",
-            tally.clock_alarms,
+            event_counts.clock_alarms,
         ),
         ("received_datagrams", "Datagrams received", counters.datagrams_in),
         ("sent_datagrams", "Datagrams sent", counters.datagrams_out),

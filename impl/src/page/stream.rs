@@ -10,7 +10,7 @@ use tokio::sync::OwnedSemaphorePermit;
 use super::http::{self, Answer};
 use super::{Site, json};
 
-/// How often the board is looked at. Reports come as often at most.
+/// How often the latest report is looked at. Reports come as often at most.
 const LOOK_EVERY: Duration = Duration::from_millis(100);
 
 /// Answers with what is new until whoever listens has gone, or the node has ended. `last_event`: what they have seen already.
@@ -27,10 +27,10 @@ pub(super) fn begin(site: &Arc<Site>, last_event: Option<&str>, place: OwnedSema
 async fn run(site: &Site, seen: Option<(u64, u64)>, mut to: Sender<Bytes>) -> Result<(), SendError> {
     to.send_data("retry: 1000\n\n".into()).await?;
     let (mut edition, mut last) = (0, None);
-    while !site.board.is_over() {
+    while !site.latest.is_over() {
         // Numbers of an earlier run of the server say nothing about this one.
         let after = last.unwrap_or(0);
-        let (new, report, events) = site.board.next(edition, after, Duration::ZERO);
+        let (new, report, events) = site.latest.next(edition, after, Duration::ZERO);
         let Some(report) = report.filter(|_| new != edition) else {
             tokio::time::sleep(LOOK_EVERY).await;
             continue;

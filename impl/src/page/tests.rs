@@ -11,20 +11,20 @@ use leasehold_transport::Role;
 
 const DISK: BytesOnDisk = BytesOnDisk { log: 67_108_864, snapshots: 2_048 };
 
-fn board() -> Arc<LatestReport> {
-    let (board, mut events) = (LatestReport::default(), Events::new(LocalTime(0)));
+fn latest() -> Arc<LatestReport> {
+    let (latest, mut events) = (LatestReport::default(), Events::new(LocalTime(0)));
     (1..=3).for_each(|slots| events.note(Event::CatchingUp { slots }, LocalTime(0)));
-    assert!(board.publish(report(), &events));
-    Arc::new(board)
+    assert!(latest.publish(report(), &events));
+    Arc::new(latest)
 }
 
-fn page(board: Arc<LatestReport>) -> Page {
+fn page(latest: Arc<LatestReport>) -> Page {
     // Server 2 has joined since this was written.
     let servers = (7000..7002).map(|port| ([127, 0, 0, 1], port).into()).collect();
     let mut config = NodeConfig::new(0, "unused".into(), servers);
     config.page = Some(([127, 0, 0, 1], 0).into());
     config.page_hosts = vec!["status.example".into()];
-    Page::start(&config, board, &stopped_store()).unwrap().unwrap()
+    Page::start(&config, latest, &stopped_store()).unwrap().unwrap()
 }
 
 /// Sends bytes and reads until the connection ends.
@@ -42,7 +42,7 @@ fn get(page: &Page, path: &str, host: &str) -> String {
 
 #[test]
 fn only_a_host_that_cannot_be_rebound_is_answered() {
-    let page = page(board());
+    let page = page(latest());
     for host in ["localhost", "127.0.0.1:80", "[::1]:80", "LOCALHOST:9", "10.1.2.3", "status.example:1"] {
         assert!(get(&page, "/", host).starts_with("HTTP/1.1 200"), "{host}");
     }
@@ -69,7 +69,7 @@ fn only_a_host_that_cannot_be_rebound_is_answered() {
 
 #[test]
 fn nothing_but_reading_is_possible() {
-    let page = page(board());
+    let page = page(latest());
     for method in ["POST", "PUT", "DELETE", "OPTIONS", "HEAD", "get"] {
         for path in ["/", "/events"] {
             let answer = talk(
@@ -83,7 +83,7 @@ fn nothing_but_reading_is_possible() {
 
 #[test]
 fn what_is_asked_is_never_repeated_and_no_script_but_the_pages_own_runs() {
-    let page = page(board());
+    let page = page(latest());
     for answer in
         [get(&page, "/%3Cscript%3Ealert(1)", "localhost"), get(&page, "/", "<script>alert(1)</script>")]
     {
@@ -104,7 +104,7 @@ fn what_is_asked_is_never_repeated_and_no_script_but_the_pages_own_runs() {
 
 #[test]
 fn a_head_that_is_too_long_or_makes_no_sense_is_refused() {
-    let page = page(board());
+    let page = page(latest());
     let long = format!("GET / HTTP/1.1\r\nHost: localhost\r\nX: {}", "x".repeat(9_000));
     assert!(talk(&page, &long).starts_with("HTTP/1.1 431"));
     for head in [
@@ -121,7 +121,7 @@ fn a_head_that_is_too_long_or_makes_no_sense_is_refused() {
 
 #[test]
 fn connections_are_bounded_and_streams_leave_room_for_a_scrape() {
-    let page = page(board());
+    let page = page(latest());
     let mut streams: Vec<_> = (0..STREAMS_MAX)
         .map(|_| {
             let mut stream = TcpStream::connect(page.address()).unwrap();
@@ -146,8 +146,8 @@ fn a_stream_that_is_taken_up_again_misses_nothing_and_repeats_nothing() {
         ("2-3", vec![1, 2, 3]),
         ("<b>", vec![1, 2, 3]),
     ] {
-        let board = board();
-        let page = page(Arc::clone(&board));
+        let latest = latest();
+        let page = page(Arc::clone(&latest));
         let mut stream = TcpStream::connect(page.address()).unwrap();
         let head = format!("GET /events HTTP/1.1\r\nHost: localhost\r\nLast-Event-ID: {seen}\r\n\r\n");
         stream.write_all(head.as_bytes()).unwrap();
@@ -165,14 +165,14 @@ fn a_stream_that_is_taken_up_again_misses_nothing_and_repeats_nothing() {
 #[test]
 fn a_page_for_everybody_is_asked_for_by_name() {
     let mut config = NodeConfig::new(0, "unused".into(), vec![]);
-    assert!(Page::start(&config, board(), &stopped_store()).unwrap().is_none());
+    assert!(Page::start(&config, latest(), &stopped_store()).unwrap().is_none());
     config.page = Some(([0, 0, 0, 0], 0).into());
-    let refused = Page::start(&config, board(), &stopped_store()).unwrap_err();
+    let refused = Page::start(&config, latest(), &stopped_store()).unwrap_err();
     assert!(refused.to_string().contains("page_public = true"), "{refused}");
     config.page_public = true;
-    assert!(Page::start(&config, board(), &stopped_store()).unwrap().is_some());
+    assert!(Page::start(&config, latest(), &stopped_store()).unwrap().is_some());
     config.page_store = Some(Role::ReadOnly);
-    let refused = Page::start(&config, board(), &stopped_store()).unwrap_err();
+    let refused = Page::start(&config, latest(), &stopped_store()).unwrap_err();
     assert!(refused.to_string().contains("page_store"), "{refused}");
 }
 
@@ -247,7 +247,7 @@ fn the_dashboard_and_the_alarms_ask_for_metrics_that_exist() {
 
 #[test]
 fn the_status_is_one_object_with_a_schema() {
-    let page = page(board());
+    let page = page(latest());
     let answer = get(&page, "/status.json", "localhost");
     let body: serde_json::Value = serde_json::from_str(answer.split_once("\r\n\r\n").unwrap().1).unwrap();
     assert_eq!((&body["schema"], &body["status"]["role"]), (&1.into(), &"leading".into()));
@@ -264,15 +264,15 @@ fn the_status_is_one_object_with_a_schema() {
 
 #[test]
 fn health_is_the_verdict_as_a_status_and_a_sentence() {
-    let board = board();
-    let page = page(Arc::clone(&board));
+    let latest = latest();
+    let page = page(Arc::clone(&latest));
     let answer = get(&page, "/health", "localhost");
-    let verdict = board.report().unwrap().verdict();
+    let verdict = latest.report().unwrap().verdict();
     assert!(
         answer.starts_with("HTTP/1.1 200") && answer.ends_with(&format!("\r\n\r\n{verdict}\n")),
         "{answer}"
     );
-    board.close();
+    latest.close();
     let answer = get(&page, "/health", "localhost");
     assert!(answer.starts_with("HTTP/1.1 503") && answer.contains("has stopped"), "{answer}");
 }

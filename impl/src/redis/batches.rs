@@ -15,7 +15,7 @@ use crate::host::NodeError;
 use crate::kv::router::Router;
 use crate::kv::{Change, Question, Reply, Step};
 
-/// How long a client waits for the store. Most clients' own patience is longer, so they hear why.
+/// How long a client waits for the store. Most clients' own timeout is longer, so they hear why.
 pub(super) const ANSWER_TIMEOUT: Duration = Duration::from_secs(2);
 /// How many batches of each kind are under way at once: while one is agreed on, the next is on its way.
 const UNDER_WAY_MAX: usize = 2;

@@ -189,13 +189,13 @@ impl House {
         let (begun, mut is_known) = (Instant::now(), self.clients.is_empty());
         let (mut received, mut out) = (Vec::new(), Vec::new());
         loop {
-            let patience = match is_known {
+            let wait = match is_known {
                 true if received.is_empty() => IDLE,
                 true => HURRY,
                 false => HURRY.saturating_sub(begun.elapsed()),
             };
             received.reserve(CHUNK_BYTES);
-            if !matches!(timeout(patience, connection.read_buf(&mut received)).await, Ok(Ok(1..))) {
+            if !matches!(timeout(wait, connection.read_buf(&mut received)).await, Ok(Ok(1..))) {
                 return Ok(());
             }
             let (mut taken, mut refused) = (0, None);

@@ -137,7 +137,7 @@ impl<N: Network> Endpoint<N> {
     }
 
     /// What is to be said about somebody who was not let in.
-    pub(super) fn complaint(&mut self) -> Option<String> {
-        self.socket.complaint()
+    pub(super) fn take_warning(&mut self) -> Option<String> {
+        self.socket.take_warning()
     }
 }

@@ -24,7 +24,7 @@ const REFUSE_EVERY: Span = millis(500);
 pub enum FencedOff {
     /// It has been started since, somewhere.
     #[error(
-        "server {by} has heard of a later life of this server ({later}; this is {own}). Either another process runs under its \
+        "server {by} has heard of a later generation of this server ({later}; this is {own}). Either another process runs under its \
          id, or its disk was set back, or begun as if it had never run: then it has forgotten what it promised and voted for, \
          and must not vote. It stops. Stop the other process; or, if there is none, run `leasehold recover --config FILE --force \
          --above {}`", later.incarnation()

@@ -17,7 +17,7 @@ use crate::wire::Response;
 /// The longest update: more than fits a small datagram.
 const UPDATE_BYTES_MAX: u64 = 3_000;
 /// How long a client waits while there are faults.
-const PATIENCE: Span = millis(3_000);
+const TIMEOUT: Span = millis(3_000);
 /// How long it thinks between two operations in a hurry, at most.
 const HURRY_THINKS: Span = millis(5);
 
@@ -137,7 +137,7 @@ impl Client {
     /// Does what is due at `now`: begins an operation, or sends again.
     pub(super) fn act(&mut self, now: i64, judge: &Judge, impatient: bool) {
         let patient =
-            |current: &Current| !impatient || now - current.begun < PATIENCE.0 || current.update.is_none();
+            |current: &Current| !impatient || now - current.begun < TIMEOUT.0 || current.update.is_none();
         if !self.current.as_ref().is_some_and(patient) {
             self.begin(now, judge);
         }

@@ -116,7 +116,7 @@ impl World {
     fn order(&mut self, index: usize) -> Option<Order> {
         let leads = matches!(self.servers[index].process.as_ref()?.replica(GROUP)?.role(), Role::Leading(_));
         if !leads {
-            return Some(Order::Stand);
+            return Some(Order::Campaign);
         }
         let heir = ServerId(u8::try_from(self.any(self.servers.len())).ok()?);
         self.rng.percent(GIVES_WAY_PERCENT).then_some(Order::GiveWay(heir))

@@ -141,9 +141,9 @@ impl Fault {
 
 /// How often each kind has struck.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
-pub struct Tally([u64; Fault::ALL.len()]);
+pub struct FaultCounts([u64; Fault::ALL.len()]);
 
-impl Tally {
+impl FaultCounts {
     /// How often one kind has struck.
     #[must_use]
     pub fn of(&self, fault: Fault) -> u64 {
@@ -164,7 +164,7 @@ impl Tally {
     }
 }
 
-impl fmt::Debug for Tally {
+impl fmt::Debug for FaultCounts {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_map().entries(self.kinds().map(|fault| (fault, self.of(fault)))).finish()
     }

@@ -10,7 +10,7 @@ use std::time::Duration;
 use leasehold_transport::Network;
 use spec::{Durable, Incarnation, LocalTime, Record, Slot, Span};
 
-use super::fault::{Fault, Tally};
+use super::fault::{Fault, FaultCounts};
 use super::snapshot_store::SnapshotStore;
 use crate::clock::{Clock, millis, since_ever};
 use crate::payload::Payload;
@@ -106,7 +106,7 @@ pub(super) struct Hardware {
     pub(super) records_trimmed: u64,
     /// Snapshots that it damaged.
     pub(super) snapshots_damaged: u64,
-    pub(super) tally: Tally,
+    pub(super) faults: FaultCounts,
 }
 
 impl Hardware {
@@ -145,7 +145,7 @@ impl Hardware {
             records_rotten: 0,
             records_trimmed: 0,
             snapshots_damaged: 0,
-            tally: Tally::default(),
+            faults: FaultCounts::default(),
         }
     }
 
@@ -167,7 +167,7 @@ impl Hardware {
 
     /// From now on, which is the beginning of a step, the clock runs at another rate within the bound.
     pub(super) fn change_rate(&mut self) {
-        self.tally.count(Fault::RateChange);
+        self.faults.count(Fault::RateChange);
         let ppm = some_ppm(&mut self.rng);
         self.set_rate(ppm);
     }
@@ -201,7 +201,7 @@ impl Hardware {
 
     pub(super) fn deliver(&mut self, now: i64, from: SocketAddr, datagram: Vec<u8>) {
         if now < self.asleep_until {
-            self.tally.count(Fault::Suspension);
+            self.faults.count(Fault::Suspension);
         } else if self.arrived.len() < SOCKET_BUFFER_DATAGRAMS {
             self.arrived.push_back((from, datagram));
         }
@@ -210,7 +210,7 @@ impl Hardware {
     /// The server ends without a warning: any prefix of what was not synced survives. But a snapshot's record is in one frame with
     /// what must be kept of the records before it, and a frame is there as a whole or not at all.
     pub(super) fn crash(&mut self, fault: Fault) {
-        self.tally.count(fault);
+        self.faults.count(fault);
         let kept = self.rng.below(self.written.len() as u64 + 1);
         let kept = usize::try_from(kept).unwrap_or(0);
         let whole = self.syncing.map_or(0, |(records, _)| if records > kept { 0 } else { records });
@@ -315,7 +315,7 @@ impl Hardware {
         let lost = usize::try_from(self.rng.below(ROT_RECORDS_MAX) + 1).unwrap_or(0);
         let to = self.durable.len().min(from + lost);
         if from < to {
-            self.tally.count(Fault::Rot);
+            self.faults.count(Fault::Rot);
             let stand_in = wal::stand_in(&self.durable[..to]);
             self.records_rotten += (to - from) as u64;
             self.durable.splice(from..to, stand_in);
@@ -334,10 +334,10 @@ impl Hardware {
     /// How long the next sync takes at most.
     fn longest_sync(&mut self) -> Span {
         if self.troubled && std::mem::take(&mut self.stalls) {
-            self.tally.count(Fault::Stall);
+            self.faults.count(Fault::Stall);
             STALL_MAX
         } else if self.troubled && self.rng.percent(1) {
-            self.tally.count(Fault::SlowSync);
+            self.faults.count(Fault::SlowSync);
             SLOW_SYNC_TIME_MAX
         } else {
             SYNC_TIME_MAX
@@ -351,7 +351,7 @@ impl Hardware {
         }
         let refuses = self.troubled && at < self.clogged_until;
         if refuses {
-            self.tally.count(Fault::Unsent);
+            self.faults.count(Fault::Unsent);
         }
         refuses
     }
@@ -368,7 +368,7 @@ impl Hardware {
             None => {}
         }
         if self.troubled && self.rng.below(20_000) == 0 {
-            self.tally.count(Fault::Pause);
+            self.faults.count(Fault::Pause);
             self.ahead = Span(self.ahead.0 + self.rng.part_of(PAUSE_MAX).0);
         }
         true
@@ -436,11 +436,11 @@ impl Storage for SimDisk {
     fn begin_sync(&mut self, _: bool) -> Result<(), StorageError> {
         let mut hardware = self.0.borrow_mut();
         if !hardware.spend_power() {
-            hardware.tally.count(Fault::CutSync);
+            hardware.faults.count(Fault::CutSync);
             return Err(StorageError::Simulated);
         }
         if hardware.troubled && hardware.world < hardware.full_until {
-            hardware.tally.count(Fault::Full);
+            hardware.faults.count(Fault::Full);
             return Err(StorageError::Full("the simulated disk is full".into()));
         }
         let longest = hardware.longest_sync();

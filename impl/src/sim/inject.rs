@@ -237,7 +237,7 @@ impl World {
                 }
                 // It may have had its pre-votes just before: then it asks for promises all the while, and hears none.
                 if fault == Fault::Deaf {
-                    self.servers[index].order = Some(Order::Stand);
+                    self.servers[index].order = Some(Order::Campaign);
                 }
             }
             Fault::Symmetric => {

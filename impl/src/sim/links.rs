@@ -6,7 +6,7 @@ use std::net::SocketAddr;
 use spec::Span;
 
 use super::Plan;
-use super::fault::{Fault, Tally};
+use super::fault::{Fault, FaultCounts};
 use super::world::silence::CONNECTED_LOSS_PERCENT;
 use crate::rng::Rng;
 
@@ -51,7 +51,7 @@ pub(super) struct Links {
     flown: u64,
     cuts: BTreeMap<Link, Vec<Cut>>,
     clogs: BTreeMap<Link, Clog>,
-    pub(super) tally: Tally,
+    pub(super) faults: FaultCounts,
 }
 
 impl Links {
@@ -67,7 +67,7 @@ impl Links {
             flown: 0,
             cuts: BTreeMap::new(),
             clogs: BTreeMap::new(),
-            tally: Tally::default(),
+            faults: FaultCounts::default(),
         }
     }
 
@@ -128,16 +128,16 @@ impl Links {
         }
         let mut cuts = self.cuts.get(&(from, to)).into_iter().flatten();
         if let Some(cut) = cuts.find(|cut| cut.is_down(at)) {
-            return self.tally.count(cut.fault);
+            return self.faults.count(cut.fault);
         }
         if self.rng.percent(self.loss_percent) {
-            return self.tally.count(Fault::Loss);
+            return self.faults.count(Fault::Loss);
         }
         if let Some(clog) =
             self.clogs.get_mut(&(from, to)).filter(|clog| (clog.from..clog.until).contains(&at))
         {
             clog.held.push(datagram);
-            return self.tally.count(Fault::Clogged);
+            return self.faults.count(Fault::Clogged);
         }
         self.disturb(at, (from, to, datagram));
     }
@@ -145,7 +145,7 @@ impl Links {
     /// A datagram is on its way, and may come again, late, or bent.
     fn disturb(&mut self, at: i64, mut flight: Flight) {
         if self.rng.percent(self.duplicate_percent) {
-            self.tally.count(Fault::Repeat);
+            self.faults.count(Fault::Repeat);
             self.arrive(at, DELAY_MAX, flight.clone());
         }
         if self.strikes(REPLAYED_PER_10_000, Fault::Replay) {
@@ -162,7 +162,7 @@ impl Links {
     fn strikes(&mut self, per_10_000: u64, fault: Fault) -> bool {
         let strikes = self.rng.below(10_000) < per_10_000;
         if strikes {
-            self.tally.count(fault);
+            self.faults.count(fault);
         }
         strikes
     }

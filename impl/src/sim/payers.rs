@@ -12,9 +12,9 @@ use spec::shard::GroupId;
 use spec::{ServerSet, Slot};
 
 use super::card::{Card, Mail};
-use super::payments::{self, Tally};
+use super::payments::{self, SharedCounts};
 use super::{PAYERS, Plan, keys};
-use crate::client::{Client, ClientError, Conversation, Link, Pending};
+use crate::client::{Client, ClientError, Link, Multiplexer, Pending};
 use crate::clock::to_duration;
 use crate::kv::router::{Groups, Router};
 use crate::members::{Contacts, Foundation};
@@ -71,7 +71,7 @@ impl Groups for Shards {
 pub(super) struct Payer {
     pub(super) address: SocketAddr,
     card: Card,
-    conversation: Conversation<Card>,
+    multiplexer: Multiplexer<Card>,
     client: Client,
     task: Option<Pin<Box<dyn Future<Output = ()>>>>,
     /// Which it is, and how often another one has taken its place.
@@ -81,7 +81,7 @@ pub(super) struct Payer {
     /// Whether there are groups to be founded.
     founds: bool,
     thinks: Duration,
-    tally: Tally,
+    shared: SharedCounts,
     rng: Rng,
 }
 
@@ -92,7 +92,7 @@ impl Payer {
         cluster: u64,
         servers: &[SocketAddr],
         credentials: Option<Credentials>,
-        tally: Tally,
+        shared: SharedCounts,
     ) -> Self {
         let mut rng = Rng::seeded(plan.seed.rotate_left(8) ^ u64::from(index));
         let sender = Sender::Client(u64::from(plan.clients + index));
@@ -100,11 +100,11 @@ impl Payer {
         let card = Card::default();
         let socket = keys::socket(card.clone(), origin, plan.datagram_bytes, credentials, rng.next_u64());
         let link = Link::over(socket, servers);
-        let (client, conversation) = Client::over(link, None, plan.shards, Rng::seeded(rng.next_u64()));
+        let (client, multiplexer) = Client::over(link, None, plan.shards, Rng::seeded(rng.next_u64()));
         let mut payer = Self {
             address: ([10, 0, 2, 1], 3000 + u16::from(index)).into(),
             card,
-            conversation,
+            multiplexer,
             client,
             task: None,
             name: (index.into(), 0),
@@ -112,7 +112,7 @@ impl Payer {
             shards: plan.shards,
             founds: plan.founds(),
             thinks: to_duration(plan.clients_think),
-            tally,
+            shared,
             rng,
         };
         payer.begin(0);
@@ -132,20 +132,20 @@ impl Payer {
         if index == usize::from(PAYERS) - 1 {
             self.dies_at = i64::MAX;
             if self.founds {
-                let (client, tally) = (self.client.clone(), self.tally.clone());
-                self.task = Some(Box::pin(operate(client, router, Rng::seeded(self.rng.next_u64()), tally)));
+                let (client, shared) = (self.client.clone(), self.shared.clone());
+                self.task = Some(Box::pin(operate(client, router, Rng::seeded(self.rng.next_u64()), shared)));
             }
             return;
         }
         self.dies_at = now + i64::try_from(self.rng.below(LIVES_MAX)).unwrap_or(0);
-        let (rng, tally) = (Rng::seeded(self.rng.next_u64()), self.tally.clone());
-        let client = payments::Client { router, groups: self.shards, rng, thinks: self.thinks, tally };
+        let (rng, shared) = (Rng::seeded(self.rng.next_u64()), self.shared.clone());
+        let client = payments::Client { router, groups: self.shards, rng, thinks: self.thinks, shared };
         self.task = Some(Box::pin(client.work(index + usize::from(PAYERS - 2) * lives)));
     }
 
     /// When it next does something of itself.
     pub(super) fn next(&self) -> Option<i64> {
-        self.conversation.next_due().map(|at| Card::world_time(at.0))
+        self.multiplexer.next_due().map(|at| Card::world_time(at.0))
     }
 
     /// Does what is due at `now`.
@@ -161,14 +161,14 @@ impl Payer {
     }
 
     fn go_on(&mut self, now: i64) {
-        self.conversation.turn().expect("a simulated card has no errors");
+        self.multiplexer.turn().expect("a simulated card has no errors");
         if self.dies_at <= now && self.task.is_some() {
             self.begin(now);
         }
         if let Some(task) = &mut self.task {
             assert!(task.as_mut().poll(&mut Context::from_waker(Waker::noop())).is_pending());
         }
-        self.conversation.take_orders();
+        self.multiplexer.take_orders();
     }
 
     /// It ends, unless it is the one that ends what others have left.
@@ -183,7 +183,7 @@ impl Payer {
 }
 
 /// Founds groups at some of the servers, lets others take their places, and removes the groups again.
-async fn operate(client: Client, router: Router<Shards>, mut rng: Rng, tally: Tally) {
+async fn operate(client: Client, router: Router<Shards>, mut rng: Rng, shared: SharedCounts) {
     let founders = router.groups().len();
     loop {
         client.pause(Duration::from_nanos(rng.below(CONTENT_MAX))).await;
@@ -193,14 +193,14 @@ async fn operate(client: Client, router: Router<Shards>, mut rng: Rng, tally: Ta
         if groups < founders + FOUNDED_MAX {
             let foundation = Foundation::like(&all).at(some_of(servers, &mut rng));
             if router.found(foundation.encode()).await.is_ok() {
-                tally.with(|counts| counts.founded += 1);
+                shared.with(|counts| counts.founded += 1);
             }
             continue;
         }
         let place = founders + usize::try_from(rng.below(FOUNDED_MAX as u64)).unwrap_or(0);
         let Some(group) = router.groups().into_iter().nth(place) else { continue };
         if rng.percent(40) {
-            payments::remove(&router, group, &tally).await;
+            payments::remove(&router, group, &shared).await;
             continue;
         }
         let client = client.in_group(group + 1);
@@ -208,7 +208,7 @@ async fn operate(client: Client, router: Router<Shards>, mut rng: Rng, tally: Ta
         let voters = some_of(servers.without(members.epoch.removed), &mut rng);
         let change = members.change(voters, ServerSet::EMPTY, Contacts::new(), rng.next_u64());
         if voters.len() >= VOTERS_MIN && client.change_members(change).await.is_ok() {
-            tally.with(|counts| counts.changes += 1);
+            shared.with(|counts| counts.changes += 1);
         }
     }
 }

@@ -16,7 +16,7 @@ const MONEY: i64 = 100;
 
 /// What clients know to have done.
 #[derive(Clone, Default, Debug)]
-pub(crate) struct Tally(Arc<Mutex<Counts>>);
+pub(crate) struct SharedCounts(Arc<Mutex<Counts>>);
 
 #[derive(Default, Debug)]
 pub(crate) struct Counts {
@@ -41,7 +41,7 @@ impl Counts {
     }
 }
 
-impl Tally {
+impl SharedCounts {
     pub(crate) fn with<T>(&self, act: impl FnOnce(&mut Counts) -> T) -> T {
         act(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner))
     }
@@ -55,7 +55,7 @@ pub(crate) struct Client<G> {
     pub(crate) rng: Rng,
     /// How long it thinks between two things that it does, at most.
     pub(crate) thinks: Duration,
-    pub(crate) tally: Tally,
+    pub(crate) shared: SharedCounts,
 }
 
 impl<G: Groups> Client<G> {
@@ -92,12 +92,12 @@ impl<G: Groups> Client<G> {
             let counter = format!("client {me}");
             let steps = vec![add(from.clone(), -1), add(to, 1), add(counter.clone(), 1)];
             let solvent = Guard { key: from, condition: Condition::Exists };
-            self.tally.with(|counts| counts.payments.entry(me).or_default().1 += 1);
+            self.shared.with(|counts| counts.payments.entry(me).or_default().1 += 1);
             match self.router.change(Change::Transaction { guards: vec![solvent], steps }).await {
                 Ok((_, Reply::Outcomes(outcomes))) => {
                     let is_number = |outcome: &Outcome| matches!(outcome, Outcome::Number(_));
                     assert!(outcomes.len() == 3 && outcomes.iter().all(is_number), "{outcomes:?}");
-                    let acknowledged = self.tally.with(|counts| {
+                    let acknowledged = self.shared.with(|counts| {
                         let (certain, _) = counts.payments.entry(me).or_default();
                         *certain += 1;
                         *certain
@@ -137,7 +137,7 @@ impl<G: Groups> Client<G> {
                 found.iter().map(|(_, entry)| of_entry(entry)).sum()
             };
             assert_eq!(total, MONEY, "an audit has found so much");
-            self.tally.with(|counts| counts.audits += 1);
+            self.shared.with(|counts| counts.audits += 1);
         }
     }
 
@@ -151,7 +151,7 @@ impl<G: Groups> Client<G> {
             let others: Vec<_> = self.router.groups().into_iter().filter(|&group| group != from).collect();
             let to = others[usize::try_from(self.rng.below(others.len() as u64)).unwrap_or(0)];
             if let Ok(true) = self.router.move_partitions(&[partition], Move { from, to }).await {
-                self.tally.with(|counts| counts.moves += 1);
+                self.shared.with(|counts| counts.moves += 1);
             }
         }
     }
@@ -162,13 +162,13 @@ impl<G: Groups> Client<G> {
 }
 
 /// Empties a group and removes it, while others go on moving partitions there.
-pub(crate) async fn remove<G: Groups>(router: &Router<G>, group: GroupId, tally: &Tally) {
+pub(crate) async fn remove<G: Groups>(router: &Router<G>, group: GroupId, shared: &SharedCounts) {
     while !matches!(router.remove(group).await, Ok(true)) {
         let Ok(owners) = router.partitions().await else { continue };
         let own: Vec<_> = (0..).zip(owners).filter(|&(_, owner)| owner == group).map(|(it, _)| it).collect();
         let _ = router.move_partitions(&own, Move { from: group, to: DIRECTORY }).await;
     }
-    tally.with(|counts| counts.removed += 1);
+    shared.with(|counts| counts.removed += 1);
 }
 
 /// Ends what clients have left, as the servers' stewards do.
@@ -195,7 +195,7 @@ pub(crate) fn is_settled(query: impl Fn(&[u8]) -> Vec<u8>) -> bool {
 /// What does not.
 pub(crate) fn check<Q: Fn(&[u8]) -> Vec<u8>>(
     stores: impl IntoIterator<Item = Q>,
-    tally: &Tally,
+    shared: &SharedCounts,
 ) -> Result<(), String> {
     let mut all = BTreeMap::new();
     let everything = Question::Scan { prefix: Vec::new(), after: None, max: u32::MAX, values: true };
@@ -216,7 +216,7 @@ pub(crate) fn check<Q: Fn(&[u8]) -> Vec<u8>>(
     if money != MONEY && !all.is_empty() {
         return Err(format!("there are {money} in the accounts, and {MONEY} were paid in"));
     }
-    tally.with(|counts| {
+    shared.with(|counts| {
         let miscounted = counts.payments.iter().find_map(|(client, (certain, at_most))| {
             let counted = all.get(&format!("client {client}")).copied().unwrap_or(0);
             (!(*certain..=*at_most).contains(&counted)).then(|| {

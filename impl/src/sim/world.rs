@@ -17,7 +17,7 @@ use super::judge::{Judge, Ledger};
 use super::keys::{self, Keys};
 use super::links::Links;
 use super::payers::Payer;
-use super::payments::{self, Tally};
+use super::payments::{self, SharedCounts};
 use super::program::Program;
 use super::trace::{Event, Trace};
 use super::votes::Votes;
@@ -82,7 +82,7 @@ pub(super) struct Duel {
 #[derive(Clone, Copy)]
 pub(super) enum Order {
     /// To stand for election.
-    Stand,
+    Campaign,
     /// To hand its leadership over.
     GiveWay(ServerId),
     /// To have other members, as chance has it.
@@ -98,7 +98,7 @@ pub(super) struct World {
     pub(super) clients: Vec<Client>,
     /// The clients of the store that several groups share, if there is one.
     pub(super) payers: Vec<Payer>,
-    tally: Tally,
+    payment_counts: SharedCounts,
     /// None: the network is an open one.
     keys: Option<Keys>,
     pub(super) links: Links,
@@ -139,10 +139,10 @@ impl World {
             Client::new(index, &plan, CLUSTER, &addresses, credentials, Rng::seeded(rng.next_u64()))
         };
         let clients = (0..plan.clients).map(client).collect();
-        let tally = Tally::default();
+        let payment_counts = SharedCounts::default();
         let payer = |index| {
             let credentials = keys.as_ref().map(|keys| keys.of_client(plan.clients + index));
-            Payer::new(index, &plan, CLUSTER, &addresses, credentials, tally.clone())
+            Payer::new(index, &plan, CLUSTER, &addresses, credentials, payment_counts.clone())
         };
         let payers = (0..if plan.shards > 0 { PAYERS } else { 0 }).map(payer).collect();
         let next_fault = rng.part_of(plan.fault_every).0;
@@ -160,7 +160,7 @@ impl World {
             addresses,
             clients,
             payers,
-            tally,
+            payment_counts,
             keys,
             next_fault,
             judge: Rc::new(RefCell::new(Judge::default())),
@@ -194,7 +194,7 @@ impl World {
         self.verify()?;
         for server in &self.servers {
             let hardware = server.hardware.borrow();
-            self.findings.faults.add(&hardware.tally);
+            self.findings.faults.add(&hardware.faults);
             self.findings.records_lost += hardware.records_lost;
             self.findings.records_rotten += hardware.records_rotten;
             self.findings.records_trimmed += hardware.records_trimmed;
@@ -202,13 +202,13 @@ impl World {
             self.findings.snapshots_damaged += hardware.snapshots_damaged;
             self.findings.snapshots_cut += hardware.snapshots.cut;
         }
-        self.tally.with(|counts| {
+        self.payment_counts.with(|counts| {
             self.findings.payments = counts.paid().unsigned_abs();
             (self.findings.audits, self.findings.moves) = (counts.audits, counts.moves);
             (self.findings.founded, self.findings.resettled) = (counts.founded, counts.changes);
             self.findings.removed = counts.removed;
         });
-        self.findings.faults.add(&self.links.tally);
+        self.findings.faults.add(&self.links.faults);
         self.findings.excused = self.judge.borrow().excused();
         self.findings.simulated_ms = self.now / NANOS_PER_MILLI;
         self.findings.trace = self.trace.hash();
@@ -389,7 +389,7 @@ impl World {
             }
         }
         match server.order.take() {
-            Some(Order::Stand) => process.stand(GROUP),
+            Some(Order::Campaign) => process.campaign(GROUP),
             Some(Order::GiveWay(heir)) => _ = process.transfer(GROUP, heir),
             Some(Order::ChangeMembers(dice)) if Self::propose_others(process, self.addresses.len(), dice) => {
                 self.findings.faults.count(Fault::OtherMembers);
@@ -463,7 +463,7 @@ impl World {
         let report = self.servers[index].process.as_ref().and_then(Server::report);
         if let Some(report) = report {
             let counters = report.status.counters;
-            self.findings.clock_alarms += report.tally.clock_alarms;
+            self.findings.clock_alarms += report.event_counts.clock_alarms;
             self.findings.snapshots += counters.snapshots;
             self.findings.snapshots_fetched += counters.snapshots_fetched;
             self.findings.snapshots_failed += counters.snapshots_failed;
@@ -615,7 +615,7 @@ impl World {
             self.judge.borrow_mut().check_applied(index, applied);
         }
         if self.plan.shards > 0 {
-            payments::check(self.stores(), &self.tally).map_err(|error| self.report(&error))?;
+            payments::check(self.stores(), &self.payment_counts).map_err(|error| self.report(&error))?;
         }
         match self.judge.borrow().complaint() {
             Some(complaint) => Err(self.report(complaint)),

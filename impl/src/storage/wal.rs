@@ -99,7 +99,7 @@ pub struct Opened {
     /// How many records the log has had, with those that were removed since: never less than at any time before.
     pub position: u64,
     /// What is damaged, oldest first. It stays as it is.
-    pub gaps: Vec<DamagedRange>,
+    pub damaged: Vec<DamagedRange>,
 }
 
 /// An open log. Holds the directory's lock until it is dropped.
@@ -111,7 +111,7 @@ pub struct Log {
     options: LogOptions,
     segment: Segment,
     /// The next segment's file.
-    spare: Preallocated,
+    preallocated: Preallocated,
     /// Where the log stands, without what is buffered.
     position: Position,
     /// The next frame: room for its header, then the records that were appended since the last sync.
@@ -186,7 +186,7 @@ impl Log {
             incarnation: replay.incarnation,
             options,
             segment: open_segment(dir, identity, &replay)?,
-            spare: Preallocated::None,
+            preallocated: Preallocated::None,
             position: replay.position,
             frame: vec![0; FRAME_HEADER_BYTES],
             buffered_records: 0,
@@ -202,9 +202,9 @@ impl Log {
             _lock: lock,
         };
         let boots = log.position.boots + 1;
-        log.commit(boots)?;
-        let Replay { records, torn, incarnation, position, gaps, .. } = replay;
-        Ok((log, Opened { records, torn, boots, incarnation, position: position.records, gaps }))
+        log.write_boot(boots)?;
+        let Replay { records, torn, incarnation, position, damaged, .. } = replay;
+        Ok((log, Opened { records, torn, boots, incarnation, position: position.records, damaged }))
     }
 
     /// Buffers a record after those appended before. No system call.
@@ -340,7 +340,7 @@ impl Log {
     }
 
     /// Makes the buffered records durable, if there are any, and the sum of everything.
-    fn commit(&mut self, boots: u64) -> Result<(), LogError> {
+    fn write_boot(&mut self, boots: u64) -> Result<(), LogError> {
         let place = self.prepare_write(boots)?;
         self.write(place)
     }
@@ -360,7 +360,7 @@ impl Log {
         self.position.boots = boots;
         let place = self.segment.place(self.frame.len());
         if self.writer.is_some() && self.segment.is_half_full(&self.options) {
-            self.spare.begin(&self.dir, self.options.segment_bytes);
+            self.preallocated.begin(&self.dir, self.options.segment_bytes);
         }
         Ok(place)
     }
@@ -391,7 +391,7 @@ impl Log {
                 segment: self.segment.number + 1,
                 start: self.position,
             };
-            self.segment = match self.spare.take() {
+            self.segment = match self.preallocated.take() {
                 Some(file) => Segment::adopt(&self.dir, &header, file)?,
                 None => Segment::create(&self.dir, &header)?,
             };

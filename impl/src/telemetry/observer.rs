@@ -33,7 +33,7 @@ const TWIN_TOLD_EVERY: Span = millis(60_000);
 #[derive(Debug)]
 pub(crate) struct Telemetry {
     events: Events,
-    tally: EventCounts,
+    event_counts: EventCounts,
     syncs: Histogram,
     standing: Option<Standing>,
     view: View,
@@ -59,7 +59,7 @@ impl Telemetry {
     pub(crate) fn new(now: LocalTime) -> Self {
         Self {
             events: Events::new(now),
-            tally: EventCounts::default(),
+            event_counts: EventCounts::default(),
             syncs: Histogram::default(),
             standing: None,
             view: View::NONE,
@@ -83,8 +83,8 @@ impl Telemetry {
     }
 
     /// How often things happened.
-    pub(crate) fn tally(&self) -> EventCounts {
-        self.tally
+    pub(crate) fn event_counts(&self) -> EventCounts {
+        self.event_counts
     }
 
     /// How long syncs took.
@@ -108,8 +108,8 @@ impl Telemetry {
         let since = self.verdict.filter(|&(before, _)| before == verdict).map_or(now, |(_, since)| since);
         self.verdict = Some((verdict, since));
         let is_starting = self.told_verdict.is_none() && verdict.health() == Health::Waiting;
-        let patience = if is_starting { STARTS_WITHIN } else { ELECTED_WITHIN };
-        if self.told_verdict != Some(verdict) && now - since >= patience {
+        let timeout = if is_starting { STARTS_WITHIN } else { ELECTED_WITHIN };
+        if self.told_verdict != Some(verdict) && now - since >= timeout {
             self.told_verdict = Some(verdict);
             self.note(Event::Verdict(verdict), now);
         }
@@ -117,7 +117,7 @@ impl Telemetry {
 
     pub(crate) fn note(&mut self, what: Event, now: LocalTime) {
         let alarm = matches!(what, Event::ClockApart { .. } | Event::ClockWentBack { .. });
-        self.tally.clock_alarms += u64::from(alarm);
+        self.event_counts.clock_alarms += u64::from(alarm);
         self.events.note(what, now);
     }
 
@@ -134,7 +134,7 @@ impl Telemetry {
     fn note_role(&mut self, standing: Standing, view: View, attempted: View, now: LocalTime) {
         let before = self.standing.replace(standing);
         if view > self.view {
-            self.tally.view_changes += u64::from(before.is_some());
+            self.event_counts.view_changes += u64::from(before.is_some());
             self.view = view;
             // Its own views are told with its role.
             if before.is_some() && standing == Standing::Follower {
@@ -144,8 +144,8 @@ impl Telemetry {
         if before == Some(standing) {
             return;
         }
-        self.tally.elections += u64::from(standing == Standing::Preparing);
-        self.tally.elections_won += u64::from(standing == Standing::Leading);
+        self.event_counts.elections += u64::from(standing == Standing::Preparing);
+        self.event_counts.elections_won += u64::from(standing == Standing::Leading);
         // A candidate has not promised its own view before that is durable.
         let view = if standing == Standing::Preparing { attempted } else { view };
         self.note(Event::Role { standing, view }, now);
@@ -168,18 +168,20 @@ impl Telemetry {
     fn note_lease(&mut self, lease: Option<(View, LocalTime)>, now: LocalTime) {
         match (std::mem::replace(&mut self.lease, lease), lease) {
             (Some((before, _)), Some((view, _))) if before != view => {
-                (self.tally.leases_lost, self.tally.leases_gained) =
-                    (self.tally.leases_lost + 1, self.tally.leases_gained + 1);
+                (self.event_counts.leases_lost, self.event_counts.leases_gained) =
+                    (self.event_counts.leases_lost + 1, self.event_counts.leases_gained + 1);
                 self.note(Event::LeaseReleased(before), now);
                 self.note(Event::LeaseGained(view), now);
             }
-            (Some((_, before)), Some((_, until))) => self.tally.leases_renewed += u64::from(until > before),
+            (Some((_, before)), Some((_, until))) => {
+                self.event_counts.leases_renewed += u64::from(until > before);
+            }
             (None, Some((view, _))) => {
-                self.tally.leases_gained += 1;
+                self.event_counts.leases_gained += 1;
                 self.note(Event::LeaseGained(view), now);
             }
             (Some((view, until)), None) => {
-                self.tally.leases_lost += 1;
+                self.event_counts.leases_lost += 1;
                 let ran_out = now >= until;
                 self.note(if ran_out { Event::LeaseLost(view) } else { Event::LeaseReleased(view) }, now);
             }
@@ -199,7 +201,7 @@ impl Telemetry {
             None => self.lags = Some((now, false)),
             Some((since, false)) if now - since >= LAG_LASTS => {
                 self.lags = Some((since, true));
-                self.tally.catch_ups += 1;
+                self.event_counts.catch_ups += 1;
                 self.note(Event::CatchingUp { slots }, now);
             }
             Some(_) => {}
@@ -249,7 +251,7 @@ impl Telemetry {
         if took < SLOW_SYNC {
             return;
         }
-        self.tally.slow_syncs += 1;
+        self.event_counts.slow_syncs += 1;
         if self.told_slow.is_none_or(|told| now - told >= TOLD_EVERY) {
             self.told_slow = Some(now);
             self.note(Event::SlowSync { took }, now);

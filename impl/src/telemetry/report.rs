@@ -25,7 +25,7 @@ pub struct Report {
     /// What it knows of the others.
     pub peers: Vec<PeerReport>,
     /// How often things happened.
-    pub tally: EventCounts,
+    pub event_counts: EventCounts,
     /// What it dropped.
     pub drops: Drops,
     /// How long syncs took.
@@ -106,7 +106,7 @@ pub(crate) mod tests {
             lease_term: millis(600),
             status: status(),
             peers: vec![peer(1, Some(millis(20))), peer(2, None)],
-            tally: EventCounts { view_changes: 4, leases_renewed: 5, ..EventCounts::default() },
+            event_counts: EventCounts { view_changes: 4, leases_renewed: 5, ..EventCounts::default() },
             drops: Drops::of(&transport::Counters::default(), 6, 8),
             syncs: histogram,
             updates: histogram,

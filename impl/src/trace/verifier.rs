@@ -7,7 +7,7 @@ use spec::ServerId;
 
 use super::files::Frames;
 use super::judge::{Fault, Judge};
-use super::replay::{Disk, Life, words};
+use super::replay::{Disk, Replay, words};
 use super::{Entry, Origin, Unreadable, Violation};
 
 /// Takes the files of traces, those of each server in the order of their names.
@@ -23,9 +23,9 @@ pub struct Verifier {
 #[derive(Debug)]
 struct Server {
     generation: u64,
-    /// The number of the next file of this life.
+    /// The number of the next file of this start.
     next: u64,
-    life: Life,
+    replay: Replay,
     /// Whether it did what it should not have. What comes after that shows nothing.
     has_failed: bool,
     /// The first and the last time of the day that it noted.
@@ -79,8 +79,8 @@ impl Verifier {
                     verdict.gaps.push(name.into());
                 }
                 verdict.starts += usize::from(server.generation != origin.generation);
-                let Server { life, has_failed, walls, .. } = server;
-                let disk = life.end(judge);
+                let Server { replay, has_failed, walls, .. } = server;
+                let disk = replay.end(judge);
                 let disk = if has_failed { Disk::new() } else { disk };
                 Server { walls, has_failed, ..Server::new(&origin, number, disk) }
             }
@@ -101,13 +101,13 @@ impl Verifier {
                     Entry::Clock { wall, .. } => {
                         let (first, last) = server.walls.unwrap_or((wall, wall));
                         server.walls = Some((first, last.max(wall)));
-                        if number == 0 && server.life.clocks.is_empty() {
+                        if number == 0 && server.replay.clocks.is_empty() {
                             judge.started(id, wall);
                         }
                     }
                     _ => {}
                 }
-                if let Err(fault) = take(&mut server.life, entry, judge) {
+                if let Err(fault) = take(&mut server.replay, entry, judge) {
                     server.has_failed = true;
                     verdict.violations.push(violation(server, id, name, inputs, fault));
                 }
@@ -130,7 +130,7 @@ impl Verifier {
         let first = walls.clone().map(|(first, _)| first).min().unwrap_or(0);
         verdict.nanos = walls.map(|(_, last)| last).max().unwrap_or(0) - first;
         for server in servers.into_values() {
-            server.life.end(&mut judge);
+            server.replay.end(&mut judge);
         }
         (verdict.slots, verdict.leases) = (judge.slots(), judge.leases());
         verdict.violations.extend(judge.held_twice());
@@ -140,14 +140,14 @@ impl Verifier {
 
 impl Server {
     fn new(origin: &Origin, number: u64, disk: Disk) -> Self {
-        let life = Life::new(origin.server, disk);
-        Self { generation: origin.generation, next: number, life, has_failed: false, walls: None }
+        let replay = Replay::new(origin.server, disk);
+        Self { generation: origin.generation, next: number, replay, has_failed: false, walls: None }
     }
 }
 
 /// A handler's assertion is as good as any other finding.
-fn take(life: &mut Life, entry: Entry<'_>, judge: &mut Judge) -> Result<(), Fault> {
-    catch_unwind(AssertUnwindSafe(|| life.take(entry, judge))).unwrap_or_else(|_| {
+fn take(replay: &mut Replay, entry: Entry<'_>, judge: &mut Judge) -> Result<(), Fault> {
+    catch_unwind(AssertUnwindSafe(|| replay.take(entry, judge))).unwrap_or_else(|_| {
         Err(Fault {
             expected: "an input that the handlers can make something of".into(),
             happened: "an assertion in them failed; it is above".into(),
@@ -162,7 +162,7 @@ fn violation(
     inputs: u64,
     Fault { expected, happened }: Fault,
 ) -> Violation {
-    let Life { given, latest, clocks, .. } = &server.life;
+    let Replay { given, latest, clocks, .. } = &server.replay;
     let (input, wall) = match given {
         Some((group, input)) => (format!("group {group}: {}", words(input)), clocks.wall(*latest)),
         None => ("the start, before any input".into(), server.walls.map_or(0, |(_, last)| last)),

@@ -351,7 +351,7 @@ impl<N: Network> Secure<N> {
     }
 
     /// What is to be said about somebody who was not let in.
-    pub fn complaint(&mut self) -> Option<String> {
+    pub fn take_warning(&mut self) -> Option<String> {
         self.log.take()
     }
 }

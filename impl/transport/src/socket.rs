@@ -175,10 +175,10 @@ impl<N: Network> Socket<N> {
     }
 
     /// What is to be said about somebody who was not let in.
-    pub fn complaint(&mut self) -> Option<String> {
+    pub fn take_warning(&mut self) -> Option<String> {
         match &mut self.way {
             Way::Open(_) => None,
-            Way::Guarded(secure) => secure.complaint(),
+            Way::Guarded(secure) => secure.take_warning(),
         }
     }
 }

@@ -7,7 +7,7 @@ mod variants;
 
 use serde::{Deserialize, Serialize};
 use spec::{
-    Command, Config, ConfigError, Membership, Message, Recovery, ServerId, ServerSet, SessionId, Slot, Span,
+    Command, Config, ConfigError, DiskLoss, Membership, Message, ServerId, ServerSet, SessionId, Slot, Span,
     Update,
 };
 
@@ -79,7 +79,7 @@ const ELECTION_TIMEOUT: i64 = 12;
 const RENEW_INTERVAL: Span = Span(60);
 
 /// How long the others wait for that before they stand, in scopes where they are patient.
-const PATIENCE: Span = Span(72);
+const LONG_ELECTION_TIMEOUT: Span = Span(72);
 
 /// Which reductions are on.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -196,7 +196,7 @@ pub struct Scope {
     /// Whether all updates are one client's, which submits the next once it has the answer to the one before.
     #[serde(default)]
     pub one_client: bool,
-    /// Whether dead messages stay, whatever reductions are asked for: the arms that ignore them are arms too.
+    /// Whether dead messages stay, whatever reductions are asked for: the branches that ignore them are branches too.
     #[serde(default)]
     pub every_message: bool,
     /// Whether what a server says to itself takes its time, whatever reductions are asked for.
@@ -302,7 +302,7 @@ impl Scope {
                 None => RENEW_INTERVAL,
             },
             // In a scope any timer may run out at any time; these delays matter to recovery only.
-            election_timeout: if self.patient { PATIENCE } else { Span(ELECTION_TIMEOUT) },
+            election_timeout: if self.patient { LONG_ELECTION_TIMEOUT } else { Span(ELECTION_TIMEOUT) },
             election_spread: Span(ELECTION_TIMEOUT),
             retry_interval: Span(ELECTION_TIMEOUT / 4),
             forward_interval: Span(ELECTION_TIMEOUT / 2),
@@ -410,7 +410,7 @@ impl Scope {
     /// Whether the network loses a message because it is too long. A snapshot travels by other ways, in pieces.
     pub fn is_too_long(&self, message: &Message<Value>) -> bool {
         let values = match message {
-            Message::Promise { reports, .. } | Message::Recovery(Recovery::Told { reports, .. }) => {
+            Message::Promise { reports, .. } | Message::DiskLoss(DiskLoss::Told { reports, .. }) => {
                 reports.len()
             }
             Message::Commit { commands, .. } => commands.len(),

@@ -272,7 +272,7 @@ impl Stepper {
                 }
             }
             Input::Elect if self.scope.pre_votes => give(replica, Core::Timeout(Timer::Election)),
-            Input::Elect => give(replica, Core::Stand),
+            Input::Elect => give(replica, Core::Campaign),
             Input::Retry => give(replica, Core::Timeout(Timer::Retry)),
             Input::Forward => give(replica, Core::Timeout(Timer::Forward)),
             Input::CatchUp => give(replica, Core::Timeout(Timer::CatchUp)),

@@ -17,7 +17,7 @@ use serde_json::{Value, json};
 use super::obligation::{Goal, Obligation, obligations};
 use super::prove::{INSTANCES, parallel, sizes};
 use super::query::{step, together};
-use super::solver::{Patience, Solver};
+use super::solver::{Budget, Solver};
 use crate::exit::Exit;
 use crate::machine::ast::Machine;
 use crate::machine::without::Part;
@@ -69,7 +69,7 @@ pub fn needs(
 }
 
 fn need(machine: &Machine, part: Part, solver: &Solver, stop: &AtomicBool) -> Result<Need, String> {
-    let patience = Patience { until: Instant::now() + LIMIT, stop };
+    let budget = Budget { until: Instant::now() + LIMIT, stop };
     let lacking = machine.without(part);
     let relying: Vec<_> = obligations(&lacking).into_iter().filter(|it| relies(machine, part, it)).collect();
     let mut refuted = Vec::new();
@@ -77,7 +77,7 @@ fn need(machine: &Machine, part: Part, solver: &Solver, stop: &AtomicBool) -> Re
         let sizes = sizes(machine, instance);
         for group in relying.chunk_by(|one, other| one.action() == other.action()) {
             let name = |it: &Obligation<'_>| format!("{}:{}", it.action(), it.statement().name);
-            let answers = solver.ask_all(&together(group, &sizes), patience)?;
+            let answers = solver.ask_all(&together(group, &sizes), budget)?;
             if answers.len() != group.len() {
                 return Err(format!(
                     "{} answers {} of {} questions",
@@ -123,11 +123,11 @@ fn relies(machine: &Machine, part: Part, obligation: &Obligation<'_>) -> bool {
 
 /// Whether an action is possible in some instance.
 fn can_happen(machine: &Machine, action: usize, solver: &Solver, stop: &AtomicBool) -> Result<bool, String> {
-    let patience = Patience { until: Instant::now() + LIMIT, stop };
+    let budget = Budget { until: Instant::now() + LIMIT, stop };
     let about = |it: &Obligation<'_>| matches!(it.goal, Goal::Keeps(other, _) if other == action);
     let Some(any) = obligations(machine).into_iter().find(about) else { return Ok(true) };
     for &instance in INSTANCES {
-        if solver.ask_all(&step(&any, &sizes(machine, instance)), patience)? == [true] {
+        if solver.ask_all(&step(&any, &sizes(machine, instance)), budget)? == [true] {
             return Ok(true);
         }
     }

@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 use super::counterexample::Counterexample;
 use super::obligation::{Hypotheses, Obligation};
 use super::query::{fewer, finite, query};
-use super::solver::{Answer, Kind, Patience, Solver};
+use super::solver::{Answer, Budget, Kind, Solver};
 use crate::machine::ast::Machine;
 
 /// How many servers, views, and elements of each other sort the finite instances have, in the order in which they are
@@ -128,8 +128,8 @@ pub fn prove<'a>(
         let name = format!("{} ({})", obligation.name(), solver.kind.name());
         progress.begin(&name);
         let begun = Instant::now();
-        let patience = Patience { until: begun + settings.limit, stop: &progress.stop };
-        let verdict = settle(obligation, solver, patience);
+        let budget = Budget { until: begun + settings.limit, stop: &progress.stop };
+        let verdict = settle(obligation, solver, budget);
         progress.end(&name);
         Finding { solver: solver.kind, verdict, elapsed: begun.elapsed() }
     });
@@ -163,23 +163,23 @@ pub fn parallel<T: Sync, R: Send>(all: &[T], workers: usize, work: impl Fn(&T) -
 }
 
 /// Proves or refutes one obligation, or says why it could not.
-fn settle(obligation: &Obligation<'_>, solver: &Solver, patience: Patience<'_>) -> Verdict {
+fn settle(obligation: &Obligation<'_>, solver: &Solver, budget: Budget<'_>) -> Verdict {
     const EACH_TRY: Duration = Duration::from_secs(3);
     let unbounded = query(obligation, Hypotheses::Named).text;
     // A search that goes astray from one seed finds the proof from another, mostly at once.
     for seed in 1..=3 {
         let seeded = format!("(set-option {} {seed})\n{unbounded}", solver.kind.seed());
-        if let Answer::Unsat = solver.ask(&seeded, false, patience.at_most(EACH_TRY)) {
+        if let Answer::Unsat = solver.ask(&seeded, false, budget.at_most(EACH_TRY)) {
             return Verdict::Proved;
         }
     }
-    match refute(obligation, solver, patience) {
-        Ok(Some(found)) => return Verdict::Refuted(Box::new(smaller(obligation, solver, found, patience))),
+    match refute(obligation, solver, budget) {
+        Ok(Some(found)) => return Verdict::Refuted(Box::new(smaller(obligation, solver, found, budget))),
         Ok(None) => {}
         Err(why) => return Verdict::Unknown(why),
     }
     let unbounded = query(obligation, Hypotheses::All).text;
-    match solver.ask(&unbounded, false, patience) {
+    match solver.ask(&unbounded, false, budget) {
         Answer::Unsat => Verdict::Proved,
         Answer::Sat(_) => Verdict::Unknown("a counterexample exists, but no small one was found".into()),
         Answer::Unknown(why) => Verdict::Unknown(why),
@@ -190,15 +190,15 @@ fn settle(obligation: &Obligation<'_>, solver: &Solver, patience: Patience<'_>) 
 pub fn refute(
     obligation: &Obligation<'_>,
     solver: &Solver,
-    patience: Patience<'_>,
+    budget: Budget<'_>,
 ) -> Result<Option<Counterexample>, String> {
     for &instance in INSTANCES {
-        if let Some(why) = patience.over() {
+        if let Some(why) = budget.over() {
             return Err(why.into());
         }
         let sizes = sizes(obligation.machine, instance);
         let query = finite(obligation, &sizes);
-        if let Answer::Sat(said) = solver.ask(&query.text, true, patience) {
+        if let Answer::Sat(said) = solver.ask(&query.text, true, budget) {
             return Counterexample::read(obligation.machine, &sizes, &query, &said).map(Some);
         }
     }
@@ -210,7 +210,7 @@ fn smaller(
     obligation: &Obligation<'_>,
     solver: &Solver,
     mut found: Counterexample,
-    patience: Patience<'_>,
+    budget: Budget<'_>,
 ) -> Counterexample {
     const EACH: Duration = Duration::from_secs(2);
     let sizes = found.sizes.clone();
@@ -218,7 +218,7 @@ fn smaller(
     while least < found.facts(obligation.machine) {
         let most = (least + found.facts(obligation.machine) - 1) / 2;
         let query = fewer(obligation, &sizes, most);
-        match solver.ask(&query.text, true, patience.at_most(EACH)) {
+        match solver.ask(&query.text, true, budget.at_most(EACH)) {
             Answer::Sat(said) => match Counterexample::read(obligation.machine, &sizes, &query, &said) {
                 Ok(fewer) if fewer.facts(obligation.machine) <= most => found = fewer,
                 _ => break,

@@ -75,14 +75,14 @@ pub enum Answer {
 
 /// How long an answer may take, and whether it is still wanted.
 #[derive(Clone, Copy)]
-pub struct Patience<'a> {
+pub struct Budget<'a> {
     /// When it must be there.
     pub until: Instant,
     /// No answer is wanted any more.
     pub stop: &'a AtomicBool,
 }
 
-impl Patience<'_> {
+impl Budget<'_> {
     /// The same, but no longer than this from now on.
     pub fn at_most(self, limit: Duration) -> Self {
         Self { until: self.until.min(Instant::now() + limit), ..self }
@@ -107,17 +107,17 @@ impl Solver {
         Some(Self { kind, program })
     }
 
-    /// Asks one question; `finite`: of a finite instance. The solver does not outlive the patience.
-    pub fn ask(&self, question: &str, finite: bool, patience: Patience<'_>) -> Answer {
-        self.tell(question, finite, patience).map_or_else(Answer::Unknown, |said| self.understand(&said))
+    /// Asks one question; `finite`: of a finite instance. The solver does not outlive the budget.
+    pub fn ask(&self, question: &str, finite: bool, budget: Budget<'_>) -> Answer {
+        self.tell(question, finite, budget).map_or_else(Answer::Unknown, |said| self.understand(&said))
     }
 
     /// Asks several questions about a finite instance in one go: whether each has a counterexample.
     ///
     /// # Errors
     /// If one of the answers is neither yes nor no, and why.
-    pub fn ask_all(&self, questions: &str, patience: Patience<'_>) -> Result<Vec<bool>, String> {
-        let said = self.tell(questions, true, patience)?;
+    pub fn ask_all(&self, questions: &str, budget: Budget<'_>) -> Result<Vec<bool>, String> {
+        let said = self.tell(questions, true, budget)?;
         let answer = |line: &str| match line.trim() {
             "sat" => Ok(true),
             "unsat" => Ok(false),
@@ -127,7 +127,7 @@ impl Solver {
     }
 
     /// What the solver says to this.
-    fn tell(&self, text: &str, finite: bool, patience: Patience<'_>) -> Result<String, String> {
+    fn tell(&self, text: &str, finite: bool, budget: Budget<'_>) -> Result<String, String> {
         let started = Command::new(&self.program)
             .args(self.kind.options(finite))
             .stdin(Stdio::piped())
@@ -136,7 +136,7 @@ impl Solver {
             .spawn();
         let mut child =
             started.map_err(|error| format!("cannot start {}: {error}", self.program.display()))?;
-        let said = wait(&converse(&mut child, text), patience);
+        let said = wait(&converse(&mut child, text), budget);
         // Whether it has ended already or not; a solver has nothing to lose.
         let _ = child.kill();
         let _ = child.wait();
@@ -177,7 +177,7 @@ fn converse(child: &mut Child, question: &str) -> Receiver<String> {
     said
 }
 
-fn wait(said: &Receiver<String>, patience: Patience<'_>) -> Result<String, &'static str> {
+fn wait(said: &Receiver<String>, budget: Budget<'_>) -> Result<String, &'static str> {
     const LOOK_AGAIN: Duration = Duration::from_millis(50);
     loop {
         match said.recv_timeout(LOOK_AGAIN) {
@@ -185,7 +185,7 @@ fn wait(said: &Receiver<String>, patience: Patience<'_>) -> Result<String, &'sta
             Err(RecvTimeoutError::Disconnected) => return Err("it said nothing"),
             Err(RecvTimeoutError::Timeout) => {}
         }
-        if let Some(why) = patience.over() {
+        if let Some(why) = budget.over() {
             return Err(why);
         }
     }

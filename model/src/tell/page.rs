@@ -45,7 +45,11 @@ pub fn check(checked: &Checked<'_>) -> String {
     sections.push(("properties", "Properties", held(checked.outcomes)));
     sections.push(("probes", "Probes", probes(checked.outcomes)));
     if checked.variant == Variant::Correct {
-        sections.push(("arms", "Arms of the handlers and outcomes of the rules", arms(checked.outcomes)));
+        sections.push((
+            "branches",
+            "Branches of the handlers and outcomes of the rules",
+            coverage(checked.outcomes),
+        ));
     }
     sections.push(("variants", "Variants", all_variants()));
     sections.push(("limits", "What this covers, and what not", limits()));
@@ -165,7 +169,7 @@ fn probes(outcomes: &[Outcome]) -> String {
 }
 
 /// What the handlers and the rules can come to, and where they did.
-fn arms(outcomes: &[Outcome]) -> String {
+fn coverage(outcomes: &[Outcome]) -> String {
     const NAMED_MAX: usize = 3;
     let missed: Vec<_> = report::missed(Variant::Correct, outcomes).collect();
     let rows: Vec<_> = branches()
@@ -185,7 +189,7 @@ fn arms(outcomes: &[Outcome]) -> String {
             vec![Cell::Code(branch.0.into()), Cell::text(branch.1), verdict]
         })
         .collect();
-    let intro = "<p>Whatever an arm that nothing exercises does wrong, nobody would see: one that no default scope \
+    let intro = "<p>Whatever a branch that nothing exercises does wrong, nobody would see: one that no default scope \
          exercises fails the check.</p>\n";
     intro.to_string() + &table("Exercised", &["Of", "What came of it", "In"], &rows)
 }

@@ -53,7 +53,7 @@ fn left_out(outcomes: &[Outcome]) -> impl Iterator<Item = &'static Scope> {
     SCOPES.iter().filter(|scope| outcomes.iter().all(|outcome| outcome.scope.name != scope.name))
 }
 
-/// The arms and outcomes that no scope of the table exercised, and the guards that refuse nothing; only known if all of
+/// The branches and outcomes that no scope of the table exercised, and the guards that refuse nothing; only known if all of
 /// them were explored.
 pub fn missed(variant: Variant, outcomes: &[Outcome]) -> impl Iterator<Item = Branch> {
     let all = variant == Variant::Correct && left_out(outcomes).next().is_none();
@@ -194,8 +194,10 @@ fn coverage(outcomes: &[Outcome]) -> String {
         let all: Vec<_> = all.map(|branch| exercised.contains(&branch)).collect();
         format!("{} of {}", all.iter().filter(|&&exercised| exercised).count(), all.len())
     };
-    let mut text =
-        format!("Arms of the handlers and outcomes of the rules: {} exercised.\n", count(&mut branches()));
+    let mut text = format!(
+        "Branches of the handlers and outcomes of the rules: {} exercised.\n",
+        count(&mut branches())
+    );
     text += &format!("Actions of the machine that is proved: {} taken.\n", count(&mut actions()));
     if left_out(outcomes).next().is_none() {
         let guards = Guard::all().count();

@@ -1,7 +1,7 @@
 //! Actions, messages and steps in words.
 
 use spec::{
-    Command, Delivery, Effect, Message, Outcome, Record, Recovery, Report, ServerId, Slot, Span, When,
+    Command, Delivery, DiskLoss, Effect, Message, Outcome, Record, Report, ServerId, Slot, Span, When,
 };
 
 use crate::scope::Value;
@@ -49,7 +49,7 @@ pub fn message(message: &Message<Value>) -> String {
         Message::Grant { view, round, .. } => format!("Grant({view} #{round})"),
         Message::Release { view } => format!("Release({view})"),
         Message::SnapshotOffer { slot } => format!("SnapshotOffer(up to {slot})"),
-        Message::Recovery(recovery) => recovery_words(recovery),
+        Message::DiskLoss(recovery) => recovery_words(recovery),
     }
 }
 
@@ -58,13 +58,13 @@ fn end(up_to: Slot) -> String {
     if up_to == Slot::LAST { String::new() } else { format!(", up to {up_to}") }
 }
 
-fn recovery_words(recovery: &Recovery<Value>) -> String {
+fn recovery_words(recovery: &DiskLoss<Value>) -> String {
     match recovery {
-        Recovery::Note(incarnation) => format!("Note({incarnation})"),
-        Recovery::Noted(incarnation) => format!("Noted({incarnation})"),
-        Recovery::Tell { incarnation, first } => format!("Tell({incarnation}, from {first})"),
-        Recovery::Lack { first, up_to } => format!("Lack({first} to {up_to})"),
-        Recovery::Told { incarnation, promised, reports, .. } => {
+        DiskLoss::Note(incarnation) => format!("Note({incarnation})"),
+        DiskLoss::Noted(incarnation) => format!("Noted({incarnation})"),
+        DiskLoss::Tell { incarnation, first } => format!("Tell({incarnation}, from {first})"),
+        DiskLoss::Lack { first, up_to } => format!("Lack({first} to {up_to})"),
+        DiskLoss::Told { incarnation, promised, reports, .. } => {
             format!("Told({incarnation}, promised {promised}, [{}])", report_words(reports))
         }
     }

@@ -13,7 +13,7 @@ use crate::testing::{
 /// A server that stands for its first view, with its own promise.
 fn candidate() -> Replica<u8> {
     let mut replica = start(three());
-    replica.stand(NOW, &mut Effects::new());
+    replica.campaign(NOW, &mut Effects::new());
     give(&mut replica, ME, promise(MINE));
     replica
 }

@@ -251,7 +251,7 @@ impl Schedule {
         let leads = replica.is_some_and(|replica| matches!(replica.role(), Role::Leading(_)));
         let timer = match which % 8 {
             0..4 if leads => Timer::Renew,
-            0 => return self.input(id, Input::Stand),
+            0 => return self.input(id, Input::Campaign),
             1 => Timer::Election,
             4..6 => Timer::Retry,
             6 => Timer::Forward,

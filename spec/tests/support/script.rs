@@ -54,7 +54,7 @@ impl Script {
                 let timer = timer.ok_or("no such timer")?;
                 self.input(server(id)?, &format!("{name} timer"), Input::Timeout(timer))?;
             }
-            ["stand", id] => self.input(server(id)?, "stands", Input::Stand)?,
+            ["stand", id] => self.input(server(id)?, "stands", Input::Campaign)?,
             ["submit", id, request @ ..] => {
                 let command = self.request(server(id)?, request)?;
                 let title = format!("client asks for {}", words::command(&command));

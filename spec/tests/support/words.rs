@@ -1,7 +1,7 @@
 //! Effects and messages as a person would tell them.
 
 use spec::{
-    Command, Delivery, Effect, Message, Outcome, Record, Recovery, Report, RequestId, Slot, Timer, Update,
+    Command, Delivery, DiskLoss, Effect, Message, Outcome, Record, Report, RequestId, Slot, Timer, Update,
     View, When,
 };
 
@@ -43,7 +43,7 @@ pub(crate) fn message(message: &Message<u8>) -> String {
         }
         Message::Release { view } => format!("Release view {view}"),
         Message::SnapshotOffer { slot } => format!("SnapshotOffer up to {slot}"),
-        Message::Recovery(it) => recovery(it),
+        Message::DiskLoss(it) => recovery(it),
     }
 }
 
@@ -52,13 +52,13 @@ fn end(up_to: Slot) -> String {
     if up_to == Slot::LAST { String::new() } else { format!(" up to slot {up_to}") }
 }
 
-fn recovery(recovery: &Recovery<u8>) -> String {
+fn recovery(recovery: &DiskLoss<u8>) -> String {
     match recovery {
-        Recovery::Note(incarnation) => format!("Note incarnation {incarnation}"),
-        Recovery::Noted(incarnation) => format!("Noted incarnation {incarnation}"),
-        Recovery::Tell { incarnation, first } => format!("Tell incarnation {incarnation} from slot {first}"),
-        Recovery::Lack { first, up_to } => format!("Lack from slot {first}, to take part up to slot {up_to}"),
-        Recovery::Told { incarnation, promised, seen, reports, next, .. } => {
+        DiskLoss::Note(incarnation) => format!("Note incarnation {incarnation}"),
+        DiskLoss::Noted(incarnation) => format!("Noted incarnation {incarnation}"),
+        DiskLoss::Tell { incarnation, first } => format!("Tell incarnation {incarnation} from slot {first}"),
+        DiskLoss::Lack { first, up_to } => format!("Lack from slot {first}, to take part up to slot {up_to}"),
+        DiskLoss::Told { incarnation, promised, seen, reports, next, .. } => {
             let more = next.map_or(String::new(), |next| format!(", more from slot {next}"));
             let reports = reported(reports);
             format!("Told incarnation {incarnation} promised {promised} seen {seen} ({reports}{more})")

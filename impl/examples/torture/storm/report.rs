@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
+use super::inject::Past;
 use super::silence::{Silences, length};
-use super::strikes::Past;
 use super::{AFTERMATH, BUDGET, Kind};
 use crate::report::{JSON_SCHEMA, millis};
 

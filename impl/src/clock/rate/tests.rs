@@ -102,8 +102,8 @@ proptest! {
                 break;
             }
         }
-        let patience = needed + 11 * (BEAT + 2 * 400_000_000);
-        prop_assert!(shown(&pair) && pair.world <= patience, "{} ms, {} at most", pair.world / 1_000_000, patience / 1_000_000);
+        let timeout = needed + 11 * (BEAT + 2 * 400_000_000);
+        prop_assert!(shown(&pair) && pair.world <= timeout, "{} ms, {} at most", pair.world / 1_000_000, timeout / 1_000_000);
     }
 
     #[test]

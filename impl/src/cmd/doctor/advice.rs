@@ -42,10 +42,10 @@ pub(super) fn about(arguments: &Arguments, found: &Examination) -> Vec<Advice> {
         means: "the ids could not be compared".into(),
         action: "compare the directory with `data` in the server's configuration".into(),
     });
-    let gaps = found.gaps.iter().map(of_gap);
+    let damaged = found.damaged.iter().map(of_gap);
     let snapshots = found.snapshots.iter().filter_map(of_snapshot);
     let wrong = wrong_ids(arguments, found).into_iter();
-    wrong.chain(problem).chain(gaps).chain(snapshots).chain(torn).chain(identity).collect()
+    wrong.chain(problem).chain(damaged).chain(snapshots).chain(torn).chain(identity).collect()
 }
 
 /// The directory is not the one that was asked for.

@@ -10,7 +10,7 @@ use tokio::sync::oneshot;
 use super::*;
 use crate::kv::Store;
 use crate::rng::Rng;
-use crate::sim::payments::{self, Client, Tally};
+use crate::sim::payments::{self, Client, SharedCounts};
 use crate::state_machine::StateMachine;
 
 const GROUPS: u16 = 3;
@@ -139,21 +139,21 @@ fn place(rng: &mut Rng, length: usize) -> usize {
 type Task = Pin<Box<dyn Future<Output = ()>>>;
 
 fn run(seed: u64) -> (i64, u64, u64) {
-    let (mut rng, groups, tally) = (Rng::seeded(seed), Simulated::new(), Tally::default());
+    let (mut rng, groups, shared) = (Rng::seeded(seed), Simulated::new(), SharedCounts::default());
     let router = || Router::new(groups.clone(), GROUPS);
     let mut begun = 0;
     let mut begin = |rng: &mut Rng| -> Task {
         begun += 1;
-        let (rng, tally) = (Rng::seeded(rng.next_u64()), tally.clone());
-        let client = Client { router: router(), groups: GROUPS, rng, thinks: Duration::ZERO, tally };
+        let (rng, shared) = (Rng::seeded(rng.next_u64()), shared.clone());
+        let client = Client { router: router(), groups: GROUPS, rng, thinks: Duration::ZERO, shared };
         Box::pin(client.work(begun))
     };
     let mut tasks: Vec<Task> = (0..5).map(|_| begin(&mut rng)).collect();
     for step in 0..6_000 {
         if step % 1_000 == 999 && seed % 2 == 1 {
-            let (router, tally) = (router(), tally.clone());
+            let (router, shared) = (router(), shared.clone());
             tasks[0] = Box::pin(async move {
-                payments::remove(&router, 1, &tally).await;
+                payments::remove(&router, 1, &shared).await;
                 std::future::pending::<()>().await;
             });
         }
@@ -181,9 +181,9 @@ fn run(seed: u64) -> (i64, u64, u64) {
         let there = || (0..).zip(&world.stores).filter(|&(group, _)| !world.is_removed(group));
         let stores = || there().map(|(_, (store, _))| |question: &[u8]| store.query(question));
         assert!(stores().all(payments::is_settled));
-        payments::check(stores(), &tally).unwrap();
+        payments::check(stores(), &shared).unwrap();
     });
-    tally.with(|counts| (counts.paid(), counts.moves, counts.removed.min(1)))
+    shared.with(|counts| (counts.paid(), counts.moves, counts.removed.min(1)))
 }
 
 /// Runs something to its end, without faults.

@@ -67,7 +67,7 @@ impl World {
             Fault::StandStill => self.set_clock_rate(index, STAND_STILL_PPM),
             _ => self.set_clock_rate(index, if slower { -excess } else { excess }),
         }
-        self.servers[index].hardware.borrow_mut().tally.count(fault);
+        self.servers[index].hardware.borrow_mut().faults.count(fault);
         if fault != Fault::Jump {
             self.clocks.until.push((until, index));
         }

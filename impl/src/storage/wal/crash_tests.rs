@@ -209,8 +209,8 @@ fn power_may_fail_after_any_system_call_also_where_whole_pages_are_written() {
 fn power_may_fail_after_any_system_call_also_where_the_next_segment_was_made_ahead() {
     let mut adopted = 0;
     power_may_fail(OPTIONS, 12, |log, home| {
-        if !log.spare.is_there() {
-            log.spare.make(home, OPTIONS.segment_bytes).unwrap();
+        if !log.preallocated.is_there() {
+            log.preallocated.make(home, OPTIONS.segment_bytes).unwrap();
             adopted += 1;
         }
     });
@@ -383,7 +383,7 @@ fn a_segment_that_cannot_be_read_is_damage_and_left_as_it_is() {
     write(&mut open(home.path()).unwrap().0, 1..9).unwrap();
     let path = unreadable(home.path(), 2);
     let found = replay::replay(home.path(), IDENTITY).unwrap();
-    let [gap] = &found.gaps[..] else { panic!("{:?}", found.gaps) };
+    let [gap] = &found.damaged[..] else { panic!("{:?}", found.damaged) };
     assert_eq!((&gap.path, gap.offset, gap.damage), (&path, 0, Damage::Header));
     assert!(gap.records > 0 && gap.lacks == [(0, Slot(gap.record + gap.records))], "{gap:?}");
     assert!(path.is_symlink());
@@ -459,7 +459,7 @@ fn a_block_from_anywhere_else_is_never_taken_for_ones_own() {
             let is_near = |offset: u64| offset + 64 > block && offset < block + BLOCK_BYTES as u64 + 64;
             match replay::replay(dir.path(), IDENTITY) {
                 Ok(found) => {
-                    let [gap] = &found.gaps[..] else { panic!("{what}: {:?}", found.gaps) };
+                    let [gap] = &found.damaged[..] else { panic!("{what}: {:?}", found.damaged) };
                     assert!(is_near(gap.offset), "{what}: {gap:?}");
                     let all = (1..64).map(|number| (0, Record::GrantTerm(Span(number))));
                     let lost = all.filter(|record| !found.records.contains(record)).count() as u64;

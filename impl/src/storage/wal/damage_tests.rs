@@ -17,15 +17,15 @@ use crate::payload::Payload;
 /// What is read although bytes are damaged is what was written, and what is lacking is said.
 pub(super) fn assert_accounts(found: &Replay, written: &Records, what: &str) {
     let left = left_of(written, &found.records);
-    let lost: u64 = found.gaps.iter().map(|gap| gap.records).sum();
-    assert_eq!(left.len() as u64 + lost, written.len() as u64, "{what}: {:?}", found.gaps);
-    assert!(!found.gaps.is_empty(), "{what}: not noticed");
+    let lost: u64 = found.damaged.iter().map(|gap| gap.records).sum();
+    assert_eq!(left.len() as u64 + lost, written.len() as u64, "{what}: {:?}", found.damaged);
+    assert!(!found.damaged.is_empty(), "{what}: not noticed");
     let is_lacking = |&(group, slot): &(u16, Slot)| {
-        found.gaps.iter().flat_map(|gap| &gap.lacks).any(|&(of, up_to)| of == group && up_to >= slot)
+        found.damaged.iter().flat_map(|gap| &gap.lacks).any(|&(of, up_to)| of == group && up_to >= slot)
     };
     for (group, record) in written.iter().filter(|record| !left.contains(record)) {
         let Record::Vote { slot, view, .. } = record else { panic!("only votes are written") };
-        assert!(is_lacking(&(*group, *slot)), "{what}: {:?}", found.gaps);
+        assert!(is_lacking(&(*group, *slot)), "{what}: {:?}", found.damaged);
         let of_group = found.records.iter().filter(|(of, _)| of == group);
         let durable: Durable<Payload> = of_group.map(|(_, record)| record.clone()).collect();
         assert_eq!(durable.promised, *view, "{what}: the promise is forgotten");
@@ -40,7 +40,7 @@ fn assert_opens(bytes: &[u8], found: &Replay, options: LogOptions) {
         assert_eq!((recovery.boots, &recovery.records), (boots, &found.records));
         let place = |gap: &DamagedRange| (gap.offset, gap.end_offset, gap.records, gap.lacks.clone());
         let [expected, opened] =
-            [&found.gaps, &recovery.gaps].map(|gaps| gaps.iter().map(place).collect::<Vec<_>>());
+            [&found.damaged, &recovery.damaged].map(|damaged| damaged.iter().map(place).collect::<Vec<_>>());
         assert_eq!(opened, expected);
         drop(log);
         assert!(fs::read(first_segment(dir.path())).unwrap().starts_with(bytes));
@@ -65,7 +65,7 @@ fn whichever_byte_is_flipped_the_log_says_exactly_what_it_lacks_or_is_refused() 
                         if at % SLOW_STEP == 0 {
                             assert_opens(&bytes[..usize::try_from(ends[3]).unwrap()], &found, options);
                         }
-                        harmless += usize::from(found.gaps.iter().all(DamagedRange::is_harmless));
+                        harmless += usize::from(found.damaged.iter().all(DamagedRange::is_harmless));
                     }
                     Err(error) => {
                         assert!((8..12).contains(&at) && error.exit_code() == 1, "byte {at}: {error}");
@@ -78,7 +78,7 @@ fn whichever_byte_is_flipped_the_log_says_exactly_what_it_lacks_or_is_refused() 
         }
         let sums = 4 * 64 + SEGMENT_HEADER_BYTES;
         assert!(harmless > 2 * sums && refused == 4 * 3, "{harmless} harmless, {refused} refused");
-        assert_eq!(replay::replay(dir.path(), IDENTITY).unwrap().gaps, []);
+        assert_eq!(replay::replay(dir.path(), IDENTITY).unwrap().damaged, []);
     }
 }
 
@@ -189,11 +189,11 @@ fn a_disk_that_lies_about_syncs_loses_its_last_writes_only_and_is_noticed_where_
         let what = format!("arrived {arrived:b}");
         assert_eq!(found.records[..HONEST + first_lost], records[..HONEST + first_lost], "{what}");
         if (first_lost..LIES).any(is_there) {
-            assert!(!found.gaps.is_empty(), "{what}: a later write is there");
+            assert!(!found.damaged.is_empty(), "{what}: a later write is there");
             let last = (0..LIES).rfind(|&lie| is_there(lie)).unwrap();
             assert_accounts(&found, &records[..=HONEST + last].to_vec(), &what);
         } else {
-            assert_eq!((found.records.len(), &found.gaps), (HONEST + first_lost, &vec![]), "{what}");
+            assert_eq!((found.records.len(), &found.damaged), (HONEST + first_lost, &vec![]), "{what}");
             unnoticed += 1;
         }
     }

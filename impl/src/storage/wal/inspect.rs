@@ -40,7 +40,7 @@ pub struct Examination {
     /// A write that a crash cut short, or that the holder is in the middle of.
     pub torn: Option<TornTail>,
     /// What is damaged, and the log goes on behind it.
-    pub gaps: Vec<DamagedRange>,
+    pub damaged: Vec<DamagedRange>,
     /// Why [`super::Log::open`] would refuse it, its lock apart.
     pub problem: Option<LogError>,
     /// Every snapshot, oldest first, and what is wrong with it.
@@ -51,7 +51,7 @@ impl Examination {
     /// Whether anything is not as it was written, although a server starts from it.
     #[must_use]
     pub fn is_damaged(&self) -> bool {
-        !self.gaps.is_empty() || self.snapshots.iter().any(|snapshot| snapshot.damage.is_some())
+        !self.damaged.is_empty() || self.snapshots.iter().any(|snapshot| snapshot.damage.is_some())
     }
 }
 
@@ -63,7 +63,7 @@ pub fn examine(dir: &Path) -> Result<Examination, LogError> {
     let mut examination = examine_once(dir)?;
     for _ in 1..READS_MAX {
         let is_whole =
-            examination.problem.is_none() && examination.torn.is_none() && examination.gaps.is_empty();
+            examination.problem.is_none() && examination.torn.is_none() && examination.damaged.is_empty();
         if is_whole || examination.holder.is_none() {
             break;
         }
@@ -96,7 +96,7 @@ fn examine_once(dir: &Path) -> Result<Examination, LogError> {
         segments,
         records: replay.records,
         torn: replay.torn,
-        gaps: replay.gaps,
+        damaged: replay.damaged,
         problem,
         snapshots,
     })

@@ -12,7 +12,7 @@ use super::tests::{FILLED, PLAIN, Records, open, vote};
 use super::{Log, LogError, LogOptions, format};
 
 /// How long the log's thread may take, on a machine with much else to do.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// From now on a thread works for the log. What it tells when a write has ended.
 fn overlapping(log: &mut Log) -> Receiver<()> {
@@ -34,7 +34,7 @@ fn what_is_appended_during_a_sync_goes_with_the_next_and_is_read_in_order() {
             log.append(*group, record);
             assert!(log.buffered_bytes() >= 600, "it waits for the next sync");
         }
-        woken.recv_timeout(PATIENCE).unwrap();
+        woken.recv_timeout(TIMEOUT).unwrap();
         assert!(log.end_sync(false).unwrap(), "it says so when it is over");
         assert!(log.end_sync(false).unwrap(), "and goes on saying so");
         log.sync().unwrap();
@@ -65,7 +65,7 @@ fn a_write_that_fails_on_the_thread_is_told_once_and_the_log_takes_nothing_more(
     let (group, record) = vote(1, 30);
     log.append(group, &record);
     log.begin_sync(true).unwrap();
-    woken.recv_timeout(PATIENCE).unwrap();
+    woken.recv_timeout(TIMEOUT).unwrap();
     assert!(matches!(log.end_sync(false), Err(LogError::Disk { .. })));
     assert!(matches!(log.end_sync(false), Err(LogError::Poisoned { .. })), "it is not over, nor will it be");
     log.append(group, &record);
@@ -98,8 +98,8 @@ fn a_log_goes_on_in_a_segment_that_was_made_ahead_and_whose_rest_is_zeros() {
             assert_eq!((bytes.len(), format::is_zero(&bytes[offset..])), (8192, true));
             adopted += 1;
         }
-        while log.segment.is_half_full(&SMALL) && !log.spare.is_there() {
-            assert!(begun.elapsed() < PATIENCE, "the next segment is not made");
+        while log.segment.is_half_full(&SMALL) && !log.preallocated.is_there() {
+            assert!(begun.elapsed() < TIMEOUT, "the next segment is not made");
             thread::yield_now();
         }
     }
@@ -126,7 +126,7 @@ fn a_log_goes_on_where_no_segment_can_be_made_ahead() {
 fn a_segment_that_was_made_ahead_and_not_begun_is_removed_at_the_next_start() {
     let dir = tempfile::tempdir().unwrap();
     let (mut log, _) = open(dir.path(), SMALL).unwrap();
-    log.spare.make(dir.path(), SMALL.segment_bytes).unwrap();
+    log.preallocated.make(dir.path(), SMALL.segment_bytes).unwrap();
     append_and_sync(&mut log, &vec![vote(1, 30)]);
     drop(log);
     assert_eq!(fs::read(left_over(dir.path())).unwrap(), [0; 8192]);

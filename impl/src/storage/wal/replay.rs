@@ -101,7 +101,7 @@ pub(super) struct Replay {
     /// Where each group's snapshots stand.
     pub(super) marks: Marks,
     /// What is damaged.
-    pub(super) gaps: Vec<DamagedRange>,
+    pub(super) damaged: Vec<DamagedRange>,
     /// Damage behind which nothing whole was found so far.
     lost: Option<DamageStart>,
     /// The first sum, and whether it stands for what came before it.
@@ -156,7 +156,7 @@ impl Replay {
         let lost = DamageStart { path, offset: 0, record: 1, damage };
         let Some(sum) = self.first_sum.take() else { return Err(lost.refusal()) };
         let start = self.segments.first().map_or(0, |segment| segment.start);
-        self.gaps.insert(0, lost.up_to((path_of(dir, first), 0), start, Some(&sum)));
+        self.damaged.insert(0, lost.up_to((path_of(dir, first), 0), start, Some(&sum)));
         let later = std::mem::take(&mut self.records);
         self.add_lost(&sum);
         self.records.extend(later);
@@ -327,7 +327,7 @@ impl Reader<'_> {
         let records = self.replay.position.records;
         let lost =
             DamageStart { path: self.path.clone(), offset: self.offset as u64, record: records + 1, damage };
-        self.replay.gaps.push(lost.up_to((self.path.clone(), end as u64), records, None));
+        self.replay.damaged.push(lost.up_to((self.path.clone(), end as u64), records, None));
     }
 
     /// The log goes on behind damage: the sum there stands for what is lost.
@@ -339,7 +339,7 @@ impl Reader<'_> {
         let is_harmless = first.records == position.records && lost.damage != Damage::Chain;
         let sum = Some(sum).filter(|_| !is_harmless);
         let end = (self.path.clone(), *offset as u64);
-        self.replay.gaps.push(lost.up_to(end, first.records, sum));
+        self.replay.damaged.push(lost.up_to(end, first.records, sum));
         if let Some(sum) = sum {
             self.replay.begins_with_sum |= self.replay.records.is_empty();
             self.replay.add_lost(sum);

@@ -17,7 +17,7 @@ use crate::storage::WrittenSnapshot;
 use crate::storage::snapshot::Content;
 
 /// How long the log's threads may take, on a machine with much else to do.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 /// Segments of a few frames.
 const SMALL: LogOptions = LogOptions { segment_bytes: 2_000, zero_fill_bytes: 0 };
 const GROUP: u16 = 3;
@@ -40,7 +40,7 @@ fn ended(log: &mut Log, woken: &Receiver<()>) -> Result<WrittenSnapshot, LogErro
         if let Some(written) = log.end_snapshot()? {
             return Ok(written);
         }
-        woken.recv_timeout(PATIENCE).unwrap();
+        woken.recv_timeout(TIMEOUT).unwrap();
     }
 }
 
@@ -63,7 +63,7 @@ fn records_are_synced_while_a_snapshot_is_being_written() {
     for (group, record) in &records {
         log.append(*group, record);
         log.begin_sync(true).unwrap();
-        woken.recv_timeout(PATIENCE).unwrap();
+        woken.recv_timeout(TIMEOUT).unwrap();
         assert!(log.end_sync(false).unwrap(), "nothing but the sync has ended");
         assert!(log.end_snapshot().unwrap().is_none(), "it is being written");
     }

@@ -107,7 +107,7 @@ pub(super) fn read(bytes: &[u8]) -> Result<Replay, LogError> {
 
 /// What is wrong with a log that can be read, and nowhere else than in one place.
 pub(super) fn gap(found: &Replay) -> &DamagedRange {
-    let [gap] = &found.gaps[..] else { panic!("{:?}", found.gaps) };
+    let [gap] = &found.damaged[..] else { panic!("{:?}", found.damaged) };
     gap
 }
 
@@ -262,7 +262,7 @@ fn sectors_of_the_last_frame_may_be_missing_in_any_order() {
         assert_eq!(found.records, records[..whole], "missing {missing:b}");
         let nothing_was_written = torn[from..to].iter().all(|&byte| byte == 0);
         assert_eq!(found.torn.is_none(), nothing_was_written, "missing {missing:b}");
-        assert_eq!(found.gaps, [], "missing {missing:b}");
+        assert_eq!(found.damaged, [], "missing {missing:b}");
     }
 }
 
@@ -280,7 +280,7 @@ fn examining_says_what_opening_says() {
                 match Log::open_with(dir.path(), IDENTITY, options) {
                     Ok((_, recovery)) => {
                         assert!(found.problem.is_none() && found.torn == recovery.torn, "byte {at}");
-                        assert_eq!((found.records, found.gaps), (recovery.records, recovery.gaps));
+                        assert_eq!((found.records, found.damaged), (recovery.records, recovery.damaged));
                     }
                     Err(error) => {
                         assert_eq!(found.problem.map(|it| it.to_string()), Some(error.to_string()));
@@ -417,9 +417,9 @@ proptest! {
         bytes.truncate(cut.index(bytes.len() * 2)); // half of the time not at all
         if let Ok(found) = read(&bytes) {
             let left = left_of(records, &found.records);
-            let lost: u64 = found.gaps.iter().map(|gap| gap.records).sum();
-            prop_assert!(found.torn.is_some() || found.gaps.is_empty() || left.len() as u64 + lost <= 3);
-            if found.gaps.is_empty() {
+            let lost: u64 = found.damaged.iter().map(|gap| gap.records).sum();
+            prop_assert!(found.torn.is_some() || found.damaged.is_empty() || left.len() as u64 + lost <= 3);
+            if found.damaged.is_empty() {
                 prop_assert!(records.starts_with(&found.records));
             }
         }

@@ -40,22 +40,22 @@ fn content(slot: u64) -> Content {
     Content { protocol, state: slot.to_le_bytes().to_vec().into(), ..Content::default() }
 }
 
-/// How long a life is, and how many slots after its content was taken a snapshot is written, and how many after that its
+/// How long a workload is, and how many slots after its content was taken a snapshot is written, and how many after that its
 /// record.
 #[derive(Clone, Copy, Debug)]
-struct Life {
+struct Workload {
     slots: u64,
     file: u64,
     record: u64,
 }
 
-const AT_ONCE: Life = Life { slots: SLOTS, file: 0, record: 0 };
+const AT_ONCE: Workload = Workload { slots: SLOTS, file: 0, record: 0 };
 /// As when a thread writes it. Long enough for three snapshots, so that something is removed.
-const LATER: Life = Life { slots: 3 * EVERY + 4, file: 2, record: 1 };
+const LATER: Workload = Workload { slots: 3 * EVERY + 4, file: 2, record: 1 };
 
-/// A server's life: a promise and a grant once, then values and now and then a snapshot. `done` is told the last slot
+/// A server's workload: a promise and a grant once, then values and now and then a snapshot. `done` is told the last slot
 /// that is durable. A snapshot that could not be written is left out, and from then on no call fails. How many were.
-fn live(dir: &Path, life: Life, mut done: impl FnMut(u64)) -> Result<u64, LogError> {
+fn work(dir: &Path, workload: Workload, mut done: impl FnMut(u64)) -> Result<u64, LogError> {
     let (mut log, _) = open(dir)?;
     let mut durable = Durable::default();
     let mut failed = 0;
@@ -64,7 +64,7 @@ fn live(dir: &Path, life: Life, mut done: impl FnMut(u64)) -> Result<u64, LogErr
         log.append(GROUP, &record);
         durable.apply(record);
     }
-    for slot in 1..=life.slots {
+    for slot in 1..=workload.slots {
         log.append(GROUP, &learnt(slot));
         durable.apply(learnt(slot));
         log.sync()?;
@@ -72,7 +72,7 @@ fn live(dir: &Path, life: Life, mut done: impl FnMut(u64)) -> Result<u64, LogErr
         if slot.is_multiple_of(EVERY) {
             taken = Some(content(slot));
         }
-        if let Some(content) = taken.take_if(|content| slot == content.slot().0 + life.file) {
+        if let Some(content) = taken.take_if(|content| slot == content.slot().0 + workload.file) {
             log.begin_snapshot(GROUP, content);
             let WrittenSnapshot { content, result, .. } = log.end_snapshot()?.expect("it is written at once");
             match result {
@@ -83,7 +83,8 @@ fn live(dir: &Path, life: Life, mut done: impl FnMut(u64)) -> Result<u64, LogErr
                 }
             }
         }
-        if let Some(snapshot) = written.take_if(|snapshot| slot == snapshot.slot.0 + life.file + life.record)
+        if let Some(snapshot) =
+            written.take_if(|snapshot| slot == snapshot.slot.0 + workload.file + workload.record)
         {
             let kept = checkpoint(&durable, snapshot.slot);
             log.append(GROUP, &Record::Snapshot(snapshot));
@@ -115,15 +116,19 @@ fn assert_starts(dir: &Path, least: u64, what: &str) {
     }
 }
 
-/// Lets power fail after any system call of a life. How often the newest whole snapshot was found without its record.
-fn fail_power_anywhere(life: Life) -> usize {
+/// Lets power fail after any system call of a workload. How often the newest whole snapshot was found without its record.
+fn fail_power_anywhere(workload: Workload) -> usize {
     let home = tempfile::tempdir().unwrap();
     faults::begin();
     let mut done_by = vec![];
-    live(home.path(), life, |_| done_by.push(faults::calls().len())).unwrap();
+    work(home.path(), workload, |_| done_by.push(faults::calls().len())).unwrap();
     let calls = faults::calls();
     let count = |is: fn(&Call) -> bool| calls.iter().filter(|&call| is(call)).count() as u64;
-    assert_eq!(count(|call| matches!(call, Call::Rename(..))), life.slots / EVERY, "snapshots are written");
+    assert_eq!(
+        count(|call| matches!(call, Call::Rename(..))),
+        workload.slots / EVERY,
+        "snapshots are written"
+    );
     assert!(count(|call| matches!(call, Call::Remove(_))) > 2, "segments and snapshots are removed");
     let mut disk = Disk::default();
     let mut without_record = 0;
@@ -137,7 +142,7 @@ fn fail_power_anywhere(life: Life) -> usize {
                 records.iter().any(|(_, record)| matches!(record, Record::Snapshot(of) if of.slot == slot))
             };
             without_record += usize::from(newest.is_some_and(|slot| !has_record(slot)));
-            assert_starts(dir.path(), least, &format!("{life:?}, after call {made}, {call:?}"));
+            assert_starts(dir.path(), least, &format!("{workload:?}, after call {made}, {call:?}"));
         }
     }
     without_record
@@ -156,30 +161,30 @@ fn power_may_fail_between_a_snapshots_content_its_file_and_its_record_while_reco
 
 #[test]
 fn a_system_call_that_fails_while_a_snapshot_is_written_or_the_log_is_trimmed_loses_nothing() {
-    let run = |life: Life, fails: Option<usize>| {
+    let run = |workload: Workload, fails: Option<usize>| {
         let home = tempfile::tempdir().unwrap();
         faults::begin();
         fails.into_iter().for_each(|call| faults::fail(call, Errno::NOSPC.raw_os_error()));
         let mut least = 0;
-        let ended = live(home.path(), life, |slot| least = slot);
+        let ended = work(home.path(), workload, |slot| least = slot);
         let calls = faults::calls().len();
         faults::begin();
         (home, least, ended, calls)
     };
-    for life in [AT_ONCE, LATER] {
-        let (_, _, ended, calls) = run(life, None);
+    for workload in [AT_ONCE, LATER] {
+        let (_, _, ended, calls) = run(workload, None);
         assert_eq!(ended.unwrap(), 0);
         let mut went_on = 0;
         for call in 0..calls {
-            let (home, least, ended, _) = run(life, Some(call));
+            let (home, least, ended, _) = run(workload, Some(call));
             match ended {
                 Ok(failed) => {
-                    assert_eq!((failed, least), (1, life.slots), "{life:?}, call {call}");
+                    assert_eq!((failed, least), (1, workload.slots), "{workload:?}, call {call}");
                     went_on += 1;
                 }
                 Err(error) => assert_eq!(error.exit_code(), 23, "{error}"),
             }
-            assert_starts(home.path(), least, &format!("{life:?}, call {call} failed"));
+            assert_starts(home.path(), least, &format!("{workload:?}, call {call} failed"));
         }
         assert!(went_on > 10, "a snapshot that cannot be written ends nothing: {went_on} of {calls}");
     }
@@ -189,14 +194,14 @@ fn a_system_call_that_fails_while_a_snapshot_is_written_or_the_log_is_trimmed_lo
 fn what_cannot_be_removed_ends_the_log() {
     let home = tempfile::tempdir().unwrap();
     faults::begin();
-    live(home.path(), AT_ONCE, |_| {}).unwrap();
+    work(home.path(), AT_ONCE, |_| {}).unwrap();
     let is_removal = |call: &Call| matches!(call, Call::Remove(_));
     let removals: Vec<_> = (0..).zip(faults::calls()).filter(|(_, call)| is_removal(call)).collect();
     for (at, call) in removals {
         let home = tempfile::tempdir().unwrap();
         faults::begin();
         faults::fail(at, Errno::IO.raw_os_error());
-        let error = live(home.path(), AT_ONCE, |_| {}).unwrap_err();
+        let error = work(home.path(), AT_ONCE, |_| {}).unwrap_err();
         assert!(error.to_string().contains("remove what no restart needs"), "{call:?}: {error}");
         assert!(!faults::calls().iter().skip(at).any(is_removal), "a gap after a crash: {call:?}");
     }
@@ -206,7 +211,7 @@ fn what_cannot_be_removed_ends_the_log() {
 #[test]
 fn the_disk_holds_no_more_than_two_snapshots_and_what_comes_after_the_older_one() {
     let home = tempfile::tempdir().unwrap();
-    live(home.path(), AT_ONCE, |_| {}).unwrap();
+    work(home.path(), AT_ONCE, |_| {}).unwrap();
     let (log, recovery) = open(home.path()).unwrap();
     let last = SLOTS / EVERY * EVERY;
     assert_eq!(log.snapshots(GROUP), [Slot(last), Slot(last - EVERY)]);
@@ -222,7 +227,7 @@ fn the_disk_holds_no_more_than_two_snapshots_and_what_comes_after_the_older_one(
 #[test]
 fn any_byte_of_the_newest_snapshot_may_be_damaged_and_the_older_one_and_the_log_make_up_for_it() {
     let home = tempfile::tempdir().unwrap();
-    live(home.path(), AT_ONCE, |_| {}).unwrap();
+    work(home.path(), AT_ONCE, |_| {}).unwrap();
     let newest = home.path().join(format!("{GROUP}-{:020}.snapshot", SLOTS / EVERY * EVERY));
     let whole = fs::read(&newest).unwrap();
     for at in 0..whole.len() {
@@ -247,7 +252,7 @@ fn a_log_whose_beginning_is_gone_without_a_snapshot_says_what_it_lacks() {
     drop(log);
     fs::remove_file(segment::path_of(home.path(), 1)).unwrap();
     let found = examine(home.path()).unwrap();
-    let [gap] = &found.gaps[..] else { panic!("{:?}", found.gaps) };
+    let [gap] = &found.damaged[..] else { panic!("{:?}", found.damaged) };
     assert_eq!((gap.record, gap.damage), (1, Damage::SegmentMissing));
     let [(GROUP, slot)] = gap.lacks[..] else { panic!("{gap:?}") };
     assert!(slot.0 + 1 >= gap.records, "{gap:?}");
@@ -261,6 +266,6 @@ fn a_group_without_a_snapshot_keeps_all_of_the_log() {
     log.append(GROUP + 1, &Record::Promise(VIEW));
     log.sync().unwrap();
     drop(log);
-    live(home.path(), AT_ONCE, |_| {}).unwrap();
+    work(home.path(), AT_ONCE, |_| {}).unwrap();
     assert_eq!(segment::segments_in(home.path()).unwrap().first(), Some(&1));
 }

@@ -351,7 +351,7 @@ fn nobody_can_be_another_server_or_a_server_at_all() {
         let mut one = server(&world, 1, 1);
         let mut enemy = side(&world, from, 77, papers(liar, key(number)));
         assert_eq!(say(&mut enemy, &mut one, address(1), b"I am server 0"), []);
-        assert!(one.complaint().unwrap().contains("somebody else than its key's owner"));
+        assert!(one.take_warning().unwrap().contains("somebody else than its key's owner"));
     }
     let mut one = server(&world, 1, 1);
     // With a name on the packet and not the key: as if it were server 0.
@@ -366,7 +366,7 @@ fn nobody_can_be_another_server_or_a_server_at_all() {
     bytes[82..98].copy_from_slice(&code);
     world.deliver(from, to, &bytes);
     assert_eq!(heard(&mut one), []);
-    assert!(one.complaint().unwrap().contains("server 0"));
+    assert!(one.take_warning().unwrap().contains("server 0"));
     assert_eq!(one.sessions.len(), 0);
 }
 
@@ -386,12 +386,12 @@ fn a_wrong_key_or_secret_is_one_line_that_names_the_peer() {
             assert_eq!(say(&mut zero, &mut one, address(1), b"let me in"), []);
             world.pass(route::RETRY);
         }
-        let line = one.complaint().unwrap();
+        let line = one.take_warning().unwrap();
         assert!(line.contains("server 0") && line.contains(&address(0).to_string()), "{line}");
-        assert_eq!(one.complaint(), None, "a hundred tries and one line");
+        assert_eq!(one.take_warning(), None, "a hundred tries and one line");
         world.pass(log::QUIET);
         say(&mut zero, &mut one, address(1), b"let me in");
-        assert!(one.complaint().is_some(), "after a while it is said again");
+        assert!(one.take_warning().is_some(), "after a while it is said again");
     }
 }
 
@@ -667,7 +667,7 @@ fn whoever_is_refused_is_told_why_by_whoever_knows_the_secret_and_nobody_else() 
         world.deliver(to, from, &refusal);
         heard(&mut mallory);
         assert_eq!(mallory.refusal(), Some(why));
-        assert!(mallory.complaint().unwrap().contains(&why.to_string()));
+        assert!(mallory.take_warning().unwrap().contains(&why.to_string()));
     }
 
     // Ann was let in by one server. Another that does not know her key changes nothing about that.
@@ -676,7 +676,7 @@ fn whoever_is_refused_is_told_why_by_whoever_knows_the_secret_and_nobody_else() 
     say(&mut ann, &mut one, address(1), b"hello");
     zero.credentials.clients.clear();
     say(&mut ann, &mut zero, address(0), b"hello");
-    assert!(ann.complaint().is_some() && ann.refusal().is_none());
+    assert!(ann.take_warning().is_some() && ann.refusal().is_none());
 }
 
 #[test]

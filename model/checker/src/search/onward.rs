@@ -8,7 +8,7 @@ use crate::state::State;
 use crate::system::{Action, System};
 
 /// How long somebody waits for an answer.
-const PATIENCE: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(20);
 /// What table and levels may take meanwhile.
 const MEMORY_BYTES_MAX: usize = 1 << 30;
 
@@ -30,7 +30,7 @@ pub fn onward(system: &System, state: &State, property: usize) -> Onward {
     let limits = Limits {
         threads: std::thread::available_parallelism().map_or(1, usize::from),
         memory_bytes: Some(MEMORY_BYTES_MAX),
-        deadline: Some(Instant::now() + PATIENCE),
+        deadline: Some(Instant::now() + TIMEOUT),
         stop: &AtomicBool::new(false),
         until_broken: 1 << property,
     };

@@ -7,7 +7,7 @@
 use std::collections::BTreeSet;
 use std::sync::Mutex;
 
-use spec::{Effect, Message, Record, Recovery, Role};
+use spec::{DiskLoss, Effect, Message, Record, Role};
 
 use crate::scope::Value;
 use crate::state::Node;
@@ -80,7 +80,7 @@ const DELIVERIES: &[Outcome] = &[
     ("Note", "noted before", |_| true),
     ("Noted", "counted", |it| it.changes()),
     ("Noted", "ignored", |_| true),
-    ("Tell", "answered", |it| it.sends(|sent| matches!(sent, Message::Recovery(Recovery::Told { .. })))),
+    ("Tell", "answered", |it| it.sends(|sent| matches!(sent, Message::DiskLoss(DiskLoss::Told { .. })))),
     ("Tell", "ignored", |_| true),
     ("Told", "kept", |it| it.changes()),
     ("Told", "ignored", |_| true),
@@ -100,7 +100,7 @@ struct Delivered<'a> {
 impl Delivered<'_> {
     fn branch(&self) -> Branch {
         let text = format!("{:?}", self.message);
-        let kind = text.trim_start_matches("Recovery(");
+        let kind = text.trim_start_matches("DiskLoss(");
         let kind = kind.split(|letter: char| !letter.is_alphanumeric()).next().unwrap_or(kind);
         let found = DELIVERIES.iter().find(|(of, _, is_so)| *of == kind && is_so(self));
         found.map(|&(of, what, _)| (of, what)).unwrap_or_else(|| panic!("the message {kind} is not listed"))

@@ -120,7 +120,7 @@ struct Asked {
 }
 
 /// The histories that a run ended with, or why it did not end.
-type Ended = Result<Settled, Stuck>;
+type End = Result<Settled, Stuck>;
 
 /// The servers of a state, by their indices in the exploration.
 type Key = [usize; SERVERS_MAX];
@@ -133,9 +133,9 @@ pub struct Liveness {
     /// How the network is in each of the schedules.
     networks: Vec<Network>,
     /// What became of the servers of a state in each schedule, up to the first that did not end.
-    known: Mutex<HashMap<Key, &'static [Ended]>>,
+    known: Mutex<HashMap<Key, &'static [End]>>,
     /// The few different ends.
-    ends: Mutex<HashSet<&'static [Ended]>>,
+    ends: Mutex<HashSet<&'static [End]>>,
 }
 
 impl Liveness {
@@ -175,7 +175,7 @@ impl Liveness {
     }
 
     /// What becomes of these servers in each schedule, up to the first that does not end.
-    fn ends(&self, servers: &[NodeRef]) -> &'static [Ended] {
+    fn ends(&self, servers: &[NodeRef]) -> &'static [End] {
         let mut key = [0; SERVERS_MAX];
         for (place, server) in key.iter_mut().zip(servers) {
             *place = server.0.index;
@@ -202,12 +202,12 @@ impl Liveness {
         run.story.unwrap_or_default()
     }
 
-    fn kept(&self, new: Vec<Ended>) -> &'static [Ended] {
+    fn kept(&self, new: Vec<End>) -> &'static [End] {
         let mut ends = self.ends.lock().expect("no panics while held");
         if let Some(known) = ends.get(&new[..]) {
             return known;
         }
-        let new: &'static [Ended] = Box::leak(new.into());
+        let new: &'static [End] = Box::leak(new.into());
         ends.insert(new);
         new
     }
@@ -264,7 +264,7 @@ impl<'a> Run<'a> {
         run
     }
 
-    fn run(&mut self) -> Ended {
+    fn run(&mut self) -> End {
         let asked = self.until_settled(None)?;
         let settled = self.values(asked);
         let past = self.least(asked).replica.applied();

@@ -1,7 +1,7 @@
 //! Probes: interesting things that must really happen somewhere in a scope, so that no property holds for want of
 //! an occasion. A probe that is never reached fails the check.
 
-use spec::{Command, Delivery, Effect, Message, Record, Recovery, Role, ServerId, Slot, View};
+use spec::{Command, Delivery, DiskLoss, Effect, Message, Record, Role, ServerId, Slot, View};
 
 use crate::state::{Node, State};
 use crate::step::{Event, Input, Local};
@@ -41,7 +41,7 @@ pub const PROBES: &[Probe] = &[
     Probe {
         name: "a server that lacks votes tells another what is chosen",
         witnessed: |step| {
-            let lack = |sent: &Message<_>| matches!(sent, Message::Recovery(Recovery::Lack { .. }));
+            let lack = |sent: &Message<_>| matches!(sent, Message::DiskLoss(DiskLoss::Lack { .. }));
             step.was().replica.repairing().is_some()
                 && matches!(step.input, Input::Deliver(it) if lack(&it.message))
                 && step.sends(|sent| matches!(sent, Message::Commit { .. } | Message::SnapshotOffer { .. }))

@@ -95,7 +95,7 @@ impl Variant {
     /// The moment at which an input is handled, on a clock that shows `now`.
     pub fn time<V>(self, config: &Config, input: &Input<V>, now: LocalTime) -> LocalTime {
         match (self, input) {
-            (Self::StandsDespiteGrant, Input::Timeout(Timer::Election) | Input::Stand) => {
+            (Self::StandsDespiteGrant, Input::Timeout(Timer::Election) | Input::Campaign) => {
                 now + config.grant_term
             }
             (Self::ReadWithEarlierTime, Input::Read(_)) if config.lease_term > Span::ZERO => {

@@ -24,7 +24,7 @@ use crate::measured::{Measured, Progress};
 /// How long to wait before another server is asked.
 const ROTATE_AFTER: Duration = Duration::from_millis(5);
 /// How long a server may take to say whether it leads.
-const LEADS_PATIENCE: Duration = Duration::from_millis(500);
+const LEADS_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// `etcdserverpb.PutRequest`, as far as it is needed.
 #[derive(Clone, PartialEq, Message)]
@@ -122,7 +122,7 @@ pub(crate) fn leader(servers: &[SocketAddr]) -> Option<usize> {
         let status: Option<StatusResponse> = runtime.block_on(async {
             let channel = channel(server);
             let asked = call(&channel, "/etcdserverpb.Maintenance/Status", Nothing {});
-            timeout(LEADS_PATIENCE, asked).await.ok()?.ok()
+            timeout(LEADS_TIMEOUT, asked).await.ok()?.ok()
         });
         status.is_some_and(|status| {
             status.leader != 0 && status.header.is_some_and(|header| header.member_id == status.leader)
@@ -225,7 +225,7 @@ async fn client(shared: Rc<Shared>) {
 async fn attempt(shared: &Shared, key: &[u8]) -> bool {
     let server = shared.server.get();
     let channel = &shared.channels[server];
-    let (reads, patience) = (shared.work.borrow().reads, shared.work.borrow().attempt);
+    let (reads, attempt) = (shared.work.borrow().reads, shared.work.borrow().attempt);
     let key = key.to_vec();
     let asked = async {
         if reads {
@@ -235,7 +235,7 @@ async fn attempt(shared: &Shared, key: &[u8]) -> bool {
             call::<_, Nothing>(channel, "/etcdserverpb.KV/Put", PutRequest { key, value }).await
         }
     };
-    let answered = matches!(timeout(patience, asked).await, Ok(Ok(_)));
+    let answered = matches!(timeout(attempt, asked).await, Ok(Ok(_)));
     if !answered && shared.server.get() == server {
         shared.server.set((server + 1) % shared.channels.len());
     }

@@ -14,9 +14,9 @@ use crate::measured::{Measured, Progress};
 /// How long to wait before another server is asked.
 const ROTATE_AFTER: Duration = Duration::from_millis(5);
 /// How long a server may take to say whether it leads.
-const LEADS_PATIENCE: Duration = Duration::from_millis(500);
+const LEADS_TIMEOUT: Duration = Duration::from_millis(500);
 /// How long an answer may take while keys are given their first values.
-const FILL_PATIENCE: Duration = Duration::from_secs(10);
+const FILL_TIMEOUT: Duration = Duration::from_secs(10);
 const READ_BYTES: usize = 1 << 16;
 
 /// The server that says that it leads.
@@ -25,7 +25,7 @@ pub(crate) fn leader(servers: &[SocketAddr]) -> Option<usize> {
 }
 
 fn leads(server: SocketAddr) -> io::Result<bool> {
-    let mut stream = Stream::connect(server, LEADS_PATIENCE)?;
+    let mut stream = Stream::connect(server, LEADS_TIMEOUT)?;
     Request { number: 0, operation: Operation::Leads }.encode(&mut stream.out);
     let mut answers = Vec::new();
     stream.turn(&mut answers)?;
@@ -34,7 +34,7 @@ fn leads(server: SocketAddr) -> io::Result<bool> {
 
 /// Carries out these updates, all at once.
 pub(crate) fn fill(server: SocketAddr, puts: Vec<Put>) -> io::Result<()> {
-    let mut stream = Stream::connect(server, FILL_PATIENCE)?;
+    let mut stream = Stream::connect(server, FILL_TIMEOUT)?;
     let count = puts.len();
     for (number, put) in (0..).zip(puts) {
         Request { number, operation: Operation::Put(put) }.encode(&mut stream.out);
@@ -50,7 +50,7 @@ pub(crate) fn fill(server: SocketAddr, puts: Vec<Put>) -> io::Result<()> {
 /// Has the last server take another's place.
 pub(crate) fn replace(servers: &[SocketAddr], leader: usize, old: u8) -> io::Result<()> {
     let new = u8::try_from(servers.len() - 1).map_err(io::Error::other)?;
-    let mut stream = Stream::connect(servers[leader], FILL_PATIENCE)?;
+    let mut stream = Stream::connect(servers[leader], FILL_TIMEOUT)?;
     Request { number: 0, operation: Operation::Replace { old, new } }.encode(&mut stream.out);
     let mut answers = Vec::new();
     stream.turn(&mut answers)?;
@@ -67,10 +67,10 @@ struct Stream {
 }
 
 impl Stream {
-    fn connect(server: SocketAddr, patience: Duration) -> io::Result<Self> {
+    fn connect(server: SocketAddr, timeout: Duration) -> io::Result<Self> {
         let tcp = TcpStream::connect(server)?;
         tcp.set_nodelay(true)?;
-        tcp.set_read_timeout(Some(patience))?;
+        tcp.set_read_timeout(Some(timeout))?;
         Ok(Self { tcp, out: Vec::new(), frames: Frames::default(), buffer: vec![0; READ_BYTES] })
     }
 

@@ -19,7 +19,7 @@ use peers::kv::Put;
 use serde_json::json;
 
 /// How long a cluster may take to elect a leader after its start.
-const PATIENCE: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 /// How often servers are asked whether one leads.
 const ASK_EVERY: Duration = Duration::from_millis(50);
 
@@ -176,7 +176,7 @@ fn main() -> Result<(), String> {
 
 /// Gives every key a value, so that reads have something to bring. The server that leads.
 fn fill(arguments: &Arguments) -> Result<usize, String> {
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + TIMEOUT;
     loop {
         let leader = await_leader(arguments)?;
         let value = vec![b'v'; arguments.value_bytes];
@@ -196,7 +196,7 @@ fn fill(arguments: &Arguments) -> Result<usize, String> {
 
 /// Tries again until it is done, or takes too long.
 fn patiently(attempt: impl Fn() -> io::Result<()>) -> Result<(), String> {
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + TIMEOUT;
     loop {
         match attempt() {
             Ok(()) => return Ok(()),
@@ -213,13 +213,13 @@ fn key(index: u64) -> Vec<u8> {
 }
 
 fn await_leader(arguments: &Arguments) -> Result<usize, String> {
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + TIMEOUT;
     loop {
         if let Some(leader) = arguments.protocol.leader(&arguments.servers) {
             return Ok(leader);
         }
         if Instant::now() > deadline {
-            return Err(format!("none of {:?} has led within {} s", arguments.servers, PATIENCE.as_secs()));
+            return Err(format!("none of {:?} has led within {} s", arguments.servers, TIMEOUT.as_secs()));
         }
         thread::sleep(ASK_EVERY);
     }

@@ -26,11 +26,11 @@ fn without_leases_a_server_that_stands_deposes_the_leader_and_with_one_it_does_n
     let nodes = start(data.path(), 0);
     for (leader, rival) in [(0, 1), (1, 0), (0, 1)] {
         wait_until("a candidate is elected", || {
-            nodes[leader].stand();
+            nodes[leader].campaign();
             leads(&nodes[leader])
         });
         wait_until("its rival deposes it", || {
-            nodes[rival].stand();
+            nodes[rival].campaign();
             leads(&nodes[rival]) && !leads(&nodes[leader])
         });
     }
@@ -38,11 +38,11 @@ fn without_leases_a_server_that_stands_deposes_the_leader_and_with_one_it_does_n
 
     let data = tempfile::tempdir().unwrap();
     let nodes = start(data.path(), LEASE_MS);
-    nodes[0].stand();
+    nodes[0].campaign();
     wait_until("the first has a lease", || nodes[0].status().unwrap().lease_remaining_ms.is_some());
     let view = nodes[0].status().unwrap().view;
     for _ in 0..20 {
-        nodes[1].stand();
+        nodes[1].campaign();
         nodes[1].propose("").wait().unwrap();
     }
     assert!(leads(&nodes[0]) && nodes[0].status().unwrap().view == view);

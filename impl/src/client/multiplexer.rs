@@ -12,7 +12,7 @@ use tokio::sync::oneshot;
 
 use super::link::Link;
 use super::session::{Operation, Session};
-use super::{ClientError, Done, Ended, span};
+use super::{ClientError, Completion, Done, span};
 use crate::clock::millis;
 use crate::names::Address;
 use crate::rng::Rng;
@@ -61,7 +61,7 @@ pub(super) enum Whom {
 
 /// All operations of a client.
 #[derive(Debug)]
-pub(crate) struct Conversation<N = Udp> {
+pub(crate) struct Multiplexer<N = Udp> {
     link: Link<N>,
     rng: Rng,
     orders: Receiver<Ordered>,
@@ -99,7 +99,7 @@ struct Group {
     waiting: VecDeque<(Order, LocalTime)>,
 }
 
-impl<N: Network> Conversation<N> {
+impl<N: Network> Multiplexer<N> {
     pub(super) fn new(link: Link<N>, orders: Receiver<Ordered>, rng: Rng) -> Self {
         let now = link.now();
         let (pauses, lanes, groups) = (Vec::new(), Vec::new(), BTreeMap::new());
@@ -177,7 +177,7 @@ impl<N: Network> Conversation<N> {
                     self.ask_for_members(server);
                 }
                 if let Some(outcome) = outcome {
-                    self.end(place, Ok(Ended { outcome, server }));
+                    self.end(place, Ok(Completion { outcome, server }));
                 }
             }
         }
@@ -243,7 +243,7 @@ impl<N: Network> Conversation<N> {
     }
 
     /// Tells who waits how the operation ended, and begins another in its lane.
-    fn end(&mut self, place: usize, ended: Result<Ended, ClientError>) {
+    fn end(&mut self, place: usize, ended: Result<Completion, ClientError>) {
         let Lane { group, current, .. } = &mut self.lanes[place];
         let (id, current) = (*group, current.take());
         if let Some(Current { done, .. }) = current {

@@ -17,7 +17,7 @@ struct Shown {
 }
 
 /// The latest report and events. The node never waits for those who look: if one of them is just taking
-/// something off the board, it comes again later.
+/// a copy, it comes again later.
 #[derive(Debug, Default)]
 pub struct LatestReport {
     shown: Mutex<Shown>,
@@ -54,16 +54,16 @@ impl LatestReport {
         self.lock().report.clone()
     }
 
-    /// Waits for a report after that of `edition`, for `patience` at most. The report's edition, the report, and the
+    /// Waits for a report after that of `edition`, for `timeout` at most. The report's edition, the report, and the
     /// events after `event`.
     pub fn next(
         &self,
         edition: u64,
         event: u64,
-        patience: Duration,
+        timeout: Duration,
     ) -> (u64, Option<Arc<Report>>, Vec<LoggedEvent>) {
         let is_old = |shown: &mut Shown| shown.edition <= edition && !shown.is_over;
-        let waited = self.changed.wait_timeout_while(self.lock(), patience, is_old);
+        let waited = self.changed.wait_timeout_while(self.lock(), timeout, is_old);
         let (shown, _) = waited.unwrap_or_else(PoisonError::into_inner);
         let events = shown.events.iter().filter(|known| known.number > event).copied().collect();
         (shown.edition, shown.report.clone(), events)
@@ -84,18 +84,18 @@ mod tests {
 
     #[test]
     fn whoever_comes_back_is_told_what_happened_meanwhile_and_nobody_delays_the_node() {
-        let (board, mut events) = (LatestReport::default(), Events::new(LocalTime(0)));
+        let (latest, mut events) = (LatestReport::default(), Events::new(LocalTime(0)));
         for slots in 1..=5 {
             events.note(Event::CatchingUp { slots }, LocalTime(0));
-            assert!(board.publish(report(), &events));
+            assert!(latest.publish(report(), &events));
         }
-        let (edition, shown, missed) = board.next(2, 3, Duration::ZERO);
+        let (edition, shown, missed) = latest.next(2, 3, Duration::ZERO);
         assert_eq!((edition, shown.is_some()), (5, true));
         assert_eq!(missed.iter().map(|event| event.number).collect::<Vec<_>>(), [4, 5]);
-        let looking = board.lock();
-        assert!(!board.publish(report(), &events));
+        let looking = latest.lock();
+        assert!(!latest.publish(report(), &events));
         drop(looking);
-        board.close();
-        assert!(board.next(5, 5, Duration::MAX).2.is_empty() && board.is_over());
+        latest.close();
+        assert!(latest.next(5, 5, Duration::MAX).2.is_empty() && latest.is_over());
     }
 }

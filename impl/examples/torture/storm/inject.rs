@@ -66,7 +66,7 @@ impl Pack<'_> {
 
 impl Storm {
     /// Has one fault after another happen, and waits until all are over.
-    pub(super) fn strike(&self, servers: &mut Servers, begun: Instant) -> Result<Vec<Past>, Box<dyn Error>> {
+    pub(super) fn inject(&self, servers: &mut Servers, begun: Instant) -> Result<Vec<Past>, Box<dyn Error>> {
         let until = Duration::from_secs_f64(self.minutes * 60.0);
         let mut pack = Pack { rng: Rng::seeded(self.seed), kinds: &self.kinds, left: Vec::new() };
         let mut next = pack.next(AFTERMATH);

@@ -20,8 +20,8 @@ fn lost() -> Durable<u8> {
     Durable::from_iter([Record::Recovering(NEW)])
 }
 
-fn recovery(recovery: Recovery<u8>) -> Message<u8> {
-    Message::Recovery(recovery)
+fn recovery(recovery: DiskLoss<u8>) -> Message<u8> {
+    Message::DiskLoss(recovery)
 }
 
 fn vote(slot: u64, view: View, nonce: u64) -> Report<u8> {
@@ -29,7 +29,7 @@ fn vote(slot: u64, view: View, nonce: u64) -> Report<u8> {
 }
 
 fn told(first: u64, reports: Vec<Report<u8>>, next: Option<u64>) -> Message<u8> {
-    recovery(Recovery::Told {
+    recovery(DiskLoss::Told {
         incarnation: NEW,
         first: Slot(first),
         promised: VIEW,
@@ -44,7 +44,7 @@ fn told(first: u64, reports: Vec<Report<u8>>, next: Option<u64>) -> Message<u8> 
 fn noted() -> Replica<u8> {
     let mut replica = start_from(with_leases(), lost());
     for from in [OTHER, THIRD] {
-        give(&mut replica, from, recovery(Recovery::Noted(NEW)));
+        give(&mut replica, from, recovery(DiskLoss::Noted(NEW)));
     }
     replica
 }
@@ -72,14 +72,14 @@ fn nobody_is_asked_to_tell_before_every_other_server_has_noted() {
     let mut replica = start_from(three(), lost());
     let tells = |effects: &[Effect<u8>]| {
         let sent = sent(effects).into_iter();
-        sent.filter(|(_, it)| matches!(it, Message::Recovery(Recovery::Tell { .. })))
+        sent.filter(|(_, it)| matches!(it, Message::DiskLoss(DiskLoss::Tell { .. })))
             .map(|(to, _)| to)
             .collect::<Vec<_>>()
     };
     let none: Vec<ServerId> = vec![];
-    assert_eq!(tells(&give(&mut replica, OTHER, recovery(Recovery::Noted(NEW)))), none);
-    assert_eq!(tells(&give(&mut replica, THIRD, recovery(Recovery::Noted(NEW - 1)))), none);
-    assert_eq!(tells(&give(&mut replica, THIRD, recovery(Recovery::Noted(NEW)))), [OTHER, THIRD]);
+    assert_eq!(tells(&give(&mut replica, OTHER, recovery(DiskLoss::Noted(NEW)))), none);
+    assert_eq!(tells(&give(&mut replica, THIRD, recovery(DiskLoss::Noted(NEW - 1)))), none);
+    assert_eq!(tells(&give(&mut replica, THIRD, recovery(DiskLoss::Noted(NEW)))), [OTHER, THIRD]);
 }
 
 #[test]
@@ -156,7 +156,7 @@ fn it_takes_part_again_when_all_have_told_and_the_longest_grant_is_over() {
 fn a_report_comes_in_pieces_each_once_and_in_order() {
     let mut replica = noted();
     let asks = sent(&give(&mut replica, OTHER, told(1, vec![vote(1, MINE, 1)], Some(4))));
-    let next = Recovery::Tell { incarnation: NEW, first: Slot(4) };
+    let next = DiskLoss::Tell { incarnation: NEW, first: Slot(4) };
     assert_eq!(asks, [(OTHER, recovery(next))]);
     assert_eq!(give(&mut replica, OTHER, told(1, vec![vote(1, VIEW, 2)], None)), [], "that piece was here");
     give(&mut replica, OTHER, told(4, vec![vote(4, MINE, 4)], None));
@@ -166,11 +166,11 @@ fn a_report_comes_in_pieces_each_once_and_in_order() {
 #[test]
 fn who_notes_hears_the_old_incarnation_no_more_and_forgets_its_promise_and_votes() {
     let mut replica = start(three());
-    replica.stand(NOW, &mut Effects::new());
+    replica.campaign(NOW, &mut Effects::new());
     give(&mut replica, OTHER, promise(MINE));
-    let noted = give(&mut replica, OTHER, recovery(Recovery::Note(NEW)));
+    let noted = give(&mut replica, OTHER, recovery(DiskLoss::Note(NEW)));
     assert_eq!(noted[0], Effect::Persist(Record::Noted { server: OTHER, incarnation: NEW }));
-    assert_eq!(sent(&noted), [(OTHER, recovery(Recovery::Noted(NEW)))]);
+    assert_eq!(sent(&noted), [(OTHER, recovery(DiskLoss::Noted(NEW)))]);
     give(&mut replica, ME, promise(MINE));
     assert!(matches!(replica.role(), Role::Preparing(_)), "one promise is left");
     let mut effects = Effects::new();
@@ -185,7 +185,7 @@ fn a_leader_that_notes_forgets_the_votes_that_have_chosen_nothing() {
     let mut replica = leader(three());
     replica.submit(open(1), &mut Effects::new());
     give(&mut replica, OTHER, Message::Accept { view: MINE, slot: Slot(1) });
-    give(&mut replica, OTHER, recovery(Recovery::Note(NEW)));
+    give(&mut replica, OTHER, recovery(DiskLoss::Note(NEW)));
     give(&mut replica, ME, Message::Accept { view: MINE, slot: Slot(1) });
     assert_eq!(replica.history().committed(), Slot::NONE, "one vote is left");
     give(&mut replica, THIRD, Message::Accept { view: MINE, slot: Slot(1) });
@@ -200,7 +200,7 @@ fn a_leader_that_notes_keeps_what_the_votes_have_chosen() {
     for from in [ME, OTHER] {
         give(&mut replica, from, Message::Accept { view: MINE, slot: Slot(2) });
     }
-    give(&mut replica, OTHER, recovery(Recovery::Note(NEW)));
+    give(&mut replica, OTHER, recovery(DiskLoss::Note(NEW)));
     for from in [ME, THIRD] {
         give(&mut replica, from, Message::Accept { view: MINE, slot: Slot(1) });
     }
@@ -217,27 +217,27 @@ fn any_message_of_a_later_incarnation_notes_it() {
         effects.drain().collect::<Vec<_>>()
     };
     let noted = Effect::Persist(Record::Noted { server: OTHER, incarnation: 2 });
-    assert_eq!(hear((OTHER, 2), recovery(Recovery::Noted(NEW))), [noted]);
-    let tell = Recovery::Tell { incarnation: 1, first: Slot(1) };
+    assert_eq!(hear((OTHER, 2), recovery(DiskLoss::Noted(NEW))), [noted]);
+    let tell = DiskLoss::Tell { incarnation: 1, first: Slot(1) };
     assert_eq!(hear((OTHER, 1), recovery(tell)), []);
-    assert_eq!(hear((ServerId(7), 9), recovery(Recovery::Note(9))), []);
+    assert_eq!(hear((ServerId(7), 9), recovery(DiskLoss::Note(9))), []);
     assert_eq!(replica.durable().noted.len(), 1);
 }
 
 #[test]
 fn an_older_incarnation_is_not_noted_and_a_known_one_is_only_confirmed() {
     let mut replica = start(three());
-    give(&mut replica, OTHER, recovery(Recovery::Note(NEW)));
-    assert_eq!(give(&mut replica, OTHER, recovery(Recovery::Note(NEW - 1))), []);
-    let again = give(&mut replica, OTHER, recovery(Recovery::Note(NEW)));
-    assert_eq!((again.len(), sent(&again)), (1, vec![(OTHER, recovery(Recovery::Noted(NEW)))]));
+    give(&mut replica, OTHER, recovery(DiskLoss::Note(NEW)));
+    assert_eq!(give(&mut replica, OTHER, recovery(DiskLoss::Note(NEW - 1))), []);
+    let again = give(&mut replica, OTHER, recovery(DiskLoss::Note(NEW)));
+    assert_eq!((again.len(), sent(&again)), (1, vec![(OTHER, recovery(DiskLoss::Noted(NEW)))]));
 }
 
 #[test]
 fn who_recovers_itself_tells_nothing_and_passes_on_what_is_chosen() {
     let mut replica = start_from(three(), lost());
-    give(&mut replica, OTHER, recovery(Recovery::Note(1)));
-    let tell = Recovery::Tell { incarnation: 1, first: Slot(1) };
+    give(&mut replica, OTHER, recovery(DiskLoss::Note(1)));
+    let tell = DiskLoss::Tell { incarnation: 1, first: Slot(1) };
     assert_eq!(give(&mut replica, OTHER, recovery(tell)), []);
     give(&mut replica, THIRD, commit(1, [open(1)]));
     let answer = give(&mut replica, OTHER, Message::CatchUp { first: Slot(1), last: Slot::LAST });
@@ -257,10 +257,10 @@ fn a_report_that_does_not_fit_in_a_message_says_where_it_goes_on() {
     let votes = (1..=3).map(|slot| Record::Vote { view: MINE, slot: Slot(slot), command: open(slot) });
     let config = crate::Config { list_bytes: 2 * COMMAND_BYTES, ..three() };
     let mut replica = start_from(config, votes.collect());
-    give(&mut replica, OTHER, recovery(Recovery::Note(NEW)));
+    give(&mut replica, OTHER, recovery(DiskLoss::Note(NEW)));
     let mut pieces = |first: u64| {
-        let tell = Recovery::Tell { incarnation: NEW, first: Slot(first) };
-        let [(OTHER, Message::Recovery(Recovery::Told { reports, next, .. }))] =
+        let tell = DiskLoss::Tell { incarnation: NEW, first: Slot(first) };
+        let [(OTHER, Message::DiskLoss(DiskLoss::Told { reports, next, .. }))] =
             &sent(&give(&mut replica, OTHER, recovery(tell)))[..]
         else {
             panic!("it tells")
@@ -275,13 +275,13 @@ fn a_report_that_does_not_fit_in_a_message_says_where_it_goes_on() {
 fn what_was_told_to_another_incarnation_counts_for_nothing() {
     let mut replica = noted();
     let before = replica.clone();
-    let Message::Recovery(Recovery::Told { first, promised, seen, grant_term, reports, next, .. }) =
+    let Message::DiskLoss(DiskLoss::Told { first, promised, seen, grant_term, reports, next, .. }) =
         told(1, vec![vote(1, MINE, 1)], None)
     else {
         unreachable!()
     };
     let incarnation = NEW + 1;
-    let other = Recovery::Told { incarnation, first, promised, seen, grant_term, reports, next };
+    let other = DiskLoss::Told { incarnation, first, promised, seen, grant_term, reports, next };
     assert_eq!(give(&mut replica, OTHER, recovery(other)), []);
     assert_eq!(replica, before);
 }
@@ -290,7 +290,7 @@ fn what_was_told_to_another_incarnation_counts_for_nothing() {
 fn a_server_that_recovers_asks_ever_more_seldom_until_it_is_told_something() {
     let mut replica = start_from(crate::Config { retry_interval: Span(10), ..three() }, lost());
     for from in [OTHER, THIRD] {
-        give(&mut replica, from, recovery(Recovery::Noted(NEW)));
+        give(&mut replica, from, recovery(DiskLoss::Noted(NEW)));
     }
     let waits = |replica: &mut Replica<u8>| {
         fire(replica, Timer::Retry, NOW).into_iter().find_map(|effect| match effect {

@@ -4,9 +4,9 @@
 //! The server comes back with a new *incarnation*, a number above every earlier one of its own, and asks in two
 //! rounds:
 //!
-//! 1. **Note** ([`Recovery::Note`], [`Recovery::Noted`]). Every other server durably notes the new incarnation, hears no
+//! 1. **Note** ([`DiskLoss::Note`], [`DiskLoss::Noted`]). Every other server durably notes the new incarnation, hears no
 //!    message of an older one from then on, and forgets what an older one promised or voted and was not used yet.
-//! 2. **Tell** ([`Recovery::Tell`], [`Recovery::Told`]). Once *all* have noted, every other server reports the views that
+//! 2. **Tell** ([`DiskLoss::Tell`], [`DiskLoss::Told`]). Once *all* have noted, every other server reports the views that
 //!    it promised and heard of, and each vote. What the lost disk held and somebody relied on, somebody else has.
 //!
 //! Then the server waits for the longest grant term, for it may have granted a lease, and takes part again.
@@ -35,7 +35,7 @@ pub type Incarnation = u64;
 
 /// The messages of a recovery. Those of a lost disk name the incarnation that recovers.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-pub enum Recovery<V> {
+pub enum DiskLoss<V> {
     /// First round: asks everybody else to note this incarnation of the sender.
     Note(Incarnation),
     /// The incarnation is noted durably.
@@ -74,7 +74,7 @@ pub enum Recovery<V> {
 }
 
 /// How often the wait for an answer is doubled, at most.
-const PATIENCE_MAX: u8 = 5;
+const BACKOFF_MAX: u8 = 5;
 
 /// How far a recovery is. All of it is lost in a crash, and asked for again.
 #[derive(Clone, Default, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
@@ -92,7 +92,7 @@ pub struct Recovering {
     grant_term: Span,
     /// How often it has asked again since it was last told anything, up to a limit. It waits twice as long each time: an answer is
     /// long, and those who give it have clients to serve.
-    patience: u8,
+    backoff: u8,
     /// Whether it has asked anybody.
     has_asked: bool,
 }
@@ -115,7 +115,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
         self.takes_part()
             || matches!(
                 message,
-                Message::Recovery(_)
+                Message::DiskLoss(_)
                     | Message::Commit { .. }
                     | Message::CatchUp { .. }
                     | Message::SnapshotOffer { .. }
@@ -152,16 +152,16 @@ impl<V: Value, R: Rules> Replica<V, R> {
     pub(crate) fn on_recovery(
         &mut self,
         from: ServerId,
-        recovery: Recovery<V>,
+        recovery: DiskLoss<V>,
         now: LocalTime,
         effects: &mut Effects<V>,
     ) {
         match recovery {
-            Recovery::Note(incarnation) => self.on_note(from, incarnation, effects),
-            Recovery::Noted(incarnation) => self.on_noted(from, incarnation, effects),
-            Recovery::Tell { incarnation, first } => self.on_tell(from, incarnation, first, effects),
-            told @ Recovery::Told { .. } => self.on_told(from, told, now, effects),
-            Recovery::Lack { first, up_to } => self.on_lack(from, first, up_to, effects),
+            DiskLoss::Note(incarnation) => self.on_note(from, incarnation, effects),
+            DiskLoss::Noted(incarnation) => self.on_noted(from, incarnation, effects),
+            DiskLoss::Tell { incarnation, first } => self.on_tell(from, incarnation, first, effects),
+            told @ DiskLoss::Told { .. } => self.on_told(from, told, now, effects),
+            DiskLoss::Lack { first, up_to } => self.on_lack(from, first, up_to, effects),
         }
     }
 
@@ -174,7 +174,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
         if incarnation > noted {
             self.note(from, incarnation, effects);
         }
-        effects.send(from, Message::Recovery(Recovery::Noted(incarnation)));
+        effects.send_when_durable(from, Message::DiskLoss(DiskLoss::Noted(incarnation)));
     }
 
     /// From here on nothing counts that an older incarnation of the server said.
@@ -245,9 +245,9 @@ impl<V: Value, R: Rules> Replica<V, R> {
         let (promised, seen) = (self.durable.promised, self.seen.max(self.durable.promised));
         let grant_term = self.durable.grant_term;
         // A report of what is lost in the next crash would be no lie, but nor would it be of any use.
-        effects.send(
+        effects.send_when_durable(
             from,
-            Message::Recovery(Recovery::Told {
+            Message::DiskLoss(DiskLoss::Told {
                 incarnation,
                 first,
                 promised,
@@ -260,8 +260,8 @@ impl<V: Value, R: Rules> Replica<V, R> {
     }
 
     /// Second round, the server that recovers.
-    fn on_told(&mut self, from: ServerId, told: Recovery<V>, now: LocalTime, effects: &mut Effects<V>) {
-        let Recovery::Told { incarnation, first, promised, seen, grant_term, reports, next } = told else {
+    fn on_told(&mut self, from: ServerId, told: DiskLoss<V>, now: LocalTime, effects: &mut Effects<V>) {
+        let DiskLoss::Told { incarnation, first, promised, seen, grant_term, reports, next } = told else {
             return;
         };
         let Some(recovering) = self.recovering.as_mut() else { return };
@@ -269,7 +269,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
         if self.durable.incarnation != incarnation || recovering.told.contains(from) || !expected {
             return;
         }
-        recovering.patience = 0;
+        recovering.backoff = 0;
         recovering.promised = recovering.promised.max(promised);
         recovering.seen = recovering.seen.max(seen).max(promised);
         if recovering.seen.epoch > self.epoch.name {
@@ -326,7 +326,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
             Some(until) => effects.arm(Timer::Retry, until - now, Span::ZERO),
             None => {
                 if let Some(recovering) = &mut self.recovering {
-                    recovering.patience = (recovering.patience + 1).min(PATIENCE_MAX);
+                    recovering.backoff = (recovering.backoff + 1).min(BACKOFF_MAX);
                 }
                 self.ask_unanswered(effects);
             }
@@ -337,19 +337,19 @@ impl<V: Value, R: Rules> Replica<V, R> {
     pub(crate) fn ask_unanswered(&mut self, effects: &mut Effects<V>) {
         let Some(recovering) = &mut self.recovering else { return };
         recovering.has_asked = true;
-        let (noted, told, patience) = (recovering.noted, recovering.told, recovering.patience);
+        let (noted, told, backoff) = (recovering.noted, recovering.told, recovering.backoff);
         // Where nobody answers for long, this server may have no vote any more, and who knows that has no reason to speak to it.
-        if self.lacks_an_epoch() || patience == PATIENCE_MAX {
+        if self.lacks_an_epoch() || backoff == BACKOFF_MAX {
             self.ask_for_epoch(effects);
         }
         for to in self.other_voters().without(noted).iter() {
             // At once: the record of this incarnation is as old as this disk.
-            effects.send_at_once(to, Message::Recovery(Recovery::Note(self.durable.incarnation)));
+            effects.send_at_once(to, Message::DiskLoss(DiskLoss::Note(self.durable.incarnation)));
         }
         if self.ends_round(RecoveryRound::Note, noted) {
             self.other_voters().without(told).iter().for_each(|to| self.ask_to_tell(to, effects));
         }
-        effects.arm(Timer::Retry, self.config.retry_interval.times(1 << patience), Span::ZERO);
+        effects.arm(Timer::Retry, self.config.retry_interval.times(1 << backoff), Span::ZERO);
     }
 
     fn ask_to_tell(&mut self, to: ServerId, effects: &mut Effects<V>) {
@@ -360,7 +360,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
         let first = (*asked).max(lacks);
         *asked = first;
         let incarnation = self.durable.incarnation;
-        effects.send_at_once(to, Message::Recovery(Recovery::Tell { incarnation, first })); // A question promises nothing.
+        effects.send_at_once(to, Message::DiskLoss(DiskLoss::Tell { incarnation, first })); // A question promises nothing.
     }
 
     fn finish_recovery(&mut self, effects: &mut Effects<V>) {
