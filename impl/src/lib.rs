@@ -95,7 +95,7 @@
 //!
 //! 1. `socket.rs`, `secure.rs` and `datagram/unpacker.rs` of `transport`: the client's datagram is opened and taken apart;
 //! 2. `server.rs`: `step` says what happens when, and `on_request` notes who waits;
-//! 3. `client.rs` and `leader.rs` of `spec`: the leader proposes the update to every server, itself included;
+//! 3. `replica.rs`, `client.rs` and `leader.rs` of `spec`: `step` finds the handler, and the leader proposes the update to every server, itself included;
 //! 4. `server/execute.rs`: what the handlers list is carried out;
 //! 5. `acceptor.rs` of `spec`: each server votes, and its vote is a record that must be durable before the leader hears of it;
 //! 6. `server/journal.rs`, `storage/wal.rs`, `storage/wal/segment.rs`: the record is written, and what waited for it leaves;

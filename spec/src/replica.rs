@@ -1,4 +1,4 @@
-//! One server: its state, its start, and the way from a message or timer to its handler.
+//! One server: its state, its start, and the way from an input to its handler.
 
 use alloc::collections::BTreeMap;
 
@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use crate::command::{Command, RequestId, Value};
 use crate::config::{Config, ConfigError};
 use crate::disk_loss::{Incarnation, Recovering};
-use crate::effect::{Delivery, Effect, Effects, Timer};
+use crate::effect::{Delivery, Effect, Effects, ReadId, Timer};
 use crate::election::Preparing;
 use crate::history::{History, Slot};
 use crate::leader::Leading;
@@ -21,8 +21,48 @@ use crate::repair::Repairing;
 use crate::report::Slots;
 use crate::rules::{Paxos, Promised, Rules};
 use crate::session::Sessions;
+use crate::snapshot::Snapshot;
 use crate::time::{LocalTime, Span};
 use crate::view::{SERVERS_MAX, ServerId, ServerSet, View};
+
+/// Something that happens to a server.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+pub enum Input<V> {
+    /// A message arrived. Messages that no server of this group could have meant are ignored.
+    Receive {
+        /// The sender.
+        from: ServerId,
+        /// Which of its disks the sender has: what an older incarnation said is void.
+        incarnation: Incarnation,
+        /// The message.
+        message: Message<V>,
+    },
+    /// A timer ran out.
+    Timeout(Timer),
+    /// A client of this server asks for a command. Asking again for the same one is harmless.
+    /// [`Delivery::Answer`] follows, now or later.
+    Submit(Command<V>),
+    /// A client of this server wants to read. [`Delivery::Serve`] or
+    /// [`Delivery::Refuse`] follows, now or later (4.3.2).
+    Read(ReadId),
+    /// The caller holds a snapshot durably, and the log up to it may be forgotten. If this server has applied less,
+    /// [`Delivery::Restore`] puts the snapshot in the state machine's place.
+    ///
+    /// It is one of this server's own, from [`Replica::snapshot`], now or some slots ago; or another server's,
+    /// fetched because [`Effect::Fetch`] asked for it, however long ago. It may come late or again: one
+    /// that covers no more than an earlier one changes nothing. The caller keeps the former snapshot until the
+    /// record of this one is durable, for a crash before that starts from the former one.
+    Install(Snapshot),
+    /// The leader gives way to this server, which stands for leader, or goes on standing. Safe at any time; who asks nobody
+    /// before ends the view of a leader that the others may be content with.
+    Campaign,
+    /// The server is to give its leadership up, so that another one can take it at once (4.3.2: 'unless the leaseholder
+    /// forsake its lease').
+    Resign,
+    /// From now on no lease rests on grants of these servers: their clocks are not known to keep `ε`. Theirs still
+    /// confirm the view, so where too few others are left, reads go through a quorum.
+    Doubt(ServerSet),
+}
 
 /// What a server is doing as a leader (`State`, Figure 5.1; UNSTARTED and CLOSED are both `Follower`).
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
@@ -131,6 +171,22 @@ impl<V: Value, R: Rules> Replica<V, R> {
             replica.release(replica.durable.attempted, effects);
         }
         Ok(replica)
+    }
+
+    /// Does what there is to do about an input, and lists what is left to the caller. `now` was read after the input arrived.
+    pub fn step(&mut self, input: Input<V>, now: LocalTime, effects: &mut Effects<V>) {
+        match input {
+            Input::Receive { from, incarnation, message } => {
+                self.receive_from((from, incarnation), message, now, effects);
+            }
+            Input::Timeout(timer) => self.timeout(timer, now, effects),
+            Input::Submit(command) => self.submit(command, effects),
+            Input::Read(read) => self.read(read, now, effects),
+            Input::Install(snapshot) => self.install(snapshot, now, effects),
+            Input::Campaign => self.campaign(now, effects),
+            Input::Resign => self.resign(effects),
+            Input::Doubt(servers) => self.doubt(servers, now, effects),
+        }
     }
 
     /// Receives a message, unless the incarnation that sent it is over. A later one than was known is noted first: a server that

@@ -50,7 +50,6 @@ mod summary;
 mod tests;
 #[cfg(test)]
 mod trim_tests;
-mod writer;
 
 use std::fs::File;
 use std::io;
@@ -67,7 +66,7 @@ use preallocation::Preallocated;
 use replay::Replay;
 pub use replay::{SegmentState, SegmentSummary, TornTail};
 pub use segment::LogOptions;
-use segment::{Place, Segment};
+use segment::{Place, Segment, Write, Writer};
 pub use settings::SettingsError;
 pub(crate) use settings::{check_settings, noted as noted_settings};
 use snapshot_writer::SnapshotWriter;
@@ -75,7 +74,6 @@ pub use snapshots::SnapshotSummary;
 use snapshots::{DataDir, Marks};
 use summary::Totals;
 pub(crate) use summary::stand_in;
-use writer::{Write, Writer};
 
 use spec::{Record, Slot};
 

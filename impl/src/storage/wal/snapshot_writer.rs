@@ -7,8 +7,8 @@ use std::thread::{self, JoinHandle};
 use std::{fmt, io};
 
 use super::error::LogError;
+use super::segment::Wake;
 use super::snapshots::{self, DataDir, Marks};
-use super::writer::Wake;
 use crate::storage::WrittenSnapshot;
 use crate::storage::snapshot::Content;
 
