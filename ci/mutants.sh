@@ -21,6 +21,7 @@ need prlimit util-linux
 host=$(rustc -vV | sed -n 's/^host: //p' | tr 'a-z-' 'A-Z_')
 export "CARGO_TARGET_${host}_RUNNER=prlimit --cpu=$CPU_SECONDS_MAX --as=$MEMORY_BYTES_MAX"
 export CARGO_INCREMENTAL=1         # Mutants differ by one line.
+export PROPERTY_CASES=8000
 export PROPTEST_MAX_SHRINK_ITERS=0 # That a schedule fails is enough.
 
 mutants() {

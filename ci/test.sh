@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # The tests, by the README's command.
 #
-# ci/test.sh --more: the random ones from other seeds, in numbers: schedules of the handlers (PROPERTY_SEEDS="2 3 4 5"), whole clusters under
+# ci/test.sh --more: the random ones from other seeds, in numbers: schedules of the handlers (PROPERTY_SEEDS="1 2 3 4 5"), whole clusters under
 # faults (SEEDS=1000), and walks of the model (WALKS=5000 from SEED=1), of which those with broken rules must fail. What fails names its
 # seed. And whole clusters whose servers have one thing wrong, which so many seeds must find.
 source "$(dirname "$0")/env.sh"
@@ -11,14 +11,13 @@ if [[ ${1:-} != --more ]]; then
         need_solver "$solver"
     done
     need node nodejs
-    export RUST_TEST_THREADS="${RUST_TEST_THREADS:-$((2 * $(nproc)))}" # Many wait: for a lease to end, or for a process.
     cargo test --workspace "$@"
     exit
 fi
 
-for seed in ${PROPERTY_SEEDS:-2 3 4 5}; do
+for seed in ${PROPERTY_SEEDS:-1 2 3 4 5}; do
     echo "PROPERTY_SEED=$seed"
-    PROPERTY_SEED=$seed cargo test --quiet --locked -p spec --test properties
+    PROPERTY_SEED=$seed PROPERTY_CASES=8000 cargo test --quiet --locked -p spec --test properties
 done
 SEEDS="${SEEDS:-1000}" cargo test -p leasehold --release --locked --lib --test all -- simulation:: kv::router
 

@@ -152,7 +152,8 @@ wanted() {
 names=("$@")
 
 fetch_jar
-model=$(built model)
+cargo build --quiet --release --locked -p model
+model=$(realpath "${CARGO_TARGET_DIR:-target}/release/model")
 list=$("$model" tlc --list)
 for name in "${names[@]}"; do
     jq -e --arg name "$name" 'any((.scopes + .variants)[]; .name == $name)' <<<"$list" >/dev/null ||

@@ -189,7 +189,7 @@ fn deliveries(durable: Durable<Payload>, settings: &Settings) -> Vec<Delivery<Pa
     (config.joins, config.sessions_max) = (true, usize::try_from(settings.sessions).unwrap_or(usize::MAX));
     let mut effects = Effects::new();
     let started = Replica::start(config, Paxos, durable, LocalTime(0), &mut effects);
-    debug_assert!(started.is_ok(), "{:?}", started.err());
+    assert!(started.is_ok(), "{:?}", started.err());
     let deliveries = effects.drain().filter_map(|effect| match effect {
         Effect::Deliver(delivery) => Some(delivery),
         _ => None,

@@ -64,7 +64,6 @@ fn the_update_that_breaks_the_state_machine_ends_the_node_and_is_named() {
     assert!(named.contains("the last straw") && named.contains("3"), "{said}");
 }
 
-#[cfg(debug_assertions)]
 #[test]
 fn the_record_that_breaks_an_invariant_of_the_handlers_ends_the_start_and_is_named() {
     use leasehold::storage::wal::{Identity, Log};
@@ -74,12 +73,16 @@ fn the_record_that_breaks_an_invariant_of_the_handlers_ends_the_start_and_is_nam
         let _ = Node::start(&config(Path::new(&data)), Fragile);
         return;
     }
+    let record = Record::Learnt { slot: Slot::NONE, command: spec::Command::Open { nonce: 4711 } };
+    if std::panic::catch_unwind(|| spec::Durable::default().apply(record.clone())).is_ok() {
+        return; // A release build has no such assertion.
+    }
     let data = tempfile::tempdir().unwrap();
     let config = config(data.path());
     data::init(&config).unwrap();
     let (mut log, _) = Log::open(data.path(), Identity { cluster: config.cluster, server: 0 }).unwrap();
     log.append(0, &Record::Committed(Slot::NONE));
-    log.append(0, &Record::Learnt { slot: Slot::NONE, command: spec::Command::Open { nonce: 4711 } });
+    log.append(0, &record);
     log.sync().unwrap();
     drop(log);
     let said = said_by_child(

@@ -12,7 +12,6 @@ mod faults;
 mod fences;
 mod full_disk;
 mod golden;
-mod groups;
 mod invariant;
 mod keys;
 mod members;

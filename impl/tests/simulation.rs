@@ -6,9 +6,10 @@ use std::panic::catch_unwind;
 
 use leasehold::sim::{Class, Fault, Findings, Plan};
 
-const SEEDS: u64 = 50;
+/// Enough for every kind of fault to strike. The full tier runs 1,000.
+const SEEDS: u64 = 20;
 /// How many of them are also run with several groups.
-const SEEDS_WITH_SHARDS: u64 = 10;
+const SEEDS_WITH_SHARDS: u64 = 4;
 /// How long each run lasts at least.
 const SIMULATED_MS: i64 = 60_000;
 /// How many kinds of fault strike in each run at least.
@@ -100,6 +101,7 @@ fn payments_between_groups_are_whole_whatever_faults_strike_while_keys_move() {
 #[test]
 fn a_run_follows_from_its_seed() {
     let run = |seed| Plan::of_seed(seed).run().unwrap();
-    assert_eq!(run(12), run(12), "event by event, as the trace's hash says");
-    assert_ne!(run(12).trace, run(11).trace);
+    let first = run(12);
+    assert_eq!(first, run(12), "event by event, as the trace's hash says");
+    assert_ne!(first.trace, run(11).trace);
 }

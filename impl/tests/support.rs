@@ -10,19 +10,10 @@ use std::thread::sleep;
 use std::time::{Duration, Instant};
 
 use leasehold::client::{Client, Destination, poll_status};
-use leasehold::clock::BootClock;
 use leasehold::config::NodeConfig;
-use leasehold::generation::Generation;
-use leasehold::kv::Store;
-use leasehold::payload::Payload;
-use leasehold::rng::Rng;
-use leasehold::server::{Server, Setup};
-use leasehold::spec::{Record, ServerId};
+use leasehold::data;
 use leasehold::status::Status;
-use leasehold::storage::wal::{Identity, Log};
 use leasehold::testbed::{LocalServers, free_addresses};
-use leasehold::{data, handlers};
-use leasehold_transport::{Entropy, Socket, Udp};
 
 pub(crate) const PROGRAM: &str = env!("CARGO_BIN_EXE_leasehold");
 /// Generous: a busy machine must not fail a test.
@@ -55,34 +46,6 @@ pub(crate) fn configs(data: &Path, servers: usize) -> Vec<NodeConfig> {
         config
     };
     (0..).take(servers).map(config).collect()
-}
-
-/// A server whose steps a test takes.
-pub(crate) type StepServer = Server<BootClock, Log, Udp, Store>;
-
-/// Server 0 beside these others, without groups; its configuration, and the records of its log, by group.
-pub(crate) fn step_server(
-    directory: &Path,
-    others: &[SocketAddr],
-) -> (StepServer, NodeConfig, Vec<(u16, Record<Payload>)>) {
-    let udp = Udp::bind(([127, 0, 0, 1], 0).into()).unwrap();
-    let mut config = NodeConfig::new(0, directory.into(), [&[udp.address().unwrap()], others].concat());
-    config.lease_ms = 150;
-    if !directory.join("00000001.log").exists() {
-        data::init(&config).unwrap();
-    }
-    let (log, recovery) = Log::open(directory, Identity { cluster: config.cluster, server: 0 }).unwrap();
-    let setup = Setup {
-        cluster: config.cluster,
-        server: ServerId(0),
-        generation: Generation::new(recovery.incarnation, recovery.boots),
-        log_position: recovery.position,
-        addresses: config.addresses(),
-        datagram_bytes: config.datagram_bytes(),
-        rules: handlers::rules(),
-    };
-    let socket = Socket::over(udp, setup.origin(), setup.datagram_bytes, None, Entropy::system());
-    (Server::new(setup, BootClock, log, socket, Rng::seeded(1)), config, recovery.records)
 }
 
 pub(crate) struct Cluster(LocalServers);

@@ -15,12 +15,14 @@ use spec::ServerId;
 /// disk are in flight as much as those on the network, so they are left out like those.
 type Servers = Vec<u64>;
 
-fn servers(state: &State) -> Servers {
-    let content = |node: &NodeRef| {
+fn servers<'a>(states: impl Iterator<Item = &'a State>) -> HashSet<Servers> {
+    let mut known = Vec::new();
+    let mut content = |node: &NodeRef| {
         let disk = (&node.durable, &node.unwritten, &node.snapshots, node.compactions);
-        content_hash(&(&node.replica, disk, &node.applied))
+        known.resize(known.len().max(node.0.index + 1), None);
+        *known[node.0.index].get_or_insert_with(|| content_hash(&(&node.replica, disk, &node.applied)))
     };
-    state.nodes.iter().map(content).collect()
+    states.map(|state| state.nodes.iter().map(&mut content).collect()).collect()
 }
 
 /// Every reachable state of a scope.
@@ -40,7 +42,7 @@ fn reachable(scope: &Scope, reductions: Reductions) -> (System, HashSet<State>) 
 }
 
 fn reachable_servers(scope: &Scope, reductions: Reductions) -> HashSet<Servers> {
-    reachable(scope, reductions).1.iter().map(servers).collect()
+    servers(reachable(scope, reductions).1.iter())
 }
 
 /// Small scopes of every kind.
@@ -97,11 +99,10 @@ fn what_own_messages_handled_at_once_can_reach_the_network_can_too() {
     for scope in small_scopes().into_iter().filter(|scope| !scope.flush) {
         let at_once = reachable_servers(&scope, Reductions::ON);
         let (system, states) = reachable(&scope, Reductions { own_at_once: false, ..Reductions::ON });
-        let all: HashSet<_> = states.iter().map(servers).collect();
+        let all = servers(states.iter());
         assert!(at_once.is_subset(&all), "{}: a state that the network cannot make", scope.bounds());
         // What is left out lost a message of its own, or got it late: a caller hands them back at once.
-        let settled: HashSet<_> =
-            states.iter().filter(|state| settled(&system, state)).map(servers).collect();
+        let settled = servers(states.iter().filter(|state| settled(&system, state)));
         assert!(at_once.len() < settled.len(), "{}: the reduction reduces nothing", scope.bounds());
     }
 }

@@ -76,7 +76,7 @@ fn every_kind_of_action_is_read_as_it_was_written_and_found_again() {
 
 #[test]
 fn a_saved_counterexample_fails_again_and_not_by_the_correct_rules() {
-    for variant in ["grant-forgotten", "lowest-view", "promise-before-durable"] {
+    for variant in ["grant-forgotten", "lowest-view", "accept-before-durable"] {
         let saved = counterexample(variant);
         let file = directory("again").join(saved.file_name());
         saved.write(&file).expect("it can be written");

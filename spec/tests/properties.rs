@@ -1,7 +1,7 @@
 //! What holds of the handlers in every schedule: random ones, with loss, duplication, reordering, crashes that
 //! lose a suffix of the records not yet written, and clocks that drift as far apart as the bound allows.
 //!
-//! The schedules are the same in every run. `PROPERTY_SEED=7` draws others.
+//! The schedules are the same in every run. `PROPERTY_SEED=7` draws others, and `PROPERTY_CASES=8000` as many as the full tier.
 
 #[path = "support/group.rs"]
 mod group;
@@ -32,7 +32,8 @@ fn in_every_schedule(cases: u32, length: usize, test: impl Fn(Schedule) -> Resul
 #[test]
 fn servers_agree_one_holds_the_lease_and_each_update_is_applied_at_most_once() {
     let seen = std::cell::RefCell::new(Judge::default());
-    in_every_schedule(8_000, 1_500, |mut schedule| {
+    let cases = std::env::var("PROPERTY_CASES").map_or(1_000, |cases| cases.parse().expect("it is a number"));
+    in_every_schedule(cases, 1_500, |mut schedule| {
         let mut judge = Judge::default();
         while let Some(event) = schedule.step() {
             judge.look_at(&schedule.group, &event)?;

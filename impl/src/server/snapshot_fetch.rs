@@ -260,10 +260,11 @@ mod tests {
     /// The pieces that answer an ask.
     fn pieces(body: &[u8], ask: SnapshotAsk) -> Vec<SnapshotPiece> {
         let window = ask.offset..(ask.offset + WINDOW_BYTES).min(body.len() as u64);
+        let edition = edition(body);
         let piece = |offset: u64| {
             let (at, end) = (usize::try_from(offset).unwrap(), usize::try_from(window.end).unwrap());
             let bytes = body[at..(at + 1_000).min(end)].to_vec();
-            SnapshotPiece { edition: edition(body), offset, bytes: bytes.into() }
+            SnapshotPiece { edition, offset, bytes: bytes.into() }
         };
         window.clone().step_by(1_000).map(piece).collect()
     }

@@ -387,6 +387,9 @@ fn some_ppm(rng: &mut Rng) -> i64 {
 
 /// `time · numerator / denominator`, or the nearest that there is.
 fn scaled(time: i64, numerator: i64, denominator: i64) -> i64 {
+    if let Some(product) = time.checked_mul(numerator) {
+        return product / denominator;
+    }
     let scaled = i128::from(time) * i128::from(numerator) / i128::from(denominator);
     i64::try_from(scaled).unwrap_or(if time < 0 { i64::MIN } else { i64::MAX })
 }

@@ -1,12 +1,14 @@
 //! Runs of one fault each, to see what that fault does.
 
-use spec::{Record, ServerId, Slot, View};
+use spec::{Record, ServerId, Slot, Snapshot, View};
 
 use super::fault::Fault;
 use super::world::{Machine, REST_WITHIN, World};
 use super::{Findings, Plan};
 use crate::clock::millis;
+use crate::kv::Store;
 use crate::node::GROUP;
+use crate::server::GroupError;
 use crate::trace::Memory;
 
 /// How many of the first writes, syncs and sends of a server are tried.
@@ -170,6 +172,17 @@ fn the_log_of_a_busy_group_is_trimmed_though_another_one_has_nothing_to_do() {
     world.payers.clear();
     let findings = world.run().unwrap();
     assert!(findings.acknowledged > 200 && findings.records_trimmed > 500, "{findings:?}");
+}
+
+#[test]
+fn a_lone_server_whose_log_rests_on_a_snapshot_that_is_not_here_is_refused() {
+    let mut world = World::new(Plan { servers: 1, ..calm(0).plan });
+    run_until(&mut world, 1);
+    let server = world.servers[0].process.as_mut().unwrap();
+    let config = server.replica(GROUP).unwrap().config().clone();
+    let record = Record::Snapshot(Snapshot { slot: Slot(3), ..Snapshot::default() });
+    let added = server.add_group(1, config, [record], Box::new(Store::default()));
+    assert!(matches!(added, Err(GroupError::Lost { group: 1, slot: Slot(3), .. })));
 }
 
 /// The highest view that any server has promised.

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::rc::Rc;
 
-use spec::{Config, Record, ServerId, Slot, Span};
+use spec::{Config, LocalTime, Record, ServerId, Slot, Span};
 
 use super::client::Client;
 use super::fault::Fault;
@@ -38,7 +38,7 @@ use silence::Silence;
 const CLUSTER: u64 = 7;
 /// How long a server stays down, at most.
 pub(super) const DOWN_MAX: Span = millis(2_000);
-/// How long clients go on asking when the faults are over.
+/// How long clients go on asking when the faults are over; but not longer than those lasted.
 const AFTERWARDS: Span = millis(6_000);
 /// How long it may take after that until everything is answered.
 pub(super) const REST_WITHIN: Span = millis(60_000);
@@ -52,6 +52,8 @@ pub(super) struct Machine {
     pub(super) hardware: Rc<RefCell<Hardware>>,
     /// None while it is down.
     pub(super) process: Option<SimServer>,
+    /// The process's next deadline as of its last step: to ask it at every event took much of a run's time.
+    deadline: Option<LocalTime>,
     program: Program,
     /// What its servers write down.
     pub(super) record: Memory,
@@ -124,6 +126,7 @@ impl World {
         let mut server = |rng: &mut Rng, index| Machine {
             hardware: Rc::new(RefCell::new(Hardware::new(Rng::seeded(rng.next_u64()), plan.groups()))),
             process: None,
+            deadline: None,
             program: Program::new(index, all, Rng::seeded(programs.next_u64())),
             record: Memory::new(TRACE_FILE_BYTES),
             of_founded: BTreeMap::new(),
@@ -177,7 +180,7 @@ impl World {
             self.inject();
         }
         self.heal();
-        while self.now < faults_end + AFTERWARDS.0 {
+        while self.now < faults_end + AFTERWARDS.0.min(faults_end) {
             self.advance(true, false)?;
         }
         self.payers.iter_mut().for_each(Payer::end);
@@ -355,7 +358,7 @@ impl World {
         for (group, record) in records.into_iter().filter(|(group, _)| *group >= self.plan.groups()) {
             server.of_founded.entry(group).or_default().push(record);
         }
-        server.process = Some(process);
+        (server.deadline, server.process) = (process.next_deadline(), Some(process));
         server.busy_until = self.now + server.hardware.borrow().ahead.0;
         self.trace.note(self.now, Event::Started { server: index, boots: server.boots });
         Ok(())
@@ -397,12 +400,14 @@ impl World {
             Some(Order::ChangeMembers(_)) | None => {}
         }
         let stepped = process.step();
+        server.deadline = process.next_deadline();
         let (sent, dead) = {
             let mut hardware = server.hardware.borrow_mut();
             server.busy_until = self.now + hardware.ahead.0;
             (std::mem::take(&mut hardware.sent), hardware.dead)
         };
         self.look_at_votes(index);
+        self.check_clock_alarms(index);
         let server = &mut self.servers[index];
         if !dead {
             server.program.take_answers(&mut self.judge.borrow_mut(), &mut self.findings);
@@ -501,7 +506,7 @@ impl World {
     }
 
     /// The servers that hold the lease now.
-    fn holders(&self) -> BTreeSet<usize> {
+    fn holders(&self) -> Vec<usize> {
         let holds = |(index, server): (usize, &Machine)| {
             let mut hardware = server.hardware.borrow_mut();
             (hardware.world, hardware.ahead) = (self.now, Span::ZERO);
@@ -522,7 +527,7 @@ impl World {
         let holders = self.holders();
         // One whose epoch is over may count the rest of its term, and serves nothing by it.
         let epoch = |&index: &usize| Some(self.servers[index].process.as_ref()?.replica(GROUP)?.epoch().name);
-        if holders.iter().map(epoch).collect::<BTreeSet<_>>().len() < holders.len() {
+        if holders.len() > 1 && holders.iter().map(epoch).collect::<BTreeSet<_>>().len() < holders.len() {
             let mut judge = self.judge.borrow_mut();
             let is_excused = judge.excuses_leases;
             judge.complain_unless(is_excused, || format!("the servers {holders:?} hold the lease at once"));
@@ -632,11 +637,13 @@ impl Machine {
 
     /// When it next does something of itself.
     fn next(&self) -> Option<i64> {
-        let Some(process) = &self.process else { return Some(self.starts_at) };
+        if self.process.is_none() {
+            return Some(self.starts_at);
+        }
         let hardware = self.hardware.borrow();
         let is_asked = !hardware.arrived.is_empty() || self.order.is_some();
         let waiting = is_asked.then_some(self.busy_until);
-        let timer = process.next_deadline().map(|at| hardware.world_time(at).max(self.busy_until));
+        let timer = self.deadline.map(|at| hardware.world_time(at).max(self.busy_until));
         let disk = hardware.disk_ends().map(|at| at.max(self.busy_until));
         waiting.into_iter().chain(timer).chain(disk).min()
     }

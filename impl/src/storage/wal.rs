@@ -247,7 +247,7 @@ impl Log {
     /// If the write or the sync fails, now or at any time before: what reached the disk is unknown then, and
     /// no later success would prove that it did, so the log takes nothing more. Close it and open it again.
     pub fn begin_sync(&mut self, overlaps: bool) -> Result<(), LogError> {
-        debug_assert!(!self.is_writing, "one sync at a time");
+        assert!(!self.is_writing, "one sync at a time");
         self.check_poison()?;
         if self.buffered_records == 0 {
             return Ok(());

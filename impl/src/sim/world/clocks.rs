@@ -128,17 +128,15 @@ impl World {
         }
         let excuses = |until: i64| self.plan.excuses_clocks && self.now < until;
         let (reads, leases) = (excuses(self.clocks.excused_until), excuses(self.clocks.leases_excused_until));
-        {
-            let mut judge = self.judge.borrow_mut();
-            (judge.excuses_reads, judge.excuses_leases) = (reads, leases);
-        }
-        let accused = self.servers.iter().enumerate().find_map(|(index, server)| {
-            let apart = server.process.as_ref()?.clocks_apart();
-            let wrong = &self.clocks.wrong;
-            let innocent = |&peer: &ServerId| !wrong.contains(&index) && !wrong.contains(&peer.0.into());
-            Some((index, apart.into_iter().find(innocent)?))
-        });
-        if let Some((index, peer)) = accused {
+        let mut judge = self.judge.borrow_mut();
+        (judge.excuses_reads, judge.excuses_leases) = (reads, leases);
+    }
+
+    /// A server that has taken a step accuses no clock that keeps the bound.
+    pub(in crate::sim) fn check_clock_alarms(&self, index: usize) {
+        let (Some(process), wrong) = (&self.servers[index].process, &self.clocks.wrong) else { return };
+        let innocent = |&peer: &ServerId| !wrong.contains(&index) && !wrong.contains(&peer.0.into());
+        if let Some(peer) = process.clocks_apart().into_iter().find(innocent) {
             self.judge
                 .borrow_mut()
                 .complain(|| format!("server {index} takes the clock of {peer} for wrong, which it is not"));
@@ -147,6 +145,9 @@ impl World {
 
     /// Whether a server that is up may have a lease by grants of one whose clock runs too fast for it.
     pub(in crate::sim) fn relies_on_a_wrong_clock(&self) -> bool {
+        if !self.clocks.were_wrong() {
+            return false;
+        }
         let rate = |index: usize| MILLION + self.servers[index].hardware.borrow().clock_ppm;
         (0..self.servers.len()).any(|holder| {
             let replica = self.servers[holder].process.as_ref().and_then(|process| process.replica(GROUP));

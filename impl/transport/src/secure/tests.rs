@@ -146,12 +146,14 @@ fn client(world: &World, number: u8) -> Side {
 
 /// Everything that is there for it.
 fn heard(side: &mut Side) -> Vec<(Vec<u8>, Peer)> {
-    let mut buffer = vec![0; DATAGRAM_BYTES_MAX];
-    let mut heard = Vec::new();
-    while let Some((length, _, peer)) = side.receive(&mut buffer).unwrap() {
-        heard.push((buffer[..length].to_vec(), peer));
-    }
-    heard
+    thread_local!(static BUFFER: RefCell<Vec<u8>> = RefCell::new(vec![0; DATAGRAM_BYTES_MAX]));
+    BUFFER.with_borrow_mut(|buffer| {
+        let mut heard = Vec::new();
+        while let Some((length, _, peer)) = side.receive(buffer).unwrap() {
+            heard.push((buffer[..length].to_vec(), peer));
+        }
+        heard
+    })
 }
 
 /// Sends, and lets both sides do what comes of it. What the other side heard.

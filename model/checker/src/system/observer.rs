@@ -189,7 +189,7 @@ impl Observer {
         if ghost.chosen.get(&slot) == Some(&choice) {
             return chosen; // Chosen already: one more vote says nothing new.
         }
-        debug_assert!(slot.0 > self.scope.sessions());
+        assert!(slot.0 > self.scope.sessions());
         ghost.votes.entry((slot, view, choice)).or_insert(ServerSet::EMPTY).insert(server);
         while let Some(next) = self.newly_chosen(ghost, (slot, view, choice)) {
             self.choose(ghost, next);

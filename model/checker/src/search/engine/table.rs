@@ -46,7 +46,7 @@ impl Table {
     /// # Panics
     /// If the table is full: the search must let it grow at [`Table::limit`].
     pub fn insert(&self, fingerprint: u64) -> bool {
-        debug_assert!(fingerprint != 0, "zero is a free place");
+        assert!(fingerprint != 0, "zero is a free place");
         let home = self.home(fingerprint);
         for step in 0..self.places.len() {
             let place = &self.places[(home + step) & (self.places.len() - 1)];
