@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
-# Makes the tables of docs/evidence.md anew, in about an hour and a half on two cores. As root, for the storms. A part that fails leaves its
+# Makes the tables of docs/evidence.md anew, in about an hour on two cores. As root, for the storms. A part that fails leaves its
 # tables as they were.
 #
 # ci/evidence.sh PART...: only these of
+#   traces        throughput with a trace and without, ROUNDS=30 times in turns
 #   storms        real processes under faults: 30 minutes with one group, and 15 with three
 #   simulation    SEEDS=1000 runs with one group, and as many with several
 #   detection     servers are built with each of the model's variants; one that is not found must have a reason
@@ -10,6 +11,40 @@ source "$(dirname "$0")/env.sh"
 need jq
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
+
+# throughput DIRECTORY CLIENTS LINE: the updates a second of three new servers that have this line in their configuration.
+throughput() (
+    data=$(mktemp -d -p "$1")
+    trap 'jobs -p | xargs -r kill; wait; rm -rf "$data"; sync' EXIT
+    for server in 0 1 2; do
+        printf '%s\n' "server = $server" "data = '$server'" 'insecure = true' "$3" \
+            'servers = ["127.0.0.1:7600", "127.0.0.1:7601", "127.0.0.1:7602"]' >"$data/$server.toml"
+        "$program" init --config "$data/$server.toml"
+        "$program" node --config "$data/$server.toml" &
+    done >"$data/log" 2>&1
+    "$program" bench --config "$data/0.toml" --clients "$2" --warm-up 0.3 --seconds 1.2 --json 2>>"$data/log" | jq -e .ops_per_s ||
+        fail "$(cat "$data/log")"
+    [[ -z $3 ]] || compgen -G "$data/trace/*.trace" >/dev/null || fail "no trace was written"
+)
+
+traces() {
+    local program=${CARGO_TARGET_DIR:-target}/release/leasehold lines=('' 'trace = "trace"') rates=()
+    cargo build --quiet --locked --release -p leasehold --bin leasehold --example torture # As the storms build it.
+    echo '| log and trace | clients | rounds | updates a second without | with a trace, % | quartiles |'
+    echo '| --- | ---: | ---: | ---: | ---: | ---: |'
+    for load in "64 disk $scratch" "256 disk $scratch" '256 memory /dev/shm'; do
+        read -r clients place directory <<<"$load"
+        for round in $(seq "${ROUNDS:-30}"); do
+            for turn in $((round % 2)) $((1 - round % 2)); do
+                rates[turn]=$(throughput "$directory" "$clients" "${lines[turn]}")
+            done
+            echo "[${rates[0]}, ${rates[1]}]"
+        done | jq --raw-output --slurp --arg load "$place | $clients" '
+            def at(part): sort | (.[(length - 1) * part | floor] + .[(length - 1) * part | ceil]) / 2 | round;
+            map(100 * .[1] / .[0]) as $ratios
+            | "| \($load) | \(length) | \(map(.[0]) | at(0.5)) | \($ratios | at(0.5)) | \($ratios | at(0.25)) to \($ratios | at(0.75)) |"'
+    done
+}
 
 storms() {
     ci/torture.sh --json --minutes 30 | tee "$scratch/one" >&2
@@ -36,9 +71,13 @@ detection() {
     cargo run --quiet --release --locked -p leasehold --features variants --example detection
 }
 
-(($#)) || set -- storms simulation detection
+if (($# == 0)); then
+    ci/evidence.sh traces
+    # The simulations take the CPU time that the storms leave.
+    printf '%s\n' 'ci/evidence.sh storms' 'chrt --idle 0 ci/evidence.sh simulation detection' | xargs -P 2 -L 1 env
+fi
 for part in "$@"; do
-    [[ $part =~ ^(storms|simulation|detection)$ ]] || fail "there is no part '$part': storms, simulation or detection"
+    [[ $part =~ ^(traces|storms|simulation|detection)$ ]] || fail "there is no part '$part': traces, storms, simulation or detection"
     "$part" >"$scratch/tables"
-    sed -i -e "/<!-- $part -->/,/<!-- \/$part -->/{//!d}" -e "/<!-- $part -->/r $scratch/tables" docs/evidence.md
+    flock docs sed -i -e "/<!-- $part -->/,/<!-- \/$part -->/{//!d}" -e "/<!-- $part -->/r $scratch/tables" docs/evidence.md
 done
