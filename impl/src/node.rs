@@ -302,7 +302,7 @@ impl Node {
         log.write_behind(move || woken.wake()).map_err(StartError::Thread)?;
 
         opened.torn.into_iter().for_each(|torn| notify(&Notice::TornTail(torn)));
-        opened.damaged.iter().for_each(|gap| notify(&Notice::Alarm(format!("{gap}. It stays as it is"))));
+        opened.damaged.iter().for_each(|range| notify(&Notice::Alarm(format!("{range}. It stays as it is"))));
         notify(&Notice::Started { boots: opened.boots, records: opened.records.len() });
         let server = Server::new(setup, BootClock, log, socket, Rng::from_system());
         let mut server = server.with_snapshots(config.snapshots());

@@ -109,7 +109,7 @@ impl Page {
         }
     }
 
-    /// Serves the latest report, where the configuration says, and the store of this node if it says so.
+    /// Serves the latest report at the configured address, and this node's store if that is configured, too.
     ///
     /// # Errors
     /// If the address cannot be had, or as [`Self::wanted`].

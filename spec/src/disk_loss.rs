@@ -149,7 +149,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
         self.epoch.membership.voters.without([self.config.me].into_iter().collect())
     }
 
-    pub(crate) fn on_recovery(
+    pub(crate) fn on_disk_loss(
         &mut self,
         from: ServerId,
         recovery: DiskLoss<V>,

@@ -156,7 +156,7 @@ pub enum Message<V> {
         slot: Slot,
     },
 
-    /// How a server that lost its disk takes part again.
+    /// How a server that lost its disk, or a part of it, takes part again.
     #[serde(alias = "Recovery")] // In counterexamples that were saved.
     DiskLoss(DiskLoss<V>),
 

@@ -77,7 +77,7 @@ pub enum Role<V> {
 
 /// One server's proposer, acceptor and learner (Figure 5.1).
 ///
-/// `V` is the value of an update, `R` the [rules](crate::rules). Each input is a method call with the
+/// `V` is the value of an update, `R` the [rules](crate::rules). [`Self::step`] takes each [`Input`] with the
 /// local time; what there is to do comes back as [`Effects`].
 #[derive(Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Replica<V, R = Paxos> {
@@ -220,10 +220,12 @@ impl<V: Value, R: Rules> Replica<V, R> {
         if !self.could_mean(from, led, &message) {
             return;
         }
-        // Also while it recovers: those whom it asks may have been removed, and be gone.
+        // It takes no part in an epoch before it knows all earlier slots. It asks for them also while it recovers:
+        // those whom it asks may have been removed, and be gone.
         if let Some(view) = led.filter(|view| !self.may_join(view.epoch)) {
             return self.hear_of_epoch(view, effects);
         }
+        // A server that has lost what it promised neither votes nor promises until it has recovered.
         if !self.may_hear(&message) {
             return;
         }
@@ -257,7 +259,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
             }
             Message::Release { view } => self.on_release(view, now, effects),
             Message::SnapshotOffer { slot } => self.on_snapshot_offer(from, slot, effects),
-            Message::DiskLoss(recovery) => self.on_recovery(from, recovery, now, effects),
+            Message::DiskLoss(message) => self.on_disk_loss(from, message, now, effects),
         }
     }
 
@@ -422,7 +424,18 @@ fn speaks_for<V>(message: &Message<V>) -> Option<View> {
         | Message::Committed { view, .. }
         | Message::Renew { view, .. }
         | Message::Release { view } => Some(*view),
-        _ => None,
+        // By name, so that a new message of leaders cannot miss the checks of its sender and epoch.
+        Message::Forward(_)
+        | Message::Redirect { .. }
+        | Message::Promise { .. }
+        | Message::Reject { .. }
+        | Message::Accept { .. }
+        | Message::Commit { .. }
+        | Message::CatchUp { .. }
+        | Message::Grant { .. }
+        | Message::SnapshotOffer { .. }
+        | Message::DiskLoss(_)
+        | Message::PreVote { .. } => None,
     }
 }
 

@@ -21,7 +21,7 @@ pub(super) struct Endpoint<N> {
     /// Where the servers are, as far as that is known.
     addresses: BTreeMap<ServerId, SocketAddr>,
     socket: Socket<N>,
-    /// Datagrams that were whole and authentic, but not from their server as it lives now.
+    /// Datagrams that were whole and authentic, but not from their server's current generation.
     not_its_server: u64,
     frames_dropped: u64,
     overflowed: u64,
@@ -68,7 +68,7 @@ impl<N: Network> Endpoint<N> {
         self.socket.receive(received)
     }
 
-    /// A datagram is not from its server as it lives now.
+    /// A datagram is not from its server's current generation.
     pub(super) fn drop_datagram(&mut self) {
         self.not_its_server += 1;
     }

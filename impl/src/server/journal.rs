@@ -32,7 +32,7 @@ const TRY_EVERY: Span = millis(500);
 /// A message that waits for the disk, and its group.
 pub(super) type Held = (u16, ServerId, Message<Payload>);
 
-/// The storage, what is on its way there, and what waits for that.
+/// The storage, what is on its way there, and what waits for that; and the server's trace, if it has one.
 #[derive(Debug)]
 pub(super) struct Journal<D> {
     storage: D,

@@ -1,4 +1,4 @@
-//! A server, replayed from one start on: the handlers get the inputs that they had, and what they list is held against what the server did.
+//! One run of a server, replayed: the handlers get the inputs that they had, and what they list is held against what the server did.
 //!
 //! What is listed must be done in its order, without gaps and without more, before the next input: but a message that waits for
 //! records is due as soon as those are durable, and not before, and what is delivered may take until the server has done all else.
@@ -41,7 +41,7 @@ pub(super) type Disk = BTreeMap<u16, Durable<Payload>>;
 
 /// A server from its start on, or from the beginning of a file.
 #[derive(Debug)]
-pub(super) struct Replay {
+pub(super) struct ServerRun {
     server: ServerId,
     groups: BTreeMap<u16, Group>,
     /// What is due before the next input.
@@ -63,7 +63,7 @@ pub(super) struct Replay {
     known_from: u64,
     /// Whether it began with this file, and takes its head for true.
     adopts: bool,
-    /// What the disk of the start before must hold.
+    /// What the disk must hold from the run before.
     before: Disk,
     effects: Effects<Payload>,
     pub(super) clocks: Clocks,
@@ -94,7 +94,7 @@ impl Group {
     }
 }
 
-impl Replay {
+impl ServerRun {
     /// One after which the disk must have held this.
     pub(super) fn new(server: ServerId, before: Disk) -> Self {
         Self {

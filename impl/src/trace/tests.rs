@@ -4,7 +4,7 @@ use spec::{Durable, Message, Record, View};
 
 use super::files::{FRAME_HEADER_BYTES, Frames, preamble, seal};
 use super::judge::{Clocks, Judge, Lease};
-use super::replay::{Disk, Replay};
+use super::replay::{Disk, ServerRun};
 use super::*;
 use crate::clock::millis;
 use crate::sim::tests::traces;
@@ -132,7 +132,7 @@ fn of_what_was_due_that_is_named_which_was_left_out_or_came_twice() {
     // With these of the things that were due at once, by their places, in the place of all.
     let instead = |places: &[usize]| {
         found(|file| {
-            let (mut replay, mut judge) = (Replay::new(ServerId(1), Disk::new()), Judge::default());
+            let (mut replay, mut judge) = (ServerRun::new(ServerId(1), Disk::new()), Judge::default());
             for entry in &mut file.entries {
                 match entry {
                     Entry::Did(deeds) if deeds.number == 3 => {

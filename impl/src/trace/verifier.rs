@@ -7,7 +7,7 @@ use spec::ServerId;
 
 use super::files::Frames;
 use super::judge::{Fault, Judge};
-use super::replay::{Disk, Replay, words};
+use super::replay::{Disk, ServerRun, words};
 use super::{Entry, Origin, Unreadable, Violation};
 
 /// Takes the files of traces, those of each server in the order of their names.
@@ -23,9 +23,9 @@ pub struct Verifier {
 #[derive(Debug)]
 struct Server {
     generation: u64,
-    /// The number of the next file of this start.
+    /// The number of the next file of this run.
     next: u64,
-    replay: Replay,
+    replay: ServerRun,
     /// Whether it did what it should not have. What comes after that shows nothing.
     has_failed: bool,
     /// The first and the last time of the day that it noted.
@@ -140,13 +140,13 @@ impl Verifier {
 
 impl Server {
     fn new(origin: &Origin, number: u64, disk: Disk) -> Self {
-        let replay = Replay::new(origin.server, disk);
+        let replay = ServerRun::new(origin.server, disk);
         Self { generation: origin.generation, next: number, replay, has_failed: false, walls: None }
     }
 }
 
 /// A handler's assertion is as good as any other finding.
-fn take(replay: &mut Replay, entry: Entry<'_>, judge: &mut Judge) -> Result<(), Fault> {
+fn take(replay: &mut ServerRun, entry: Entry<'_>, judge: &mut Judge) -> Result<(), Fault> {
     catch_unwind(AssertUnwindSafe(|| replay.take(entry, judge))).unwrap_or_else(|_| {
         Err(Fault {
             expected: "an input that the handlers can make something of".into(),
@@ -162,7 +162,7 @@ fn violation(
     inputs: u64,
     Fault { expected, happened }: Fault,
 ) -> Violation {
-    let Replay { given, latest, clocks, .. } = &server.replay;
+    let ServerRun { given, latest, clocks, .. } = &server.replay;
     let (input, wall) = match given {
         Some((group, input)) => (format!("group {group}: {}", words(input)), clocks.wall(*latest)),
         None => ("the start, before any input".into(), server.walls.map_or(0, |(_, last)| last)),

@@ -1,5 +1,5 @@
 //! Local transitions: one input given to one server's real handlers, and its effects carried out as a caller
-//! would. A local transition depends on that server alone, so it is computed once and remembered.
+//! would. A local transition depends on that server alone, so the layer above computes it once and remembers it.
 
 pub mod boundary;
 mod run;

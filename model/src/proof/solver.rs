@@ -107,7 +107,7 @@ impl Solver {
         Some(Self { kind, program })
     }
 
-    /// Asks one question; `finite`: of a finite instance. The solver does not outlive the budget.
+    /// Asks one question; `finite`: of a finite instance. The solver is killed when its time is up.
     pub fn ask(&self, question: &str, finite: bool, budget: Budget<'_>) -> Answer {
         self.tell(question, finite, budget).map_or_else(Answer::Unknown, |said| self.understand(&said))
     }
