@@ -56,7 +56,7 @@ version=$(sed -n 's/^rust-version = "\(.*\)"/\1/p' Cargo.toml)
 echo "spec depends on serde only, no direct dependency has two versions, and nothing needs more than Rust $version"
 
 cargo clippy --workspace --all-targets --locked -- -D warnings
-cargo clippy --package leasehold --features variants --example detection --locked -- -D warnings
+cargo clippy --workspace --features leasehold/variants --example detection --locked -- -D warnings
 RUSTDOCFLAGS="-D warnings" cargo doc --workspace --no-deps --locked
 
 # A static library that links `spec` and has a panic handler of its own. Linking std anywhere below it would be a second one, which the
