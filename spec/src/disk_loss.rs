@@ -103,25 +103,6 @@ impl<V: Value, R: Rules> Replica<V, R> {
         self.recovering.as_ref()
     }
 
-    /// Whether it has recovered what it lost, if anything.
-    pub(crate) fn takes_part(&self) -> bool {
-        let (lacks, committed) = (self.durable.lacks, self.durable.history.committed());
-        self.rules.takes_part(self.recovering.is_some()) && self.rules.has_repaired(lacks, committed)
-    }
-
-    /// Whether a server that may not vote has any use for the message: its answers, chosen values, and what it can tell
-    /// without a memory.
-    pub(crate) fn may_hear(&self, message: &Message<V>) -> bool {
-        self.takes_part()
-            || matches!(
-                message,
-                Message::DiskLoss(_)
-                    | Message::Commit { .. }
-                    | Message::CatchUp { .. }
-                    | Message::SnapshotOffer { .. }
-            )
-    }
-
     /// An epoch begins, and with it the question whether what this disk says counts. If the epoch names it, what an earlier disk
     /// of this server said does not matter there; if it names another, the server has to recover, also if it had in the epoch
     /// before.

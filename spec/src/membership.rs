@@ -18,7 +18,7 @@ use alloc::vec::Vec;
 use serde::{Deserialize, Serialize};
 
 use crate::command::{Change, Outcome, Value};
-use crate::disk_loss::{DiskLoss, Incarnation};
+use crate::disk_loss::Incarnation;
 use crate::effect::Effects;
 use crate::election::Preparing;
 use crate::history::Slot;
@@ -141,22 +141,6 @@ impl<V: Value, R: Rules> Replica<V, R> {
         let latest = voters.map(|voter| (voter, self.durable.incarnation_of(self.config.me, voter)));
         membership.incarnations = latest.filter(|&(_, incarnation)| incarnation > 0).collect();
         membership
-    }
-
-    /// Whether that server could have meant the message, which speaks for the leader of `led` if for any. It is that leader, and
-    /// no epoch is led by a server that has no vote there. Whoever lacks what was chosen is told, also one that has no vote any more.
-    pub(crate) fn could_mean(&self, from: ServerId, led: Option<View>, message: &Message<V>) -> bool {
-        let votes = self.epoch.membership.voters.contains(from);
-        match led {
-            Some(view) => view.leader == from && (votes || view.epoch != self.epoch.name),
-            None => {
-                votes || !matches!(message, Message::DiskLoss(it) if !matches!(it, DiskLoss::Lack { .. }))
-            }
-        }
-    }
-
-    pub(crate) fn may_join(&self, epoch: Slot) -> bool {
-        self.rules.may_join(epoch, self.durable.history.committed())
     }
 
     /// Ends the epoch, unless another change was quicker.
@@ -311,6 +295,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
 mod tests {
     use super::*;
     use crate::command::{Command, RequestId};
+    use crate::disk_loss::DiskLoss;
     use crate::effect::{Delivery, Effect, Timer};
     use crate::record::Record;
     use crate::testing::{

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::command::{Command, RequestId, Value};
 use crate::config::{Config, ConfigError};
-use crate::disk_loss::{Incarnation, Recovering};
+use crate::disk_loss::{DiskLoss, Incarnation, Recovering};
 use crate::effect::{Delivery, Effect, Effects, ReadId, Timer};
 use crate::election::Preparing;
 use crate::history::{History, Slot};
@@ -222,11 +222,11 @@ impl<V: Value, R: Rules> Replica<V, R> {
         }
         // It takes no part in an epoch before it knows all earlier slots. It asks for them also while it recovers:
         // those whom it asks may have been removed, and be gone.
-        if let Some(view) = led.filter(|view| !self.may_join(view.epoch)) {
+        if let Some(view) = led.filter(|view| !self.rules.may_join(view.epoch, self.history().committed())) {
             return self.hear_of_epoch(view, effects);
         }
         // A server that has lost what it promised neither votes nor promises until it has recovered.
-        if !self.may_hear(&message) {
+        if !self.takes_part() && !needs_no_memory(&message) {
             return;
         }
         match message {
@@ -261,6 +261,24 @@ impl<V: Value, R: Rules> Replica<V, R> {
             Message::SnapshotOffer { slot } => self.on_snapshot_offer(from, slot, effects),
             Message::DiskLoss(message) => self.on_disk_loss(from, message, now, effects),
         }
+    }
+
+    /// Whether `from` could have meant the message, which speaks for the leader of `led` if for any. Only that leader may send it,
+    /// and only voters lead. Only voters take part in a recovery, but any server may ask for chosen values that it lacks.
+    fn could_mean(&self, from: ServerId, led: Option<View>, message: &Message<V>) -> bool {
+        let votes = self.epoch.membership.voters.contains(from);
+        match led {
+            Some(view) => view.leader == from && (votes || view.epoch != self.epoch.name),
+            None => {
+                votes || !matches!(message, Message::DiskLoss(it) if !matches!(it, DiskLoss::Lack { .. }))
+            }
+        }
+    }
+
+    /// Whether it has recovered what it lost, if anything.
+    pub(crate) fn takes_part(&self) -> bool {
+        let (lacks, committed) = (self.durable.lacks, self.durable.history.committed());
+        self.rules.takes_part(self.recovering.is_some()) && self.rules.has_repaired(lacks, committed)
     }
 
     pub(crate) fn timeout(&mut self, timer: Timer, now: LocalTime, effects: &mut Effects<V>) {
@@ -413,6 +431,17 @@ impl<V, R> Replica<V, R> {
         self.recovering.iter_mut().flat_map(|recovering| &mut recovering.until).for_each(&mut change);
         self.grant.iter_mut().for_each(|grant| change(&mut grant.until));
     }
+}
+
+/// Whether a server may handle the message though it has forgotten its promises: recovery itself, and chosen values.
+fn needs_no_memory<V>(message: &Message<V>) -> bool {
+    matches!(
+        message,
+        Message::DiskLoss(_)
+            | Message::Commit { .. }
+            | Message::CatchUp { .. }
+            | Message::SnapshotOffer { .. }
+    )
 }
 
 /// The view of whose leader a message is.
