@@ -44,7 +44,7 @@ impl Rng {
     }
 
     /// A part of `span`, from nothing up to almost all of it.
-    pub fn part_of(&mut self, span: Span) -> Span {
+    pub fn up_to(&mut self, span: Span) -> Span {
         let part = self.below(u64::try_from(span.0).unwrap_or(0));
         Span(i64::try_from(part).unwrap_or(0))
     }
@@ -62,6 +62,6 @@ mod tests {
             assert_eq!(number, other.below(limit));
             assert!(number < limit.max(1));
         }
-        assert_eq!(one.part_of(Span::ZERO), Span::ZERO);
+        assert_eq!(one.up_to(Span::ZERO), Span::ZERO);
     }
 }

@@ -43,7 +43,7 @@ use crate::payload::Payload;
 use crate::rng::Rng;
 use crate::settings::Settings;
 use crate::state_machine::{NotASnapshot, StateMachine};
-use crate::status::{Counters, Recovery, Standing, Status};
+use crate::status::{Counters, RecoveryProgress, Standing, Status};
 use crate::storage::checkpoint::{self, Start};
 use crate::storage::{Storage, WrittenSnapshot};
 use crate::telemetry::{Event, Events, Heartbeat, Histogram, Report, Telemetry, verdict};
@@ -1130,8 +1130,8 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
     }
 
     /// How far the recovery is of the first group that may not vote; none if all may.
-    fn recovery(&self) -> Option<Recovery> {
-        self.groups.values().find_map(|group| Recovery::of(&group.replica))
+    fn recovery(&self) -> Option<RecoveryProgress> {
+        self.groups.values().find_map(|group| RecoveryProgress::of(&group.replica))
     }
 
     /// How this server is, what it has counted, and what it knows of the others; none if it has no group.

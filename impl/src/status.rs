@@ -23,7 +23,7 @@ pub struct Status {
     /// What it is doing as a leader.
     pub role: Standing,
     /// How far its recovery is, if it lost its disk and may not vote.
-    pub recovery: Option<Recovery>,
+    pub recovery: Option<RecoveryProgress>,
     /// The view that it has promised.
     pub view: View,
     /// The last slot that it knows to be chosen, with all below it.
@@ -168,14 +168,14 @@ impl std::fmt::Display for Standing {
 
 /// How far the recovery of a server is that lost its disk.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub struct Recovery {
+pub struct RecoveryProgress {
     /// What it is waiting for.
     pub stage: Stage,
     /// The servers that have not answered in this stage.
     pub waits_for: Vec<ServerId>,
 }
 
-impl Recovery {
+impl RecoveryProgress {
     /// How far a replica's recovery is; none if it may vote.
     pub(crate) fn of(replica: &Replica) -> Option<Self> {
         let Recovering { noted, told, until, .. } = replica.recovering()?;
@@ -205,7 +205,7 @@ pub enum Stage {
     Waiting,
 }
 
-impl std::fmt::Display for Recovery {
+impl std::fmt::Display for RecoveryProgress {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let servers: Vec<_> = self.waits_for.iter().map(ServerId::to_string).collect();
         let servers =

@@ -22,7 +22,7 @@ impl Timers {
         rng: &mut Rng,
     ) -> LocalTime {
         let runs = self.0[index(timer)].filter(|_| timer == Timer::CatchUp);
-        let due = runs.unwrap_or_else(|| now + after + rng.part_of(spread));
+        let due = runs.unwrap_or_else(|| now + after + rng.up_to(spread));
         self.0[index(timer)] = Some(due);
         due
     }

@@ -165,7 +165,7 @@ fn damage_is_named_with_what_it_takes_away_and_what_to_do() {
     assert_eq!((&gap["file"], &gap["offset"]), (&json!(second.display().to_string()), &json!(64)));
     assert_eq!((&gap["kind"], &gap["records_lost"]), (&json!("before-later-segment"), &json!(1)));
     assert_eq!(gap["lacks"][0], json!({"group": 0, "up_to_slot": gap["record"].as_u64().unwrap() - 3}));
-    assert_eq!(found["groups"][0]["promised"], "3.1", "a sum behind the damage says so");
+    assert_eq!(found["groups"][0]["promised"], "3.1", "a summary behind the damage says so");
     let states: Vec<_> =
         found["segments"].as_array().unwrap().iter().map(|segment| segment["state"].clone()).collect();
     assert!(states.iter().enumerate().all(|(at, state)| *state == if at == 1 { "damaged" } else { "whole" }));
@@ -194,7 +194,7 @@ fn damage_that_nothing_whole_follows_is_refused_and_recover_is_named() {
 }
 
 #[test]
-fn a_damaged_sum_or_header_loses_nothing() {
+fn a_damaged_summary_or_header_loses_nothing() {
     let dir = directory();
     let before = object(dir.path(), &[]).1;
     for offset in [20, 64 + 40] {

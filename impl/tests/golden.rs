@@ -14,7 +14,7 @@ use leasehold::kv::{
 };
 use leasehold::members::{Contact, Contacts, Members};
 use leasehold::payload::Payload;
-use leasehold::status::{Counters, Recovery, Stage, Standing, Status};
+use leasehold::status::{Counters, RecoveryProgress, Stage, Standing, Status};
 use leasehold::storage::wal::{Identity, Log, LogOptions};
 use leasehold::telemetry::{Echo, Heartbeat};
 use leasehold::wire::{
@@ -206,7 +206,7 @@ fn status() -> Status {
         incarnation: 300,
         boots: 5,
         role: Standing::Leading,
-        recovery: Some(Recovery { stage: Stage::Telling, waits_for: vec![ServerId(1)] }),
+        recovery: Some(RecoveryProgress { stage: Stage::Telling, waits_for: vec![ServerId(1)] }),
         view: VIEW,
         committed: Slot(9),
         applied: Slot(8),
@@ -672,7 +672,7 @@ fn seeds() -> Vec<(&'static str, String, Vec<u8>)> {
         if let Some((260, body)) = unpacker.receive(datagram).unwrap().messages().next()
             && !name.starts_with("piece")
         {
-            seeds.push(("between", (*name).into(), body.to_vec()));
+            seeds.push(("peer_message", (*name).into(), body.to_vec()));
         }
     }
     let pieces = datagrams.iter().filter(|(name, _)| name.starts_with("piece"));

@@ -148,7 +148,7 @@ fn a_promise_that_was_flipped_is_still_known_and_kept() {
         (durable.promised, durable.attempted, durable.grant_term)
     };
     let before = promised(&cluster);
-    // The header, the sum of the first start, and in the first frame of records its first record.
+    // The header, the summary of the first start, and in the first frame of records its first record.
     let bytes = fs::read(&path).unwrap();
     let first = (128..bytes.len()).step_by(32).find(|&at| bytes[at..at + 4] == [0xA3, 0xF2, 1, 0]).unwrap();
     flip_at(&path, first as u64 + 33);

@@ -229,7 +229,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
             Command::Change(change) => self.apply_change(slot, &change, effects),
         };
         if let (Role::Leading(leading), Some(request)) = (&mut self.role, &request) {
-            leading.in_hand.remove(request);
+            leading.requests.remove(request);
         }
         if let Some(request) = request.filter(|request| self.waiting.remove(request).is_some()) {
             effects.answer(request, outcome);

@@ -326,7 +326,7 @@ impl World {
                     }
                 }
                 Effect::Arm { timer, after, spread } => {
-                    let after = after.0 + self.rng.part_of(spread).0;
+                    let after = after.0 + self.rng.up_to(spread).0;
                     let (at, number) = (until + u64::try_from(after).unwrap_or(0), self.scheduled);
                     self.servers[server].timers.insert(timer, number);
                     self.schedule(at, Event::Timeout { server, timer, number });

@@ -197,7 +197,7 @@ impl Client {
             if let Some(ended) = self.session.on_response(response, LocalTime(now)) {
                 self.on_ended(&ended, judge, findings);
                 let thinks = if self.pace == Pace::Usual { self.thinks } else { HURRY_THINKS };
-                self.rest_until = now + self.rng.part_of(thinks).0;
+                self.rest_until = now + self.rng.up_to(thinks).0;
             }
         }
     }

@@ -69,7 +69,7 @@ impl World {
         if duel.until <= self.now || self.highest_view() > duel.last_view {
             return self.end_duel();
         }
-        duel.next = self.now + 1 + self.rng.part_of(duel.gap).0;
+        duel.next = self.now + 1 + self.rng.up_to(duel.gap).0;
         let index = self.any(self.servers.len());
         if duel.death.take_if(|at| *at <= self.now).is_some() {
             let down = if self.rng.percent(50) { SOON } else { self.plan.faults_last };

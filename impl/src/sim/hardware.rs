@@ -347,7 +347,7 @@ impl Hardware {
     /// Whether the card takes nothing at the moment.
     fn refuses_to_send(&mut self, at: i64) -> bool {
         if self.troubled && self.rng.below(CLOGGED_ONCE_IN) == 0 {
-            self.clogged_until = at + self.rng.part_of(CLOGGED_MAX).0;
+            self.clogged_until = at + self.rng.up_to(CLOGGED_MAX).0;
         }
         let refuses = self.troubled && at < self.clogged_until;
         if refuses {
@@ -369,7 +369,7 @@ impl Hardware {
         }
         if self.troubled && self.rng.below(20_000) == 0 {
             self.faults.count(Fault::Pause);
-            self.ahead = Span(self.ahead.0 + self.rng.part_of(PAUSE_MAX).0);
+            self.ahead = Span(self.ahead.0 + self.rng.up_to(PAUSE_MAX).0);
         }
         true
     }
@@ -447,7 +447,7 @@ impl Storage for SimDisk {
             return Err(StorageError::Full("the simulated disk is full".into()));
         }
         let longest = hardware.longest_sync();
-        let took = hardware.rng.part_of(longest);
+        let took = hardware.rng.up_to(longest);
         let mut ends = (hardware.world + hardware.ahead.0 + took.0).max(hardware.hangs_until);
         if hardware.rng.percent(50) && hardware.world >= hardware.hangs_until {
             hardware.ahead = Span(hardware.ahead.0 + took.0);
@@ -488,7 +488,7 @@ impl Storage for SimDisk {
         if hardware.spend_power() {
             let longest =
                 if hardware.troubled && hardware.rng.percent(10) { STALL_MAX } else { SNAPSHOT_TIME_MAX };
-            let (now, takes) = (hardware.world + hardware.ahead.0, hardware.rng.part_of(longest));
+            let (now, takes) = (hardware.world + hardware.ahead.0, hardware.rng.up_to(longest));
             hardware.snapshots.begin(group, content, now, takes);
         }
     }

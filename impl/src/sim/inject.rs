@@ -91,7 +91,7 @@ impl World {
         if self.now < self.next_fault {
             return;
         }
-        self.next_fault = self.now + self.rng.part_of(self.plan.fault_every.times(2)).0;
+        self.next_fault = self.now + self.rng.up_to(self.plan.fault_every.times(2)).0;
         let server = self.any(self.servers.len());
         let which = self.any(self.plan.strikes.len());
         let fault = self.plan.strikes[which];
@@ -118,7 +118,7 @@ impl World {
     }
 
     pub(super) fn lasting(&mut self, longest: Span) -> i64 {
-        self.now + self.rng.part_of(longest).0
+        self.now + self.rng.up_to(longest).0
     }
 
     pub(super) fn end(&mut self, index: usize, fault: Fault, down: Span) {
@@ -251,7 +251,7 @@ impl World {
                 self.links.cut((other, one), until, fault);
             }
             Fault::Flapping => {
-                let period = self.rng.part_of(FLAP_MAX);
+                let period = self.rng.up_to(FLAP_MAX);
                 self.links.flap((one, other), until, period);
                 self.links.flap((other, one), until, period);
             }
@@ -268,10 +268,10 @@ impl World {
         let (mut from, mut until) = (self.now, until);
         while !links.is_empty() && self.rng.percent(80) {
             let link = links.swap_remove(self.any(links.len()));
-            let gap = self.rng.part_of(RELEASE_GAP).0;
+            let gap = self.rng.up_to(RELEASE_GAP).0;
             self.links.clog(link, from, until.max(from));
             from += gap;
-            until += self.rng.part_of(RELEASE_GAP).0;
+            until += self.rng.up_to(RELEASE_GAP).0;
         }
     }
 }

@@ -169,7 +169,7 @@ impl Links {
 
     fn arrive(&mut self, at: i64, longest: Span, flight: Flight) {
         self.flown += 1;
-        self.flying.insert((at + self.rng.part_of(longest).0, self.flown), flight);
+        self.flying.insert((at + self.rng.up_to(longest).0, self.flown), flight);
     }
 
     /// What clogged links have held back until `now` arrives.

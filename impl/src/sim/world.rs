@@ -148,7 +148,7 @@ impl World {
             Payer::new(index, &plan, CLUSTER, &addresses, credentials, payment_counts.clone())
         };
         let payers = (0..if plan.shards > 0 { PAYERS } else { 0 }).map(payer).collect();
-        let next_fault = rng.part_of(plan.fault_every).0;
+        let next_fault = rng.up_to(plan.fault_every).0;
         Self {
             links: Links::new(&plan, Rng::seeded(rng.next_u64())),
             trace: Trace::default(),
@@ -446,7 +446,7 @@ impl World {
         }
         (server.process, server.order) = (None, None);
         server.program.end();
-        server.starts_at = self.now + self.rng.part_of(down).0;
+        server.starts_at = self.now + self.rng.up_to(down).0;
     }
 
     /// Whether the disks of all other servers hold everything that they should: what is damaged at two servers at once,

@@ -6,9 +6,9 @@
 //! Each checksum covers the cluster, the server, the segment and the offset, and each
 //! frame names the one before it, so a block that is stale, misplaced or somebody else's is damage too.
 //!
-//! Behind every frame of records stands a *sum* of all of them so far: views, terms, and the highest slot. Where the log
-//! is damaged, the next sum says what a server must not forget, and what it has to learn again from others before it
-//! may vote. Damage that no sum follows is refused, and nothing is changed.
+//! Behind every frame of records stands a *summary* of all of them so far: views, terms, and the highest slot. Where the log
+//! is damaged, the next summary says what a server must not forget, and what it has to learn again from others before it
+//! may vote. Damage that no summary follows is refused, and nothing is changed.
 //!
 //! Beside the log stand the [snapshots](crate::storage::snapshot) of each group. What comes before the second newest is removed
 //! in whole segments. Threads may work for a log while its owner goes on: one syncs records, one makes the next segment, and
@@ -337,24 +337,24 @@ impl Log {
         self.frame.len().saturating_sub(FRAME_HEADER_BYTES)
     }
 
-    /// Makes the buffered records durable, if there are any, and the sum of everything.
+    /// Makes the buffered records durable, if there are any, and the summary of everything.
     fn write_boot(&mut self, boots: u64) -> Result<(), LogError> {
         let place = self.prepare_write(boots)?;
         self.write(place)
     }
 
-    /// Makes frames of the buffered records, if there are any, and of the sum of everything. Until they are written the log
+    /// Makes frames of the buffered records, if there are any, and of the summary of everything. Until they are written the log
     /// takes nothing more. Returns where they go.
     fn prepare_write(&mut self, boots: u64) -> Result<Place, LogError> {
         let buffered = self.frame.len();
-        let (records, sum) = self.close_write(boots);
+        let (records, summary) = self.close_write(boots);
         if let Err(error) = self.make_room() {
             self.is_poisoned = !matches!(error, LogError::NoRoom { .. });
             self.frame.truncate(buffered);
             return Err(error);
         }
         self.is_poisoned = true; // until it has gone well
-        self.seal_write(records, sum);
+        self.seal_write(records, summary);
         self.position.boots = boots;
         let place = self.segment.place(self.frame.len());
         if self.writer.is_some() && self.segment.is_half_full(&self.options) {
@@ -371,13 +371,13 @@ impl Log {
         Ok(())
     }
 
-    /// Pads the records' frame, if there are any, and puts the sum behind it. Returns the lengths of the two bodies.
+    /// Pads the records' frame, if there are any, and puts the summary behind it. Returns the lengths of the two bodies.
     fn close_write(&mut self, boots: u64) -> (Option<u32>, u32) {
         let records = (self.buffered_records > 0).then(|| format::pad(&mut self.frame, 0));
         if records.is_none() {
             self.frame.clear();
         }
-        (records, self.totals.sum(boots, self.incarnation).write(&mut self.frame))
+        (records, self.totals.summary(boots, self.incarnation).write(&mut self.frame))
     }
 
     /// Goes on to the next segment if this one is full, and sees to it that the write does not make the file longer.
@@ -398,7 +398,7 @@ impl Log {
     }
 
     /// Writes the headers of the write's frames.
-    fn seal_write(&mut self, records: Option<u32>, sum: u32) {
+    fn seal_write(&mut self, records: Option<u32>, summary: u32) {
         let Segment { offset, seed, .. } = self.segment;
         let mut rest = &mut self.frame[..];
         let mut back = 0;
@@ -410,7 +410,7 @@ impl Log {
             self.position.records += mem::take(&mut self.buffered_records);
         }
         let label =
-            Label { kind: FrameKind::Summary, body_bytes: sum, back, offset: offset + back as u64, seed };
+            Label { kind: FrameKind::Summary, body_bytes: summary, back, offset: offset + back as u64, seed };
         self.position.previous = format::seal(rest, &label, self.position);
     }
 }

@@ -9,7 +9,7 @@ use spec::{LocalTime, SERVERS_MAX, ServerId, ServerSet, Slot, Span, View};
 
 use super::drops::Reason;
 use crate::clock::{Pace, to_millis};
-use crate::status::{Health, Recovery, Stage, Standing, Verdict};
+use crate::status::{Health, RecoveryProgress, Stage, Standing, Verdict};
 
 /// Events that are kept; older ones make room.
 pub const EVENTS_MAX: usize = 1024;
@@ -207,7 +207,11 @@ impl fmt::Display for Event {
             Self::DiskHasRoom => write!(f, "the disk has room again"),
             Self::Recovering { stage, waits_for } => {
                 let waits_for = (0..SERVERS_MAX).map(ServerId).filter(|&server| waits_for.contains(server));
-                write!(f, "recovering: {}", Recovery { stage: *stage, waits_for: waits_for.collect() })
+                write!(
+                    f,
+                    "recovering: {}",
+                    RecoveryProgress { stage: *stage, waits_for: waits_for.collect() }
+                )
             }
             Self::Recovered => f.write_str("recovered: votes again"),
             Self::Removed => {

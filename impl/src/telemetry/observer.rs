@@ -11,7 +11,7 @@ use super::histogram::Histogram;
 use super::history::{Done, History, Work};
 use crate::clock::millis;
 use crate::handlers::Replica;
-use crate::status::{Health, Recovery, Standing, Verdict};
+use crate::status::{Health, RecoveryProgress, Standing, Verdict};
 
 /// A sync that takes longer is slow.
 const SLOW_SYNC: Span = millis(100);
@@ -37,7 +37,7 @@ pub(crate) struct Telemetry {
     syncs: Histogram,
     standing: Option<Standing>,
     view: View,
-    recovery: Option<Recovery>,
+    recovery: Option<RecoveryProgress>,
     /// The end of the lease that it holds, and its view.
     lease: Option<(View, LocalTime)>,
     /// Since when it has lagged, and whether that was told.
@@ -151,12 +151,12 @@ impl Telemetry {
         self.note(Event::Role { standing, view }, now);
     }
 
-    pub(crate) fn note_recovery(&mut self, recovery: Option<Recovery>, now: LocalTime) {
+    pub(crate) fn note_recovery(&mut self, recovery: Option<RecoveryProgress>, now: LocalTime) {
         if self.recovery == recovery {
             return;
         }
         let what = match &recovery {
-            Some(Recovery { stage, waits_for }) => {
+            Some(RecoveryProgress { stage, waits_for }) => {
                 Event::Recovering { stage: *stage, waits_for: waits_for.iter().copied().collect() }
             }
             None => Event::Recovered,

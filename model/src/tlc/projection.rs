@@ -169,7 +169,7 @@ impl Projection {
                     "proposals",
                     Value::function(leading.proposals.iter().map(|(&at, it)| (slot(at), self.proposal(it)))),
                 ),
-                ("inHand", Value::set(leading.in_hand.iter().copied().map(requested))),
+                ("requests", Value::set(leading.requests.iter().copied().map(requested))),
                 (
                     "rounds",
                     Value::sequence(leading.lease.rounds.iter().map(|round| {

@@ -61,7 +61,7 @@ impl World {
         }
         let until = self.lasting(WRONG_MAX);
         let excess = i64::try_from(self.rng.below(500_000)).unwrap_or(0) + 2 * i64::from(DRIFT_PPM);
-        let (slower, jump) = (self.rng.percent(50), self.rng.part_of(JUMP_MAX));
+        let (slower, jump) = (self.rng.percent(50), self.rng.up_to(JUMP_MAX));
         match fault {
             Fault::Jump => self.jump_clock(index, if slower { Span(-jump.0) } else { jump }),
             Fault::StandStill => self.set_clock_rate(index, STAND_STILL_PPM),

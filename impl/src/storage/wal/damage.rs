@@ -1,8 +1,8 @@
 //! Where a log is not what was written, and finding the way back to what is.
 //!
 //! Behind a damaged stretch the frames are found again by their checksums, which cover the cluster, the server, the
-//! segment and the offset. The first ones that a sum follows, without a break, are where the log goes on: the
-//! sum stands for everything that the stretch held, except for values.
+//! segment and the offset. The first ones that a summary follows, without a break, are where the log goes on: the
+//! summary stands for everything that the stretch held, except for values.
 
 use std::fmt;
 use std::path::PathBuf;
@@ -83,14 +83,14 @@ impl DamageStart {
         LogError::Damaged { path, offset, record, damage }
     }
 
-    /// What is whole goes on here, after so many records; `sum` stands for what is lost.
+    /// What is whole goes on here, after so many records; `summary` stands for what is lost.
     pub(super) fn up_to(
         self,
         (end_path, end_offset): (PathBuf, u64),
         records: u64,
-        sum: Option<&Summary>,
+        summary: Option<&Summary>,
     ) -> DamagedRange {
-        let groups = sum.map_or(&[][..], |sum| &sum.groups);
+        let groups = summary.map_or(&[][..], |summary| &summary.groups);
         DamagedRange {
             path: self.path,
             offset: self.offset,
@@ -109,10 +109,10 @@ pub(super) struct ResyncPoint {
     pub(super) offset: usize,
     pub(super) first: FrameHeader,
     /// What everything up to the end of its first write amounts to.
-    pub(super) sum: Summary,
+    pub(super) summary: Summary,
 }
 
-/// The first place from `offset` on where whole frames follow each other up to a sum, and that comes after `position`.
+/// The first place from `offset` on where whole frames follow each other up to a summary, and that comes after `position`.
 /// `seed` is the segment's.
 ///
 /// A stale block is passed over: it was written before the directory was opened again, or whole frames stand behind
@@ -125,21 +125,22 @@ pub(super) fn resync_point(
 ) -> Option<ResyncPoint> {
     (offset..segment.len()).step_by(FRAME_HEADER_BYTES).find_map(|offset| {
         let first = whole_frame(segment, offset, seed).filter(|frame| frame.records >= position.records)?;
-        let sum = first_sum(segment, offset, first, seed).filter(|sum| sum.boots >= position.boots)?;
-        Some(ResyncPoint { offset, first, sum })
+        let summary =
+            first_summary(segment, offset, first, seed).filter(|summary| summary.boots >= position.boots)?;
+        Some(ResyncPoint { offset, first, summary })
     })
 }
 
-/// The first sum in the chain of frames that begins at `offset`, if nothing contradicts the chain.
-fn first_sum(segment: &[u8], offset: usize, first: FrameHeader, seed: u32) -> Option<Summary> {
-    let (mut sum, mut end) = (None, offset);
+/// The first summary in the chain of frames that begins at `offset`, if nothing contradicts the chain.
+fn first_summary(segment: &[u8], offset: usize, first: FrameHeader, seed: u32) -> Option<Summary> {
+    let (mut summary, mut end) = (None, offset);
     for (offset, header) in chain(segment, offset, first, seed) {
-        if header.kind == FrameKind::Summary && sum.is_none() {
-            sum = Some(Summary::decode(body_of(segment, offset, &header)?)?);
+        if header.kind == FrameKind::Summary && summary.is_none() {
+            summary = Some(Summary::decode(body_of(segment, offset, &header)?)?);
         }
         end = offset + header.frame_bytes();
     }
-    sum.filter(|_| whole_frame(segment, end, seed).is_none())
+    summary.filter(|_| whole_frame(segment, end, seed).is_none())
 }
 
 /// Where the chain of frames that begins at `offset` ends.

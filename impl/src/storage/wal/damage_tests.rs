@@ -76,8 +76,8 @@ fn whichever_byte_is_flipped_the_log_says_exactly_what_it_lacks_or_is_refused() 
             }
             file.write_all_at(&bytes[at..=at], at as u64).unwrap();
         }
-        let sums = 4 * 64 + SEGMENT_HEADER_BYTES;
-        assert!(harmless > 2 * sums && refused == 4 * 3, "{harmless} harmless, {refused} refused");
+        let summaries = 4 * 64 + SEGMENT_HEADER_BYTES;
+        assert!(harmless > 2 * summaries && refused == 4 * 3, "{harmless} harmless, {refused} refused");
         assert_eq!(replay::replay(dir.path(), IDENTITY).unwrap().damaged, []);
     }
 }

@@ -9,7 +9,7 @@
 
 use crate::storage::identity::Identity;
 
-/// The version of everything in this file. A program reads its own and refuses others. Version 1 had no sums.
+/// The version of everything in this file. A program reads its own and refuses others. Version 1 had no summaries.
 pub(super) const VERSION: u32 = 2;
 
 /// Opens every segment.

@@ -2,7 +2,7 @@
 //!
 //! A write begins only after the one before it was synced. So a bad frame is:
 //!
-//! - **damage**, if anything whole comes after it, the sum of its own write apart, for then it was durable once;
+//! - **damage**, if anything whole comes after it, the summary of its own write apart, for then it was durable once;
 //! - **torn**, if it is of the last write and visibly unfinished: the file ends within it, or a sector of it still
 //!   holds the zeros of space never written. The sync never returned, so nobody was told of its records;
 //! - **damage** otherwise: all of it was written, so its records may have been acknowledged, and a server
@@ -81,7 +81,7 @@ pub(super) struct Replay {
     pub(super) records: Vec<(u16, Record<Payload>)>,
     /// What was read of each segment.
     pub(super) segments: Vec<SegmentSummary>,
-    /// Which of the server's disks it is on, as the first segment says, and the sums.
+    /// Which of the server's disks it is on, as the first segment says, and the summaries.
     pub(super) incarnation: u64,
     /// How far the log has come.
     pub(super) position: Position,
@@ -94,7 +94,7 @@ pub(super) struct Replay {
     /// The last thing written before `end`, a write or the header: the only one that may not be on the disk
     /// yet.
     pub(super) last_write: Vec<u8>,
-    /// The length of the frame of records whose sum comes next; 0 if none does.
+    /// The length of the frame of records whose summary comes next; 0 if none does.
     unsummed: usize,
     /// What comes after `end` and must go.
     pub(super) torn: Option<TornTail>,
@@ -104,9 +104,9 @@ pub(super) struct Replay {
     pub(super) damaged: Vec<DamagedRange>,
     /// Damage behind which nothing whole was found so far.
     lost: Option<DamageStart>,
-    /// The first sum, and whether it stands for what came before it.
-    first_sum: Option<Summary>,
-    begins_with_sum: bool,
+    /// The first summary, and whether it stands for what came before it.
+    first_summary: Option<Summary>,
+    begins_with_summary: bool,
 }
 
 /// Reads the whole log of `identity` in `dir`.
@@ -147,27 +147,27 @@ impl Replay {
     }
 
     /// Only what a snapshot stands for is ever removed. Where no snapshot explains that the log does not begin with the
-    /// first segment, the first sum does.
+    /// first segment, the first summary does.
     fn explain_beginning(&mut self, dir: &Path, first: u64) -> Result<(), LogError> {
-        if first <= 1 || self.begins_with_sum || (self.marks.are_complete() && !self.records.is_empty()) {
+        if first <= 1 || self.begins_with_summary || (self.marks.are_complete() && !self.records.is_empty()) {
             return Ok(());
         }
         let (path, damage) = (path_of(dir, first - 1), Damage::SegmentMissing);
         let lost = DamageStart { path, offset: 0, record: 1, damage };
-        let Some(sum) = self.first_sum.take() else { return Err(lost.refusal()) };
+        let Some(summary) = self.first_summary.take() else { return Err(lost.refusal()) };
         let start = self.segments.first().map_or(0, |segment| segment.start);
-        self.damaged.insert(0, lost.up_to((path_of(dir, first), 0), start, Some(&sum)));
+        self.damaged.insert(0, lost.up_to((path_of(dir, first), 0), start, Some(&summary)));
         let later = std::mem::take(&mut self.records);
-        self.add_lost(&sum);
+        self.add_lost(&summary);
         self.records.extend(later);
         Ok(())
     }
 
     /// Adds what stands for the records that are lost.
-    fn add_lost(&mut self, sum: &Summary) {
-        self.totals.add_sum(sum);
-        sum.groups.iter().for_each(|group| self.marks.note_group(group.group));
-        self.records.extend(sum.stand_in());
+    fn add_lost(&mut self, summary: &Summary) {
+        self.totals.add_summary(summary);
+        summary.groups.iter().for_each(|group| self.marks.note_group(group.group));
+        self.records.extend(summary.stand_in());
     }
 }
 
@@ -256,7 +256,7 @@ impl Reader<'_> {
                 }
                 Found::Damaged(damage) => {
                     count.is_damaged = true;
-                    if !self.skip_sum(damage, seed) {
+                    if !self.skip_summary(damage, seed) {
                         // A whole frame that does not follow is stale, or what it should follow is: it is no way on.
                         from = end_of_chain(self.bytes, self.offset, seed);
                         self.lose(damage);
@@ -330,19 +330,19 @@ impl Reader<'_> {
         self.replay.damaged.push(lost.up_to((self.path.clone(), end as u64), records, None));
     }
 
-    /// The log goes on behind damage: the sum there stands for what is lost.
+    /// The log goes on behind damage: the summary there stands for what is lost.
     fn go_on(&mut self, point: &ResyncPoint) {
         let Some(lost) = self.replay.lost.take() else { return };
-        let ResyncPoint { offset, first, sum } = point;
+        let ResyncPoint { offset, first, summary } = point;
         let position = self.replay.position;
-        // Only sums are damaged if no record is missing, unless a block is stale.
+        // Only summaries are damaged if no record is missing, unless a block is stale.
         let is_harmless = first.records == position.records && lost.damage != Damage::Chain;
-        let sum = Some(sum).filter(|_| !is_harmless);
+        let summary = Some(summary).filter(|_| !is_harmless);
         let end = (self.path.clone(), *offset as u64);
-        self.replay.damaged.push(lost.up_to(end, first.records, sum));
-        if let Some(sum) = sum {
-            self.replay.begins_with_sum |= self.replay.records.is_empty();
-            self.replay.add_lost(sum);
+        self.replay.damaged.push(lost.up_to(end, first.records, summary));
+        if let Some(summary) = summary {
+            self.replay.begins_with_summary |= self.replay.records.is_empty();
+            self.replay.add_lost(summary);
         }
         self.replay.position = Position { records: first.records, previous: first.previous, ..position };
         self.offset = *offset;
@@ -350,14 +350,14 @@ impl Reader<'_> {
         self.replay.last_write.clear(); // it ended before the damage, and is durable
     }
 
-    /// Moves past a sum that is damaged, if it is certain that nothing else stood here: what it said follows from the
+    /// Moves past a summary that is damaged, if it is certain that nothing else stood here: what it said follows from the
     /// records before it. Whether it did.
-    fn skip_sum(&mut self, damage: Damage, seed: u32) -> bool {
+    fn skip_summary(&mut self, damage: Damage, seed: u32) -> bool {
         let position = self.replay.position;
-        // Behind records stands their sum, and behind a sum another one if the log was opened then.
+        // Behind records stands their summary, and behind a summary another one if the log was opened then.
         let back = self.replay.unsummed;
         let boots = if back > 0 { position.boots } else { position.boots + 1 };
-        let due = self.replay.totals.sum(boots, self.replay.incarnation);
+        let due = self.replay.totals.summary(boots, self.replay.incarnation);
         let (frame, checksum) = due.frame(position, back, self.offset as u64, seed);
         let end = self.offset + frame.len();
         let next = whole_frame(self.bytes, end, seed);
@@ -426,7 +426,7 @@ impl Reader<'_> {
         let body = body_of(self.bytes, self.offset, header);
         let read = body.and_then(|body| match header.kind {
             FrameKind::Records => self.read_records(body),
-            FrameKind::Summary => self.read_sum(body),
+            FrameKind::Summary => self.read_summary(body),
         });
         let records = read.ok_or_else(|| self.undecodable())?;
         count.frames += 1;
@@ -454,12 +454,12 @@ impl Reader<'_> {
         Some(count)
     }
 
-    fn read_sum(&mut self, body: &[u8]) -> Option<u64> {
-        let sum = Summary::decode(body)?;
-        self.replay.position.boots = self.replay.position.boots.max(sum.boots);
-        self.replay.incarnation = self.replay.incarnation.max(sum.incarnation);
-        self.replay.totals.add_sum(&sum);
-        self.replay.first_sum.get_or_insert(sum);
+    fn read_summary(&mut self, body: &[u8]) -> Option<u64> {
+        let summary = Summary::decode(body)?;
+        self.replay.position.boots = self.replay.position.boots.max(summary.boots);
+        self.replay.incarnation = self.replay.incarnation.max(summary.incarnation);
+        self.replay.totals.add_summary(&summary);
+        self.replay.first_summary.get_or_insert(summary);
         Some(0)
     }
 

@@ -62,7 +62,7 @@ impl SnapshotWriter {
     /// Has a snapshot written.
     pub(super) fn write(&mut self, group: u16, content: Content) {
         match &self.worker {
-            Some(worker) => worker.hand_over(Job::Write(group, content)),
+            Some(worker) => worker.submit(Job::Write(group, content)),
             None => self.written.push_back(self.directory.write(group, content)),
         }
     }
@@ -70,7 +70,7 @@ impl SnapshotWriter {
     /// Has removed what comes before these marks. An error of the thread's is told by [`Self::next`].
     pub(super) fn trim(&mut self, marks: Marks) -> Result<(), LogError> {
         match &self.worker {
-            Some(worker) => worker.hand_over(Job::Trim(marks)),
+            Some(worker) => worker.submit(Job::Trim(marks)),
             None => snapshots::trim(&self.directory.dir, &marks)?,
         }
         Ok(())
@@ -120,7 +120,7 @@ impl Worker {
         Ok(Self { jobs: Some(jobs), done: Some(done), thread: Some(thread) })
     }
 
-    fn hand_over(&self, job: Job) {
+    fn submit(&self, job: Job) {
         if let Some(jobs) = &self.jobs {
             // It fails only if the thread has panicked, which `look` tells.
             let _ = jobs.send(job);

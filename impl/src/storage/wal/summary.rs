@@ -1,8 +1,8 @@
 //! What a log amounts to apart from its values: the second copy of what a server must not forget.
 //!
-//! Every write ends with a sum of all records so far. Whatever is damaged before it, the sum says which views and
+//! Every write ends with a summary of all records so far. Whatever is damaged before it, the summary says which views and
 //! terms were promised there, and up to which slot the damage may have taken a vote. And as it follows from the records,
-//! a sum that is damaged itself takes nothing away.
+//! a summary that is damaged itself takes nothing away.
 
 use std::collections::BTreeMap;
 
@@ -46,17 +46,17 @@ impl Totals {
         self.0.entry(group).or_default().add(record);
     }
 
-    /// Takes over what a sum says.
-    pub(super) fn add_sum(&mut self, sum: &Summary) {
-        for GroupSummary { group, highest, records } in &sum.groups {
+    /// Takes over what a summary says.
+    pub(super) fn add_summary(&mut self, summary: &Summary) {
+        for GroupSummary { group, highest, records } in &summary.groups {
             let totals = self.0.entry(*group).or_default();
             records.iter().for_each(|record| totals.add(record));
             totals.highest = totals.highest.max(*highest);
         }
     }
 
-    /// The sum of the records so far.
-    pub(super) fn sum(&self, boots: u64, incarnation: u64) -> Summary {
+    /// The summary of the records so far.
+    pub(super) fn summary(&self, boots: u64, incarnation: u64) -> Summary {
         let group = |(&group, totals): (&u16, &GroupTotals)| GroupSummary {
             group,
             highest: totals.highest,
@@ -72,7 +72,7 @@ pub(crate) fn stand_in<'a>(
 ) -> Vec<(u16, Record<Payload>)> {
     let mut totals = Totals::default();
     records.into_iter().for_each(|(group, record)| totals.add(*group, record));
-    totals.sum(0, 0).stand_in().collect()
+    totals.summary(0, 0).stand_in().collect()
 }
 
 /// What a frame holds that sums up.
@@ -86,7 +86,7 @@ pub(super) struct Summary {
     pub(super) groups: Vec<GroupSummary>,
 }
 
-/// One group's part of a sum.
+/// One group's part of a summary.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(super) struct GroupSummary {
     pub(super) group: u16,
@@ -107,17 +107,17 @@ impl Summary {
 
     pub(super) fn decode(body: &[u8]) -> Option<Self> {
         match postcard::take_from_bytes(body) {
-            Ok((sum, [])) => Some(sum),
+            Ok((summary, [])) => Some(summary),
             _ => None,
         }
     }
 
-    /// Adds the sum's frame to a write, all but its header. Returns the length of its body in bytes.
+    /// Adds the summary's frame to a write, all but its header. Returns the length of its body in bytes.
     pub(super) fn write(&self, bytes: &mut Vec<u8>) -> u32 {
         let start = bytes.len();
         bytes.resize(start + FRAME_HEADER_BYTES, 0);
         let extended = postcard::to_extend(self, std::mem::take(bytes));
-        *bytes = extended.expect("a sum is plain data, and writing it to memory cannot fail");
+        *bytes = extended.expect("a summary is plain data, and writing it to memory cannot fail");
         format::pad(bytes, start)
     }
 
@@ -143,7 +143,7 @@ mod tests {
     }
 
     #[test]
-    fn a_sum_stands_for_every_view_and_term_and_names_the_highest_slot() {
+    fn a_summary_stands_for_every_view_and_term_and_names_the_highest_slot() {
         let records = [
             Record::Attempt(View::new(4, ServerId(2))),
             vote(7, 5),
@@ -154,9 +154,9 @@ mod tests {
         ];
         let mut totals = Totals::default();
         records.iter().for_each(|record| totals.add(3, record));
-        let sum = totals.sum(2, 9);
-        let [GroupSummary { group: 3, highest: Slot(12), records: summed }] = &sum.groups[..] else {
-            panic!("{sum:?}")
+        let summary = totals.summary(2, 9);
+        let [GroupSummary { group: 3, highest: Slot(12), records: summed }] = &summary.groups[..] else {
+            panic!("{summary:?}")
         };
         let [whole, summed]: [Durable<Payload>; 2] =
             [records.to_vec(), summed.clone()].map(|records| records.into_iter().collect());
@@ -165,12 +165,12 @@ mod tests {
             (summed.attempted, summed.promised, summed.grant_term)
         );
         let mut again = Totals::default();
-        again.add_sum(&sum);
-        assert_eq!(again.sum(2, 9), sum, "a sum of a sum is the same sum");
+        again.add_summary(&summary);
+        assert_eq!(again.summary(2, 9), summary, "a summary of a summary is the same summary");
     }
 
     #[test]
-    fn a_sum_of_one_group_is_a_frame_of_64_bytes() {
+    fn a_summary_of_one_group_is_a_frame_of_64_bytes() {
         let mut totals = Totals::default();
         [
             Record::Attempt(View::new(900, ServerId(2))),
@@ -179,7 +179,7 @@ mod tests {
         ]
         .iter()
         .for_each(|record| totals.add(0, record));
-        let (frame, _) = totals.sum(7, 0).frame(Position::default(), 96, 160, 5);
+        let (frame, _) = totals.summary(7, 0).frame(Position::default(), 96, 160, 5);
         assert_eq!(frame.len(), 64);
     }
 }
