@@ -91,17 +91,29 @@
 //! nothing about the protocol, which is [`spec`]'s. [`server`] is generic over its [`clock`], its [`storage`] and its [network](leasehold_transport::Network), so
 //! [`sim`] runs whole clusters of it under faults in one thread.
 //!
-//! **To follow one update**, read, in this order:
+//! **To follow one update**, read these functions. A node's thread calls `Server::step` again and again, which says what happens when.
 //!
-//! 1. `socket.rs`, `secure.rs` and `datagram/unpacker.rs` of `transport`: the client's datagram is opened and taken apart;
-//! 2. `server.rs`: `step` says what happens when, and `on_request` notes who waits;
-//! 3. `replica.rs`, `client.rs` and `leader.rs` of `spec`: `step` finds the handler, and the leader proposes the update to every server, itself included;
-//! 4. `server/execute.rs`: what the handlers list is carried out;
-//! 5. `acceptor.rs` of `spec`: each server votes, and its vote is a record that must be durable before the leader hears of it;
-//! 6. `server/journal.rs`, `storage/wal.rs`, `storage/wal/segment.rs`: the record is written, and what waited for it leaves;
-//! 7. `leader.rs` and `learner.rs` of `spec`: `on_accept` counts the votes, and what a quorum has voted for is to be applied;
-//! 8. `host.rs`: the state machine applies it, and the client's answer is made;
-//! 9. `server/endpoint.rs`, and `socket.rs` again: the answer leaves.
+//! | what happens | file | functions |
+//! | --- | --- | --- |
+//! | The client's datagram is decrypted and unpacked. | `impl/transport/src/socket.rs` | `receive` |
+//! | Its request becomes an input of the handlers. | `impl/src/server.rs` | `step`, `on_datagram`, `on_request` |
+//! | Every input enters the handlers here, and their effects are carried out. | `impl/src/server/execute.rs` | `step`, `execute` |
+//! | The handler is found. | `spec/src/replica.rs` | `step`, `receive` |
+//! | The leader takes the update; a follower forwards it. | `spec/src/client.rs` | `submit` |
+//! | The leader proposes it to every server, itself included. | `spec/src/leader.rs` | `enqueue`, `propose_pending` |
+//! | The proposal leaves, and becomes an input there. | `impl/src/server/endpoint.rs` | `send` |
+//! | | `impl/src/server.rs` | `on_message`, `deliver_to_self` |
+//! | Each server votes, if it may. | `spec/src/acceptor.rs` | `on_propose` |
+//! | | `spec/src/rules.rs` | `may_accept` |
+//! | Its answer waits for the vote's record. | `impl/src/server/journal.rs` | `append`, `hold`, `begin_sync` |
+//! | The record is written and synced. | `impl/src/storage/wal.rs` | `append`, `begin_sync` |
+//! | | `impl/src/storage/wal/segment.rs` | `write` |
+//! | The answer leaves. | `impl/src/server.rs` | `end_sync` |
+//! | A quorum has voted, so the update is committed. | `spec/src/leader.rs` | `on_accept`, `commit_chosen` |
+//! | | `spec/src/learner.rs` | `apply_committed` |
+//! | The state machine applies it. | `impl/src/host.rs` | `deliver_listed` |
+//! | | `impl/src/kv/store.rs` | `apply` |
+//! | The client is answered. | `impl/src/server.rs` | `apply_and_reply` |
 //!
 //! **To follow a start**, after a crash or not: `start_with_machines` in `node.rs`; `storage/wal/replay.rs` reads the log; `begin_group` in
 //! `server.rs` has `storage/checkpoint.rs` add snapshot and records up; `Replica::start` of `spec` begins as a follower.

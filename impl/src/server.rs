@@ -124,6 +124,448 @@ pub struct Server<C, D, N, S> {
     alarms: Vec<String>,
 }
 
+/// The loop, in the order in which an update passes through it.
+impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
+    /// Waits for something to do, and does all of it.
+    ///
+    /// # Errors
+    /// If the disk or the socket failed: nothing that waited was sent, and the server must not be used again.
+    pub fn step(&mut self) -> Result<(), Stopped> {
+        self.peers.introduce(&mut self.io.endpoint);
+        let wait = self.next_due().map(|at| (at - self.clock.now()).max(Span::ZERO));
+        self.io.endpoint.wait(wait)?;
+        self.end_sync()?;
+        self.receive()?;
+        self.peers.check_own_start()?;
+        self.tell_extent();
+        self.run_timers();
+        self.end_snapshots()?;
+        self.deliver_to_self();
+        self.flush();
+        // Before anybody here is answered: the other servers wait for what these records promise, and more clients for them.
+        self.sync()?;
+        self.apply_and_reply()?;
+        self.compare_states()?;
+        self.leave_groups();
+        self.begin_snapshots();
+        self.observe();
+        self.flush();
+        self.go_on_tracing();
+        Ok(())
+    }
+
+    /// Takes everything that has arrived, a step's worth at most.
+    fn receive(&mut self) -> Result<(), Stopped> {
+        // Taken out meanwhile, because the handlers work on what it holds.
+        let mut received = std::mem::take(&mut self.received);
+        for _ in 0..DATAGRAMS_PER_STEP_MAX {
+            if !self.io.endpoint.receive(&mut received)? {
+                break;
+            }
+            self.note_arrival();
+            self.on_datagram(&received);
+        }
+        self.received = received;
+        Ok(())
+    }
+
+    fn on_datagram(&mut self, received: &Received) {
+        let (from, now) = (received.from, self.clock.now());
+        match received.sender {
+            // One that is to join speaks before this server knows of it.
+            transport::Sender::Server(id) if self.io.endpoint.address(ServerId(id)).is_none() => {}
+            transport::Sender::Server(id) if self.hears(ServerId(id), from, received.incarnation) => {
+                for (group, body) in received.messages() {
+                    let message = || decode::<PeerMessage<Message<Payload>>>(body).ok();
+                    let _context = PanicContext::new(|| (group, id, message()));
+                    self.on_message(group, ServerId(id), body, now);
+                }
+            }
+            transport::Sender::Server(_) => self.io.endpoint.drop_datagram(),
+            transport::Sender::Client(_) => {
+                for (group, body) in received.messages() {
+                    let _context = PanicContext::new(|| (group, from, decode::<Request>(body).ok()));
+                    match decode(body) {
+                        Ok(request) => self.on_request(group, (from, received.peer), request, now),
+                        Err(_) => self.io.endpoint.drop_frame(),
+                    }
+                }
+            }
+        }
+    }
+
+    fn on_request(&mut self, id: u16, (address, peer): (SocketAddr, Peer), request: Request, now: LocalTime) {
+        let (Request { number, ask }, aside) = (request, self.stands_aside());
+        let Some(Group { host, replica, .. }) = self.groups.get_mut(&id) else {
+            match self.elsewhere.get_mut(&id).map(Elsewhere::redirect) {
+                Some(answer) => self.replies.push(Reply::Client(address, id, Response { number, answer })),
+                None => self.io.endpoint.drop_frame(),
+            }
+            return;
+        };
+        let asker = Asker::Client { address, number };
+        let answer = match ask {
+            Ask::Open { .. }
+            | Ask::Update(_)
+            | Ask::Read(_)
+            | Ask::ReadHere(_)
+            | Ask::Transfer(_)
+            | Ask::Change(_)
+                if aside =>
+            {
+                Some(Answer::Redirect { view: View::NONE, leader: None })
+            }
+            Ask::Open { .. } | Ask::Update(_) | Ask::Transfer(_) if !peer.may_write() => {
+                Some(Answer::Forbidden)
+            }
+            Ask::Change(_) if !peer.may_operate() => Some(Answer::Forbidden),
+            Ask::Open { nonce } => {
+                host.await_request(RequestId::Open { nonce }, asker, now);
+                self.input_at(id, now, Input::Submit(Command::Open { nonce }));
+                None
+            }
+            Ask::Update(update) => {
+                let (session, sequence) = (update.session, update.sequence);
+                host.await_request(RequestId::Update { session, sequence }, asker, now);
+                self.input_at(id, now, Input::Submit(Command::Update(update)));
+                None
+            }
+            Ask::Read(query) => {
+                self.read(id, asker, query, now);
+                None
+            }
+            Ask::ReadHere(query) => match replica.leader_hint().and_then(|it| self.io.endpoint.address(it)) {
+                Some(leader) => {
+                    let number = host.follower_reads().push((address, number), query, now);
+                    let ask = Ask::Read(Payload::default());
+                    self.io.endpoint.ask(leader, id, Request { number, ask });
+                    None
+                }
+                None => {
+                    self.read(id, asker, query, now); // It leads, or knows nobody who does.
+                    None
+                }
+            },
+            Ask::ReadStale(query) => Some(host.value(&query)),
+            Ask::Since(first) => Some(host.changes_since(first, replica)),
+            Ask::Learnt(slot) => Some(Answer::Learnt(replica.history().committed_command(slot).cloned())),
+            Ask::Status => self.status(id).map(|status| Answer::Status(Box::new(status))),
+            Ask::Settings => self.settings_now().map(Answer::Settings),
+            Ask::Transfer(to) => Some(self.on_transfer(id, to)),
+            Ask::Members => self.members(id).map(Answer::Members),
+            Ask::Change(change) => self.on_change(id, change, asker, now),
+        };
+        self.replies.extend(answer.map(|answer| Reply::Client(address, id, Response { number, answer })));
+    }
+
+    /// The same for one of several inputs that had all arrived when `now` was read.
+    fn input_at(&mut self, id: u16, now: LocalTime, input: Input<Payload>) {
+        self.check_clock();
+        let Some(group) = self.groups.get_mut(&id) else { return self.io.endpoint.drop_frame() };
+        self.io.step(group, input, now);
+    }
+
+    /// Gives the handlers an input, with the time read after it arrived.
+    fn input(&mut self, id: u16, input: Input<Payload>) {
+        self.input_at(id, self.clock.now(), input);
+    }
+
+    fn submit(&mut self, group: u16, command: Command<Payload>) {
+        self.input(group, Input::Submit(command));
+    }
+
+    /// `now` was read after it was asked.
+    fn read(&mut self, id: u16, asker: Asker, query: Payload, now: LocalTime) {
+        let Some(read) = self.groups.get_mut(&id).map(|group| group.host.await_read(asker, query)) else {
+            return;
+        };
+        self.input_at(id, now, Input::Read(read));
+    }
+
+    /// Whether a datagram is really from this server as it runs now.
+    fn hears(&mut self, id: ServerId, from: SocketAddr, generation: u64) -> bool {
+        let Some(address) = self.io.endpoint.address(id) else { return false };
+        let now = self.clock.now();
+        if from != address {
+            self.telemetry.note_twin(id, from, now);
+        }
+        id != self.setup.server
+            && from == address
+            && self.peers.hears(id, Generation::of_number(generation), now, &mut self.io.endpoint)
+    }
+
+    fn on_message(&mut self, group: u16, from: ServerId, body: &[u8], now: LocalTime) {
+        let (peers, endpoint, alarms) = (&mut self.peers, &mut self.io.endpoint, &mut self.alarms);
+        let message = match decode(body) {
+            Ok(PeerMessage::LogExtent(extent)) => return alarms.extend(peers.on_extent(from, extent)),
+            Ok(PeerMessage::Fenced(fenced)) => return peers.on_fenced(from, fenced),
+            Ok(PeerMessage::Settings { settings, asks }) => {
+                return alarms.extend(peers.on_settings(from, settings, asks, endpoint));
+            }
+            Ok(PeerMessage::Heartbeat(heartbeat)) => return self.on_heartbeat(from, *heartbeat),
+            Ok(message) if peers.agrees(from, endpoint) => message,
+            Ok(_) => return,
+            Err(_) => return endpoint.drop_frame(),
+        };
+        let Some(incarnation) = peers.incarnation_of(from) else { return peers.ask(from, endpoint) };
+        if let Some(elsewhere) = self.elsewhere.get_mut(&group) {
+            match message {
+                PeerMessage::Response(response) => elsewhere.on_response(response, now),
+                // Only members are told anything else, and those who ask for it.
+                PeerMessage::Protocol(_) => elsewhere.call(),
+                _ => {}
+            }
+            return;
+        }
+        match message {
+            PeerMessage::Protocol(_) | PeerMessage::TimeoutNow | PeerMessage::SnapshotPiece(_)
+                if self.stands_aside() => {}
+            PeerMessage::Read { number, .. } if self.stands_aside() => {
+                self.replies.push(Reply::Server(from, group, number, None));
+            }
+            PeerMessage::Protocol(message) => {
+                self.peers.note_progress(from, group, &message, now);
+                self.input_at(group, now, Input::Receive { from, incarnation, message });
+            }
+            PeerMessage::TimeoutNow => self.campaign(group),
+            PeerMessage::SnapshotAsk(ask) => self.on_snapshot_ask(group, from, ask),
+            PeerMessage::SnapshotPiece(piece) => self.on_snapshot_piece(group, from, piece),
+            PeerMessage::StateHash(report) => {
+                if let Some(group) = self.groups.get_mut(&group) {
+                    group.host.digest().report(from, report);
+                }
+            }
+            PeerMessage::Read { number, query } => self.read(group, Asker::Server(from, number), query, now),
+            PeerMessage::ReadAnswer { number, value } => {
+                if let Some(group) = self.groups.get_mut(&group) {
+                    group.host.questions().on_answer(number, value.map(|value| value.0.to_vec()), now);
+                }
+            }
+            PeerMessage::Request(request) => {
+                if let Some(address) = self.io.endpoint.address(from) {
+                    let peer = Peer::Server { id: from.0, boots: 0 };
+                    self.on_request(group, (address, peer), request, now);
+                }
+            }
+            PeerMessage::Response(Response { number, answer }) => {
+                let reads = self.groups.get_mut(&group).map(|group| group.host.follower_reads());
+                if let Some((address, number)) = reads.and_then(|reads| reads.on_answer(number, &answer)) {
+                    self.replies.push(Reply::Client(address, group, Response { number, answer }));
+                }
+            }
+            PeerMessage::Heartbeat(_)
+            | PeerMessage::Settings { .. }
+            | PeerMessage::LogExtent(_)
+            | PeerMessage::Fenced(_) => {}
+        }
+    }
+
+    fn deliver_to_self(&mut self) {
+        let (from, incarnation) = (self.setup.server, self.setup.generation.incarnation());
+        while let arrived @ 1.. = self.io.own_messages() {
+            let now = self.clock.now();
+            for _ in 0..arrived {
+                let Some((group, message)) = self.io.take_own() else { return };
+                self.input_at(group, now, Input::Receive { from, incarnation, message });
+            }
+        }
+    }
+
+    /// Begins a sync if one is due, and sends what a sync that is over has held up.
+    fn sync(&mut self) -> Result<(), Stopped> {
+        self.end_sync()?;
+        match self.io.journal.begin_sync(self.clock.now())? {
+            Begun::Nothing | Begun::Full(None) => return Ok(()),
+            Begun::Full(Some(reason)) => {
+                self.telemetry.note(Event::DiskFull, self.clock.now());
+                self.alarms.push(reason);
+                self.resign();
+                return Ok(());
+            }
+            Begun::HasRoom => self.come_back(),
+            Begun::Sync => {}
+        }
+        self.end_sync()
+    }
+
+    /// Sends what waited for the sync that is under way, if it is over.
+    fn end_sync(&mut self) -> Result<(), Stopped> {
+        let Some((begun, mut held)) = self.io.journal.end_sync()? else { return Ok(()) };
+        self.telemetry.note_sync(begun, self.clock.now());
+        for (group, to, message) in held.drain(..) {
+            self.io.send(group, to, message);
+        }
+        self.io.journal.keep_empty(held);
+        self.deliver_to_self();
+        self.flush();
+        Ok(())
+    }
+
+    /// Applies what is committed and answers who waits.
+    fn apply_and_reply(&mut self) -> Result<(), NotASnapshot> {
+        self.follow_members();
+        let now = self.clock.now();
+        for Group { host, replica, .. } in self.groups.values_mut() {
+            host.deliver_listed(replica, now, &mut self.replies, self.io.recorder())?;
+        }
+        for reply in self.replies.drain(..) {
+            match reply {
+                Reply::Client(address, group, response) => {
+                    self.io.endpoint.answer(address, group, response);
+                }
+                Reply::Server(to, group, number, value) => {
+                    self.io.endpoint.send(to, group, &PeerMessage::ReadAnswer { number, value });
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn flush(&mut self) {
+        self.io.endpoint.flush();
+    }
+}
+
+/// Timers and clocks, and a disk that is full.
+impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
+    /// When, by the clock that it was given, there is something to do even if nothing arrives; none if there never is.
+    pub fn next_deadline(&self) -> Option<LocalTime> {
+        self.next_due().map(|at| self.clock.beneath(at))
+    }
+
+    fn next_due(&self) -> Option<LocalTime> {
+        if let Some(until) = self.io.journal.full_until() {
+            return self.peers.next_heartbeat().into_iter().chain([until]).min();
+        }
+        if self.io.is_due() {
+            return Some(LocalTime(i64::MIN));
+        }
+        let elsewhere = self.elsewhere.values().map(Elsewhere::next_send);
+        self.groups.values().map(Group::next).chain(elsewhere).chain([self.peers.next()]).flatten().min()
+    }
+
+    fn run_timers(&mut self) {
+        let now = self.clock.now();
+        self.ask_for_program(now);
+        for (&id, group) in &mut self.elsewhere {
+            for (to, request) in group.poll(now) {
+                self.io.endpoint.ask(to, id, request);
+            }
+        }
+        if self.stands_aside() {
+            return;
+        }
+        self.ask_for_snapshots(now);
+        for id in self.group_ids() {
+            while let Some(timer) = self.groups.get_mut(&id).and_then(|group| group.timers.take_due(now)) {
+                let _context = PanicContext::new(|| (id, timer));
+                self.input(id, Input::Timeout(timer));
+            }
+            if self.leads(id)
+                && let Some(group) = self.groups.get_mut(&id)
+            {
+                group.host.pass_time(self.setup.server, now);
+                if group.needs_a_slot() {
+                    let nonce = self.io.rng().next_u64();
+                    self.submit(id, Command::Open { nonce });
+                }
+            }
+            while let Some(command) =
+                self.groups.get_mut(&id).and_then(|group| group.host.proposals().take(now))
+            {
+                self.submit(id, command);
+            }
+        }
+    }
+
+    /// Looks whether this server's own clock has gone back, before anything is decided by it.
+    fn check_clock(&mut self) {
+        let by = self.clock.went_back();
+        if by > Span::ZERO {
+            self.peers.doubt_all_clocks();
+            self.telemetry.note(Event::ClockWentBack { by }, self.clock.now());
+            self.tell_doubts();
+        }
+    }
+
+    /// Tells the handlers on whose grants no lease may rest.
+    fn tell_doubts(&mut self) {
+        let (doubted, now) = (self.peers.doubted(), self.clock.now());
+        for group in self.groups.values_mut() {
+            self.io.step(group, Input::Doubt(doubted), now);
+        }
+    }
+
+    /// Whether the disk is full, as far as is known.
+    fn stands_aside(&self) -> bool {
+        self.io.journal.full_until().is_some()
+    }
+
+    /// The disk has room again. Whoever led meanwhile is waited for as if it had just been heard.
+    fn come_back(&mut self) {
+        let now = self.clock.now();
+        self.telemetry.note(Event::DiskHasRoom, now);
+        for Group { id, replica, timers, .. } in self.groups.values_mut() {
+            if !matches!(replica.role(), Role::Leading(_)) {
+                let config = replica.config();
+                let (after, spread) = (config.election_timeout, config.election_spread);
+                let until = timers.arm(Timer::Election, now, after, spread, self.io.rng());
+                if let Some(recorder) = self.io.recorder() {
+                    recorder.put_off(*id, Timer::Election, until);
+                }
+            }
+        }
+    }
+}
+
+/// The program that embeds the server.
+impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
+    /// Proposes an update of the program around this node. Several may be under way at once, and are applied in any order.
+    /// `done` is told when it is learnt and applied here, which takes until a quorum can be reached; if nobody waits for that any
+    /// more, an update that is not under way yet is given up. The program must call [`Self::step`] afterwards.
+    pub fn propose(&mut self, group: u16, value: Payload, done: Done<Applied>) {
+        if let Some(group) = self.groups.get_mut(&group) {
+            group.host.proposals().push(value, done);
+        } else if let Some(group) = self.elsewhere.get_mut(&group) {
+            group.propose(value, done);
+        }
+    }
+
+    /// Asks the state machine for the program around this node. `done` is told the answer, which is the leader's. The program
+    /// must call [`Self::step`] afterwards.
+    pub fn query(&mut self, group: u16, query: Payload, done: Done<Vec<u8>>) {
+        self.note_arrival();
+        if let Some(group) = self.groups.get_mut(&group) {
+            group.host.questions().push(query, done);
+        } else if let Some(group) = self.elsewhere.get_mut(&group) {
+            group.query(query, done);
+        }
+    }
+
+    /// Has the questions of the program around this node answered: here if this server leads, else by whoever is taken for the
+    /// leader. Whether that one may answer is for its own handlers to say.
+    fn ask_for_program(&mut self, now: LocalTime) {
+        for id in self.group_ids() {
+            let leads = self.leads(id);
+            let hint = self.replica(id).and_then(Replica::leader_hint);
+            let leader = match hint {
+                _ if leads => Leader::Here,
+                Some(_) => Leader::There,
+                None => Leader::Unknown,
+            };
+            while let Some((number, query)) =
+                self.groups.get_mut(&id).and_then(|group| group.host.questions().take(leader, now))
+            {
+                match hint.filter(|_| !leads) {
+                    Some(to) => self.io.endpoint.send(to, id, &PeerMessage::Read { number, query }),
+                    None => self.read(id, Asker::Program(number), query, now),
+                }
+            }
+        }
+    }
+}
+
+/// Starting: the server, then each of its groups. Leaving a group.
 impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
     /// A server without groups. The socket's datagrams are of the origin that the setup says.
     pub fn new(setup: Setup, clock: C, storage: D, socket: Socket<N>, mut rng: Rng) -> Self {
@@ -150,61 +592,10 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         }
     }
 
-    /// Another server is at this address from now on.
-    pub fn set_address(&mut self, server: ServerId, address: SocketAddr) {
-        self.io.endpoint.set_address(server, address);
-        self.groups.values_mut().for_each(|group| group.host.set_address(server, address));
-        let (addresses, now) = (self.io.endpoint.addresses(), self.clock.now());
-        self.elsewhere.values_mut().for_each(|group| group.set_addresses(addresses, now));
-    }
-
-    /// Servers that have joined on hosts with names: their addresses are to be looked up for [`Self::set_address`].
-    pub fn take_named(&mut self) -> Vec<(ServerId, Address)> {
-        std::mem::take(&mut self.named)
-    }
-
-    /// Goes on with the members of now, if those of a group have changed: reaches who has joined as the change says, unless this
-    /// server's file does.
-    fn follow_members(&mut self) {
-        let news: Vec<_> = self.groups.values_mut().filter_map(Group::new_epoch).map(contacts).collect();
-        if news.is_empty() {
-            return;
-        }
-        let in_file = self.setup.addresses.len();
-        let joined = news.into_iter().flatten().filter(|(server, _)| usize::from(server.0) >= in_file);
-        for (server, Contact { address, keys }) in joined {
-            self.io.endpoint.set_keys(server, keys);
-            match address.ip() {
-                Some(address) => self.set_address(server, address),
-                None => self.named.push((server, address)),
-            }
-        }
-        let memberships = self.groups.values().map(|group| &group.replica.epoch().membership);
-        self.peers.set_members(memberships.flat_map(Membership::members).collect());
-    }
-
-    /// Whether a server has not been heard lately; this one is not silent.
-    #[must_use]
-    pub fn is_silent(&self, server: ServerId) -> bool {
-        self.peers.is_silent(server, self.clock.now())
-    }
-
     /// Takes snapshots after so many slots or bytes, instead of the default.
     #[must_use]
     pub fn with_snapshots(mut self, policy: SnapshotPolicy) -> Self {
         self.snapshot_policy = policy;
-        self
-    }
-
-    /// Writes down from now on what the handlers are given and what is done of what they list. Before any group is added.
-    #[must_use]
-    pub fn with_trace(mut self, out: impl Out + 'static) -> Self {
-        let Setup { cluster, server, generation, .. } = self.setup;
-        let version = env!("CARGO_PKG_VERSION").into();
-        let mut recorder =
-            Recorder::new(TraceOrigin { version, cluster, server, generation: generation.number() }, out);
-        recorder.clocks(self.clock.both());
-        self.io.journal.begin_trace(recorder);
         self
     }
 
@@ -232,69 +623,6 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         self.peers.run_with(settings);
         self.io.journal.run_with(settings);
         Ok(())
-    }
-
-    /// How many groups there are, also those that only other servers have, and those that are removed.
-    pub fn groups(&self) -> usize {
-        self.groups.len() + self.elsewhere.len()
-    }
-
-    /// The next group that a state machine has founded, and that this server is to begin: because it is a member, or has been one, so that its
-    /// disk `has_records` of the group.
-    pub fn next_founded(&mut self, has_records: impl Fn(u16) -> bool) -> Option<(u16, Foundation)> {
-        let machines = self.groups.values().map(|group| group.host.machine());
-        let founded = machines.map(StateMachine::founded).find(|founded| !founded.is_empty())?;
-        for (id, foundation) in (u16::try_from(self.founders).ok()?..).zip(founded) {
-            let elsewhere = self.elsewhere.get(&id);
-            if self.groups.contains_key(&id) || elsewhere.is_some_and(|group| !group.calls()) {
-                continue;
-            }
-            let foundation = Foundation::decode(foundation)?;
-            let members = foundation.members();
-            if elsewhere.is_some() || members.contains(self.setup.server) || has_records(id) {
-                return Some((id, foundation));
-            }
-            let rng = self.io.new_rng();
-            let group = Elsewhere::new(members, self.io.endpoint.addresses(), rng);
-            self.elsewhere.insert(id, group);
-        }
-        None
-    }
-
-    /// Stops the groups that are removed, and those that this server is removed from; never the first, which every server has.
-    fn leave_groups(&mut self) {
-        let (mut removed, mut left) = (Vec::new(), Vec::new());
-        for (&id, Group { replica, host, .. }) in &self.groups {
-            removed.extend(host.machine().removed().iter().map(|&(group, last)| (id + group, last)));
-            if id != GROUP && replica.applied() > replica.epoch().name && replica.may_be_switched_off() {
-                left.push(id);
-            }
-        }
-        left.into_iter().for_each(|id| self.leave_group(id));
-        for (id, last) in removed {
-            self.leave_group(id);
-            if let Some(group) = self.elsewhere.get_mut(&id) {
-                group.remove(last);
-            }
-        }
-    }
-
-    fn leave_group(&mut self, id: u16) {
-        let Some(Group { replica, host, .. }) = self.groups.remove(&id) else { return };
-        self.way_of_left += way(self.snapshot_policy, host.work());
-        if let Some(recorder) = self.io.recorder() {
-            recorder.left(id);
-        }
-        let tombstone = checkpoint::tombstone(replica.epoch(), replica.applied(), self.setup.server);
-        self.io.journal.append(id, &tombstone);
-        self.keep_away(id, &replica.epoch().membership, tombstone);
-    }
-
-    /// Notes a group that this server has left.
-    fn keep_away(&mut self, id: u16, membership: &Membership, tombstone: Record<Payload>) {
-        let (members, rng) = (membership.members().collect(), self.io.new_rng());
-        let group = Elsewhere::new(members, self.io.endpoint.addresses(), rng);
-        self.elsewhere.insert(id, group.keeping(tombstone));
     }
 
     /// Begins a group that was founded, or goes on with it: with its records, if it has some.
@@ -376,490 +704,76 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         Ok(())
     }
 
-    /// What must be the same at all servers: what the first group has, and how many there are.
-    fn settings(&self) -> Settings {
-        let config = self.groups.values().next().expect("a group was added").replica.config();
-        Settings {
-            servers: config.servers,
-            phase1_quorum: config.phase1_quorum,
-            phase2_quorum: config.phase2_quorum,
-            groups: u16::try_from(self.founders).unwrap_or(u16::MAX),
-            sessions: config.sessions_max as u64,
-        }
-    }
-
-    /// The same with the members of the first group as they are now.
-    fn settings_now(&self) -> Option<Settings> {
-        let Membership { voters, phase1_quorum, phase2_quorum, .. } =
-            self.groups.values().next()?.replica.epoch().membership;
-        Some(Settings { servers: voters.len(), phase1_quorum, phase2_quorum, ..self.peers.settings()? })
-    }
-
-    /// Waits for something to do, and does all of it.
-    ///
-    /// # Errors
-    /// If the disk or the socket failed: nothing that waited was sent, and the server must not be used again.
-    pub fn step(&mut self) -> Result<(), Stopped> {
-        self.peers.introduce(&mut self.io.endpoint);
-        let wait = self.next_due().map(|at| (at - self.clock.now()).max(Span::ZERO));
-        self.io.endpoint.wait(wait)?;
-        self.end_sync()?;
-        self.receive()?;
-        self.peers.check_own_start()?;
-        self.tell_extent();
-        self.run_timers();
-        self.end_snapshots()?;
-        self.deliver_to_self();
-        self.flush();
-        // Before anybody here is answered: the other servers wait for what these records promise, and more clients for them.
-        self.sync()?;
-        self.apply_and_reply()?;
-        self.compare_states()?;
-        self.leave_groups();
-        self.begin_snapshots();
-        self.observe();
-        self.flush();
-        self.go_on_tracing();
-        Ok(())
-    }
-
-    /// When, by the clock that it was given, there is something to do even if nothing arrives; none if there never is.
-    pub fn next_deadline(&self) -> Option<LocalTime> {
-        self.next_due().map(|at| self.clock.beneath(at))
-    }
-
-    fn next_due(&self) -> Option<LocalTime> {
-        if let Some(until) = self.io.journal.full_until() {
-            return self.peers.next_heartbeat().into_iter().chain([until]).min();
-        }
-        if self.io.is_due() {
-            return Some(LocalTime(i64::MIN));
-        }
-        let elsewhere = self.elsewhere.values().map(Elsewhere::next_send);
-        self.groups.values().map(Group::next).chain(elsewhere).chain([self.peers.next()]).flatten().min()
-    }
-
-    /// Whether the disk is full, as far as is known.
-    fn stands_aside(&self) -> bool {
-        self.io.journal.full_until().is_some()
-    }
-
-    /// Takes everything that has arrived, a step's worth at most.
-    fn receive(&mut self) -> Result<(), Stopped> {
-        // Taken out meanwhile, because the handlers work on what it holds.
-        let mut received = std::mem::take(&mut self.received);
-        for _ in 0..DATAGRAMS_PER_STEP_MAX {
-            if !self.io.endpoint.receive(&mut received)? {
-                break;
+    /// The next group that a state machine has founded, and that this server is to begin: because it is a member, or has been one, so that its
+    /// disk `has_records` of the group.
+    pub fn next_founded(&mut self, has_records: impl Fn(u16) -> bool) -> Option<(u16, Foundation)> {
+        let machines = self.groups.values().map(|group| group.host.machine());
+        let founded = machines.map(StateMachine::founded).find(|founded| !founded.is_empty())?;
+        for (id, foundation) in (u16::try_from(self.founders).ok()?..).zip(founded) {
+            let elsewhere = self.elsewhere.get(&id);
+            if self.groups.contains_key(&id) || elsewhere.is_some_and(|group| !group.calls()) {
+                continue;
             }
-            self.note_arrival();
-            self.on_datagram(&received);
+            let foundation = Foundation::decode(foundation)?;
+            let members = foundation.members();
+            if elsewhere.is_some() || members.contains(self.setup.server) || has_records(id) {
+                return Some((id, foundation));
+            }
+            let rng = self.io.new_rng();
+            let group = Elsewhere::new(members, self.io.endpoint.addresses(), rng);
+            self.elsewhere.insert(id, group);
         }
-        self.received = received;
-        Ok(())
+        None
     }
 
-    fn on_datagram(&mut self, received: &Received) {
-        let (from, now) = (received.from, self.clock.now());
-        match received.sender {
-            // One that is to join speaks before this server knows of it.
-            transport::Sender::Server(id) if self.io.endpoint.address(ServerId(id)).is_none() => {}
-            transport::Sender::Server(id) if self.hears(ServerId(id), from, received.incarnation) => {
-                for (group, body) in received.messages() {
-                    let message = || decode::<PeerMessage<Message<Payload>>>(body).ok();
-                    let _context = PanicContext::new(|| (group, id, message()));
-                    self.on_message(group, ServerId(id), body, now);
-                }
+    /// Stops the groups that are removed, and those that this server is removed from; never the first, which every server has.
+    fn leave_groups(&mut self) {
+        let (mut removed, mut left) = (Vec::new(), Vec::new());
+        for (&id, Group { replica, host, .. }) in &self.groups {
+            removed.extend(host.machine().removed().iter().map(|&(group, last)| (id + group, last)));
+            if id != GROUP && replica.applied() > replica.epoch().name && replica.may_be_switched_off() {
+                left.push(id);
             }
-            transport::Sender::Server(_) => self.io.endpoint.drop_datagram(),
-            transport::Sender::Client(_) => {
-                for (group, body) in received.messages() {
-                    let _context = PanicContext::new(|| (group, from, decode::<Request>(body).ok()));
-                    match decode(body) {
-                        Ok(request) => self.on_request(group, (from, received.peer), request, now),
-                        Err(_) => self.io.endpoint.drop_frame(),
-                    }
-                }
+        }
+        left.into_iter().for_each(|id| self.leave_group(id));
+        for (id, last) in removed {
+            self.leave_group(id);
+            if let Some(group) = self.elsewhere.get_mut(&id) {
+                group.remove(last);
             }
         }
     }
 
-    /// Whether a datagram is really from this server as it runs now.
-    fn hears(&mut self, id: ServerId, from: SocketAddr, generation: u64) -> bool {
-        let Some(address) = self.io.endpoint.address(id) else { return false };
-        let now = self.clock.now();
-        if from != address {
-            self.telemetry.note_twin(id, from, now);
+    fn leave_group(&mut self, id: u16) {
+        let Some(Group { replica, host, .. }) = self.groups.remove(&id) else { return };
+        self.way_of_left += way(self.snapshot_policy, host.work());
+        if let Some(recorder) = self.io.recorder() {
+            recorder.left(id);
         }
-        id != self.setup.server
-            && from == address
-            && self.peers.hears(id, Generation::of_number(generation), now, &mut self.io.endpoint)
+        let tombstone = checkpoint::tombstone(replica.epoch(), replica.applied(), self.setup.server);
+        self.io.journal.append(id, &tombstone);
+        self.keep_away(id, &replica.epoch().membership, tombstone);
     }
 
-    fn on_message(&mut self, group: u16, from: ServerId, body: &[u8], now: LocalTime) {
-        let (peers, endpoint, alarms) = (&mut self.peers, &mut self.io.endpoint, &mut self.alarms);
-        let message = match decode(body) {
-            Ok(PeerMessage::LogExtent(extent)) => return alarms.extend(peers.on_extent(from, extent)),
-            Ok(PeerMessage::Fenced(fenced)) => return peers.on_fenced(from, fenced),
-            Ok(PeerMessage::Settings { settings, asks }) => {
-                return alarms.extend(peers.on_settings(from, settings, asks, endpoint));
-            }
-            Ok(PeerMessage::Heartbeat(heartbeat)) => return self.on_heartbeat(from, *heartbeat),
-            Ok(message) if peers.agrees(from, endpoint) => message,
-            Ok(_) => return,
-            Err(_) => return endpoint.drop_frame(),
-        };
-        let Some(incarnation) = peers.incarnation_of(from) else { return peers.ask(from, endpoint) };
-        if let Some(elsewhere) = self.elsewhere.get_mut(&group) {
-            match message {
-                PeerMessage::Response(response) => elsewhere.on_response(response, now),
-                // Only members are told anything else, and those who ask for it.
-                PeerMessage::Protocol(_) => elsewhere.call(),
-                _ => {}
-            }
-            return;
-        }
-        match message {
-            PeerMessage::Protocol(_) | PeerMessage::TimeoutNow | PeerMessage::SnapshotPiece(_)
-                if self.stands_aside() => {}
-            PeerMessage::Read { number, .. } if self.stands_aside() => {
-                self.replies.push(Reply::Server(from, group, number, None));
-            }
-            PeerMessage::Protocol(message) => {
-                self.peers.note_progress(from, group, &message, now);
-                self.input_at(group, now, Input::Receive { from, incarnation, message });
-            }
-            PeerMessage::TimeoutNow => self.campaign(group),
-            PeerMessage::SnapshotAsk(ask) => self.on_snapshot_ask(group, from, ask),
-            PeerMessage::SnapshotPiece(piece) => self.on_snapshot_piece(group, from, piece),
-            PeerMessage::StateHash(report) => {
-                if let Some(group) = self.groups.get_mut(&group) {
-                    group.host.digest().report(from, report);
-                }
-            }
-            PeerMessage::Read { number, query } => self.read(group, Asker::Server(from, number), query, now),
-            PeerMessage::ReadAnswer { number, value } => {
-                if let Some(group) = self.groups.get_mut(&group) {
-                    group.host.questions().on_answer(number, value.map(|value| value.0.to_vec()), now);
-                }
-            }
-            PeerMessage::Request(request) => {
-                if let Some(address) = self.io.endpoint.address(from) {
-                    let peer = Peer::Server { id: from.0, boots: 0 };
-                    self.on_request(group, (address, peer), request, now);
-                }
-            }
-            PeerMessage::Response(Response { number, answer }) => {
-                let reads = self.groups.get_mut(&group).map(|group| group.host.follower_reads());
-                if let Some((address, number)) = reads.and_then(|reads| reads.on_answer(number, &answer)) {
-                    self.replies.push(Reply::Client(address, group, Response { number, answer }));
-                }
-            }
-            PeerMessage::Heartbeat(_)
-            | PeerMessage::Settings { .. }
-            | PeerMessage::LogExtent(_)
-            | PeerMessage::Fenced(_) => {}
-        }
+    /// Notes a group that this server has left.
+    fn keep_away(&mut self, id: u16, membership: &Membership, tombstone: Record<Payload>) {
+        let (members, rng) = (membership.members().collect(), self.io.new_rng());
+        let group = Elsewhere::new(members, self.io.endpoint.addresses(), rng);
+        self.elsewhere.insert(id, group.keeping(tombstone));
     }
 
-    fn on_heartbeat(&mut self, from: ServerId, heartbeat: Heartbeat) {
-        let now = self.clock.now();
-        let bound_ppm = self.groups.values().map(|group| group.replica.config().drift_ppm).min();
-        if let Some(found) = self.peers.on_heartbeat(from, heartbeat, bound_ppm, now) {
-            self.telemetry.note(found, now);
-            self.tell_doubts();
-        }
-    }
-
-    fn on_request(&mut self, id: u16, (address, peer): (SocketAddr, Peer), request: Request, now: LocalTime) {
-        let (Request { number, ask }, aside) = (request, self.stands_aside());
-        let Some(Group { host, replica, .. }) = self.groups.get_mut(&id) else {
-            match self.elsewhere.get_mut(&id).map(Elsewhere::redirect) {
-                Some(answer) => self.replies.push(Reply::Client(address, id, Response { number, answer })),
-                None => self.io.endpoint.drop_frame(),
-            }
-            return;
-        };
-        let asker = Asker::Client { address, number };
-        let answer = match ask {
-            Ask::Open { .. }
-            | Ask::Update(_)
-            | Ask::Read(_)
-            | Ask::ReadHere(_)
-            | Ask::Transfer(_)
-            | Ask::Change(_)
-                if aside =>
-            {
-                Some(Answer::Redirect { view: View::NONE, leader: None })
-            }
-            Ask::Open { .. } | Ask::Update(_) | Ask::Transfer(_) if !peer.may_write() => {
-                Some(Answer::Forbidden)
-            }
-            Ask::Change(_) if !peer.may_operate() => Some(Answer::Forbidden),
-            Ask::Open { nonce } => {
-                host.await_request(RequestId::Open { nonce }, asker, now);
-                self.input_at(id, now, Input::Submit(Command::Open { nonce }));
-                None
-            }
-            Ask::Update(update) => {
-                let (session, sequence) = (update.session, update.sequence);
-                host.await_request(RequestId::Update { session, sequence }, asker, now);
-                self.input_at(id, now, Input::Submit(Command::Update(update)));
-                None
-            }
-            Ask::Read(query) => {
-                self.read(id, asker, query, now);
-                None
-            }
-            Ask::ReadHere(query) => match replica.leader_hint().and_then(|it| self.io.endpoint.address(it)) {
-                Some(leader) => {
-                    let number = host.follower_reads().push((address, number), query, now);
-                    let ask = Ask::Read(Payload::default());
-                    self.io.endpoint.ask(leader, id, Request { number, ask });
-                    None
-                }
-                None => {
-                    self.read(id, asker, query, now); // It leads, or knows nobody who does.
-                    None
-                }
-            },
-            Ask::ReadStale(query) => Some(host.value(&query)),
-            Ask::Since(first) => Some(host.changes_since(first, replica)),
-            Ask::Learnt(slot) => Some(Answer::Learnt(replica.history().committed_command(slot).cloned())),
-            Ask::Status => self.status(id).map(|status| Answer::Status(Box::new(status))),
-            Ask::Settings => self.settings_now().map(Answer::Settings),
-            Ask::Transfer(to) => Some(self.on_transfer(id, to)),
-            Ask::Members => self.members(id).map(Answer::Members),
-            Ask::Change(change) => self.on_change(id, change, asker, now),
-        };
-        self.replies.extend(answer.map(|answer| Reply::Client(address, id, Response { number, answer })));
-    }
-
-    fn run_timers(&mut self) {
-        let now = self.clock.now();
-        self.ask_for_program(now);
-        for (&id, group) in &mut self.elsewhere {
-            for (to, request) in group.poll(now) {
-                self.io.endpoint.ask(to, id, request);
-            }
-        }
-        if self.stands_aside() {
-            return;
-        }
-        self.ask_for_snapshots(now);
-        for id in self.group_ids() {
-            while let Some(timer) = self.groups.get_mut(&id).and_then(|group| group.timers.take_due(now)) {
-                let _context = PanicContext::new(|| (id, timer));
-                self.input(id, Input::Timeout(timer));
-            }
-            if self.leads(id)
-                && let Some(group) = self.groups.get_mut(&id)
-            {
-                group.host.pass_time(self.setup.server, now);
-                if group.needs_a_slot() {
-                    let nonce = self.io.rng().next_u64();
-                    self.submit(id, Command::Open { nonce });
-                }
-            }
-            while let Some(command) =
-                self.groups.get_mut(&id).and_then(|group| group.host.proposals().take(now))
-            {
-                self.submit(id, command);
-            }
-        }
-    }
-
-    /// Has the questions of the program around this node answered: here if this server leads, else by whoever is taken for the
-    /// leader. Whether that one may answer is for its own handlers to say.
-    fn ask_for_program(&mut self, now: LocalTime) {
-        for id in self.group_ids() {
-            let leads = self.leads(id);
-            let hint = self.replica(id).and_then(Replica::leader_hint);
-            let leader = match hint {
-                _ if leads => Leader::Here,
-                Some(_) => Leader::There,
-                None => Leader::Unknown,
-            };
-            while let Some((number, query)) =
-                self.groups.get_mut(&id).and_then(|group| group.host.questions().take(leader, now))
-            {
-                match hint.filter(|_| !leads) {
-                    Some(to) => self.io.endpoint.send(to, id, &PeerMessage::Read { number, query }),
-                    None => self.read(id, Asker::Program(number), query, now),
-                }
-            }
-        }
+    /// How many groups there are, also those that only other servers have, and those that are removed.
+    pub fn groups(&self) -> usize {
+        self.groups.len() + self.elsewhere.len()
     }
 
     fn group_ids(&self) -> Vec<u16> {
         self.groups.keys().copied().collect()
     }
+}
 
-    /// Proposes an update of the program around this node. Several may be under way at once, and are applied in any order.
-    /// `done` is told when it is learnt and applied here, which takes until a quorum can be reached; if nobody waits for that any
-    /// more, an update that is not under way yet is given up. The program must call [`Self::step`] afterwards.
-    pub fn propose(&mut self, group: u16, value: Payload, done: Done<Applied>) {
-        if let Some(group) = self.groups.get_mut(&group) {
-            group.host.proposals().push(value, done);
-        } else if let Some(group) = self.elsewhere.get_mut(&group) {
-            group.propose(value, done);
-        }
-    }
-
-    /// Asks the state machine for the program around this node. `done` is told the answer, which is the leader's. The program
-    /// must call [`Self::step`] afterwards.
-    pub fn query(&mut self, group: u16, query: Payload, done: Done<Vec<u8>>) {
-        self.note_arrival();
-        if let Some(group) = self.groups.get_mut(&group) {
-            group.host.questions().push(query, done);
-        } else if let Some(group) = self.elsewhere.get_mut(&group) {
-            group.query(query, done);
-        }
-    }
-
-    fn submit(&mut self, group: u16, command: Command<Payload>) {
-        self.input(group, Input::Submit(command));
-    }
-
-    /// `now` was read after it was asked.
-    fn read(&mut self, id: u16, asker: Asker, query: Payload, now: LocalTime) {
-        let Some(read) = self.groups.get_mut(&id).map(|group| group.host.await_read(asker, query)) else {
-            return;
-        };
-        self.input_at(id, now, Input::Read(read));
-    }
-
-    /// Gives the handlers an input, with the time read after it arrived.
-    fn input(&mut self, id: u16, input: Input<Payload>) {
-        self.input_at(id, self.clock.now(), input);
-    }
-
-    /// The same for one of several inputs that had all arrived when `now` was read.
-    fn input_at(&mut self, id: u16, now: LocalTime, input: Input<Payload>) {
-        self.check_clock();
-        let Some(group) = self.groups.get_mut(&id) else { return self.io.endpoint.drop_frame() };
-        self.io.step(group, input, now);
-    }
-
-    /// Looks whether this server's own clock has gone back, before anything is decided by it.
-    fn check_clock(&mut self) {
-        let by = self.clock.went_back();
-        if by > Span::ZERO {
-            self.peers.doubt_all_clocks();
-            self.telemetry.note(Event::ClockWentBack { by }, self.clock.now());
-            self.tell_doubts();
-        }
-    }
-
-    /// Tells the handlers on whose grants no lease may rest.
-    fn tell_doubts(&mut self) {
-        let (doubted, now) = (self.peers.doubted(), self.clock.now());
-        for group in self.groups.values_mut() {
-            self.io.step(group, Input::Doubt(doubted), now);
-        }
-    }
-
-    fn deliver_to_self(&mut self) {
-        let (from, incarnation) = (self.setup.server, self.setup.generation.incarnation());
-        while let arrived @ 1.. = self.io.own_messages() {
-            let now = self.clock.now();
-            for _ in 0..arrived {
-                let Some((group, message)) = self.io.take_own() else { return };
-                self.input_at(group, now, Input::Receive { from, incarnation, message });
-            }
-        }
-    }
-
-    /// Begins a sync if one is due, and sends what a sync that is over has held up.
-    fn sync(&mut self) -> Result<(), Stopped> {
-        self.end_sync()?;
-        match self.io.journal.begin_sync(self.clock.now())? {
-            Begun::Nothing | Begun::Full(None) => return Ok(()),
-            Begun::Full(Some(reason)) => {
-                self.telemetry.note(Event::DiskFull, self.clock.now());
-                self.alarms.push(reason);
-                self.resign();
-                return Ok(());
-            }
-            Begun::HasRoom => self.come_back(),
-            Begun::Sync => {}
-        }
-        self.end_sync()
-    }
-
-    /// Sends what waited for the sync that is under way, if it is over.
-    fn end_sync(&mut self) -> Result<(), Stopped> {
-        let Some((begun, mut held)) = self.io.journal.end_sync()? else { return Ok(()) };
-        self.telemetry.note_sync(begun, self.clock.now());
-        for (group, to, message) in held.drain(..) {
-            self.io.send(group, to, message);
-        }
-        self.io.journal.keep_empty(held);
-        self.deliver_to_self();
-        self.flush();
-        Ok(())
-    }
-
-    /// The disk has room again. Whoever led meanwhile is waited for as if it had just been heard.
-    fn come_back(&mut self) {
-        let now = self.clock.now();
-        self.telemetry.note(Event::DiskHasRoom, now);
-        for Group { id, replica, timers, .. } in self.groups.values_mut() {
-            if !matches!(replica.role(), Role::Leading(_)) {
-                let config = replica.config();
-                let (after, spread) = (config.election_timeout, config.election_spread);
-                let until = timers.arm(Timer::Election, now, after, spread, self.io.rng());
-                if let Some(recorder) = self.io.recorder() {
-                    recorder.put_off(*id, Timer::Election, until);
-                }
-            }
-        }
-    }
-
-    /// Applies what is committed and answers who waits.
-    fn apply_and_reply(&mut self) -> Result<(), NotASnapshot> {
-        self.follow_members();
-        let now = self.clock.now();
-        for Group { host, replica, .. } in self.groups.values_mut() {
-            host.deliver_listed(replica, now, &mut self.replies, self.io.recorder())?;
-        }
-        for reply in self.replies.drain(..) {
-            match reply {
-                Reply::Client(address, group, response) => {
-                    self.io.endpoint.answer(address, group, response);
-                }
-                Reply::Server(to, group, number, value) => {
-                    self.io.endpoint.send(to, group, &PeerMessage::ReadAnswer { number, value });
-                }
-            }
-        }
-        Ok(())
-    }
-
-    fn flush(&mut self) {
-        self.io.endpoint.flush();
-    }
-
-    /// Tells the others how much the log holds, if it is time.
-    fn tell_extent(&mut self) {
-        let durable = self.io.journal.counts().durable;
-        self.peers.tell_extent(durable, self.clock.now(), &mut self.io.endpoint);
-    }
-
-    /// Tells the others the hash of what was applied, if there is a new one, and looks at what they told.
-    fn compare_states(&mut self) -> Result<(), Diverged> {
-        for (&id, Group { host, replica, .. }) in &mut self.groups {
-            let (digest, membership) = (host.digest(), &replica.epoch().membership);
-            digest.check(id, membership.members().count())?;
-            for hash in digest.take_news() {
-                for to in membership.members().filter(|&to| to != self.setup.server) {
-                    self.io.endpoint.send(to, id, &PeerMessage::StateHash(hash));
-                }
-            }
-        }
-        Ok(())
-    }
-
+/// Snapshots.
+impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
     /// Begins a snapshot of each group whose time has come. Everything that was listed has been carried out.
     fn begin_snapshots(&mut self) {
         if self.stands_aside() {
@@ -903,28 +817,6 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         Ok(())
     }
 
-    /// Several groups are led by several servers, each by one that follows from its number. Who leads in the place of that one gives way
-    /// once it has been back for a while, and lacks next to nothing.
-    fn send_leaders_home(&mut self, now: LocalTime) {
-        if self.groups.len() < 2 {
-            return;
-        }
-        for id in self.group_ids() {
-            let voters = self.voters(id);
-            let place = usize::from(id) % usize::from(voters.len().max(1));
-            let home = voters.iter().nth(place).filter(|home| *home != self.setup.server && self.leads(id));
-            let is_ready =
-                |home: &ServerId| self.members(id).is_some_and(|members| members.ready.contains(*home));
-            let ready = home.filter(is_ready);
-            let Some(group) = self.groups.get_mut(&id) else { continue };
-            if group.may_go_home(ready.is_some(), now)
-                && let Some(home) = ready
-            {
-                self.transfer(id, home);
-            }
-        }
-    }
-
     /// Asks for what is missing of the snapshots that are fetched, once it is time to.
     fn ask_for_snapshots(&mut self, now: LocalTime) {
         for Group { id, replica, sending, fetching, .. } in self.groups.values_mut() {
@@ -963,6 +855,32 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         }
     }
 
+    /// Whether it goes on only once its disk has written the snapshot that it fetched.
+    pub(crate) fn waits_for_fetched(&self, group: u16) -> bool {
+        self.groups.get(&group).is_some_and(|group| group.snapshots.is_keeping_fetched())
+    }
+}
+
+/// Transfer of leadership.
+impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
+    /// A client asks for another leader. A server that is not heard of does not get the lead: that would be an outage.
+    fn on_transfer(&mut self, id: u16, to: Option<ServerId>) -> Answer {
+        if !self.leads(id) {
+            return self.redirect(id);
+        }
+        if to == Some(self.setup.server) {
+            return Answer::Leading(self.setup.server);
+        }
+        let (since, voters) = (self.lately(id), self.voters(id));
+        let is_alive = |to: &ServerId| {
+            voters.contains(*to) && since.is_some_and(|since| self.peers.is_alive(*to, id, since))
+        };
+        match to.map_or_else(|| self.successor(id), |to| Some(to).filter(is_alive)) {
+            Some(to) if self.transfer(id, to) => Answer::Transferred(to),
+            _ => Answer::NoSuccessor,
+        }
+    }
+
     /// Gives up leading a group in favour of server `to`, if this server leads it. Whether it did.
     ///
     /// Its Release leaves before the word to stand, and in the same datagram, so the successor's own grant ends first;
@@ -989,11 +907,6 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         self.peers.furthest(self.voters(group), group, self.lately(group)?)
     }
 
-    /// Who votes in a group.
-    fn voters(&self, group: u16) -> ServerSet {
-        self.replica(group).map_or(ServerSet::EMPTY, |replica| replica.epoch().membership.voters)
-    }
-
     /// For a server that is to stop: gives up leading, and tells the others, so that they take its silence for no fault.
     pub fn say_farewell(&mut self) {
         self.resign();
@@ -1016,21 +929,25 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         self.flush();
     }
 
-    /// A client asks for another leader. A server that is not heard of does not get the lead: that would be an outage.
-    fn on_transfer(&mut self, id: u16, to: Option<ServerId>) -> Answer {
-        if !self.leads(id) {
-            return self.redirect(id);
+    /// Several groups are led by several servers, each by one that follows from its number. Who leads in the place of that one gives way
+    /// once it has been back for a while, and lacks next to nothing.
+    fn send_leaders_home(&mut self, now: LocalTime) {
+        if self.groups.len() < 2 {
+            return;
         }
-        if to == Some(self.setup.server) {
-            return Answer::Leading(self.setup.server);
-        }
-        let (since, voters) = (self.lately(id), self.voters(id));
-        let is_alive = |to: &ServerId| {
-            voters.contains(*to) && since.is_some_and(|since| self.peers.is_alive(*to, id, since))
-        };
-        match to.map_or_else(|| self.successor(id), |to| Some(to).filter(is_alive)) {
-            Some(to) if self.transfer(id, to) => Answer::Transferred(to),
-            _ => Answer::NoSuccessor,
+        for id in self.group_ids() {
+            let voters = self.voters(id);
+            let place = usize::from(id) % usize::from(voters.len().max(1));
+            let home = voters.iter().nth(place).filter(|home| *home != self.setup.server && self.leads(id));
+            let is_ready =
+                |home: &ServerId| self.members(id).is_some_and(|members| members.ready.contains(*home));
+            let ready = home.filter(is_ready);
+            let Some(group) = self.groups.get_mut(&id) else { continue };
+            if group.may_go_home(ready.is_some(), now)
+                && let Some(home) = ready
+            {
+                self.transfer(id, home);
+            }
         }
     }
 
@@ -1041,22 +958,13 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         Answer::Redirect { view, leader: leader.filter(|_| view.leader != self.setup.server) }
     }
 
-    /// What this server knows of the members of a group.
-    pub fn members(&self, group: u16) -> Option<Box<Members>> {
-        let (replica, server, leads) = (self.replica(group)?, self.setup.server, self.leads(group));
-        let committed = replica.history().committed();
-        let mut epoch = replica.epoch().clone();
-        epoch.membership = replica.with_disks(epoch.membership);
-        let least = Slot(committed.0.saturating_sub(replica.config().window as u64));
-        let mut ready = self.peers.who_has(least, group, self.lately(group)?);
-        ready.insert(server);
-        let all: ServerSet = epoch.membership.members().collect();
-        let addresses = self.io.endpoint.addresses().iter().filter(|(server, _)| all.contains(**server));
-        let addresses = addresses.map(|(&server, &address)| (server, address)).collect();
-        let leader = if leads { Some(server) } else { replica.leader_hint() };
-        Some(Box::new(Members { epoch, addresses, committed, server, leader, ready }))
+    fn leads(&self, group: u16) -> bool {
+        self.replica(group).is_some_and(|replica| matches!(replica.role(), Role::Leading(_)))
     }
+}
 
+/// The other servers: members, addresses, settings and state hashes.
+impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
     /// A client asks for other members.
     fn on_change(&mut self, id: u16, change: Change, asker: Asker, now: LocalTime) -> Option<Answer> {
         if !self.leads(id) {
@@ -1089,16 +997,170 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         }
     }
 
+    /// What this server knows of the members of a group.
+    pub fn members(&self, group: u16) -> Option<Box<Members>> {
+        let (replica, server, leads) = (self.replica(group)?, self.setup.server, self.leads(group));
+        let committed = replica.history().committed();
+        let mut epoch = replica.epoch().clone();
+        epoch.membership = replica.with_disks(epoch.membership);
+        let least = Slot(committed.0.saturating_sub(replica.config().window as u64));
+        let mut ready = self.peers.who_has(least, group, self.lately(group)?);
+        ready.insert(server);
+        let all: ServerSet = epoch.membership.members().collect();
+        let addresses = self.io.endpoint.addresses().iter().filter(|(server, _)| all.contains(**server));
+        let addresses = addresses.map(|(&server, &address)| (server, address)).collect();
+        let leader = if leads { Some(server) } else { replica.leader_hint() };
+        Some(Box::new(Members { epoch, addresses, committed, server, leader, ready }))
+    }
+
+    /// Who votes in a group.
+    fn voters(&self, group: u16) -> ServerSet {
+        self.replica(group).map_or(ServerSet::EMPTY, |replica| replica.epoch().membership.voters)
+    }
+
+    /// Goes on with the members of now, if those of a group have changed: reaches who has joined as the change says, unless this
+    /// server's file does.
+    fn follow_members(&mut self) {
+        let news: Vec<_> = self.groups.values_mut().filter_map(Group::new_epoch).map(contacts).collect();
+        if news.is_empty() {
+            return;
+        }
+        let in_file = self.setup.addresses.len();
+        let joined = news.into_iter().flatten().filter(|(server, _)| usize::from(server.0) >= in_file);
+        for (server, Contact { address, keys }) in joined {
+            self.io.endpoint.set_keys(server, keys);
+            match address.ip() {
+                Some(address) => self.set_address(server, address),
+                None => self.named.push((server, address)),
+            }
+        }
+        let memberships = self.groups.values().map(|group| &group.replica.epoch().membership);
+        self.peers.set_members(memberships.flat_map(Membership::members).collect());
+    }
+
+    /// Another server is at this address from now on.
+    pub fn set_address(&mut self, server: ServerId, address: SocketAddr) {
+        self.io.endpoint.set_address(server, address);
+        self.groups.values_mut().for_each(|group| group.host.set_address(server, address));
+        let (addresses, now) = (self.io.endpoint.addresses(), self.clock.now());
+        self.elsewhere.values_mut().for_each(|group| group.set_addresses(addresses, now));
+    }
+
+    /// Servers that have joined on hosts with names: their addresses are to be looked up for [`Self::set_address`].
+    pub fn take_named(&mut self) -> Vec<(ServerId, Address)> {
+        std::mem::take(&mut self.named)
+    }
+
+    fn on_heartbeat(&mut self, from: ServerId, heartbeat: Heartbeat) {
+        let now = self.clock.now();
+        let bound_ppm = self.groups.values().map(|group| group.replica.config().drift_ppm).min();
+        if let Some(found) = self.peers.on_heartbeat(from, heartbeat, bound_ppm, now) {
+            self.telemetry.note(found, now);
+            self.tell_doubts();
+        }
+    }
+
+    /// Whether a server has not been heard lately; this one is not silent.
+    #[must_use]
+    pub fn is_silent(&self, server: ServerId) -> bool {
+        self.peers.is_silent(server, self.clock.now())
+    }
+
     /// Since when a server that lives has been heard of: two renewals would have to be lost.
     fn lately(&self, group: u16) -> Option<LocalTime> {
         let Span(timeout) = self.replica(group)?.config().election_timeout;
         Some(self.clock.now() - Span(timeout))
     }
 
-    fn leads(&self, group: u16) -> bool {
-        self.replica(group).is_some_and(|replica| matches!(replica.role(), Role::Leading(_)))
+    /// What must be the same at all servers: what the first group has, and how many there are.
+    fn settings(&self) -> Settings {
+        let config = self.groups.values().next().expect("a group was added").replica.config();
+        Settings {
+            servers: config.servers,
+            phase1_quorum: config.phase1_quorum,
+            phase2_quorum: config.phase2_quorum,
+            groups: u16::try_from(self.founders).unwrap_or(u16::MAX),
+            sessions: config.sessions_max as u64,
+        }
     }
 
+    /// The same with the members of the first group as they are now.
+    fn settings_now(&self) -> Option<Settings> {
+        let Membership { voters, phase1_quorum, phase2_quorum, .. } =
+            self.groups.values().next()?.replica.epoch().membership;
+        Some(Settings { servers: voters.len(), phase1_quorum, phase2_quorum, ..self.peers.settings()? })
+    }
+
+    /// Tells the others how much the log holds, if it is time.
+    fn tell_extent(&mut self) {
+        let durable = self.io.journal.counts().durable;
+        self.peers.tell_extent(durable, self.clock.now(), &mut self.io.endpoint);
+    }
+
+    /// Tells the others the hash of what was applied, if there is a new one, and looks at what they told.
+    fn compare_states(&mut self) -> Result<(), Diverged> {
+        for (&id, Group { host, replica, .. }) in &mut self.groups {
+            let (digest, membership) = (host.digest(), &replica.epoch().membership);
+            digest.check(id, membership.members().count())?;
+            for hash in digest.take_news() {
+                for to in membership.members().filter(|&to| to != self.setup.server) {
+                    self.io.endpoint.send(to, id, &PeerMessage::StateHash(hash));
+                }
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Traces.
+impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
+    /// Writes down from now on what the handlers are given and what is done of what they list. Before any group is added.
+    #[must_use]
+    pub fn with_trace(mut self, out: impl Out + 'static) -> Self {
+        let Setup { cluster, server, generation, .. } = self.setup;
+        let version = env!("CARGO_PKG_VERSION").into();
+        let mut recorder =
+            Recorder::new(TraceOrigin { version, cluster, server, generation: generation.number() }, out);
+        recorder.clocks(self.clock.both());
+        self.io.journal.begin_trace(recorder);
+        self
+    }
+
+    /// Something has arrived that may become an input. Whoever replays the trace looks whether it was given a later time.
+    fn note_arrival(&mut self) {
+        if let Some(recorder) = self.io.recorder() {
+            recorder.arrived(self.clock.now());
+        }
+    }
+
+    /// Writes the trace, if there is one and it is time to; begins another file where the last one is long enough.
+    fn go_on_tracing(&mut self) {
+        let Some(recorder) = self.io.recorder() else { return };
+        if recorder.is_due(self.clock.now()) {
+            recorder.clocks(self.clock.both());
+            self.alarms.extend(recorder.take_alarm());
+        }
+        if self.io.own_messages() == 0
+            && let Some(recorder) = self.io.recorder()
+            && recorder.begins_another()
+        {
+            let waiting: Vec<_> =
+                self.io.journal.waiting().map(|(records, held)| (records, held.clone())).collect();
+            let Some(recorder) = self.io.recorder() else { return };
+            recorder.clocks(self.clock.both());
+            for Group { id, replica, timers, snapshots, .. } in self.groups.values() {
+                recorder.state(*id, replica, timers.running().collect(), snapshots.logged());
+            }
+            for (records, (group, to, message)) in waiting {
+                recorder.held(group, to, &message, records as u64);
+            }
+            recorder.end_head();
+        }
+    }
+}
+
+/// Status and telemetry.
+impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
     /// How this server is in a group.
     pub fn status(&self, group: u16) -> Option<Status> {
         let replica = self.replica(group)?;
@@ -1192,38 +1254,6 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         self.telemetry.note_drops(self.io.endpoint.drops(), now);
     }
 
-    /// Something has arrived that may become an input. Whoever replays the trace looks whether it was given a later time.
-    fn note_arrival(&mut self) {
-        if let Some(recorder) = self.io.recorder() {
-            recorder.arrived(self.clock.now());
-        }
-    }
-
-    /// Writes the trace, if there is one and it is time to; begins another file where the last one is long enough.
-    fn go_on_tracing(&mut self) {
-        let Some(recorder) = self.io.recorder() else { return };
-        if recorder.is_due(self.clock.now()) {
-            recorder.clocks(self.clock.both());
-            self.alarms.extend(recorder.take_alarm());
-        }
-        if self.io.own_messages() == 0
-            && let Some(recorder) = self.io.recorder()
-            && recorder.begins_another()
-        {
-            let waiting: Vec<_> =
-                self.io.journal.waiting().map(|(records, held)| (records, held.clone())).collect();
-            let Some(recorder) = self.io.recorder() else { return };
-            recorder.clocks(self.clock.both());
-            for Group { id, replica, timers, snapshots, .. } in self.groups.values() {
-                recorder.state(*id, replica, timers.running().collect(), snapshots.logged());
-            }
-            for (records, (group, to, message)) in waiting {
-                recorder.held(group, to, &message, records as u64);
-            }
-            recorder.end_head();
-        }
-    }
-
     /// The latest events.
     pub fn events(&self) -> &Events {
         self.telemetry.events()
@@ -1263,11 +1293,6 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
     pub fn has_state(&self) -> bool {
         let mut replicas = self.groups.values().map(|group| &group.replica);
         replicas.all(|replica| replica.repairing().is_none() && replica.recovering().is_none())
-    }
-
-    /// Whether it goes on only once its disk has written the snapshot that it fetched.
-    pub(crate) fn waits_for_fetched(&self, group: u16) -> bool {
-        self.groups.get(&group).is_some_and(|group| group.snapshots.is_keeping_fetched())
     }
 
     /// The servers whose clocks are known to be out of step with this one.

@@ -121,6 +121,26 @@ fn no_file_knows_itself_by_way_of_others() {
     }
 }
 
+#[test]
+fn the_guide_to_an_update_names_functions_that_exist_in_at_most_15_files() {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
+    let read =
+        |file: &str| fs::read_to_string(root.join(file)).unwrap_or_else(|error| panic!("{file}: {error}"));
+    let guide = read("impl/src/lib.rs");
+    let mut files = BTreeSet::new();
+    for row in guide.lines().filter(|line| line.starts_with("//! |")) {
+        let mut names = row.split('`').skip(1).step_by(2);
+        let Some(file) = names.next() else { continue };
+        let source = read(file);
+        for function in names {
+            let exists = ['(', '<'].iter().any(|next| source.contains(&format!("fn {function}{next}")));
+            assert!(exists, "{file} has no function {function}");
+        }
+        files.insert(file);
+    }
+    assert!((1..=15).contains(&files.len()), "{files:#?}");
+}
+
 /// The tests of a file that no `mod` names would never run, and nobody would notice.
 #[test]
 fn every_file_of_tests_belongs_to_their_program() {
