@@ -12,23 +12,17 @@ need jq
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 
-# throughput DIRECTORY CLIENTS LINE: the updates a second of three new servers that have this line in their configuration.
+# throughput DIRECTORY CLIENTS TRACED: the updates a second of three new servers, which write traces if TRACED is 1.
 throughput() (
-    data=$(mktemp -d -p "$1")
-    trap 'jobs -p | xargs -r kill; wait; rm -rf "$data"; sync' EXIT
-    for server in 0 1 2; do
-        printf '%s\n' "server = $server" "data = '$server'" 'insecure = true' "$3" \
-            'servers = ["127.0.0.1:7600", "127.0.0.1:7601", "127.0.0.1:7602"]' >"$data/$server.toml"
-        "$program" init --config "$data/$server.toml"
-        "$program" node --config "$data/$server.toml" &
-    done >"$data/log" 2>&1
-    "$program" bench --config "$data/0.toml" --clients "$2" --warm-up 0.3 --seconds 1.2 --json 2>>"$data/log" | jq -e .ops_per_s ||
-        fail "$(cat "$data/log")"
-    [[ -z $3 ]] || compgen -G "$data/trace/*.trace" >/dev/null || fail "no trace was written"
+    data=$(mktemp -d -p "$1") trace=()
+    trap 'rm -rf "$data"; sync' EXIT
+    (($3 == 0)) || trace=(--trace "$data/trace")
+    TMPDIR=$data "$program" bench --servers 3 --insecure "${trace[@]}" --clients "$2" --warm-up 0.3 --seconds 1.2 --json 2>"$data/log" |
+        jq -e .ops_per_s || fail "$(cat "$data/log")"
 )
 
 traces() {
-    local program=${CARGO_TARGET_DIR:-target}/release/leasehold lines=('' 'trace = "trace"') rates=()
+    local program=${CARGO_TARGET_DIR:-target}/release/leasehold rates=()
     cargo build --quiet --locked --release -p leasehold --bin leasehold --example torture # As the storms build it.
     echo '| log and trace | clients | rounds | updates a second without | with a trace, % | quartiles |'
     echo '| --- | ---: | ---: | ---: | ---: | ---: |'
@@ -36,7 +30,7 @@ traces() {
         read -r clients place directory <<<"$load"
         for round in $(seq "${ROUNDS:-30}"); do
             for turn in $((round % 2)) $((1 - round % 2)); do
-                rates[turn]=$(throughput "$directory" "$clients" "${lines[turn]}")
+                rates[turn]=$(throughput "$directory" "$clients" "$turn")
             done
             echo "[${rates[0]}, ${rates[1]}]"
         done | jq --raw-output --slurp --arg load "$place | $clients" '

@@ -4,7 +4,19 @@
 # ci/test.sh --more: the random ones from other seeds, in numbers: schedules of the handlers (PROPERTY_SEEDS="1 2 3 4 5"), whole clusters under
 # faults (SEEDS=1000), and walks of the model (WALKS=5000 from SEED=1), of which those with broken rules must fail. What fails names its
 # seed. And whole clusters whose servers have one thing wrong, which so many seeds must find.
+#
+# ci/test.sh --slow [NAME...]: the ignored tests of impl/tests, one at a time: floods (hostile), full load (load), Redis' own clients
+# (redis_clients) and wall clocks that jump (wall_clock). Some compare throughputs, so the machine should be idle.
 source "$(dirname "$0")/env.sh"
+
+if [[ ${1:-} == --slow ]]; then
+    need faketime
+    need openssl
+    need redis-benchmark redis-tools
+    need pip3 python3-pip
+    need npm
+    exec cargo test --release --locked -p leasehold --test all -- --ignored --test-threads 1 --nocapture "${@:2}"
+fi
 
 if [[ ${1:-} != --more ]]; then
     for solver in $SOLVERS_REQUIRED; do

@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use crate::support::{PROGRAM, TIMEOUT};
+use crate::support::{PROGRAM, TIMEOUT, report_of, stdout_of};
 use leasehold::client::Destination;
 use leasehold::config::{DEFAULT_CLUSTER, DEFAULT_DATAGRAM_BYTES, NodeConfig};
 use leasehold::load::{self, Load};
@@ -82,21 +82,26 @@ fn an_open_loop_counts_a_stall_for_every_operation_that_it_kept_waiting() {
 }
 
 /// What the command prints of servers of its own.
-fn measured(options: &[&str]) -> Value {
-    let output = Command::new(PROGRAM)
-        .args(["bench", "--servers", "3", "--clients", "5", "--seconds", "0.4", "--warm-up", "0.1"])
-        .args(["--read-share", "0.5", "--json"])
-        .args(options)
-        .output()
-        .unwrap();
-    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-    serde_json::from_slice(&output.stdout).unwrap()
+fn measured(options: &str) -> Value {
+    report_of(&format!(
+        "bench --servers 3 --clients 5 --seconds 0.4 --warm-up 0.1 --read-share 0.5 {options}"
+    ))
+}
+
+#[test]
+fn the_traces_of_a_measurement_can_be_verified() {
+    let directory = tempfile::tempdir().unwrap();
+    let bench = "bench --servers 3 --clients 5 --seconds 0.4 --warm-up 0.1 --trace traces";
+    for arguments in [bench, "verify traces"] {
+        stdout_of(Command::new(PROGRAM).args(arguments.split(' ')).current_dir(&directory));
+    }
+    assert_eq!(directory.path().join("traces").read_dir().unwrap().count(), 3);
 }
 
 #[test]
 fn the_command_starts_servers_with_keys_or_without_and_prints_one_object() {
-    assert_eq!(measured(&["--insecure"])["authenticated"], false);
-    let object = measured(&[]);
+    assert_eq!(measured("--insecure")["authenticated"], false);
+    let object = measured("");
     assert_eq!(object["authenticated"], true);
     assert_eq!((&object["schema"], &object["command"]), (&1.into(), &"bench".into()));
     assert_eq!(

@@ -43,7 +43,10 @@ fn every_test_that_is_named_exists() {
         let (before, _) = source
             .split_once(&format!("fn {name}("))
             .unwrap_or_else(|| panic!("row {number}: {file} has no test {name}"));
-        let attribute = before.lines().rev().find(|line| line.trim_start().starts_with("#["));
+        let attribute = before
+            .lines()
+            .rev()
+            .find(|line| line.trim_start().starts_with("#[") && !line.starts_with("#[ignore"));
         assert_eq!(attribute.map(str::trim), Some("#[test]"), "row {number}: {name} is no test");
     }
 }

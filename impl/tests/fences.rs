@@ -4,27 +4,17 @@
 use std::fs;
 use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpStream, UdpSocket};
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::thread::{self, sleep};
 use std::time::Duration;
 
-use crate::support::{Cluster, PROGRAM, assert_there, connect, put, wait_for, wait_until};
+use crate::support::{Cluster, PROGRAM, Running, assert_there, connect, put, wait_for, wait_until};
 use leasehold::client::{Client, Destination, poll_status};
 use leasehold::status::{Standing, Status};
 use leasehold::testbed::free_addresses;
 use rustix::process::{Pid, Resource, Rlimit, Signal, kill_process, prlimit};
-
-/// A process that is ended with the test.
-struct Running(Child);
-
-impl Drop for Running {
-    fn drop(&mut self) {
-        let _ = self.0.kill();
-        let _ = self.0.wait();
-    }
-}
 
 #[test]
 fn a_second_process_on_a_directory_ends_at_once_and_names_the_first() {
@@ -63,10 +53,7 @@ fn a_server_that_is_alive_twice_is_told_of_by_the_others_and_only_the_one_at_its
 
     cluster.launch(0);
     cluster.kill(1);
-    let log = cluster.directory().join("1.err");
-    let errors = fs::File::create(&log).unwrap();
-    let process = cluster.node(1).stderr(errors).spawn().unwrap();
-    cluster.adopt(1, process);
+    cluster.launch(1);
     let mut twin = Command::new(PROGRAM);
     twin.args(["node", "--until-stdin-closes", "--config"]).arg(config);
     let _twin =
@@ -75,7 +62,7 @@ fn a_server_that_is_alive_twice_is_told_of_by_the_others_and_only_the_one_at_its
     wait_until("somebody tells of the twin", || {
         put(&client, index);
         index += 1;
-        fs::read_to_string(&log).unwrap().contains(&format!("somebody at {listen}"))
+        cluster.said(1).contains(&format!("somebody at {listen}"))
     });
     // It has not been heard, so it leads nothing and knows of nothing new; the cluster goes on.
     let at_the_twin = Destination { servers: vec![listen.into()], ..cluster.destination() };

@@ -1,6 +1,6 @@
 //! A real server whose disk is full: it stands aside, says so, and goes on when there is room.
 
-use std::process::{Command, Stdio};
+use std::process::Command;
 
 use crate::support::{Cluster, PROGRAM, assert_there, put};
 use leasehold::client::{Client, Destination};
@@ -13,16 +13,8 @@ const ROOM_BYTES: u64 = 5 << 20;
 /// Starts a server that a file which must not grow does not kill.
 fn launch(cluster: &mut Cluster, server: u8) {
     let mut shell = Command::new("sh");
-    shell.args([
-        "-c",
-        "trap '' XFSZ; exec \"$0\" \"$@\"",
-        PROGRAM,
-        "node",
-        "--until-stdin-closes",
-        "--config",
-    ]);
-    shell.arg(cluster.config_path(server)).stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null());
-    cluster.adopt(server, shell.spawn().unwrap());
+    shell.args(["-c", "trap '' XFSZ; exec \"$0\" \"$@\"", PROGRAM]);
+    cluster.launch_by(server, shell).unwrap();
 }
 
 /// Lets no file of a server grow beyond so many bytes.

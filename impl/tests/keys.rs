@@ -2,10 +2,10 @@
 //! read, and whoever has the wrong key.
 
 use std::env;
-use std::fs::{self, File};
+use std::fs;
 use std::ops::Range;
 use std::path::PathBuf;
-use std::process::{Command, Output, Stdio};
+use std::process::{Command, Output};
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::thread;
 use std::time::Duration;
@@ -38,6 +38,7 @@ impl Cluster {
         let addresses = free_addresses(SERVERS).unwrap();
         let servers = LocalServers::new(&env::temp_dir(), addresses, false, |_| String::new());
         let mut cluster = Self(servers.unwrap());
+        cluster.0.log_to_files();
         ["0", "1", "2", "new-1", "ann", "new-ann", "bob", "mallory"]
             .iter()
             .for_each(|key| cluster.keygen(key));
@@ -95,12 +96,7 @@ impl Cluster {
 
     /// Starts a server; what it says goes to a file.
     fn launch(&mut self, server: u8) {
-        let said = File::options().create(true).append(true).open(self.said_path(server)).unwrap();
-        let mut command = Command::new(PROGRAM);
-        command.args(["node", "--until-stdin-closes", "--config", &format!("{server}.toml")]);
-        command.current_dir(self.0.directory());
-        command.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(said);
-        self.0.adopt(server, command.spawn().unwrap());
+        self.0.launch_by(server, Command::new(PROGRAM)).unwrap();
     }
 
     /// Stops a server as an operator does, and starts it again with another configuration.
@@ -111,14 +107,10 @@ impl Cluster {
         self.launch(server);
     }
 
-    fn said_path(&self, server: u8) -> PathBuf {
-        self.path(&format!("{server}.said"))
-    }
-
     /// All lines of all servers with these words in them.
     fn said(&self, words: &str) -> Vec<(u8, String)> {
         let lines = (0..3).flat_map(|server| {
-            let said = fs::read_to_string(self.said_path(server)).unwrap();
+            let said = fs::read_to_string(self.0.log_path(server)).unwrap();
             said.lines().map(|line| (server, line.to_owned())).collect::<Vec<_>>()
         });
         lines.filter(|(_, line)| line.contains(words)).collect()

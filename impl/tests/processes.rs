@@ -1,10 +1,10 @@
 //! Real servers, each a process of its own, on loopback: killed, restarted, and with damaged logs.
 
 use std::env;
-use std::fs::{self, File, OpenOptions};
+use std::fs::{self, OpenOptions};
 use std::net::{SocketAddr, UdpSocket};
 use std::path::Path;
-use std::process::{Command, Output, Stdio};
+use std::process::{Command, Output};
 
 use crate::support::{Cluster, PROGRAM, assert_there, put, wait_for, wait_until};
 use leasehold::rng::Rng;
@@ -107,20 +107,10 @@ fn a_log_is_begun_once() {
 #[test]
 fn a_server_that_is_stopped_tells_the_others() {
     let mut cluster = Cluster::start();
-    let launch = |cluster: &mut Cluster, server: u8| {
-        let log = File::create(cluster.log_path(server)).unwrap();
-        let process = cluster.node(server).stderr(log).spawn().unwrap();
-        cluster.adopt(server, process);
-    };
-    for server in 0..3 {
-        cluster.stop(server).unwrap();
-        launch(&mut cluster, server);
-        cluster.await_equal();
-    }
     // Whoever was never heard of is not missed.
     let await_told = |cluster: &Cluster, what: &str| {
         for other in [1, 2] {
-            wait_until(what, || fs::read_to_string(cluster.log_path(other)).unwrap().contains(what));
+            wait_until(what, || cluster.said(other).contains(what));
         }
     };
     await_told(&cluster, "server 0 is heard");
@@ -137,11 +127,8 @@ fn a_data_directory_of_old_is_started_from() {
     let settings = |_| "snapshot_slots = 20\n".into();
     let mut alone = LocalServers::new(&env::temp_dir(), free_addresses(1).unwrap(), false, settings).unwrap();
     let (data, address) = (alone.directory().join("0"), alone.addresses()[0].to_string());
-    let start = |alone: &mut LocalServers| {
-        let mut node = Command::new(PROGRAM);
-        node.args(["node", "--until-stdin-closes", "--config"]).arg(alone.config_path(0));
-        alone.adopt(0, node.stdin(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap());
-    };
+    alone.log_to_files();
+    let start = |alone: &mut LocalServers| alone.launch_by(0, Command::new(PROGRAM)).unwrap();
     let kv = |arguments: &[&str]| {
         let output = command(&[&["kv", "--timeout-ms", "60000", "--servers", &address], arguments].concat());
         assert!(output.status.success(), "{output:?}");

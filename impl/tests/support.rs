@@ -5,7 +5,7 @@ use std::fs;
 use std::net::SocketAddr;
 use std::ops::{Deref, DerefMut};
 use std::path::{Path, PathBuf};
-use std::process::{Command, Output, Stdio};
+use std::process::{Child, Command, Output, Stdio};
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
@@ -72,12 +72,30 @@ impl Cluster {
     /// With these further lines in the configuration of each.
     pub(crate) fn start_at(addresses: Vec<SocketAddr>, settings: impl Fn(u8) -> String) -> Self {
         let settings = |server| settings(server) + "lease_ms = 300\n";
-        let mut cluster = Self(LocalServers::new(&env::temp_dir(), addresses, false, settings).unwrap());
-        for server in 0..3 {
-            cluster.init(server).unwrap();
-            cluster.launch(server);
-        }
-        cluster
+        Self::new(addresses, false, settings).launched()
+    }
+
+    /// As in service: with keys, and the default lease.
+    pub(crate) fn start_with_keys() -> Self {
+        Self::new(free_addresses(3).unwrap(), true, |_| String::new()).launched()
+    }
+
+    /// Servers whose data is begun. None runs yet.
+    pub(crate) fn new(addresses: Vec<SocketAddr>, has_keys: bool, settings: impl Fn(u8) -> String) -> Self {
+        let mut servers = LocalServers::new(&env::temp_dir(), addresses, has_keys, settings).unwrap();
+        servers.log_to_files();
+        (0..3).for_each(|server| servers.init(server).unwrap());
+        Self(servers)
+    }
+
+    pub(crate) fn launched(mut self) -> Self {
+        (0..3).for_each(|server| self.launch(server));
+        self
+    }
+
+    /// The log messages of a server, from all its starts.
+    pub(crate) fn said(&self, server: u8) -> String {
+        fs::read_to_string(self.log_path(server)).unwrap()
     }
 
     pub(crate) fn node(&self, server: u8) -> Command {
@@ -87,10 +105,9 @@ impl Cluster {
         command
     }
 
-    /// As [`LocalServers::launch`], but by the program that is tested, and quietly.
+    /// As [`LocalServers::launch`], but by the program that is tested.
     pub(crate) fn launch(&mut self, server: u8) {
-        let process = self.node(server).stderr(Stdio::null()).spawn().unwrap();
-        self.adopt(server, process);
+        self.launch_by(server, Command::new(PROGRAM)).unwrap();
     }
 
     /// SIGKILL.
@@ -153,6 +170,29 @@ impl Cluster {
         segments.sort();
         segments.pop().expect("a server that ran has a log")
     }
+}
+
+/// A process that is ended with the test.
+pub(crate) struct Running(pub(crate) Child);
+
+impl Drop for Running {
+    fn drop(&mut self) {
+        let _ = self.0.kill();
+        let _ = self.0.wait();
+    }
+}
+
+/// The standard output of a command that must succeed.
+pub(crate) fn stdout_of(command: &mut Command) -> String {
+    let output = command.output().unwrap_or_else(|error| panic!("{command:?}: {error}"));
+    assert!(output.status.success(), "{command:?}: {output:?}");
+    String::from_utf8(output.stdout).unwrap()
+}
+
+/// The report of `leasehold ARGUMENTS --json`.
+pub(crate) fn report_of(arguments: &str) -> serde_json::Value {
+    let printed = stdout_of(Command::new(PROGRAM).args(arguments.split_whitespace()).arg("--json"));
+    serde_json::from_str(&printed).unwrap()
 }
 
 /// A client that is as patient as a busy machine needs.

@@ -5,7 +5,7 @@ use std::ffi::OsStr;
 use std::fs::{self, File};
 use std::io::{self, Seek, SeekFrom, Write};
 use std::path::{Path, PathBuf};
-use std::process::{Command, ExitStatus, Stdio};
+use std::process::{Command, ExitStatus};
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 use std::{env, mem};
@@ -52,7 +52,8 @@ impl Servers {
         has_disks: bool,
     ) -> Result<Self, Box<dyn Error>> {
         let addresses = (0..count).map(net::address).collect();
-        let local = LocalServers::new(&env::temp_dir(), addresses, true, &settings)?;
+        let mut local = LocalServers::new(&env::temp_dir(), addresses, true, &settings)?;
+        local.log_to_files();
         let (ids, settings, destination) = ((0..count).collect(), Box::new(settings), local.destination()?);
         let mut servers = Self { local, ids, settings, rules: Vec::new(), has_disks, destination };
         (0..count).try_for_each(|server| servers.begin(program, server))?;
@@ -114,7 +115,7 @@ impl Servers {
 
     /// Starts a server that does not run.
     pub(crate) fn launch(&mut self, program: &Path, server: u8) -> Result<(), Box<dyn Error>> {
-        self.run_node(server, net::command_at(server, program))
+        Ok(self.local.launch_by(self.id(server), net::command_at(server, program))?)
     }
 
     /// The same, with a monotonic clock that is so many seconds ahead of the others'.
@@ -126,20 +127,7 @@ impl Servers {
     ) -> Result<(), Box<dyn Error>> {
         let mut command = net::command_at(server, Path::new("unshare"));
         command.args(["--time", "--boottime", &seconds.to_string()]).arg(program);
-        self.run_node(server, command)
-    }
-
-    fn run_node(&mut self, server: u8, mut command: Command) -> Result<(), Box<dyn Error>> {
-        let log = File::options().create(true).append(true).open(self.log(server))?;
-        let process = command
-            .args(["node", "--until-stdin-closes", "--config"])
-            .arg(self.local.config_path(self.id(server)))
-            .stdin(Stdio::piped())
-            .stdout(Stdio::null())
-            .stderr(log)
-            .spawn()?;
-        self.local.adopt(self.id(server), process);
-        Ok(())
+        Ok(self.local.launch_by(self.id(server), command)?)
     }
 
     /// Kills a server as a power failure would.
@@ -328,7 +316,7 @@ impl Servers {
     }
 
     pub(crate) fn log(&self, server: u8) -> PathBuf {
-        self.local.directory().join(format!("{}.log", self.id(server)))
+        self.local.log_path(self.id(server))
     }
 
     /// Takes the disk of its own from a server that is down.

@@ -3,11 +3,12 @@
 mod report;
 mod usage;
 
-use std::env;
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::Duration;
+use std::{env, fs};
 
 use clap::Args;
 use leasehold::client::{Destination, poll_status};
@@ -45,10 +46,10 @@ pub(crate) struct Arguments {
     servers: Option<u8>,
     /// Take a running cluster's addresses and id from a node's configuration file
     #[arg(long, value_name = "FILE", conflicts_with = "addresses")]
-    config: Option<std::path::PathBuf>,
+    config: Option<PathBuf>,
     /// The file of this client's private key, for a cluster that has keys (with `--config`)
     #[arg(long, value_name = "FILE", requires = "config")]
-    key: Option<std::path::PathBuf>,
+    key: Option<PathBuf>,
     /// Start servers that do without keys: nothing is authenticated or encrypted
     #[arg(long, requires = "servers")]
     insecure: bool,
@@ -75,6 +76,9 @@ pub(crate) struct Arguments {
     /// How many updates the leader may have under way; for servers of its own
     #[arg(long, value_name = "N", requires = "servers", value_parser = clap::value_parser!(u32).range(1..=65_536))]
     window: Option<u32>,
+    /// Have servers of its own write traces into this new directory, for `leasehold verify`
+    #[arg(long, value_name = "DIRECTORY", requires = "servers")]
+    trace: Option<PathBuf>,
     /// How long to measure
     #[arg(long, default_value_t = 10.0, value_name = "SECONDS", value_parser = positive)]
     seconds: f64,
@@ -180,7 +184,14 @@ fn running(arguments: &Arguments) -> Result<Destination, Failure> {
 
 /// Servers to be started for the measurement.
 fn own_servers(arguments: &Arguments, count: u8) -> Result<LocalServers, Failure> {
-    let settings = arguments.window.map_or(String::new(), |window| format!("window = {window}\n"));
+    let mut settings = arguments.window.map_or(String::new(), |window| format!("window = {window}\n"));
+    if let Some(trace) = &arguments.trace {
+        // A new one, because the traces of two clusters would be verified as those of one.
+        let made = fs::create_dir(trace).and_then(|()| trace.canonicalize()).map_err(|error| {
+            Failure::runtime(format!("cannot make a new directory {} for traces: {error}", trace.display()))
+        })?;
+        settings += &format!("trace = {}\n", toml::Value::from(made.display().to_string()));
+    }
     let addresses = free_addresses(count.into()).map_err(Failure::runtime)?;
     let mut own = LocalServers::new(&env::temp_dir(), addresses, !arguments.insecure, |_| settings.clone())?;
     own.log_to_files();

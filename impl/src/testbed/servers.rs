@@ -145,12 +145,20 @@ impl LocalServers {
     /// # Errors
     /// If a process cannot be had.
     pub fn launch(&mut self, server: u8) -> Result<(), Failure> {
+        self.launch_by(server, this_program()?)
+    }
+
+    /// Starts a server by another program, or by a wrapper around one. The arguments from `node` on are added to it.
+    ///
+    /// # Errors
+    /// If a process cannot be had.
+    pub fn launch_by(&mut self, server: u8, program: Command) -> Result<(), Failure> {
         let process = self
-            .command(server, &["node", "--until-stdin-closes"])?
+            .command_of(program, server, &["node", "--until-stdin-closes"])?
             .stdin(Stdio::piped())
             .spawn()
             .map_err(|error| failure(&format!("the process of server {server}"), &error))?;
-        self.adopt(server, process);
+        self.processes[usize::from(server)] = Some(process);
         Ok(())
     }
 
@@ -160,8 +168,10 @@ impl LocalServers {
     /// # Errors
     /// If this program or the log file cannot be found.
     pub fn command(&self, server: u8, words: &[&str]) -> Result<Command, Failure> {
-        let program = env::current_exe().map_err(|error| failure("this program's own path", &error))?;
-        let mut command = Command::new(program);
+        self.command_of(this_program()?, server, words)
+    }
+
+    fn command_of(&self, mut command: Command, server: u8, words: &[&str]) -> Result<Command, Failure> {
         command.args(words).arg("--config").arg(self.config_path(server));
         command.stdin(Stdio::null()).stdout(Stdio::null());
         if self.has_log_files {
@@ -170,11 +180,6 @@ impl LocalServers {
             command.stderr(log.map_err(|error| failure(&path.display().to_string(), &error))?);
         }
         Ok(command)
-    }
-
-    /// Takes over a process that runs a server, started in another way than by [`launch`](Self::launch).
-    pub fn adopt(&mut self, server: u8, process: Child) {
-        self.processes[usize::from(server)] = Some(process);
     }
 
     /// Kills a server as a power failure would (SIGKILL), if it runs.
@@ -273,6 +278,10 @@ impl Drop for LocalServers {
             let _ = process.wait();
         }
     }
+}
+
+fn this_program() -> Result<Command, Failure> {
+    env::current_exe().map(Command::new).map_err(|error| failure("this program's own path", &error))
 }
 
 fn insecure() -> String {

@@ -1,33 +1,28 @@
-//! An enemy of a cluster: floods its servers with what it cannot let in. `ci/hostile.sh` has honest clients work
-//! meanwhile, and looks at what becomes of them.
-//!
-//! First it is a client like any other, with a key of its own, makes one update, and keeps every datagram that it sent: what
-//! somebody sees who listens. Then it is an enemy, which has these datagrams, and no keys.
-//!
-//! `cargo run --release -p leasehold --example hostile -- --config 0.toml --key eve.key --kind random --rate 50000`
-//!
-//! Servers on loopback addresses only; use it on none but your own.
+//! A cluster with keys under attack. The enemy has no key, but it has recorded every datagram of an honest client's update.
 
 use std::error::Error;
-use std::io;
 use std::net::{Ipv4Addr, SocketAddr, UdpSocket};
-use std::path::PathBuf;
-use std::thread::sleep;
+use std::process::Command;
+use std::sync::atomic::AtomicBool;
+use std::thread::{scope, sleep};
 use std::time::{Duration, Instant};
+use std::{env, fs, io};
 
-use clap::{Parser, ValueEnum};
 use leasehold::client::{Operation, Outcome, Session};
 use leasehold::clock::{BootClock, Clock, to_duration};
 use leasehold::config::NodeConfig;
 use leasehold::kv::Change;
+use leasehold::load::{self, Load};
 use leasehold::node::GROUP;
 use leasehold::rng::Rng;
 use leasehold::spec::LocalTime;
+use leasehold::status::Counters;
 use leasehold_transport::datagram::Packer;
 use leasehold_transport::{Credentials, Entropy, Network, Origin, Received, Sender, Socket, decode};
 
-/// How long the one update may take.
-const UPDATE_TIMEOUT: Duration = Duration::from_secs(20);
+use crate::load::RESIDENT_MIB_MAX;
+use crate::support::{Cluster, PROGRAM, TIMEOUT, stdout_of};
+
 /// How often the rate is kept: datagrams leave in as many bursts a second.
 const BURSTS_PER_SECOND: u64 = 500;
 /// Addresses that it comes from.
@@ -40,7 +35,7 @@ const INITIATION: [u8; 4] = [1, 1, 0, 0];
 const DATA: [u8; 4] = [4, 1, 0, 0];
 
 /// What the datagrams of an attack are.
-#[derive(Clone, Copy, PartialEq, Debug, ValueEnum)]
+#[derive(Clone, Copy, PartialEq, Debug)]
 enum Kind {
     /// Random bytes of random lengths, half of them with the head of a sealed datagram
     Random,
@@ -56,43 +51,93 @@ enum Kind {
     Unsealed,
 }
 
-#[derive(Parser, Debug)]
-struct Arguments {
-    /// A server's configuration, for the addresses and what a client needs
-    #[arg(long)]
-    config: PathBuf,
-    /// The private key of the client that it is at first
-    #[arg(long)]
-    key: PathBuf,
-    #[arg(long, value_enum)]
-    kind: Kind,
-    /// Datagrams a second, to all servers together
-    #[arg(long, default_value_t = 50_000, value_parser = clap::value_parser!(u64).range(1..=1_000_000))]
-    rate: u64,
-    #[arg(long, default_value_t = 30, value_parser = clap::value_parser!(u64).range(1..=3_600))]
-    seconds: u64,
-    /// The seed of all that is random
-    #[arg(long, default_value_t = 1)]
-    seed: u64,
+#[test]
+#[ignore = "needs the whole machine: ci/test.sh --slow"]
+fn every_datagram_that_is_replayed_forged_moved_or_unsealed_is_dropped() {
+    let (cluster, config, tap) = overheard();
+    let count = |counter: fn(Counters) -> u64| -> u64 {
+        (0..3).map(|server| counter(cluster.await_status(server, |_| true).counters)).sum()
+    };
+    let counts = || (count(|it| it.datagrams_dropped), count(|it| it.datagrams_in));
+    let during = |kind, rate| {
+        let before = counts();
+        let sent = attack(kind, rate, 5, &config, &tap).unwrap();
+        let after = counts();
+        (sent, after.0 - before.0, after.1 - before.1)
+    };
+    let (.., among_servers) = during(Kind::Random, 0);
+    for kind in [Kind::Replayed, Kind::Forged, Kind::Moved, Kind::Unsealed] {
+        let (sent, dropped, taken) = during(kind, 2_000);
+        println!(
+            "{kind:?}: {sent} sent, {dropped} dropped; {taken} taken, {among_servers} without an attack"
+        );
+        assert!(dropped >= sent && taken < among_servers * 3 / 2 + 300, "{kind:?}");
+    }
+    assert_that_nothing_got_in(&cluster);
 }
 
-fn main() -> Result<(), Box<dyn Error>> {
-    let arguments = Arguments::parse();
-    let config = NodeConfig::load(&arguments.config)?;
-    if let Some(other) = config.servers.iter().find(|server| !server.is_loopback()) {
-        return Err(format!("{other} is no loopback address, and nobody else's servers are attacked").into());
+/// `FLOOD_S=600` floods them with random datagrams for ten minutes.
+#[test]
+#[ignore = "needs the whole machine: ci/test.sh --slow"]
+fn a_flood_costs_honest_clients_less_than_half_their_throughput() {
+    const RATE: u64 = 50_000;
+    let (cluster, config, tap) = overheard();
+    let throughput = |seconds| {
+        let (warm_up, duration) = (Duration::from_secs(1), Duration::from_secs(seconds));
+        let load = Load { clients: 64, warm_up, duration, ..Load::default() };
+        let measured = load::run(&cluster.destination(), &load, TIMEOUT, &AtomicBool::new(false), || ());
+        measured.unwrap().operations() / seconds
+    };
+    throughput(4); // Caches and buffers reach their size.
+    let long = env::var("FLOOD_S").map_or(30, |seconds| seconds.parse().unwrap());
+    for (kind, seconds) in [(Kind::Handshakes, 10), (Kind::Random, long.max(10))] {
+        let calm = throughput(8);
+        let (rate, flooded) = scope(|scope| {
+            let enemy = scope.spawn(|| {
+                let begun = Instant::now();
+                attack(kind, RATE, seconds, &config, &tap).unwrap() / begun.elapsed().as_secs()
+            });
+            sleep(Duration::from_secs(1)); // The clients have to connect during the flood.
+            let flooded = throughput(seconds - 4);
+            (enemy.join().unwrap(), flooded)
+        });
+        let mib: Vec<_> = cluster.process_ids().into_iter().map(resident_mib).collect();
+        println!(
+            "{kind:?}: {rate} datagrams a second; {flooded} updates a second, {calm} before; {mib:?} MiB"
+        );
+        assert!(rate * 10 >= RATE * 9, "{kind:?}: the flood was too thin");
+        assert!(flooded * 2 > calm, "{kind:?}: throughput has halved");
+        assert!(mib.iter().all(|&mib| mib < RESIDENT_MIB_MAX), "{kind:?}: a server has grown");
     }
-    let credentials = config
-        .destination(Some(&arguments.key))?
-        .credentials
-        .ok_or("a cluster without keys lets everybody in")?;
-    let tap = record(&config, credentials)?;
-    eprintln!("recorded {} datagrams of an honest client", tap.sent.len());
-    let begun = Instant::now();
-    let sent = attack(&arguments, &config, &tap)?;
-    let took = begun.elapsed().as_secs_f64();
-    println!("{{\"schema\":1,\"sent\":{sent},\"seconds\":{took:.3},\"recorded\":{}}}", tap.sent.len());
-    Ok(())
+    assert_that_nothing_got_in(&cluster);
+}
+
+/// A cluster, and the recording of an update that was overwritten since.
+fn overheard() -> (Cluster, NodeConfig, Tap) {
+    let cluster = Cluster::start_with_keys();
+    cluster.leader();
+    let config = NodeConfig::load(&cluster.config_path(0)).unwrap();
+    let tap = record(&config, cluster.destination().credentials.unwrap()).unwrap();
+    cluster.client().store().put("hostile", "thrown out").wait().unwrap();
+    (cluster, config, tap)
+}
+
+fn assert_that_nothing_got_in(cluster: &Cluster) {
+    cluster.await_equal();
+    assert_eq!(cluster.client().store().get("hostile").wait().unwrap(), Some("thrown out".into()));
+    let mut list = Command::new(PROGRAM);
+    list.args(["kv", "list", "--json"]).env("LEASEHOLD_CONFIG", cluster.client_config_path());
+    for line in stdout_of(&mut list).lines() {
+        let entry: serde_json::Value = serde_json::from_str(line).unwrap();
+        let key = entry["key"].as_str().unwrap();
+        assert!(key == "hostile" || key.starts_with("key"), "no honest client wrote {key}");
+    }
+}
+
+fn resident_mib(process: u32) -> u64 {
+    let status = fs::read_to_string(format!("/proc/{process}/status")).unwrap();
+    let (_, rest) = status.split_once("VmRSS:").expect("the server runs");
+    rest.split_whitespace().next().unwrap().parse::<u64>().unwrap() >> 10
 }
 
 /// A network card that keeps what it sends.
@@ -148,7 +193,7 @@ fn record(config: &NodeConfig, credentials: Credentials) -> Result<Tap, Box<dyn 
     let mut received = Received::default();
     session.begin(Operation::Propose(change().into()), BootClock.now());
     let begun = Instant::now();
-    while begun.elapsed() < UPDATE_TIMEOUT {
+    while begun.elapsed() < TIMEOUT {
         while let Some((to, request)) = session.poll(BootClock.now()) {
             socket.send(to, GROUP, &request);
         }
@@ -170,24 +215,30 @@ fn record(config: &NodeConfig, credentials: Credentials) -> Result<Tap, Box<dyn 
     Err("no server answered".into())
 }
 
-/// Sends at the rate that was asked for. How many datagrams left.
-fn attack(arguments: &Arguments, config: &NodeConfig, tap: &Tap) -> Result<u64, Box<dyn Error>> {
-    let mut rng = Rng::seeded(arguments.seed);
+/// Sends `rate` datagrams a second to all servers together. Returns how many it sent.
+fn attack(
+    kind: Kind,
+    rate: u64,
+    seconds: u64,
+    config: &NodeConfig,
+    tap: &Tap,
+) -> Result<u64, Box<dyn Error>> {
+    let mut rng = Rng::seeded(1);
     let others: Vec<UdpSocket> = (0..SOCKETS).map(|_| socket()).collect::<Result<_, _>>()?;
     let of_kind = |head: [u8; 4]| tap.sent.iter().filter(move |(_, bytes)| bytes.starts_with(&head));
     let (data, initiations): (Vec<_>, Vec<_>) = (of_kind(DATA).collect(), of_kind(INITIATION).collect());
     let (servers, unsealed) = (addresses(config), unsealed_update(config)?);
     let noise: Vec<u8> = (0..NOISE_BYTES / 8).flat_map(|_| rng.next_u64().to_le_bytes()).collect();
-    let (begun, duration) = (Instant::now(), Duration::from_secs(arguments.seconds));
+    let (begun, duration) = (Instant::now(), Duration::from_secs(seconds));
     let (mut sent, mut datagram) = (0, Vec::new());
     while begun.elapsed() < duration {
-        let due = arguments.rate * u64::try_from(begun.elapsed().as_micros())? / 1_000_000;
+        let due = rate * u64::try_from(begun.elapsed().as_micros())? / 1_000_000;
         while sent < due {
             let pick =
                 |from: &[&'_ (SocketAddr, Vec<u8>)], rng: &mut Rng| from[index(rng, from.len())].clone();
             let other = &others[index(&mut rng, SOCKETS)];
             let anywhere = servers[index(&mut rng, servers.len())];
-            let (from, to) = match arguments.kind {
+            let (from, to) = match kind {
                 Kind::Random => {
                     random(&mut rng, &noise, &mut datagram);
                     (other, anywhere)
@@ -199,10 +250,10 @@ fn attack(arguments: &Arguments, config: &NodeConfig, tap: &Tap) -> Result<u64, 
                 Kind::Replayed | Kind::Forged | Kind::Moved => {
                     let (to, recorded) = pick(&data, &mut rng);
                     datagram = recorded;
-                    if arguments.kind == Kind::Forged {
+                    if kind == Kind::Forged {
                         alter(&mut rng, &mut datagram);
                     }
-                    (if arguments.kind == Kind::Moved { other } else { &tap.socket }, to)
+                    (if kind == Kind::Moved { other } else { &tap.socket }, to)
                 }
                 Kind::Handshakes => {
                     let (to, recorded) = pick(&initiations, &mut rng);
