@@ -1,28 +1,105 @@
 #!/usr/bin/env bash
-# That no bench rots, and no instruction is lost: every bench runs once, unmeasured; the instructions of handlers and codec are those that are
-# pinned in benches/instructions.csv; and the papers' figures are drawn from brief runs, with data, plots and page whole.
+# That no bench rots.
+#
+#   ci/benches.sh                  every bench runs once, the instruction counts are those of benches/instructions.csv, and the papers'
+#                                  figures are drawn from brief runs
+#   ci/benches.sh peers            installs, builds and tests the systems that Leasehold is compared with, and runs one short round.
+#                                  etcd is left out where it cannot be installed
+#   ci/benches.sh peers OPTION...  installs them, and runs `benches peers` with these options
 source "$(dirname "$0")/env.sh"
-need valgrind
 
-cargo bench -p benches --locked -- --test
-cargo run --quiet --release --locked -p benches --bin instructions -- check
+own() {
+    need valgrind
 
-into=target/figures-quick
-mkdir -p "$into"
-cargo run --release --locked -p benches -- figures --quick --out "$into" >"$into.txt"
-figures=0
-while IFS=: read -r name sentence; do
-    [[ $(wc -l <"$into/$name.csv") -ge 2 ]] || fail "$into/$name.csv has no data"
-    compgen -G "$into/$name*.svg" >/dev/null || fail "there is no plot of $name"
-    grep -q "<section id=\"$name\">" "$into/index.html" || fail "$name is not on the page"
-    ! grep -Eq 'NaN|inf' <<<"$sentence" || fail "$name says: $sentence"
-    figures=$((figures + 1))
-done <"$into.txt"
-((figures > 0)) || fail "no figure was drawn"
-if grep -Eo '<script|src=|@import|url\(.?http|<iframe|rel=.stylesheet' "$into/index.html"; then
-    fail "the page wants to load something"
-fi
-for file in "$into"/*.svg; do
-    [[ $(grep -c '<svg ' "$file") == 1 ]] || fail "$file is no SVG"
-done
-echo "$figures figures are drawn, with their data"
+    cargo bench -p benches --locked -- --test
+    cargo run --quiet --release --locked -p benches --bin instructions -- check
+
+    into=target/figures-quick
+    mkdir -p "$into"
+    cargo run --release --locked -p benches -- figures --quick --out "$into" >"$into.txt"
+    figures=0
+    while IFS=: read -r name sentence; do
+        [[ $(wc -l <"$into/$name.csv") -ge 2 ]] || fail "$into/$name.csv has no data"
+        compgen -G "$into/$name*.svg" >/dev/null || fail "there is no plot of $name"
+        grep -q "<section id=\"$name\">" "$into/index.html" || fail "$name is not on the page"
+        ! grep -Eq 'NaN|inf' <<<"$sentence" || fail "$name says: $sentence"
+        figures=$((figures + 1))
+    done <"$into.txt"
+    ((figures > 0)) || fail "no figure was drawn"
+    if grep -Eo '<script|src=|@import|url\(.?http|<iframe|rel=.stylesheet' "$into/index.html"; then
+        fail "the page wants to load something"
+    fi
+    for file in "$into"/*.svg; do
+        [[ $(grep -c '<svg ' "$file") == 1 ]] || fail "$file is no SVG"
+    done
+    echo "$figures figures are drawn, with their data"
+}
+
+# The library of RocksDB that the distribution has: to build the crate's own takes a quarter of an hour.
+rocksdb() {
+    ldconfig -p | sed -n 's,.* => \(.*\)/librocksdb\.so$,\1,p' | head -n 1
+}
+
+peers() {
+    need jq
+    if [[ $EUID -eq 0 ]] && command -v apt-get >/dev/null; then
+        (need etcd etcd-server) || true
+        # What is asked for is a library, which no command shows.
+        if [[ -z $(rocksdb) ]] || ! ls /usr/lib/llvm-*/lib/libclang.so >/dev/null 2>&1; then
+            echo "installing librocksdb-dev, libsnappy-dev and libclang-dev"
+            apt-get update -qq
+            DEBIAN_FRONTEND=noninteractive apt-get install -qq -y \
+                g++ librocksdb-dev libsnappy-dev libclang-dev >/dev/null || true
+        fi
+    fi
+    if [[ -n $(rocksdb) && -z ${ROCKSDB_LIB_DIR:-} ]]; then
+        ROCKSDB_LIB_DIR=$(rocksdb)
+        export ROCKSDB_LIB_DIR SNAPPY_LIB_DIR="${SNAPPY_LIB_DIR:-$ROCKSDB_LIB_DIR}"
+    fi
+
+    if (($#)); then
+        exec cargo run --release --locked --quiet -p benches -- peers "$@"
+    fi
+
+    systems=leasehold,leasehold-keys,openraft,omnipaxos
+    if command -v etcd >/dev/null; then
+        systems+=,etcd
+    else
+        echo "etcd is left out: install etcd-server"
+    fi
+
+    readonly PEERS=(--locked --release --manifest-path benches/peers/Cargo.toml)
+    target=$(realpath -m "${CARGO_TARGET_DIR:-target}")
+    export CARGO_TARGET_DIR=$target/peers-build
+    need_component clippy clippy
+    cargo clippy "${PEERS[@]}" --all-targets -- -D warnings
+    cargo test "${PEERS[@]}"
+    export CARGO_TARGET_DIR=$target
+
+    out=$(mktemp -d)
+    trap 'rm -rf "$out"' EXIT
+    cargo run --release --locked --quiet -p benches -- peers --quick --only "$systems" --out "$out"
+    whole() {
+        jq -e "$2" "$out/peers.json" >/dev/null || fail "peers.json: not true that $1"
+    }
+    whole "it is schema 1 of peers" '.schema == 1 and .command == "peers"'
+    whole "every system did every work, but that omnipaxos replaces nobody" '(.results | length) == 9 * (.systems | length) - 1'
+    whole "every system updates and reads" 'all(.results[] | select(.longest_pause_ms == null); .ops_per_s.median > 0 and .p99_us.median > 0)'
+    whole "every system takes over within 4 s when its leader fails" 'all(.results[] | select(.longest_pause_ms != null); .longest_pause_ms.median < 4000)'
+    whole "whatever is durable says so" 'all(.systems[]; .durable and (.storage | length) > 0)'
+
+    # Each update is on the disks of two of three servers at least before it is acknowledged.
+    if command -v strace >/dev/null; then
+        cargo run --release --locked --quiet -p benches -- peers --work syncs --rounds 1 --seconds 2 --only "$systems" --out "$out/syncs"
+        jq -e 'all(.results[]; .syncs_per_update.median >= 1.9)' "$out/syncs/peers.json" >/dev/null ||
+            fail "somebody acknowledges what is on fewer than two disks"
+    else
+        echo "strace is not there, so syncs are not counted"
+    fi
+}
+
+case ${1:-} in
+    '') own ;;
+    peers) "$@" ;;
+    *) fail "usage: ci/benches.sh [peers [OPTION...]]" ;;
+esac

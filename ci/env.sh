@@ -10,7 +10,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 export CARGO_INCREMENTAL="${CARGO_INCREMENTAL:-0}"
 export CARGO_TERM_COLOR="${CARGO_TERM_COLOR:-auto}"
 export RUST_BACKTRACE="${RUST_BACKTRACE:-1}"
-# Tests that need one of these solvers fail without it; ci/prove.sh and ci/test.sh install it.
+# Tests that need one of these solvers fail without it; ci/model.sh prove and ci/test.sh install it.
 export SOLVERS_REQUIRED="${SOLVERS_REQUIRED:-z3}"
 # So does the one that needs Node.js.
 export NODE_REQUIRED=1
@@ -67,7 +67,7 @@ built() {
 }
 
 # steps NAME...: runs ci/NAME.sh for each, tells how long each took, and at the end which failed. Ends with the
-# summary lines of the tests. A name can be followed by options: 'prove --both'.
+# summary lines of the tests. A name can be followed by options: 'model prove --both'.
 steps() {
     local name begun failures=() results=() log command
     log=$(mktemp)
@@ -78,9 +78,9 @@ steps() {
         begun=$SECONDS
         read -ra command <<<"$name"
         if "ci/${command[0]}.sh" "${command[@]:1}" 2>&1 | tee -a "$log"; then
-            results+=("$(printf '%-14s ok      %5d s' "$name" $((SECONDS - begun)))")
+            results+=("$(printf '%-20s ok      %5d s' "$name" $((SECONDS - begun)))")
         else
-            results+=("$(printf '%-14s FAILED  %5d s' "$name" $((SECONDS - begun)))")
+            results+=("$(printf '%-20s FAILED  %5d s' "$name" $((SECONDS - begun)))")
             failures+=("$name")
         fi
         echo "${results[-1]}"

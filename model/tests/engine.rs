@@ -108,10 +108,16 @@ fn both_searches_find_counterexamples_of_the_same_length() {
 }
 
 #[test]
-#[ignore = "it takes hours: ci/check.sh --stateright"]
+#[ignore = "it takes hours: ci/model.sh stateright"]
 fn both_searches_agree_on_every_scope_and_variant() {
-    SCOPES.iter().for_each(|scope| counted_alike(scope, &[2]));
-    variants::all().filter(|variant| variant.falls.is_some()).for_each(|variant| fall_alike(variant, &[2]));
+    for scope in SCOPES {
+        counted_alike(scope, &[2]);
+        println!("scope {}: the same counts", scope.name);
+    }
+    for variant in variants::all().filter(|variant| variant.falls.is_some()) {
+        fall_alike(variant, &[2]);
+        println!("variant {}: the same length", variant.name);
+    }
 }
 
 /// Two counters that go up to a limit: any order of steps, one level for each sum.

@@ -136,7 +136,7 @@ fn locked(name: &str) -> String {
 fn etcd_version() -> Result<String, Failure> {
     let asked = Command::new(others::ETCD).arg("--version").output().map_err(|error| {
         Failure::usage(format!(
-                "{} cannot be run: {error}. `bash ci/peers.sh` installs it (Debian's etcd-server); or leave it out with --only",
+                "{} cannot be run: {error}. `bash ci/benches.sh peers` installs it (Debian's etcd-server); or leave it out with --only",
                 others::ETCD
             ),
         )

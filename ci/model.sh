@@ -1,0 +1,124 @@
+#!/usr/bin/env bash
+# The README's commands of `model`. Their JSON reports are judged, and not their exit codes alone.
+#
+#   ci/model.sh check           every scope holds, with the counts of model/README.md, and every variant falls
+#   ci/model.sh check --fast    without the scopes that take long, and those that only variants have
+#   ci/model.sh prove           z3 proves every obligation of the machines in spec/proof
+#   ci/model.sh prove --both    cvc5 too, and neither refutes one. Every guard, invariant and axiom is needed, as spec/PROOF.md says
+#   ci/model.sh stateright      stateright's search finds the same counts and equally long counterexamples as ours. Hours
+# shellcheck disable=SC2016 # the dollars in quotes are jq's
+source "$(dirname "$0")/env.sh"
+need jq
+
+readonly SCOPES_MIN=5 DISTINCT_MIN=1000000 KILLED_MIN=45 CONTROLS_MIN=3 OBLIGATIONS_MIN=500
+# Obligations that one solver may leave to the other.
+readonly LEFT_MAX=10
+
+# The names of the deep scopes, from the page's table.
+deep() {
+    sed -n '/<!-- deep -->/,/<!-- \/deep -->/p' model/README.md | awk -F'`' '/^\| `/ { print $2 }'
+}
+
+# demand WHAT FILTER: the filter must say true of the report of the command that ran last.
+demand() {
+    jq -e "$2" "$report" >/dev/null || fail "model $(jq -r .command "$report") --json: not true that $1 (exit code $code)"
+}
+
+check() {
+    all=(--all)
+    [[ ${1:-} != --fast ]] || all=()
+    code=0
+    "$model" check "${all[@]}" --json >"$report" || code=$?
+    jq -r '.scopes[] | "\(.name): \(.states) states, \(.distinct) distinct, depth \(.depth), \(.seconds) s"' "$report"
+
+    demand "it is the check of the correct rules, in schema 1" '.schema == 1 and .command == "check" and .variant == null'
+    demand "every scope was exhausted" '.complete == true'
+    [[ ${1:-} == --fast ]] || demand "no scope is missing" '.left_out == []'
+    demand "there are at least $SCOPES_MIN scopes" '(.scopes | length) >= '$SCOPES_MIN
+    demand "every scope has properties, and all hold" \
+        'all(.scopes[]; (.properties | length) > 0 and all(.properties[]; .holds == true and .counterexample == null))'
+    demand "every scope has probes, and all were reached" \
+        'all(.scopes[]; (.probes | length) > 0 and all(.probes[]; .reached == true))'
+    demand "every scope states its bounds and its time" \
+        'all(.scopes[]; (.bounds | type) == "object" and (.seconds | type) == "number")'
+    demand "the scope agreement has 2 slots, 3 views, 2 updates and a crash" \
+        '.scopes[] | select(.name == "agreement") | .bounds | .slots >= 2 and .views >= 3 and .updates >= 2 and .crashes >= 1'
+    demand "there are at least $DISTINCT_MIN distinct states" '([.scopes[].distinct] | add) >= '$DISTINCT_MIN
+    demand "all is well" '.ok == true and all(.scopes[]; .ok != false)'
+    # "name states distinct depth", a scope a line, in any order.
+    published=$(sed -n '/<!-- scope-table -->/,/<!-- \/scope-table -->/p' model/README.md | tr -d '` ,' |
+        awk -F'|' '$5 ~ /^[0-9]+$/ { print $2, $5, $6, $7 }' | sort)
+    counted=$(jq -r '.scopes[] | "\(.name) \(.states) \(.distinct) \(.depth)"' "$report" | sort)
+    if [[ ${1:-} == --fast ]]; then
+        published=$(grep -F -f <(cut -d' ' -f1 <<<"$counted" | sed 's/$/ /') <<<"$published")
+    fi
+    if [[ $published != "$counted" ]]; then
+        diff <(echo "$published") <(echo "$counted") >&2 || true
+        fail "the counts (>) are not those of the table in model/README.md (<)"
+    fi
+
+    ((code == 0)) || fail "model check ended with exit code $code"
+
+    code=0
+    "$model" variants --json >"$report" || code=$?
+    jq -r '.variants[] | "\(.name): \(.fell // "survives"), \(.steps // "no") steps, \(.distinct) distinct, \(.seconds) s"' "$report"
+    demand "it is the table of variants, in schema 1" '.schema == 1 and .command == "variants"'
+    demand "every variant breaks the property that it names" \
+        'all(.variants[] | select(.control | not); .expected != null and .fell == .expected and .steps > 0)'
+    demand "every control survives" 'all(.variants[] | select(.control); .expected == null and .fell == null)'
+    demand "at least $KILLED_MIN fall" '([.variants[] | select(.fell != null)] | length) >= '$KILLED_MIN
+    demand "at least $CONTROLS_MIN are controls" '([.variants[] | select(.control)] | length) >= '$CONTROLS_MIN
+    demand "each says where it was seen and which rule it breaks" \
+        'all(.variants[]; (.source | length) > 0 and (.rule | length) > 0 and (.scope | length) > 0)'
+    demand "all is well" '.ok == true'
+    ((code == 0)) || fail "model variants ended with exit code $code"
+
+    [[ ${1:-} != --fast ]] || return 0
+    # What falls in a scope proves something only if the rules as they are meant hold there. The default scopes are done; the
+    # deep ones take minutes and gigabytes, and are run by hand (model/README.md).
+    mapfile -t scopes < <(comm -13 <(awk '{ print $1 }' <<<"$counted" | cat - <(deep) | sort -u) \
+        <(jq -r '.variants[].scope' "$report" | sort -u))
+    code=0
+    "$model" check "${scopes[@]}" --json >"$report" || code=$?
+    jq -r '.scopes[] | "\(.name): \(.distinct) distinct, depth \(.depth), \(.seconds) s"' "$report"
+    demand "the correct rules hold in every scope of a variant" \
+        '.complete == true and .ok == true and all(.scopes[]; all(.properties[]; .holds == true))'
+    ((code == 0)) || fail "model check of the scopes of variants ended with exit code $code"
+}
+
+prove() {
+    need_solver z3
+    solver=z3
+    if [[ ${1:-} == --both ]]; then
+        need_solver cvc5
+        solver=both
+    fi
+    z3 --version
+    code=0
+    "$model" prove --solver "$solver" --json >"$report" || code=$?
+    jq -r '.obligations | group_by(.machine, .solver)[] |
+        "\(.[0].machine), \(.[0].solver): \([.[] | select(.verdict == "proved")] | length) of \(length) proved, \([.[].seconds] | add) s"' "$report"
+    jq -r '.obligations[] | select(.verdict != "proved") | "\(.machine) \(.action):\(.invariant): \(.verdict) by \(.solver)"' "$report"
+    demand "it is the proof of the whole machines, in schema 1" '.schema == 1 and .command == "prove" and .dropped == null'
+    demand "there are at least $OBLIGATIONS_MIN obligations" '(.obligations | length) >= '$OBLIGATIONS_MIN
+    demand "nothing is refuted" 'all(.obligations[]; .verdict != "refuted")'
+    demand "each is proved by a solver" \
+        '.obligations | group_by([.machine, .action, .invariant]) | all(.[]; any(.[]; .verdict == "proved"))'
+    demand "a solver leaves at most $LEFT_MAX open" '([.obligations[] | select(.verdict == "unknown")] | length) <= '$LEFT_MAX
+    demand "all is well" '.ok == true'
+    ((code == 0)) || fail "model prove ended with exit code $code"
+    if [[ $solver == both ]]; then
+        cargo test --quiet --locked -p model --test all proof:: -- --ignored
+    fi
+}
+
+case ${1:-} in
+    check | prove)
+        report=$(mktemp)
+        trap 'rm -f "$report"' EXIT
+        model=$(built model)
+        "$@"
+        ;;
+    stateright) cargo test --release --locked -p model --test all engine:: -- --ignored --nocapture ;;
+    *) fail "usage: ci/model.sh check [--fast] | prove [--both] | stateright" ;;
+esac
