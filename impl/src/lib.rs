@@ -120,6 +120,8 @@
 //!
 //! Where several groups share the key-value store, `kv/router.rs` finds the one to ask, and `kv/transaction.rs` does what they do together.
 
+#![warn(missing_docs)]
+
 mod byte_string;
 pub mod client;
 pub mod clock;

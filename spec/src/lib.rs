@@ -116,6 +116,7 @@
 //! assert!(servers.iter().all(|server| server.applied().0 == 1));
 //! ```
 
+#![warn(missing_docs)]
 #![no_std]
 
 extern crate alloc;

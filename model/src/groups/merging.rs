@@ -14,7 +14,6 @@ use super::Told;
 
 /// A rule left out; [`VARIANTS`] says which.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[expect(missing_docs, reason = "the table says it")]
 pub enum Variant {
     GivesUpForOthers,
     CountsFromTheCut,

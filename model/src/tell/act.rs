@@ -12,7 +12,6 @@ use crate::system::tick::{ClockFault, Tick};
 /// An [`Action`] that stands on its own.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case", deny_unknown_fields)]
-#[expect(missing_docs, reason = "the fields of each are named after what they are")]
 pub enum Act {
     /// A message arrives.
     Deliver {

@@ -12,7 +12,6 @@ macro_rules! table {
         /// Which Paxos is checked.
         #[derive(Clone, Copy, Default, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
         #[serde(from = "Paxos", into = "Paxos")]
-        #[expect(missing_docs, reason = "each has its description")]
         pub enum Variant {
             /// The rules as they are meant.
             #[default]

@@ -6,7 +6,6 @@ use crate::state::Choice;
 
 /// An action of the machine, by a server, which is the `n` of the machine where an action has one.
 #[derive(Clone, PartialEq, Eq, Debug)]
-#[expect(missing_docs, reason = "the machine's file describes actions and arguments")]
 pub enum Act {
     Attempt {
         view: View,
