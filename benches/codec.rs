@@ -1,11 +1,11 @@
-//! What it costs to turn messages into datagrams and back, checksums included: `encode` and `decode` in messages
-//! a second, for a Propose with a value of 256 B, for one of 4,000 B and for an Accept, the shortest message of the
-//! normal case.
+//! Cost of encoding messages into datagrams and decoding them, checksums included: `encode` and `decode` in messages per
+//! second, for a Propose with a 256 B value, one with a 4,000 B value, and an Accept, the shortest message of the normal
+//! case.
 //!
 //! Datagrams are filled up to the default limit of 1,400 bytes, as they are under load: four Proposes or more than
 //! a hundred Accepts share one. The long Propose travels in three pieces.
 //!
-//! To be read against `floor/datagram`: that is paid once for all messages of a datagram.
+//! Compare with `floor/datagram`, which is paid once per datagram, not per message.
 
 use std::hint::black_box;
 

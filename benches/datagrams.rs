@@ -1,4 +1,4 @@
-//! Messages into datagrams and back, for the benches and the instruction counts.
+//! Message encoding and decoding, for the benches and the instruction counts.
 
 use std::hint::black_box;
 
@@ -41,19 +41,17 @@ pub fn accept() -> Message<Payload> {
     Message::Accept { view: VIEW, slot: SLOT }
 }
 
-/// What fills datagrams.
 #[must_use]
 pub fn packer() -> Packer {
     Packer::new(ORIGIN, DATAGRAM_BYTES_DEFAULT)
 }
 
-/// What takes them apart.
 #[must_use]
 pub fn unpacker() -> Unpacker {
     Unpacker::new(ORIGIN.cluster)
 }
 
-/// The datagrams that carry a message so many times, each in memory that has had one before, as a socket's has.
+/// Datagrams that carry `messages` copies of a message. Their buffers have been used once already, like a socket's.
 #[must_use]
 pub fn datagrams_of(message: &Message<Payload>, messages: usize) -> Vec<Received> {
     let (mut datagrams, mut unpacker) = (Vec::new(), unpacker());
@@ -64,7 +62,7 @@ pub fn datagrams_of(message: &Message<Payload>, messages: usize) -> Vec<Received
     datagrams
 }
 
-/// Encodes a message so many times.
+/// Encodes `messages` copies of a message.
 pub fn pack(packer: &mut Packer, message: &Message<Payload>, messages: usize, mut emit: impl FnMut(&[u8])) {
     for _ in 0..messages {
         packer.push(GROUP, message, &mut emit).expect("the message fits");

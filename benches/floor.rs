@@ -1,5 +1,4 @@
-//! What the machine can do at best, without any of Leasehold's code: the rows that every other bench is to be read
-//! against, as a ratio within the same run.
+//! The machine's limits, without any Leasehold code. Compare every other bench with these rows, as a ratio within the same run.
 //!
 //! - `append`: append 4 KiB to a file and `fdatasync` it. The file grows, so each sync also writes its length.
 //! - `overwrite`: the same within a file that is filled with zeros already, as the log's segments are. No
@@ -9,8 +8,8 @@
 //! - `ping-pong, 2 CPUs`: the same with a CPU for each, which is idle when the datagram comes. In a virtual machine
 //!   waking it can cost more than all the rest, and where the servers run is up to the scheduler. Left
 //!   out where this process may use one CPU only.
-//! - `datagram`: one datagram of 64 B sent and received by the same thread, so nobody is woken: what the
-//!   two system calls cost. The code that is run for a datagram should be small beside it.
+//! - `datagram`: one 64 B datagram sent and received by the same thread, so there is no wake-up: the cost of the
+//!   two system calls. Processing a datagram should be cheap by comparison.
 
 use std::fs::File;
 use std::io::Write;
@@ -34,7 +33,7 @@ pub(crate) fn run(bench: &Bench) {
     datagram(bench);
 }
 
-/// On the disk that the log and the cluster are measured on.
+/// A temporary file on the disk that the log and the cluster are measured on.
 fn file() -> File {
     tempfile::tempfile_in(env!("CARGO_TARGET_TMPDIR")).expect("the target directory can be written")
 }
@@ -72,7 +71,7 @@ fn ping_pong(bench: &Bench) {
         pin_to(cpus[0]);
         let mut buffer = [7; DATAGRAM_BYTES];
         bench.time(name, 1, || exchange(&near, &near, &mut buffer));
-        near.send(&[]).expect("loopback takes a datagram"); // the end
+        near.send(&[]).expect("loopback takes a datagram"); // stops the echo thread
     }
     sched_setaffinity(None, &allowed).expect("what was allowed still is");
 }
@@ -90,7 +89,7 @@ fn exchange(from: &UdpSocket, to: &UdpSocket, buffer: &mut [u8]) {
     to.recv(buffer).expect("loopback brings a datagram");
 }
 
-/// Sends back what comes, until an empty datagram does.
+/// Echoes datagrams until an empty one arrives.
 fn echo(socket: &UdpSocket) {
     let mut buffer = [0; DATAGRAM_BYTES];
     while let Ok(length @ 1..) = socket.recv(&mut buffer) {

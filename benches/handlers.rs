@@ -1,22 +1,22 @@
-//! How fast the handlers are, with no disk and no network: handler calls a second of a leader and of an acceptor
+//! Handler throughput without disk or network: handler calls per second for a leader and for an acceptor
 //! in the normal case, that is with an established view, a group of three and values of 256 B.
 //!
 //! - `leader`: one update at a time, five calls each: the client's request, the Propose and the Accept
 //!   of its own acceptor, and the Accepts of the two others.
-//! - `leader, full window`: the same with as many updates under way as the window allows, so that every call
+//! - `leader, full window`: like `leader`, with as many updates in flight as the window allows, so that every call
 //!   finds the leader's tables full.
-//! - `acceptor`: two calls an update: the Propose, and the mark that it is chosen.
+//! - `acceptor`: two calls per update: the Propose and the commit notice.
 //!
-//! The list of effects is taken after each call, as a driver does; what is not for the server itself is dropped.
+//! Effects are drained after each call, as a driver does. All but the server's messages to itself are dropped.
 //!
-//! To be read against `floor/datagram`: most calls answer a message that came in a datagram, so a call should
-//! cost a small part of one.
+//! Compare with `floor/datagram`: most calls handle a message that came in a datagram, so a call should cost a small fraction
+//! of that.
 
 use benches::steps::{self, Server};
 
 use crate::Bench;
 
-/// Updates that one server is given before a new one takes its place, so that histories stay in memory.
+/// Updates per server before a new one replaces it, so that histories stay in memory.
 const UPDATES: u64 = 4096;
 const CALLS_LEADER: u64 = 5;
 const CALLS_ACCEPTOR: u64 = 2;

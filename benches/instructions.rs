@@ -1,9 +1,9 @@
-//! How many instructions handlers and codec take, counted by valgrind: unlike times, these are the same on a machine that
-//! is busy with other things, so a small loss shows in them.
+//! Instruction counts for the handlers and the codec, from valgrind. Unlike timings, they are stable on a busy machine, so
+//! they reveal small regressions.
 //!
-//! Each row is run twice under callgrind, once with more repetitions; the difference is what the repetitions took, without
-//! what comes before and after. `check` compares that with the figures in `instructions.csv`, and `pin` writes them.
-//! Another compiler makes other instructions, hence the tolerance; it and its version stand in the file.
+//! Each row runs twice under callgrind, once with more repetitions; the difference excludes setup and teardown. `check`
+//! compares it with the figures in `instructions.csv`, and `pin` writes them. Counts vary with the compiler, hence the
+//! tolerance; the file records the compiler and its version.
 
 use std::fmt::Write as _;
 use std::fs;
@@ -19,14 +19,14 @@ use spec::Message;
 
 /// Repetitions of the shorter and of the longer run.
 const REPETITIONS: [usize; 2] = [2_048, 8_192];
-/// How far a figure may be from its pinned one, in parts of it.
+/// Allowed relative deviation from the pinned figure.
 const TOLERANCE: f64 = 0.08;
 
 const USAGE: &str = "\
 Usage: instructions check    compare with benches/instructions.csv; exit code 1 if a row is off
        instructions pin      write benches/instructions.csv";
 
-/// What is counted: its name, what one repetition is, and the repetitions.
+/// A row's name, its unit of repetition, and the function that runs the repetitions.
 type Row = (&'static str, &'static str, fn(usize));
 
 const ROWS: [Row; 9] = [
@@ -56,7 +56,7 @@ fn encode(message: &Message<Payload>, messages: usize) {
 }
 
 fn decode(message: &Message<Payload>, messages: usize) {
-    // As many datagrams in either run, so that making them does not count.
+    // Both runs build the same number of datagrams, so that cost cancels out.
     let mut datagrams = datagrams_of(message, REPETITIONS[1]);
     let mut unpacker = unpacker();
     let mut decoded = 0;
@@ -86,7 +86,7 @@ fn main() -> ExitCode {
     }
 }
 
-/// What valgrind runs.
+/// Entry point under valgrind.
 fn run(row: &str, repetitions: &str) -> Result<bool, String> {
     let (_, _, repeat) = ROWS.iter().find(|(name, ..)| *name == row).ok_or("no such row")?;
     repeat(repetitions.parse().map_err(|_| "no number")?);
@@ -160,7 +160,7 @@ fn check() -> Result<bool, String> {
     Ok(is_like_before)
 }
 
-/// The compiler's version, as far as it says.
+/// The compiler's version, if available.
 fn compiler() -> String {
     let output =
         Command::new(std::env::var_os("RUSTC").unwrap_or_else(|| "rustc".into())).arg("--version").output();

@@ -1,4 +1,4 @@
-//! What `parts.rs` and `instructions.rs` share: messages, sessions and handlers to be measured, and the update that all of them carry.
+//! Fixtures shared by `parts.rs` and `instructions.rs`: messages, sessions, handlers, and the update that they all carry.
 
 pub mod datagrams;
 pub mod sessions;

@@ -1,9 +1,8 @@
-//! What durability costs: votes for values of 256 B appended to the write-ahead log and made durable, in records a
-//! second; `1 record a sync` is what a lone client waits for, and `64 records a sync` what many clients share.
+//! Cost of durability: votes for 256 B values appended to the write-ahead log and synced, in records per second.
+//! `1 record a sync` models a single client, and `64 records a sync` many clients that share a sync.
 //!
-//! To be read against `floor/overwrite`: a sync of the log is one write and one `fdatasync` within a file that is
-//! filled with zeros already, so `1 record a sync` should come close to it. `floor/append` is what it would
-//! cost without the zeros.
+//! Compare with `floor/overwrite`: a log sync is one write and one `fdatasync` in a zero-filled file, so `1 record a sync`
+//! should come close to it. `floor/append` is the cost without zero-filling.
 
 use leasehold::storage::wal::{Identity, Log};
 use spec::{Record, ServerId, Slot, View};

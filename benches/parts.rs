@@ -1,7 +1,7 @@
-//! What the parts of Leasehold cost: `cargo bench -p benches`, and with words behind `--` those rows whose names begin so.
+//! Microbenchmarks: `cargo bench -p benches`. Arguments after `--` select rows by name prefix.
 //!
-//! Each row is timed again and again for four seconds; told are the median, what nine of ten took at most, and how many elements a
-//! second that makes. `--test` does each once, to see that it works.
+//! Each row is timed repeatedly for four seconds and reports the median, the 90th percentile and elements per second.
+//! `--test` runs each row once, as a smoke test.
 
 mod codec;
 mod floor;
@@ -15,7 +15,7 @@ use hdrhistogram::Histogram;
 
 const WARM_UP: Duration = Duration::from_millis(500);
 const MEASURED: Duration = Duration::from_secs(4);
-/// Also where one takes seconds.
+/// Minimum number of samples, even if each takes seconds.
 const TIMES_MIN: u64 = 3;
 
 pub(crate) struct Bench {
@@ -31,12 +31,12 @@ fn main() {
 }
 
 impl Bench {
-    /// Times a routine that handles so many elements.
+    /// Times a routine that handles `elements` elements.
     pub(crate) fn time(&self, name: &str, elements: u64, mut routine: impl FnMut()) {
         self.time_on(name, elements, || (), |()| routine());
     }
 
-    /// The same on something that is made anew each time, which does not count.
+    /// Like `time`, with a fresh input from `make` for each run. `make` is not timed.
     pub(crate) fn time_on<T>(
         &self,
         name: &str,
@@ -52,7 +52,7 @@ impl Bench {
         });
     }
 
-    /// Tells of what says itself how long it took.
+    /// Samples and reports a routine that times itself.
     pub(crate) fn tell(&self, name: &str, elements: u64, mut once: impl FnMut() -> Duration) {
         if !self.words.is_empty() && !self.words.iter().any(|word| name.starts_with(word.as_str())) {
             return;

@@ -1,12 +1,12 @@
-//! How fast the model explores: whole searches of two small scopes, ours and stateright's, each from nothing, and what
-//! the parts of ours take.
+//! Model checker speed: complete searches of two small scopes from scratch, by our engine and by stateright, and the cost of
+//! each phase of ours.
 //!
 //! - `SCOPE/own`, `SCOPE/stateright`: the search to its end, one thread, all properties; an element is a transition.
-//! - `SCOPE/handlers`: the first visit of each state, where the handlers run and what they come to is interned.
-//! - `SCOPE/expand`, `fingerprint`, `table`, `judge`, `pack`, `unpack`: the same transitions once what the handlers
-//!   do is remembered, part by part: successors, hashing, the set of fingerprints, properties, the queue's two ends.
+//! - `SCOPE/handlers`: the first visit to each state, where the handlers run and their results are interned.
+//! - `SCOPE/expand`, `fingerprint`, `table`, `judge`, `pack`, `unpack`: the same transitions with handler results
+//!   cached, phase by phase: successors, hashing, the fingerprint set, properties, enqueueing and dequeueing.
 //!
-//! To be read against each other: the parts overlap in the processor, so their sum is more than a search takes.
+//! Compare the phases with each other: they overlap in the processor, so their sum exceeds the time of a search.
 
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
@@ -21,7 +21,7 @@ use stateright::{Checker, Model};
 
 use crate::Bench;
 
-/// The names of the parts here, and how those of the profile begin.
+/// Each part's row name, and the prefix of its name in the profile.
 const PARTS: [(&str, &str); 7] = [
     ("handlers", "first visit"),
     ("unpack", "unpack"),
@@ -52,7 +52,7 @@ fn explore(bench: &Bench, name: &str, scope: &Scope) {
     }
 }
 
-/// By our own search; how many transitions, and the initial state.
+/// Runs our search. Returns the number of transitions, plus one for the initial state.
 fn own(system: &System) -> u64 {
     let stop = AtomicBool::new(false);
     let limits = Limits { threads: 1, memory_bytes: None, deadline: None, stop: &stop, until_broken: 0 };
@@ -61,12 +61,12 @@ fn own(system: &System) -> u64 {
     found.states as u64
 }
 
-/// By stateright's.
+/// Like `own`, with stateright's search.
 fn reference(system: System) -> u64 {
     Explored(system).checker().threads(1).spawn_bfs().join().state_count() as u64
 }
 
-/// What the last part took whose name begins so: 'expand' comes twice, and the second time all is remembered.
+/// The time of the last part with this name prefix: 'expand' occurs twice, the second time fully cached.
 fn elapsed(profile: &Profile, part: &str) -> Duration {
     let found = profile.parts.iter().rev().find(|known| known.name.starts_with(part));
     found.unwrap_or_else(|| panic!("the profile has no part '{part}'")).elapsed

@@ -43,7 +43,7 @@ impl Network for End {
     }
 }
 
-/// A client and a server, and what is on its way to the server.
+/// A client, a server, and the datagrams in flight to the server.
 struct Pair {
     client: Secure<End>,
     server: Secure<End>,
@@ -87,13 +87,13 @@ impl Pair {
         }
     }
 
-    /// Takes what has arrived at the server. Whether there was something to hear.
+    /// Receives at the server. Returns false if no datagram was delivered.
     fn server_hears(&mut self) -> bool {
         self.server.receive(&mut self.buffer).expect("the wire has no errors").is_some()
     }
 }
 
-/// Seals and opens so many full datagrams.
+/// Seals and opens the given number of full datagrams.
 pub fn converse(datagrams: usize) {
     let mut pair = Pair::new();
     let datagram = vec![7; DATAGRAM_BYTES_DEFAULT - OVERHEAD];
@@ -107,7 +107,7 @@ pub fn converse(datagrams: usize) {
     }
 }
 
-/// Has a server turn away so many handshakes of somebody who does not know the secret.
+/// Makes a server reject the given number of handshakes from a peer without the secret.
 pub fn turn_away(datagrams: usize) {
     let mut pair = Pair::new();
     let mut initiation = vec![1, 1, 0, 0];

@@ -12,10 +12,10 @@ const LEADER: ServerId = ServerId(0);
 const OTHERS: [ServerId; 2] = [ServerId(1), ServerId(2)];
 const VIEW: View = View::new(1, LEADER);
 const LEASE_TERM: Span = Span(600_000_000);
-/// Nobody's clock moves: no timer runs out, as in the normal case none does.
+/// The clock is frozen: no timer expires, as in the normal case.
 const NOW: LocalTime = LocalTime(0);
 
-/// Updates that a leader has under way at most.
+/// The maximum number of updates that a leader has in flight.
 #[must_use]
 pub fn window() -> u64 {
     config(LEADER).window as u64
@@ -81,7 +81,7 @@ impl Server {
         acceptor
     }
 
-    /// Lets a leader have updates `sequences` chosen, as many as `window` under way at a time.
+    /// Drives a leader until updates `sequences` are chosen, with up to `window` in flight.
     pub fn lead(&mut self, sequences: std::ops::RangeInclusive<u64>, window: u64, value: &Payload) {
         let (mut first, last) = (*sequences.start(), *sequences.end());
         while first <= last {
@@ -103,7 +103,7 @@ impl Server {
         assert_eq!(self.replica.applied(), last);
     }
 
-    /// A leader with one update under way at a time says of each what is chosen before it.
+    /// Delivers a Propose that marks the previous slot as chosen, as from a leader with one update in flight.
     fn vote(&mut self, slot: Slot, command: Command<Payload>) {
         let committed = Slot(slot.0 - 1);
         self.receive(LEADER, Message::Propose { view: VIEW, slot, command, committed });
@@ -123,7 +123,7 @@ impl Server {
         self.carry_out();
     }
 
-    /// Delivers what the server sends to itself until there is no more of it.
+    /// Delivers the server's messages to itself until none are left.
     fn carry_out(&mut self) {
         loop {
             for effect in self.effects.drain() {

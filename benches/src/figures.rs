@@ -1,8 +1,8 @@
 //! `benches figures`: the experiments of the papers, on this machine, and their figures redrawn: data as CSV, plots as SVG,
 //! and one page with each plot beside the paper's numbers, where it gives any.
 //!
-//! An experiment ([`thesis`], [`traces`], [`dht`], [`store`], [`scaling`], [`messages`]) makes [`Figure`]s; what a figure says of itself is a
-//! sentence whose numbers are taken from the data.
+//! An experiment ([`thesis`], [`traces`], [`dht`], [`store`], [`scaling`], [`messages`]) produces [`Figure`]s. Each has a
+//! one-sentence summary whose numbers come from the data.
 
 mod dht;
 mod lab;
@@ -46,16 +46,15 @@ pub(crate) struct Arguments {
 /// A figure of a paper, redrawn.
 #[derive(Debug)]
 pub(crate) struct Figure {
-    /// The paper and the figure, as files and arguments name it.
+    /// The paper and figure number, as used in file names and arguments.
     name: &'static str,
-    /// What it is about.
     title: String,
-    /// What it shows, in one sentence of numbers from the data.
+    /// A one-sentence summary, with numbers from the data.
     shows: String,
     /// How it was measured.
     how: String,
     plots: Vec<Plot>,
-    /// The paper's numbers and these.
+    /// The paper's numbers beside ours.
     beside: Option<Table>,
     /// Everything that is plotted.
     data: Table,
@@ -110,7 +109,7 @@ fn known() -> String {
     EXPERIMENTS.iter().flat_map(|(names, _)| *names).copied().collect::<Vec<_>>().join(", ")
 }
 
-/// Writes data, plots and page. Where the page is.
+/// Writes the data, plots and page. Returns the page's path.
 fn write(figures: &[Figure], out: &Path, setting: &[String]) -> Result<PathBuf, Failure> {
     let put = |file: String, text: &str| {
         let path = out.join(file);

@@ -1,4 +1,4 @@
-//! Experiments with whole clusters, beside the benches of their parts: `cargo run --release -p benches -- --help`.
+//! Whole-cluster experiments, which complement the microbenchmarks: `cargo run --release -p benches -- --help`.
 
 mod figures;
 mod peers;

@@ -1,8 +1,8 @@
-//! `benches peers`: the same work on this cluster and on others, in turns, so that a ratio within a round means
-//! something on a machine that is not quiet.
+//! `benches peers`: runs the same workloads on Leasehold and other systems, interleaved, so that ratios within a round are
+//! meaningful on a noisy machine.
 //!
-//! Each measurement has servers of its own, started afresh with empty data, and one system runs at a time. All works of all
-//! systems make a round; the order of the systems differs from round to round.
+//! Each measurement starts fresh servers with empty data, and one system runs at a time. A round runs every workload on every
+//! system; the order of the systems varies between rounds.
 
 mod report;
 mod syncs;
@@ -67,7 +67,7 @@ pub(crate) struct Arguments {
 }
 
 impl Arguments {
-    /// With what `--quick` stands for.
+    /// Rounds, duration and warm-up, with `--quick` applied.
     fn settled(&self) -> (u32, Duration, Duration) {
         let (rounds, seconds, warm_up) =
             if self.quick { (1, 1.0, 0.5) } else { (self.rounds, self.seconds, self.warm_up) };
@@ -85,7 +85,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
             chosen => chosen.contains(&work.kind),
         })
         .collect();
-    // What is missing is told before anything is built.
+    // Report missing programs before building anything.
     let mut report = Report::new(&systems, rounds, duration)?;
     let place = Place::prepare(arguments.data.as_deref(), &systems)?;
     let stop = stop_on_interrupt()?;
@@ -130,14 +130,14 @@ fn write(directory: &Path, report: &Report) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Tells what goes on, where somebody may be waiting.
+/// Prints progress if standard error is a terminal.
 fn tell(what: &str) {
     if io::stderr().is_terminal() {
         eprintln!("{what}");
     }
 }
 
-/// Set when the program is interrupted: what runs is ended, and its data removed.
+/// Returns a flag that Ctrl-C sets, so that the servers are stopped and their data removed.
 fn stop_on_interrupt() -> Result<Arc<AtomicBool>, Failure> {
     let stop = Arc::new(AtomicBool::new(false));
     let told = Arc::clone(&stop);

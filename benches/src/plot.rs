@@ -1,24 +1,24 @@
-//! Plots as SVG, all in one style: axes with units and round ticks, linear or logarithmic; colours that people who are
-//! blind to some can tell apart (Okabe and Ito), and lighter ones for a browser in dark mode.
+//! SVG plots in one style: linear or logarithmic axes with units and round ticks, a colour-blind-safe palette (Okabe and
+//! Ito), and lighter colours for dark mode.
 
 use std::fmt::Write;
 
-/// Text is so high, and a row of the legend. Without a font at hand, a letter is taken to be as wide as most are.
+/// Text height, legend row height, and a typical letter width, since no font metrics are available.
 const FONT_PX: f64 = 13.0;
 const ROW_PX: f64 = 20.0;
 const LETTER_PX: f64 = 6.9;
-/// Room beside the plot: for the labels of its axes to the left and below, and for the last tick to the right.
+/// Margins: left and bottom for the axis labels, right for the last tick.
 const LEFT_PX: f64 = 74.0;
 const BELOW_PX: f64 = 52.0;
 const RIGHT_PX: f64 = 24.0;
-/// A piece of a line in the legend, and the room behind an entry.
+/// The width of a legend's line sample, and the gap after an entry.
 const SWATCH_PX: f64 = 20.0;
 const GAP_PX: f64 = 18.0;
 
-/// The colours of what is plotted. The same thing has the same colour in every plot.
+/// Series colours. A given subject has the same colour in every plot.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Colour {
-    /// What a paper has, and what is computed.
+    /// For values from a paper, and computed ones.
     Grey,
     Blue,
     Orange,
@@ -30,7 +30,7 @@ pub(crate) enum Colour {
 }
 
 impl Colour {
-    /// Those that data has, in the order in which they are told apart best.
+    /// The colours for measured data, most distinguishable first.
     pub(crate) const OF_DATA: [Self; 7] =
         [Self::Blue, Self::Orange, Self::Green, Self::Pink, Self::Yellow, Self::Sky, Self::Violet];
 
@@ -53,7 +53,6 @@ impl Colour {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Mark {
     Line,
-    /// A broken line.
     Dashes,
     LineWithDots,
     DashesWithDots,
@@ -69,7 +68,7 @@ pub(crate) struct Series {
     pub(crate) colour: Colour,
     pub(crate) mark: Mark,
     pub(crate) points: Vec<(f64, f64)>,
-    /// Intervals of uncertainty: where, from, to.
+    /// Error bars, as (x, low, high).
     pub(crate) intervals: Vec<(f64, f64, f64)>,
 }
 
@@ -79,12 +78,12 @@ impl Series {
         Self { name: name.into(), colour, mark, points, intervals: Vec::new() }
     }
 
-    /// Through these places.
+    /// Draws the series through these pixel positions.
     fn draw(&self, svg: &mut String, places: &[(f64, f64)]) {
         let points = |from: &str, between: &str| -> String {
             places.iter().map(|(x, y)| format!("{from}{x:.1} {y:.1}{between}")).collect()
         };
-        // A line without a length and with round ends is a dot.
+        // A zero-length line with round caps is a dot.
         let mut dots = |px: u32, opacity: f64| {
             let path = points("M", "h0");
             let _ = write!(
@@ -108,9 +107,9 @@ impl Series {
 pub(crate) enum Size {
     /// As wide as the page.
     Wide,
-    /// Two of them stand side by side.
+    /// Two fit side by side.
     Half,
-    /// Three of them stand side by side.
+    /// Three fit side by side.
     Third,
 }
 
@@ -125,22 +124,21 @@ impl Size {
     }
 }
 
-/// A plot.
 #[derive(Clone, Debug)]
 pub(crate) struct Plot {
-    /// What it is, for those who do not see it.
+    /// Alternative text, for readers who cannot see the plot.
     pub(crate) title: String,
     pub(crate) size: Size,
     pub(crate) x: Axis,
     pub(crate) y: Axis,
-    /// What is plotted, in order.
+    /// In drawing order.
     pub(crate) series: Vec<Series>,
-    /// Moments: upright lines with a word.
+    /// Events, drawn as labelled vertical lines.
     pub(crate) moments: Vec<(f64, String)>,
 }
 
 impl Plot {
-    /// The plot as a whole SVG document, which also stands in a page of HTML as it is.
+    /// The plot as a complete SVG document, which can also be inlined in HTML.
     pub(crate) fn svg(&self) -> String {
         let (width, height) = self.size.pixels();
         let mut svg = format!(
@@ -190,7 +188,7 @@ impl Plot {
         svg + "</svg>\n"
     }
 
-    /// An entry for each name and look, in as many rows as it takes. How high it is.
+    /// Draws one entry per name and style, wrapping as needed. Returns the legend's height.
     fn draw_legend(&self, svg: &mut String, width: f64) -> f64 {
         let mut told: Vec<&Series> = Vec::new();
         let (mut at, mut row) = (LEFT_PX, 0.0);
@@ -220,7 +218,7 @@ fn text(svg: &mut String, (x, y): (f64, f64), anchor: &str, text: &str) {
     let _ = write!(svg, "<text x=\"{x:.1}\" y=\"{y:.1}\" text-anchor=\"{anchor}\">{}</text>", escaped(text));
 }
 
-/// What is drawn has the colour of its group, which a browser in dark mode changes.
+/// Shapes inherit their group's colour, which changes in dark mode.
 fn style_sheet() -> String {
     let colours = |mode: usize| -> String {
         let all = Colour::OF_DATA.into_iter().chain([Colour::Grey]);
@@ -236,32 +234,31 @@ fn style_sheet() -> String {
     )
 }
 
-/// Text for HTML and XML.
+/// Escapes text for HTML and XML.
 pub(crate) fn escaped(text: &str) -> String {
     text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;").replace('"', "&quot;")
 }
 
-/// An axis.
 #[derive(Clone, Debug)]
 pub(crate) struct Axis {
-    /// What it shows, with the unit.
+    /// The quantity and its unit.
     label: String,
-    /// Whether equal ratios have equal lengths, and not equal steps. What is not positive is then placed at [`LOG_MIN`].
+    /// Whether the scale is logarithmic. If so, non-positive values are placed at [`LOG_MIN`].
     is_log: bool,
-    /// Values that are shown whatever there is.
+    /// Values that the range always includes.
     reach: Vec<f64>,
-    /// Where ticks are; none: where it is round.
+    /// Explicit tick positions; `None` picks round values.
     ticks: Option<Vec<f64>>,
 }
 
-/// The least value that a logarithmic axis places.
+/// The smallest value on a logarithmic axis.
 const LOG_MIN: f64 = 1e-9;
 /// About how many steps an axis has.
 const STEPS: f64 = 6.0;
-/// A logarithmic axis of fewer decades has ticks within them.
+/// A logarithmic axis that spans fewer decades gets intermediate ticks.
 const DECADES_MANY: f64 = 2.5;
 
-/// An axis between two pixels. Its ends and ticks are logarithms if it is logarithmic.
+/// An axis mapped to a pixel range. On a logarithmic axis, `ends` and `ticks` are logarithms.
 #[derive(Clone, Debug)]
 struct Ruler {
     is_log: bool,
@@ -297,13 +294,13 @@ impl Axis {
         Self { label: label.into(), is_log: true, reach: Vec::new(), ticks: None }
     }
 
-    /// The same, which shows these values whatever there is.
+    /// Extends the range to include these values, regardless of the data.
     pub(crate) fn reaching(mut self, values: impl IntoIterator<Item = f64>) -> Self {
         self.reach.extend(values);
         self
     }
 
-    /// The same with ticks at these values only, from the first to the last of them.
+    /// Puts ticks at these values only, and spans them all.
     pub(crate) fn with_ticks(self, ticks: impl IntoIterator<Item = f64>) -> Self {
         Self { ticks: Some(ticks.into_iter().collect()), reach: Vec::new(), ..self }
     }
@@ -337,7 +334,7 @@ fn linear(low: f64, high: f64) -> ([f64; 2], Vec<f64>) {
     ([from, to], steps(from, to, step))
 }
 
-/// Ticks at powers of ten, and at two and five times them where there are few.
+/// Ticks at powers of ten, and also at two and five times those if there are few decades.
 fn logarithmic(low: f64, high: f64) -> ([f64; 2], Vec<f64>) {
     let parts: &[f64] = if high - low > DECADES_MANY { &[1.0] } else { &[1.0, 2.0, 5.0] };
     let decades = steps(low.floor() - 1.0, high.ceil() + 1.0, 1.0);
@@ -354,7 +351,7 @@ fn steps(from: f64, to: f64, step: f64) -> Vec<f64> {
     std::iter::successors(Some(from), next).collect()
 }
 
-/// A number with commas between thousands, and as many digits behind the point as tell something.
+/// Formats a number with thousands separators and only the significant decimals.
 pub(crate) fn number(value: f64) -> String {
     let magnitude = value.abs();
     let digits = match magnitude {

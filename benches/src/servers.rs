@@ -11,7 +11,7 @@ use leasehold::node::Node;
 use leasehold::testbed::LocalServers;
 use leasehold::testbed::free_addresses;
 
-/// The line on standard input that has a server stand for election.
+/// The line on standard input that makes a server stand for election.
 const STAND: &str = "stand";
 
 /// As [`LocalServers::launch`] gives them.
@@ -40,7 +40,7 @@ pub(crate) fn serve(arguments: &Arguments) -> Result<Exit, Failure> {
     Ok(Exit::Done)
 }
 
-/// Starts so many servers, whose data is in a new directory `within` another one; `settings` are lines of TOML for each.
+/// Starts `count` servers with their data in a new directory under `within`. `settings` is TOML for each server.
 pub(crate) fn start(
     count: u8,
     has_keys: bool,
@@ -53,7 +53,7 @@ pub(crate) fn start(
     Ok(servers)
 }
 
-/// Has a server stand for election, whoever leads.
+/// Makes a server stand for election, even if there is a leader.
 pub(crate) fn campaign(servers: &mut LocalServers, server: u8) -> Result<(), Failure> {
     let process = servers.process(server);
     let Some(input) = process.and_then(|process| process.stdin.as_mut()) else { return Ok(()) };

@@ -1,5 +1,4 @@
-//! A replicated counter: a state machine of one's own, three servers in one program, and what a program can do
-//! with a node.
+//! A replicated counter: a custom state machine, three servers in one program, and a tour of the node API.
 //!
 //! `cargo run -p leasehold --example counter`
 
@@ -18,8 +17,7 @@ use leasehold::testbed::free_addresses;
 struct Counter(i64);
 
 impl StateMachine for Counter {
-    /// The update is a number to add; the result is the sum. What is no number adds nothing, at every server
-    /// alike.
+    /// The update is a number to add; the result is the sum. A malformed update adds zero on every server.
     fn apply(&mut self, _: Slot, update: &[u8]) -> Vec<u8> {
         let number = std::str::from_utf8(update).ok().and_then(|text| text.parse().ok()).unwrap_or(0);
         self.0 = self.0.wrapping_add(number);
@@ -42,7 +40,7 @@ fn main() -> Result<(), Box<dyn Error>> {
         nodes.push(Node::start(&config, Counter::default())?);
     }
 
-    // Propose at any node; it is told when the update is learnt and applied there.
+    // Propose at any node. The result arrives once that node has learnt and applied the update.
     let (slot, sum) = nodes[0].propose("40").wait()?;
     println!("slot {slot}: the sum is {}", String::from_utf8_lossy(&sum));
 
@@ -52,7 +50,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     client.propose("2").wait()?;
     println!("a read says {}", String::from_utf8_lossy(&client.read("").wait()?));
 
-    // What is in a slot can be asked of any server that knows it.
+    // Any server that has learnt a slot can report its content.
     println!("server 0 holds in slot {slot}: {:?}", nodes[0].learnt(slot));
 
     for node in nodes {

@@ -1,12 +1,12 @@
 //! The detection score: which of the model's variants the simulation finds, when whole servers are built with them.
 //!
-//! A variant has one rule of Paxos replaced, or does one thing wrong beside the handlers (`model variants` tells of each). Here every
-//! server of a simulated cluster has it, and clusters run from one seed after another until a run fails: because an answer contradicts
-//! an earlier one, two servers differ or hold a lease at once, nobody is answered, or an assertion ends a server. The runs are
-//! those of `tests/simulation.rs`, which the rules as they are meant all pass.
+//! A variant replaces one rule of Paxos, or makes one mistake outside the handlers (`model variants` describes each). Every
+//! server of a simulated cluster runs the variant, seed after seed, until a run fails: a response contradicts an earlier one,
+//! two servers diverge or hold a lease at once, no client is answered, or an assertion fails in a server. The runs are those
+//! of `tests/simulation.rs`, all of which pass with the correct rules.
 //!
-//! Where one makes a difference and is not found, [`NOT_FOUND`] says why. If that has no reason for it, this is an error: either the
-//! simulation is to be improved, or the reason to be written. `ci/evidence.sh` puts what this prints into `docs/evidence.md`.
+//! If a variant changes behaviour but is not found, [`NOT_FOUND`] says why. A missing reason is an error: improve the
+//! simulation or add the reason. `ci/evidence.sh` copies the output into `docs/evidence.md`.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -22,10 +22,10 @@ use leasehold::sim::{Fault, Plan};
 use model::exit::Exit;
 use model::variants::{self, Description, Variant};
 
-/// How many seeds the score is made of.
+/// The number of seeds in the score.
 const SEEDS: u64 = 25;
 
-/// What these do wrong is their caller's part, and no rule: the replay of traces is there to notice that, and counts.
+/// Variants whose mistake is in the handlers' caller, not in a rule. Trace replay exists to catch these, so it counts.
 const BY_CALLER: &[Variant] = &[
     Variant::AcceptBeforeDurable,
     Variant::FailedWrite,
@@ -38,7 +38,7 @@ const BY_CALLER: &[Variant] = &[
 
 const RARE: &str = "found too, but after more runs: `ci/test.sh --more` makes up to 200";
 
-/// Variants that make a difference in one of so many runs, or cannot, and are not found; and why.
+/// Variants that are not found, with the reason. Each either changes behaviour in one of the runs, or cannot do so at all.
 const NOT_FOUND: &[(&str, &str)] = &[
     ("hole-filled-with-anything", "it opens a session that nobody uses"),
     (
@@ -152,14 +152,14 @@ struct Arguments {
 /// How a variant was found.
 struct Found {
     seed: u64,
-    /// What the simulation says.
+    /// The simulation's failure message.
     complaint: String,
 }
 
 struct Row {
     variant: &'static Description,
     found: Option<Found>,
-    /// The first seed whose run only the replay of what the servers wrote down objects to: there the variant made a difference.
+    /// The first seed that fails only in trace replay, which shows that the variant changed behaviour.
     differs: Option<u64>,
 }
 
@@ -169,7 +169,7 @@ impl Row {
         self.variant.harmless.or_else(written)
     }
 
-    /// What the score has wrong about it.
+    /// The mismatch between this result and the expected one, if any.
     fn mistake(&self) -> Option<&'static str> {
         match (&self.found, self.reason()) {
             (Some(_), _) if self.variant.harmless.is_some() => Some("is a control, and was found"),
@@ -181,7 +181,7 @@ impl Row {
 }
 
 thread_local! {
-    /// The first assertion of this thread that failed since it was last looked at.
+    /// This thread's first panic message since the last check.
     static PANICKED: RefCell<Option<String>> = const { RefCell::new(None) };
 }
 
@@ -189,7 +189,7 @@ thread_local! {
 fn plan(variant: Variant, seed: u64) -> Plan {
     const BAD_CLOCKS: [Fault; 3] = [Fault::RateBeyond, Fault::StandStill, Fault::Jump];
     let mut plan = Plan { rules: variant, ..Plan::of_seed(seed) };
-    // These are clocks of the simulation, which otherwise excuses what comes of them until it can be known.
+    // These variants are simulated clock faults, whose consequences are normally excused until the fault is detectable.
     let clocks = match variant {
         Variant::ClockStops => Fault::StandStill,
         Variant::ClockSetBack => Fault::Jump,
@@ -201,17 +201,17 @@ fn plan(variant: Variant, seed: u64) -> Plan {
     plan
 }
 
-/// With what the simulation begins where nothing was wrong from outside, and a server did what its handlers would not have.
+/// The failure message's prefix when nothing was visibly wrong, but a server deviated from its handlers.
 const REPLAY: &str = "the replay of what the servers wrote down";
 
-/// Runs a seed; what the simulation says, if anything is wrong.
+/// Runs a seed. Returns the failure message, if any.
 fn try_seed(variant: Variant, seed: u64) -> Option<String> {
     let ended = catch_unwind(|| plan(variant, seed).run());
     let panicked = PANICKED.take();
     match ended {
         Ok(Ok(_)) => None,
         Ok(Err(report)) => {
-            // Where and when stand first, and what everybody did comes after it.
+            // The report starts with the place and time; the event history follows.
             let first = report.lines().next().unwrap_or_default();
             let complaint = first.split_once(" ms: ").map_or(first, |(_, complaint)| complaint);
             Some(if complaint.starts_with(REPLAY) { REPLAY } else { complaint }.into())
@@ -258,7 +258,7 @@ fn try_all(chosen: &[&'static Description], seeds: u64) -> Vec<Row> {
     rows
 }
 
-/// What several runs say, without the numbers in which they differ.
+/// Strips the numbers from a failure message, so that similar ones can be grouped.
 fn kind_of(complaint: &str) -> String {
     let has_number = |word: &&str| word.contains(|character: char| character.is_ascii_digit());
     let what = complaint.split(" (").next().unwrap_or_default();
@@ -306,7 +306,7 @@ fn main() -> ExitCode {
     let rows = try_all(&chosen, seeds);
     print(&rows);
 
-    // Of fewer runs the reasons say nothing.
+    // The reasons do not apply to fewer runs.
     let mistake = |row: &Row| match must_fall {
         true => row.found.is_none().then_some("was not found"),
         false => row.mistake().filter(|_| seeds == SEEDS),

@@ -1,8 +1,7 @@
-//! A lock that its holder loses when it does not renew it in time, and with it the election of a leader: whoever holds the lock
-//! leads.
+//! A lock that expires unless it is renewed in time. It doubles as leader election: the holder leads.
 //!
-//! No holder can know that it was not asleep for too long. So each has a token, the slot at which it took the lock: a later holder has
-//! a higher one, and what the lock protects refuses lower tokens than it has seen.
+//! A holder cannot know whether it was paused for too long, so it gets a fencing token: the slot at which it took the lock.
+//! Later holders have higher tokens, and the protected resource rejects tokens lower than one it has seen.
 //!
 //! `cargo run -p leasehold --example lock`. `lock.py` beside it does the same from Python.
 
@@ -20,20 +19,20 @@ use leasehold::testbed::free_addresses;
 
 /// How long a holder may go without renewing its lock.
 const TERM: Lifetime = Lifetime::Millis(300);
-/// How often somebody who waits tries again.
+/// Retry interval while waiting for the lock.
 const PAUSE: Duration = Duration::from_millis(50);
 
-/// A lock that was taken.
+/// An acquired lock.
 struct Lock {
     name: &'static str,
-    /// A number that no other acquisition has.
+    /// A number unique to this acquisition.
     holder: Vec<u8>,
     /// Higher than that of every earlier holder.
     token: u64,
 }
 
 impl Lock {
-    /// Waits until nobody has it.
+    /// Waits until the lock is free, and takes it.
     fn acquire(client: &Client, name: &'static str) -> Result<Self, ClientError> {
         let holder = Rng::from_system().next_u64().to_string().into_bytes();
         loop {
@@ -47,12 +46,12 @@ impl Lock {
         }
     }
 
-    /// Keeps it for another term. Whether it was still there to be kept.
+    /// Extends the lock by a term. Returns false if it was already lost.
     fn renew(&self, client: &Client) -> Result<bool, ClientError> {
         self.if_held(client, Action::Live(TERM))
     }
 
-    /// Gives it back. Whether it was still there to be given back.
+    /// Releases the lock. Returns false if it was already lost.
     fn release(self, client: &Client) -> Result<bool, ClientError> {
         self.if_held(client, Action::Delete)
     }
@@ -63,7 +62,7 @@ impl Lock {
     }
 }
 
-/// What the lock protects: it refuses whoever has an older token than it has seen.
+/// The protected resource. It rejects tokens older than one it has seen.
 #[derive(Default)]
 struct Storage {
     token: u64,

@@ -1,5 +1,5 @@
-//! How byte strings are serialised (`#[serde(with = "byte_string")]`): as one piece. `serde` takes a `Vec<u8>` for a
-//! list of numbers, which gives the same bytes in `postcard` and costs a call for each of them.
+//! Serialises byte strings in one piece (`#[serde(with = "byte_string")]`). `serde` treats a `Vec<u8>` as a list of numbers,
+//! which gives the same bytes in `postcard` but costs a call per byte.
 
 use serde::{Deserialize, Deserializer, Serializer};
 
@@ -7,7 +7,7 @@ pub(crate) fn serialize<S: Serializer>(bytes: &impl AsRef<[u8]>, serializer: S) 
     serializer.serialize_bytes(bytes.as_ref())
 }
 
-/// From a format that lends its bytes.
+/// Requires a format that supports borrowed bytes.
 pub(crate) fn deserialize<'de, D: Deserializer<'de>, B: From<&'de [u8]>>(
     deserializer: D,
 ) -> Result<B, D::Error> {

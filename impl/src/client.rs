@@ -1,7 +1,8 @@
-//! A client over UDP. It can be cloned, and has as many operations under way as are asked for. What they come to is [`Pending`]: to be
-//! awaited in any executor, or waited for by a thread.
+//! A UDP client. It can be cloned, and accepts any number of concurrent operations. Each returns a [`Pending`], which can be
+//! awaited in any executor or waited for by a thread.
 //!
-//! The key-value store is asked by [`Client::store`]; a state machine of one's own by [`Client::propose`] and [`Client::read`], in bytes.
+//! Use [`Client::store`] for the key-value store, or [`Client::propose`] and [`Client::read`] to exchange bytes with a custom
+//! state machine.
 
 mod link;
 mod multiplexer;
@@ -37,17 +38,17 @@ pub use crate::wire::Event;
 pub(crate) use multiplexer::Multiplexer;
 use multiplexer::{Order, Ordered, Whom};
 
-/// The result of an operation that has begun. It goes on if this is dropped, as long as there is a clone of the client.
+/// The result of an operation in flight. If this is dropped, the operation continues while a clone of the client exists.
 pub type Pending<T> = crate::pending::Pending<T, ClientError>;
 
-/// How an operation ended, and which server has said so.
+/// An operation's outcome, and the server that reported it.
 #[derive(Debug)]
 struct Completion {
     outcome: Outcome,
     server: SocketAddr,
 }
 
-/// Who waits for an operation to end.
+/// The channel for an operation's result.
 type Done = oneshot::Sender<Result<Completion, ClientError>>;
 
 /// Where a client's requests go.
@@ -57,20 +58,20 @@ pub struct Destination {
     pub cluster: u64,
     /// How many groups its servers have.
     pub groups: u16,
-    /// Its servers, or some of them, in any order. Where one is a name and there are credentials, in the order of those.
+    /// Some or all of its servers. Order matters only with host names and credentials: it must then match the credentials'.
     pub servers: Vec<Address>,
-    /// What looks their names up.
+    /// Resolves host names.
     pub resolver: Resolver,
-    /// The most bytes of a datagram.
+    /// The maximum datagram size.
     pub datagram_bytes: usize,
-    /// The client's keys; none on a network that is open, which only one on loopback may be.
+    /// The client's keys; `None` on an open network, which is allowed only on loopback.
     pub credentials: Option<Credentials>,
 }
 
-/// Why an operation has no result. What leaves open whether an update was applied says *outcome unknown*.
+/// The reason an operation failed. If an update may still have been applied, the message says *outcome unknown*.
 #[derive(Debug, Error)]
 pub enum ClientError {
-    /// No answer to an update in time.
+    /// An update timed out.
     #[error(
         "outcome unknown: no answer within {} ms; an update may be applied, also later. Repeat it only \
          under a condition or if twice does no harm",
@@ -84,34 +85,34 @@ pub enum ClientError {
          condition or if twice does no harm"
     )]
     SessionLost,
-    /// No answer to a question in time.
+    /// A request timed out without changing anything.
     #[error(
         "no answer within {} ms; nothing was changed. Are the servers up (`leasehold status`), and more than \
          half of them? With keys, is `secret` the servers'?",
         .0.as_millis()
     )]
     NoAnswer(Duration),
-    /// The update or query fits no message. It was not sent, so it was not applied.
+    /// The update or query is too long for a message. It was not sent, so it was not applied.
     #[error("{bytes} bytes are too long: a request takes at most {max}. Nothing was sent")]
     TooLong {
-        /// What was given.
+        /// The actual length.
         bytes: usize,
-        /// What is possible.
+        /// The maximum length.
         max: usize,
     },
-    /// No answer in time to the request that another server lead.
+    /// A leadership transfer timed out.
     #[error(
         "outcome unknown: no answer within {} ms; another server may or may not lead now. `leasehold status` says which does",
         .0.as_millis()
     )]
     TransferUnknown(Duration),
-    /// No answer in time to a change of the members.
+    /// A membership change timed out.
     #[error(
         "outcome unknown: no answer within {} ms; the members may or may not change yet. `leasehold members list` says who they are",
         .0.as_millis()
     )]
     ChangeUnknown(Duration),
-    /// Another change of the members was quicker.
+    /// Another membership change came first.
     #[error(
         "another change of the members was quicker, and this one was made for those of before: nothing was changed by it"
     )]
@@ -121,10 +122,10 @@ pub enum ClientError {
         "this client's key may not change who the servers are; nothing was changed. Give it the role `operator` on every server"
     )]
     NoOperator,
-    /// The leader does not take these members.
+    /// The leader rejected the membership.
     #[error("nothing was changed: {}", members::explain(*.0))]
     NotTheseMembers(spec::Refusal),
-    /// What was learnt at the slot asked for is no longer in the servers' logs.
+    /// The requested slot is no longer in the servers' logs.
     #[error(
         "slot {asked} is no longer in the log, which begins at slot {first}: read the state afresh and watch from \
          there on"
@@ -132,7 +133,7 @@ pub enum ClientError {
     Compacted {
         /// The slot asked for.
         asked: Slot,
-        /// The first slot that is there.
+        /// The first available slot.
         first: Slot,
     },
     /// The group is removed. Its log changed nothing after this slot.
@@ -150,13 +151,13 @@ pub enum ClientError {
         "this client's key may only read; nothing was changed. Give it the role `read-write` on every server"
     )]
     Forbidden,
-    /// No server has let the client in, and one or more have said why.
+    /// No server has admitted the client, and at least one gave a reason.
     #[error(
         "the servers do not let this client in, which {0}; nothing was changed. Compare its `server_keys` with the servers', \
          and its public key (`leasehold keygen --public FILE` prints it) with `clients` in the configuration of every server"
     )]
     Refused(Refusal),
-    /// The servers answered, but not to what was asked.
+    /// The response does not match the request.
     #[error(
         "the servers gave an answer that is none to this request: they run another state machine, or another release"
     )]
@@ -169,15 +170,15 @@ pub enum ClientError {
     Closed,
 }
 
-/// The longest update or query: what else is in a message with it fits beside.
+/// The maximum length of an update or query. It leaves room for the rest of the message.
 pub const REQUEST_BYTES_MAX: usize = MESSAGE_BYTES_MAX - 1024;
-/// How long a client waits for an answer, unless it is told otherwise.
+/// The default timeout of an operation.
 pub const TIMEOUT: Duration = Duration::from_secs(5);
 
 /// An answer from one server's state, which may be old: updates that were acknowledged may be missing.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Stale {
-    /// What the state machine said.
+    /// The state machine's response.
     pub value: Vec<u8>,
     /// The last slot that its state reflects.
     pub as_of: Slot,
@@ -189,13 +190,13 @@ pub struct Stale {
 #[derive(Clone, Debug)]
 pub struct Client {
     thread: Arc<Thread>,
-    /// What is known of the groups that share the key-value store.
+    /// Routing state for the groups that share the key-value store.
     router: Router<()>,
     group: u16,
     timeout: Duration,
 }
 
-/// The way to the thread. It is woken after nobody can order any more, so that it notices.
+/// A handle to the client's thread. `bell` is dropped after `orders`, so the thread wakes to find the channel closed.
 #[derive(Debug)]
 struct Thread {
     orders: Sender<Ordered>,
@@ -218,10 +219,10 @@ impl Drop for Bell {
 }
 
 impl Client {
-    /// A client of these servers. Looks up those that have names, and sends nothing yet.
+    /// Creates a client for these servers. Resolves host names, but sends nothing yet.
     ///
     /// # Errors
-    /// If no socket or thread can be had, or no server's address.
+    /// If the socket or thread cannot be created, or no server's address is found.
     pub fn connect(destination: &Destination) -> io::Result<Self> {
         Self::start(destination).map(|(client, _)| client)
     }
@@ -234,7 +235,7 @@ impl Client {
         Ok((client, handle))
     }
 
-    /// A client, and what does its work. `waker` ends the wait of whoever runs that, if it waits.
+    /// Creates a client and its multiplexer. `waker` wakes the thread that runs the multiplexer, if that blocks.
     pub(crate) fn over<N: Network>(
         link: Link<N>,
         waker: Option<Waker>,
@@ -247,19 +248,19 @@ impl Client {
         (client, Multiplexer::new(link, inbox, rng))
     }
 
-    /// The same client, which waits for an answer as long as this.
+    /// A clone with the given timeout.
     #[must_use]
     pub fn with_timeout(&self, timeout: Duration) -> Self {
         Self { timeout, ..self.clone() }
     }
 
-    /// How long it waits for an answer.
+    /// The timeout of each operation.
     #[must_use]
     pub fn timeout(&self) -> Duration {
         self.timeout
     }
 
-    /// The same client, which speaks to this group. A new one speaks to the first, 0.
+    /// A clone that addresses the given group. A new client addresses group 0.
     #[must_use]
     pub fn in_group(&self, group: u16) -> Self {
         Self { group, ..self.clone() }
@@ -271,8 +272,8 @@ impl Client {
         StoreClient::new(self.router.with(self.clone()))
     }
 
-    /// Proposes an update. Its slot and the state machine's result come once it is applied, which happens at most once, however
-    /// often it has to be sent. Updates that are proposed before the one before has ended are applied in any order.
+    /// Proposes an update. Yields its slot and the state machine's result once it is applied, which happens at most once
+    /// despite retransmissions. Concurrent updates are applied in any order.
     ///
     /// [`ClientError::OutcomeUnknown`] and [`ClientError::SessionLost`] leave open whether it was applied; any other error
     /// says that it was not.
@@ -283,7 +284,7 @@ impl Client {
         })
     }
 
-    /// Asks the state machine. The answer reflects every update that was acknowledged before the call.
+    /// Queries the state machine. The response reflects every update that was acknowledged before the call.
     pub fn read(&self, query: impl AsRef<[u8]>) -> Pending<Vec<u8>> {
         self.begin(Operation::Read(query.as_ref().into()), |ended| Ok(value(ended)?.value))
     }
@@ -295,31 +296,31 @@ impl Client {
         })
     }
 
-    /// Like [`Client::read`], but answered by this server from its own state: any that is near, also one that only learns. It asks the
-    /// leader how far its state must go, and waits until it does. Others are asked if it does not answer.
+    /// Like [`Client::read`], but served from the state of `server`, which can be any nearby server, even a learner. It asks
+    /// the leader which slot it must reach, and waits until it has. Other servers are tried if it does not respond.
     pub fn read_at(&self, query: impl AsRef<[u8]>, server: Address) -> Pending<Vec<u8>> {
         let read = Operation::ReadHere(query.as_ref().into());
         self.begin_at(Whom::Server(server), read, |ended| Ok(value(ended)?.value))
     }
 
-    /// Asks the state machine of one server, however old its state is: `server` if one is named and answers, else
-    /// any. It needs no leader and no quorum.
+    /// Queries one server's state machine, however stale: `server` if it is given and responds, otherwise any. Needs no
+    /// leader and no quorum.
     pub fn read_stale(&self, query: impl AsRef<[u8]>, server: Option<Address>) -> Pending<Stale> {
         let whom = server.map_or(Whom::Any, Whom::Server);
         self.begin_at(whom, Operation::ReadStale(query.as_ref().into()), value)
     }
 
-    /// Watches what is learnt from slot `first` on.
+    /// Watches the log, starting at slot `first`.
     #[must_use]
     pub fn watch(&self, first: Slot) -> Watch {
         Watch::new(self.clone(), first)
     }
 
-    /// Has `to` lead; [`successor`] says which server is the best for it. It stands for election at once, or leads already, and
-    /// whether it won is for [`poll_status`] to say.
+    /// Transfers leadership to `to`; [`successor`] picks the best candidate. Unless it leads already, it stands for election
+    /// at once. Use [`poll_status`] to see whether it won.
     ///
-    /// The server is named by the client, because a request whose answer was lost is sent again: one for just any other server
-    /// would reach the new leader, and change it again.
+    /// The client names the server because a request is retried if its response is lost. A retried request for any other
+    /// server would reach the new leader and transfer leadership again.
     pub fn transfer(&self, to: ServerId) -> Pending<()> {
         self.begin(Operation::Transfer(Some(to)), |ended| match ended.outcome {
             Outcome::Transferred(_) => Ok(()),
@@ -327,7 +328,7 @@ impl Client {
         })
     }
 
-    /// The members of the client's group, as its leader says.
+    /// The members of the client's group, according to its leader.
     pub fn members(&self) -> Pending<Members> {
         self.begin(Operation::Members, |ended| match ended.outcome {
             Outcome::Members(members) => Ok(*members),
@@ -335,8 +336,8 @@ impl Client {
         })
     }
 
-    /// Changes the members of the client's group; [`Members::change`] makes the change. It is done as a whole or not at all, and
-    /// only if the members are still those that it was made for.
+    /// Changes the members of the client's group; [`Members::change`] builds the change. It is atomic, and applies only if
+    /// the membership is still the one that it was built for.
     pub fn change_members(&self, change: Change) -> Pending<()> {
         self.begin(Operation::Change(change), |ended| match ended.outcome {
             Outcome::Changed => Ok(()),
@@ -370,7 +371,7 @@ impl Client {
     }
 
     fn order(&self, order: Ordered) {
-        let _ = self.thread.orders.send(order); // A thread that has ended drops it, which whoever waits sees.
+        let _ = self.thread.orders.send(order); // If the thread has exited, the caller sees the order dropped.
         self.thread.bell.ring();
     }
 }
@@ -389,7 +390,7 @@ impl Groups for Client {
     async fn pause(&self, length: Duration) {
         let (done, over) = oneshot::channel();
         self.order(Ordered::Pause(length, done));
-        let _ = over.await; // Where the thread has ended, the next request says so.
+        let _ = over.await; // If the thread has exited, the next request reports it.
     }
 
     fn timeout(&self) -> Duration {
@@ -409,7 +410,7 @@ impl Groups for Client {
     }
 }
 
-/// The state machine's answer, and whose it is.
+/// Extracts the state machine's response and the server that gave it.
 fn value(ended: Completion) -> Result<Stale, ClientError> {
     match ended.outcome {
         Outcome::Value { value, as_of } => Ok(Stale { value: value.0.to_vec(), as_of, server: ended.server }),
@@ -417,7 +418,7 @@ fn value(ended: Completion) -> Result<Stale, ClientError> {
     }
 }
 
-/// Why there is no result where the servers have answered.
+/// Converts an unsuccessful outcome into an error.
 fn refused(outcome: &Outcome) -> ClientError {
     match outcome {
         Outcome::SessionLost => ClientError::SessionLost,
@@ -482,7 +483,7 @@ mod tests {
         let socket = UdpSocket::bind("127.0.0.1:0").unwrap();
         let (client, _) = of_nobody(&socket);
         let client = client.with_timeout(Duration::from_millis(100));
-        // More than can be under way: the last were never sent.
+        // More than can be in flight: the last ones are never sent.
         let puts: Vec<_> = (0..200).map(|_| client.propose("u")).collect();
         for put in puts {
             assert!(matches!(put.wait(), Err(ClientError::NoAnswer(_))));

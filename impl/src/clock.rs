@@ -1,4 +1,4 @@
-//! Where local time comes from.
+//! Sources of local time.
 
 mod rate;
 mod steady;
@@ -16,18 +16,17 @@ pub(crate) use steady::Steady;
 pub const NANOS_PER_MILLI: i64 = 1_000_000;
 const NANOS_PER_SECOND: i64 = 1_000_000_000;
 
-/// A server's clock. Only its rate matters, never what it shows.
+/// A server's clock. Only its rate matters, never its absolute value.
 pub trait Clock {
     /// The local time, in nanoseconds. It should never be earlier than what was returned before; a server notices if it is.
     fn now(&self) -> LocalTime;
 
-    /// The time of the day, in nanoseconds since 1970: for people, and to compare what several servers wrote down. No decision
-    /// rests on it.
+    /// Wall-clock time in nanoseconds since 1970, for display and for comparing servers' traces. No decision depends on it.
     fn wall(&self) -> i64 {
         nanos(clock_gettime(ClockId::Realtime))
     }
 
-    /// The local time and that of the day at one moment. On a busy machine much can come between the two: then they are read again.
+    /// Reads local and wall-clock time together. Retries if the readings are far apart, as they can be on a busy machine.
     fn both(&self) -> (LocalTime, i64) {
         let mut now = self.now();
         for _ in 0..READS_MAX {
@@ -41,12 +40,12 @@ pub trait Clock {
     }
 }
 
-/// How far apart two clocks may be read that are to be compared, and how often it is tried.
+/// Maximum gap between readings of two clocks that will be compared, and maximum number of attempts.
 const APART_MAX: Span = millis(1);
 const READS_MAX: u32 = 10;
 
-/// `CLOCK_BOOTTIME`: a monotonic clock that goes on while the machine sleeps. One that stops then would let
-/// a leader that wakes up believe in a lease that has long run out.
+/// `CLOCK_BOOTTIME`: a monotonic clock that keeps running during suspend. With one that stops, a leader could wake up and trust a
+/// lease that expired long ago.
 #[derive(Clone, Copy, Default, Debug)]
 pub struct BootClock;
 
@@ -66,13 +65,13 @@ pub const fn millis(count: i64) -> Span {
     Span(count.saturating_mul(NANOS_PER_MILLI))
 }
 
-/// A span as the standard library has it; zero if it is a negative one.
+/// Converts a span to a `Duration`; zero if it is negative.
 #[must_use]
 pub fn to_duration(span: Span) -> Duration {
     Duration::from_nanos(u64::try_from(span.0).unwrap_or(0))
 }
 
-/// The time since the earliest that a clock can show.
+/// The time since the earliest representable local time.
 pub(crate) fn since_ever(time: LocalTime) -> Duration {
     Duration::from_nanos(time.0.abs_diff(i64::MIN))
 }
@@ -90,7 +89,7 @@ mod tests {
 
     use super::*;
 
-    /// A process that is left aside before each of so many looks at its clocks.
+    /// A clock whose process is preempted before each of the first `times` readings.
     struct Interrupted {
         times: Cell<u8>,
         world: Cell<i64>,

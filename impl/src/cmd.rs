@@ -1,4 +1,4 @@
-//! The `leasehold` command: what its subcommands share.
+//! Code shared by the subcommands of `leasehold`.
 
 pub(crate) mod bench;
 pub(crate) mod config;
@@ -32,7 +32,7 @@ use leasehold::wire::Settings;
 /// The version of every `--json` output.
 pub(crate) const JSON_SCHEMA: u32 = 1;
 
-/// What is said to a client without a key, where the servers have some.
+/// The error message for a client without a key, if the servers have keys.
 const NO_KEY: &str = "this client has no private key. Name its file with --key, or as `key` in a configuration file without \
      `server`, which is a client's; `key` beside `server` is that server's. `leasehold keygen` makes keys";
 
@@ -53,17 +53,17 @@ pub(crate) struct Servers {
     cluster: u64,
 }
 
-/// A cluster, as a client finds it.
+/// A cluster, as discovered by a client.
 pub(crate) struct Found {
     pub(crate) destination: Destination,
-    /// What its servers share, as the configuration says, or else one of them; none if none of them answers.
+    /// The cluster-wide settings, from the configuration or else from a server; none if no server responds.
     pub(crate) settings: Option<Settings>,
     /// Whether `destination` has all servers in the order of their ids.
     pub(crate) is_in_order: bool,
 }
 
 impl Found {
-    /// The groups that there are now, which need not be those of the configuration; or that one of them.
+    /// The current groups, which may differ from the configured ones; or just `only`, if given.
     pub(crate) fn groups(&self, only: Option<u16>, timeout: Duration) -> Result<Vec<u16>, Failure> {
         let founders = self.settings.map_or(1, |settings| settings.groups);
         let all = groups(&self.destination, timeout).map_err(Failure::runtime)?;
@@ -75,7 +75,7 @@ impl Found {
     }
 }
 
-/// Fails if a group that the user has named is none of these.
+/// Fails if the group named by the user is not in `all`.
 fn check_group(group: u16, all: &[u16]) -> Result<(), Failure> {
     if all.contains(&group) {
         return Ok(());
@@ -85,7 +85,7 @@ fn check_group(group: u16, all: &[u16]) -> Result<(), Failure> {
 }
 
 impl Servers {
-    /// Where the servers are, and how they are set. Without a configuration one of them is asked.
+    /// Finds the servers' addresses and settings. Without a configuration file, asks a server.
     pub(crate) fn find(self, timeout: Duration) -> Result<Found, Failure> {
         if let Some(path) = self.config {
             let config = NodeConfig::load_for_client(&path).map_err(Failure::usage)?;
@@ -121,11 +121,11 @@ impl Servers {
     }
 }
 
-/// Lets Ctrl-C, SIGTERM and SIGHUP arrive as a message, so that whoever waits can clean up.
+/// Delivers Ctrl-C, SIGTERM and SIGHUP on a channel, so that the caller can clean up.
 pub(crate) fn on_interrupt() -> Result<Receiver<()>, Failure> {
     let (interrupted, receiver) = mpsc::channel();
     ctrlc::set_handler(move || {
-        // If nobody listens any more, the program is ending anyway.
+        // If the receiver is gone, the program is exiting anyway.
         let _ = interrupted.send(());
     })
     .map_err(|error| Failure::runtime(format!("cannot handle Ctrl-C: {error}")))?;

@@ -27,24 +27,23 @@ pub use redis::{RedisClient, RedisTls};
 use security::{Security, keys_of_servers};
 pub use security::{SecurityError, ServerKeys};
 
-/// The cluster's id where none is given. Give clusters that could reach each other different ones.
+/// The default cluster id. Clusters that could reach each other should have different ids.
 pub const DEFAULT_CLUSTER: u64 = 1;
-/// The most bytes of a datagram on a network, where nothing else is given: fits the MTU of any in use.
+/// The default maximum datagram size on a network: fits any MTU in use.
 pub const DEFAULT_DATAGRAM_BYTES: usize = DATAGRAM_BYTES_DEFAULT;
-/// The lease where none is given, and the term on which time-outs rest where leases are off.
+/// The default lease term; also the basis for timeouts when leases are off.
 pub(crate) const LEASE_MS_DEFAULT: u32 = 250;
-/// How many bytes of values go to a server that lags in one message: less than any message may have, with one of the usual length
-/// more.
+/// Bytes of values per catch-up message. Stays below the message size limit even with one more value of typical length.
 const LIST_BYTES: usize = 640 << 10;
 /// How many datagrams one part of a Promise takes: all of them must arrive.
 const PART_DATAGRAMS: usize = 4;
 const PARTS_PER_MILLION: i64 = 1_000_000;
 
-/// In place of a server's id in the file of a client. No server has it, so no server starts with such a file.
+/// Placeholder server id in a client's file. No server has it, so no server can start with such a file.
 const A_CLIENT: u8 = u8::MAX;
 
-/// What a node is told, as TOML. All servers of a cluster share everything but `server` and `data`, and clients need no
-/// more than what they share.
+/// A node's configuration, in TOML. All servers of a cluster share everything but `server` and `data`; clients need only the
+/// shared settings.
 #[derive(Clone, PartialEq, Eq, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct NodeConfig {
@@ -57,10 +56,10 @@ pub struct NodeConfig {
     /// Where this server keeps its log.
     #[serde(default)]
     pub data: PathBuf,
-    /// Where all servers are, by id: IP addresses or names of hosts, with ports.
+    /// The addresses of all servers, by id: IP addresses or host names, with ports.
     pub servers: Vec<Address>,
-    /// How many of them, from the first on, founded the cluster; all if not given. The others [join](crate::members) it while it
-    /// runs. The same at every server, and as long as the cluster lives.
+    /// The first `founders` servers founded the cluster; all by default. The others [join](crate::members) it while it runs. Must
+    /// be the same at every server and never change.
     pub founders: Option<u8>,
     /// The address to bind, if it is not this server's in `servers`.
     pub listen: Option<SocketAddr>,
@@ -68,76 +67,76 @@ pub struct NodeConfig {
     /// about one term, which must be longer than a round trip.
     #[serde(default = "default_lease_ms")]
     pub lease_ms: u32,
-    /// How often the leader renews its lease, in milliseconds; every third of it if not given.
+    /// The lease renewal interval, in milliseconds; a third of the lease by default.
     pub renew_ms: Option<u32>,
-    /// How much faster one server's clock may run than another's, in millionths.
+    /// How much faster one server's clock may run than another's, in parts per million.
     #[serde(default = "default_drift_ppm")]
     pub drift_ppm: u32,
-    /// How many promises elect a leader; a majority if not given. Together with `phase2_quorum` more than there are
-    /// servers. The same at every server.
+    /// How many promises elect a leader; a majority by default. This plus `phase2_quorum` must exceed the number of servers. Must
+    /// be the same at every server.
     pub phase1_quorum: Option<u8>,
-    /// How many servers must have an update on disk before it is acknowledged, and how many make a lease; a majority if not
-    /// given. The same at every server.
+    /// How many servers must have an update on disk before it is acknowledged, and how many grants make a lease; a majority by
+    /// default. Must be the same at every server.
     pub phase2_quorum: Option<u8>,
-    /// How many groups each server has, from 1 to [`GROUPS_MAX`]: each orders a part of all keys. The same at every server, and as
-    /// long as the cluster lives.
+    /// How many groups each server has, from 1 to [`GROUPS_MAX`]; each handles a share of the keys. Must be the same at every
+    /// server and never change.
     #[serde(default = "default_groups", deserialize_with = "few_groups")]
     pub groups: u16,
-    /// How many updates a leader may have under way at once.
+    /// How many updates a leader may have in flight.
     #[serde(default = "default_window")]
     pub window: usize,
-    /// How many bytes of updates a leader may have under way at once.
+    /// How many bytes of updates a leader may have in flight.
     #[serde(default = "default_window_bytes")]
     pub window_bytes: usize,
     /// How many requests may wait at one server before it answers that it is busy.
     #[serde(default = "default_waiting")]
     pub waiting: usize,
-    /// How many client sessions are kept. The same at every server, or they diverge.
+    /// How many client sessions are kept. Must be the same at every server, or they diverge.
     #[serde(default = "default_sessions")]
     pub sessions: usize,
-    /// The most bytes of a datagram; none: see [`NodeConfig::datagram_bytes`].
+    /// The maximum datagram size; for the default, see [`NodeConfig::datagram_bytes`].
     pub datagram_bytes: Option<usize>,
-    /// After how many slots a snapshot of the state machine is taken.
+    /// Slots between snapshots of the state machine.
     #[serde(default = "default_snapshot_slots")]
     pub snapshot_slots: u64,
-    /// After how many bytes of updates a snapshot of the state machine is taken.
+    /// Bytes of updates between snapshots of the state machine.
     #[serde(default = "default_snapshot_bytes")]
     pub snapshot_bytes: u64,
-    /// The address of this server's status page, over HTTP; none without. Whoever can reach it can read it.
+    /// The address of this server's HTTP status page; off by default. Anyone who can reach it can read it.
     pub page: Option<SocketAddr>,
     /// Whether the page may be served beyond this machine.
     #[serde(default)]
     pub page_public: bool,
-    /// Names under which the page may be asked for, besides `localhost` and IP addresses.
+    /// Host names that the page accepts, besides `localhost` and IP addresses.
     #[serde(default)]
     pub page_hosts: Vec<String>,
-    /// What may be done with the key-value store at the page's `/kv/`; nothing if not given. On loopback only.
+    /// Access to the key-value store at the page's `/kv/`; none by default. On loopback only.
     pub page_store: Option<Role>,
-    /// The address where this server speaks Redis' protocol; none without. Beyond this machine it needs `redis_tls` and `redis_clients`.
+    /// The address for the Redis protocol; off by default. A non-loopback address needs `redis_tls` and `redis_clients`.
     pub redis: Option<SocketAddr>,
-    /// The certificate by which Redis' clients know this server.
+    /// The certificate presented to Redis clients.
     pub redis_tls: Option<RedisTls>,
-    /// The clients of Redis' protocol that are let in; anybody if none is named.
+    /// The authorised Redis clients; if empty, anyone is admitted.
     #[serde(default)]
     pub redis_clients: Vec<RedisClient>,
-    /// Where this server writes down what its handlers are given and what is done of what they list, for `leasehold verify`;
-    /// nowhere if not given. The latest 512 MiB are kept.
+    /// The directory for traces of handler inputs and executed effects, for `leasehold verify`; off by default. The latest 512
+    /// MiB are kept.
     pub trace: Option<PathBuf>,
-    /// The file of this server's private key, or of the client's in the file of a client.
+    /// The private key file: this server's, or the client's in a client's configuration.
     pub key: Option<PathBuf>,
-    /// The file of the cluster's secret; a list while it is changed: handshakes begin with the first, all are accepted.
+    /// The file of the cluster's secret; a list during rotation: handshakes start with the first, and all are accepted.
     #[serde(default, deserialize_with = "one_or_more")]
     pub secret: Vec<PathBuf>,
     /// The public key of each server, in the order of `servers`; a list of two while a server changes its key.
     #[serde(default, deserialize_with = "keys_of_servers")]
     pub server_keys: Vec<ServerKeys>,
-    /// The clients that are let in.
+    /// The authorised clients.
     #[serde(default)]
     pub clients: Vec<ClientKeys>,
-    /// Do without keys: anybody who reaches the servers can read and change everything. On loopback only.
+    /// Run without keys: anyone who can reach the servers can read and change everything. On loopback only.
     #[serde(default)]
     pub insecure: bool,
-    /// What looks the names in `servers` up; the operating system, unless a program says otherwise.
+    /// Resolves the host names in `servers`; the system resolver, unless the application sets another.
     #[serde(skip)]
     pub resolver: Resolver,
 }
@@ -183,8 +182,8 @@ fn default_snapshot_bytes() -> u64 {
     SnapshotPolicy::default().bytes
 }
 
-/// The most bytes of a datagram to and between these servers: few on a network, whose frames limit them, many where
-/// all of them are on this machine, because a datagram costs about the same whatever is in it.
+/// The maximum datagram size for these servers: small on a network, where the frame size limits it, and large if all are on this
+/// machine, because a datagram costs about the same regardless of size.
 #[must_use]
 pub fn datagram_bytes_between(servers: &[Address]) -> usize {
     let is_local = servers.iter().all(Address::is_loopback);
@@ -194,7 +193,7 @@ pub fn datagram_bytes_between(servers: &[Address]) -> usize {
 /// Why a configuration cannot be used.
 #[derive(Debug, Error)]
 pub enum LoadError {
-    /// There are fewer servers than founders, or none founded the cluster.
+    /// `founders` is zero or exceeds the number of servers.
     #[error(
         "configuration {}: `founders` is {founders} and `servers` has {servers}. It says how many of them, from the first on, \
          founded the cluster", .path.display()
@@ -202,7 +201,7 @@ pub enum LoadError {
     Founders {
         /// The file.
         path: PathBuf,
-        /// How many are given.
+        /// The configured number of founders.
         founders: u8,
         /// How many servers there are.
         servers: usize,
@@ -212,10 +211,10 @@ pub enum LoadError {
     Read {
         /// The file.
         path: PathBuf,
-        /// Why.
+        /// The cause.
         source: std::io::Error,
     },
-    /// The file is no configuration. The message names line and column.
+    /// The file cannot be parsed. The message gives line and column.
     #[error("configuration {}: {source}", .path.display())]
     Parse {
         /// The file.
@@ -223,12 +222,12 @@ pub enum LoadError {
         /// Where and why.
         source: Box<toml::de::Error>,
     },
-    /// The file lacks what only a client does without.
+    /// The file lacks a setting that only clients may omit.
     #[error("configuration {}: `{key}` is not given. Only the file of a client does without", .path.display())]
     NotAServers {
         /// The file.
         path: PathBuf,
-        /// What it lacks.
+        /// The missing setting.
         key: &'static str,
     },
 }
@@ -275,7 +274,7 @@ impl NodeConfig {
         }
     }
 
-    /// The most bytes of a datagram: what is given, or what suits the servers' addresses.
+    /// The maximum datagram size: as configured, or else chosen to suit the servers' addresses.
     #[must_use]
     pub fn datagram_bytes(&self) -> usize {
         self.datagram_bytes.unwrap_or_else(|| datagram_bytes_between(&self.servers))
@@ -285,7 +284,7 @@ impl NodeConfig {
         self.founders.unwrap_or_else(|| u8::try_from(self.servers.len()).unwrap_or(u8::MAX))
     }
 
-    /// What must be the same at all servers.
+    /// The settings that must be the same at all servers.
     #[must_use]
     pub fn settings(&self) -> Settings {
         let servers = self.founders();
@@ -305,7 +304,7 @@ impl NodeConfig {
         SnapshotPolicy { slots: self.snapshot_slots.max(1), bytes: self.snapshot_bytes.max(1) }
     }
 
-    /// Reads the file of a server. Relative paths in it count from its directory.
+    /// Reads a server's file. Relative paths are resolved against its directory.
     ///
     /// # Errors
     /// Names the file, and the line where it is wrong.
@@ -318,7 +317,7 @@ impl NodeConfig {
         }
     }
 
-    /// Reads the file of a client, which needs neither `server` nor `data`, or that of a server.
+    /// Reads a client's or a server's file; neither `server` nor `data` is required.
     ///
     /// # Errors
     /// As [`Self::load`].
@@ -345,8 +344,7 @@ impl NodeConfig {
         Ok(config)
     }
 
-    /// The address to bind; none if this server is not among `servers`. Where that has only its name, it is every IPv4 address of
-    /// this machine.
+    /// The address to bind; none if this server is not in `servers`. If it is listed by host name, binds all IPv4 interfaces.
     #[must_use]
     pub fn bind_address(&self) -> Option<SocketAddr> {
         self.listen.or_else(|| {
@@ -355,13 +353,13 @@ impl NodeConfig {
         })
     }
 
-    /// The servers' IP addresses, by id; none of those that must be looked up.
+    /// The servers' IP addresses, by id; none for those given by host name.
     #[must_use]
     pub fn addresses(&self) -> Vec<Option<SocketAddr>> {
         self.servers.iter().map(Address::ip).collect()
     }
 
-    /// What handshakes of this server need; none if its network is an open one.
+    /// This server's handshake credentials; none in insecure mode.
     ///
     /// # Errors
     /// Names what is missing or wrong, and where.
@@ -369,8 +367,8 @@ impl NodeConfig {
         self.security(self.key.as_deref()).credentials(Some(self.server), self.bind_address())
     }
 
-    /// What a client needs to reach these servers. Its private key is in the file `key`, or else in the one that this
-    /// configuration names if it is a client's: the key of a server is not for clients.
+    /// A client's connection settings for these servers. The private key is read from `key`, or else from the configured file if
+    /// this is a client's configuration: clients must not use a server's key.
     ///
     /// # Errors
     /// As [`Self::credentials`].
@@ -386,7 +384,7 @@ impl NodeConfig {
         })
     }
 
-    /// Whether it is the file of a client: it names no server that it would be.
+    /// Whether this is a client's configuration, that is, one without `server`.
     #[must_use]
     pub fn is_clients(&self) -> bool {
         self.server == A_CLIENT
@@ -403,7 +401,7 @@ impl NodeConfig {
         }
     }
 
-    /// What the handlers are told.
+    /// The configuration for the handlers.
     ///
     /// # Errors
     /// Names the first requirement that does not hold.
@@ -435,7 +433,7 @@ impl NodeConfig {
         config.window_bytes = self.window_bytes;
         config.slots_ahead_max = config.slots_ahead_max.max((self.window as u64).saturating_mul(8));
         config.part_bytes = PART_DATAGRAMS * self.datagram_bytes();
-        // A server that lags learns fewer values at once slower than the others choose new ones.
+        // With smaller batches, a lagging server would learn values more slowly than the others choose them.
         config.catch_up_max = config.catch_up_max.max(self.window);
         config.list_bytes = LIST_BYTES;
         config.waiting_max = self.waiting;

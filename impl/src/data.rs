@@ -1,12 +1,12 @@
-//! A server's data directory: begun once, when the server is new, and begun anew when what it held is lost.
+//! A server's data directory: initialised once for a new server, and reinitialised if its contents are lost.
 //!
-//! A disk has an *incarnation*: 0 for a server's first, and for a later one a number above those of all earlier ones. With
-//! how often the server was started on the disk it makes a [`Generation`], which every datagram carries: whoever has heard of a
-//! later generation of a server hears no earlier one.
+//! A disk has an *incarnation*: 0 for a server's first disk, and for each later one a number above all earlier ones. The
+//! incarnation and the number of starts on the disk form a [`Generation`], which every datagram carries. A peer that has seen one
+//! generation of a server ignores earlier ones.
 //!
-//! A disk that is gone cannot say which incarnation it was. The time of the day in milliseconds can: it is above those of all
-//! earlier disks, unless the clock was set back. It need not be trusted, for the other servers durably note incarnations:
-//! one that is not above theirs is not heard, and the server ends and says above which it must be begun.
+//! A lost disk's incarnation is unknown, so the new one is the wall-clock time in milliseconds, which exceeds all earlier ones
+//! unless the clock was set back. The clock need not be trusted, because the other servers record incarnations durably. They
+//! reject one that is not higher, and the server then exits and reports the incarnation that it must exceed.
 
 use std::path::PathBuf;
 
@@ -19,10 +19,10 @@ use crate::exit::Exit;
 use crate::generation::Generation;
 use crate::storage::wal::{self, Log, LogError, examine};
 
-/// Why a directory was not begun. Nothing was changed.
+/// Why a directory was not initialised. Nothing was changed.
 #[derive(Debug, Error)]
 pub enum BeginError {
-    /// The configuration is not a safe one.
+    /// The configuration is unsafe.
     #[error("the configuration cannot be used: {0}")]
     Config(#[from] ConfigError),
     /// The directory cannot be used.
@@ -34,10 +34,10 @@ pub enum BeginError {
          `leasehold init` with another `cluster` id, after moving the directory away, begins a new and empty cluster"
     )]
     Alone,
-    /// No incarnation is left.
+    /// The incarnation would exceed the maximum.
     #[error("the incarnation would be {0}, and the highest is {max}: is --above right?", max = Generation::INCARNATION_MAX)]
     TooHigh(Incarnation),
-    /// The log says what the server promised.
+    /// The log still holds the server's promises.
     #[error(
         "data directory {}: the server can start from its log, which has {records} records. Nothing was changed. Only where \
          the server says that it was set back (an old backup, say) give --force as well",
@@ -63,26 +63,26 @@ impl BeginError {
     }
 }
 
-/// Begins the data directory of a server that never ran: it may vote as soon as it is started. Once in its life, or it
-/// forgets what it promised.
+/// Initialises the data directory of a server that has never run; it may vote as soon as it starts. Call only once per server, or
+/// it forgets its promises.
 ///
 /// # Errors
-/// If the configuration is not a safe one, there is a log already, or the disk fails.
+/// If the configuration is unsafe, a log already exists, or the disk fails.
 pub fn init(config: &NodeConfig) -> Result<(), BeginError> {
     config.protocol()?;
     Ok(Log::create(&config.data, identity(config), 0)?)
 }
 
-/// How a lost disk is begun anew.
+/// Options for replacing a lost disk.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Recover {
-    /// The least incarnation: the time in milliseconds, or more.
+    /// The minimum incarnation: at least the current time in milliseconds.
     pub at_least: Incarnation,
-    /// Also where the server could start from its log.
+    /// Proceed even if the server could start from its log.
     pub force: bool,
 }
 
-/// What a lost disk was begun anew with.
+/// The result of replacing a lost disk.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Recovered {
     /// The new disk's incarnation.
@@ -91,8 +91,8 @@ pub struct Recovered {
     pub set_aside: Option<PathBuf>,
 }
 
-/// Begins another disk for a server that lost its own: once it is started it asks every other server what the lost one
-/// promised and voted for, and takes part in nothing before all have told. What is left of the old one is kept.
+/// Initialises a replacement for a lost disk. Once started, the server recovers the lost promises and votes from every other
+/// server, and does not participate until all have responded. The remains of the old directory are kept.
 ///
 /// # Errors
 /// If there is nothing to recover from or to recover, the directory is another server's or in use, or the disk fails.
@@ -111,7 +111,7 @@ pub fn recover(config: &NodeConfig, recover: Recover) -> Result<Recovered, Begin
     Ok(Recovered { incarnation, set_aside })
 }
 
-/// The incarnation that is left in the old directory.
+/// The incarnation found in the old directory.
 fn former_incarnation(config: &NodeConfig, force: bool) -> Result<Incarnation, BeginError> {
     if !config.data.is_dir() {
         return Ok(0);
@@ -194,7 +194,7 @@ mod tests {
             let segment = config.data.join("00000001.log");
             let mut bytes = fs::read(&segment).unwrap();
             let end = bytes.iter().rposition(|&byte| byte != 0).unwrap();
-            bytes[end - 40] ^= 1; // Nothing behind it says what is lost.
+            bytes[end - 40] ^= 1; // No later record shows what was lost.
             fs::write(&segment, &bytes).unwrap();
             let recovered = recover(&config, WHEN).unwrap();
             let aside = recovered.set_aside.unwrap();

@@ -10,15 +10,15 @@ use crate::storage::wal::LogError;
 /// How a command ends.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Exit {
-    /// All that was asked is done.
+    /// Success.
     Done = 0,
-    /// It failed while it ran.
+    /// A runtime error.
     Runtime = 1,
     /// The command line or the configuration is wrong.
     Usage = 2,
-    /// What was replayed is not as it should be.
+    /// A replay found a violation.
     Violated = 10,
-    /// Not all that was asked for could be looked at.
+    /// Some of the input could not be checked.
     Incomplete = 14,
     /// Data on disk is damaged; it was left as it is.
     DamagedData = 20,
@@ -30,12 +30,12 @@ pub enum Exit {
     Disk = 23,
     /// There was no answer in time: the request may or may not have been carried out.
     OutcomeUnknown = 24,
-    /// Interrupted (Ctrl-C) where nothing was to be reported.
+    /// Interrupted (Ctrl-C) with nothing to report.
     Interrupted = 130,
 }
 
 impl Exit {
-    /// How a command ends that met this error of the log.
+    /// The exit code for a log error.
     #[must_use]
     pub fn of_log(error: &LogError) -> Self {
         match error.exit_code() {
@@ -60,14 +60,14 @@ impl From<Exit> for ExitCode {
 pub struct Failure {
     /// The code.
     pub exit: Exit,
-    /// What was wrong, where, and what to do.
+    /// The problem, its location, and what to do.
     pub message: String,
 }
 
 /// Prints a line on standard output, where results go.
 ///
 /// # Errors
-/// If nobody takes it.
+/// If the write fails.
 pub fn print(line: &impl std::fmt::Display) -> Result<(), Failure> {
     writeln!(io::stdout().lock(), "{line}").map_err(|error| Failure::stdout(&error))
 }
@@ -78,17 +78,17 @@ impl Failure {
         Self { exit, message: message.to_string() }
     }
 
-    /// A failure of what was asked for.
+    /// A runtime error.
     pub fn runtime(message: impl std::fmt::Display) -> Self {
         Self::new(Exit::Runtime, message)
     }
 
-    /// A failure of how it was asked for.
+    /// A usage error.
     pub fn usage(message: impl std::fmt::Display) -> Self {
         Self::new(Exit::Usage, message)
     }
 
-    /// Nobody takes what is printed.
+    /// A failure to write to standard output.
     pub fn stdout(error: &std::io::Error) -> Self {
         Self::runtime(format!("standard output: {error}"))
     }

@@ -1,5 +1,5 @@
-//! Doors for the fuzz targets (`fuzz/`) to what is private and decodes bytes from outside. No part of the interface:
-//! it changes with what is behind it.
+//! Entry points for the fuzz targets (`fuzz/`) into private code that decodes external input. Not part of the API: it changes
+//! with the internals.
 
 pub use crate::page::fuzzing::answers_of_page;
 pub use crate::storage::wal::fuzzing::reseal_segment;

@@ -1,17 +1,16 @@
-//! Which of a server's disks it runs on, and which start on that disk this is.
+//! Identifies a server's disk, and a start on that disk.
 
 use serde::{Deserialize, Serialize};
 use spec::Incarnation;
 
-/// What stands for a server from one start to the next, in order: the incarnation of its disk, then how often it was started
-/// on it.
+/// Identifies one run of a server. Ordered by the disk's incarnation, then by the number of starts on that disk.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Generation(u64);
 
 impl Generation {
     /// The lower bits count starts, up to four million; the upper ones have room for milliseconds until 2109.
     const BOOTS_BITS: u32 = 22;
-    /// The highest incarnation that can be told from others.
+    /// The highest representable incarnation.
     pub const INCARNATION_MAX: Incarnation = u64::MAX >> Self::BOOTS_BITS;
 
     /// The `boots`-th start on the disk of this incarnation.
@@ -21,25 +20,25 @@ impl Generation {
         Self((incarnation.min(Self::INCARNATION_MAX) << Self::BOOTS_BITS) | boots.min(boots_max))
     }
 
-    /// The generation that a datagram says.
+    /// Converts from the wire representation.
     #[must_use]
     pub fn of_number(number: u64) -> Self {
         Self(number)
     }
 
-    /// As a datagram says it.
+    /// The wire representation.
     #[must_use]
     pub fn number(self) -> u64 {
         self.0
     }
 
-    /// Which disk.
+    /// The disk's incarnation.
     #[must_use]
     pub fn incarnation(self) -> Incarnation {
         self.0 >> Self::BOOTS_BITS
     }
 
-    /// Which start on it.
+    /// The number of starts on that disk.
     #[must_use]
     pub fn boots(self) -> u64 {
         self.0 & ((1 << Self::BOOTS_BITS) - 1)

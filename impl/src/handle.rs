@@ -1,4 +1,4 @@
-//! What a program asks of the server that it has started, from any thread or task.
+//! An application's interface to its embedded server, usable from any thread or task.
 
 use std::sync::mpsc::{self, Sender};
 use std::time::Duration;
@@ -13,7 +13,7 @@ use crate::kv::router::Groups;
 use crate::payload::Payload;
 use crate::status::Status;
 
-/// What the server's thread is to do, for one of its groups.
+/// A command for the server's thread, addressed to one of its groups.
 #[derive(Debug)]
 pub(crate) enum Order {
     Propose(u16, Payload, Done<Applied>),
@@ -25,10 +25,11 @@ pub(crate) enum Order {
     Stop,
 }
 
-/// What a server will say. An update whose answer is dropped is given up if it is not under way yet.
+/// A pending response. Dropping it cancels an update that is not yet in flight.
 pub type Pending<T> = crate::pending::Pending<T, NodeError>;
 
-/// What can be asked of a running server, from any thread. Clones ask the same server, which is stopped by its [`Node`](crate::node::Node) only.
+/// A handle to a running server, usable from any thread. Clones refer to the same server, which only its
+/// [`Node`](crate::node::Node) can stop.
 #[derive(Clone, Debug)]
 pub struct Handle {
     group: u16,
@@ -37,28 +38,27 @@ pub struct Handle {
 }
 
 impl Handle {
-    /// One for the server that takes these orders, and is woken by this.
     pub(crate) fn new(group: u16, orders: Sender<Order>, waker: Waker) -> Self {
         Self { group, orders, waker }
     }
 
-    /// The same for another of the server's groups, instead of the first.
+    /// A handle to another of the server's groups; the default is the first.
     #[must_use]
     pub fn group(&self, group: u16) -> Self {
         Self { group, ..self.clone() }
     }
 
-    /// Proposes an update. The answer is its slot and result, once it is learnt and applied at this server, which takes until a
-    /// quorum can be reached.
+    /// Proposes an update. Resolves to its slot and result once this server has learnt and applied it, waiting for as long as no
+    /// quorum is reachable.
     ///
-    /// Many can be under way at once, and those that are may be applied in any order: await one before you propose what must
-    /// come after it.
+    /// Many updates can be in flight, and they may be applied in any order. To order two, await the first before proposing the
+    /// second.
     pub fn propose(&self, update: impl Into<Vec<u8>>) -> Pending<Applied> {
         self.request(update.into(), || NodeError::OutcomeUnknown, Order::Propose)
     }
 
-    /// Asks the state machine. The answer reflects every update that was acknowledged before the call, at whichever server: it is
-    /// the leader's, to which this server passes the question on unless it leads itself.
+    /// Queries the state machine. The response reflects every update acknowledged by any server before the call: it comes from
+    /// the leader, to which this server forwards the query if necessary.
     pub fn read(&self, query: impl Into<Vec<u8>>) -> Pending<Vec<u8>> {
         self.request(query.into(), || NodeError::Stopped, Order::Read)
     }
@@ -78,31 +78,31 @@ impl Handle {
         Pending::begin(async move { answer.await.unwrap_or_else(|_| Err(if_stopped())) })
     }
 
-    /// How it is; none if it has stopped.
+    /// The server's status; none if it has stopped.
     #[must_use]
     pub fn status(&self) -> Option<Status> {
         self.ask(|done| Order::Status(self.group, done))
     }
 
-    /// What it knows to be chosen for a slot.
+    /// The command chosen for a slot, if this server knows it.
     #[must_use]
     pub fn learnt(&self, slot: Slot) -> Option<Command<Payload>> {
         self.ask(|done| Order::Learnt(self.group, slot, done)).flatten()
     }
 
-    /// Gives up leading in favour of `to`, or of the most up-to-date server if none is named. Whether it did: not if it
-    /// does not lead, or has heard of nobody who could take over.
+    /// Transfers leadership to `to`, or by default to the most up-to-date server. Returns false if this server does not lead, or
+    /// has heard from no possible successor.
     #[must_use]
     pub fn transfer(&self, to: Option<ServerId>) -> bool {
         self.ask(|done| Order::Transfer(self.group, to, done)).unwrap_or(false)
     }
 
-    /// Stands for election at once, whoever leads: a rival without a lease is deposed by it, a lease is waited for.
+    /// Stands for election at once. Deposes a leader that has no lease; otherwise waits for the lease to expire.
     pub fn campaign(&self) {
         self.order(Order::Campaign(self.group));
     }
 
-    /// What the node's thread answers at once; none if it has stopped.
+    /// Makes a request that the node's thread answers immediately; none if it has stopped.
     fn ask<T>(&self, order: impl FnOnce(Sender<T>) -> Order) -> Option<T> {
         let (done, answer) = mpsc::channel();
         self.order(order(done));
@@ -110,15 +110,15 @@ impl Handle {
     }
 
     pub(crate) fn order(&self, order: Order) {
-        let _ = self.orders.send(order); // A node that has stopped drops it, which whoever waits for an answer sees.
+        let _ = self.orders.send(order); // A stopped node drops the order, which the waiting caller notices.
         self.waker.wake();
     }
 }
 
-/// How long whoever asks for what concerns several groups waits.
+/// Timeout for cross-group requests.
 const TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Where a runtime of tokio runs, for its clock.
+/// Needs a tokio runtime, for its timers.
 impl Groups for Handle {
     type Error = NodeError;
 

@@ -1,8 +1,8 @@
-//! The handlers of [`spec`] as servers run them, and the rules that these keep: [`Paxos`](spec::Paxos), in every program that is released.
+//! The handlers of [`spec`] as servers run them, and their rules: [`Paxos`](spec::Paxos) in every released program.
 //!
-//! A test may build servers with the feature `variants`. Each then keeps what one of the model's variants makes of the rules, and its
-//! caller does wrong what that variant does at the boundary of the handlers, so that it shows which of them are found from outside
-//! (`examples/detection`). The variant is chosen where a server is started.
+//! A test may build servers with the feature `variants`. Each then follows the rules of one of the model's variants, and injects
+//! that variant's faults at the handler boundary, to show which variants can be detected from outside (`examples/detection`). The
+//! variant is chosen when a server starts.
 
 use spec::{Config, ConfigError, Durable, Effect, Effects, LocalTime};
 
@@ -11,24 +11,24 @@ use crate::payload::Payload;
 #[cfg(feature = "variants")]
 use model::variants::{self, boundary::Cause};
 
-/// The rules that handlers keep.
+/// The rules that handlers follow.
 #[cfg(not(feature = "variants"))]
 pub type Rules = spec::Paxos;
-/// The rules that handlers keep, rightly or as a variant has it.
+/// The rules that handlers follow: the correct ones or a variant's.
 #[cfg(feature = "variants")]
 pub type Rules = variants::Variant;
 
-/// What a server has of each group.
+/// A server's replica of one group.
 pub type Replica = spec::Replica<Payload, Rules>;
 
-/// The variant of a real server's rules.
+/// The environment variable that selects a real server's variant.
 #[cfg(feature = "variants")]
 const VARIANT: &str = "LEASEHOLD_VARIANT";
 
-/// The rules that the servers of this process keep.
+/// The rules that the servers of this process follow.
 ///
 /// # Panics
-/// If the environment names a variant that there is not, in a program that knows variants at all.
+/// If the program is built with variants and the environment names an unknown one.
 #[must_use]
 pub fn rules() -> Rules {
     #[cfg(feature = "variants")]
@@ -41,7 +41,7 @@ pub fn rules() -> Rules {
     Rules::default()
 }
 
-/// Starts a replica from what its disk holds; and what there is to do first.
+/// Starts a replica from its durable state. Also returns its initial effects.
 pub(crate) fn start(
     rules: Rules,
     config: Config,
@@ -59,7 +59,7 @@ pub(crate) fn start(
     Ok((replica, listed))
 }
 
-/// Gives a replica an input as its variant has it; and what there is to do about it.
+/// Passes an input to a replica through its variant, and returns the effects.
 #[cfg(feature = "variants")]
 pub(crate) fn step_of_variant(
     replica: &mut Replica,

@@ -1,7 +1,7 @@
-//! What a group is for: its state machine, the results of its sessions, and the clients that wait for an answer.
+//! The application side of a group: its state machine, its sessions' results, and the clients awaiting a response.
 //!
-//! What the handlers deliver is listed, and done in its order once messages and records are on their way (`deliver_listed`): others wait for
-//! those, and nothing waits for this but the clients.
+//! Deliveries from the handlers are queued, and processed in order after messages and records are dispatched (`deliver_listed`):
+//! peers wait for those, whereas only clients wait for deliveries.
 
 pub(crate) mod change_feed;
 pub(crate) mod consistency;
@@ -35,74 +35,70 @@ pub use local_proposals::Applied;
 use local_proposals::LocalProposals;
 use local_reads::LocalReads;
 
-/// Where the program around a node is answered.
+/// The response channel to the embedding application.
 pub type Done<T> = oneshot::Sender<Result<T, NodeError>>;
 
-/// How often the state machine is told of the time, at most.
+/// The minimum interval between calls to the state machine's `pass_time`.
 const TIME_INTERVAL: Span = millis(250);
-/// From so many bytes on, what the state machine makes of the time may be a part of what there is to do: it is asked again at once.
+/// A `pass_time` update of at least this many bytes may be partial, so the next call follows at once.
 const TIME_UPDATE_LONG: usize = 32 * 1024;
 
-/// Who asked, and so where the answer goes.
+/// The origin of a request, to which the response goes.
 #[derive(Clone, Debug)]
 pub(crate) enum Asker {
     /// A client, at the address that its request came from.
     Client {
-        /// The address.
         address: SocketAddr,
         /// The client's number for the request.
         number: u64,
     },
-    /// The program around this node: a read with this number.
+    /// The local application, with the read's number.
     Program(u64),
-    /// The program around another node, which does not lead: likewise.
+    /// The application at another node that does not lead, with the read's number.
     Server(ServerId, u64),
 }
 
-/// An answer of a group, to be sent.
+/// An outgoing response from a group.
 #[derive(Debug)]
 pub(crate) enum Reply {
     /// To a client.
     Client(SocketAddr, u16, Response),
-    /// To a server, about its read with this number: what the state machine says, or none if this server does not lead.
+    /// To a server, for its read with this number: the result, or none if this server does not lead.
     Server(ServerId, u16, u64, Option<Payload>),
 }
 
-/// What has been done since the start.
+/// Counters since the start.
 #[derive(Clone, Copy, Default, Debug)]
 pub(crate) struct Work {
-    /// Updates applied.
     pub(crate) applied: u64,
-    /// Their bytes.
     pub(crate) applied_bytes: u64,
-    /// Reads served.
     pub(crate) reads: u64,
 }
 
-/// One group's state machine, and those who use it.
+/// One group's state machine and its clients.
 #[derive(Debug)]
 pub(crate) struct Host<S> {
     group: u16,
-    /// Where the servers are, for redirections, as far as that is known.
+    /// The known server addresses, for redirects.
     addresses: BTreeMap<ServerId, SocketAddr>,
     machine: S,
     /// The latest result of each session, and its slot.
     results: BTreeMap<SessionId, (Slot, Payload)>,
-    /// Who asked, and when first.
+    /// The origin of each pending request, and when it first arrived.
     requests: HashMap<RequestId, (Asker, LocalTime)>,
     reads: BTreeMap<ReadId, (Asker, Payload)>,
     last_read: ReadId,
     listed: Vec<Delivery<Payload>>,
-    /// A snapshot that a [`Delivery::Restore`] is to put in the state machine's place.
+    /// A snapshot for a [`Delivery::Restore`] to install.
     incoming: Option<Content>,
-    /// What is in the state machine already.
+    /// The slot of the restored snapshot; the state machine already reflects everything up to it.
     restored: Slot,
     feed: ChangeFeed,
     digest: Digest,
     proposals: LocalProposals,
     questions: LocalReads,
     follower_reads: FollowerReads,
-    /// When to tell the state machine of the time, and the update that it made of it last.
+    /// When `pass_time` is next due, and the pending result of its last update.
     time: (LocalTime, Option<oneshot::Receiver<Result<Applied, NodeError>>>),
     work: Work,
     /// How long clients waited for their updates.
@@ -110,7 +106,7 @@ pub(crate) struct Host<S> {
 }
 
 impl<S: StateMachine> Host<S> {
-    /// A machine without a state. `incoming` is the snapshot that the handlers begin with, if there is one.
+    /// A host with an empty state machine. `incoming` is the snapshot that the handlers start from, if any.
     pub(crate) fn new(
         group: u16,
         addresses: BTreeMap<ServerId, SocketAddr>,
@@ -140,15 +136,14 @@ impl<S: StateMachine> Host<S> {
         }
     }
 
-    /// A snapshot is here, for the handlers to ask for if it is of use.
+    /// Keeps a received snapshot for the handlers to restore, if it is ahead of the replica.
     pub(crate) fn offer_state(&mut self, content: Content, replica: &Replica) {
         if content.slot() > replica.applied() {
             self.incoming = Some(content);
         }
     }
 
-    /// The state, the results and the sessions, once everything is applied; none if there is no state, or the state
-    /// machine gives none.
+    /// Snapshots the state, results and sessions, once everything is applied; none if the state machine provides no snapshot.
     pub(crate) fn snapshot(&self, replica: &Replica) -> Option<Content> {
         let state = self.machine.snapshot()?.into();
         Some(Content {
@@ -159,27 +154,26 @@ impl<S: StateMachine> Host<S> {
         })
     }
 
-    /// The state machine.
     pub(crate) fn machine(&self) -> &S {
         &self.machine
     }
 
-    /// The updates of the program around this node.
+    /// The local application's updates.
     pub(crate) fn proposals(&mut self) -> &mut LocalProposals {
         &mut self.proposals
     }
 
-    /// The questions of the program around this node.
+    /// The local application's reads.
     pub(crate) fn questions(&mut self) -> &mut LocalReads {
         &mut self.questions
     }
 
-    /// The reads that this server answers though another one leads.
+    /// The reads that this server serves while another leads.
     pub(crate) fn follower_reads(&mut self) -> &mut FollowerReads {
         &mut self.follower_reads
     }
 
-    /// Tells the state machine of the time, if it is time to. For a server that leads.
+    /// Passes the time to the state machine, if that is due. Call only on the leader.
     pub(crate) fn pass_time(&mut self, server: ServerId, now: LocalTime) {
         let (at, proposed) = &mut self.time;
         let waits = proposed.as_mut().is_some_and(|done| done.try_recv() == Err(TryRecvError::Empty));
@@ -197,7 +191,7 @@ impl<S: StateMachine> Host<S> {
         });
     }
 
-    /// When there is something to do for the program around this node.
+    /// When the next local proposal or read is due.
     pub(crate) fn next(&self) -> Option<LocalTime> {
         self.proposals.next().into_iter().chain(self.questions.next()).min()
     }
@@ -216,7 +210,7 @@ impl<S: StateMachine> Host<S> {
         &self.waited
     }
 
-    /// Notes who asked for a request; a repeated one is answered where it came from last.
+    /// Registers a request's origin. A retry is answered at its latest source.
     pub(crate) fn await_request(&mut self, request: RequestId, asker: Asker, now: LocalTime) {
         match self.requests.entry(request) {
             Entry::Occupied(mut asked) => asked.get_mut().0 = asker,
@@ -224,22 +218,22 @@ impl<S: StateMachine> Host<S> {
         }
     }
 
-    /// Notes who asked to read what.
+    /// Registers a read and its origin.
     pub(crate) fn await_read(&mut self, asker: Asker, query: Payload) -> ReadId {
         self.last_read += 1;
         self.reads.insert(self.last_read, (asker, query));
         self.last_read
     }
 
-    /// Lists what handlers deliver, for [`Self::deliver_listed`].
+    /// Queues a delivery for [`Self::deliver_listed`].
     pub(crate) fn list(&mut self, delivery: Delivery<Payload>) {
         self.listed.push(delivery);
     }
 
-    /// Applies, answers and serves, in the order in which the handlers listed it.
+    /// Processes the queued deliveries in order.
     ///
     /// # Errors
-    /// If the state machine does not take a snapshot.
+    /// If the state machine rejects a snapshot.
     pub(crate) fn deliver_listed(
         &mut self,
         replica: &Replica,
@@ -283,7 +277,7 @@ impl<S: StateMachine> Host<S> {
         let (at, kept) = self.results.entry(session).or_default();
         *at = slot;
         if *kept.0 != *result {
-            *kept = result.into(); // Most results are like the ones before them, and need no room.
+            *kept = result.into(); // Most results equal the previous one and need no allocation.
         }
         if !was_refused {
             self.feed.note(slot);
@@ -298,12 +292,12 @@ impl<S: StateMachine> Host<S> {
         self.restored = content.slot();
         self.proposals.on_restore();
         self.digest.restore(content.chain, content.slot());
-        self.feed.advance(content.slot(), content.slot()); // What it was told of before is gone.
+        self.feed.advance(content.slot(), content.slot()); // Discards the feed's earlier slots.
         self.results = content.results;
         Ok(())
     }
 
-    /// Answers whoever waits for a request, if anybody does.
+    /// Responds to the request's origin, if it is waiting.
     fn answer(
         &mut self,
         request: RequestId,
@@ -322,7 +316,7 @@ impl<S: StateMachine> Host<S> {
             Outcome::Opened(session) => Answer::Opened(session),
             Outcome::Applied => match kept {
                 Some((slot, result)) => Answer::Applied { slot: *slot, result: result.clone() },
-                // The state is that of a snapshot from later on, in which the session is evicted.
+                // The state comes from a later snapshot, in which the session was evicted.
                 None => Answer::NoSession,
             },
             Outcome::NoSession => Answer::NoSession,
@@ -337,7 +331,7 @@ impl<S: StateMachine> Host<S> {
             && let Some(leader) = replica.leader_hint()
             && let Some(leader) = self.address(leader)
         {
-            // Before the answer, with which the client's operation ends.
+            // Sent first, because the response ends the client's operation.
             let answer = Answer::Leader(leader);
             replies.push(Reply::Client(address, self.group, Response { number, answer }));
         }
@@ -351,18 +345,17 @@ impl<S: StateMachine> Host<S> {
         self.addresses.get(&server).copied()
     }
 
-    /// A server is at this address from now on.
     pub(crate) fn set_address(&mut self, server: ServerId, address: SocketAddr) {
         self.addresses.insert(server, address);
     }
 
-    /// Sends a client to the leader of a view.
+    /// Redirects a client to the leader of a view.
     pub(crate) fn redirect(&self, view: View) -> Answer {
         let leader = self.address(view.leader).filter(|_| view > View::NONE);
         Answer::Redirect { view, leader }
     }
 
-    /// The state machine's answer, and how far its state goes.
+    /// The result of a query, and the slot that it reflects.
     pub(crate) fn value(&self, query: &Payload) -> Answer {
         Answer::Value {
             value: self.machine.query(&query.0).into(),
@@ -370,7 +363,7 @@ impl<S: StateMachine> Host<S> {
         }
     }
 
-    /// What was learnt from a slot on.
+    /// The commands learnt from slot `first` on.
     pub(crate) fn changes_since(&self, first: Slot, replica: &Replica) -> Answer {
         self.feed.since(first, replica.history())
     }
@@ -415,7 +408,7 @@ mod tests {
     use super::*;
     use crate::rng::Rng;
 
-    /// Makes updates of so many bytes of the time, and counts them.
+    /// Returns an update of the given size from `pass_time`, and counts the calls.
     struct Timed(usize, u32);
 
     impl StateMachine for Timed {
@@ -436,7 +429,7 @@ mod tests {
     #[test]
     fn after_a_long_update_of_the_time_the_next_one_follows_at_once() {
         let mut config = Config::new(ServerId(0), 1, Span(1000));
-        config.waiting_max = 0; // Each has its result at once.
+        config.waiting_max = 0; // Every proposal completes at once.
         for (bytes, expected) in [(100, 1), (TIME_UPDATE_LONG, 3)] {
             let proposals = LocalProposals::new(Rng::seeded(1), &config);
             let questions = LocalReads::new(1, &config);

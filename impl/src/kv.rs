@@ -1,10 +1,10 @@
 //! The key-value store: a map from byte strings to byte strings, and its requests and replies in `postcard`.
 //!
-//! Several groups may share it. Each key is in a [partition](partition_of), and each partition in one group, from which it may move to
-//! another. A [`Store`] is what one group has of it; `router.rs` finds the group of a request, and has several change something together.
+//! Several groups may share it. Each key is in a [partition](partition_of), and each partition is in one group and may move to
+//! another. A [`Store`] is one group's shard; `router.rs` routes requests to groups and drives cross-group transactions.
 //!
-//! A key that is given a lifetime lives at least that long, by the clock of the server that leads; it lives longer by half a second at
-//! most, and by more only where the leader changes.
+//! A key with a lifetime lives at least that long by the leader's clock, and at most half a second longer unless the leader
+//! changes.
 
 mod lifetimes;
 mod reply;
@@ -26,19 +26,19 @@ pub use request::{
 pub use store::Store;
 pub use transaction::end_all;
 
-/// The most groups that share a store.
+/// The maximum number of groups that share a store.
 pub const GROUPS_MAX: u16 = 64;
-/// About how many partitions there are: enough to divide them evenly among the most groups, and few enough to keep a list of.
+/// Approximate number of partitions: enough to spread evenly over `GROUPS_MAX` groups, and few enough to list.
 const PARTITIONS: u16 = 4096;
 
-/// How many partitions a store has that so many groups founded: a multiple of their number.
+/// The number of partitions in a store founded with `founders` groups: a multiple of `founders`.
 fn partitions(founders: u16) -> u16 {
     let founders = founders.max(1);
     founders * PARTITIONS.div_ceil(founders)
 }
 
-/// The partition of a key, where so many groups founded the store: its CRC32C, modulo the number of partitions. As that is a multiple
-/// of the number of groups, a key whose partition never moved is in the group that its CRC32C modulo the latter says.
+/// A key's partition in a store founded with `founders` groups: its CRC32C modulo the number of partitions. That number is a
+/// multiple of `founders`, so until its partition moves, a key's group is its CRC32C modulo `founders`.
 #[must_use]
 pub fn partition_of(key: &[u8], founders: u16) -> Partition {
     let partition = crc32c::crc32c(key) % u32::from(partitions(founders));

@@ -1,4 +1,4 @@
-//! A door for TCP connections: a thread of its own that serves a bounded number of them.
+//! A TCP listener that serves a bounded number of connections on its own thread.
 
 use std::convert::Infallible;
 use std::io;
@@ -12,23 +12,23 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::runtime;
 use tokio::sync::{Semaphore, oneshot};
 
-/// How long whoever is answered may take nothing of it.
+/// Timeout for a client that stops reading its response.
 const READER_TIMEOUT_MS: u32 = 5_000;
-/// How long to wait when no connection can be had, so that a lack of file descriptors takes no processor.
+/// Delay after a failed accept, to avoid spinning when file descriptors run out.
 const PAUSE: Duration = Duration::from_millis(100);
 
-/// What a door is.
+/// A listener's configuration.
 pub(crate) struct Door {
     /// The name of its thread.
     pub(crate) name: &'static str,
     pub(crate) address: SocketAddr,
-    /// Connections that are served at once.
+    /// Maximum concurrent connections.
     pub(crate) connections_max: usize,
-    /// What one more is told.
+    /// The message sent to connections over the limit.
     pub(crate) refusal: &'static str,
 }
 
-/// A door that is open. Dropping it ends every connection.
+/// A running listener. Dropping it closes every connection.
 #[derive(Debug)]
 pub(crate) struct Listener {
     address: SocketAddr,
@@ -38,10 +38,10 @@ pub(crate) struct Listener {
 }
 
 impl Listener {
-    /// Opens a door, and serves each connection by a task of its own.
+    /// Starts listening, and serves each connection in its own task.
     ///
     /// # Errors
-    /// If the address cannot be had.
+    /// If the address cannot be bound.
     pub(crate) fn start<F>(door: Door, serve: impl Fn(TcpStream) -> F + Send + 'static) -> io::Result<Self>
     where
         F: Future<Output = ()> + Send + 'static,
@@ -58,13 +58,12 @@ impl Listener {
                     () = accept_all(&listener, &door, serve) => {}
                 }
             });
-            runtime.shutdown_background(); // Dropped, it would wait for whatever blocks a thread.
+            runtime.shutdown_background(); // Dropping the runtime would wait for blocking tasks.
         };
         let thread = thread::Builder::new().name(name).spawn(run)?;
         Ok(Self { address, end: Some(end), thread: Some(thread) })
     }
 
-    /// Where it is.
     pub(crate) fn address(&self) -> SocketAddr {
         self.address
     }
@@ -74,7 +73,7 @@ impl Drop for Listener {
     fn drop(&mut self) {
         drop(self.end.take());
         if let Some(thread) = self.thread.take() {
-            // It ends without a panic, and if not, the door is closed all the same.
+            // The thread should not panic, and the listener is closed even if it does.
             let _ = thread.join();
         }
     }
@@ -94,7 +93,7 @@ where
             let _ = connection.try_write(door.refusal.as_bytes()); // It fits the buffer of a new connection.
             continue;
         };
-        // Without these, answers are slower, and a reader that stands still keeps its place.
+        // If these fail, responses are slower, and a stalled reader keeps its permit.
         let _ = connection.set_nodelay(true);
         let _ = set_tcp_user_timeout(&connection, READER_TIMEOUT_MS);
         let served = serve(connection);

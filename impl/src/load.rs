@@ -1,7 +1,7 @@
-//! A load generator that can be believed: many clients, each with a session of its own, share a few sockets, and every
-//! latency counts from when its operation was *meant* to begin. In a closed loop that is when the client's former operation
-//! ended; in an open loop ([`Load::rate`]) the schedule says so, whether or not a client was free, so a stall of the cluster
-//! is counted by every operation that it kept waiting (no coordinated omission).
+//! A load generator without coordinated omission. Many clients, each with its own session, share a few sockets, and latency is
+//! measured from an operation's *intended* start. In a closed loop that is when the client's previous operation ended. In an open
+//! loop ([`Load::rate`]) it is the scheduled time, whether or not a client was free, so a cluster stall shows in every operation
+//! that it delayed.
 
 mod worker;
 
@@ -23,37 +23,37 @@ use worker::Worker;
 
 /// How many clients share a socket, as in etcd's own load generator.
 pub const CLIENTS_PER_SOCKET: usize = 128;
-/// The longest latency that is told from longer ones.
+/// Longer latencies are clamped to this.
 const LATENCY_NANOS_MAX: u64 = 600_000_000_000;
-/// The digits of a latency that are kept.
+/// Significant digits kept of a latency.
 const LATENCY_DIGITS: u8 = 3;
-/// How often whoever waits for the workers looks whether it is to stop.
+/// How often the thread waiting for the workers checks the stop flag.
 const LOOK_EVERY: Duration = Duration::from_millis(10);
 
-/// What is asked of the cluster.
+/// A workload.
 #[derive(Clone, Debug)]
 pub struct Load {
     /// How many clients there are; each has one operation at a time.
     pub clients: usize,
-    /// Operations a second, of all clients together; none: as many as are answered.
+    /// Total operations per second; none for a closed loop.
     pub rate: Option<f64>,
     /// The length of a value in bytes.
     pub value_bytes: usize,
-    /// How many of all operations are reads, from 0 to 1.
+    /// The fraction of operations that are reads, from 0 to 1.
     pub read_share: f64,
-    /// How many keys are touched, all alike.
+    /// The number of keys, chosen uniformly.
     pub keys: u64,
     /// How long the load runs before anything is measured.
     pub warm_up: Duration,
     /// How long it is measured.
     pub duration: Duration,
-    /// The seed of keys and kinds.
+    /// The seed for choosing keys and operation types.
     pub seed: u64,
-    /// Whether each operation is kept, too, and not only what all of them make.
+    /// Whether to keep each operation as well as the aggregates.
     pub trace: bool,
 }
 
-/// One client that updates for a second, as fast as it is answered.
+/// One client that sends updates for a second, in a closed loop.
 impl Default for Load {
     fn default() -> Self {
         Self {
@@ -73,7 +73,7 @@ impl Default for Load {
 /// One operation of a load that is traced.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Traced {
-    /// When it was meant to begin, from the end of the warm-up on.
+    /// The intended start, relative to the end of the warm-up.
     pub meant: Duration,
     /// How long it took from then.
     pub latency: Duration,
@@ -81,7 +81,7 @@ pub struct Traced {
     pub read: bool,
 }
 
-/// What came of it.
+/// The results of a run.
 #[derive(Clone, Debug)]
 pub struct Measured {
     /// Latencies of updates, in nanoseconds.
@@ -90,13 +90,11 @@ pub struct Measured {
     pub reads: Histogram<u64>,
     /// Operations whose session was lost: their outcome is unknown.
     pub unknown: u64,
-    /// Operations that had begun, or were meant to, and had not ended when time was over. How long they would have
-    /// taken is in no histogram.
+    /// Operations that were in flight or overdue when the run ended. They are in no histogram.
     pub unfinished: u64,
-    /// How long was measured.
+    /// The duration of the measurement.
     pub elapsed: Duration,
-    /// Each operation of a traced load, by when it was meant to begin. One that was under way when the warm-up ended is not
-    /// among them.
+    /// Each operation of a traced load, ordered by intended start. Excludes those in flight when the warm-up ended.
     pub trace: Vec<Traced>,
 }
 
@@ -130,7 +128,7 @@ impl Measured {
         all
     }
 
-    /// Operations that ended.
+    /// The number of completed operations.
     #[must_use]
     pub fn operations(&self) -> u64 {
         self.updates.len() + self.reads.len()
@@ -145,7 +143,7 @@ fn merge(into: &mut Histogram<u64>, from: &Histogram<u64>) {
     into.add(from).expect("all histograms have the same bounds");
 }
 
-/// Why a load cannot be run, or ended.
+/// Why a load could not start, or failed.
 #[derive(Debug, thiserror::Error)]
 pub enum LoadError {
     /// The socket of a worker failed.
@@ -159,7 +157,7 @@ pub enum LoadError {
     NoAnswer(Duration),
 }
 
-/// Which group has which partition, where there are several.
+/// The owner of each partition, if there are several groups.
 #[derive(Clone, Default, Debug)]
 struct Owners(Arc<[GroupId]>, u16);
 
@@ -197,7 +195,7 @@ pub fn run(
     let sockets = load.clients.div_ceil(CLIENTS_PER_SOCKET).max(1);
     let mut workers = Vec::with_capacity(sockets);
     for index in 0..sockets {
-        // As even as can be: the first ones have one more.
+        // Spread clients evenly; the first workers take the remainder.
         let clients = load.clients / sockets + usize::from(index < load.clients % sockets);
         workers.push(Worker::new(destination, load, clients, &owners, Rng::seeded(rng.next_u64()))?);
     }

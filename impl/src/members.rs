@@ -1,7 +1,7 @@
 //! The members of a group, as an operator sees and changes them while it runs.
 //!
-//! Where a server is that joins, and by which keys it is known, travels with the change that brings it. So no file of the servers
-//! that stay has to change, and one that starts with its old file finds the others by its log.
+//! A joining server's address and keys travel with the membership change that adds it. So existing servers need no change to
+//! their files, and one that starts with an old file finds its peers through its log.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -16,36 +16,36 @@ use spec::{
 use crate::names::Address;
 use crate::payload::Payload;
 
-/// How a server is reached.
+/// A server's address and keys.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Contact {
-    /// Where it is.
+    /// Its address.
     pub address: Address,
-    /// The public keys that it may have; none where the network is an open one.
+    /// Its accepted public keys; empty on an insecure network.
     pub keys: Vec<PublicKey>,
 }
 
-/// How the servers are reached that joined a group: what its [`Epoch`] keeps for its caller. Founders are in everybody's file.
+/// The contacts of servers that joined a group, stored in its [`Epoch`] for the caller. Founders are in every configuration file.
 pub type Contacts = BTreeMap<ServerId, Contact>;
 
-/// The contacts that an epoch keeps. What a later program wrote there, and this one cannot read, is none.
+/// The contacts stored in an epoch; empty if a later release wrote them in a format that this one cannot read.
 #[must_use]
 pub fn contacts(epoch: &Epoch) -> Contacts {
     postcard::from_bytes(&epoch.contacts).unwrap_or_default()
 }
 
-/// What a group begins with that is founded while the cluster runs: its members, as if its first slot had brought them.
+/// The initial members of a group founded while the cluster runs, as if set by its first slot.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Foundation(Epoch);
 
 impl Foundation {
-    /// The same members as another group has, by the disks of now.
+    /// A foundation with another group's members and their current incarnations.
     #[must_use]
     pub fn like(members: &Members) -> Self {
         Self(Epoch { name: Slot(1), ..members.epoch.clone() })
     }
 
-    /// The same, but only these of the servers have the group.
+    /// Restricts the members to `voters`.
     #[must_use]
     pub fn at(mut self, voters: ServerSet) -> Self {
         let incarnations = std::mem::take(&mut self.0.membership.incarnations);
@@ -54,7 +54,7 @@ impl Foundation {
         self
     }
 
-    /// Who has the group at first.
+    /// The initial members.
     #[must_use]
     pub fn members(&self) -> ServerSet {
         self.0.membership.members().collect()
@@ -66,19 +66,19 @@ impl Foundation {
         postcard::to_allocvec(self).expect("members are plain data")
     }
 
-    /// From bytes; none if they are something else, or nobody could lead these members.
+    /// Decodes a foundation; none if it is malformed or its members have no valid quorums.
     #[must_use]
     pub fn decode(bytes: &[u8]) -> Option<Self> {
         let foundation: Self = postcard::from_bytes(bytes).ok()?;
         (foundation.0.name == Slot(1) && foundation.0.membership.has_quorums()).then_some(foundation)
     }
 
-    /// The snapshot that every server has of the group, and need not keep.
+    /// The group's initial snapshot, which every server can derive and need not store.
     pub(crate) fn snapshot(&self) -> Snapshot {
         Snapshot { slot: Slot(1), epoch: Some(self.0.clone()), ..Snapshot::default() }
     }
 
-    /// What a server has recorded that was there from the beginning: by which disks the members speak. A disk that comes later has to recover.
+    /// The initial records of a founding member: the members' incarnations. A later incarnation has to recover.
     pub(crate) fn records(&self, me: ServerId) -> Vec<Record<Payload>> {
         let mut records = Vec::new();
         for (&server, &incarnation) in &self.0.membership.incarnations {
@@ -94,7 +94,7 @@ impl Foundation {
     }
 }
 
-/// The latest epoch that is committed in a group's records, by name and with its membership; none for the founders'.
+/// The name and membership of the latest epoch committed in a group's records; none for the founders' epoch.
 #[must_use]
 pub fn latest(durable: &Durable<Payload>) -> Option<(Slot, Membership)> {
     let begun = durable.epoch.as_ref().map(|epoch| (epoch.name, epoch.membership.clone()));
@@ -111,37 +111,37 @@ pub fn latest(durable: &Durable<Payload>) -> Option<(Slot, Membership)> {
     )
 }
 
-/// What a server says of the members of a group.
+/// A group's membership, as reported by one server.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Members {
-    /// Who they are.
+    /// The epoch, which lists the members.
     pub epoch: Epoch,
-    /// Where they are, as far as it knows.
+    /// The members' addresses, where known.
     pub addresses: BTreeMap<ServerId, SocketAddr>,
-    /// Up to which slot all is committed.
+    /// The end of the committed prefix.
     pub committed: Slot,
-    /// Who says so.
+    /// The reporting server.
     pub server: ServerId,
-    /// Who leads, if that is known.
+    /// The leader, if known.
     pub leader: Option<ServerId>,
-    /// Who has answered it lately and lacks next to nothing, itself included. Only the leader can say.
+    /// Servers that responded recently and have nearly caught up, including the reporter. Only the leader knows this.
     pub ready: ServerSet,
 }
 
 impl Members {
-    /// Whether the leader says so.
+    /// Whether the report comes from the leader.
     #[must_use]
     pub fn are_leaders(&self) -> bool {
         self.leader == Some(self.server)
     }
 
-    /// Whether those that the latest change has removed may be switched off.
+    /// Whether the servers removed by the latest change may be switched off.
     #[must_use]
     pub fn may_removed_go(&self) -> bool {
         self.committed > self.epoch.name
     }
 
-    /// Adds the servers that have joined since these were written down, and their keys.
+    /// Adds servers that joined later to `servers`, and their keys to `credentials`.
     pub fn add_to(&self, servers: &mut Vec<Address>, credentials: &mut Option<Credentials>) {
         let contacts = contacts(&self.epoch);
         for (server, Contact { keys, .. }) in contacts {
@@ -158,9 +158,9 @@ impl Members {
         }
     }
 
-    /// A change that puts these members in the place of those of now. `joining` says how those are reached who are new.
+    /// A change that replaces the current members with these. `joining` holds the contacts of the new servers.
     ///
-    /// Quorums are majorities. Where an update had to be on another number of disks than that, it stays this number.
+    /// Quorums are majorities, except that a phase 2 quorum that was not a majority keeps its size.
     #[must_use]
     pub fn change(&self, voters: ServerSet, learners: ServerSet, joining: Contacts, nonce: u64) -> Change {
         let old = &self.epoch.membership;
@@ -176,7 +176,7 @@ impl Members {
     }
 }
 
-/// Why a leader does not take these members, and what to do.
+/// Explains why a leader rejects a membership, and what to do.
 pub(crate) fn explain(refusal: Refusal) -> String {
     match refusal {
         Refusal::NoQuorums => "no majority can be had of these members. Name at least one that votes".into(),

@@ -1,4 +1,4 @@
-//! Where servers are: at an IP address, or on a host whose name is looked up, again and again while the server there is silent.
+//! Server addresses: an IP address, or a host name that is resolved repeatedly while its server is silent.
 
 use std::fmt;
 use std::io;
@@ -13,10 +13,10 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 use spec::{LocalTime, ServerId, Span};
 use thiserror::Error;
 
-/// How long after a look-up the next one of the same name may follow.
+/// Minimum interval between look-ups of the same name.
 const LOOK_EVERY: Span = Span(2_000_000_000);
 
-/// Where a server is: an IP address or the name of a host, with a port.
+/// A server's address: an IP address or a host name, with a port.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Address {
     /// `10.0.0.1:7000`, say.
@@ -32,7 +32,7 @@ pub struct HostName {
     port: u16,
 }
 
-/// Text that says of no server where it is.
+/// Text that is not a valid server address.
 #[derive(Clone, PartialEq, Eq, Debug, Error)]
 #[error(
     "`{0}` is no address: it takes an IP address or the name of a host, and a port, such as 10.0.0.1:7000 or a.example:7000"
@@ -58,7 +58,7 @@ impl Address {
         }
     }
 
-    /// Whether only this machine reaches it. A name may lead anywhere.
+    /// Whether it is a loopback address. False for a name, which may resolve to anything.
     #[must_use]
     pub fn is_loopback(&self) -> bool {
         self.ip().is_some_and(|address| address.ip().is_loopback())
@@ -89,7 +89,7 @@ impl FromStr for Address {
             let is_label = |label: &str| {
                 !label.is_empty() && label.chars().all(|c| c.is_ascii_alphanumeric() || "-_".contains(c))
             };
-            // What ends in a number is an IP address that was mistyped.
+            // A name that ends in a number is a mistyped IP address.
             let ends_in_number = host.rsplit('.').next().is_some_and(|last| last.parse::<u64>().is_ok());
             host.split('.').all(is_label) && !ends_in_number
         };
@@ -128,12 +128,12 @@ impl<'de> Deserialize<'de> for Address {
 
 type LookUp = dyn Fn(&str, u16) -> io::Result<Vec<SocketAddr>> + Send + Sync;
 
-/// What looks names up: the operating system, or a function of one's own.
+/// Resolves host names, through the operating system or a custom function.
 #[derive(Clone, Default)]
 pub struct Resolver(Option<Arc<LookUp>>);
 
 impl Resolver {
-    /// One that asks this function for the addresses of a host and a port. It is called on a thread of its own, and may take its time.
+    /// A resolver that calls `look_up` with a host and a port. The function runs on its own thread and may block.
     pub fn new(look_up: impl Fn(&str, u16) -> io::Result<Vec<SocketAddr>> + Send + Sync + 'static) -> Self {
         Self(Some(Arc::new(look_up)))
     }
@@ -172,22 +172,22 @@ pub struct LookUpError {
     source: io::Error,
 }
 
-/// A server that is on a host with a name.
+/// A server that is addressed by host name.
 #[derive(Debug)]
 struct Named {
     server: ServerId,
     name: HostName,
     address: Option<SocketAddr>,
-    /// Not before this; none while it is being looked up.
+    /// Earliest time of the next look-up; none while one is in flight.
     look_at: Option<LocalTime>,
-    /// Whether the latest look-up failed, which is told once.
+    /// Whether the latest look-up failed, so that a failure is reported only once.
     failed: bool,
 }
 
-/// What a look-up came to: which of the names, and what was found.
+/// The result of a look-up, with the index of its name.
 type Found = (usize, io::Result<Vec<SocketAddr>>);
 
-/// The servers whose addresses are names. Each look-up has a thread of its own, because it may take long; there is one of a name at a time.
+/// The servers addressed by name. Look-ups may be slow, so each has its own thread; at most one per name is in flight.
 #[derive(Debug)]
 pub(crate) struct Names {
     resolver: Resolver,
@@ -199,7 +199,7 @@ pub(crate) struct Names {
 }
 
 impl Names {
-    /// Those among these servers, each with its id.
+    /// Tracks those of `servers` that are addressed by name.
     pub(crate) fn of<'a>(
         servers: impl IntoIterator<Item = (ServerId, &'a Address)>,
         resolver: &Resolver,
@@ -219,7 +219,7 @@ impl Names {
         Self { resolver: resolver.clone(), named: named.collect(), is_ipv6, found, finder }
     }
 
-    /// A server is there from now on.
+    /// Starts tracking a server, if its address is a name.
     pub(crate) fn add(&mut self, server: ServerId, address: &Address) {
         let added = Self::of([(server, address)], &self.resolver, None).named;
         let is_new =
@@ -228,13 +228,12 @@ impl Names {
         self.named.extend(added);
     }
 
-    /// From now on only addresses that such a socket reaches are of use.
+    /// Restricts later results to this socket's address family.
     pub(crate) fn reach_by(&mut self, socket: SocketAddr) {
         self.is_ipv6 = Some(socket.is_ipv6());
     }
 
-    /// Looks up what is not known, and where a server is silent. Returns the servers of which something new was found out: where they
-    /// are, or why that is not known.
+    /// Looks up unresolved names and those of silent servers. Returns new addresses and new failures.
     pub(crate) fn tend(
         &mut self,
         now: LocalTime,
@@ -253,8 +252,7 @@ impl Names {
         found.into_iter().filter_map(|found| self.note(found, now)).collect()
     }
 
-    /// Looks up all names, and waits for as long as it takes, but not longer than `timeout`; once one is found, not longer than
-    /// `for_more`.
+    /// Looks up all names and waits for the results, for at most `timeout`, or `for_more` once any name is resolved.
     pub(crate) fn find_all(
         &mut self,
         now: LocalTime,
@@ -277,7 +275,7 @@ impl Names {
         let name = self.named[at].name.clone();
         self.named[at].look_at = None;
         let look_up = move || {
-            // Nobody may be waiting any more.
+            // The receiver may be gone.
             let _ = finder.send((at, resolver.look_up(&name)));
         };
         if let Err(error) = thread::Builder::new().name("look-up".into()).spawn(look_up) {
@@ -308,7 +306,7 @@ impl Names {
     }
 }
 
-/// The first address that the socket reaches; an IPv4 address rather than another where there is no socket yet.
+/// The first address of the socket's family. Prefers IPv4 if there is no socket yet.
 fn choose(addresses: &[SocketAddr], is_ipv6: Option<bool>) -> io::Result<SocketAddr> {
     let wanted = addresses.iter().find(|address| address.is_ipv6() == is_ipv6.unwrap_or(false));
     let any = addresses.first().filter(|_| is_ipv6.is_none());
@@ -353,7 +351,7 @@ mod tests {
         }
     }
 
-    /// Names of two servers, and what is known of them.
+    /// Two servers, one of them with a name that resolves to `known`.
     fn names(known: &Arc<Mutex<Vec<SocketAddr>>>) -> Names {
         let known = Arc::clone(known);
         let resolver = Resolver::new(move |host, port| {

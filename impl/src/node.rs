@@ -36,7 +36,7 @@ use crate::telemetry::{LatestReport, LoggedEvent};
 use crate::trace::Directory;
 pub use crate::wire::GROUP;
 
-/// How often what is shown is brought up to date, at most; heartbeats see to it that it is about as often at least.
+/// Minimum interval between published reports. Heartbeats keep the actual interval close to it.
 const PUBLISH_INTERVAL: Span = millis(100);
 
 /// Boxed, so that the server is compiled once, here, and not again in every program that embeds one.
@@ -54,7 +54,7 @@ pub enum StartError {
     /// The log cannot be used.
     #[error(transparent)]
     Log(#[from] LogError),
-    /// The data was made with other settings.
+    /// The data was created with different settings.
     #[error(transparent)]
     Settings(#[from] SettingsError),
     /// The program gives one state machine, and the configuration has more groups.
@@ -62,15 +62,15 @@ pub enum StartError {
         "the configuration has groups = {0}, and this program replicates one state machine: configure groups = 1"
     )]
     OneMachine(u16),
-    /// The log cannot be started from.
+    /// A group cannot be started from the log.
     #[error(transparent)]
     Group(#[from] GroupError),
-    /// The address cannot be had.
+    /// The address cannot be bound.
     #[error("cannot bind {address}: {source}. Is this server running already?")]
     Bind {
         /// The address.
         address: SocketAddr,
-        /// Why.
+        /// The cause.
         source: io::Error,
     },
     /// The status page cannot be served.
@@ -84,10 +84,10 @@ pub enum StartError {
         "`redis` and `page_store` are for the key-value store, and this program replicates something else: leave them out"
     )]
     NotTheStore,
-    /// The network cannot be guarded, or must not be left open.
+    /// The network cannot be secured, or must not be left open.
     #[error(transparent)]
     Security(#[from] SecurityError),
-    /// No thread can be had.
+    /// A thread cannot be spawned.
     #[error("cannot start a thread: {0}")]
     Thread(io::Error),
 }
@@ -118,10 +118,10 @@ impl StartError {
     }
 }
 
-/// What a node has to say while it runs.
+/// A notification from a running node.
 #[derive(Clone, PartialEq, Debug)]
 pub enum Notice {
-    /// It is up.
+    /// The node has started.
     Started {
         /// How often it has been started on its data directory.
         boots: u64,
@@ -132,15 +132,15 @@ pub enum Notice {
     TornTail(TornTail),
     /// Anybody who reaches it can read and change everything.
     Insecure,
-    /// Somebody was not let in.
+    /// A peer was rejected.
     Refused(String),
-    /// Something is wrong, and the server goes on.
+    /// A non-fatal problem.
     Alarm(String),
     /// Its status page is served here.
     Page(SocketAddr),
     /// It speaks Redis' protocol here.
     Redis(SocketAddr),
-    /// Something happened.
+    /// A telemetry event.
     Event(LoggedEvent),
 }
 
@@ -167,7 +167,7 @@ impl std::fmt::Display for Notice {
     }
 }
 
-/// What a server makes of its configuration, before it opens its log or a socket.
+/// The validated configuration, computed before the log or a socket is opened.
 struct Plan {
     protocol: Config,
     bind: SocketAddr,
@@ -197,11 +197,11 @@ pub struct Node {
 }
 
 impl Node {
-    /// Whether a server can start with this configuration, as far as the configuration and the key files that it names
-    /// decide it. Opens neither the log nor a socket. A start begins with the same.
+    /// Validates the configuration and the key files that it names, as every start does first. Opens neither the log nor a
+    /// socket.
     ///
     /// # Errors
-    /// What a start would end with.
+    /// The error that a start would return.
     pub fn check(config: &NodeConfig) -> Result<(), StartError> {
         Plan::of(config).map(drop)
     }
@@ -217,8 +217,7 @@ impl Node {
         Self::start_with(config, machine, |_| {})
     }
 
-    /// Like [`Node::start`], and tells `notify` what happens. It is called on the node's thread, which waits
-    /// for it.
+    /// Like [`Node::start`], but passes notices to `notify`, which runs on the node's thread and blocks it.
     ///
     /// # Errors
     /// As [`Node::start`]; and if the configuration has more than one group, each of which needs a machine.
@@ -243,7 +242,7 @@ impl Node {
     }
 
     /// Like [`Node::start_with`], with a state machine for each of the groups that the configuration asks for. They share
-    /// log and socket; [`Handle::group`] says which of them is asked.
+    /// log and socket; [`Handle::group`] selects one of them.
     ///
     /// # Errors
     /// As [`Node::start`].
@@ -259,7 +258,7 @@ impl Node {
         Self::start_with_machines(config, TypeId::of::<S>(), machines, Box::new(notify))
     }
 
-    /// `machine` has one for each group of the configuration at least.
+    /// `machine` must yield a state machine for every configured group.
     fn start_with_machines(
         config: &NodeConfig,
         kind: TypeId,
@@ -320,7 +319,7 @@ impl Node {
         }
         server.begin_heartbeats();
         let mut founder = Founder { protocol, records, machine, steward };
-        // Those that are known already: the program may ask for them as soon as this returns.
+        // Start the groups that are already known: the program may use them as soon as this returns.
         founder.found(&mut server)?.iter().for_each(&mut notify);
         if let Some(page) = &page {
             notify(&Notice::Page(page.address()));
@@ -359,7 +358,7 @@ impl Node {
         self.redis.as_ref().map(Redis::address)
     }
 
-    /// What can be asked of it, to be cloned and to be given to other threads. A node stands for its handle everywhere else.
+    /// A cloneable handle for other threads. The node itself also dereferences to its handle.
     #[must_use]
     pub fn handle(&self) -> Handle {
         self.handle.clone()
@@ -371,10 +370,10 @@ impl Node {
         self.thread.as_ref().is_none_or(JoinHandle::is_finished)
     }
 
-    /// Stops it: it gives up leading, so that another server can take over at once, and ends.
+    /// Stops the node. It gives up leadership first, so that another server can take over at once.
     ///
     /// # Errors
-    /// Why it had stopped before.
+    /// The error that had already stopped it, if any.
     ///
     /// # Panics
     /// If the node's thread has panicked.
@@ -400,27 +399,27 @@ impl Deref for Node {
 impl Drop for Node {
     fn drop(&mut self) {
         if let Some(thread) = self.end() {
-            // Whoever wants to know how it ended calls `stop`.
+            // Callers that need the result use `stop`.
             let _ = thread.join();
         }
     }
 }
 
-/// What a server needs to begin groups while it runs.
+/// The state needed to start groups at run time.
 struct Founder {
     protocol: Config,
-    /// What its log has of groups that are not in the configuration.
+    /// Log records of groups that are not in the configuration.
     records: BTreeMap<u16, Vec<Record<Payload>>>,
     machine: Machines,
-    /// For the key-value store, whose groups need somebody who looks after them once there are several.
+    /// For the key-value store, which needs a steward once it has several groups.
     steward: Option<Router<Handle>>,
 }
 
 impl Founder {
-    /// Begins the groups that were founded. What is to be said of it, if anything.
+    /// Starts newly founded groups. Returns an alarm if the steward cannot be started.
     fn found(&mut self, server: &mut NodeServer) -> Result<Option<Notice>, GroupError> {
         while let Some((group, foundation)) = server.next_founded(|group| self.records.contains_key(&group)) {
-            let Some(machine) = (self.machine)(group) else { break }; // The program around this server has one machine.
+            let Some(machine) = (self.machine)(group) else { break }; // The embedding program has only one machine.
             let records = self.records.remove(&group).unwrap_or_default();
             server.found_group(group, self.protocol.clone(), &foundation, records, machine)?;
         }
@@ -482,7 +481,7 @@ fn run(
 }
 
 fn carry_out(server: &mut NodeServer, order: Order) {
-    // Whoever asked may have stopped waiting; that is theirs to decide.
+    // Send errors are ignored: the caller may have stopped waiting.
     match order {
         Order::Propose(group, value, done) => server.propose(group, value, done),
         Order::Read(group, query, done) => server.query(group, query, done),

@@ -1,8 +1,8 @@
-//! A server's status page over HTTP, its state as JSON, whether the cluster works, and metrics for Prometheus. Read-only, on a
-//! thread of its own, which sees nothing of the node but what it puts on its [`LatestReport`].
+//! A server's HTTP status page, JSON state, health check and Prometheus metrics. Read-only unless `page_store` is set. Runs on
+//! its own thread, and takes the node's status only from its [`LatestReport`].
 //!
-//! hyper speaks HTTP. What it leaves open is bounded here: connections, the time that a head, a body or a reader may take, and one
-//! request a connection, so that none is held for nothing.
+//! hyper implements HTTP. This module adds limits: on connections, on the time that a head, a body or a reader may take, and one
+//! request per connection, so that none sits idle.
 
 pub(crate) mod fuzzing;
 mod http;
@@ -39,20 +39,20 @@ use crate::telemetry::LatestReport;
 use http::Answer;
 use store::Store;
 
-/// Connections that are served at once; more are told to come again.
+/// Maximum concurrent connections; further ones get a 503.
 const CONNECTIONS_MAX: usize = 32;
-/// Of these, live streams: some room is always left for a scrape.
+/// Maximum live streams among them, which leaves room for a scrape.
 const STREAMS_MAX: usize = 24;
-/// The longest head that is read.
+/// Maximum size of a request head.
 const HEAD_BYTES_MAX: usize = 8 * 1024;
-/// How long a head may take.
+/// Timeout for reading a request head.
 const HEAD_TIMEOUT: Duration = Duration::from_secs(5);
 const LAST_EVENT_ID: HeaderName = HeaderName::from_static("last-event-id");
 
 /// Why a page cannot be served.
 #[derive(Debug, Error)]
 pub enum PageError {
-    /// The address is open to others, which nobody has said to be meant.
+    /// The address is reachable from other machines, and `page_public` is not set.
     #[error(
         "the page address {0} can be reached from other machines, and the page has no password: it shows how the \
          cluster is to everybody there. Use an address of this machine only, such as 127.0.0.1, or say \
@@ -65,35 +65,35 @@ pub enum PageError {
          there could use the key-value store. Use an address of this machine only, or `redis` with `redis_tls`"
     )]
     OpenStore(SocketAddr),
-    /// The address cannot be had.
+    /// The address cannot be bound.
     #[error("cannot bind the page's address {address}: {source}")]
     Bind {
         /// The address.
         address: SocketAddr,
-        /// Why.
+        /// The cause.
         source: io::Error,
     },
 }
 
-/// What all connections share.
+/// State shared by all connections.
 #[derive(Debug)]
 struct Site {
     latest: Arc<LatestReport>,
     hosts: Vec<String>,
     servers: Vec<Address>,
-    /// The server's data directory, of which the page tells the size.
+    /// The server's data directory, whose size the page reports.
     data: PathBuf,
     streams: Arc<Semaphore>,
     /// None if it is not served here.
     store: Option<Store>,
 }
 
-/// A page that is being served. Dropping it ends that.
+/// A running status page. Dropping it stops the listener.
 #[derive(Debug)]
 pub struct Page(Listener);
 
 impl Page {
-    /// Where the configuration wants it; none if it wants no page.
+    /// The page's configured address, if any.
     ///
     /// # Errors
     /// If the address is open to others without `page_public`, or with `page_store`.
@@ -112,7 +112,7 @@ impl Page {
     /// Serves the latest report at the configured address, and this node's store if that is configured, too.
     ///
     /// # Errors
-    /// If the address cannot be had, or as [`Self::wanted`].
+    /// If the address cannot be bound, or as [`Self::wanted`].
     pub(crate) fn start(
         config: &NodeConfig,
         latest: Arc<LatestReport>,
@@ -130,7 +130,7 @@ impl Page {
         listener.map(|listener| Some(Self(listener))).map_err(|source| PageError::Bind { address, source })
     }
 
-    /// Where it is served.
+    /// The address that it listens on.
     #[must_use]
     pub fn address(&self) -> SocketAddr {
         self.0.address()
@@ -158,7 +158,7 @@ impl Site {
         let mut http = http1::Builder::new();
         http.timer(TokioTimer::new()).header_read_timeout(HEAD_TIMEOUT);
         http.keep_alive(false).half_close(true).max_buf_size(HEAD_BYTES_MAX);
-        // Whoever asked may have gone; then nobody waits for the answer.
+        // Errors are ignored: the client may have disconnected.
         let _ = http.serve_connection(TokioIo::new(connection), service).await;
     }
 

@@ -1,11 +1,10 @@
-//! What a server was working on when an assertion failed: a broken invariant ends the node, and whoever looks into it needs
-//! the record, message or update that broke it.
+//! Context for failed assertions. A broken invariant stops the node, and debugging needs the record, message or update that broke
+//! it.
 
 use std::fmt;
 use std::thread;
 
-/// While it lives, a panic of this thread is followed by a line on standard error that says what was in hand. It costs
-/// nothing otherwise.
+/// A guard that prints the item being processed to standard error if this thread panics. It costs nothing otherwise.
 pub(crate) struct PanicContext<F: Fn() -> W, W: fmt::Debug>(F);
 
 impl<F: Fn() -> W, W: fmt::Debug> PanicContext<F, W> {

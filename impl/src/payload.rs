@@ -1,4 +1,4 @@
-//! What a slot holds in the cluster: bytes that the protocol copies and compares, and never reads.
+//! A slot's value in the cluster: opaque bytes that the protocol only copies and compares.
 
 use std::fmt;
 use std::sync::Arc;
@@ -28,7 +28,7 @@ impl<'de> Deserialize<'de> for Payload {
     }
 }
 
-/// Copies what a format lends, once.
+/// A visitor that copies the deserialiser's borrowed bytes once.
 struct Bytes;
 
 impl Visitor<'_> for Bytes {
@@ -43,7 +43,7 @@ impl Visitor<'_> for Bytes {
     }
 }
 
-/// Length and how it begins, `12 B "set colour b…"`: a trace of large values stays readable.
+/// Shows the length and a prefix, `12 B "set colour b…"`, so that a trace of large values stays readable.
 impl fmt::Debug for Payload {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         const SHOWN_BYTES: usize = 16;

@@ -1,4 +1,4 @@
-//! An answer that is on its way to a program's thread or task.
+//! A pending result, for a program's thread or task.
 
 use std::fmt::{self, Debug, Formatter};
 use std::future::Future;
@@ -7,18 +7,18 @@ use std::sync::Arc;
 use std::task::{Context, Poll, Wake, Waker};
 use std::thread::{self, Thread};
 
-/// An answer that is on its way: await it in any executor, or [wait](Self::wait) for it.
+/// A pending result: await it in any executor, or [wait](Self::wait) for it.
 #[must_use = "it may fail: await the answer, or `wait` for it"]
 pub struct Pending<T, E>(Answer<T, E>);
 
 enum Answer<T, E> {
-    /// None once it was given.
+    /// None once it has been taken.
     Here(Option<Result<T, E>>),
     Coming(Pin<Box<dyn Future<Output = Result<T, E>> + Send>>),
 }
 
 impl<T, E> Pending<T, E> {
-    /// What this comes to. It begins now, and goes on whenever somebody waits.
+    /// Polls `future` once to start it. After that it progresses only while it is waited for.
     pub(crate) fn begin(future: impl Future<Output = Result<T, E>> + Send + 'static) -> Self {
         let mut future = Box::pin(future);
         Self(match future.as_mut().poll(&mut Context::from_waker(Waker::noop())) {
@@ -27,10 +27,10 @@ impl<T, E> Pending<T, E> {
         })
     }
 
-    /// Waits for it, in a thread that may wait: not in one that runs asynchronous code.
+    /// Blocks until the result is ready. Do not call this from asynchronous code.
     ///
     /// # Errors
-    /// As awaiting it.
+    /// The error that awaiting it would return.
     pub fn wait(mut self) -> Result<T, E> {
         let waker = Arc::new(Waiting(thread::current())).into();
         let mut context = Context::from_waker(&waker);
@@ -63,7 +63,7 @@ impl<T, E> Future for Pending<T, E> {
     }
 }
 
-// What is awaited stays in its place: the box.
+// The future is pinned in its box.
 impl<T, E> Unpin for Pending<T, E> {}
 
 impl<T, E> Debug for Pending<T, E> {

@@ -1,7 +1,7 @@
-//! Redis' commands on the key-value store: what a client says becomes updates and queries, and what the store says becomes replies.
+//! Redis' commands on the key-value store: translates commands into updates and queries, and their results into replies.
 //! Nothing here reads or writes a socket.
 //!
-//! A listener has a [`Session`] for each connection, and goes round this way. `propose` and `read` stand for the node.
+//! A listener has a [`Session`] for each connection, and runs this loop. `propose` and `read` stand for the node.
 //!
 //! ```
 //! # use leasehold::redis::{Request, Session, decode};

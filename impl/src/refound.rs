@@ -1,9 +1,9 @@
-//! What is left of a cluster whose majority is gone for good.
+//! Salvages the data of a cluster that has permanently lost its majority.
 //!
-//! Without a majority nobody can say which of the last updates were acknowledged, and no change of the members is possible: a forced one would be
-//! a second history under the same name. So the way out is another cluster, which begins with what the survivors' disks hold: the longest that any
-//! of them knows to be committed, and behind it, slot by slot, the vote of the highest view, as a new leader would have it. An update that was acknowledged is lost only
-//! if every disk is that had it; some that nobody acknowledged may stay.
+//! Without a majority it is unknown which of the last updates were acknowledged, and the membership cannot change: a forced
+//! change would create a second history under the same name. So a new cluster is started from the survivors' disks. It takes the
+//! longest prefix that any of them knows to be committed, then for each later slot the vote of the highest view, as a new leader
+//! would. An acknowledged update is lost only if every disk that held it is lost; some unacknowledged ones may survive.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -22,39 +22,39 @@ use crate::storage::checkpoint;
 use crate::storage::snapshot::{self, Content};
 use crate::storage::wal::{self, Examination, Identity, LogError, SettingsError, examine};
 
-/// Why nothing can be made of the disks. Nothing was changed.
+/// Why the disks cannot be used. Nothing was changed.
 #[derive(Debug, Error)]
 pub enum RefoundError {
     /// A directory cannot be read.
     #[error(transparent)]
     Log(#[from] LogError),
-    /// Its settings cannot be.
+    /// A directory's settings cannot be read.
     #[error(transparent)]
     Settings(#[from] SettingsError),
-    /// A server still runs: what it does from now on would be missing.
+    /// A server is still running: its later writes would be missed.
     #[error("{}: a server has it open. Stop all that are left first, for good", .0.display())]
     Open(PathBuf),
-    /// They do not belong together.
+    /// The directories are not from different servers of one cluster.
     #[error("{} is of {theirs}, and {} is of {ours}: give the directories of one cluster's different servers", .other.display(), .first.display())]
     Apart {
         /// One directory.
         first: PathBuf,
-        /// Whose it is.
+        /// Its identity.
         ours: Identity,
-        /// Another one.
+        /// The conflicting directory.
         other: PathBuf,
-        /// Whose that is.
+        /// Its identity.
         theirs: Identity,
     },
-    /// There is no update in any of them.
+    /// No directory holds an update.
     #[error("these directories hold no data")]
     Empty,
-    /// No snapshot that is whole goes with the logs.
+    /// No intact snapshot matches the logs.
     #[error(
         "group {0}: nobody has a snapshot that is whole and what comes after it. `leasehold doctor` says what is damaged"
     )]
     NoStart(u16),
-    /// The state machine does not take a snapshot.
+    /// The state machine rejects a snapshot.
     #[error(transparent)]
     State(#[from] NotASnapshot),
 }
@@ -66,14 +66,14 @@ pub struct Survivors {
     settings: Settings,
 }
 
-/// What is left of a group.
+/// The salvaged state of a group.
 #[derive(Debug)]
 pub struct Left<S> {
     /// Its state.
     pub machine: S,
-    /// Up to this slot it is certain: all of that was committed.
+    /// The last slot that is known to be committed.
     pub certain: Slot,
-    /// Up to this slot it rests on votes, of which some may never have been acknowledged.
+    /// The last slot. Those after `certain` come from votes, and may never have been acknowledged.
     pub last: Slot,
 }
 
@@ -110,7 +110,7 @@ impl Survivors {
         self.settings.groups
     }
 
-    /// Whether one of the disks has anything of a group: it may have been at other servers only.
+    /// Whether any disk has data of a group, which may have been hosted only on other servers.
     #[must_use]
     pub fn have(&self, group: u16) -> bool {
         self.disks.iter().any(|(identity, found)| {
@@ -119,10 +119,10 @@ impl Survivors {
         })
     }
 
-    /// What is left of a group, in a machine that was empty. One that was founded while the cluster ran began with `foundation`.
+    /// Rebuilds a group's state in an empty machine. A group that was founded at run time needs its `foundation`.
     ///
     /// # Errors
-    /// If nothing is that could be begun with.
+    /// If there is no usable state to start from.
     pub fn group<S: StateMachine>(
         &self,
         group: u16,
@@ -156,7 +156,7 @@ impl Survivors {
 
 type Start = (Durable<Payload>, Option<Content>);
 
-/// What one disk has of a group, from its newest snapshot that is whole.
+/// A group's state on one disk, starting from its newest intact snapshot.
 fn start(identity: Identity, found: &Examination, group: u16, founded: &Option<Content>) -> Option<Start> {
     let records = records_of(found, group);
     let snapshots = found.snapshots.iter().rev().filter(|it| it.group == group);
@@ -176,15 +176,15 @@ fn read(identity: Identity, group: u16, slot: Slot, path: &Path) -> Option<Conte
     snapshot::read(identity, group, slot, &fs::read(path).ok()?).ok()
 }
 
-/// What a new leader would propose for a slot, if it heard of these disks.
+/// The command that a new leader would propose for a slot, given these disks.
 fn vote(starts: &[Start], slot: Slot) -> Option<Command<Payload>> {
     let entries = starts.iter().filter_map(|(durable, _)| durable.history.entry(slot));
     entries.max_by_key(|entry| (entry.committed, entry.view)).map(|entry| entry.command.clone())
 }
 
-/// What the handlers have a state machine do that begins with this.
+/// The deliveries that the handlers emit when they start from `durable`.
 fn deliveries(durable: Durable<Payload>, settings: &Settings) -> Vec<Delivery<Payload>> {
-    // Nobody whom anything is expected of: it applies what there is.
+    // A non-member with no duties: it only applies the history.
     let mut config = Config::new(ServerId(settings.servers), settings.servers, Span::ZERO);
     (config.joins, config.sessions_max) = (true, usize::try_from(settings.sessions).unwrap_or(usize::MAX));
     let mut effects = Effects::new();

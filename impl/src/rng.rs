@@ -38,12 +38,12 @@ impl Rng {
         u64::try_from(product >> 64).unwrap_or(0)
     }
 
-    /// Whether something happens that happens `percent` times in a hundred.
+    /// Returns true with a probability of `percent` percent.
     pub fn percent(&mut self, percent: u64) -> bool {
         self.below(100) < percent
     }
 
-    /// A part of `span`, from nothing up to almost all of it.
+    /// A random span from zero up to, but excluding, `span`.
     pub fn up_to(&mut self, span: Span) -> Span {
         let part = self.below(u64::try_from(span.0).unwrap_or(0));
         Span(i64::try_from(part).unwrap_or(0))

@@ -1,13 +1,13 @@
-//! One server's loop, without threads: what arrives goes into the handlers, and what they ask for is carried
-//! out. Generic over clock, storage and network, so that a whole cluster of servers also runs in a simulation.
+//! One server's single-threaded loop: it feeds inputs to the handlers and executes their effects. Generic over clock, storage and
+//! network, so that a whole cluster also runs in a simulation.
 //!
-//! [`Server::step`] says what happens when. One step takes everything that has arrived, runs the handlers, sends what need not
-//! wait, has all records written at once, sends what waited for those that are durable, and only then applies and answers.
-//! Snapshots are written beside all that, and a step takes note of those that are durable.
+//! [`Server::step`] defines the order. A step receives datagrams, runs the handlers, sends the messages that need no sync, writes
+//! all records in one batch, sends the messages whose records are durable, and only then applies and replies. Snapshots are
+//! written in the background, and a step picks up those that are durable.
 //!
-//! A server hosts any number of groups over one socket and one log. A disk that is full stops none of it for good: the server
-//! gives up leading and stands aside until there is room. Meanwhile the handlers are told of nothing that they would have to
-//! remember, so no memory grows; clients are sent elsewhere, and whoever asks how the server is gets an answer.
+//! A server hosts any number of groups over one socket and one log. A full disk is not fatal: the server gives up leadership and
+//! stands aside until there is space. Meanwhile the handlers get no input that they would have to persist, so memory does not
+//! grow; clients are redirected, and status requests are still answered.
 
 mod clocks;
 mod elsewhere;
@@ -64,30 +64,30 @@ use peers::Peers;
 use snapshots::Origin;
 pub use snapshots::SnapshotPolicy;
 
-/// Datagrams that one step takes at most, so that timers and clients are not kept waiting.
+/// Maximum datagrams per step, so that timers and clients are not starved.
 const DATAGRAMS_PER_STEP_MAX: usize = 1024;
 
-/// What a server is told before it starts.
+/// A server's start-up parameters.
 #[derive(Clone, Debug)]
 pub struct Setup {
     /// The cluster's id: datagrams of another are dropped.
     pub cluster: u64,
     /// This server.
     pub server: ServerId,
-    /// Which of its disks this is, and which start on it.
+    /// Its disk's incarnation and boot count.
     pub generation: Generation,
-    /// How many records its log has had.
+    /// The number of records ever written to its log.
     pub log_position: u64,
-    /// The servers' addresses, by id; none of those that [`Server::set_address`] will tell.
+    /// The servers' addresses, by id; none where [`Server::set_address`] will supply it later.
     pub addresses: Vec<Option<SocketAddr>>,
-    /// The most bytes of a datagram.
+    /// Maximum datagram size.
     pub datagram_bytes: usize,
-    /// The rules that its handlers keep.
+    /// The rules that its handlers follow.
     pub rules: Rules,
 }
 
 impl Setup {
-    /// What stands at the head of the server's datagrams.
+    /// The origin in the header of this server's datagrams.
     #[must_use]
     pub fn origin(&self) -> transport::Origin {
         transport::Origin {
@@ -105,22 +105,22 @@ pub struct Server<C, D, N, S> {
     clock: Steady<C>,
     /// The disk and the network.
     io: Io<D, N>,
-    /// The latest datagram; kept for its memory.
+    /// The latest datagram; kept to reuse its allocation.
     received: Received,
     peers: Peers,
     groups: BTreeMap<u16, Group<S>>,
-    /// How many of them are in the configuration.
+    /// The number of groups in the configuration.
     founders: usize,
-    /// The groups that only other servers have, and those that are removed.
+    /// Groups hosted only on other servers, and removed groups.
     elsewhere: BTreeMap<u16, Elsewhere>,
-    /// How far those of them had come, in thousandths of the way from one snapshot to the next, that were here and are not any more.
+    /// Total progress of the groups that this server has left, in thousandths of a snapshot interval.
     way_of_left: u64,
     replies: Vec<Reply>,
-    /// Servers that have joined on hosts whose names are to be looked up.
+    /// Newly joined servers whose host names need resolving.
     named: Vec<(ServerId, Address)>,
     snapshot_policy: SnapshotPolicy,
     telemetry: Telemetry,
-    /// What went wrong without stopping the server.
+    /// Non-fatal problems that have not been reported yet.
     alarms: Vec<String>,
 }
 
@@ -129,7 +129,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
     /// Waits for something to do, and does all of it.
     ///
     /// # Errors
-    /// If the disk or the socket failed: nothing that waited was sent, and the server must not be used again.
+    /// If the disk or the socket failed. No held message was sent, and the server must not be used again.
     pub fn step(&mut self) -> Result<(), Stopped> {
         self.peers.introduce(&mut self.io.endpoint);
         let wait = self.next_due().map(|at| (at - self.clock.now()).max(Span::ZERO));
@@ -142,7 +142,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         self.end_snapshots()?;
         self.deliver_to_self();
         self.flush();
-        // Before anybody here is answered: the other servers wait for what these records promise, and more clients for them.
+        // Sync before replying: the other servers are waiting for these records, and more clients are waiting for those servers.
         self.sync()?;
         self.apply_and_reply()?;
         self.compare_states()?;
@@ -154,9 +154,9 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         Ok(())
     }
 
-    /// Takes everything that has arrived, a step's worth at most.
+    /// Receives pending datagrams, up to the limit per step.
     fn receive(&mut self) -> Result<(), Stopped> {
-        // Taken out meanwhile, because the handlers work on what it holds.
+        // Moved out of `self`, because its contents are borrowed while the handlers run.
         let mut received = std::mem::take(&mut self.received);
         for _ in 0..DATAGRAMS_PER_STEP_MAX {
             if !self.io.endpoint.receive(&mut received)? {
@@ -172,7 +172,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
     fn on_datagram(&mut self, received: &Received) {
         let (from, now) = (received.from, self.clock.now());
         match received.sender {
-            // One that is to join speaks before this server knows of it.
+            // A joining server may send before this one knows of it.
             transport::Sender::Server(id) if self.io.endpoint.address(ServerId(id)).is_none() => {}
             transport::Sender::Server(id) if self.hears(ServerId(id), from, received.incarnation) => {
                 for (group, body) in received.messages() {
@@ -242,7 +242,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
                     None
                 }
                 None => {
-                    self.read(id, asker, query, now); // It leads, or knows nobody who does.
+                    self.read(id, asker, query, now); // This server leads, or knows no leader.
                     None
                 }
             },
@@ -258,7 +258,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         self.replies.extend(answer.map(|answer| Reply::Client(address, id, Response { number, answer })));
     }
 
-    /// The same for one of several inputs that had all arrived when `now` was read.
+    /// Like `input`, for one of several inputs that all arrived before `now` was read.
     fn input_at(&mut self, id: u16, now: LocalTime, input: Input<Payload>) {
         self.check_clock();
         let Some(group) = self.groups.get_mut(&id) else { return self.io.endpoint.drop_frame() };
@@ -274,7 +274,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         self.input(group, Input::Submit(command));
     }
 
-    /// `now` was read after it was asked.
+    /// `now` must have been read after the request arrived.
     fn read(&mut self, id: u16, asker: Asker, query: Payload, now: LocalTime) {
         let Some(read) = self.groups.get_mut(&id).map(|group| group.host.await_read(asker, query)) else {
             return;
@@ -282,7 +282,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         self.input_at(id, now, Input::Read(read));
     }
 
-    /// Whether a datagram is really from this server as it runs now.
+    /// Whether a datagram really is from the current generation of server `id`.
     fn hears(&mut self, id: ServerId, from: SocketAddr, generation: u64) -> bool {
         let Some(address) = self.io.endpoint.address(id) else { return false };
         let now = self.clock.now();
@@ -311,7 +311,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         if let Some(elsewhere) = self.elsewhere.get_mut(&group) {
             match message {
                 PeerMessage::Response(response) => elsewhere.on_response(response, now),
-                // Only members are told anything else, and those who ask for it.
+                // Protocol messages are sent only to members, and to servers that ask for them.
                 PeerMessage::Protocol(_) => elsewhere.call(),
                 _ => {}
             }
@@ -371,7 +371,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         }
     }
 
-    /// Begins a sync if one is due, and sends what a sync that is over has held up.
+    /// Starts a sync if one is due, and sends the messages held for a completed one.
     fn sync(&mut self) -> Result<(), Stopped> {
         self.end_sync()?;
         match self.io.journal.begin_sync(self.clock.now())? {
@@ -388,7 +388,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         self.end_sync()
     }
 
-    /// Sends what waited for the sync that is under way, if it is over.
+    /// If the sync in flight has completed, sends the messages held for it.
     fn end_sync(&mut self) -> Result<(), Stopped> {
         let Some((begun, mut held)) = self.io.journal.end_sync()? else { return Ok(()) };
         self.telemetry.note_sync(begun, self.clock.now());
@@ -401,7 +401,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         Ok(())
     }
 
-    /// Applies what is committed and answers who waits.
+    /// Applies committed updates and sends pending replies.
     fn apply_and_reply(&mut self) -> Result<(), NotASnapshot> {
         self.follow_members();
         let now = self.clock.now();
@@ -426,9 +426,9 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
     }
 }
 
-/// Timers and clocks, and a disk that is full.
+/// Timers, clocks and full disks.
 impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
-    /// When, by the clock that it was given, there is something to do even if nothing arrives; none if there never is.
+    /// The next time, on the supplied clock, at which a step is due even if nothing arrives; none if there is no such time.
     pub fn next_deadline(&self) -> Option<LocalTime> {
         self.next_due().map(|at| self.clock.beneath(at))
     }
@@ -478,7 +478,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         }
     }
 
-    /// Looks whether this server's own clock has gone back, before anything is decided by it.
+    /// Checks whether the local clock has gone back, before any decision relies on it.
     fn check_clock(&mut self) {
         let by = self.clock.went_back();
         if by > Span::ZERO {
@@ -488,7 +488,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         }
     }
 
-    /// Tells the handlers on whose grants no lease may rest.
+    /// Tells the handlers which servers' grants must not count towards a lease.
     fn tell_doubts(&mut self) {
         let (doubted, now) = (self.peers.doubted(), self.clock.now());
         for group in self.groups.values_mut() {
@@ -501,7 +501,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         self.io.journal.full_until().is_some()
     }
 
-    /// The disk has room again. Whoever led meanwhile is waited for as if it had just been heard.
+    /// Resumes once the disk has space. Election timers restart as if the leader had just been heard.
     fn come_back(&mut self) {
         let now = self.clock.now();
         self.telemetry.note(Event::DiskHasRoom, now);
@@ -520,9 +520,9 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
 
 /// The program that embeds the server.
 impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
-    /// Proposes an update of the program around this node. Several may be under way at once, and are applied in any order.
-    /// `done` is told when it is learnt and applied here, which takes until a quorum can be reached; if nobody waits for that any
-    /// more, an update that is not under way yet is given up. The program must call [`Self::step`] afterwards.
+    /// Proposes an update for the embedding program. Several may be in flight, and are applied in any order. `done` gets the
+    /// result once the update is learnt and applied here, which requires a reachable quorum. If the caller stops waiting, an
+    /// update that is not yet in flight is dropped. The program must call [`Self::step`] afterwards.
     pub fn propose(&mut self, group: u16, value: Payload, done: Done<Applied>) {
         if let Some(group) = self.groups.get_mut(&group) {
             group.host.proposals().push(value, done);
@@ -531,7 +531,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         }
     }
 
-    /// Asks the state machine for the program around this node. `done` is told the answer, which is the leader's. The program
+    /// Queries the state machine for the embedding program. `done` gets the leader's response. The program
     /// must call [`Self::step`] afterwards.
     pub fn query(&mut self, group: u16, query: Payload, done: Done<Vec<u8>>) {
         self.note_arrival();
@@ -542,8 +542,8 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         }
     }
 
-    /// Has the questions of the program around this node answered: here if this server leads, else by whoever is taken for the
-    /// leader. Whether that one may answer is for its own handlers to say.
+    /// Dispatches the embedding program's queries: locally if this server leads, else to the presumed leader, whose handlers
+    /// decide whether it may answer.
     fn ask_for_program(&mut self, now: LocalTime) {
         for id in self.group_ids() {
             let leads = self.leads(id);
@@ -567,7 +567,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
 
 /// Starting: the server, then each of its groups. Leaving a group.
 impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
-    /// A server without groups. The socket's datagrams are of the origin that the setup says.
+    /// A server without groups. The socket must use the setup's origin.
     pub fn new(setup: Setup, clock: C, storage: D, socket: Socket<N>, mut rng: Rng) -> Self {
         let clock = Steady::new(clock);
         let now = clock.now();
@@ -592,24 +592,23 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         }
     }
 
-    /// Takes snapshots after so many slots or bytes, instead of the default.
+    /// Overrides the default snapshot policy.
     #[must_use]
     pub fn with_snapshots(mut self, policy: SnapshotPolicy) -> Self {
         self.snapshot_policy = policy;
         self
     }
 
-    /// From now on tells the other servers how this one is, a few times a second, so that each knows all.
+    /// Starts sending this server's status to its peers a few times a second, so that each knows the status of all.
     pub fn begin_heartbeats(&mut self) {
         self.peers.begin_heartbeats(self.clock.now());
     }
 
-    /// Adds a group with its durable records, oldest first, and an empty state machine, to which its latest snapshot is
-    /// restored and what is committed since is applied. Where no snapshot that is needed can be read, one is fetched
-    /// from the other servers first.
+    /// Adds a group, given its durable records (oldest first) and an empty state machine. Restores the latest snapshot and
+    /// applies the updates committed since. If a snapshot is needed and none is readable, one is fetched from a peer first.
     ///
     /// # Errors
-    /// If the group's configuration is not a safe one, or its state cannot be had.
+    /// If the group's configuration is unsafe, or its state cannot be restored.
     pub fn add_group(
         &mut self,
         id: u16,
@@ -625,7 +624,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         Ok(())
     }
 
-    /// Begins a group that was founded, or goes on with it: with its records, if it has some.
+    /// Starts a group that was founded at run time, or resumes it from its records.
     ///
     /// # Errors
     /// As [`Self::add_group`].
@@ -648,7 +647,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         mut records: Vec<Record<Payload>>,
         machine: S,
     ) -> Result<(), GroupError> {
-        // Before anything else: nothing else may be heard without it.
+        // Sent first: peers may ignore all other messages until they have it.
         self.tell_extent();
         if let Some((epoch, tombstone)) = checkpoint::find_tombstone(&records, self.setup.server)
             && !self.groups.is_empty()
@@ -673,8 +672,8 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         self.alarms.extend(alarms);
         let incarnation = self.setup.generation.incarnation();
         if incarnation > durable.incarnation {
-            // Its records say nothing of this disk: what it was part of before is lost. This needs no sync of its own, for the
-            // disk itself says which it is, and if the record is lost the next start comes here again.
+            // The records do not mention this incarnation, so the earlier state is lost. No extra sync is needed: the disk itself
+            // stores its incarnation, and if this record is lost the next start gets here again.
             let record = Record::Recovering(incarnation);
             self.io.journal.append(id, &record);
             durable.apply(record);
@@ -693,19 +692,19 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         let mut group = Group::new(id, replica, host, now);
         self.io.execute(listed, &mut group, now);
         if let Some(snapshot) = unlogged {
-            // A crash may come between a snapshot's file and its record. If the file is damaged later, only the record tells this server
-            // that it has forgotten something, and must not vote.
+            // A crash may come between a snapshot's file and its record. If the file is damaged later, only the record tells this
+            // server that it has lost state and must not vote.
             group.log_checkpoint(snapshot, self.way_of_all(), &mut self.io.journal);
         }
         self.io.step(&mut group, Input::Doubt(self.peers.doubted()), now);
         self.groups.insert(id, group);
-        self.elsewhere.remove(&id); // What the program had asked there, it is told, may be applied.
+        self.elsewhere.remove(&id); // The program is told that its forwarded updates may have been applied.
         self.apply_and_reply()?;
         Ok(())
     }
 
-    /// The next group that a state machine has founded, and that this server is to begin: because it is a member, or has been one, so that its
-    /// disk `has_records` of the group.
+    /// The next group founded by a state machine that this server must start: it is a member, or was one, so that its disk
+    /// `has_records` of the group.
     pub fn next_founded(&mut self, has_records: impl Fn(u16) -> bool) -> Option<(u16, Foundation)> {
         let machines = self.groups.values().map(|group| group.host.machine());
         let founded = machines.map(StateMachine::founded).find(|founded| !founded.is_empty())?;
@@ -726,7 +725,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         None
     }
 
-    /// Stops the groups that are removed, and those that this server is removed from; never the first, which every server has.
+    /// Stops removed groups, and groups that this server was removed from; never the first group, which every server hosts.
     fn leave_groups(&mut self) {
         let (mut removed, mut left) = (Vec::new(), Vec::new());
         for (&id, Group { replica, host, .. }) in &self.groups {
@@ -762,7 +761,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         self.elsewhere.insert(id, group.keeping(tombstone));
     }
 
-    /// How many groups there are, also those that only other servers have, and those that are removed.
+    /// The number of groups, including removed ones and those hosted only on other servers.
     pub fn groups(&self) -> usize {
         self.groups.len() + self.elsewhere.len()
     }
@@ -774,7 +773,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
 
 /// Snapshots.
 impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
-    /// Begins a snapshot of each group whose time has come. Everything that was listed has been carried out.
+    /// Starts a snapshot of each group that is due for one. All effects must have been executed.
     fn begin_snapshots(&mut self) {
         if self.stands_aside() {
             return;
@@ -793,13 +792,13 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         }
     }
 
-    /// How far all groups have come together since the start, in thousandths of the way from one snapshot to the next.
+    /// Total progress of all groups since the start, in thousandths of a snapshot interval.
     fn way_of_all(&self) -> u64 {
         let ways = self.groups.values().map(|group| way(self.snapshot_policy, group.host.work()));
         self.way_of_left + ways.sum::<u64>()
     }
 
-    /// Goes on with the snapshots that have become durable.
+    /// Logs and installs the snapshots that have become durable.
     fn end_snapshots(&mut self) -> Result<(), Stopped> {
         while let Some(WrittenSnapshot { group: id, content, result }) =
             self.io.journal.storage().end_snapshot()?
@@ -817,7 +816,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         Ok(())
     }
 
-    /// Asks for what is missing of the snapshots that are fetched, once it is time to.
+    /// Requests the missing parts of snapshots being fetched, when due.
     fn ask_for_snapshots(&mut self, now: LocalTime) {
         for Group { id, replica, sending, fetching, .. } in self.groups.values_mut() {
             sending.forget_unused(now);
@@ -827,7 +826,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         }
     }
 
-    /// Somebody asks for a part of a snapshot.
+    /// Handles a peer's request for part of a snapshot.
     fn on_snapshot_ask(&mut self, id: u16, from: ServerId, ask: SnapshotAsk) {
         let Some(group) = self.groups.get_mut(&id) else { return };
         let (storage, datagram_bytes) = (self.io.journal.storage(), self.setup.datagram_bytes);
@@ -841,7 +840,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         }
     }
 
-    /// A part of a snapshot has come. A snapshot that is complete is written, and then the handlers are told of it.
+    /// Handles a snapshot piece. A complete snapshot is written to disk before the handlers are told of it.
     fn on_snapshot_piece(&mut self, id: u16, from: ServerId, piece: SnapshotPiece) {
         let now = self.clock.now();
         let Some(group) = self.groups.get_mut(&id) else { return };
@@ -855,7 +854,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         }
     }
 
-    /// Whether it goes on only once its disk has written the snapshot that it fetched.
+    /// Whether the group is waiting for a fetched snapshot to be written to disk.
     pub(crate) fn waits_for_fetched(&self, group: u16) -> bool {
         self.groups.get(&group).is_some_and(|group| group.snapshots.is_keeping_fetched())
     }
@@ -863,7 +862,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
 
 /// Transfer of leadership.
 impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
-    /// A client asks for another leader. A server that is not heard of does not get the lead: that would be an outage.
+    /// Handles a client's transfer request. Never transfers to a silent server, which would cause an outage.
     fn on_transfer(&mut self, id: u16, to: Option<ServerId>) -> Answer {
         if !self.leads(id) {
             return self.redirect(id);
@@ -881,10 +880,10 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         }
     }
 
-    /// Gives up leading a group in favour of server `to`, if this server leads it. Whether it did.
+    /// Transfers leadership of a group to server `to`, if this server leads it. Returns whether it did.
     ///
-    /// Its Release leaves before the word to stand, and in the same datagram, so the successor's own grant ends first;
-    /// where another server's has not, the successor asks it again after the retry interval.
+    /// The Release precedes `TimeoutNow` in the same datagram, so the successor's own grant ends first. If another server's grant
+    /// has not ended, the successor asks it again after the retry interval.
     pub fn transfer(&mut self, group: u16, to: ServerId) -> bool {
         if to == self.setup.server || self.io.endpoint.address(to).is_none() || !self.leads(group) {
             return false;
@@ -895,19 +894,18 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         true
     }
 
-    /// Stands for election in a group, because its leader gives way to this server. Safe whoever asks for it, and whenever;
-    /// where another server's lease runs it does nothing yet.
+    /// Stands for election in a group whose leader is handing over to this server. Safe for any caller at any time; it has no
+    /// immediate effect while another server's lease is valid.
     pub fn campaign(&mut self, group: u16) {
         self.input(group, Input::Campaign);
     }
 
-    /// The server that would lead a group best if this one stopped: the one that has most, of those that were
-    /// heard of lately; none if none was.
+    /// The best successor as leader of a group: the most up-to-date voter that was heard from recently, if any.
     pub fn successor(&self, group: u16) -> Option<ServerId> {
         self.peers.furthest(self.voters(group), group, self.lately(group)?)
     }
 
-    /// For a server that is to stop: gives up leading, and tells the others, so that they take its silence for no fault.
+    /// Prepares to stop: gives up leadership and notifies the peers, so that they do not treat its silence as a fault.
     pub fn say_farewell(&mut self) {
         self.resign();
         let Some(&group) = self.groups.keys().next() else { return };
@@ -929,8 +927,8 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         self.flush();
     }
 
-    /// Several groups are led by several servers, each by one that follows from its number. Who leads in the place of that one gives way
-    /// once it has been back for a while, and lacks next to nothing.
+    /// Spreads leadership over the servers. Each group has a home server, determined by its id. Any other leader hands over once
+    /// the home server has been back for a while and has almost caught up.
     fn send_leaders_home(&mut self, now: LocalTime) {
         if self.groups.len() < 2 {
             return;
@@ -951,7 +949,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         }
     }
 
-    /// For a client that asked what only the leader can say.
+    /// Redirects a client to the leader.
     fn redirect(&self, id: u16) -> Answer {
         let view = self.replica(id).map_or(View::NONE, |replica| replica.durable().promised);
         let leader = self.io.endpoint.address(view.leader);
@@ -965,7 +963,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
 
 /// The other servers: members, addresses, settings and state hashes.
 impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
-    /// A client asks for other members.
+    /// Handles a client's request for a membership change.
     fn on_change(&mut self, id: u16, change: Change, asker: Asker, now: LocalTime) -> Option<Answer> {
         if !self.leads(id) {
             return Some(self.redirect(id));
@@ -978,10 +976,10 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         None
     }
 
-    /// Proposes other members for a group that this server leads. Only the leader knows who of them is up.
+    /// Proposes a membership change for a group that this server leads. Only the leader knows which members are up.
     ///
     /// # Errors
-    /// Why it does not. Nothing was changed.
+    /// The reason for refusing. Nothing was changed.
     pub fn change_members(&mut self, group: u16, change: Change) -> Result<(), Refusal> {
         let members = self.members(group).filter(|members| members.are_leaders());
         let Some((members, replica)) = members.zip(self.replica(group)) else { return Ok(()) };
@@ -997,7 +995,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         }
     }
 
-    /// What this server knows of the members of a group.
+    /// A group's members, as known to this server.
     pub fn members(&self, group: u16) -> Option<Box<Members>> {
         let (replica, server, leads) = (self.replica(group)?, self.setup.server, self.leads(group));
         let committed = replica.history().committed();
@@ -1013,13 +1011,12 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         Some(Box::new(Members { epoch, addresses, committed, server, leader, ready }))
     }
 
-    /// Who votes in a group.
     fn voters(&self, group: u16) -> ServerSet {
         self.replica(group).map_or(ServerSet::EMPTY, |replica| replica.epoch().membership.voters)
     }
 
-    /// Goes on with the members of now, if those of a group have changed: reaches who has joined as the change says, unless this
-    /// server's file does.
+    /// Applies membership changes. A new member's address and keys come from the change, unless this server's configuration file
+    /// lists that member.
     fn follow_members(&mut self) {
         let news: Vec<_> = self.groups.values_mut().filter_map(Group::new_epoch).map(contacts).collect();
         if news.is_empty() {
@@ -1038,7 +1035,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         self.peers.set_members(memberships.flat_map(Membership::members).collect());
     }
 
-    /// Another server is at this address from now on.
+    /// Sets a peer's address.
     pub fn set_address(&mut self, server: ServerId, address: SocketAddr) {
         self.io.endpoint.set_address(server, address);
         self.groups.values_mut().for_each(|group| group.host.set_address(server, address));
@@ -1046,7 +1043,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         self.elsewhere.values_mut().for_each(|group| group.set_addresses(addresses, now));
     }
 
-    /// Servers that have joined on hosts with names: their addresses are to be looked up for [`Self::set_address`].
+    /// Takes the newly joined servers that have host names. The caller resolves them and calls [`Self::set_address`].
     pub fn take_named(&mut self) -> Vec<(ServerId, Address)> {
         std::mem::take(&mut self.named)
     }
@@ -1060,19 +1057,19 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         }
     }
 
-    /// Whether a server has not been heard lately; this one is not silent.
+    /// Whether a server has not been heard from recently. Always false for this server.
     #[must_use]
     pub fn is_silent(&self, server: ServerId) -> bool {
         self.peers.is_silent(server, self.clock.now())
     }
 
-    /// Since when a server that lives has been heard of: two renewals would have to be lost.
+    /// The liveness cut-off: a live server has been heard from since this time, unless two renewals were lost.
     fn lately(&self, group: u16) -> Option<LocalTime> {
         let Span(timeout) = self.replica(group)?.config().election_timeout;
         Some(self.clock.now() - Span(timeout))
     }
 
-    /// What must be the same at all servers: what the first group has, and how many there are.
+    /// The settings that all servers must share: those of the first group, and the number of groups.
     fn settings(&self) -> Settings {
         let config = self.groups.values().next().expect("a group was added").replica.config();
         Settings {
@@ -1084,20 +1081,20 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         }
     }
 
-    /// The same with the members of the first group as they are now.
+    /// Like `settings`, with the first group's current membership.
     fn settings_now(&self) -> Option<Settings> {
         let Membership { voters, phase1_quorum, phase2_quorum, .. } =
             self.groups.values().next()?.replica.epoch().membership;
         Some(Settings { servers: voters.len(), phase1_quorum, phase2_quorum, ..self.peers.settings()? })
     }
 
-    /// Tells the others how much the log holds, if it is time.
+    /// Sends the log's extent to the peers, when due.
     fn tell_extent(&mut self) {
         let durable = self.io.journal.counts().durable;
         self.peers.tell_extent(durable, self.clock.now(), &mut self.io.endpoint);
     }
 
-    /// Tells the others the hash of what was applied, if there is a new one, and looks at what they told.
+    /// Sends any new state hash to the peers, and checks the hashes that they sent.
     fn compare_states(&mut self) -> Result<(), Diverged> {
         for (&id, Group { host, replica, .. }) in &mut self.groups {
             let (digest, membership) = (host.digest(), &replica.epoch().membership);
@@ -1114,7 +1111,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
 
 /// Traces.
 impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
-    /// Writes down from now on what the handlers are given and what is done of what they list. Before any group is added.
+    /// Traces the handlers' inputs and the execution of their effects. Call this before adding any group.
     #[must_use]
     pub fn with_trace(mut self, out: impl Out + 'static) -> Self {
         let Setup { cluster, server, generation, .. } = self.setup;
@@ -1126,14 +1123,14 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         self
     }
 
-    /// Something has arrived that may become an input. Whoever replays the trace looks whether it was given a later time.
+    /// Traces the arrival of a possible input. Replay checks that the input was given a later time.
     fn note_arrival(&mut self) {
         if let Some(recorder) = self.io.recorder() {
             recorder.arrived(self.clock.now());
         }
     }
 
-    /// Writes the trace, if there is one and it is time to; begins another file where the last one is long enough.
+    /// Writes the trace, if any, when due. Starts a new file once the current one is long enough.
     fn go_on_tracing(&mut self) {
         let Some(recorder) = self.io.recorder() else { return };
         if recorder.is_due(self.clock.now()) {
@@ -1161,7 +1158,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
 
 /// Status and telemetry.
 impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
-    /// How this server is in a group.
+    /// This server's status in a group.
     pub fn status(&self, group: u16) -> Option<Status> {
         let replica = self.replica(group)?;
         let now = self.clock.now();
@@ -1176,7 +1173,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         Some(Status { role, disk_full, clocks_apart, recovery: self.recovery(), ..status })
     }
 
-    /// What every part has counted, in all groups.
+    /// The counters of all components, summed over all groups.
     fn counters(&self) -> Counters {
         let (mut counters, written) = (self.io.endpoint.counters(), self.io.journal.counts());
         (counters.records, counters.syncs) = (written.records, written.syncs);
@@ -1191,12 +1188,12 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         counters
     }
 
-    /// How far the recovery is of the first group that may not vote; none if all may.
+    /// Recovery progress of the first group that may not vote; none if all may.
     fn recovery(&self) -> Option<RecoveryProgress> {
         self.groups.values().find_map(|group| RecoveryProgress::of(&group.replica))
     }
 
-    /// How this server is, what it has counted, and what it knows of the others; none if it has no group.
+    /// This server's status, counters and knowledge of its peers; none if it has no group.
     pub fn report(&self) -> Option<Report> {
         let (&id, group) = self.groups.first_key_value()?;
         let now = self.clock.now();
@@ -1214,15 +1211,15 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         })
     }
 
-    /// How long updates of clients took, in all groups.
+    /// The latency of client updates, over all groups.
     fn updates(&self) -> Histogram {
         let mut updates = Histogram::default();
         self.groups.values().for_each(|group| updates.add(group.host.waited()));
         updates
     }
 
-    /// Notes what this step has changed, and tells the others how this server is, if it is time. With each heartbeat, groups go back to
-    /// their usual leaders.
+    /// Records this step's changes in the telemetry, and sends a heartbeat when due. With each heartbeat, groups go back to their
+    /// home leaders.
     fn observe(&mut self) {
         let Some((&id, group)) = self.groups.first_key_value() else { return };
         let (now, recovery) = (self.clock.now(), self.recovery());
@@ -1235,7 +1232,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         if let Some(mut changes) = self.peers.begin_heartbeat(now) {
             let status = self.status(id);
             if status.as_ref().is_some_and(|status| status.role == Standing::Removed) {
-                changes.clear(); // The others have no reason to tell it anything.
+                changes.clear(); // Peers have no reason to contact a removed server.
             }
             changes.into_iter().for_each(|change| self.telemetry.note(change, now));
             self.send_leaders_home(now);
@@ -1259,12 +1256,12 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         self.telemetry.events()
     }
 
-    /// What went wrong without stopping the server, since this was last asked.
+    /// Takes the non-fatal problems since the last call.
     pub fn take_alarms(&mut self) -> Vec<String> {
         std::mem::take(&mut self.alarms)
     }
 
-    /// What is to be said about somebody who was not let in.
+    /// A warning about a rejected peer, if there is one.
     pub fn take_warning(&mut self) -> Option<String> {
         self.io.endpoint.take_warning()
     }
@@ -1274,22 +1271,22 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         self.clock.now()
     }
 
-    /// A group's replica, to look at.
+    /// A group's replica.
     pub fn replica(&self, group: u16) -> Option<&Replica> {
         self.groups.get(&group).map(|group| &group.replica)
     }
 
-    /// A group's state machine, to look at.
+    /// A group's state machine.
     pub fn machine(&self, group: u16) -> Option<&S> {
         self.groups.get(&group).map(|group| group.host.machine())
     }
 
-    /// What this server knows to be chosen for a slot.
+    /// The command that this server knows to be chosen for a slot.
     pub fn learnt(&self, group: u16, slot: Slot) -> Option<Command<Payload>> {
         self.replica(group)?.history().committed_command(slot).cloned()
     }
 
-    /// Whether every group has what its disk should hold, and none need still learn it because that was damaged or lost.
+    /// Whether every group's state is complete: none is still repairing a damaged disk or recovering from a lost one.
     pub fn has_state(&self) -> bool {
         let mut replicas = self.groups.values().map(|group| &group.replica);
         replicas.all(|replica| replica.repairing().is_none() && replica.recovering().is_none())
@@ -1300,13 +1297,13 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         self.peers.clocks_apart()
     }
 
-    /// Whether this server would hold a group's lease when the clock that it was given shows this.
+    /// Whether this server would hold a group's lease when the supplied clock reads `shown`.
     pub(crate) fn holds_lease(&self, group: u16, shown: LocalTime) -> bool {
         self.replica(group).is_some_and(|replica| replica.holds_lease(self.clock.above(shown)))
     }
 }
 
-/// How far a group has come, in thousandths of the way from one snapshot to the next.
+/// A group's progress, in thousandths of a snapshot interval.
 fn way(policy: SnapshotPolicy, work: Work) -> u64 {
     policy.part_of_way(work.applied, work.applied_bytes)
 }

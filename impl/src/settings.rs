@@ -1,13 +1,13 @@
-//! What must be the same at all servers, and stay the same as long as there is data: the sizes of quorums above all, for with
-//! different ones two leaders could choose different values.
+//! Settings that must match on all servers and stay fixed while there is data. Quorum sizes matter most: if they differed, two
+//! leaders could choose different values.
 
 use serde::{Deserialize, Serialize};
 use spec::{Record, ServerId};
 
-/// What must be the same at all servers and at all times, or they could choose different values, or come to different states.
+/// Settings that must match on all servers at all times, or the servers could choose different values or diverge.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Settings {
-    /// How many servers there are; where data and configurations are compared, how many founded the cluster.
+    /// The number of servers; when data and configurations are compared, the number of founders.
     pub servers: u8,
     /// How many promises establish a view.
     pub phase1_quorum: u8,
@@ -30,13 +30,13 @@ impl Settings {
         ]
     }
 
-    /// What differs: its name, its value here and its value there.
+    /// The settings that differ: name, value in `self`, value in `other`.
     fn differences(self, other: Self) -> impl Iterator<Item = (&'static str, u64, u64)> {
         let pairs = self.rows().into_iter().zip(other.rows());
         pairs.filter(|(one, other)| one != other).map(|((name, one), (_, other))| (name, one, other))
     }
 
-    /// Whether a record rests on settings: votes and choices are made by quorums, and applied with so many sessions.
+    /// Whether a record depends on the settings: votes and choices depend on the quorums, and applying them on the session limit.
     pub(crate) fn bear<V>(record: &Record<V>) -> bool {
         match record {
             Record::Vote { .. }
@@ -53,7 +53,7 @@ impl Settings {
         }
     }
 
-    /// What is to be said about a peer with other settings than these.
+    /// The alarm about a peer with different settings.
     pub(crate) fn complaint(self, peer: ServerId, theirs: Self) -> String {
         let differ = self.differences(theirs);
         let differ: Vec<_> =
@@ -65,7 +65,7 @@ impl Settings {
         )
     }
 
-    /// What is to be said of data that was made with these settings, if others are wanted for it.
+    /// The error message for data that was created with these settings and is opened with different ones.
     pub(crate) fn refusal(self, wanted: Self) -> String {
         let (mut made_with, mut configured, mut reasons) = (Vec::new(), Vec::new(), Vec::new());
         for (name, was, is) in self.differences(wanted) {

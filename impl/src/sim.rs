@@ -1,33 +1,32 @@
 //! A whole cluster in one thread: several servers, on simulated clocks, disks and a simulated
 //! network, with clients and faults. Everything follows from a seed, so whatever fails can be run again.
 //!
-//! A run lasts a minute of simulated time and has two phases. First everything of [`Fault`] strikes: disks, links,
-//! clocks and processes fail in their ways, at any write, sync or send. Then the faults stop, and everything that
-//! clients ask for must be answered.
+//! A run lasts a minute of simulated time and has two phases. First every kind of [`Fault`] is injected: disks, links, clocks and
+//! processes fail at any write, sync or send. Then the faults stop, and every client request must be answered.
 //!
-//! In a third of the runs faults are many, and most of them last for less than four seconds. In another third they are few and last
-//! for up to a minute: servers that are heard and hear nobody, or the other way round, and leaders that die in a rush of long
-//! updates and stay dead. There it shows whether the others go on without them. In the last third servers duel: they stand for
-//! election one after another, a few milliseconds apart.
+//! In a third of the runs faults are frequent, and most last less than four seconds. In another third they are rare and last up
+//! to a minute: servers that can send but not receive, or the reverse, and leaders that die in a rush of large updates and stay
+//! down. These runs test whether the others continue without them. In the last third servers duel: they stand for election one
+//! after another, a few milliseconds apart.
 //!
-//! In some of the runs clocks also run beyond the bound on their rates, stand still and jump. Until that can be known
-//! (see `sim/world/clocks.rs`) reads may be stale, and nothing else may go wrong.
+//! In some runs clocks also exceed the drift bound, stop and jump. Until that is detectable (see `sim/world/clocks.rs`) reads may
+//! be stale, but nothing else may go wrong.
 //!
-//! In some of the runs the members change, too: spare servers join, and others go.
+//! In some runs the membership changes too: spare servers join, and others leave.
 //!
-//! [`Plan::with_shards`] adds a key-value store of several groups beside all that, with clients of its own (`sim/payments.rs`).
+//! [`Plan::with_shards`] adds a key-value store of several groups, with its own clients (`sim/payments.rs`).
 //!
-//! All the while [`Findings`] are gathered, and the run ends with an error, and the last events, as soon as
+//! [`Findings`] are gathered throughout. The run fails, reporting its last events, as soon as
 //!
-//! - what the servers' disks hold contradicts what a quorum of them has chosen, or a server takes for chosen what is not (where
-//!   members stay the same),
+//! - the servers' disks contradict a value chosen by a quorum, or a server wrongly considers a value chosen (in runs with fixed
+//!   membership),
 //! - two servers apply different updates in a slot, or an update is applied twice,
 //! - an answer contradicts an earlier one: an acknowledged update is missing, or a read is stale,
 //! - two servers hold the lease at the same time,
-//! - a clock that kept the bound is taken for one that did not,
-//! - a server did not do what its handlers said, or not in that order ([`trace`](crate::trace)),
+//! - a clock within the bound is reported as exceeding it,
+//! - a server did not execute its handlers' effects, or not in order ([`trace`](crate::trace)),
 //! - nobody is answered for two seconds although a majority can talk (`sim/world/silence.rs` says what that means),
-//! - or the cluster does not come to rest after the faults.
+//! - or the cluster does not settle after the faults.
 
 mod card;
 mod client;
@@ -62,17 +61,17 @@ pub use fault::{Class, Fault, FaultCounts};
 use inject::{DUELS, LASTING, STRIKES, with_bad_clocks};
 use world::World;
 
-/// How many clients a store of several groups has. The first one does what the servers' stewards do, and the last one what operators do.
+/// The number of clients of a sharded store. The first acts as the servers' stewards, and the last as an operator.
 const PAYERS: u8 = 6;
 
-/// What a run is like.
+/// The parameters of a run.
 #[derive(Clone, Debug)]
 pub struct Plan {
-    /// The seed of all chance in the run.
+    /// The seed of all randomness in the run.
     pub seed: u64,
     /// How many servers there are.
     pub servers: u8,
-    /// How many more there are, who are to join while it runs.
+    /// The number of extra servers, which join during the run.
     pub spares: u8,
     /// How many more groups the servers have, which share a key-value store.
     pub shards: u16,
@@ -82,48 +81,48 @@ pub struct Plan {
     pub clients: u8,
     /// The leader's lease; zero switches leases off.
     pub lease_ms: u32,
-    /// How long a server waits for a sign of a leader; where it is short, only the grants keep a rival out.
+    /// The election timeout. If it is short, only the grants keep a rival out.
     pub election_ms: u32,
     /// How many sessions are kept; fewer than clients means evictions.
     pub sessions: usize,
-    /// The most bytes of a datagram; few mean that messages travel in pieces.
+    /// Maximum datagram size; a small one fragments messages.
     pub datagram_bytes: usize,
-    /// After how many slots a snapshot is taken.
+    /// The snapshot interval, in slots.
     pub snapshot_slots: u64,
-    /// How many datagrams in a hundred are lost while there are faults.
+    /// The percentage of datagrams lost during the fault phase.
     pub loss_percent: u64,
-    /// How many arrive twice.
+    /// The percentage of datagrams duplicated.
     pub duplicate_percent: u64,
-    /// How late a datagram may be that others overtake.
+    /// Maximum delay of a reordered datagram.
     pub late_within: Span,
-    /// How late the copy of a datagram may be.
+    /// Maximum delay of a replayed datagram.
     pub replay_within: Span,
-    /// How long a client thinks before its next operation, at most.
+    /// A client's maximum think time between operations.
     pub clients_think: Span,
-    /// How many operations in a hundred are reads.
+    /// The percentage of operations that are reads.
     pub reads_percent: u64,
-    /// How many of a hundred reads are answered by any server, whoever leads.
+    /// The percentage of reads that any server may answer, leader or not.
     pub follower_reads_percent: u64,
-    /// How long updates are in a rush.
+    /// The size of updates in a rush.
     pub rush_bytes: usize,
-    /// What strikes from time to time; other faults come with what is done.
+    /// The faults injected periodically; others are triggered by individual operations.
     pub strikes: Vec<Fault>,
-    /// How often a fault strikes, on average.
+    /// The mean interval between injected faults.
     pub fault_every: Span,
-    /// How long a link that fails stays so, and a leader that died in a rush stays down, at most.
+    /// Maximum downtime of a failed link, or of a leader that died in a rush.
     pub faults_last: Span,
-    /// When the faults are over.
+    /// The length of the fault phase.
     pub faults_for: Span,
     /// Whether datagrams are authenticated and encrypted.
     pub keys: bool,
-    /// Whether what rests on leases is excused while a clock is beyond the bound and nobody can know.
+    /// Whether lease violations are excused while a clock exceeds the bound undetectably.
     pub excuses_clocks: bool,
-    /// The rules that the servers' handlers keep.
+    /// The rules that the servers' handlers follow.
     pub rules: Rules,
 }
 
 impl Plan {
-    /// The run that a seed stands for.
+    /// Derives a plan from a seed.
     #[must_use]
     pub fn of_seed(seed: u64) -> Self {
         let mut rng = Rng::seeded(seed);
@@ -173,7 +172,7 @@ impl Plan {
                 phase2_quorum: (servers == 4).then_some(2),
                 // A lease keeps others from leading for most of a duel.
                 lease_ms: if one_of(&[0, 1]) == 0 { 0 } else { LEASE_MS_DEFAULT },
-                // What is late, or comes again, is to arrive while views still change.
+                // Late and replayed datagrams should arrive while views are still changing.
                 late_within: span_ms(one_of(&[20, 200])),
                 replay_within: millis(400),
                 clients_think: span_ms(one_of(&[20, 400])),
@@ -184,28 +183,28 @@ impl Plan {
                 ..plan
             };
         }
-        // Few faults, which last: what the others make of them is to be seen.
+        // Rare, long faults, to see how the other servers cope.
         Self {
-            // So many that a promise after a rush has more to report than fits a message.
+            // Enough that a promise after a rush does not fit in one message.
             clients: 24,
             rush_bytes: if one_of(&[0, 1]) == 0 { 4_000 } else { (64 * plan.datagram_bytes).min(60_000) },
             servers: small(one_of(&[3, 5])),
             loss_percent: one_of(&[0, 1, 2, 5]),
             duplicate_percent: one_of(&[0, 5]),
-            // What a leader sent in a rush and is seconds late would be a sign of it for as long after its death.
+            // Datagrams from a rush that were seconds late would make a dead leader seem alive for that long.
             late_within: millis(200),
             reads_percent: one_of(&[40, 40, 100]),
             strikes: LASTING.into(),
             fault_every: span_ms(one_of(&[5_000, 15_000])),
             faults_last: span_ms(one_of(&[10_000, 60_000])),
-            // A server that is not heard costs a handshake every tenth of a second.
+            // An unreachable server costs a handshake every tenth of a second.
             keys: one_of(&[0, 0, 0, 1]) == 1,
             ..plan
         }
         .with_spares()
     }
 
-    /// In half of the runs with three servers and more others join while it runs, and take their places.
+    /// Adds spares, which join and replace members, to half of the runs with three or more servers.
     fn with_spares(self) -> Self {
         if self.servers < 3 || Rng::seeded(self.seed.rotate_left(16)).percent(50) {
             return self;
@@ -214,15 +213,15 @@ impl Plan {
         Self { spares: 3, strikes, ..self }
     }
 
-    /// The same with a key-value store that two or three more groups share.
+    /// Adds a key-value store that is sharded over two or three more groups.
     #[must_use]
     pub fn with_shards(self) -> Self {
         let shards = 2 + u16::from(self.seed % 2 == 1);
-        // Whoever pays has several sessions.
+        // Each payer has several sessions.
         Self { shards, spares: 0, sessions: self.sessions.max(100), follower_reads_percent: 50, ..self }
     }
 
-    /// Runs it.
+    /// Runs the simulation.
     ///
     /// # Errors
     /// Says what went wrong, and when.
@@ -231,7 +230,7 @@ impl Plan {
     }
 }
 
-/// What happened in a run: the faults that really struck, and the work that was done in spite of them.
+/// A run's statistics: the faults that took effect, and the work done in spite of them.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
 pub struct Findings {
     /// Updates that were acknowledged.
@@ -240,17 +239,17 @@ pub struct Findings {
     pub sessions_lost: u64,
     /// Reads that were answered.
     pub reads: u64,
-    /// Updates and reads of the programs around the servers that were answered.
+    /// Answered updates and reads of the embedding programs.
     pub by_programs: u64,
     /// Payments between accounts in a store of several groups.
     pub payments: u64,
-    /// Times that somebody saw all accounts at one moment.
+    /// Atomic reads of all accounts.
     pub audits: u64,
     /// Moves of partitions from one group to another.
     pub moves: u64,
-    /// Groups that were founded on the way, at some of the servers.
+    /// Groups founded during the run, on some of the servers.
     pub founded: u64,
-    /// Changes of their members.
+    /// Membership changes of those groups.
     pub resettled: u64,
     /// Groups that were removed.
     pub removed: u64,
@@ -258,13 +257,13 @@ pub struct Findings {
     pub records_lost: u64,
     /// The faults that struck.
     pub faults: FaultCounts,
-    /// Times that another server led than before.
+    /// Changes of leader.
     pub leader_changes: u64,
     /// Times that some server was seen to hold the lease.
     pub leases_seen: u64,
     /// Times that a clock was found out of step, or gone back.
     pub clock_alarms: u64,
-    /// Stale reads, and leases held twice, while somebody's clock was beyond the bound and that could not be known yet.
+    /// Stale reads and overlapping leases while a clock exceeded the bound and that was not yet detectable.
     pub excused: u64,
     /// Snapshots that servers took.
     pub snapshots: u64,
@@ -278,24 +277,24 @@ pub struct Findings {
     pub snapshots_damaged: u64,
     /// Records that were damaged.
     pub records_rotten: u64,
-    /// Records that disks forgot because snapshots stand for them.
+    /// Records trimmed because snapshots cover them.
     pub records_trimmed: u64,
-    /// Disks that were begun anew, with what the others told.
+    /// Disks that were rebuilt from the other servers.
     pub disks_recovered: u64,
-    /// Datagrams that servers with keys dropped: altered, come again, or of a generation that is over.
+    /// Datagrams that servers with keys dropped: altered, replayed, or from an old generation.
     pub unauthentic: u64,
-    /// For how long nobody was answered, at most, while a majority could talk, in simulated milliseconds.
+    /// The longest time without any response while a majority could talk, in simulated milliseconds.
     pub silent_ms: i64,
-    /// For how long one client waited, at most, while a majority could talk, in simulated milliseconds.
+    /// The longest wait of one client while a majority could talk, in simulated milliseconds.
     pub waited_ms: i64,
     /// How long the run lasted, in simulated milliseconds.
     pub simulated_ms: i64,
-    /// Stands for everything that happened: equal in two runs of one seed.
+    /// A hash of everything that happened: equal in two runs of one seed.
     pub trace: u64,
 }
 
 impl Findings {
-    /// Adds another run's.
+    /// Adds another run's findings.
     pub fn add(&mut self, other: &Self) {
         self.acknowledged += other.acknowledged;
         self.sessions_lost += other.sessions_lost;

@@ -1,4 +1,4 @@
-//! What the cluster replicates.
+//! The replicated state machine.
 
 use spec::{LocalTime, ServerId, Slot};
 use thiserror::Error;
@@ -10,8 +10,8 @@ use thiserror::Error;
 /// restart the server starts from an empty machine, restores its latest snapshot if it has one, and applies its
 /// log from there on again.
 ///
-/// A whole program, replicated: seats that can be taken once, with snapshots. An update that makes no sense has a result too,
-/// the same everywhere.
+/// A complete example, with snapshots: seats that can each be taken once. A malformed update also has a result, which is the same
+/// at every server.
 ///
 /// ```
 /// use std::collections::BTreeMap; // in an order that is the same everywhere
@@ -73,53 +73,53 @@ pub trait StateMachine {
     /// `slot` rises from call to call, with gaps where the log holds no update.
     fn apply(&mut self, slot: Slot, update: &[u8]) -> Vec<u8>;
 
-    /// Answers a query from the state as it is now. The leader is asked an empty one for each read that another server answers.
+    /// Answers a query from the current state. The leader receives an empty query for each read that another server answers.
     fn query(&self, query: &[u8]) -> Vec<u8>;
 
-    /// Whether an update with this result changed nothing, and whoever asked for it will ask again, maybe elsewhere. Clients that
-    /// follow the log are not told of it.
+    /// Whether this result means that the update changed nothing and its client will retry, possibly elsewhere. Clients that
+    /// follow the log do not see such an update.
     fn was_refused(&self, result: &[u8]) -> bool {
         let _ = result;
         false
     }
 
-    /// For a machine that needs to know how time passes: called a few times a second at the server that leads, with that server's
-    /// clock, which is no other's. What it returns is proposed as an update, and the next call comes when that has a result; at once if
-    /// it was long (32 KiB), for it may be a part.
+    /// For machines that depend on time: called a few times a second at the leader, with its local clock, which is not comparable
+    /// between servers. Any returned bytes are proposed as an update, and the next call waits for its result. After a large
+    /// update (32 KiB) that call follows immediately, because more parts may remain.
     ///
-    /// It may remember the time for its next call, but change nothing else: the state is what `apply` made of the log.
+    /// It may remember the time for its next call, but must change nothing else: only `apply` determines the state.
     fn pass_time(&mut self, server: ServerId, now: LocalTime) -> Option<Vec<u8>> {
         let _ = (server, now);
         None
     }
 
-    /// For a machine that is one of several, each of a group: which groups are to be there beside those of the configuration, with the next
-    /// numbers. Each is an encoded [`Foundation`](crate::members::Foundation), which says at which servers. Only one of the machines may know
-    /// of any, and that of a group which every server has.
+    /// With one machine per group: the groups that should exist in addition to the configured ones, numbered after them. Each is
+    /// an encoded [`Foundation`](crate::members::Foundation), which names its servers. Only one machine may return any, and its
+    /// group must be on every server.
     fn founded(&self) -> &[Vec<u8>] {
         &[]
     }
 
-    /// For the same machine: the groups that servers are to stop for good, counted from this machine's own. Each comes with the last slot
-    /// of its log that changed anything, which its clients are told.
+    /// For the machine that implements `founded`: the groups to stop permanently, numbered relative to its own. Each comes with
+    /// the last slot of its log that changed anything, which is reported to its clients.
     fn removed(&self) -> &[(u16, Slot)] {
         &[]
     }
 
-    /// The whole state as bytes, for [`Self::restore`]. Equal states should give equal bytes, so that a server
-    /// which fetches a snapshot can go on with another server's copy of it.
+    /// Serialises the whole state for [`Self::restore`]. Equal states should give equal bytes, so that a snapshot transfer can
+    /// resume from another server's copy.
     ///
-    /// A machine that gives none, which is the default, works as well; but its servers' logs are never trimmed, and
-    /// each start applies the whole log. All servers must run the same program, so either all give one or none does.
+    /// Returning `None`, the default, also works, but logs are then never trimmed and each start applies the whole log. All
+    /// servers must run the same program, so either all take snapshots or none does.
     fn snapshot(&self) -> Option<Vec<u8>> {
         None
     }
 
-    /// Becomes the machine that [`Self::snapshot`] was asked of, at this server or another.
+    /// Replaces the state with the output of [`Self::snapshot`], taken at this server or another.
     ///
     /// # Errors
-    /// If the bytes are no snapshot of this program. The server stops then, and changes nothing. The bytes passed
-    /// a checksum before, so another program, or another version of this one, wrote them.
+    /// If the bytes are not a snapshot of this program. The server then stops without changing anything. The bytes have already
+    /// passed a checksum, so another program, or another version of this one, wrote them.
     fn restore(&mut self, snapshot: &[u8]) -> Result<(), NotASnapshot> {
         Err(NotASnapshot(format!(
             "this program takes no snapshots, and was given one of {} bytes",
@@ -162,7 +162,7 @@ impl<S: StateMachine + ?Sized> StateMachine for Box<S> {
     }
 }
 
-/// Bytes that are no snapshot of a state machine, and why.
+/// The reason why some bytes are not a valid snapshot of a state machine.
 #[derive(Clone, PartialEq, Eq, Debug, Error)]
 #[error("{0}")]
 pub struct NotASnapshot(pub String);

@@ -1,4 +1,4 @@
-//! What a server says about itself, and what that says about the cluster.
+//! Server status, and the cluster health derived from it.
 
 mod verdict;
 
@@ -18,31 +18,31 @@ pub struct Status {
     pub server: u8,
     /// Which of its disks it runs on: 0 for its first.
     pub incarnation: Incarnation,
-    /// How often it has been started on it.
+    /// Number of starts on that disk.
     pub boots: u64,
-    /// What it is doing as a leader.
+    /// Its current role.
     pub role: Standing,
-    /// How far its recovery is, if it lost its disk and may not vote.
+    /// Recovery progress, if it lost its disk and may not vote.
     pub recovery: Option<RecoveryProgress>,
     /// The view that it has promised.
     pub view: View,
-    /// The last slot that it knows to be chosen, with all below it.
+    /// The slot up to which it knows all slots to be chosen.
     pub committed: Slot,
     /// The last slot applied to its state machine.
     pub applied: Slot,
-    /// What is left of its lease, in milliseconds; none if it holds none.
+    /// Remaining lease time in milliseconds, if it holds a lease.
     pub lease_remaining_ms: Option<f64>,
-    /// Servers whose clocks run at another rate than its own, by more than the bound.
+    /// Servers whose clock rate differs from its own by more than the bound.
     pub clocks_apart: Vec<ServerId>,
-    /// What it has counted since it started, in all groups.
+    /// Counters since start-up, over all groups.
     pub counters: Counters,
-    /// Whether it stands aside until its disk has room.
+    /// Whether it has stopped participating because its disk is full.
     pub disk_full: bool,
-    /// How many groups it has; the rest but the counters is about one of them.
+    /// Number of groups on this server. The other fields, except the counters, describe one of them.
     pub groups: u16,
-    /// Since which slot there have been the members that it knows.
+    /// The slot at which its latest known membership took effect.
     pub epoch: Slot,
-    /// Who they are.
+    /// The membership of that epoch.
     pub membership: Membership,
 }
 
@@ -63,7 +63,7 @@ impl Status {
         !self.disk_full && !idle.contains(&self.role)
     }
 
-    /// It as an object.
+    /// The status as a JSON object.
     #[must_use]
     pub fn to_json(&self) -> Value {
         json!({
@@ -111,11 +111,11 @@ impl Status {
     }
 }
 
-/// What a server is doing as a leader.
+/// A server's role.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Standing {
-    /// It leads nothing.
+    /// It is neither leader nor candidate.
     Follower,
     /// It stands for election.
     Preparing,
@@ -123,15 +123,15 @@ pub enum Standing {
     Leading,
     /// It lost its disk, and may not vote yet.
     Recovering,
-    /// Its disk is damaged, and it may not vote before it has learnt again what was chosen.
+    /// Its disk is damaged, and it may not vote until it has relearnt the chosen values.
     Repairing,
     /// It was elected, but has no lease, and hears too few servers to lead.
     Isolated,
-    /// It was told to stop: its silence is no fault.
+    /// It was shut down on request, so its silence is not a fault.
     Stopped,
     /// It is new, and may not vote yet.
     Joining,
-    /// It is no member any more.
+    /// It is no longer a member.
     Removed,
 }
 
@@ -166,17 +166,17 @@ impl std::fmt::Display for Standing {
     }
 }
 
-/// How far the recovery of a server is that lost its disk.
+/// Recovery progress of a server that lost its disk.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct RecoveryProgress {
-    /// What it is waiting for.
+    /// The current stage.
     pub stage: Stage,
     /// The servers that have not answered in this stage.
     pub waits_for: Vec<ServerId>,
 }
 
 impl RecoveryProgress {
-    /// How far a replica's recovery is; none if it may vote.
+    /// A replica's recovery progress; none if it may vote.
     pub(crate) fn of(replica: &Replica) -> Option<Self> {
         let Recovering { noted, told, until, .. } = replica.recovering()?;
         let missing = |answered: &ServerSet| -> Vec<ServerId> {
@@ -193,15 +193,15 @@ impl RecoveryProgress {
     }
 }
 
-/// What a recovery is waiting for.
+/// A stage of recovery.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Stage {
-    /// Every other server is to note that the former disk is lost.
+    /// Waiting for every other server to record that the former disk is lost.
     Noting,
-    /// Every other server is to tell what the former disk must have held.
+    /// Waiting for every other server to report what the former disk must have held.
     Telling,
-    /// The longest lease that it may have granted must be over.
+    /// Waiting for the longest lease that it may have granted to expire.
     Waiting,
 }
 
@@ -218,23 +218,22 @@ impl std::fmt::Display for RecoveryProgress {
     }
 }
 
-/// What a node counts. All of it starts at zero with the node.
+/// A node's counters, all zero at start-up.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Counters {
     /// Datagrams received.
     pub datagrams_in: u64,
     /// Datagrams sent.
     pub datagrams_out: u64,
-    /// Datagrams that the operating system did not take.
+    /// Datagrams that the operating system refused to send.
     pub datagrams_unsent: u64,
-    /// Datagrams dropped on receipt: not authentic, damaged, foreign, or not from its server's address, or of an
-    /// incarnation that is over.
+    /// Datagrams dropped on receipt: not authentic, damaged, foreign, from the wrong address, or from an old incarnation.
     pub datagrams_dropped: u64,
     /// Datagrams that the operating system dropped because the socket's buffer was full.
     pub datagrams_overflowed: u64,
-    /// Frames dropped: no message, or of no group of this node.
+    /// Frames dropped: undecodable, or for a group that this node does not have.
     pub frames_dropped: u64,
-    /// Messages dropped because they are longer than any receiver takes.
+    /// Messages dropped because they are longer than any receiver accepts.
     pub messages_too_long: u64,
     /// Records written.
     pub records: u64,
@@ -252,7 +251,7 @@ pub struct Counters {
     pub snapshots_failed: u64,
     /// Messages sent, to servers and clients; several share a datagram.
     pub messages_out: u64,
-    /// Bytes of the datagrams sent, without what keys add to each.
+    /// Bytes of the datagrams sent, excluding cryptographic overhead.
     pub bytes_out: u64,
 }
 

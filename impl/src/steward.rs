@@ -1,5 +1,5 @@
-//! Ends what concerns several groups and nobody goes on with: a client that died in the middle of a transaction must not keep others
-//! waiting, least of all those who may only read.
+//! Finishes abandoned cross-group operations: a client that died in the middle of a transaction must not block other clients,
+//! especially read-only ones.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -12,13 +12,13 @@ use crate::handle::Handle;
 use crate::kv::router::Router;
 use crate::status::Standing;
 
-/// How often it looks. What it finds twice is taken for abandoned: a transaction takes three round trips, and links may be long.
+/// Polling interval. An operation seen twice counts as abandoned: a transaction takes three round trips, and links may be slow.
 const LOOK_EVERY: Duration = Duration::from_secs(2);
 
 /// Looks after the groups that this server leads, on a thread of its own, until the server stops.
 ///
 /// # Errors
-/// If no thread can be had.
+/// If the thread cannot be spawned.
 pub(crate) fn start(store: Router<Handle>) -> io::Result<()> {
     let runtime = runtime::Builder::new_current_thread().enable_time().build()?;
     thread::Builder::new().name("steward".into()).spawn(move || runtime.block_on(look_after(store))).map(drop)
@@ -33,12 +33,12 @@ async fn look_after(store: Router<Handle>) {
         }
         let _ = tokio::time::timeout(LOOK_EVERY, store.learn()).await;
         for group in store.groups() {
-            let status = store.reach().group(group).status(); // None of a group that other servers have.
+            let status = store.reach().group(group).status(); // None if the group is not on this server.
             if status.is_none_or(|status| status.role != Standing::Leading) {
                 known.remove(&group);
                 continue;
             }
-            // What has no answer is looked at again.
+            // After a timeout, the next round retries.
             let _ =
                 tokio::time::timeout(LOOK_EVERY, store.tend(group, known.entry(group).or_default())).await;
         }

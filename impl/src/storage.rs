@@ -1,4 +1,4 @@
-//! Where records and snapshots are kept.
+//! Storage for records and snapshots.
 
 use std::error::Error;
 use std::path::PathBuf;
@@ -18,51 +18,50 @@ use crate::storage::snapshot::Content;
 
 /// An append-only store of records, in order, shared by all groups of a node, and each group's snapshots.
 pub trait Storage {
-    /// Notes, durably before it returns, with which settings all data here is made. Done before the first sync of a record that
-    /// rests on them.
+    /// Stores the settings under which all data here is written; durable on return. Called before the first sync of a record that
+    /// depends on them.
     ///
     /// # Errors
     /// As [`Storage::begin_sync`].
     fn note_settings(&mut self, settings: Settings) -> Result<(), StorageError>;
 
-    /// Adds a record after those added before. It may be lost until a sync that began after this is over.
+    /// Appends a record. It is not durable until a sync that starts after this call has completed.
     fn append(&mut self, group: u16, record: &Record<Payload>);
 
-    /// Begins to make every record added so far durable. One sync is under way at a time; [`Storage::end_sync`] says when it is
-    /// over. If it `overlaps`, the disk should work while its owner goes on, else be done when this returns; it need do neither.
+    /// Starts a sync of all records appended so far. Only one sync is in flight at a time; [`Storage::end_sync`] reports its
+    /// completion. `overlaps` is a hint: if set, the sync should run in the background, otherwise complete before this returns.
     ///
-    /// Afterwards the disk may forget what no restart needs, sooner or later: a
-    /// [`Record::Snapshot`] comes with all that the group must keep of the records before it (see
-    /// [`checkpoint`](crate::storage::checkpoint::checkpoint)), so what comes before the second newest may go, and so may older
-    /// snapshots.
+    /// Afterwards the disk may eventually discard data that no restart needs. A [`Record::Snapshot`] comes with everything that
+    /// the group must keep from earlier records (see [`checkpoint`](crate::storage::checkpoint::checkpoint)), so records and
+    /// snapshots older than the second newest one may be removed.
     ///
     /// # Errors
-    /// [`StorageError::Full`] if there is no room: none has begun, the records wait, and it may be tried again. Any other is a
-    /// failure: which records are durable is unknown then and a second try may lie, so the node acknowledges nothing more and
-    /// stops.
+    /// [`StorageError::Full`] if the disk is full: no sync has started, the records stay buffered, and the call may be retried.
+    /// Any other error is fatal: it is unknown which records are durable, and a retry may falsely succeed, so the node
+    /// acknowledges nothing more and stops.
     fn begin_sync(&mut self, overlaps: bool) -> Result<(), StorageError>;
 
-    /// Whether the sync that was begun last is over, so that what was added before it is durable; waits for it if it `waits`.
+    /// Whether the latest sync has completed, making the records appended before it durable. Blocks if `waits` is set.
     ///
     /// # Errors
-    /// As [`Storage::begin_sync`], but there was room.
+    /// As [`Storage::begin_sync`], but never `Full`.
     fn end_sync(&mut self, waits: bool) -> Result<bool, StorageError>;
 
-    /// How many bytes wait for the next sync, about.
+    /// Approximate number of bytes buffered for the next sync.
     fn buffered_bytes(&self) -> usize;
 
-    /// Begins to make a snapshot durable, beside those that are there. The disk should work while its owner goes on, but need
-    /// not; [`Storage::end_snapshot`] says when it is over.
+    /// Starts writing a snapshot durably, keeping the existing ones. The write should, but need not, run in the background;
+    /// [`Storage::end_snapshot`] reports its completion.
     fn begin_snapshot(&mut self, group: u16, content: Content);
 
-    /// The next snapshot that is over, in the order in which they were begun; none if none is. One whose writing failed is
-    /// lost, and nothing else: the snapshots that were there are, and the log goes on.
+    /// The next completed snapshot write, if any, in the order started. A failed write loses only that snapshot: existing
+    /// snapshots and the log are unaffected.
     ///
     /// # Errors
-    /// If the disk failed when it was about to forget what no restart needs: the node stops.
+    /// If the disk failed while removing obsolete data. The node then stops.
     fn end_snapshot(&mut self) -> Result<Option<WrittenSnapshot>, StorageError>;
 
-    /// The slots of the group's snapshots, whole or not, newest first.
+    /// The slots of the group's snapshots, intact or not, newest first.
     fn snapshots(&self, group: u16) -> Vec<Slot>;
 
     /// Reads a snapshot.
@@ -72,18 +71,18 @@ pub trait Storage {
     fn read_snapshot(&self, group: u16, slot: Slot) -> Result<Content, SnapshotError>;
 }
 
-/// A snapshot whose writing is over.
+/// The outcome of a snapshot write.
 #[derive(Debug)]
 pub struct WrittenSnapshot {
-    /// Whose it is.
+    /// The snapshot's group.
     pub group: u16,
-    /// What was to be written.
+    /// The snapshot's content.
     pub content: Content,
     /// Whether it is durable, and if not, why.
     pub result: Result<(), String>,
 }
 
-/// The disk no longer does its duty.
+/// A disk failure.
 #[derive(Debug, Error)]
 pub enum StorageError {
     /// It could not be written.
@@ -103,6 +102,6 @@ pub enum StorageError {
 pub struct SnapshotError {
     /// Its file.
     pub path: PathBuf,
-    /// Why.
+    /// Why it cannot be used.
     pub reason: String,
 }

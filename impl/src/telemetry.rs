@@ -1,5 +1,5 @@
-//! What a server shows of itself while it runs: events with numbers, counters, latencies, and what it hears of
-//! its peers. The server notes it on its own thread, with a few comparisons a step; others look at a [`LatestReport`].
+//! A running server's telemetry: numbered events, counters, latencies, and peer status. The server collects it on its own thread,
+//! at a few comparisons per step; other threads read a [`LatestReport`].
 
 mod drops;
 mod events;

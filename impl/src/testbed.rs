@@ -1,5 +1,4 @@
-//! What a demonstration, a measurement or a test needs on this machine: servers, each a process of its own, with free
-//! addresses and new keys.
+//! Local clusters for demos, benchmarks and tests: one process per server, with free addresses and new keys.
 
 mod addresses;
 mod keys;

@@ -11,8 +11,8 @@ const TIMERS: [Timer; 5] = [Timer::Election, Timer::Renew, Timer::Retry, Timer::
 pub struct Timers([Option<LocalTime>; TIMERS.len()]);
 
 impl Timers {
-    /// Lets `timer` run out once `after` and a random part of `spread` have passed; replaces what it was
-    /// armed to before, but for [`Timer::CatchUp`], which keeps its time. Returns when it does.
+    /// Arms `timer` to expire after `after` plus a random part of `spread`, and returns the deadline. Replaces any previous
+    /// deadline, except that of [`Timer::CatchUp`].
     pub fn arm(
         &mut self,
         timer: Timer,
@@ -27,19 +27,19 @@ impl Timers {
         due
     }
 
-    /// Those that run, and when each runs out.
+    /// The armed timers and their deadlines.
     pub fn running(&self) -> impl Iterator<Item = (Timer, LocalTime)> + '_ {
         TIMERS.into_iter().filter_map(|timer| Some((timer, self.0[index(timer)]?)))
     }
 
-    /// Takes one timer that has run out at `now`.
+    /// Removes and returns one timer that has expired by `now`.
     pub fn take_due(&mut self, now: LocalTime) -> Option<Timer> {
         let timer = TIMERS.into_iter().find(|&timer| self.0[index(timer)].is_some_and(|at| at <= now))?;
         self.0[index(timer)] = None;
         Some(timer)
     }
 
-    /// When the next one runs out.
+    /// The earliest deadline.
     pub fn next(&self) -> Option<LocalTime> {
         self.0.iter().flatten().min().copied()
     }

@@ -1,11 +1,10 @@
-//! What a server writes down so that others can check it: each input of its handlers, and each effect that it carried out.
+//! Traces: a server records each input to its handlers and each effect it carried out, for later verification.
 //!
-//! The model checks the handlers. It takes for granted that whoever calls them keeps his side of the contract in `spec/src/lib.rs`.
-//! A trace shows whether a server did: [`Verifier`] gives the same handlers the same inputs, and compares what they list with what
-//! the server has done.
+//! The model checks the handlers, assuming that their caller keeps the contract in `spec/src/lib.rs`. A trace shows whether a
+//! server did: [`Verifier`] replays the inputs through the same handlers and compares their effects with the server's actions.
 //!
-//! A trace is a row of files, and each can be read without those before it: it begins with the state of every group.
-//! `files` has the bytes, `Entry` what they mean. Of effects there is only a digest, for who replays the inputs has the rest.
+//! A trace is a sequence of files. Each starts with the state of every group, so it can be read on its own. `files` defines the
+//! framing, `Entry` the content. Effects are stored only as a digest, because replay reproduces the rest.
 
 mod deeds;
 mod files;
@@ -32,60 +31,59 @@ pub use judge::{LEASE_TOLERANCE, Violation};
 pub(crate) use recorder::Recorder;
 pub use verifier::{Verdict, Verifier};
 
-/// What a trace says about itself, at the head of each file.
+/// Identifies a trace, at the head of each file.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Origin {
-    /// The program's version: others may have other handlers.
+    /// The program's version. Other versions may have different handlers.
     pub version: String,
     /// The cluster.
     pub cluster: u64,
     /// The server.
     pub server: ServerId,
-    /// Which of its generations, as [`Generation::number`](crate::generation::Generation::number) has it.
+    /// The server's generation, as given by [`Generation::number`](crate::generation::Generation::number).
     pub generation: u64,
 }
 
-/// One thing that happened at a server. Records are counted from its start.
+/// One event at a server. Records are counted from the server's start.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 enum Entry<'a> {
-    /// Since the last entry, but for deliveries, the server did so much of what its handlers had listed: it appended records to the log,
-    /// armed timers, and sent messages.
+    /// The effects carried out since the last entry, except deliveries: records appended, timers armed and messages sent.
     Did(Deeds),
-    /// The handlers are given the first message of those that this server has sent to itself.
+    /// An input: the oldest pending message from this server to itself.
     Own { time: Time },
-    /// They are given the next input of a [`series`], at the time of the one before, with its command if it has one.
+    /// The next input of a [`series`], with its command if it has one. Its time is that of the previous input.
     Next(Option<Cow<'a, Command<Payload>>>),
-    /// The local time, and the time of the day in nanoseconds, read one after the other.
+    /// The local time and the wall-clock time in nanoseconds, read back to back.
     Clock { now: LocalTime, wall: i64 },
     /// A group is started.
     Start(Box<Start<'a>>),
-    /// A new file begins, after so many records, of which so many are durable. The states of the groups and what waits follow.
+    /// Starts a new file with the counts of appended and durable records. Group states and held messages follow.
     Resume { appended: u64, synced: u64 },
-    /// How a group is at the beginning of a file.
+    /// A group's state at the start of a file.
     State(Box<State<'a>>),
-    /// A message that waits at the beginning of a file until so many records are durable.
+    /// A message that, at the start of a file, is held until `records` records are durable.
     Held { group: u16, to: ServerId, message: Cow<'a, Message<Payload>>, records: u64 },
-    /// The handlers are given any other input.
+    /// Any other input.
     Input { group: u16, time: Time, input: Cow<'a, Input<Payload>> },
-    /// So much reached a group's state machine and its clients.
+    /// Deliveries to a group's state machine and clients.
     Delivered { group: u16, deeds: Deeds },
-    /// A record was appended that the server may also write by itself: which disk it has, or a snapshot. Then what must be kept of the
-    /// records before the snapshot follows.
+    /// An appended record of a kind that the server may also write on its own: its disk's incarnation, or a snapshot. The earlier
+    /// records that must be kept then follow the snapshot.
     Appended { group: u16, record: Cow<'a, Record<Payload>> },
-    /// So many records are durable.
+    /// The number of durable records.
     Synced { records: u64 },
-    /// The server put a timer off by itself, which may always be.
+    /// The server postponed a timer on its own, which is always allowed.
     PutOff { group: u16, timer: Timer, until: LocalTime },
     /// The server has left a group for good.
     Left { group: u16 },
 }
 
-/// The time with which an input was given.
+/// The timestamp passed with an input.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 struct Time {
-    /// How long it is after the latest time in the entries before.
+    /// Offset from the latest time in the preceding entries.
     since: Span,
-    /// How long before the input arrived it was read. It should have been read afterwards: then this is 0.
+    /// How long before the input's arrival the clock was read. 0 if it was read afterwards, as it should be.
     early: Span,
 }
 
@@ -94,7 +92,7 @@ struct Start<'a> {
     group: u16,
     now: LocalTime,
     config: Cow<'a, Config>,
-    /// What the disk held.
+    /// The state read from disk.
     durable: Cow<'a, Durable<Payload>>,
 }
 
@@ -102,7 +100,7 @@ struct Start<'a> {
 struct State<'a> {
     group: u16,
     replica: Cow<'a, Replica>,
-    /// When its timers run out.
+    /// Timer deadlines.
     timers: Vec<(Timer, LocalTime)>,
     /// The last slot of the latest snapshot whose record is in the log.
     logged: Slot,

@@ -1,4 +1,4 @@
-//! What clients and servers say to each other: the bodies of frames.
+//! The messages that clients and servers exchange: the bodies of frames.
 
 use std::net::SocketAddr;
 
@@ -12,85 +12,83 @@ pub use crate::settings::Settings;
 use crate::status::Status;
 use crate::telemetry::Heartbeat;
 
-/// The first group of a server, and the only one unless its configuration asks for more. What is said about the server itself, and
-/// no group, says this one.
+/// A server's first group, and its only one unless more are configured. Also used for messages about the server as a whole.
 pub const GROUP: u16 = 0;
 
-/// What servers say to each other. `M` is a [`spec::Message`], or a reference to one that is to be sent.
+/// A message between servers. `M` is a [`spec::Message`], or a reference to one when sending.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum PeerMessage<M> {
     /// A message of the protocol, for the handlers.
     Protocol(M),
-    /// The sender leads no more, and would have the receiver lead: it need not wait for its election timer.
+    /// The sender has stepped down in favour of the receiver, which need not wait for its election timer.
     TimeoutNow,
     /// The sender lags, and asks for a part of a snapshot.
     SnapshotAsk(SnapshotAsk),
     /// A part of a snapshot.
     SnapshotPiece(SnapshotPiece),
-    /// How the sender is: for those who look, not for the protocol.
+    /// The sender's status, for monitoring. The protocol does not use it.
     Heartbeat(Box<Heartbeat>),
-    /// What the sender's state is, for comparison.
+    /// A hash of the sender's state, for comparison.
     StateHash(StateHash),
-    /// The settings with which the sender runs, which must be the receiver's, too.
+    /// The sender's settings, which must match the receiver's.
     Settings {
         /// The settings.
         settings: Settings,
-        /// Whether the receiver is to tell its own.
+        /// Whether the receiver should reply with its own.
         asks: bool,
     },
     /// How much the sender's log holds.
     LogExtent(LogExtent),
-    /// The sender does not hear the receiver.
+    /// The sender rejects the receiver's messages.
     Fenced(Fenced),
-    /// The program around the sender asks the state machine, and the receiver is taken for the leader. Sent again until it is
-    /// answered.
+    /// A query from the program that embeds the sender, to the presumed leader. Retried until answered.
     Read {
-        /// The sender's number for it; the answer repeats it.
+        /// The sender's request number, echoed in the response.
         number: u64,
-        /// What is asked.
+        /// The query.
         query: Payload,
     },
     /// The answer to [`Self::Read`].
     ReadAnswer {
-        /// The number of the question.
+        /// The request number.
         number: u64,
-        /// What the state machine says; none if the sender does not lead.
+        /// The query's result; `None` if the sender is not the leader.
         value: Option<Payload>,
     },
-    /// The program around the sender asks something of a group that the sender does not have.
+    /// A request from the program that embeds the sender, for a group that the sender does not host.
     Request(Request),
     /// The answer to [`Self::Request`].
     Response(Response),
 }
 
-/// How many records a server's log has had, those included that were removed since. Repeated while it runs.
+/// The number of records ever written to a server's log, including those since removed. Sent periodically.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct LogExtent {
-    /// A random number of this start: a copy of a directory can be started as often as the directory itself was.
+    /// A random id for this start: a copy of a directory can reach the same start count as the original.
     pub start: u64,
-    /// When it was started.
+    /// The record count at this start.
     pub began: u64,
-    /// That are durable now.
+    /// The number of records that are durable now.
     pub durable: u64,
 }
 
-/// Why a server is not heard.
+/// The reason a server is fenced off.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Fenced {
-    /// It has been started since.
+    /// A newer generation of the server has started.
     NewerGeneration(Generation),
-    /// It said before that its log held more.
+    /// The server previously reported a longer log.
     RolledBack {
-        /// On this disk.
+        /// The disk's incarnation.
         incarnation: Incarnation,
-        /// So many records.
+        /// The record count previously reported.
         held: u64,
     },
     /// Another start had this generation before.
     DuplicateStart {
         /// The generation.
         generation: Generation,
-        /// The start that was heard first.
+        /// The id of the start that was seen first.
         start: u64,
     },
 }
@@ -104,23 +102,23 @@ pub struct StateHash {
     pub hash: u64,
 }
 
-/// Which snapshot it is. Servers with the same state have the same.
+/// Identifies a snapshot. Servers with the same state have the same edition.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Edition {
-    /// The last slot whose effect is in it.
+    /// The last slot that the snapshot covers.
     pub slot: Slot,
-    /// How long it is.
+    /// The snapshot's length.
     pub bytes: u64,
-    /// The CRC32C of all of it.
+    /// The CRC32C of the whole snapshot.
     pub checksum: u32,
 }
 
-/// Asks for the bytes of a snapshot from an offset on, as many as make a window.
+/// Requests one window of a snapshot's bytes, starting at an offset.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct SnapshotAsk {
-    /// The least slot that will do.
+    /// The lowest acceptable slot.
     pub least: Slot,
-    /// The snapshot that is being fetched; none before the first piece. Another one is sent from its beginning.
+    /// The snapshot being fetched; `None` before the first piece. A different snapshot is sent from its beginning.
     pub edition: Option<Edition>,
     /// How many of its bytes the sender has.
     pub offset: u64,
@@ -131,7 +129,7 @@ pub struct SnapshotAsk {
 pub struct SnapshotPiece {
     /// The snapshot.
     pub edition: Edition,
-    /// Where in it they belong.
+    /// The offset of these bytes in the snapshot.
     pub offset: u64,
     /// The bytes.
     pub bytes: Payload,
@@ -140,41 +138,41 @@ pub struct SnapshotPiece {
 /// A client's request. Sent again with the same number until it is answered.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Request {
-    /// The client's number for it; the answer repeats it.
+    /// The client's request number, echoed in the response.
     pub number: u64,
-    /// What is asked.
+    /// The requested operation.
     pub ask: Ask,
 }
 
-/// What a client can ask.
+/// An operation that a client can request.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Ask {
     /// Open a session.
     Open {
-        /// Chosen at random; the same again when the request is repeated.
+        /// Chosen at random, and reused on retries.
         nonce: u64,
     },
     /// Propose an update.
     Update(Update<Payload>),
     /// Query the state machine.
     Read(Payload),
-    /// How is this server?
+    /// Get this server's status.
     Status,
-    /// What does this server know to be chosen for the slot?
+    /// Get the command chosen for the slot, if this server knows it.
     Learnt(Slot),
-    /// Query the state machine of this very server, however old its state is.
+    /// Query this server's own state machine, however stale.
     ReadStale(Payload),
-    /// What has this server learnt from this slot on?
+    /// Get the commands that this server has learnt from this slot on.
     Since(Slot),
-    /// Give up leading in favour of this server; of the most up-to-date one if none is named.
+    /// Transfer leadership to the given server, or by default to the most up-to-date one.
     Transfer(Option<ServerId>),
-    /// With which settings does this server run?
+    /// Get this server's settings.
     Settings,
-    /// Who are the members? The leader's answer counts.
+    /// Get the members. The leader's response is authoritative.
     Members,
     /// Change the members.
     Change(Change),
-    /// Query the state machine of this very server, once it has all that was acknowledged before.
+    /// Query this server's own state machine, once it has applied every previously acknowledged update.
     ReadHere(Payload),
 }
 
@@ -187,16 +185,16 @@ pub struct Response {
     pub answer: Answer,
 }
 
-/// What a server can answer.
+/// The body of a response.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Answer {
     /// The session is open.
     Opened(SessionId),
     /// The update is applied, now or by an earlier copy of the request.
     Applied {
-        /// Where in the log.
+        /// The update's slot.
         slot: Slot,
-        /// What the state machine said.
+        /// The state machine's result.
         result: Payload,
     },
     /// The session is not open (any more).
@@ -210,40 +208,40 @@ pub enum Answer {
         /// That leader's address.
         leader: Option<SocketAddr>,
     },
-    /// Too much is waiting here.
+    /// The server has too many pending requests.
     Busy,
-    /// The state machine's answer to a read, also to one that may be stale.
+    /// The result of a read, including a stale read.
     Value {
-        /// What the state machine said.
+        /// The state machine's result.
         value: Payload,
         /// The last slot that its state reflects.
         as_of: Slot,
     },
-    /// How this server is.
+    /// This server's status.
     Status(Box<Status>),
     /// The chosen command, if this server knows it.
     Learnt(Option<Command<Payload>>),
-    /// What was learnt, slot by slot without a gap; empty if there is nothing new.
+    /// Consecutive learnt slots; empty if there is nothing new.
     Since(Vec<Event>),
-    /// What was learnt there is no longer in the log. It has what begins at this slot.
+    /// The requested slot is no longer in the log, which now starts at this slot.
     Compacted(Slot),
     /// This server leads.
     Leading(ServerId),
-    /// This server has given up leading in favour of that one.
+    /// This server has stepped down in favour of the given one.
     Transferred(ServerId),
-    /// No such server, or none that is up to date, was heard of lately: this one leads on.
+    /// The named server, or an up-to-date one, has not been heard from recently. This server remains leader.
     NoSuccessor,
     /// The client's key does not allow it.
     Forbidden,
-    /// Told along with the answer to an update: the server that leads, to which it had to be passed on.
+    /// The leader's address, sent with the response to an update that had to be forwarded.
     Leader(SocketAddr),
     /// The settings of this server.
     Settings(Settings),
     /// The members.
     Members(Box<Members>),
-    /// The members that were asked for are in force, since this slot.
+    /// The requested membership has been in force since this slot.
     Changed(Slot),
-    /// Nothing was changed: another change was quicker, in this slot.
+    /// Nothing was changed: another change came first, in this slot.
     Superseded(Slot),
     /// Nothing was changed.
     Refused(Refusal),
@@ -251,13 +249,13 @@ pub enum Answer {
     Removed(Slot),
 }
 
-/// What a slot holds, and what became of it.
+/// A slot's command and its outcome.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Event {
     /// The slot.
     pub slot: Slot,
-    /// What was chosen for it.
+    /// The chosen command.
     pub command: Command<Payload>,
-    /// Whether it changed the state machine: a repeated update, and one of a session that is not open, does not.
+    /// Whether the command changed the state machine. False for a duplicate update, or one whose session is not open.
     pub applied: bool,
 }

@@ -1,4 +1,4 @@
-//! The load generator: that it hides no stall, and what the command prints.
+//! Tests that the load generator hides no stall, and checks the command's output.
 
 use std::net::{SocketAddr, UdpSocket};
 use std::process::Command;
@@ -19,7 +19,7 @@ use serde_json::Value;
 const STALL_AFTER: Duration = Duration::from_millis(300);
 const STALL: Duration = Duration::from_millis(300);
 
-/// A server that applies nothing and answers at once, but for one stall.
+/// A server that applies nothing and responds immediately, except for one stall.
 fn answer(mut socket: Socket, begun: &AtomicBool, over: &AtomicBool) {
     let (mut stall_at, mut received) = (None, Received::default());
     while !over.load(Ordering::Relaxed) {
@@ -50,7 +50,8 @@ fn destination(server: SocketAddr) -> Destination {
     NodeConfig::new(0, "unused".into(), vec![server]).destination(None).unwrap()
 }
 
-/// How many of the operations took at least half a stall, in the histogram and in the trace, of one client that is to begin 200 a second, or as many as it can.
+/// Counts the operations that took at least half a stall, in both histogram and trace. One client starts `rate` operations a
+/// second, or as many as it can.
 fn slow_operations(rate: Option<f64>) -> u64 {
     let origin = Origin { cluster: DEFAULT_CLUSTER, sender: Sender::Server(0), incarnation: 1 };
     let socket = Socket::bind(([127, 0, 0, 1], 0).into(), origin, DEFAULT_DATAGRAM_BYTES, None).unwrap();
@@ -75,13 +76,13 @@ fn slow_operations(rate: Option<f64>) -> u64 {
 
 #[test]
 fn an_open_loop_counts_a_stall_for_every_operation_that_it_kept_waiting() {
-    // 60 were to begin in the stall, and half of them wait for at least half of it.
+    // 60 operations are scheduled during the stall, and half of them wait for at least half of it.
     let open = slow_operations(Some(200.0));
     assert!(open >= 25, "{open} operations were slow");
     assert!(slow_operations(None) < open, "a closed loop begins none while it waits");
 }
 
-/// What the command prints of servers of its own.
+/// The command's report when it starts its own servers.
 fn measured(options: &str) -> Value {
     report_of(&format!(
         "bench --servers 3 --clients 5 --seconds 0.4 --warm-up 0.1 --read-share 0.5 {options}"

@@ -1,5 +1,4 @@
-//! Servers that stand for election while another leads: the leaders in rotation of the thesis (6.2), and what a lease does
-//! about them.
+//! Servers that stand for election while another leads: the thesis's leaders in rotation (6.2), with and without a lease.
 
 use std::path::Path;
 

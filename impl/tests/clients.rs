@@ -29,7 +29,7 @@ fn command(servers: &[SocketAddr], arguments: &[&str], input: &str) -> Output {
     child.wait_with_output().unwrap()
 }
 
-/// Addresses from which everything is passed on to these servers, and back, but for the answers that get lost.
+/// Starts a relay for each server and returns their addresses. Relays drop the responses that match `is_lost`.
 fn relays(servers: &[SocketAddr], is_lost: fn(&Answer) -> bool) -> Vec<SocketAddr> {
     let relay = |&server: &SocketAddr| {
         let socket = UdpSocket::bind("127.0.0.1:0").unwrap();
@@ -68,7 +68,7 @@ fn found(bytes: &[u8]) -> Reply {
     Reply::decode(bytes).unwrap()
 }
 
-/// As a list becomes that names whoever was replaced.
+/// This happens when a list still names replaced servers.
 #[test]
 fn a_client_most_of_whose_servers_are_gone_finds_the_others_at_once() {
     let cluster = Cluster::start();
@@ -76,7 +76,7 @@ fn a_client_most_of_whose_servers_are_gone_finds_the_others_at_once() {
     let mut destination = cluster.destination();
     destination.servers.extend((1..=60).map(|port| SocketAddr::from(([127, 0, 0, 1], port)).into()));
     for _ in 0..3 {
-        // One after the other, they would take half a minute.
+        // Trying the servers one by one would take half a minute.
         let client = Client::connect(&destination).unwrap().with_timeout(Duration::from_secs(10));
         client.read(get("k")).wait().unwrap();
     }
@@ -131,14 +131,14 @@ fn a_stale_read_is_answered_without_a_quorum_and_a_read_is_not() {
             assert_eq!(found(&stale.value), Reply::Found("v".into()));
             break;
         }
-        // It has voted for the update; whether it learns it before the others stop is chance.
+        // The server voted for the update, but may not have learnt it before the others stopped.
         if begun.elapsed() > Duration::from_secs(2) {
             assert_eq!(found(&stale.value), Reply::NotFound);
             break;
         }
     }
     let client = client.with_timeout(Duration::from_millis(1_500));
-    // If it led, it rightly answers until its lease has run out.
+    // If the server was leader, it may serve reads until its lease expires.
     let refused = wait_for("the lease runs out", || client.read(get("k")).wait().err());
     assert!(matches!(refused, ClientError::NoAnswer(_)), "{refused}");
     assert!(matches!(client.propose(put("k", "w")).wait(), Err(ClientError::OutcomeUnknown(_))));
@@ -150,7 +150,7 @@ fn a_stale_read_is_answered_without_a_quorum_and_a_read_is_not() {
 fn a_client_whose_update_was_passed_on_asks_the_leader_next() {
     let cluster = Cluster::start();
     let client = cluster.client();
-    // A few tries, for the lead may change meanwhile.
+    // Retry, because the leader may change meanwhile.
     let goes_to_the_leader = (0..10).any(|_| {
         let leader = usize::from(cluster.leader());
         let follower = cluster.addresses()[(leader + 1) % 3];
@@ -228,11 +228,11 @@ fn a_transfer_whose_answer_is_lost_is_found_out_about_or_its_outcome_is_unknown(
         (output.status.code().unwrap(), String::from_utf8(output.stderr).unwrap())
     };
     let next = |leader: u8| ((leader + 1) % 3).to_string();
-    // Whether the other server won is seen by how it is.
+    // The target's status shows whether it won.
     let to = next(cluster.leader());
     let (code, said) = transfer(|answer| !matches!(answer, Answer::Settings(_) | Answer::Status(_)), &to);
     assert!(code == 0 && said.contains(&format!("server {to} leads")), "{code}: {said}");
-    // And if nothing comes back, it cannot be.
+    // Without responses, the outcome is unknown.
     let to = next(cluster.leader());
     let (code, said) = transfer(|answer| !matches!(answer, Answer::Settings(_)), &to);
     assert!(
@@ -276,8 +276,8 @@ fn pairs_of_any_bytes_are_imported_listed_exported_and_watched() {
 fn an_export_is_the_store_at_one_moment_while_others_write() {
     let cluster = Cluster::start();
     let client = cluster.client();
-    // Each round moves one token to the next key, in two steps, so that it is never in more than two places and
-    // never nowhere; the ballast makes the export take many pages.
+    // Each round moves a token to the next key in two steps, so it is always in one or two places. The padding makes the export
+    // span many pages.
     let key = |index: u32| format!("{:03}", index % 40);
     for index in 0..40 {
         client.propose(put(&key(index), &"-".repeat(20_000))).wait().unwrap();

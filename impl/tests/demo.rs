@@ -41,7 +41,7 @@ fn a_second_terminal_uses_the_cluster_and_no_server_outlives_the_demo() {
         .inspect(|line| eprintln!("{line}"));
     let config = said.find_map(|line| Some(line.strip_prefix("  export LEASEHOLD_CONFIG=")?.to_owned()));
     let config = config.expect("the demo says how to use it");
-    // The demo's own directory ends with it, and the client is needed for longer.
+    // Copy the client's files: they are still needed after the demo has removed its directory.
     let copy = tempfile::tempdir().unwrap();
     for file in ["client.toml", "client.key", "cluster.secret"] {
         fs::copy(Path::new(&config).with_file_name(file), copy.path().join(file)).unwrap();

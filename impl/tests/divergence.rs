@@ -1,4 +1,4 @@
-//! A state machine that is not deterministic is found out.
+//! A non-deterministic state machine is detected.
 
 use crate::support::{configs, wait_until};
 use leasehold::node::Node;
@@ -6,7 +6,7 @@ use leasehold::server::Stopped;
 use leasehold::spec::Slot;
 use leasehold::state_machine::StateMachine;
 
-/// Counts, but for one server, which miscounts once.
+/// A counter that miscounts once on one server.
 struct Counter {
     count: u64,
     wrong_at: Option<u64>,

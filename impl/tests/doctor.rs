@@ -59,7 +59,7 @@ fn flip(path: &Path, offset: u64) {
     file.write_all_at(&[byte[0] ^ 1], offset).unwrap();
 }
 
-/// Cuts the last segment within what was written last.
+/// Truncates the last segment in the middle of the last write.
 fn tear(dir: &Path) {
     let last = segments(dir).pop().unwrap();
     let written = fs::read(&last).unwrap().iter().rposition(|&byte| byte != 0).unwrap() as u64;
@@ -80,7 +80,7 @@ fn everything_in(dir: &Path) -> Vec<(PathBuf, Vec<u8>, fs::Permissions, std::tim
     files
 }
 
-/// Runs the doctor, and sees that it changed nothing.
+/// Runs the doctor and asserts that it changed nothing.
 fn doctor(dir: &Path, more: &[&str]) -> Output {
     let before = everything_in(dir);
     let program = env!("CARGO_BIN_EXE_leasehold");
@@ -271,7 +271,7 @@ fn beside_a_running_server_it_says_who_runs_and_does_not_stand_in_its_way() {
         assert_eq!((code, &found["open"]["pid"]), (0, &json!(std::process::id())));
         assert_eq!(found["records"], slot + 4);
     }
-    tear(dir.path()); // as if the last write were not all there yet
+    tear(dir.path()); // as if the last write were still in progress
     let (code, found) = object(dir.path(), &[]);
     assert_eq!((code, &found["advice"][0]["title"]), (0, &json!("a write under way")));
     drop(log);

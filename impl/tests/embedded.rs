@@ -1,4 +1,4 @@
-//! What a program does with the nodes around which it is built, from many threads or tasks.
+//! A program uses its embedded nodes from many threads or tasks.
 
 use crate::support::configs;
 use leasehold::node::{Node, NodeError};
@@ -35,7 +35,7 @@ fn every_node_takes_many_updates_at_once_and_reads_all_that_were_acknowledged() 
         for node in &nodes {
             assert_eq!(node.read("").wait().unwrap(), expected.to_string().into_bytes());
         }
-        // The second time without the leader.
+        // The second round runs without the leader.
         let is_leader = |node: &Node| node.status().unwrap().lease_remaining_ms.is_some();
         let leader = nodes.iter().position(is_leader).unwrap_or(0);
         let handle = nodes[leader].handle();

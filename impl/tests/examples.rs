@@ -1,9 +1,9 @@
-//! The examples run, and end well.
+//! The examples run successfully.
 
 use std::path::Path;
 use std::process::Command;
 
-/// Runs an example as `cargo test` has built it: `cargo run` would build it, and all that it depends on, once more with other features.
+/// Runs an example as built by `cargo test`. `cargo run` would rebuild it and its dependencies with other features.
 fn run(example: &str) -> String {
     let program = Path::new(env!("CARGO_BIN_EXE_leasehold")).with_file_name("examples").join(example);
     let output = Command::new(&program).output().unwrap_or_else(|error| {

@@ -5,7 +5,7 @@ use std::path::Path;
 
 const TABLE: &str = include_str!("../FAULTS.md");
 
-/// The rows: number, tests, what is seen.
+/// The rows: number, tests, observed behaviour.
 fn rows() -> Vec<(usize, Vec<&'static str>, &'static str)> {
     let row = |line: &'static str| {
         let cells: Vec<_> = line.split('|').map(str::trim).collect();
@@ -16,7 +16,7 @@ fn rows() -> Vec<(usize, Vec<&'static str>, &'static str)> {
     TABLE.lines().filter_map(row).collect()
 }
 
-/// A script of CI, which fails if it does not see what it should.
+/// Whether `test` is a CI script, which fails unless it sees the expected behaviour.
 fn is_script(test: &str) -> bool {
     test.starts_with("ci/") && test.ends_with(".sh")
 }

@@ -1,5 +1,4 @@
-//! What keeps a real server from doing harm: the lock on its directory, its address, the check of its lease, and limits on
-//! what it takes.
+//! A real server's safeguards: the directory lock, its address, the lease check and resource limits.
 
 use std::fs;
 use std::io::{Read, Write};
@@ -39,7 +38,7 @@ fn a_server_that_is_alive_twice_is_told_of_by_the_others_and_only_the_one_at_its
     (0..20).for_each(|index| put(&client, index));
     cluster.await_equal();
     cluster.kill(0);
-    // The same server on a copy of its directory, at another address: as a backup that somebody starts by mistake.
+    // Run the same server from a copy of its directory at another address, like a backup started by mistake.
     let copy = cluster.directory().join("copy");
     fs::create_dir(&copy).unwrap();
     for file in fs::read_dir(cluster.directory().join("0")).unwrap() {
@@ -64,7 +63,7 @@ fn a_server_that_is_alive_twice_is_told_of_by_the_others_and_only_the_one_at_its
         index += 1;
         cluster.said(1).contains(&format!("somebody at {listen}"))
     });
-    // It has not been heard, so it leads nothing and knows of nothing new; the cluster goes on.
+    // The twin is ignored, so it neither leads nor learns anything new. The cluster carries on.
     let at_the_twin = Destination { servers: vec![listen.into()], ..cluster.destination() };
     let heard = poll_status(&at_the_twin, Duration::from_secs(5)).unwrap();
     let status = heard[0].1.clone().expect("it runs");
@@ -74,7 +73,7 @@ fn a_server_that_is_alive_twice_is_told_of_by_the_others_and_only_the_one_at_its
     (0..index + 20).for_each(|index| assert_there(&client, index));
 }
 
-/// Servers that reach each other through sockets of the test only, which can withhold what goes to one of them.
+/// Servers connected only through the test's relay sockets, which can drop all traffic to one of them.
 struct Withheld {
     servers: Cluster,
     real: Vec<SocketAddr>,
@@ -96,7 +95,7 @@ impl Withheld {
         let sockets: Arc<Vec<UdpSocket>> = Arc::new(known);
         for receiver in 0..3 {
             let (sockets, real, to) = (Arc::clone(&sockets), real.clone(), Arc::clone(&to));
-            // They end with the test's process: nothing comes any more.
+            // These threads block until the test process exits.
             thread::spawn(move || {
                 let mut buffer = [0; 65_536];
                 while let Ok((length, from)) = sockets[receiver].recv_from(&mut buffer) {
@@ -125,7 +124,7 @@ impl Withheld {
         })
     }
 
-    /// Asks the server that leads, and no other.
+    /// Writes through `server` only, which should be the leader.
     fn write(&self, server: usize, value: &str) {
         connect(&self.destination(&[server])).store().put("now", value).wait().unwrap();
     }
@@ -143,7 +142,7 @@ fn a_leader_that_stood_still_and_hears_only_a_read_knows_by_its_clock_that_its_l
         let next = cluster.holder(leader);
         cluster.write(next, &format!("new {round}"));
 
-        // It goes on with this read in its socket, and nothing else comes from anybody.
+        // The old leader resumes with this read in its socket and receives nothing else.
         let timeout = Duration::from_millis(1_500);
         let reader = Client::connect(&cluster.destination(&[leader])).unwrap().with_timeout(timeout);
         let read = reader.store().get("now");
@@ -158,7 +157,7 @@ fn a_leader_that_stood_still_and_hears_only_a_read_knows_by_its_clock_that_its_l
 
 #[test]
 fn a_server_without_file_descriptors_sheds_connections_to_its_page_and_replicates_on() {
-    /// What the log may need for its next segment and snapshot.
+    /// Descriptors that the log may need for its next segment and snapshot.
     const SPARE: u64 = 6;
     let mut cluster = Cluster::start();
     let client = cluster.client();
@@ -167,7 +166,7 @@ fn a_server_without_file_descriptors_sheds_connections_to_its_page_and_replicate
     let text = fs::read_to_string(cluster.config_path(0)).unwrap();
     fs::write(cluster.config_path(0), format!("page = \"{page}\"\n{text}")).unwrap();
     cluster.launch(0);
-    put(&client, 0); // With its first vote a new server also writes down its settings, which takes a descriptor of its own.
+    put(&client, 0); // With its first vote a new server also saves its settings, which needs another descriptor.
     cluster.await_equal();
     let process = Pid::from_child(cluster.process(0).unwrap());
     let open = || fs::read_dir(format!("/proc/{}/fd", process.as_raw_nonzero())).unwrap().count() as u64;
@@ -175,7 +174,7 @@ fn a_server_without_file_descriptors_sheds_connections_to_its_page_and_replicate
     let limit = Rlimit { current: Some(most), maximum: Some(most) };
     prlimit(Some(process), Resource::Nofile, limit).unwrap();
 
-    // More than there are descriptors for; each asks for nothing yet.
+    // Open more idle connections than there are descriptors.
     let waiting: Vec<_> = (0..100).filter_map(|_| TcpStream::connect(page).ok()).collect();
     (0..50).for_each(|index| put(&client, index));
     cluster.await_equal();

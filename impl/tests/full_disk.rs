@@ -1,4 +1,4 @@
-//! A real server whose disk is full: it stands aside, says so, and goes on when there is room.
+//! A real server whose disk is full stands aside, reports it, and resumes when there is room.
 
 use std::process::Command;
 
@@ -7,17 +7,17 @@ use leasehold::client::{Client, Destination};
 use leasehold::status::Standing;
 use rustix::process::{Pid, Resource, Rlimit, prlimit};
 
-/// The log writes 4 MiB of zeros ahead: the first of them find room, the next do not.
+/// The log zero-fills 4 MiB ahead: the first fill fits, the second does not.
 const ROOM_BYTES: u64 = 5 << 20;
 
-/// Starts a server that a file which must not grow does not kill.
+/// Starts a server that ignores SIGXFSZ, so that the file size limit does not kill it.
 fn launch(cluster: &mut Cluster, server: u8) {
     let mut shell = Command::new("sh");
     shell.args(["-c", "trap '' XFSZ; exec \"$0\" \"$@\"", PROGRAM]);
     cluster.launch_by(server, shell).unwrap();
 }
 
-/// Lets no file of a server grow beyond so many bytes.
+/// Sets a server's file size limit.
 fn limit(cluster: &mut Cluster, server: u8, bytes: Option<u64>) {
     let pid = i32::try_from(cluster.process(server).unwrap().id()).unwrap();
     let limit = Rlimit { current: bytes, maximum: None };
@@ -38,7 +38,7 @@ fn a_server_whose_disk_is_full_gives_up_leading_stays_observable_and_goes_on_whe
     let full = std::iter::repeat_with(|| (0..3).find(leads)).flatten().next().unwrap();
     limit(&mut cluster, full, Some(ROOM_BYTES));
 
-    // More than there is room for. Each is acknowledged: by the others, once this one has no room.
+    // Write more than fits. Once this server is full, the others acknowledge the updates.
     for index in 0..30_u32 {
         client.store().put(format!("large{}", index % 3), vec![b'v'; 200_000]).wait().unwrap();
     }
@@ -48,7 +48,7 @@ fn a_server_whose_disk_is_full_gives_up_leading_stays_observable_and_goes_on_whe
     let aside = cluster.await_status(full, |status| status.disk_full);
     assert_eq!(aside.committed, status.committed, "it promises and learns nothing");
 
-    // Whoever asks only this one is not told that anything was done.
+    // A client that knows only this server gets no acknowledgement.
     let only_it =
         Destination { servers: vec![cluster.addresses()[usize::from(full)].into()], ..cluster.destination() };
     let unlucky = Client::connect(&only_it).unwrap().with_timeout(std::time::Duration::from_millis(500));

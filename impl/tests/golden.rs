@@ -1,7 +1,6 @@
-//! The bytes of every message and every record, as they are on the wire and on disk, are those of the tables in
-//! `golden/`. A line that changes is a new format: programs of two releases would misread each other, so raise
-//! the version in `datagram.rs` or `storage/wal/format.rs` with it. `UPDATE_GOLDEN=1 cargo test -p leasehold --test
-//! all golden::` writes the tables anew.
+//! The wire and disk encoding of every message and record must match the tables in `golden/`. A changed line is a new format that
+//! other releases would misread, so also raise the version in `datagram.rs` or `storage/wal/format.rs`.
+//! `UPDATE_GOLDEN=1 cargo test -p leasehold --test all golden::` regenerates the tables.
 
 use std::fmt::Write as _;
 use std::net::SocketAddr;
@@ -54,7 +53,7 @@ fn records() -> Vec<Record<Payload>> {
     ]
 }
 
-/// What a log holds once the members have changed.
+/// Records written after a membership change.
 fn records_of_a_later_epoch() -> [Record<Payload>; 3] {
     [
         Record::Attempt(View { epoch: Slot(400), ..VIEW }),
@@ -179,7 +178,7 @@ fn records_of_any_epoch_are_read_as_they_were_written() {
     }
 }
 
-/// A log with one record a sync: the header, the note that it was opened, then each record's frame.
+/// A log with one record per sync: the header, the boot marker, then each record's frame.
 fn log_lines() -> Vec<Line> {
     let dir = tempfile::tempdir().unwrap();
     let identity = Identity { cluster: CLUSTER, server: 2 };
@@ -224,7 +223,7 @@ fn settings() -> Settings {
     Settings { servers: 5, phase1_quorum: 4, phase2_quorum: 2, groups: 3, sessions: 16_384 }
 }
 
-/// One of each kind that servers say to each other; `name_of_between` does not compile when a kind is missing there.
+/// One of each peer message; `name_of_between` does not compile when a kind is missing there.
 fn between() -> Vec<PeerMessage<Message<Payload>>> {
     let edition = Edition { slot: Slot(9), bytes: 300, checksum: 0xC0FFEE };
     let echo = Some(Echo { boots: 2, number: 39, held: Span(250_000) });
@@ -268,7 +267,7 @@ fn name_of_between(between: &PeerMessage<Message<Payload>>) -> &'static str {
     }
 }
 
-/// What clients ask; `name_of_ask` does not compile when a kind is missing there.
+/// One of each request; `name_of_ask` does not compile when a kind is missing there.
 fn asks() -> Vec<Ask> {
     let update = Update { session: SessionId(Slot(4)), sequence: 5, value: "set x".into() };
     vec![
@@ -304,7 +303,7 @@ fn name_of_ask(ask: &Ask) -> &'static str {
     }
 }
 
-/// What they are answered; `name_of_answer` does not compile when a kind is missing there.
+/// One of each response; `name_of_answer` does not compile when a kind is missing there.
 fn answers() -> Vec<Answer> {
     vec![
         Answer::Opened(SessionId(Slot(4))),
@@ -359,7 +358,7 @@ fn name_of_answer(answer: &Answer) -> &'static str {
     }
 }
 
-/// Each message between servers in a datagram of its own, and one that travels in two.
+/// Each peer message in its own datagram, plus one that is split across two.
 fn datagram_lines() -> Vec<Line> {
     let origin = Origin { cluster: CLUSTER, sender: Sender::Server(2), incarnation: 5 };
     let mut packer = Packer::new(origin, DATAGRAM_BYTES_MIN);
@@ -377,7 +376,7 @@ fn datagram_lines() -> Vec<Line> {
     lines
 }
 
-/// The datagram of a piece with 0 for the number of its message, which is another one in each process.
+/// Zeroes the message number in a piece's datagram, because it differs between processes.
 fn unnumbered(datagram: &[u8]) -> Vec<u8> {
     let mut datagram = datagram.to_vec();
     datagram[37..45].fill(0);
@@ -386,7 +385,7 @@ fn unnumbered(datagram: &[u8]) -> Vec<u8> {
     datagram
 }
 
-/// What clients ask, and the answers: the bodies of their frames.
+/// The frame bodies of client requests and responses.
 fn client_lines() -> Vec<Line> {
     let bytes = |encoded: postcard::Result<Vec<u8>>| encoded.expect("plain data");
     let asks = asks()
@@ -398,7 +397,7 @@ fn client_lines() -> Vec<Line> {
     asks.chain(answers).collect()
 }
 
-/// Every change of the key-value store, as logs have them; `name_of_change` does not compile when a kind is missing there.
+/// One of each key-value change, as logged; `name_of_change` does not compile when a kind is missing there.
 fn changes() -> Vec<Change> {
     let (key, expected, value) = (|| b"k".to_vec(), || b"v".to_vec(), || b"w".to_vec());
     vec![
@@ -474,7 +473,7 @@ fn name_of_change(change: &Change) -> &'static str {
     }
 }
 
-/// What the store says; `name_of_reply` does not compile when a kind is missing there.
+/// One of each store reply; `name_of_reply` does not compile when a kind is missing there.
 fn replies() -> Vec<Reply> {
     vec![
         Reply::Created,
@@ -547,7 +546,7 @@ fn name_of_reply(reply: &Reply) -> &'static str {
     }
 }
 
-/// What the key-value store is told, asked, and says.
+/// The key-value store's changes, queries and replies.
 fn store_lines() -> Vec<Line> {
     let questions = [
         ("get", Question::Get { key: b"k".to_vec() }),
@@ -661,7 +660,7 @@ fn changes_and_replies_of_old_are_understood() {
     }
 }
 
-/// The seeds of the fuzz targets that follow from the tables: target, name, and the input as the target reads it.
+/// Fuzz seeds derived from the tables: target, name, and input in the target's format.
 fn seeds() -> Vec<(&'static str, String, Vec<u8>)> {
     let mut seeds = Vec::new();
     let with_length = |bytes: &[u8]| [&u16::try_from(bytes.len()).unwrap().to_le_bytes(), bytes].concat();
@@ -680,7 +679,7 @@ fn seeds() -> Vec<(&'static str, String, Vec<u8>)> {
     seeds.push(("datagram", "pieces".into(), pieces));
     let clients = client_lines().into_iter().chain(store_lines());
     seeds.extend(clients.map(|(name, bytes)| ("client", name.into(), bytes)));
-    // Each record in a log of its own, with checksums as they are and for the target to make.
+    // One log per record. The first byte tells the target whether to keep the checksums or recompute them.
     let log = log_lines();
     let start = [&log[0].1[..], &log[1].1[..]].concat();
     for (name, frame) in &log[2..] {

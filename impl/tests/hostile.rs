@@ -1,4 +1,4 @@
-//! A cluster with keys under attack. The enemy has no key, but it has recorded every datagram of an honest client's update.
+//! A cluster with keys under attack. The attacker has no key, but has recorded every datagram of an honest client's update.
 
 use std::error::Error;
 use std::net::{Ipv4Addr, SocketAddr, UdpSocket};
@@ -23,29 +23,29 @@ use leasehold_transport::{Credentials, Entropy, Network, Origin, Received, Sende
 use crate::load::RESIDENT_MIB_MAX;
 use crate::support::{Cluster, PROGRAM, TIMEOUT, stdout_of};
 
-/// How often the rate is kept: datagrams leave in as many bursts a second.
+/// Pacing: datagrams are sent in this many bursts a second.
 const BURSTS_PER_SECOND: u64 = 500;
-/// Addresses that it comes from.
+/// The number of source addresses of the attack.
 const SOCKETS: usize = 16;
 const RANDOM_BYTES_MAX: usize = 1_400;
-/// Random bytes that are made beforehand: to make new ones for each datagram would take longer than to send it.
+/// Size of the pool of random bytes. Generating them for each datagram would take longer than sending it.
 const NOISE_BYTES: usize = 1 << 22;
-/// The first bytes of the datagrams of a guarded network, as `transport/src/secure/packet.rs` says.
+/// Datagram prefixes on a secure network, as defined in `transport/src/secure/packet.rs`.
 const INITIATION: [u8; 4] = [1, 1, 0, 0];
 const DATA: [u8; 4] = [4, 1, 0, 0];
 
-/// What the datagrams of an attack are.
+/// The kind of datagram that an attack sends.
 #[derive(Clone, Copy, PartialEq, Debug)]
 enum Kind {
     /// Random bytes of random lengths, half of them with the head of a sealed datagram
     Random,
-    /// What was recorded, as it was, from where it came
+    /// Recorded datagrams, unchanged, from the original address
     Replayed,
-    /// What was recorded, with a byte altered, from where it came
+    /// Recorded datagrams with one byte altered, from the original address
     Forged,
-    /// What was recorded, as it was, from other addresses
+    /// Recorded datagrams, unchanged, from other addresses
     Moved,
-    /// The recorded beginning of a handshake from other addresses, every other one altered
+    /// Recorded handshake initiations from other addresses, half of them altered
     Handshakes,
     /// An update that is not sealed
     Unsealed,
@@ -88,7 +88,7 @@ fn a_flood_costs_honest_clients_less_than_half_their_throughput() {
         let measured = load::run(&cluster.destination(), &load, TIMEOUT, &AtomicBool::new(false), || ());
         measured.unwrap().operations() / seconds
     };
-    throughput(4); // Caches and buffers reach their size.
+    throughput(4); // Warm up caches and buffers.
     let long = env::var("FLOOD_S").map_or(30, |seconds| seconds.parse().unwrap());
     for (kind, seconds) in [(Kind::Handshakes, 10), (Kind::Random, long.max(10))] {
         let calm = throughput(8);
@@ -140,7 +140,7 @@ fn resident_mib(process: u32) -> u64 {
     rest.split_whitespace().next().unwrap().parse::<u64>().unwrap() >> 10
 }
 
-/// A network card that keeps what it sends.
+/// A network that records the datagrams it sends.
 struct Tap {
     socket: UdpSocket,
     sent: Vec<(SocketAddr, Vec<u8>)>,
@@ -173,7 +173,7 @@ fn socket() -> io::Result<UdpSocket> {
     Ok(socket)
 }
 
-/// All of them are IP addresses: loopback ones.
+/// The servers' addresses, which are all loopback IP addresses.
 fn addresses(config: &NodeConfig) -> Vec<SocketAddr> {
     config.addresses().into_iter().flatten().collect()
 }
@@ -182,7 +182,7 @@ fn change() -> Vec<u8> {
     Change::Put { key: "hostile".into(), value: "got in".into() }.encode()
 }
 
-/// Makes one update as a client does, and listens.
+/// Performs one update as a client and records its datagrams.
 fn record(config: &NodeConfig, credentials: Credentials) -> Result<Tap, Box<dyn Error>> {
     let mut tap = Tap { socket: socket()?, sent: Vec::new() };
     let mut rng = Rng::from_system();
@@ -264,7 +264,7 @@ fn attack(
                     (other, to)
                 }
             };
-            // What the kernel does not take was not sent; the flood goes on.
+            // Ignore send errors and keep flooding.
             sent += 1;
             let _ = from.send_to(&datagram, to);
         }
@@ -277,7 +277,7 @@ fn index(rng: &mut Rng, length: usize) -> usize {
     usize::try_from(rng.below(length as u64)).unwrap_or(0)
 }
 
-/// Random bytes, of `noise`. Every other time they begin as a sealed datagram does.
+/// Fills `datagram` from `noise`, half the time after the prefix of a sealed datagram.
 fn random(rng: &mut Rng, noise: &[u8], datagram: &mut Vec<u8>) {
     datagram.clear();
     if rng.percent(50) {

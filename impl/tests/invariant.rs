@@ -1,4 +1,4 @@
-//! A broken invariant ends a node, and what broke it is named.
+//! A broken invariant stops a node, and the cause is reported.
 
 use std::env;
 use std::path::Path;
@@ -11,7 +11,7 @@ use leasehold::state_machine::StateMachine;
 use leasehold::testbed::free_addresses;
 use spec::Slot;
 
-/// Where a child process finds its data; absent in the tests themselves.
+/// The environment variable with a child process's data directory; unset in the parent.
 const DATA: &str = "INVARIANT_TEST_DATA";
 
 /// A state machine that one update breaks.
@@ -34,7 +34,7 @@ fn config(data: &Path) -> NodeConfig {
     config
 }
 
-/// What a child process says on standard error that runs `test` of this file with its own data.
+/// Runs `test` from this file in a child process with its own data, and returns its standard error.
 fn said_by_child(test: &str, data: &Path) -> String {
     let mut child = Command::new(env::current_exe().unwrap());
     let output = child

@@ -1,5 +1,4 @@
-//! Clusters with keys, each server a process of its own: keys and the secret change under load, a client that may only
-//! read, and whoever has the wrong key.
+//! Multi-process clusters with keys: key and secret rotation under load, a read-only client, and peers with the wrong key.
 
 use std::env;
 use std::fs;
@@ -19,14 +18,14 @@ use rustix::process::{Pid, Signal, kill_process};
 
 const SERVERS: usize = 3;
 
-/// What stands in the configurations of all.
+/// The settings common to all configurations.
 #[derive(Clone)]
 struct Known {
-    /// Secrets, by the names of their files, the first one first.
+    /// The secrets' file names, in order.
     secrets: Vec<&'static str>,
     /// Each server's keys, by the names of their files.
     servers: [Vec<&'static str>; SERVERS],
-    /// The client's.
+    /// The client's keys.
     ann: Vec<&'static str>,
 }
 
@@ -72,13 +71,13 @@ impl Cluster {
         fs::write(self.path(&format!("{name}.public")), made.stdout).unwrap();
     }
 
-    /// The public keys of these, as a list of TOML.
+    /// The named public keys, as a TOML list.
     fn public(&self, names: &[&str]) -> String {
         let key = |name: &&str| fs::read_to_string(self.path(&format!("{name}.public"))).unwrap();
         format!("{:?}", names.iter().map(|name| key(name).trim().to_owned()).collect::<Vec<_>>())
     }
 
-    /// Writes a server's configuration: the file of its own key, and what it knows.
+    /// Writes a server's configuration with its own key file and the known keys and secrets.
     fn configure(&self, server: u8, key: &str, known: &Known) {
         let secrets: Vec<_> = known.secrets.iter().map(|name| format!("{name}.secret")).collect();
         let servers: Vec<_> = known.servers.iter().map(|keys| self.public(keys)).collect();
@@ -94,7 +93,7 @@ impl Cluster {
         self.0.configure(server, &text).unwrap();
     }
 
-    /// Starts a server; what it says goes to a file.
+    /// Starts a server that logs to a file.
     fn launch(&mut self, server: u8) {
         self.0.launch_by(server, Command::new(PROGRAM)).unwrap();
     }
@@ -107,7 +106,7 @@ impl Cluster {
         self.launch(server);
     }
 
-    /// All lines of all servers with these words in them.
+    /// The log lines of all servers that contain `words`.
     fn said(&self, words: &str) -> Vec<(u8, String)> {
         let lines = (0..3).flat_map(|server| {
             let said = fs::read_to_string(self.0.log_path(server)).unwrap();
@@ -116,13 +115,13 @@ impl Cluster {
         lines.filter(|(_, line)| line.contains(words)).collect()
     }
 
-    /// What a client with this key needs, by a server's configuration.
+    /// The destination for a client with this key, from a server's configuration.
     fn destination(&self, config: &str, key: &str) -> Destination {
         let config = NodeConfig::load(&self.path(config)).unwrap();
         config.destination(Some(&self.path(&format!("{key}.key")))).unwrap()
     }
 
-    /// Waits until every server is heard and has applied what any of them had applied a moment before.
+    /// Waits until every server responds and has reached the highest applied slot seen in earlier polls.
     fn await_all(&self, key: &str) {
         let mut before = None;
         wait_until("all servers are heard", || {
@@ -144,7 +143,7 @@ fn put(client: &Client, index: u32) {
     put.wait().unwrap_or_else(|error| panic!("update {index}: {error}"));
 }
 
-/// One client's updates: one key after another, from `first` on, until it is told that this is over.
+/// One client's load: writes consecutive keys from `first` on until told to stop.
 struct Load {
     first: u32,
     acknowledged: AtomicU32,
@@ -196,10 +195,10 @@ fn the_secret_a_servers_key_and_a_clients_change_under_load_without_an_update_th
     let turned = Known { secrets: vec!["new", "old"], ..both.clone() };
     let new =
         Known { secrets: vec!["new"], servers: [vec!["0"], vec!["new-1"], vec!["2"]], ann: vec!["new-ann"] };
-    // The clients' own configurations: a server's file of each stage.
+    // Clients are configured from a server's file at each stage.
     let old_client = cluster.destination("0.toml", "ann");
     let stages = [(&both, "1", "ann"), (&turned, "new-1", "ann"), (&new, "new-1", "new-ann")];
-    // One client knows only what was true at first, until the last stage begins; the other only what is true then.
+    // One client keeps the initial configuration until the last stage begins; the other uses the one current at that point.
     let [old, newer] = [0, 1_000_000].map(Load::from);
     thread::scope(|scope| {
         let _end = [Ending(&old), Ending(&newer)];
@@ -211,7 +210,7 @@ fn the_secret_a_servers_key_and_a_clients_change_under_load_without_an_update_th
         old.await_more();
         for (stage, (known, key_of_1, client)) in stages.into_iter().enumerate() {
             if stage == 2 {
-                // All servers know the new keys by now: clients that have them are let in, then the old ones go.
+                // All servers know the new keys by now: start the new client, then stop the old one.
                 let client = connect(&cluster.destination("0.toml", "new-ann"));
                 let newer = &newer;
                 scope.spawn(move || newer.run(&client));
@@ -230,7 +229,7 @@ fn the_secret_a_servers_key_and_a_clients_change_under_load_without_an_update_th
         let found = reader.store().get(index.to_string()).wait().unwrap();
         assert_eq!(found, Some(index.to_string().into()), "{index}");
     }
-    // And what is old lets nobody in any more.
+    // The old credentials are now rejected.
     let late = Client::connect(&old_client).unwrap().with_timeout(Duration::from_secs(1));
     let refused = late.store().get("0").wait();
     assert!(refused.is_err(), "{refused:?}");
@@ -242,7 +241,7 @@ fn a_client_goes_on_where_the_ports_of_servers_are_closed() {
     cluster.await_all("ann");
     let mut destination = cluster.destination("0.toml", "ann");
     cluster.0.kill(2).unwrap();
-    // The closed port comes first, and one that was never open before it.
+    // Put the closed port at the front, preceded by one that was never open.
     let never_open = free_addresses(1).unwrap()[0];
     destination.servers.rotate_right(1);
     destination.servers.insert(0, never_open.into());
@@ -260,7 +259,7 @@ fn the_file_of_a_client_names_no_server_and_no_data_and_its_key_is_the_clients()
     let output = kv(&["ann.toml", "put", "colour", "blue"]);
     assert!(output.status.success(), "{output:?}");
     assert_eq!(kv(&["ann.toml", "--key", "bob.key", "get", "colour"]).stdout, b"blue\n");
-    // The key of a server is none for its clients.
+    // A server's key is not used as a client key.
     let output = kv(&["0.toml", "get", "colour"]);
     let said = String::from_utf8_lossy(&output.stderr);
     assert!(output.status.code() == Some(2) && said.contains("Name its file with --key"), "{said}");
@@ -293,10 +292,10 @@ fn a_client_that_may_only_read_reads_and_is_told_that_it_may_not_write() {
 fn whoever_has_a_wrong_key_or_secret_is_not_let_in_and_named_in_one_line_a_minute() {
     let mut cluster = Cluster::start();
     cluster.await_all("ann");
-    // A client with a key that nobody knows, and one that knows another secret.
+    // One client has an unknown key, the other a wrong secret.
     let text = fs::read_to_string(cluster.path("0.toml")).unwrap();
     fs::write(cluster.path("other.toml"), text.replace("old.secret", "new.secret")).unwrap();
-    // Only who knows the secret is told why.
+    // Only a client with the right secret is told the reason.
     for (config, key, name, why, code, told) in [
         (
             "0.toml",
@@ -343,7 +342,7 @@ fn whoever_has_a_wrong_key_or_secret_is_not_let_in_and_named_in_one_line_a_minut
             );
         }
     }
-    // A server whose key the others do not know: it runs, is heard by nobody, and the others say who it is.
+    // A server with an unknown key runs, but its peers reject it and log its address.
     let strange = Known { servers: [vec!["0"], vec!["1"], vec!["new-1"]], ..cluster.known() };
     cluster.restart(2, "new-1", &strange);
     let address = cluster.0.addresses()[2].to_string();

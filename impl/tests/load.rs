@@ -1,4 +1,4 @@
-//! Three servers under all the updates that they can take.
+//! Three servers under maximum update load.
 
 use std::env;
 use std::sync::atomic::AtomicBool;
@@ -13,7 +13,7 @@ use crate::support::{Cluster, TIMEOUT, report_of};
 /// While a server lags and fetches a snapshot, its source keeps up to ten snapshot intervals of the log for it.
 pub(crate) const RESIDENT_MIB_MAX: u64 = 512;
 
-/// An allocator keeps what it once had, so the limit is twice the memory. A leak with each update would soon be far beyond that.
+/// Allocators retain freed memory, so usage may double. A leak per update would soon far exceed that.
 /// `LOADED_S=600` loads them for ten minutes.
 #[test]
 #[ignore = "needs the whole machine: ci/test.sh --slow"]

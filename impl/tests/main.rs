@@ -1,5 +1,5 @@
-//! Everything that is tested from outside the library. One program, as each would take as long to link: `cargo test -p leasehold --test all
-//! recovery::` runs the tests of one file. The ignored ones need other programs or the whole machine: `ci/test.sh --slow` runs them.
+//! All integration tests, in one binary to save link time. `cargo test -p leasehold --test all recovery::` runs one file's tests.
+//! Ignored tests need other programs or the whole machine; `ci/test.sh --slow` runs them.
 
 mod bench;
 mod campaign;

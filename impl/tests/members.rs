@@ -1,4 +1,4 @@
-//! `leasehold members`: others take the place of servers while the cluster runs.
+//! `leasehold members`: replacing servers in a running cluster.
 
 use std::fs;
 use std::net::SocketAddr;
@@ -21,7 +21,7 @@ use tempfile::TempDir;
 
 const FOUNDERS: usize = 3;
 
-/// Three founders, who know nobody else, and the files of a fourth server and of a client, who know all four.
+/// Three founders that know only each other, plus configurations for a fourth server and a client that list all four.
 struct Cluster {
     directory: TempDir,
     addresses: Vec<SocketAddr>,
@@ -54,12 +54,12 @@ impl Cluster {
         PrivateKey::load(&self.path(name, "key")).unwrap().public().to_string()
     }
 
-    /// Writes the file of a server, or of a client, who knows the servers at these addresses.
+    /// Writes a server's or client's configuration with these server addresses.
     fn write(&self, name: &str, addresses: &[SocketAddr]) {
         self.write_for(name, addresses, "operator");
     }
 
-    /// The same where the client has this role.
+    /// Like `write`, with the given client role.
     fn write_for(&self, name: &str, addresses: &[SocketAddr], role: &str) {
         let addresses: Vec<_> = addresses.iter().map(ToString::to_string).collect();
         let keys: Vec<_> = (0..addresses.len()).map(|server| self.public_key(&server.to_string())).collect();
@@ -96,7 +96,7 @@ impl Cluster {
         connect(&config.destination(None).unwrap())
     }
 
-    /// Runs `leasehold members`. Its exit code, and all that it said.
+    /// Runs `leasehold members` and returns its exit code and all its output.
     fn members(&self, words: &str) -> (Option<i32>, String) {
         let mut command = Command::new(PROGRAM);
         command.args(["members", "--config"]).arg(self.path("client", "toml")).args(words.split(' '));
@@ -161,7 +161,7 @@ fn a_learner_answers_by_itself_and_nobody_waits_for_it_until_it_gets_a_vote() {
         let stale = client.read_stale(&question, from()).wait().unwrap();
         stale.server == cluster.addresses[3] && Reply::decode(&stale.value) == Ok(Reply::Found("v7".into()))
     });
-    // Whatever was acknowledged before is in its answer.
+    // A read at the learner reflects every previously acknowledged update.
     let reads = || cluster.nodes[3].as_ref().unwrap().status().unwrap().counters.reads;
     for index in 8..40 {
         put(&client, index);
@@ -192,7 +192,7 @@ fn members_that_cannot_be_right_are_refused_and_say_what_to_do() {
     };
     let seen = client.members().wait().unwrap();
     change(&seen, &[0, 1]).unwrap();
-    change(&seen, &[0, 1]).unwrap(); // The same once more: it is in force.
+    change(&seen, &[0, 1]).unwrap(); // A retry succeeds: the change is already in force.
     assert!(matches!(change(&seen, &[0]), Err(ClientError::Superseded)));
     cluster.assert_says("add 2", 1, &["server 2 was removed before", "Begin that server anew"]);
 
@@ -234,7 +234,7 @@ fn a_removed_server_says_when_it_may_go_and_clients_get_to_know_who_has_joined()
     let removed = cluster.nodes[2].as_ref().unwrap();
     wait_until("server 2 knows that it was removed", || removed.status().unwrap().role == Standing::Removed);
 
-    // A file of before: the servers say who has joined since.
+    // With an outdated configuration, the client learns of new members from the servers.
     cluster.write("client", &cluster.addresses[..FOUNDERS]);
     let mut status = Command::new(PROGRAM);
     let output = status.args(["status", "--config"]).arg(cluster.path("client", "toml")).output().unwrap();
@@ -261,7 +261,7 @@ fn a_removed_server_says_when_it_may_go_and_clients_get_to_know_who_has_joined()
 fn what_one_disk_holds_is_saved_when_a_majority_is_gone_for_good() {
     let mut cluster = Cluster::start();
     let client = cluster.client();
-    (0..40).for_each(|index| put(&client, index)); // There are snapshots, and updates behind them.
+    (0..40).for_each(|index| put(&client, index)); // Enough for snapshots and some updates after them.
     let applied =
         |cluster: &Cluster, server: usize| cluster.nodes[server].as_ref().unwrap().status().unwrap().applied;
     wait_until("all have the same", || applied(&cluster, 0) == applied(&cluster, 1));

@@ -1,4 +1,4 @@
-//! Servers and clients that know each other by the names of hosts.
+//! Servers and clients that address each other by host name.
 
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex};
@@ -16,7 +16,7 @@ use tempfile::TempDir;
 
 const SERVERS: &str = r#"["server-0.test:7000", "server-1.test:7000", "server-2.test:7000"]"#;
 
-/// A cluster, and what can be looked up about it.
+/// A cluster and its name resolution table.
 struct Cluster {
     directory: TempDir,
     keys: FreshKeys,
@@ -31,7 +31,7 @@ impl Cluster {
         Self { directory, keys, known: Arc::default(), alarms: Arc::default() }
     }
 
-    /// The configuration of a server that listens there.
+    /// The configuration of a server that listens on `listen`.
     fn config(&self, server: u8, listen: SocketAddr) -> NodeConfig {
         let path = self.directory.path().join(format!("{server}.toml"));
         let head =
@@ -46,7 +46,7 @@ impl Cluster {
         NodeConfig { resolver, ..NodeConfig::load(&path).unwrap() }
     }
 
-    /// Starts a server there, and lets it be found.
+    /// Starts a server on `listen` and makes its name resolve.
     fn start(&self, server: u8, listen: SocketAddr) -> Node {
         let config = self.config(server, listen);
         if !config.data.exists() {

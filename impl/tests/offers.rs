@@ -1,4 +1,4 @@
-//! A peer offers a snapshot and then falls silent: the server goes on as it was.
+//! A peer offers a snapshot and then falls silent: the server is unaffected.
 
 use crate::support::{configs, wait_for};
 use leasehold::Node;

@@ -1,4 +1,4 @@
-//! What the command says of itself, and of configurations.
+//! The command's built-in documentation and configuration checks.
 
 use std::fs;
 use std::process::Command;

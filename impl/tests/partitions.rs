@@ -28,7 +28,7 @@ fn kv(config: &NodeConfig, arguments: &[&str]) -> Output {
     command(config, "kv", arguments)
 }
 
-/// What a command prints that must not fail.
+/// The standard output of a command that must succeed.
 fn succeed(config: &NodeConfig, arguments: &[&str]) -> String {
     let ended = command(config, arguments[0], &arguments[1..]);
     assert!(ended.status.success(), "{arguments:?}: {}", String::from_utf8_lossy(&ended.stderr));
@@ -55,7 +55,7 @@ fn keys_are_divided_among_the_groups_and_all_are_there_after_a_restart() {
         let (_, reply) = client.in_group(other).propose(put.encode()).wait().unwrap();
         assert_eq!(Reply::decode(&reply).unwrap(), Reply::Elsewhere { shards: GROUPS }, "a client that errs");
     }
-    // One after the other, so that a quorum is there all the time.
+    // A rolling restart, so that there is always a quorum.
     for (node, config) in nodes.iter_mut().zip(&configs) {
         let stopped = node.take().unwrap();
         stopped.stop().unwrap();
@@ -80,7 +80,7 @@ fn add(key: usize, by: i64) -> Step {
     Step::new(self::key(key), Action::Add(by))
 }
 
-/// All numbers that the store holds, as `kv list` tells them of one moment.
+/// The sum of all values in the store, from a point-in-time `kv list`.
 fn total(config: &NodeConfig) -> i64 {
     let listed = kv(config, &["list"]);
     let text = String::from_utf8_lossy(&listed.stdout).into_owned();
@@ -117,8 +117,8 @@ fn money_moves_between_groups_while_keys_do_and_its_sum_stays() {
         assert!(spreading.wait().unwrap().success());
         assert_eq!(total(&configs[0]), 10 * KEYS as i64);
     }
-    // What is told up to a moment has the same sum: payments are whole.
-    let from = ["1"; GROUPS as usize].join(",") + ",2"; // The group that was added began with its members.
+    // The changes up to each reported moment have the same sum: payments are atomic.
+    let from = ["1"; GROUPS as usize].join(",") + ",2"; // The added group's log starts with its members.
     let watched = kv(&configs[0], &["watch", "--from", &from, "--moments", "10", "--count", "1"]);
     let (mut sum, mut moments) = (0, 0);
     for line in String::from_utf8(watched.stdout).unwrap().lines() {
@@ -134,7 +134,7 @@ fn money_moves_between_groups_while_keys_do_and_its_sum_stays() {
     let missing = Guard { key: b"nobody".to_vec(), condition: Condition::Exists };
     let refused = Change::Transaction { guards: vec![missing], steps: vec![add(0, 1), add(1, 1)] };
     assert_eq!(store.change(refused).wait().unwrap().1, Reply::Unmet(0));
-    // What moved is there after a restart.
+    // Moved keys survive a restart.
     assert!(spread("1,5").status().unwrap().success());
     for (node, config) in nodes.iter_mut().zip(&configs) {
         node.take().unwrap().stop().unwrap();
@@ -154,7 +154,7 @@ fn a_group_is_at_the_servers_that_were_named_and_is_reached_by_way_of_any() {
     let table = run(&["groups", "list"]);
     assert!(table.lines().any(|line| line.contains("1,2,3")), "{table}");
 
-    // By way of a server that does not have it: its own program, and a client who knows no other.
+    // Reach the group through a server that does not host it: from the embedding program, and from a client with no other server.
     let has_it = |node: &Node| node.group(1).status().is_some();
     let first = nodes[0].as_ref().unwrap();
     assert!(!has_it(first) && has_it(nodes[1].as_ref().unwrap()));
@@ -168,7 +168,7 @@ fn a_group_is_at_the_servers_that_were_named_and_is_reached_by_way_of_any() {
     let store = connect(&only_first).store();
     store.put("b", "2").wait().unwrap();
 
-    // It gets to know that it is a member when it is one, and who is none any more keeps nothing of the group; also after a restart.
+    // A new member finds out that it has joined, and a former member keeps nothing of the group, even after a restart.
     run(&["members", "--group", "1", "replace", "3", "0"]);
     assert!(has_it(first));
     wait_until("server 3 has left", || !has_it(nodes[3].as_ref().unwrap()));
@@ -198,7 +198,7 @@ fn a_removed_group_stays_stopped_and_a_client_that_knew_it_finds_its_keys() {
     let store = connect(&configs[0].destination(None).unwrap()).store();
     (0..KEYS).for_each(|index| store.put(key(index), key(index)).wait().unwrap());
 
-    nodes.pop(); // It hears of the removal when it is back.
+    nodes.pop(); // This server learns of the removal after its restart.
     succeed(&configs[0], &["groups", "remove", "1"]);
     nodes.clear();
     nodes.extend(configs.iter().map(start));

@@ -57,7 +57,7 @@ fn what_servers_write_down_verifies_also_where_they_were_killed_and_is_not_belie
 
     let first = fs::read_dir(&traces[1]).unwrap().map(|entry| entry.unwrap().path()).min().unwrap();
     let mut bytes = fs::read(&first).unwrap();
-    bytes[20] ^= 1; // In the first frame, which others follow: no crash does that.
+    bytes[20] ^= 1; // Corrupt the first of several frames, which a crash cannot do.
     fs::write(&first, &bytes).unwrap();
     let said = verify();
     assert!(
@@ -107,7 +107,7 @@ fn a_log_is_begun_once() {
 #[test]
 fn a_server_that_is_stopped_tells_the_others() {
     let mut cluster = Cluster::start();
-    // Whoever was never heard of is not missed.
+    // Peers report a server as gone only if they have heard from it before.
     let await_told = |cluster: &Cluster, what: &str| {
         for other in [1, 2] {
             wait_until(what, || cluster.said(other).contains(what));
@@ -118,8 +118,8 @@ fn a_server_that_is_stopped_tells_the_others() {
     await_told(&cluster, "server 0 was stopped");
 }
 
-/// What a server of log format 2 and snapshot format 1 left, and what was in it. A format with another number has a directory
-/// of its own beside it; this one stays as it is.
+/// A data directory written with log format 2 and snapshot format 1. Keep it unchanged: a new format gets its own directory
+/// beside it.
 const OLD_DATA: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/golden/data-2");
 
 #[test]
@@ -222,7 +222,7 @@ fn a_lock_with_a_lifetime_is_kept_by_its_holder_and_falls_to_another_when_that_i
     });
     let (_, exported) = kv(&["export"]);
     assert!(exported.contains("\"value\":\"bob\"") && exported.contains("\"ttl_ms\":"), "{exported}");
-    // Whoever watches sees each try and, before the last, the end of the lock.
+    // A watcher sees every attempt, and the lock's expiry before the last one.
     let (_, watched) = kv(&["watch", "--from", "1", "--count", &(3 + tries + 1).to_string()]);
     let changes: Vec<_> = watched.lines().rev().map(|line| line.split('"').nth(3).unwrap()).collect();
     assert_eq!(changes[..3], ["put", "expire", "put"], "{watched}");
@@ -238,7 +238,7 @@ fn without_a_quorum_the_status_says_that_writes_wait_and_shows_no_leader() {
         let output = command(&arguments.concat());
         (output.status.code().unwrap(), String::from_utf8(output.stdout).unwrap())
     };
-    // Looks until the first line is this, for a server may be late with its answer, or an election under way.
+    // Polls until the first line is `verdict`: a response may be late, or an election in progress.
     let await_verdict = |code: i32, verdict: &str| {
         let is_said = |(_, text): &(_, String)| text.starts_with(&format!("{verdict}\n"));
         let (ended, text) = wait_for(verdict, || Some(status(&[])).filter(is_said));
@@ -254,7 +254,7 @@ fn without_a_quorum_the_status_says_that_writes_wait_and_shows_no_leader() {
     assert!(text.lines().any(|line| line.starts_with(&format!(" {} ", others[0]))), "{text}");
     cluster.kill(others[1]);
     await_verdict(1, "no quorum: writes wait (2 of 3 servers down)");
-    // Until its lease has run out it does lead, and answers reads.
+    // The server remains leader and serves reads until its lease expires.
     cluster.await_status(leader, |status| status.role != Standing::Leading);
     let text = await_verdict(1, "no quorum: writes wait (2 of 3 servers down)");
     assert!(!text.contains("leading"), "{text}");

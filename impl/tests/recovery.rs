@@ -1,4 +1,4 @@
-//! Servers that lost their disks, or whose disks were set back: none of them votes before `leasehold recover`.
+//! Servers whose disks were lost or rolled back: none of them votes before `leasehold recover`.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -24,7 +24,7 @@ fn recover(cluster: &Cluster, more: &[&str]) -> Output {
     command.args(["recover", "--config"]).arg(cluster.config_path(LOST)).args(more).output().unwrap()
 }
 
-/// Runs a server until it ends of itself: its exit code and what it said.
+/// Runs a server until it exits, and returns its exit code and standard error.
 fn run_to_its_end(cluster: &Cluster, server: u8) -> (Option<i32>, String) {
     let mut child = cluster.node(server).spawn().unwrap();
     wait_until("the server ends of itself", || child.try_wait().unwrap().is_some());
@@ -50,7 +50,7 @@ fn with_one_down() -> Cluster {
     cluster
 }
 
-/// The server votes again: together with one other it is a majority that has everything.
+/// Asserts that the server votes again: with one peer it forms a majority that has every update.
 fn assert_votes_again(cluster: &mut Cluster, updates: u32) {
     cluster.await_status(LOST, |status| status.recovery.is_none());
     cluster.kill(0);
@@ -73,7 +73,7 @@ fn a_server_whose_disk_was_wiped_recovers_and_votes_again_with_all_that_it_must_
     let status = cluster.await_status(LOST, |status| status.recovery.is_none());
     assert!(status.incarnation > 1_700_000_000_000 && status.boots == 1, "{status:?}");
     assert_votes_again(&mut cluster, 60);
-    // It is not asked twice.
+    // A restart does not repeat the recovery.
     cluster.launch(0);
     cluster.kill(LOST);
     cluster.launch(LOST);
@@ -116,12 +116,12 @@ fn an_old_backup_is_found_out_and_the_server_halts_until_it_is_recovered() {
     let client = cluster.client();
     (50..90).for_each(|index| put(&client, index));
     cluster.await_equal();
-    // What it holds is told twice a second.
+    // Servers report their log extent twice a second.
     sleep(Duration::from_millis(1_200));
     cluster.kill(LOST);
     fs::remove_dir_all(&data).unwrap();
     copy(&backup, &data);
-    // It was started as often as the one that the others know, but with less: twice, for the first alarms them.
+    // The backup has the start count that the peers know, but fewer records. Run it twice, as the first run alerts them.
     for _ in 0..2 {
         let (code, said) = run_to_its_end(&cluster, LOST);
         assert_eq!(code, Some(22), "{said}");
@@ -148,7 +148,7 @@ fn a_backup_taken_of_the_server_as_it_was_last_started_is_found_out_as_well() {
     let client = cluster.client();
     put(&client, 0);
     cluster.await_equal();
-    copy(&data, &backup); // While it runs.
+    copy(&data, &backup); // While the server is running.
     (1..50).for_each(|index| put(&client, index));
     cluster.await_equal();
     sleep(Duration::from_millis(1_200));
@@ -182,7 +182,7 @@ fn an_incarnation_that_is_not_above_the_last_is_refused_and_the_least_that_will_
     cluster.await_status(LOST, |status| status.recovery.is_none());
     cluster.kill(LOST);
     wipe();
-    // The clock, as it is, is behind that.
+    // The real clock is behind that incarnation.
     assert!(recover(&cluster, &[]).status.success());
     let (code, said) = run_to_its_end(&cluster, LOST);
     assert_eq!(code, Some(22), "{said}");
@@ -198,7 +198,7 @@ fn a_log_that_is_damaged_beyond_repair_is_set_aside_and_recovered() {
     let mut cluster = with_one_down();
     let segment = directory(&cluster, LOST).join("00000001.log");
     let mut bytes = fs::read(&segment).unwrap();
-    bytes.fill(0x5A); // nothing whole is left to say what it promised
+    bytes.fill(0x5A); // no intact record of its promises is left
     fs::write(&segment, &bytes).unwrap();
     let output = cluster.run_briefly(LOST);
     let said = String::from_utf8_lossy(&output.stderr);

@@ -1,4 +1,4 @@
-//! Redis' protocol at real servers: who may come in, and that whatever was answered is linearizable while leaders are killed.
+//! The Redis protocol on real servers: access control, and linearizability while leaders are killed.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -15,10 +15,10 @@ use leasehold::testbed::free_addresses;
 use stateright::semantics::register::{Register, RegisterOp, RegisterRet};
 use stateright::semantics::{ConsistencyTester, LinearizabilityTester};
 
-/// A client that understands what these tests are told.
+/// A minimal client for the replies in these tests.
 struct Client(BufReader<TcpStream>);
 
-/// A string, a number or a status; none if there is no such key; an error.
+/// A string, number or status; `None` for a missing key; or an error.
 type Reply = Result<Option<String>, String>;
 
 impl Client {
@@ -59,7 +59,7 @@ impl Client {
     }
 }
 
-/// Three servers, and where each serves Redis' protocol.
+/// Starts three servers and returns them with their Redis addresses.
 fn start(more: &str) -> (Cluster, Vec<SocketAddr>) {
     let doors = free_addresses(3).unwrap();
     let settings = |server: u8| format!("redis = \"{}\"\n{more}", doors[usize::from(server)]);
@@ -67,7 +67,7 @@ fn start(more: &str) -> (Cluster, Vec<SocketAddr>) {
     (cluster, doors)
 }
 
-/// Connects as soon as the server is there.
+/// Connects as soon as the server is listening.
 fn connect(server: SocketAddr) -> Client {
     wait_for("the server lets a client in", || Client::new(server).ok())
 }
@@ -95,7 +95,7 @@ fn any_server_answers_and_one_without_a_quorum_says_so_in_time() {
 
 #[test]
 fn with_clients_named_a_password_decides_who_may_do_what() {
-    // Of `secret`, by `printf secret | sha256sum`.
+    // The output of `printf secret | sha256sum`.
     let hash = "2bb80d537b1da3e38bd30361aa855686bde0eacd7162fef6a25fe97bf527a25b";
     let client =
         |name, role| format!("{{ name = \"{name}\", password_sha256 = \"{hash}\", role = \"{role}\" }}");
@@ -137,20 +137,20 @@ fn what_is_no_command_ends_its_connection_and_nothing_else() {
     assert_eq!(other.ask(&["PING"]).unwrap(), Ok(Some("PONG".into())));
 }
 
-/// What a client did: the key, the value that it wrote, if it was no read, when it began, and when it was answered what.
+/// A client operation: its key, the value written (unless it is a read), its start time and its response.
 struct Operation {
     client: usize,
     key: String,
     written: Option<u64>,
     begun: u64,
-    /// The value that was read; 0 if there was none.
+    /// The response time and the value read; 0 if there was no value.
     answered: Option<(u64, u64)>,
 }
 
 #[test]
 fn whatever_was_answered_is_linearizable_while_leaders_are_killed() {
     const CLIENTS: usize = 6;
-    /// Every so often, clients go on with other keys, so that each has a short history.
+    /// Clients switch to new keys at this interval, to keep each key's history short.
     const EPOCH: Duration = Duration::from_millis(250);
     const KEYS: u64 = 2;
     let (mut cluster, doors) = start("");
@@ -226,8 +226,8 @@ fn whatever_was_answered_is_linearizable_while_leaders_are_killed() {
 
 fn is_linearizable(operations: &[Operation]) -> bool {
     let mut tester = LinearizabilityTester::new(Register(0));
-    // Each operation begins at one time and ends at another; those that nobody answered may take effect at any time after their beginning,
-    // and a read that nobody answered says nothing.
+    // Each operation has a start and an end. An unanswered write may take effect at any time after its start; an unanswered read
+    // is ignored.
     let mut moments = Vec::new();
     for (at, operation) in operations.iter().enumerate() {
         match operation.answered {
@@ -241,7 +241,7 @@ fn is_linearizable(operations: &[Operation]) -> bool {
     moments.sort_unstable();
     for (_, at, begins) in moments {
         let Operation { client, written, answered, .. } = &operations[at];
-        // Whoever had no answer may go on, which a thread of the tester may not.
+        // A client may continue after an unanswered operation, but a tester thread may not.
         let thread = if answered.is_some() { *client } else { 1_000 + at };
         if begins {
             tester.on_invoke(thread, written.map_or(RegisterOp::Read, RegisterOp::Write)).unwrap();

@@ -1,4 +1,4 @@
-//! Redis' own clients, unchanged, at three servers.
+//! Unmodified Redis clients against three servers.
 
 use std::net::SocketAddr;
 use std::process::Command;
@@ -9,7 +9,7 @@ use leasehold::testbed::free_addresses;
 
 use crate::support::{Cluster, stdout_of};
 
-/// A line for the shell, in which `$D` is the cluster's directory.
+/// A shell command in which `$D` is the cluster's directory.
 fn shell(cluster: &Cluster, line: &str) -> Command {
     let mut command = Command::new("sh");
     command.args(["-c", line]).env("D", cluster.directory());
@@ -20,7 +20,7 @@ fn run(cluster: &Cluster, line: &str) -> String {
     stdout_of(&mut shell(cluster, line)).trim_end().into()
 }
 
-/// Three servers and their ports. The last wants TLS, and the password `secret`.
+/// Three servers and their ports. The last requires TLS and the password `secret`.
 fn start() -> (Cluster, Vec<u16>) {
     const GUARDED: &str = r#"
         redis_tls = { certificate = "tls.crt", key = "tls.key" }

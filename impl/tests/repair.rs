@@ -1,4 +1,4 @@
-//! Real servers whose logs are damaged: they start, learn again from the others what they lost, and vote only then.
+//! Real servers with damaged logs start, relearn the lost slots from their peers, and only then vote.
 
 use std::fs::{self, OpenOptions};
 use std::os::unix::fs::FileExt;
@@ -26,7 +26,7 @@ fn killed() -> Cluster {
     cluster
 }
 
-/// Flips a bit of a server's log where it first holds `value`. Returns where.
+/// Flips a bit at the first occurrence of `value` in a server's log. Returns the offset.
 fn flip(cluster: &Cluster, server: u8, value: &str) -> u64 {
     let path = cluster.segment(server);
     let bytes = fs::read(&path).unwrap();
@@ -59,13 +59,13 @@ fn a_server_with_a_flipped_byte_in_its_log_votes_only_once_it_has_learnt_again_w
     let gaps = found(&cluster, 0).damaged;
     assert!(gaps.len() == 1 && !gaps[0].is_harmless(), "{gaps:?}");
 
-    // Nobody is there to learn from, and it stands for nothing.
+    // With no peer to learn from, the server does not stand for election.
     cluster.launch(0);
     let alone = cluster.await_status(0, |status| status.role == Standing::Repairing);
     sleep(Duration::from_secs(2));
     assert_eq!(cluster.status(0).map(|status| (status.role, status.view)), Some((alone.role, alone.view)));
 
-    // One other is enough, with it they are a majority.
+    // One peer is enough: together they are a majority.
     cluster.launch(1);
     let client = cluster.client();
     put(&client, UPDATES);
@@ -73,7 +73,7 @@ fn a_server_with_a_flipped_byte_in_its_log_votes_only_once_it_has_learnt_again_w
     cluster.launch(2);
     assert_all_there(&cluster, &client);
 
-    // The damage is still there, and known: the next start lacks nothing.
+    // The damage remains but is known, so the next start needs no repair.
     cluster.kill(0);
     let after = fs::read(cluster.segment(0)).unwrap();
     let written = before.iter().rposition(|&byte| byte != 0).unwrap();
@@ -148,7 +148,7 @@ fn a_promise_that_was_flipped_is_still_known_and_kept() {
         (durable.promised, durable.attempted, durable.grant_term)
     };
     let before = promised(&cluster);
-    // The header, the summary of the first start, and in the first frame of records its first record.
+    // Skip the header and the first start's summary, and corrupt the first record of the first record frame.
     let bytes = fs::read(&path).unwrap();
     let first = (128..bytes.len()).step_by(32).find(|&at| bytes[at..at + 4] == [0xA3, 0xF2, 1, 0]).unwrap();
     flip_at(&path, first as u64 + 33);

@@ -8,7 +8,7 @@ use leasehold::kv::Store;
 use leasehold::node::Node;
 use leasehold_transport::Role;
 
-/// The status and the whole answer.
+/// Returns the status code and the whole response.
 fn ask(node: &Node, head: &str, body: &str) -> (u16, String) {
     let mut connection = TcpStream::connect(node.page().unwrap()).unwrap();
     let length = body.len();

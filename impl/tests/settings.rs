@@ -1,4 +1,4 @@
-//! Servers that are configured with other quorums than the rest, or than their data was made with.
+//! Servers whose quorum settings differ from their peers', or from those their data was created with.
 
 use std::fs;
 use std::sync::mpsc::{self, Receiver};
@@ -11,14 +11,14 @@ use leasehold::exit::Exit;
 use leasehold::kv::Store;
 use leasehold::node::{Node, NodeError, Notice, StartError};
 
-/// Several elections long.
+/// Long enough for several elections.
 const LONG: Duration = Duration::from_secs(2);
 
 fn start(config: &NodeConfig) -> (Node, Receiver<String>) {
     let (tell, alarms) = mpsc::channel();
     let node = Node::start_with(config, Store::default(), move |notice| {
         if let Notice::Alarm(alarm) = notice {
-            let _ = tell.send(alarm.clone()); // The test may have heard enough.
+            let _ = tell.send(alarm.clone()); // The test may have dropped the receiver.
         }
     });
     (node.unwrap(), alarms)
@@ -30,7 +30,7 @@ fn a_server_with_other_quorums_is_left_alone_until_it_is_configured_as_the_rest(
     let mut configs = configs(data.path(), 3);
     let mut other = configs.pop().unwrap();
     let nodes: Vec<_> = configs.iter().map(start).collect();
-    // Safe by itself, and deadly together with the others' two and two: it would choose alone what they do not hear of.
+    // Safe alone, but not with the peers' quorums of 2 and 2: this server could choose values without their knowledge.
     (other.phase1_quorum, other.phase2_quorum) = (Some(3), Some(1));
     let (odd, alarms) = start(&other);
 
@@ -79,7 +79,7 @@ fn servers_do_not_start_with_other_settings_than_their_data_was_made_with() {
         assert!(error.to_string().contains(wanted), "{error}");
     }
 
-    // A directory of before this was noted is taken as it is configured, and held to it from then on.
+    // A directory that predates the settings file adopts the configured settings, which are enforced from then on.
     let note = right.data.join("settings");
     fs::remove_file(&note).unwrap();
     start(right).0.stop().unwrap();
@@ -95,7 +95,7 @@ fn a_new_cluster_may_be_corrected_until_there_is_data() {
     for sessions in [9, 10] {
         configs.iter_mut().for_each(|config| config.sessions = sessions);
         let nodes: Vec<_> = configs.iter().map(|config| start(config).0).collect();
-        nodes[0].read("").wait().unwrap(); // They have a leader.
+        nodes[0].read("").wait().unwrap(); // Wait for a leader.
         if sessions == 10 {
             nodes[0].propose("").wait().unwrap();
         }

@@ -10,9 +10,9 @@ use leasehold::sim::{Class, Fault, Findings, Plan};
 const SEEDS: u64 = 20;
 /// How many of them are also run with several groups.
 const SEEDS_WITH_SHARDS: u64 = 4;
-/// How long each run lasts at least.
+/// Minimum duration of a run.
 const SIMULATED_MS: i64 = 60_000;
-/// How many kinds of fault strike in each run at least.
+/// Minimum number of fault kinds in a run.
 const KINDS: usize = 5;
 
 /// A number from the environment.
@@ -21,7 +21,7 @@ fn number(name: &str) -> Option<u64> {
     Some(text.parse().unwrap_or_else(|error| panic!("{name}={text}: {error}")))
 }
 
-/// Runs a seed. An assertion in a handler is a finding too, and needs its seed.
+/// Runs a seed. A failed assertion in a handler is also reported with its seed.
 fn run(plan: &Plan) -> Result<Findings, String> {
     let seed = plan.seed;
     let findings =
@@ -33,7 +33,7 @@ fn run(plan: &Plan) -> Result<Findings, String> {
     Ok(findings)
 }
 
-/// Runs what seeds stand for on two threads, and adds up what was found: one seed if one is named, else so many, or more.
+/// Runs each seed's plan on two threads and sums the findings. `SEED` selects one seed; `SEEDS` overrides the count.
 fn run_all(seeds: u64, plan: impl Fn(u64) -> Plan + Sync) -> (Findings, bool) {
     let wanted = number("SEEDS").unwrap_or(seeds);
     let seeds = number("SEED").map_or(0..wanted, |seed| seed..seed + 1);

@@ -75,7 +75,7 @@ fn a_lagging_server_fetches_a_snapshot_and_catches_up_while_clients_go_on() {
         let status =
             wait_for(&late, |status| status.applied > begun && status.counters.snapshots_fetched > 0);
         assert!(status.counters.applied < status.applied.0, "the snapshot spared it most of the log");
-        // It keeps up from then on: what is committed at some moment is applied here soon after.
+        // The server keeps up from then on: it soon applies newly committed slots.
         let now = nodes[0].status().unwrap().applied;
         wait_for(&late, |status| status.applied >= now);
         done.store(true, Ordering::Relaxed);
@@ -97,7 +97,7 @@ fn a_server_whose_snapshots_are_all_damaged_says_so_and_makes_up_for_it() {
         bytes[middle] ^= 1;
         fs::write(path, bytes).unwrap();
     }
-    // Its log is whole, as segments are large. The simulation damages snapshots behind which the log is trimmed.
+    // The log is still complete, because segments are large. The simulation covers damaged snapshots with a trimmed log.
     let (alarms, alarmed) = mpsc::channel();
     let again = cluster.start_with(2, move |notice| {
         if let Notice::Alarm(alarm) = notice {

@@ -1,4 +1,4 @@
-//! Three servers on loopback, each a process of its own or all in this one, and how to wait for them.
+//! Three-server clusters on loopback, as separate processes or in-process, and helpers to wait for them.
 
 use std::env;
 use std::fs;
@@ -19,7 +19,7 @@ pub(crate) const PROGRAM: &str = env!("CARGO_BIN_EXE_leasehold");
 /// Generous: a busy machine must not fail a test.
 pub(crate) const TIMEOUT: Duration = Duration::from_secs(60);
 
-/// Looks again and again until there is what is wanted.
+/// Polls until `look` returns a value.
 pub(crate) fn wait_for<T>(what: &str, mut look: impl FnMut() -> Option<T>) -> T {
     let begun = Instant::now();
     loop {
@@ -31,12 +31,12 @@ pub(crate) fn wait_for<T>(what: &str, mut look: impl FnMut() -> Option<T>) -> T 
     }
 }
 
-/// Looks again and again until it is so.
+/// Polls until the condition holds.
 pub(crate) fn wait_until(what: &str, mut holds: impl FnMut() -> bool) {
     wait_for(what, || holds().then_some(()));
 }
 
-/// Configurations of so many servers within this program, whose data is begun.
+/// Configures in-process servers and initialises their data directories.
 pub(crate) fn configs(data: &Path, servers: usize) -> Vec<NodeConfig> {
     let addresses = free_addresses(servers).unwrap();
     let config = |server: u8| {
@@ -69,18 +69,18 @@ impl Cluster {
         Self::start_at(free_addresses(3).unwrap(), |_| String::new())
     }
 
-    /// With these further lines in the configuration of each.
+    /// Starts servers at these addresses, with extra configuration lines from `settings`.
     pub(crate) fn start_at(addresses: Vec<SocketAddr>, settings: impl Fn(u8) -> String) -> Self {
         let settings = |server| settings(server) + "lease_ms = 300\n";
         Self::new(addresses, false, settings).launched()
     }
 
-    /// As in service: with keys, and the default lease.
+    /// As in production: with keys and the default lease.
     pub(crate) fn start_with_keys() -> Self {
         Self::new(free_addresses(3).unwrap(), true, |_| String::new()).launched()
     }
 
-    /// Servers whose data is begun. None runs yet.
+    /// Initialises the servers without starting them.
     pub(crate) fn new(addresses: Vec<SocketAddr>, has_keys: bool, settings: impl Fn(u8) -> String) -> Self {
         let mut servers = LocalServers::new(&env::temp_dir(), addresses, has_keys, settings).unwrap();
         servers.log_to_files();
@@ -105,7 +105,7 @@ impl Cluster {
         command
     }
 
-    /// As [`LocalServers::launch`], but by the program that is tested.
+    /// Like [`LocalServers::launch`], using the program under test.
     pub(crate) fn launch(&mut self, server: u8) {
         self.launch_by(server, Command::new(PROGRAM)).unwrap();
     }
@@ -136,7 +136,7 @@ impl Cluster {
         });
     }
 
-    /// How the servers are that answer.
+    /// The statuses of the servers that respond.
     pub(crate) fn statuses(&self) -> Vec<Status> {
         let heard = poll_status(&self.destination(), Duration::from_millis(500)).unwrap();
         heard.into_iter().filter_map(|(_, status)| status).collect()
@@ -148,14 +148,14 @@ impl Cluster {
         wait_for("a server holds the lease", || Some(self.statuses().into_iter().find(holds)?.server))
     }
 
-    /// How a server is, if it answers.
+    /// A server's status, if it responds.
     pub(crate) fn status(&self, server: u8) -> Option<Status> {
         let destination =
             Destination { servers: vec![self.addresses()[usize::from(server)].into()], ..self.destination() };
         poll_status(&destination, Duration::from_millis(500)).unwrap().pop()?.1
     }
 
-    /// Waits until a server is so.
+    /// Waits until a server's status satisfies `is`.
     pub(crate) fn await_status(&self, server: u8, is: impl Fn(&Status) -> bool) -> Status {
         wait_for(&format!("server {server} is as it should be"), || self.status(server).filter(&is))
     }
@@ -172,7 +172,7 @@ impl Cluster {
     }
 }
 
-/// A process that is ended with the test.
+/// A process that is killed on drop.
 pub(crate) struct Running(pub(crate) Child);
 
 impl Drop for Running {
@@ -195,7 +195,7 @@ pub(crate) fn report_of(arguments: &str) -> serde_json::Value {
     serde_json::from_str(&printed).unwrap()
 }
 
-/// A client that is as patient as a busy machine needs.
+/// A client whose timeout is long enough for a busy machine.
 pub(crate) fn connect(destination: &Destination) -> Client {
     Client::connect(destination).unwrap().with_timeout(TIMEOUT)
 }

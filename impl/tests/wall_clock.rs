@@ -1,4 +1,4 @@
-//! Nothing rests on the wall clock. libfaketime sets it for each server, and leaves the monotonic clocks alone.
+//! Nothing depends on the wall clock. libfaketime sets it for each server and leaves the monotonic clocks alone.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -11,7 +11,7 @@ use leasehold::testbed::free_addresses;
 
 use crate::support::{Cluster, assert_there, put, stdout_of};
 
-/// libfaketime stands between a program and the C library, so this build reads every clock there.
+/// libfaketime intercepts C library calls, so this build reads every clock through libc.
 fn program_with_clocks_of_libc() -> PathBuf {
     let target = Path::new(env!("CARGO_TARGET_TMPDIR")).join("wall-clock");
     let build =
@@ -20,7 +20,7 @@ fn program_with_clocks_of_libc() -> PathBuf {
     target.join("debug/leasehold")
 }
 
-/// Sets a server's wall clock off by so many years. Returns the file that says so.
+/// Offsets a server's wall clock by `years`. Returns the file that holds the offset.
 fn jump(cluster: &Cluster, server: u8, years: i64) -> PathBuf {
     let [new, file] = ["new", "time"].map(|extension| cluster.config_path(server).with_extension(extension));
     fs::write(&new, format!("{:+}\n", years * 365 * 86_400)).unwrap();
@@ -62,7 +62,7 @@ fn the_leader_stays_while_wall_clocks_jump_by_years() {
         jump(&cluster, server, rng.below(60).cast_signed() - 30);
         put(&client, round);
         assert_there(&client, round);
-        sleep(Duration::from_millis(100)); // In all, two terms of the lease.
+        sleep(Duration::from_millis(100)); // Two lease terms in total.
     }
     for server in 0..3 {
         let status = cluster.await_status(server, |_| true);

@@ -22,7 +22,7 @@ use model::scope::Reductions;
 pub(crate) use names::{variant_described, variant_named};
 pub(crate) use own::scope_named;
 
-/// Prints to standard output. A reader that has gone (`model … | head -1`) has what it wanted.
+/// Prints to standard output. A broken pipe (`model … | head -1`) is not an error.
 pub(crate) fn print(text: &str) -> Result<(), Failure> {
     let mut out = std::io::stdout().lock();
     match out.write_all(text.as_bytes()).and_then(|()| out.flush()) {

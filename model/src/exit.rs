@@ -2,11 +2,11 @@
 
 use std::process::ExitCode;
 
-/// What the command has to say in one number. The numbers are those of both commands of the project.
+/// An exit code. Both of the project's commands use the same numbers.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[repr(u8)]
 pub enum Exit {
-    /// Done, and all that was asked holds and was exhausted, or was proved.
+    /// Everything requested holds, by exhaustive search or by proof.
     Done = 0,
     /// It could not run.
     Runtime = 1,
@@ -18,25 +18,23 @@ pub enum Exit {
     NotReached = 12,
     /// A variant survived, or a control fell; or a part of a machine is not needed, or cannot happen.
     Survived = 13,
-    /// Interrupted, or beyond a limit: nothing is said about what was not explored, or not proved.
+    /// Interrupted, or a limit was reached: no verdict on the unexplored or unproved rest.
     Incomplete = 14,
     /// A saved counterexample is damaged; it was left as it is.
     DamagedData = 20,
-    /// Ctrl-C where nothing was to be reported.
+    /// Ctrl-C with nothing to report.
     Interrupted = 130,
 }
 
-/// Why a command could not do what it was asked, and how it ends.
+/// A command's error and exit code.
 #[derive(Debug)]
 pub struct Failure {
-    /// The exit code.
     pub exit: Exit,
     /// What was wrong, where, and what to do.
     pub message: String,
 }
 
 impl Failure {
-    /// A failure with its message.
     pub fn new(exit: Exit, message: impl std::fmt::Display) -> Self {
         Self { exit, message: message.to_string() }
     }

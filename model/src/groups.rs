@@ -1,8 +1,8 @@
-//! Several groups: how they keep one store ([`shards`]), and how one order is made of their logs ([`merging`]).
+//! Several groups: sharding one store ([`shards`]) and merging their logs into one order ([`merging`]).
 //!
-//! A group is one machine here that never fails, for that is what the scopes of `model check` show of its servers: it takes one entry after
-//! another, and its answers are of its latest state. All else may fail. Each rule is left out once, and the shortest run told that shows what for
-//! it is there.
+//! A group is modelled as one machine that never fails, as the scopes of `model check` justify: it processes entries in order and
+//! answers from its latest state. Everything else may fail. Each rule is dropped in turn, and the shortest counterexample shows
+//! why it is needed.
 
 pub mod merging;
 pub mod shards;
@@ -15,26 +15,25 @@ use stateright::{Checker, Expectation, Model};
 /// A rule that is left out.
 #[derive(Clone, Copy, Debug)]
 pub struct Told {
-    /// What that is called.
     pub name: &'static str,
-    /// What is done instead.
+    /// The behaviour that replaces the rule.
     pub instead: &'static str,
     /// The property that falls.
     pub falls: &'static str,
-    /// What one has to know to read the run.
+    /// Context needed to read the run.
     pub setting: &'static str,
 }
 
-/// What a search has found.
+/// The result of a search.
 #[derive(Debug)]
 pub struct Found {
-    /// How many states there are; those that were seen, where something fell.
+    /// The number of states; only those visited if a property was violated.
     pub states: usize,
-    /// The properties that fell, each with the shortest run to it, and what never happened.
+    /// Violated properties, each with its shortest run, and probes that were never reached.
     pub fallen: Vec<(&'static str, Vec<String>)>,
 }
 
-/// Explores every scope under the rules as they are meant.
+/// Explores every scope under the correct rules.
 pub fn explore_scopes() -> Vec<(&'static str, Found)> {
     let shards = shards::SCOPES.map(|scope| (scope.name, explore(shards::System { scope, variant: None })));
     let merging =
@@ -50,7 +49,7 @@ pub fn variants() -> impl Iterator<Item = Told> {
         .chain(merging::VARIANTS.into_iter().map(|(_, told)| told))
 }
 
-/// The shortest run in any scope by which the property falls that this rule is there for.
+/// The shortest run, in any scope, that violates the property which this rule protects.
 pub fn shortest_run(told: &Told) -> Option<Vec<String>> {
     let named = |other: &Told| other.name == told.name;
     let shards = shards::VARIANTS.into_iter().filter(|(_, told)| named(told)).flat_map(|variant| {

@@ -1,9 +1,8 @@
 //! The proof for every size: a small abstract machine, inductive invariants of it, and a solver that shows that every
 //! action keeps them, whatever the number of servers, views, slots and quorums.
 //!
-//! [`obligation`] lists what has to be shown of a [machine](crate::machine);
-//! [`query`] is the question to a [`solver`] for each; [`prove`](prove::prove) asks them all.
-//! A [`counterexample`] of a finite instance is told in [`words`]; [`report`] is what the command prints.
+//! [`obligation`] lists the proof obligations of a [machine](crate::machine); [`query`] builds a [`solver`] query for each;
+//! [`prove`](prove::prove) runs them all. [`words`] describes a finite [`counterexample`]; [`report`] formats the output.
 
 pub mod counterexample;
 pub mod necessity;

@@ -1,9 +1,9 @@
 //! Random walks through scopes that are too large to exhaust: the same handlers, the same properties, judged after
 //! every step. A walk that breaks one is minimised.
 //!
-//! A walk is a function of the seed, its number and the bounds, and of nothing else. Each draws how likely it makes
-//! each kind of action, some not at all (swarm testing, Groce et al. 2012): one walk is full of crashes, the next has
-//! none and renews leases all the time, and together they come by more than walks that are all alike.
+//! A walk depends only on the seed, its number and the bounds. Each walk draws a weight, possibly zero, for each kind of action
+//! (swarm testing, Groce et al. 2012): one is full of crashes, the next has none and keeps renewing leases. Together they cover
+//! more than uniform walks do.
 
 use std::collections::BTreeSet;
 
@@ -20,18 +20,15 @@ use crate::tell::act::Act;
 use crate::tell::replay::{Run, perform};
 use crate::variants::Variant;
 
-/// What walks go through.
+/// The parameters of a simulation.
 #[derive(Clone)]
 pub struct Plan {
-    /// The bounds.
     pub scope: Scope,
-    /// Which Paxos.
     pub variant: Variant,
-    /// Which reductions.
     pub reductions: Reductions,
-    /// What all randomness comes from.
+    /// The source of all randomness.
     pub seed: u64,
-    /// The most steps of a walk.
+    /// Maximum steps per walk.
     pub steps_max: usize,
 }
 
@@ -46,7 +43,7 @@ const ALL_PROBES: [&str; PROBES.len()] = {
     names
 };
 
-/// Bounds for walks: everything that the handlers can do, with so many servers.
+/// Bounds for walks of `servers` servers that allow everything the handlers can do.
 pub fn wide(servers: u8) -> Scope {
     Scope {
         name: "simulation",
@@ -71,17 +68,16 @@ pub fn wide(servers: u8) -> Scope {
     }
 }
 
-/// What became of one walk.
+/// The result of one walk.
 pub struct Walk {
-    /// Where it went: the bounds of the plan, or less.
+    /// The walk's bounds: the plan's, or tighter.
     pub scope: Scope,
     /// How many steps it took.
     pub steps: usize,
-    /// The probes that it came by.
+    /// The probes reached.
     pub reached: Vec<&'static str>,
-    /// Whether it ended because a state holds no more different messages.
+    /// Whether the walk hit the limit on distinct messages.
     pub overflowed: bool,
-    /// What happened.
     pub run: Run,
     /// The property that fell in its last state, if one did.
     pub fell: Option<&'static str>,
@@ -91,7 +87,7 @@ pub struct Walk {
 struct Random(u64);
 
 impl Random {
-    /// Walk `number` of `seed`.
+    /// The generator for walk `number` of `seed`.
     fn new(seed: u64, number: u64) -> Self {
         let mut first = Self(seed);
         Self(first.next() ^ Self(number).next())
@@ -111,14 +107,14 @@ impl Random {
     }
 }
 
-/// How likely a walk makes each kind of action.
+/// A walk's weights for each kind of action.
 struct Taste {
     weights: [usize; KINDS],
-    /// Of ten deliveries so many are of messages that were not delivered before.
+    /// The share of deliveries, in tenths, that pick a message not delivered before.
     fresh: usize,
-    /// The most steps for which the network stays parted; none if it is never.
+    /// Maximum length of a network partition, in steps; none for no partitions.
     parted: Option<usize>,
-    /// The servers on one side of the network, as bits, and for how many more steps.
+    /// The servers on one side of the partition, as bits, and the steps that it has left.
     side: (usize, usize),
 }
 
@@ -163,7 +159,7 @@ impl Taste {
         Self { weights, fresh: 7 + random.below(4), parted, side: (0, 0) }
     }
 
-    /// Parts the network anew, or heals it, every now and then.
+    /// Occasionally repartitions or heals the network.
     fn weather(&mut self, random: &mut Random) {
         let Some(most) = self.parted else { return };
         self.side = match self.side {
@@ -178,7 +174,7 @@ impl Taste {
         side(from) == side(to)
     }
 
-    /// One of the actions.
+    /// Picks an action and returns its index.
     fn choose(&self, actions: &[Action], delivered: &[bool], random: &mut Random) -> usize {
         let mut of_kind = [const { Vec::new() }; KINDS];
         let mut fresh = Vec::new();
@@ -204,7 +200,7 @@ impl Taste {
         let among = match chosen {
             Some(DELIVER) if !fresh.is_empty() && random.below(10) < self.fresh => &fresh,
             Some(kind) => &of_kind[kind],
-            // Everything that this walk likes is used up, or on the other side.
+            // Every action with a non-zero weight is used up or blocked by the partition.
             None => return random.below(actions.len()),
         };
         among[random.below(among.len())]
@@ -212,7 +208,7 @@ impl Taste {
 }
 
 impl Plan {
-    /// A scope within these bounds; a walk leaves some of what they allow out altogether.
+    /// Draws a scope within the plan's bounds, with some features disabled.
     fn draw(&self, random: &mut Random) -> Scope {
         let mut scope = self.scope.clone();
         scope.flush &= random.below(3) == 0;
@@ -228,7 +224,6 @@ impl Plan {
         scope
     }
 
-    /// What is walked through in a scope of this plan.
     fn system(&self, scope: &Scope) -> System {
         System::new(scope, self.variant, self.reductions)
     }
@@ -263,7 +258,7 @@ pub fn walk(plan: &Plan, number: u64) -> Walk {
     }
 }
 
-/// One step that changes something, if there is one.
+/// Takes a step that changes the state, if there is one.
 fn step(
     system: &System,
     state: &State,
@@ -285,7 +280,7 @@ fn step(
     None
 }
 
-/// Recoverability runs a whole schedule of its own, so it is judged after so many steps each.
+/// Steps between recoverability checks, each of which runs a whole schedule of its own.
 const RECOVERY_STEPS: usize = 20;
 
 /// The first property, in the order of the table, that a state breaks.
@@ -295,13 +290,13 @@ fn first_broken(system: &System, state: &State, recovers: bool) -> Option<&'stat
     judged.find(|&(place, _)| !system.holds(place, state)).map(|(_, rule)| rule.name)
 }
 
-/// The actions of a run, each of which stands on its own.
+/// A run's actions in self-contained form.
 fn acts(run: &Run) -> Vec<Act> {
     run.iter().filter_map(|(_, action)| action.map(Act::from)).collect()
 }
 
-/// Leaves out what a walk does not need in order to break `property` (delta debugging, Zeller and Hildebrandt 2002),
-/// until no single action can be left out. What is returned still breaks it.
+/// Removes actions that are not needed to break `property` (delta debugging, Zeller and Hildebrandt 2002), until no single action
+/// can be removed. The result still breaks the property.
 pub fn minimise(plan: &Plan, scope: &Scope, property: &str, run: &Run) -> (System, Run) {
     let fresh = || plan.system(scope);
     let mut minimiser = Minimiser { fresh: &fresh, property, system: fresh() };
@@ -329,24 +324,24 @@ pub fn minimise(plan: &Plan, scope: &Scope, property: &str, run: &Run) -> (Syste
 struct Minimiser<'a> {
     fresh: &'a dyn Fn() -> System,
     property: &'a str,
-    /// Kept from attempt to attempt, for they have most states in common.
+    /// Reused across attempts, which share most states.
     system: System,
 }
 
 impl Minimiser<'_> {
-    /// What these actions really do until they break the property, if they do.
+    /// The actions actually performed up to the violation, if there is one.
     fn breaks(&mut self, some: &[Act]) -> Option<Vec<Act>> {
         let run = attempt(&self.system, self.property, some);
         if !self.system.overflowed() {
             return run.as_ref().map(acts);
         }
-        // The messages of all attempts together are too many; those of one need not be.
+        // All attempts together exceeded the message limit; a single attempt may still fit.
         self.system = (self.fresh)();
         attempt(&self.system, self.property, some).as_ref().map(acts)
     }
 }
 
-/// Performs those actions that are possible; the run up to the state that breaks the property, if one does.
+/// Performs the actions that are enabled. Returns the run up to the violation, if there is one.
 fn attempt(system: &System, property: &str, acts: &[Act]) -> Option<Run> {
     let place = PROPERTIES.iter().position(|rule| rule.name == property)?;
     let mut state = system.initial_state();
@@ -364,7 +359,7 @@ fn attempt(system: &System, property: &str, acts: &[Act]) -> Option<Run> {
     None
 }
 
-/// Delivers the latest message of the same kind on the same way: what was left out may have changed a number in it.
+/// Delivers the latest message of the same kind on the same link: a removed action may have changed a number in it.
 fn alike(system: &System, state: &State, act: &Act) -> Option<(Action, State)> {
     let Act::Deliver { from, to, message, .. } = act else { return None };
     let kind = std::mem::discriminant(message);
@@ -375,25 +370,24 @@ fn alike(system: &System, state: &State, act: &Act) -> Option<(Action, State)> {
     Some((action, system.next_state(state, action)?))
 }
 
-/// What became of several walks.
+/// The combined results of several walks.
 #[derive(Clone, Default, Debug, Serialize, Deserialize)]
 pub struct Batch {
-    /// How many.
     pub walks: u64,
-    /// Their steps.
+    /// Total steps.
     pub steps: u64,
-    /// The steps of the longest.
+    /// Steps in the longest walk.
     pub longest: u64,
-    /// How many ended because a state holds no more different messages.
+    /// The number of walks that hit the limit on distinct messages.
     pub overflowed: u64,
-    /// The probes that any came by.
+    /// The probes reached by any walk.
     pub reached: BTreeSet<String>,
     /// The first walk that broke a property.
     pub failed: Option<u64>,
 }
 
 impl Batch {
-    /// The walks of these numbers, up to the first that breaks a property.
+    /// Runs these walks, stopping at the first that breaks a property.
     pub fn run(plan: &Plan, numbers: std::ops::Range<u64>) -> Self {
         let mut batch = Self::default();
         for number in numbers {
@@ -413,7 +407,7 @@ impl Batch {
         batch
     }
 
-    /// Adds what became of others.
+    /// Merges in another batch's results.
     pub fn add(&mut self, other: Self) {
         self.walks += other.walks;
         self.steps += other.steps;

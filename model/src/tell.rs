@@ -1,4 +1,4 @@
-//! What a run, a scope or a proof comes to, for people and programs: in words, as a diagram, in files and in tables.
+//! Presents the results of runs, scopes and proofs as text, diagrams, files and tables.
 
 pub mod act;
 pub mod diagram;

@@ -1,9 +1,7 @@
-//! The second checker: what TLC is given to explore by the module in `spec/tla`, and how its states are compared with
-//! the model's.
+//! The second checker: configures TLC for the module in `spec/tla`, and compares its states with the model's.
 //!
-//! [`projection`] says what of a state of the model is a state of the module, [`value`] writes and reads TLA+ values,
-//! [`compare`] counts distinct projected states and holds them against TLC's own. `spec/tla/README.md` has the whole
-//! correspondence.
+//! [`projection`] maps model states to module states, [`value`] writes and reads TLA+ values, and [`compare`] counts distinct
+//! projected states and compares them with TLC's. `spec/tla/README.md` has the whole correspondence.
 
 pub mod compare;
 pub mod projection;
@@ -19,7 +17,6 @@ use crate::variants::Variant;
 
 /// A scope that TLC explores too.
 pub struct Shared {
-    /// Its name.
     pub scope: &'static str,
     /// Its reductions, which the module has as well.
     pub reductions: Reductions,
@@ -29,11 +26,11 @@ pub struct Shared {
     pub long: bool,
 }
 
-/// A variant as the module has it.
+/// A variant's counterpart in the module.
 pub struct Replacement {
-    /// Its name, which is that of the model's variant.
+    /// The name of the model's variant.
     pub variant: &'static str,
-    /// What replaces what: an operator, for a line of a configuration; none if the bounds say it all.
+    /// The operator override, as a configuration line; none if the bounds alone express the variant.
     pub operator: Option<&'static str>,
     /// The scope that shows it.
     pub scope: &'static str,
@@ -41,7 +38,7 @@ pub struct Replacement {
     pub long: bool,
 }
 
-/// The variants that TLC runs too: those that replace one operator of `Rules.tla`, in scopes of a size for it.
+/// The variants that TLC also runs: those that replace one operator of `Rules.tla`, in scopes small enough for TLC.
 pub const REPLACEMENTS: &[Replacement] = &[
     replaced("thesis-quorum-half", "IsQuorum <- HalfIsAQuorum", "quorum"),
     Replacement { variant: "quorums-of-n", operator: None, scope: "quorums-duel", long: false },
@@ -74,12 +71,12 @@ const fn replaced(variant: &'static str, operator: &'static str, scope: &'static
     Replacement { variant, operator: Some(operator), scope, long: false }
 }
 
-/// The same, by hand.
+/// Like `replaced`, for long checks that are run by hand.
 const fn at_length(variant: &'static str, operator: &'static str, scope: &'static str) -> Replacement {
     Replacement { long: true, ..replaced(variant, operator, scope) }
 }
 
-/// The scopes that both check, the one of the fast tier first.
+/// The scopes that both checkers explore, starting with the fast tier's.
 pub const SHARED: &[Shared] = &[
     reduced("tlc-agreement", "Agreement.cfg"),
     reduced("three-leaders", "ThreeLeaders.cfg"),
@@ -106,19 +103,19 @@ pub fn shared(name: &str) -> Option<&'static Shared> {
     SHARED.iter().find(|shared| shared.scope == name)
 }
 
-/// How the module has a variant, if it does.
+/// A variant's counterpart in the module, if any.
 pub fn replacement(variant: Variant) -> Option<&'static Replacement> {
     let description = variant.description()?;
     REPLACEMENTS.iter().find(|it| it.variant == description.name)
 }
 
-/// The constants of the module for a scope as a variant has it, in the order in which the module declares them.
+/// The module's constants for a scope under a variant, in declaration order.
 pub fn constants(scope: &Scope, variant: Variant, reductions: Reductions) -> Vec<(&'static str, String)> {
     const UNLIMITED: u8 = 99;
     let scope = &variant.scope(scope);
     let config = variant.config(scope.config(ServerId(0)));
     let (slow, fast) = scope.lease.map_or((1, 1), |clocks| (clocks.slow, clocks.fast));
-    // What an operator of the module replaces is not said twice.
+    // If an operator override expresses the variant, the constants must not apply it again.
     let by_operator = replacement(variant).is_some_and(|it| it.operator.is_some());
     let rules = if by_operator { Variant::Correct } else { variant };
     let needed = |phase| {
@@ -165,7 +162,7 @@ pub fn has_property(name: &str) -> bool {
     name != RECOVERABILITY && name != "refinement"
 }
 
-/// What the module calls a property: `one value per view` is `OneValuePerView`.
+/// A property's name in the module: `one value per view` is `OneValuePerView`.
 pub fn invariant(property: &str) -> String {
     let capitalised = |word: &str| {
         let mut letters = word.chars();
@@ -177,7 +174,7 @@ pub fn invariant(property: &str) -> String {
 /// A configuration of TLC for a scope: all properties of the correct rules, or the one that the variant must break.
 ///
 /// # Errors
-/// Says what of the scope or the variant the module does not have.
+/// If the module lacks the variant or a feature of the scope; the error says which.
 pub fn configuration(scope: &Scope, variant: Variant, reductions: Reductions) -> Result<String, String> {
     let missing = [
         (scope.forward, "forwarded updates"),

@@ -1,4 +1,4 @@
-//! The command as a person or a script meets it: exit codes, what goes to standard output, and what never panics.
+//! End-to-end tests of the command: exit codes, standard output, and absence of panics.
 
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 
 fn command(arguments: &[&str]) -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_model"));
-    // Counterexamples that nobody asked to save go to a cache of the tests' own.
+    // Without `--save`, counterexamples go to a test-only cache.
     command.args(arguments).env("XDG_CACHE_HOME", directory("cache"));
     command
 }
@@ -22,7 +22,7 @@ fn run(arguments: &[&str]) -> Output {
     output
 }
 
-/// What it prints, if it ends so.
+/// Asserts the exit code and returns standard output.
 fn printed(arguments: &[&str], exit: Exit) -> String {
     let output = run(arguments);
     let told = String::from_utf8_lossy(&output.stderr);
@@ -30,7 +30,7 @@ fn printed(arguments: &[&str], exit: Exit) -> String {
     String::from_utf8(output.stdout).expect("it prints UTF-8")
 }
 
-/// What it says of a command line that it does not understand.
+/// Asserts a usage error and returns standard error.
 fn refused(arguments: &[&str]) -> String {
     let output = run(arguments);
     assert_eq!(output.status.code(), Some(Exit::Usage as i32), "model {}", arguments.join(" "));
@@ -166,7 +166,7 @@ fn both_pages_name_what_a_state_breaks_and_claim_nothing_else() {
     assert_eq!(ask(&format!("/meant?run={run}"))["differ"][0]["rule"], "is_quorum");
     assert!(ask("/place?variant=nothing")["error"].is_string() && ask("/place?run=999")["error"].is_string());
 
-    // stateright's.
+    // stateright's page.
     let agreement = json!(["Always", "agreement", path]);
     let lists = |view: &Value| view["properties"].as_array().expect("it lists some").contains(&agreement);
     assert!(lists(&ask("/.status")));
@@ -180,7 +180,7 @@ fn both_pages_name_what_a_state_breaks_and_claim_nothing_else() {
         assert_eq!(lists(step), last, "{step}");
         let why = "Broken in this state: <b>agreement</b>. Slot ";
         assert_eq!(step["svg"].as_str().expect("there is a diagram").contains(why), last, "{step}");
-        // The page says of what is listed with a path elsewhere that it holds here.
+        // The page shows a property as holding here if it is listed with a path to another state.
         let here = json!(places[..=depth].join("/"));
         assert!(step["properties"].as_array().unwrap().iter().all(|listed| listed[2] == here), "{step}");
     }
@@ -259,7 +259,7 @@ fn simulate_is_the_same_from_the_same_seed_and_ends_with_commands_that_work() {
 /// A machine that the prover's own tests use.
 const MACHINE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/prover/paxos.machine");
 
-/// `model prove`, where the solvers are programs that say this.
+/// Runs `model prove` with fake solvers that execute the shell script `says`.
 #[cfg(unix)]
 fn prove(name: &str, says: &str, arguments: &[&str]) -> Output {
     use std::os::unix::fs::PermissionsExt;
@@ -286,7 +286,7 @@ fn prove_ends_as_the_solvers_answer() {
         ("broken", "echo '(error \"no\")'; exit 1", &[], Exit::Incomplete),
         ("silent", "exit 1", &["--only", "lemma"], Exit::Incomplete),
         ("slow", "sleep 60", &["--only", "lemma", "--time-limit", "0.1"], Exit::Incomplete),
-        // One proves, the other knows nothing.
+        // One solver proves it; the other returns unknown.
         ("one", "case $0 in *z3) echo unsat;; *) echo unknown;; esac", &["--solver", "both"], Exit::Done),
     ];
     for (name, says, arguments, exit) in cases {

@@ -1,4 +1,4 @@
-//! The tables of `model/README.md` are those of the code. `UPDATE_DOCS=1 cargo test -p model --test all docs::` writes them.
+//! Checks that the tables in `model/README.md` match the code. `UPDATE_DOCS=1 cargo test -p model --test all docs::` writes them.
 
 use std::fmt::Write;
 
@@ -16,7 +16,7 @@ fn hold(name: &str, table: &str) {
 /// Depends on the file that it writes, so all tables are written one after the other.
 #[test]
 fn the_tables_of_the_page_are_those_of_the_code() {
-    // What `model check` counted stands in the page itself, and so does what was measured of the deep scopes.
+    // The counts from `model check` and the deep scopes' measurements are read from the page itself.
     let page = std::fs::read_to_string(PATH).expect("the page is there");
     let counts = |name: &str| {
         let row = part(&page, "scope-table").lines().find(|line| line.starts_with(&format!("| `{name}` |")));

@@ -1,4 +1,4 @@
-//! The search of our own against stateright's, and what a thread remembers against asking the handlers again.
+//! Compares our search with stateright's, and a thread's cached results with fresh handler calls.
 
 use std::collections::{HashSet, VecDeque};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -26,7 +26,7 @@ fn small_scopes() -> Vec<Scope> {
     ]
 }
 
-/// Every state of a scope is expanded by a thread that remembers all that it did before, and by one that remembers nothing.
+/// Expands every state of a scope twice: with a warm cache and with an empty one.
 fn compare_successors(scope: &Scope, variant: Variant, reductions: Reductions) {
     let system = System::new(scope, variant, reductions);
     let mut worker = system.worker();
@@ -64,7 +64,7 @@ fn explore(scope: &Scope, variant: Variant, workers: usize) -> Outcome {
     search::run(&request, &Progress::new(1)).remove(0)
 }
 
-/// What stateright's own search finds: states, distinct states and depth, and what fell with the length of its run.
+/// stateright's results: states, distinct states, depth, and violated properties with their run lengths.
 type Reference = (usize, usize, usize, Vec<(&'static str, usize)>);
 
 fn reference(system: System) -> Reference {
@@ -219,7 +219,7 @@ fn what_fell_in_a_level_is_told_although_the_search_ends_in_the_middle_of_it() {
     assert!(found.distinct < 901 * 902 / 2, "not every state of the next level was reached");
     let lengths: Vec<_> = found.broken.iter().map(|(bit, path)| (*bit, path.len())).collect();
     assert_eq!((found.end, lengths), (End::Interrupted, vec![(0, 11), (1, 901)]));
-    // What was looked for is decided: nothing is left to be searched.
+    // The requested property is decided, so the search is finished.
     let found = interrupted_at(899, 999, 2);
     assert_eq!((found.end, found.broken.len()), (End::Broken, 2));
 }

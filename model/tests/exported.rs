@@ -1,6 +1,6 @@
 //! The page that `model explore --export` writes has no handlers. It must reach the same states as `check`, and find the same run.
 //!
-//! Its script runs in Node.js here. Where there is none this is left out, and says so; CI has it, and `NODE_REQUIRED` set.
+//! Its script runs in Node.js here. Without Node.js the tests are skipped with a notice; CI has it and sets `NODE_REQUIRED`.
 
 use std::path::Path;
 use std::process::Command;
@@ -25,7 +25,7 @@ fn model(arguments: &[&str]) -> Command {
     command
 }
 
-/// What the page of a scope finds, all states or the run that it opens with; nothing without Node.js.
+/// The exported page's results, for all states or for its initial run; none without Node.js.
 fn found(arguments: &[&str], what: &str) -> Option<Value> {
     if Command::new("node").arg("--version").output().is_err() {
         assert!(std::env::var_os("NODE_REQUIRED").is_none(), "Node.js is needed: install the package nodejs");

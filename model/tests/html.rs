@@ -1,4 +1,4 @@
-//! What reports and the explorer's page are made of.
+//! The building blocks of reports and of the explorer's page.
 
 use std::time::{Duration, UNIX_EPOCH};
 

@@ -1,14 +1,14 @@
-//! What a package is built of lies in layers: a module knows only those below it, and no file knows itself by way of
-//! others. Both are read off the paths in the source.
+//! Checks each package's layering: a module depends only on lower layers, and files have no dependency cycles. Dependencies are
+//! read from the paths in the source.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
 
-/// A package, and its modules from the lowest layer to the highest. Those of one layer do not know each other.
+/// A package and its modules, lowest layer first. Modules in one layer do not depend on each other.
 struct Package {
     source: &'static str,
-    /// What its paths begin with, in the library and in what uses it.
+    /// The roots of its paths, in the library and in its users.
     roots: &'static [&'static str],
     layers: &'static [&'static [&'static str]],
 }
@@ -79,9 +79,9 @@ const MODEL: Package = Package {
     layers: &[&["exit"], &["groups", "proof"], &["tell"], &["simulate", "tlc"], &["cmd"], &["lib", "main"]],
 };
 
-/// A module by its path, such as `system::refinement`; a file is the module that it is.
+/// A module path, such as `system::refinement`; each file is one module.
 type Module = Vec<String>;
-/// The modules that each module names.
+/// Each module's dependencies.
 type Graph = BTreeMap<Module, BTreeSet<Module>>;
 
 #[test]
@@ -104,7 +104,7 @@ fn a_module_knows_only_lower_layers() {
 fn no_file_knows_itself_by_way_of_others() {
     for package in PACKAGES {
         let mut graph = graph(package);
-        // What knows nothing that is left, or is known by nothing, is in no circle; in the end the circles remain.
+        // Repeatedly remove modules with no dependencies or no dependants, until only cycles remain.
         loop {
             let known: BTreeSet<_> = graph.values().flatten().cloned().collect();
             let before = graph.len();
@@ -160,7 +160,7 @@ fn edges(graph: &Graph) -> impl Iterator<Item = (&Module, &Module)> {
     graph.iter().flat_map(|(from, known)| known.iter().map(move |to| (from, to)))
 }
 
-/// Which file names which. A module and those within it are one thing, so what they say of each other does not count.
+/// The file dependency graph. References between a module and its submodules are ignored.
 fn graph(package: &Package) -> Graph {
     let mut files = BTreeMap::new();
     read(Path::new(package.source), &mut Vec::new(), &mut files);
@@ -226,7 +226,7 @@ fn is_letter(letter: char) -> bool {
     letter.is_alphanumeric() || letter == '_'
 }
 
-/// Reads a path, or the several that braces make of it; how far it goes.
+/// Parses a path or a braced group of paths. Returns the length consumed.
 fn tree(text: &str, above: &[String], found: &mut Vec<Module>) -> usize {
     if let Some(inner) = text.strip_prefix('{') {
         let mut at = 0;

@@ -1,4 +1,4 @@
-//! All tests of the model, in one program, as each would take as long to link: `cargo test -p model --test all tlc::` runs those of one file.
+//! All model tests in one binary, to save link time. `cargo test -p model --test all tlc::` runs one file's tests.
 
 mod command;
 mod docs;

@@ -1,4 +1,4 @@
-//! Tables that stand in pages of the project between marks, and are those of the code. `UPDATE_DOCS=1` writes them.
+//! Checks that the tables between markers in the project's pages match the code. `UPDATE_DOCS=1` writes them.
 
 use std::sync::{Mutex, PoisonError};
 
@@ -12,7 +12,7 @@ pub(crate) fn part<'a>(text: &'a str, name: &str) -> &'a str {
     &text[from..from + text[from..].find(&end).unwrap_or_else(|| panic!("there is no {end}"))]
 }
 
-/// Makes the part of the page what it should be, or says that it is not; `test` is the test that does so.
+/// Updates the marked part of a page, or asserts that it is current; `test` names the calling test.
 pub(crate) fn hold(path: &str, name: &str, table: &str, test: &str) {
     let _writing = WRITING.lock().unwrap_or_else(PoisonError::into_inner);
     let page = std::fs::read_to_string(path).expect("the page is there");

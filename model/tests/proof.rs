@@ -1,7 +1,7 @@
 //! The machines of `spec/proof`: every guard, every invariant and every axiom is needed, and the page says for what.
 //!
-//! What needs a solver is left out, and says so, where there is none. CI has one: `ci/env.sh` names it in
-//! `SOLVERS_REQUIRED`, and then its absence is a failure.
+//! Tests that need a missing solver are skipped with a notice. In CI, `ci/env.sh` names the solver in `SOLVERS_REQUIRED`, which
+//! makes its absence a failure.
 
 use std::path::Path;
 use std::sync::atomic::AtomicBool;
@@ -42,7 +42,7 @@ fn fixture() -> Machine {
     read("paxos.machine", FIXTURE).unwrap_or_else(|wrong| panic!("{wrong}"))
 }
 
-/// Proves all of a machine by one solver: the obligations that are not proved, with what is said of them.
+/// Runs one solver on a whole machine. Returns the unproved obligations, with explanations.
 fn open(machine: &Machine, solver: &Solver) -> Vec<(String, String)> {
     let settings =
         Settings { solvers: vec![solver.clone()], workers: workers(), limit: Duration::from_secs(60) };
@@ -82,7 +82,7 @@ fn every_guard_every_invariant_and_every_axiom_is_needed_and_every_action_can_ha
     let necessity = Necessity::of(&machines, &z3, workers(), &AtomicBool::new(false)).expect("z3 answers");
     println!("{}", necessity.text());
     assert_eq!(necessity.exit(), Exit::Done, "{}", necessity.text());
-    // What no proof relies on is a claim, and claims are numbered as in `rules.rs`.
+    // An invariant that no proof relies on is a claim, and claims are numbered as in `rules.rs`.
     for need in necessity.machines.iter().flat_map(|(_, needs)| needs).filter(|need| need.claim) {
         let number = need.name.trim_start_matches(|letter: char| letter.is_ascii_uppercase());
         assert!(number.parse::<u8>().is_ok(), "{} is no claim, and no proof relies on it", need.name);
@@ -95,7 +95,7 @@ fn every_guard_every_invariant_and_every_axiom_is_needed_and_every_action_can_ha
     pages::hold(PAGE, "axioms", &axioms, "proof");
 }
 
-/// The actions of the first machine, each with its guards and the rules that keep them, and what is claimed of it.
+/// Covers the first machine's actions, their guards, the rules that enforce those, and its claims.
 #[test]
 fn the_page_tells_of_the_actions_and_the_claims() {
     let machine = &machines().unwrap_or_else(|wrong| panic!("{wrong}"))[0];

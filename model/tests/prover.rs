@@ -17,7 +17,7 @@ fn paxos() -> Machine {
     read("paxos.machine", PAXOS).unwrap_or_else(|wrong| panic!("{wrong}"))
 }
 
-/// What is said of the fixture if one piece of it is replaced by another.
+/// The error for the fixture with `piece` replaced by `by`.
 fn wrong(piece: &str, by: &str) -> String {
     assert_eq!(PAXOS.matches(piece).count(), 1, "the fixture must have this once: {piece}");
     let text = PAXOS.replace(piece, by);

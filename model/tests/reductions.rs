@@ -1,4 +1,4 @@
-//! The reductions change no verdict: what the servers can become, they can become with and without them.
+//! The reductions change no verdict: the same server states are reachable with and without them.
 
 use std::collections::{HashSet, VecDeque};
 
@@ -11,8 +11,8 @@ use model::system::{Action, System};
 use model::variants::Variant;
 use spec::ServerId;
 
-/// The servers of a state, by content: interned references differ from system to system. Messages that wait for a
-/// disk are in flight as much as those on the network, so they are left out like those.
+/// The servers of a state, by content: interned references differ between systems. Messages waiting for a disk count as in
+/// flight, so they are omitted too.
 type Servers = Vec<u64>;
 
 fn servers<'a>(states: impl Iterator<Item = &'a State>) -> HashSet<Servers> {
@@ -101,7 +101,7 @@ fn what_own_messages_handled_at_once_can_reach_the_network_can_too() {
         let (system, states) = reachable(&scope, Reductions { own_at_once: false, ..Reductions::ON });
         let all = servers(states.iter());
         assert!(at_once.is_subset(&all), "{}: a state that the network cannot make", scope.bounds());
-        // What is left out lost a message of its own, or got it late: a caller hands them back at once.
+        // The omitted states need a lost or delayed message from a server to itself; callers deliver those at once.
         let settled = servers(states.iter().filter(|state| settled(&system, state)));
         assert!(at_once.len() < settled.len(), "{}: the reduction reduces nothing", scope.bounds());
     }
@@ -109,7 +109,7 @@ fn what_own_messages_handled_at_once_can_reach_the_network_can_too() {
 
 #[test]
 fn runs_with_servers_in_order_are_among_all_runs() {
-    // Where members change, servers have parts of their own, and any order is another run.
+    // With membership changes, servers have distinct roles and are not symmetric.
     let are_alike = |scope: &Scope| scope.is_refined() && scope.changes().next().is_none();
     for scope in small_scopes().into_iter().filter(are_alike) {
         let ordered = reachable_servers(&scope, Reductions::ON);

@@ -1,5 +1,5 @@
-//! What every search judges the steps of the handlers by, held against the machine that is proved, as its file has it: along
-//! walks of the correct handlers, and along the runs by which variants are refused.
+//! Compares the search's refinement check with the proved machine's source file: on walks of the correct handlers, and on the
+//! runs in which variants are refused.
 
 use std::collections::BTreeSet;
 
@@ -18,7 +18,7 @@ fn along_walks_the_file_allows_every_step_and_its_state_is_what_the_servers_show
     const WALKS: u64 = 60;
     let mut taken = BTreeSet::new();
     for name in WALKED {
-        // The whole state knows of a view that is established what it has seen.
+        // The machine's full state only knows of an established view if it saw it being established.
         let scope = Scope { begun: false, ..scope::named(name).expect("it is one").clone() };
         let system = System::new(&scope, Variant::Correct, Reductions::ON);
         for seed in 0..WALKS {
@@ -45,8 +45,8 @@ fn what_a_guard_refuses_the_file_refuses_by_the_same_guard() {
     let mut seen = BTreeSet::new();
     for variant in variants::all() {
         let Some((action, guard)) = variant.refused.split_once('.') else { continue };
-        // The first two take a long search. A Release of a view that its leader takes up again tells the server that hears it
-        // of the view as it is; the file knows that it was left before, and refuses what the leader does with it later.
+        // The first two need a long search. In the third, a leader reuses a view: the receiver of a Release takes it to mean the
+        // view as it is now, while the file knows that the view was left earlier and refuses the leader's later use of it.
         if ["five", "five-forgotten", "lease-comeback"].contains(&variant.scope) {
             continue;
         }
@@ -109,7 +109,7 @@ fn a_guard_that_is_switched_off_is_missed() {
 #[test]
 fn every_guard_refuses_something_and_is_missed_when_it_is_switched_off() {
     assert_eq!(idle_guards(), []);
-    // Some of them: each takes as long as all guards together take to refuse something.
+    // Only a sample: each takes as long as the check of all guards above.
     for guard in Guard::all().step_by(60) {
         assert_eq!(idle_without(Some(guard)), [guard], "{guard}");
     }

@@ -1,5 +1,4 @@
-//! Saved counterexamples: what is read is what was written, damage is told and never a panic, and a replay says
-//! whether the run still fails.
+//! Saved counterexamples: files round-trip, damage is reported without a panic, and a replay says whether the run still fails.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -34,7 +33,7 @@ fn counterexample(name: &str) -> Saved {
     Saved::new((&request.scopes[0], request.variant, request.reductions), found)
 }
 
-/// Writes, reads and performs each action of a state; the states that follow.
+/// Serialises, parses and performs each action of a state. Returns the successors.
 fn each_again(system: &System, state: &State, kinds: &mut BTreeSet<String>) -> Vec<State> {
     let actions = system.actions(state);
     let again = |action| {
@@ -137,7 +136,7 @@ fn damage_is_told_and_never_a_panic() {
     let whole = serde_json::to_string(&counterexample("thesis-quorum-half")).expect("it has string keys");
     assert!(read(&whole).is_ok());
 
-    // Cut anywhere, it is no counterexample any more.
+    // A file truncated anywhere is rejected.
     for length in (0..whole.len() - 1).step_by(97) {
         let Some(cut) = whole.get(..length) else { continue };
         assert_eq!(code(read(cut).expect_err("it is cut")), Exit::DamagedData, "cut at {length}");

@@ -1,5 +1,5 @@
-//! Random walks: the same from the same seed, they hold for the correct rules, find what is wrong with variants,
-//! and what they find is minimised and still fails.
+//! Random walks are deterministic per seed, pass under the correct rules, and catch variants. Minimised counterexamples still
+//! fail.
 
 use model::scope::Reductions;
 use std::sync::Arc;

@@ -2,7 +2,7 @@
 
 use model::search::engine::table::Table;
 
-/// Fingerprints that crowd the first places.
+/// Fingerprints that collide in the first buckets.
 fn crowded(count: u64) -> impl Iterator<Item = u64> {
     1..=count
 }

@@ -1,4 +1,4 @@
-//! What TLC is given, and the comparison of its states with the model's.
+//! TLC's configurations, and the comparison of its states with the model's.
 
 use std::fs;
 use std::path::PathBuf;

@@ -1,5 +1,5 @@
-//! The table of variants: complete, cited, and the same wherever it is written. That each falls, or survives, is
-//! for `model variants` to show; here only a handful do.
+//! The variant table is complete, cited and consistent with its copies. `model variants` checks that each variant fails or
+//! survives; only a handful run here.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -119,7 +119,7 @@ fn what_survives_and_what_is_not_decided_is_no_success() {
     let trials = trials::run(&variants, 1, &progress, &|_| {});
     assert_eq!(trials::exit(&trials), Exit::Incomplete);
 
-    // Where it has no occasion to fall it survives.
+    // Without a counterexample, the variant survives.
     let mut trials = trials::run(&variants, 1, &Progress::new(1), &|_| {});
     trials[0].outcome.verdicts.iter_mut().for_each(|verdict| verdict.counterexample = None);
     assert_eq!(trials::exit(&trials), Exit::Survived);

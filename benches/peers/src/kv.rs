@@ -7,10 +7,8 @@ use serde::{Deserialize, Serialize};
 /// An update.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Put {
-    /// What is changed.
     #[serde(with = "serde_bytes")]
     pub key: Vec<u8>,
-    /// What to.
     #[serde(with = "serde_bytes")]
     pub value: Vec<u8>,
 }
@@ -20,7 +18,6 @@ pub struct Put {
 pub struct Store(BTreeMap<Vec<u8>, Vec<u8>>);
 
 impl Store {
-    /// Carries out an update.
     pub fn apply(&mut self, put: Put) {
         self.0.insert(put.key, put.value);
     }

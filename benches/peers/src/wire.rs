@@ -1,16 +1,16 @@
-//! What clients say to `peer-openraft` and `peer-omnipaxos`, over TCP: frames, each with its length before it. Any number
-//! of clients share a connection, and answers come in any order, each with the number of its request.
+//! The client protocol of `peer-openraft` and `peer-omnipaxos`: length-prefixed frames over TCP. Any number of clients share
+//! a connection. Responses arrive in any order, each with its request's number.
 
 use crate::kv::Put;
 
-/// The longest frame: what is longer was not sent by a client of ours.
+/// Maximum frame length. Our clients never send more.
 pub const FRAME_BYTES_MAX: usize = 1 << 24;
 
 const LENGTH_BYTES: usize = 4;
 const NUMBER_BYTES: usize = 8;
 const KEY_LENGTH_BYTES: usize = 2;
 
-/// What a client asks for.
+/// A client operation.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Operation {
     /// Change a key; answered when a majority has it on disk and it is applied.
@@ -19,11 +19,11 @@ pub enum Operation {
     Get(Vec<u8>),
     /// Whether this server leads.
     Leads,
-    /// Have a new server take another's place; answered when it has.
+    /// Replace a server; answered when the change is complete.
     Replace {
-        /// The server that goes.
+        /// The server to remove.
         old: u8,
-        /// The new one.
+        /// The server to add.
         new: u8,
     },
 }
@@ -33,25 +33,22 @@ pub enum Operation {
 pub struct Request {
     /// Chosen by the client.
     pub number: u64,
-    /// What is asked.
     pub operation: Operation,
 }
 
-/// What became of a request.
+/// The result of a request.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Answer {
-    /// It is done; the value, if one was asked for.
+    /// Success, with the value if one was requested.
     Done(Vec<u8>),
-    /// This server does not lead, or does no longer: ask another.
+    /// This server is not the leader: try another.
     NotHere,
 }
 
 /// An answer with the number of its request.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Response {
-    /// Of the request.
     pub number: u64,
-    /// What became of it.
     pub answer: Answer,
 }
 
@@ -72,7 +69,7 @@ impl Request {
         out.extend_from_slice(value);
     }
 
-    /// The request in a frame; none if it is not one.
+    /// Returns `None` if the frame is malformed.
     #[must_use]
     pub fn decode(frame: &[u8]) -> Option<Self> {
         let (number, kind, rest) = split(frame)?;
@@ -100,7 +97,7 @@ impl Response {
         out.extend_from_slice(value);
     }
 
-    /// The answer in a frame; none if it is not one.
+    /// Returns `None` if the frame is malformed.
     #[must_use]
     pub fn decode(frame: &[u8]) -> Option<Self> {
         let (number, kind, value) = split(frame)?;
@@ -125,19 +122,19 @@ fn split(frame: &[u8]) -> Option<(u64, u8, &[u8])> {
     Some((u64::from_le_bytes(*number), kind, rest))
 }
 
-/// Bytes as they come from a stream, cut into frames.
+/// Splits a byte stream into frames.
 #[derive(Debug, Default)]
 pub struct Frames {
     bytes: Vec<u8>,
     taken: usize,
 }
 
-/// A frame is longer than any that is sent.
+/// A frame exceeds the maximum length.
 #[derive(Debug)]
 pub struct TooLong;
 
 impl Frames {
-    /// Adds what was read.
+    /// Appends bytes read from the stream.
     pub fn extend(&mut self, bytes: &[u8]) {
         self.bytes.drain(..self.taken);
         self.taken = 0;

@@ -1,8 +1,8 @@
 //! Zbikowski, Zanella and McElroy, *Paxos Made Experimentally*, Figures 1 to 9: the latency of each of 100 operations on a hash
 //! table of five partitions, each a Paxos group of its own on every node, for 3, 7 and 15 nodes and 1, 2 and 4 clients.
 //!
-//! A sixth group, the directory, is the paper's top level. Each figure is measured twice: with clients that ask the directory before
-//! every operation, as the paper's go through its top level, and with clients that remember what it said, as ours usually do.
+//! A sixth group, the directory, is the paper's top level. Each figure is measured twice: with clients that query the
+//! directory before every operation, as in the paper, and with clients that cache it, as ours usually do.
 
 use std::sync::Barrier;
 use std::thread;
@@ -21,10 +21,10 @@ const PARTITIONS: u16 = 5;
 /// How long an operation may take before it counts as lost.
 const PUT_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// Whether clients ask the directory before every operation, and how that is shown.
+/// Whether clients query the directory before every operation, and the label and colour of each case.
 const WAYS: [(bool, &str, Colour); 2] = [(true, "asked", Colour::Orange), (false, "cached", Colour::Blue)];
 
-/// The latencies of one client's operations, in milliseconds, in order; none of one that was lost.
+/// The latencies of one client's operations, in milliseconds, in order; `None` for a lost one.
 type Trials = Vec<Option<f64>>;
 
 /// Figures 1 to 9.
@@ -114,7 +114,7 @@ fn plots(measured: &[Measured], trials: u32) -> Vec<Plot> {
             title: title.clone(),
             size: Size::Third,
             x: Axis::linear("trial"),
-            // The same for all nine, so that they compare.
+            // All nine plots share one range, for comparison.
             y: Axis::log("latency, ms").reaching([least, most]),
             series: series.collect(),
             moments: Vec::new(),
@@ -123,7 +123,7 @@ fn plots(measured: &[Measured], trials: u32) -> Vec<Plot> {
     measured.iter().map(plot).collect()
 }
 
-/// Where more nodes, or more clients, were faster; three means a row.
+/// Describes how often latency rose with more nodes or clients. `means` has three values per row.
 fn exceptions(means: &[f64]) -> String {
     let mut pairs = 0;
     let mut falls = 0;
@@ -138,7 +138,7 @@ fn exceptions(means: &[f64]) -> String {
     if falls == 0 { " in every case".into() } else { format!(" in {} of {pairs} steps", pairs - falls) }
 }
 
-/// Lets each client put its values one after the other, all clients at once.
+/// Runs all clients concurrently, each putting its values in sequence.
 fn push(destination: &Destination, clients: usize, trials: u32, asks: bool) -> Result<Vec<Trials>, Failure> {
     let start = Barrier::new(clients);
     thread::scope(|scope| {
@@ -157,7 +157,7 @@ fn push(destination: &Destination, clients: usize, trials: u32, asks: bool) -> R
     })
 }
 
-/// One put into each partition, which is not measured: by then each has a leader, and knows this client.
+/// Warms up with one unmeasured put per partition, so that each has a leader and knows this client.
 fn open_sessions(destination: &Destination) -> Result<StoreClient, ClientError> {
     let store = Client::connect(destination)?.with_timeout(PUT_TIMEOUT).store();
     store.partitions().wait()?;
@@ -169,7 +169,7 @@ fn open_sessions(destination: &Destination) -> Result<StoreClient, ClientError> 
     Ok(store)
 }
 
-/// Deals the directory's own keys out to the other groups.
+/// Distributes the directory's own keys among the other groups.
 fn empty_directory(destination: &Destination) -> Result<(), ClientError> {
     let store = Client::connect(destination)?.with_timeout(PUT_TIMEOUT).store();
     let owners = (0..).zip(store.partitions().wait()?);
@@ -201,7 +201,7 @@ mod tests {
     #[test]
     fn a_step_to_more_nodes_or_clients_that_is_faster_is_an_exception() {
         assert_eq!(exceptions(&[1.0, 2.0, 3.0, 2.0, 3.0, 4.0, 3.0, 4.0, 5.0]), " in every case");
-        // The paper's: 7 nodes are faster with two clients than with one.
+        // The paper's exception: 7 nodes are faster with two clients than with one.
         assert_eq!(exceptions(&[1.0, 2.0, 3.0, 4.0, 3.0, 5.0, 6.0, 7.0, 8.0]), " in 11 of 12 steps");
     }
 }

@@ -1,4 +1,4 @@
-//! What all experiments share: how servers are started and loaded, what is asked of them, and the colours.
+//! Helpers for all experiments: starting, loading and querying servers, and the plot colours.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -19,21 +19,21 @@ use crate::servers;
 
 /// How long a fresh cluster may take to answer.
 const FIRST_ANSWER_TIMEOUT: Duration = Duration::from_secs(60);
-/// How long a server's status may take.
+/// Timeout for a status request.
 const STATUS_TIMEOUT: Duration = Duration::from_millis(300);
-/// How long servers may take to say what they have counted.
+/// Timeout for reading the servers' counters.
 const COUNTERS_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long a load runs before it is measured.
 const WARM_UP: Duration = Duration::from_millis(500);
-/// The clients where a paper has 'several'.
+/// The number of clients where a paper says 'several'.
 pub(super) const MANY_CLIENTS: usize = 64;
 
-/// Where experiments are made.
+/// The environment that experiments run in.
 #[derive(Debug)]
 pub(super) struct Lab {
     quick: bool,
     data: PathBuf,
-    /// The servers' configurations differ from the defaults by what was added to these lines.
+    /// The number of clusters started.
     asked: Mutex<u32>,
 }
 
@@ -44,17 +44,17 @@ impl Lab {
         Ok(Self { quick, data, asked: Mutex::new(0) })
     }
 
-    /// How long to measure: so long, or a fraction of it where it is only to be seen that it works.
+    /// The measurement time: `seconds`, or a fraction of it in quick mode.
     pub(super) fn duration(&self, seconds: f64) -> Duration {
         Duration::from_secs_f64(if self.quick { (seconds / 10.0).clamp(0.2, 1.0) } else { seconds })
     }
 
-    /// How often to measure.
+    /// The number of runs: two in quick mode.
     pub(super) fn runs(&self, runs: usize) -> usize {
         if self.quick { 2 } else { runs }
     }
 
-    /// What to vary: all of it, or its first and last.
+    /// The parameter values to try: all, or the first and last in quick mode.
     pub(super) fn some<T: Copy>(&self, all: &[T]) -> Vec<T> {
         match all {
             [first, .., last] if self.quick => vec![*first, *last],
@@ -66,7 +66,7 @@ impl Lab {
         self.quick
     }
 
-    /// Servers without keys, which have elected a leader by the time that a load of theirs is measured.
+    /// Starts servers without keys. They have elected a leader by the time measurement starts.
     pub(super) fn start(&self, count: u8, settings: &str) -> Result<LocalServers, Failure> {
         *self.asked.lock().expect("nobody panics with it") += 1;
         servers::start(count, false, settings, &self.data)
@@ -87,7 +87,7 @@ impl Lab {
         self.run_destination(&servers.destination()?, load, || {})
     }
 
-    /// Runs a load, and counts what all servers did for it.
+    /// Runs a load and counts the traffic that all servers sent for it.
     pub(super) fn run_counted(
         &self,
         servers: &LocalServers,
@@ -124,7 +124,7 @@ impl Lab {
         Ok(measured)
     }
 
-    /// Runs a load, and beside it a script of what happens to the servers; the script is told when the measurement began.
+    /// Runs a load concurrently with a script that acts on the servers. The script gets the measurement's start time.
     pub(super) fn run_with<T: Send>(
         &self,
         servers: &mut LocalServers,
@@ -140,7 +140,7 @@ impl Lab {
                 script(Stage { servers, destination: stage, begun })
             });
             let measured = self.run_destination(&destination, load, || {
-                // Whoever listens has nothing else to do.
+                // The script's thread is waiting for this.
                 let _ = begin.send(Instant::now());
             });
             let scripted = scripted.join().expect("a script does not panic");
@@ -148,7 +148,7 @@ impl Lab {
         })
     }
 
-    /// What was measured on, for the page.
+    /// Describes the test environment, for the page.
     pub(super) fn setting(&self, took: Duration) -> Vec<String> {
         let cpu = fs::read_to_string("/proc/cpuinfo").unwrap_or_default();
         let model = cpu.lines().find_map(|line| line.strip_prefix("model name")?.split_once(": "));
@@ -172,7 +172,7 @@ impl Lab {
     }
 }
 
-/// What servers sent for so many updates, all together.
+/// The total traffic that the servers sent for `updates` updates.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
 pub(super) struct Counted {
     updates: u64,
@@ -211,7 +211,7 @@ impl Stage<'_> {
         thread::sleep(at.saturating_sub(self.begun.elapsed()));
     }
 
-    /// Which servers say that they lead.
+    /// The servers that claim to lead.
     pub(super) fn leaders(&self) -> Vec<u8> {
         let heard = poll_status(self.destination, STATUS_TIMEOUT).unwrap_or_default();
         let statuses = heard.into_iter().filter_map(|(_, status)| status);
@@ -229,7 +229,7 @@ impl Stage<'_> {
         Err(Failure::runtime("the servers elect no leader"))
     }
 
-    /// Has the leader hand over.
+    /// Transfers leadership.
     pub(super) fn transfer(&self) -> Result<(), Failure> {
         let client = Client::connect(self.destination).map_err(Failure::runtime)?;
         let heard = poll_status(self.destination, STATUS_TIMEOUT).unwrap_or_default();
@@ -239,7 +239,7 @@ impl Stage<'_> {
     }
 }
 
-/// A number of servers has the same colour in every figure.
+/// Each cluster size has the same colour in every figure.
 pub(super) fn colour_of(servers: u8) -> Colour {
     let place = match servers {
         2 => 6,

@@ -1,8 +1,8 @@
-//! Groups on machines of their own, simulated, for two CPUs cannot show seven machines: the real handlers, where each machine needs some time
-//! for each message, and a message some time on its way. Nothing is written to disk, and nothing is lost, as in paper 004.
+//! Simulates groups on separate machines, since two CPUs cannot stand in for seven machines. It runs the real handlers, with
+//! a CPU cost and a network delay for each message. There are no disk writes and no losses, as in paper 004.
 //!
-//! Machine i has the leader of group i and followers of the groups before it. One more machine may execute all that the groups have chosen,
-//! in one order ([`spec::merge`]): it learns of each group without a vote, and answers the clients.
+//! Machine i hosts the leader of group i and followers of the preceding groups. An optional extra machine executes all
+//! groups' chosen commands in one order ([`spec::merge`]): it is a learner in every group, and answers the clients.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::ops::Range;
@@ -18,66 +18,66 @@ use spec::{
     Paxos, Replica, RequestId, Role, ServerId, SessionId, Slot, Timer, Update, Value, View,
 };
 
-/// Servers that vote in a group; the next one is the learner.
+/// Voters per group. The next id is the learner's.
 const VOTERS: u8 = 3;
 const LEARNER: ServerId = ServerId(VOTERS);
-/// How long a message is on its way.
+/// One-way network delay.
 const WAY: Nanos = 50_000;
-/// How often groups say how far they are, where one order is made of them.
+/// Interval between the groups' progress reports, when their logs are merged.
 const SAY_EVERY: Nanos = 1_000_000;
-/// By when all clients have begun.
+/// All clients have started by this time.
 const BEGIN: Nanos = 20_000_000;
 /// How long a client waits before it asks another server.
 const TIMEOUT: Nanos = 100_000_000;
 
 pub(super) type Nanos = u64;
 
-/// What a processor needs.
+/// CPU costs.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Costs {
-    /// To send or receive a message of another server.
+    /// To send or receive a message between servers.
     pub(super) message: Nanos,
     /// To receive a client's request, or to answer it.
     pub(super) request: Nanos,
-    /// To write an update down, and to apply it.
+    /// To log and apply an update.
     pub(super) own: Nanos,
 }
 
 /// How clients are answered.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Answers {
-    /// By each group for itself.
+    /// By each group independently.
     Apart,
     /// Once all groups' commands are executed in one order, by turns.
     Turns,
-    /// The same by cuts.
+    /// Like `Turns`, but ordered by cuts.
     Cuts,
 }
 
-/// What is simulated.
+/// Simulation parameters.
 #[derive(Clone, Debug)]
 pub(super) struct Plan {
     pub(super) costs: Costs,
     pub(super) machines: u16,
     pub(super) groups: GroupId,
-    /// Clients of each group, of which each waits for its answer.
+    /// Closed-loop clients per group.
     pub(super) clients: u32,
     /// How long a client thinks between an answer and its next command.
     pub(super) thinks: Nanos,
     pub(super) answers: Answers,
-    /// When it is measured. It ends with that.
+    /// The measurement window. The simulation stops at its end.
     pub(super) measured: Range<Nanos>,
     /// The machine of this group's leader dies at this time.
     pub(super) dies: Option<(GroupId, Nanos)>,
 }
 
-/// What came of it while it was measured.
+/// Results from the measurement window.
 #[derive(Debug)]
 pub(super) struct Measured {
     /// When clients of each group were answered.
     pub(super) answered: Vec<Vec<Nanos>>,
     pub(super) latencies: Histogram<u64>,
-    /// How long commands waited to be executed after they were known.
+    /// Delays between learning a command and executing it.
     pub(super) waits: Histogram<u64>,
     seconds: f64,
 }
@@ -89,7 +89,7 @@ impl Measured {
     }
 }
 
-/// What a group orders.
+/// An entry in a group's log.
 #[derive(Clone, PartialEq, Eq, Debug)]
 enum Entry {
     Work,
@@ -108,7 +108,7 @@ impl Value for Entry {
 struct Server {
     machine: usize,
     replica: Replica<Entry>,
-    /// Which of the timers that were set still counts.
+    /// The number of each timer's latest arming. Earlier ones are ignored.
     timers: BTreeMap<Timer, u64>,
     /// How many entries it has applied, and how many turns those take.
     length: u64,
@@ -117,11 +117,11 @@ struct Server {
 
 struct Client {
     group: GroupId,
-    /// Whom it asks.
+    /// The target server.
     server: ServerId,
     session: Option<SessionId>,
     sequence: u64,
-    /// When it began what it waits for.
+    /// The start time of the pending request.
     since: Option<Nanos>,
     entry: Entry,
 }
@@ -136,7 +136,7 @@ enum Event {
     Die(usize),
 }
 
-/// What was chosen and not yet executed, and the rule by which it is.
+/// Chosen entries that await execution, and the rule that orders them.
 struct Executor {
     order: Order,
     logs: Vec<VecDeque<(Entry, RequestId, Nanos)>>,
@@ -153,10 +153,10 @@ pub(super) struct World {
     scheduled: u64,
     rng: Rng,
     effects: Effects<Entry>,
-    /// When each machine has done what it was given; none if it is dead. The last one executes.
+    /// The time at which each machine becomes idle; `None` if it is dead. The last machine is the executor.
     free: Vec<Option<Nanos>>,
     servers: Vec<Server>,
-    /// The groups' own clients first, which say how far the others are.
+    /// Starts with one internal client per group, which submits the other groups' progress.
     clients: Vec<Client>,
     sessions: BTreeMap<(GroupId, SessionId), usize>,
     executor: Option<Executor>,
@@ -243,7 +243,7 @@ impl World {
         }
     }
 
-    /// Each begins at a time of its own.
+    /// Adds a client that starts at a random time.
     fn add_client(&mut self, group: GroupId) {
         let (client, entry) = (self.clients.len(), Entry::Work);
         self.clients.push(Client {
@@ -290,7 +290,7 @@ impl World {
         }
     }
 
-    /// Gives a server something, once its machine has time for it.
+    /// Feeds an input to a server once its machine is idle.
     fn step(&mut self, server: usize, input: Input<Entry>, at: Nanos, costs: Nanos) {
         let Some(free) = self.free[self.servers[server].machine] else { return };
         let begun = free.max(at);
@@ -304,7 +304,7 @@ impl World {
         self.free[self.servers[server].machine] = Some(until);
     }
 
-    /// Until when the machine is busy with it.
+    /// Carries out the effects. Returns the time at which the machine finishes.
     fn carry_out(&mut self, server: usize, mut until: Nanos, to_self: &mut VecDeque<Input<Entry>>) -> Nanos {
         let members = if self.executor.is_some() { VOTERS + 1 } else { VOTERS };
         let group = GroupId::try_from(server / usize::from(members)).expect("there are few groups");
@@ -332,7 +332,7 @@ impl World {
                     self.schedule(at, Event::Timeout { server, timer, number });
                 }
                 Effect::Deliver(Delivery::Answer { request, outcome }) => {
-                    // Who executes answers the others.
+                    // The executor answers external clients.
                     let is_own = self
                         .asker(group, request)
                         .is_some_and(|(client, _)| client < usize::from(self.plan.groups));
@@ -360,7 +360,7 @@ impl World {
         until
     }
 
-    /// Which client asked, and which of its commands it was.
+    /// The client and sequence number of a request.
     fn asker(&self, group: GroupId, request: RequestId) -> Option<(usize, u64)> {
         match request {
             RequestId::Open { nonce } => Some((usize::try_from(nonce).ok()?, 0)),
@@ -378,7 +378,7 @@ impl World {
         until
     }
 
-    /// Learns of an entry, and executes all whose turn has come.
+    /// Queues a learnt entry, and executes every entry whose turn has come.
     fn execute(&mut self, group: GroupId, known: (Entry, RequestId, Nanos), mut until: Nanos) -> Nanos {
         let Some(mut executor) = self.executor.take() else { return until };
         if let (Order::Cuts(cuts), Entry::Cut(lengths)) = (&mut executor.order, &known.0) {
@@ -408,7 +408,7 @@ impl World {
         until
     }
 
-    /// A client begins what it does next.
+    /// Starts a client's next request.
     fn ask(&mut self, client: usize, at: Nanos) {
         let asks = &mut self.clients[client];
         asks.since = Some(at);
@@ -454,7 +454,7 @@ impl World {
                     self.measured.answered[usize::from(asks.group)].push(at);
                     self.measured.latencies.record(at - since).expect("it has room for all");
                 }
-                // Some think for longer than others.
+                // Randomise the think time.
                 let thinks = self.plan.thinks / 2 + self.rng.below(self.plan.thinks);
                 self.schedule(at + thinks, Event::Ask(client));
             }
@@ -462,7 +462,7 @@ impl World {
         }
     }
 
-    /// A group's leader tells others how far it is. What that costs is counted, and what they say is known at once.
+    /// A group's leader reports its progress to the others. Reports cost CPU time but arrive instantly.
     fn say(&mut self, group: GroupId, at: Nanos) {
         self.schedule(at + SAY_EVERY, Event::Say(group));
         let Some(leader) = self.leader(group) else { return };
@@ -520,7 +520,7 @@ mod tests {
 
     #[test]
     fn a_group_is_as_fast_as_the_machine_of_its_leader() {
-        // Which exchanges a message with each of the others and with the client, and has its own work: 8 µs.
+        // The leader exchanges a message with each follower and with the client, and does its own work: 8 µs.
         let rate = World::run(plan(1, Answers::Apart)).per_second();
         assert!((110_000.0..=125_000.0).contains(&rate), "{rate}");
     }

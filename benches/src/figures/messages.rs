@@ -1,4 +1,4 @@
-//! What an update costs on the network: messages, datagrams and bytes that servers send for it, beside what the papers count.
+//! Network cost of an update: the messages, datagrams and bytes that servers send, compared with the papers' counts.
 //!
 //! By Figures 5.5 and 5.6 of the thesis, where nothing is lost, an update takes a Propose to, an Accept from and a Commit to each of
 //! N − 1 servers, and one answer to the client: 3(N − 1) + 1. Paper 000 says of its own 'on the order of n² messages per decree'.
@@ -10,7 +10,7 @@ use super::lab::{Lab, MANY_CLIENTS};
 use super::table::{Table, row, short};
 use crate::plot::{Axis, Colour, Mark, Plot, Series, Size};
 
-/// Servers, and for an update of one and of many clients: messages, datagrams, bytes.
+/// The number of servers, then messages, datagrams and bytes per update with one client and with many.
 type Row = (f64, [f64; 3], [f64; 3]);
 
 fn of_the_thesis(servers: f64) -> f64 {

@@ -1,11 +1,11 @@
-//! The page: every figure with what it shows, its plots, and the paper's numbers beside these.
+//! The HTML page: every figure with its summary, its plots, and the paper's numbers beside ours.
 
 use std::fmt::Write;
 
 use super::{Figure, svg_name};
 use crate::plot::escaped;
 
-/// The papers, by how the names of their figures begin.
+/// The papers, keyed by the prefix of their figures' names.
 const PAPERS: [(&str, &str, &str); 5] = [
     (
         "001",

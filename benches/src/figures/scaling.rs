@@ -1,5 +1,5 @@
-//! Michael, *Scaling Leader-Based Agreement Protocols*, chapter 6: several groups, on machines that are simulated ([`machines`](super::machines)), where a
-//! message costs what it costs servers here.
+//! Michael, *Scaling Leader-Based Agreement Protocols*, chapter 6: several groups on simulated machines
+//! ([`machines`](super::machines)), with message costs measured on real servers here.
 
 use std::time::Duration;
 
@@ -13,10 +13,10 @@ use super::stats::{mean_ms, quantile_ms};
 use super::table::{Table, row, short};
 use crate::plot::{Axis, Colour, Mark, Plot, Series, Size};
 
-/// So many clients of each group are more than its leader can serve at once.
+/// Enough clients per group to saturate its leader.
 const MANY: u32 = 256;
 const MILLI: Nanos = 1_000_000;
-/// When clients have begun.
+/// All clients have started by this time.
 const BEGIN: Nanos = 40 * MILLI;
 
 const ORDERS: [(Answers, &str, Colour); 3] = [
@@ -25,7 +25,7 @@ const ORDERS: [(Answers, &str, Colour); 3] = [
     (Answers::Cuts, "one order, by cuts", Colour::Green),
 ];
 
-/// All figures of the chapter, and what a group without a leader does to the others.
+/// All figures of the chapter, and the effect of a leaderless group on the others.
 pub(super) fn groups(lab: &Lab) -> Result<Vec<Figure>, Failure> {
     let costs = measure_costs(lab)?;
     let plan = Plan {
@@ -53,8 +53,9 @@ pub(super) fn groups(lab: &Lab) -> Result<Vec<Figure>, Failure> {
     ])
 }
 
-/// From the CPU time that leaders and followers of three and of five servers use for an update under load. To each follower more a leader sends a message,
-/// and receives one. What a follower does beside these two, each server does. The rest of what a leader does is for the client.
+/// Derives the costs from the CPU time per update of leaders and followers under load, with three and five servers. Each
+/// extra follower costs the leader one send and one receive. A follower's work beyond those two is common to all servers. The
+/// rest of the leader's work is for the client.
 fn measure_costs(lab: &Lab) -> Result<Costs, Failure> {
     let [small, large] = [used_by_update(lab, 3)?, used_by_update(lab, 5)?];
     let message = (large[0] - small[0]) / 4.0;
@@ -65,7 +66,7 @@ fn measure_costs(lab: &Lab) -> Result<Costs, Failure> {
     Ok(Costs { message, own, request })
 }
 
-/// Nanoseconds of the leader, and of a follower.
+/// CPU nanoseconds per update, for the leader and for a follower.
 fn used_by_update(lab: &Lab, servers: u8) -> Result<[f64; 2], Failure> {
     let mut cluster = lab.start(servers, "")?;
     let load = lab.load(MANY as usize, 6.0);
@@ -105,7 +106,7 @@ fn collocation(lab: &Lab, plan: &Plan, how: &str) -> Figure {
     for (groups, colour) in [(1, Colour::Grey), (3, Colour::Blue)] {
         let mut points = Vec::new();
         for clients in lab.some(&[1, 2, 4, 8, 16, 32, 64, 128, 256, 512]) {
-            // As many in all.
+            // Keep the total number of clients equal.
             let measured =
                 World::run(Plan { groups, clients: clients * 3 / u32::from(groups), ..plan.clone() });
             let (rate, latency) = (measured.per_second(), mean_ms(&measured.latencies));
@@ -144,7 +145,7 @@ fn machines(lab: &Lab, plan: &Plan, how: &str) -> Figure {
     for (answers, name, _) in ORDERS {
         let mut points = Vec::new();
         for groups in lab.some(&[1_u16, 2, 4, 7, 16, 32, 64]) {
-            // Where one machine has too much to do, it takes some time until that shows.
+            // Overload of a single machine takes a while to show.
             let measured =
                 if answers == Answers::Apart { BEGIN..BEGIN + 20 * MILLI } else { 300 * MILLI..400 * MILLI };
             let plan = Plan { groups, machines: groups, answers, measured, ..plan.clone() };
@@ -237,7 +238,7 @@ fn waits(lab: &Lab, plan: &Plan, how: &str) -> Figure {
     }
 }
 
-/// What 5.3 says of a group that can't agree, with numbers.
+/// Quantifies the claim in 5.3 about a group that cannot agree.
 fn death(plan: &Plan, how: &str) -> Figure {
     const GROUPS: u16 = 4;
     const DIES: Nanos = 200 * MILLI;

@@ -1,4 +1,4 @@
-//! Means, and how far to trust them.
+//! Means and confidence intervals.
 
 use std::fmt;
 
@@ -12,14 +12,14 @@ const STUDENT_95: [f64; 30] = [
     12.706, 4.303, 3.182, 2.776, 2.571, 2.447, 2.365, 2.306, 2.262, 2.228, 2.201, 2.179, 2.160, 2.145, 2.131,
     2.120, 2.110, 2.101, 2.093, 2.086, 2.080, 2.074, 2.069, 2.064, 2.060, 2.056, 2.052, 2.048, 2.045, 2.042,
 ];
-/// The same for more: the normal distribution's.
+/// The normal distribution's 95 % point, used for more degrees of freedom.
 const NORMAL_95: f64 = 1.960;
 
 /// The mean of some runs.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub(super) struct Mean {
     pub(super) mean: f64,
-    /// Half the width of its 95 % confidence interval; 0 of one run, of which nothing is known.
+    /// Half the width of the 95 % confidence interval; 0 for a single run, where it is unknown.
     pub(super) margin: f64,
     pub(super) runs: usize,
 }
@@ -61,7 +61,7 @@ pub(super) fn of_means(name: &str, colour: Colour, means: impl Iterator<Item = (
     series
 }
 
-/// Exponentially weighted moving average: each value counts `weight`, all before it the rest.
+/// Exponentially weighted moving average, in which the newest value has weight `weight`.
 pub(super) fn ewma(points: &[(f64, f64)], weight: f64) -> Vec<(f64, f64)> {
     let mut average = None;
     let smooth = |&(x, y): &(f64, f64)| {
@@ -72,7 +72,7 @@ pub(super) fn ewma(points: &[(f64, f64)], weight: f64) -> Vec<(f64, f64)> {
     points.iter().map(smooth).collect()
 }
 
-/// Milliseconds of a histogram of nanoseconds, at a quantile from 0 to 1.
+/// A quantile (0 to 1) of a nanosecond histogram, in milliseconds.
 #[expect(clippy::cast_precision_loss, reason = "three digits are kept")]
 pub(super) fn quantile_ms(latencies: &Histogram<u64>, quantile: f64) -> f64 {
     latencies.value_at_quantile(quantile) as f64 / 1e6
@@ -82,7 +82,7 @@ pub(super) fn mean_ms(latencies: &Histogram<u64>) -> f64 {
     latencies.mean() / 1e6
 }
 
-/// The cumulative distribution: milliseconds, and the part of all that took no longer.
+/// The cumulative distribution, as pairs of milliseconds and the fraction of samples at or below that.
 pub(super) fn cumulative(latencies: &Histogram<u64>) -> Vec<(f64, f64)> {
     const PARTS: u32 = 200;
     let parts = (0..PARTS).map(|part| f64::from(part) / f64::from(PARTS)).chain([0.998, 0.999, 1.0]);

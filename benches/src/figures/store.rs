@@ -153,7 +153,8 @@ pub(super) fn quorum_sizes(lab: &Lab) -> Result<Vec<Figure>, Failure> {
     }])
 }
 
-/// The latency that one client has in milliseconds, and how many updates a second many have. Each run is a row behind `labels`.
+/// Measures one client's latency in milliseconds, and many clients' updates per second. Each run adds a row to `data`,
+/// prefixed with `labels`.
 fn latency_and_rate(
     lab: &Lab,
     cluster: &LocalServers,
@@ -163,7 +164,7 @@ fn latency_and_rate(
 ) -> Result<(Mean, Mean), Failure> {
     let mut measured = [Vec::new(), Vec::new()];
     for run in 0..lab.runs(runs) {
-        // In turns, so that a slow spell of the machine hits both.
+        // Interleaved, so that a slow spell on the machine affects both.
         for (clients, values) in [1, MANY_CLIENTS].into_iter().zip(&mut measured) {
             let one = lab.run(cluster, &lab.load(clients, 1.0))?;
             let (rate, mean) = (per_second(&one), mean_ms(&one.updates));
@@ -177,7 +178,7 @@ fn latency_and_rate(
     Ok((latency, rate))
 }
 
-/// Two plots of what was varied, and the means of latency and rate.
+/// Plots mean latency and mean rate against the varied parameter.
 fn latency_and_rate_by(varied: &str, means: &[(f64, Mean, Mean)]) -> Vec<Plot> {
     let plot = |title: &str, y: &str, series: Series| Plot {
         title: format!("{title} by {varied}"),

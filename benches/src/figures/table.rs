@@ -4,7 +4,6 @@ use std::fmt::Write;
 
 use crate::plot::{escaped, number};
 
-/// What stands in a cell.
 #[derive(Clone, PartialEq, Debug)]
 pub(super) enum Cell {
     Word(String),
@@ -38,13 +37,12 @@ impl From<usize> for Cell {
     }
 }
 
-/// A row from whatever makes cells.
+/// Builds a row from values that convert into cells.
 macro_rules! row {
     ($($cell:expr),+ $(,)?) => { vec![$($crate::figures::table::Cell::from($cell)),+] };
 }
 pub(super) use row;
 
-/// A table.
 #[derive(Clone, Debug)]
 pub(super) struct Table {
     pub(super) header: Vec<&'static str>,
@@ -61,7 +59,7 @@ impl Table {
         self.rows.push(row);
     }
 
-    /// As RFC 4180 has it, numbers in full.
+    /// Renders RFC 4180 CSV, with numbers at full precision.
     pub(super) fn csv(&self) -> String {
         let line = |cells: Vec<String>| cells.join(",") + "\n";
         let mut csv = line(self.header.iter().map(|name| quoted(name)).collect());
@@ -75,7 +73,7 @@ impl Table {
         csv
     }
 
-    /// As people read it, numbers short and to the right.
+    /// Renders HTML, with numbers rounded and right-aligned.
     pub(super) fn html(&self) -> String {
         let mut html = String::from("<table><thead><tr>");
         for name in &self.header {
@@ -96,7 +94,7 @@ impl Table {
     }
 }
 
-/// A number with three digits that tell something, or all before the point.
+/// Rounds to three significant digits, but keeps all digits before the point.
 pub(super) fn short(value: f64) -> String {
     if value == 0.0 {
         return "0".into();

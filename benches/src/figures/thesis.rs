@@ -1,7 +1,7 @@
 //! Kai, *Empirical study of unstable leaders in Paxos*, chapter 6: a single leader, its window, and two leaders in rotation.
 //!
-//! The thesis measures at the leader, from when an update waits there to its commit; here it is measured at the client, and
-//! one datagram each way is in it, too.
+//! The thesis measures at the leader, from when an update is queued to its commit. We measure at the client, which adds one
+//! datagram each way.
 
 use std::collections::BTreeMap;
 use std::thread;
@@ -203,12 +203,12 @@ pub(super) fn window(lab: &Lab) -> Result<Vec<Figure>, Failure> {
     }])
 }
 
-/// Two servers that stand for election whenever they have not led for so long (6.2: 'roughly 2 seconds').
+/// Each of two rivals stands for election after this long without leading (6.2: 'roughly 2 seconds').
 const RIVAL_PAUSE: Duration = Duration::from_secs(2);
-/// How often it is looked who leads.
+/// Interval between polls for the leader.
 const LOOK_EVERY: Duration = Duration::from_millis(10);
 
-/// Lets servers 0 and 1 compete until `until`. How often the lead changed hands between them.
+/// Lets servers 0 and 1 compete until `until`. Returns the number of leader changes between them.
 fn compete(stage: &mut Stage<'_>, pause: Duration, until: Duration) -> Result<usize, Failure> {
     let (mut led, mut last, mut turns) = (BTreeMap::from([(0, 0.0), (1, 0.0)]), None, 0);
     while stage.now() < until.as_secs_f64() {
@@ -292,7 +292,7 @@ pub(super) fn two_leaders(lab: &Lab) -> Result<Vec<Figure>, Failure> {
         arrangements.iter().map(|one| lab.start(3, one.settings)).collect::<Result<Vec<_>, Failure>>()?;
     let mut measured: Vec<Vec<(Measured, usize)>> = arrangements.iter().map(|_| Vec::new()).collect();
     for _ in 0..lab.runs(ROUNDS) {
-        // In turns, so that a slow spell of the machine hits all.
+        // Interleaved, so that a slow spell on the machine affects all.
         for ((one, cluster), runs) in arrangements.iter().zip(&mut clusters).zip(&mut measured) {
             runs.push(lab.run_with(cluster, &load, |mut stage| {
                 if one.competes { compete(&mut stage, pause, load.duration) } else { Ok(0) }

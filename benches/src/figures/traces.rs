@@ -1,4 +1,4 @@
-//! What clients notice while servers come and go: a leader's turnover (Figure 6.5 of the thesis), and failure traces (4.4 of
+//! The clients' view of servers failing and returning: leader turnover (Figure 6.5 of the thesis) and failure traces (4.4 of
 //! paper 003).
 
 use std::time::Duration;
@@ -12,10 +12,10 @@ use super::stats::ewma;
 use super::table::{Table, row, short};
 use crate::plot::{Axis, Colour, Mark, Plot, Series, Size};
 
-/// Something that was done to the servers, when the load had run for so many seconds.
+/// An injected event: its time in seconds into the load, and its label.
 type Moment = (f64, String);
 
-/// What is to be done, in the part of the whole time that has passed.
+/// Event times, as fractions of the run.
 const KILLED: f64 = 0.2;
 const BACK: f64 = 0.5;
 const HANDED_OVER: f64 = 0.75;
@@ -83,9 +83,9 @@ pub(super) fn turnover(lab: &Lab) -> Result<Vec<Figure>, Failure> {
 /// 4.4 of paper 003.
 pub(super) fn failures(lab: &Lab) -> Result<Vec<Figure>, Failure> {
     const CLIENTS: usize = 16;
-    /// How much time makes a dot.
+    /// Seconds per dot.
     const BIN: f64 = 0.1;
-    /// What a dot weighs in the moving average.
+    /// A dot's weight in the moving average.
     const WEIGHT: f64 = 0.2;
     let mut cluster = lab.start(3, "")?;
     let load = Load { trace: true, duration: at_least(lab, 20.0), ..lab.load(CLIENTS, 20.0) };
@@ -170,17 +170,17 @@ fn crash_both(stage: &mut Stage<'_>, whole: Duration) -> Result<Vec<Moment>, Fai
     Ok(moments)
 }
 
-/// A fail-over takes its time, however brief the rest.
+/// The measurement time, long enough for a fail-over even in quick mode.
 fn at_least(lab: &Lab, seconds: f64) -> Duration {
     lab.duration(seconds).max(Duration::from_secs(5))
 }
 
-/// When an operation was meant to begin, in seconds, and its latency, in milliseconds.
+/// An operation's scheduled start, in seconds, and its latency, in milliseconds.
 fn begun(operation: &Traced) -> (f64, f64) {
     (operation.meant.as_secs_f64(), operation.latency.as_secs_f64() * 1e3)
 }
 
-/// For each stretch of time: where it ends, how many operations ended in it, and their mean latency in milliseconds.
+/// For each bin: its end time, the number of operations completed in it, and their mean latency in milliseconds.
 fn binned(trace: &[Traced], bin: f64, seconds: f64) -> Vec<(f64, f64, f64)> {
     let count = (seconds / bin).floor();
     let mut bins: Vec<(f64, f64, f64)> = Vec::new();

@@ -1,5 +1,5 @@
-//! What was measured, as a table and as JSON. A figure of several rounds is their median; a ratio is the median of
-//! the ratios of each round, as two figures of one round were measured under about the same conditions.
+//! The results, as a table and as JSON. Each figure is the median over rounds. A ratio is the median of the per-round ratios,
+//! since figures from one round were measured under similar conditions.
 
 use std::time::Duration;
 
@@ -13,12 +13,12 @@ use super::work::{KEYS, Kind, Outcome, PART, Work};
 use crate::plot::{Axis, Colour, Mark, Plot, Series, Size, number};
 
 const SCHEMA: u32 = 1;
-/// What all others are compared with.
+/// The baseline for comparisons.
 const BASE: System = System::Leasehold;
 const P50: usize = 0;
 const P99: usize = 2;
 
-/// One work on one system in one round.
+/// One workload on one system in one round.
 #[derive(Clone, Debug)]
 pub(super) struct Measurement {
     pub(super) round: u32,
@@ -37,13 +37,13 @@ pub(super) struct Report {
     measured: Vec<Measurement>,
 }
 
-/// All rounds of a work on a system.
+/// All rounds of a workload on a system.
 #[derive(Clone, Debug)]
 struct Row<'a> {
     work: &'a Work,
     system: System,
     outcomes: Vec<&'a Outcome>,
-    /// The base's figure through this one's, both of the same round: how many times as good the base is.
+    /// The factor by which the baseline is better, from figures of the same round.
     ratio: Option<f64>,
 }
 
@@ -56,7 +56,7 @@ struct Spread {
 }
 
 impl Spread {
-    /// None of no figures.
+    /// Returns `None` if there are no figures.
     fn of(figures: impl IntoIterator<Item = f64>) -> Option<Self> {
         let mut figures: Vec<f64> = figures.into_iter().collect();
         figures.sort_by(f64::total_cmp);
@@ -92,7 +92,7 @@ impl Report {
         self.measured.push(measurement);
     }
 
-    /// By work, then by system, in the order in which they were measured first.
+    /// Rows by workload, then by system, in order of first measurement.
     fn rows(&self) -> Vec<Row<'_>> {
         let mut works: Vec<&Work> = Vec::new();
         for measurement in &self.measured {
@@ -139,7 +139,7 @@ impl Report {
         })
     }
 
-    /// How updates went on while a server was replaced: of each system the round with the median pause. None if none was.
+    /// Plots throughput during a server replacement, from each system's round with the median pause. `None` if not measured.
     pub(super) fn replacement(&self) -> Option<Plot> {
         let rows: Vec<_> = self.rows().into_iter().filter(|row| row.work.kind == Kind::Replacement).collect();
         rows.first()?;
@@ -169,7 +169,7 @@ impl Report {
         })
     }
 
-    /// The table, and beneath it what each system is.
+    /// The table, followed by a description of each system.
     pub(super) fn text(&self) -> String {
         let mut table = Table::new();
         table.load_style(NOTHING);
@@ -206,7 +206,7 @@ impl Report {
     }
 }
 
-/// Where the base is worse than somebody else, said in words.
+/// A sentence that lists where the baseline loses to another system.
 fn verdict(rows: &[Row<'_>]) -> String {
     let worse: Vec<_> = rows
         .iter()
@@ -293,7 +293,7 @@ fn figure(kind: Kind, outcome: &Outcome) -> f64 {
     }
 }
 
-/// How many times as good the base is: more operations a second, or a shorter pause.
+/// The factor by which the baseline is better: higher throughput, or a shorter pause.
 fn times_as_good(kind: Kind, base: &Outcome, other: &Outcome) -> Option<f64> {
     let (base, other) = (figure(kind, base), figure(kind, other));
     match kind {
@@ -303,12 +303,12 @@ fn times_as_good(kind: Kind, base: &Outcome, other: &Outcome) -> Option<f64> {
     }
 }
 
-/// As `--only` has it.
+/// The name that `--only` accepts.
 fn id(system: System) -> String {
     clap::ValueEnum::to_possible_value(&system).expect("every system can be named").get_name().to_owned()
 }
 
-/// As `--work` has it.
+/// The name that `--work` accepts.
 fn kind(kind: Kind) -> String {
     clap::ValueEnum::to_possible_value(&kind).expect("every work can be named").get_name().to_owned()
 }

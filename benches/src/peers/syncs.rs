@@ -10,21 +10,21 @@ use leasehold::exit::Failure;
 use rustix::process::{Pid, Signal, kill_process};
 use tempfile::NamedTempFile;
 
-/// What makes files durable, and writes that do if the file was opened so: Leasehold writes its log with `O_DSYNC`, and to
-/// no other file while it serves updates.
+/// The sync calls, and the writes that sync if the file was opened that way. Leasehold writes its log with `O_DSYNC`, and
+/// writes no other file while it serves updates.
 const CALLS: &str = "fsync,fdatasync,sync_file_range,msync,syncfs";
 const DURABLE_WRITES: &str = "pwrite64";
 /// How long `strace` may take to attach to all threads.
 const ATTACHED_AFTER: Duration = Duration::from_millis(300);
 
-/// A `strace` that counts. Dropping it ends it.
+/// A `strace` process that counts syncs. Killed on drop.
 pub(super) struct Counter {
     strace: Child,
     summary: NamedTempFile,
 }
 
 impl Counter {
-    /// Counts from now on what these processes and all their threads sync, and their writes at an offset if those sync, too.
+    /// Starts counting the syncs of these processes and all their threads, including positional writes if `writes_sync`.
     pub(super) fn attach(processes: &[u32], within: &Path, writes_sync: bool) -> Result<Self, Failure> {
         let summary = NamedTempFile::new_in(within).map_err(|error| failed(&error))?;
         let mut command = Command::new("strace");
@@ -39,7 +39,7 @@ impl Counter {
         Ok(Self { strace, summary })
     }
 
-    /// How many syncs there were.
+    /// Stops `strace` and returns the number of syncs.
     pub(super) fn stop(mut self) -> Result<u64, Failure> {
         let id = i32::try_from(self.strace.id()).ok().and_then(Pid::from_raw);
         let id = id.ok_or_else(|| failed(&"it has no number"))?;
@@ -51,7 +51,7 @@ impl Counter {
 
 impl Drop for Counter {
     fn drop(&mut self) {
-        // One that has ended already cannot be killed, and need not be.
+        // Fails harmlessly if the process has already exited.
         let _ = self.strace.kill();
         let _ = self.strace.wait();
     }
@@ -61,7 +61,7 @@ fn failed(error: &dyn std::fmt::Display) -> Failure {
     Failure::runtime(format!("`strace`, which counts syncs, cannot be used here: {error}"))
 }
 
-/// The sum of the calls in a summary: the fourth column of each row of a call that is counted.
+/// Sums the fourth column of a summary over the rows of the counted calls.
 fn calls(summary: &str) -> u64 {
     let count = |line: &str| {
         let columns: Vec<_> = line.split_whitespace().collect();

@@ -1,4 +1,4 @@
-//! The systems: what each is, and where it runs.
+//! The systems under test and their environment.
 
 mod others;
 mod ours;
@@ -17,9 +17,9 @@ use others::Other;
 
 /// How many servers each system has.
 pub(super) const SERVERS: u8 = 3;
-/// The lock of the peers' own workspace, for their versions.
+/// The lock file of the peers' workspace, for their versions.
 const LOCK: &str = include_str!("../../peers/Cargo.lock");
-/// What `statfs` calls file systems that are in memory.
+/// The `statfs` types of in-memory file systems.
 const IN_MEMORY: [u64; 2] = [0x0102_1994, 0x8584_58f6]; // tmpfs, ramfs
 
 /// What is measured.
@@ -51,12 +51,12 @@ impl System {
         }
     }
 
-    /// Whether its servers and clients authenticate and encrypt what they say.
+    /// Whether its servers and clients authenticate and encrypt their traffic.
     pub(super) fn authenticated(self) -> bool {
         self == Self::LeaseholdKeys
     }
 
-    /// What its log is, and when it is synced.
+    /// Describes its log and when that is synced.
     pub(super) fn storage(self) -> &'static str {
         match self {
             Self::Leasehold | Self::LeaseholdKeys => {
@@ -74,12 +74,12 @@ impl System {
         }
     }
 
-    /// Whether it can do this work. A cluster of omnipaxos with other members has another log, which is left to who uses it.
+    /// Whether it supports this workload. In omnipaxos a membership change needs a new log, which is left to the user.
     pub(super) fn can(self, kind: Kind) -> bool {
         (self, kind) != (Self::Omnipaxos, Kind::Replacement)
     }
 
-    /// How it is set, where that matters.
+    /// Describes its relevant settings.
     pub(super) fn settings(self) -> String {
         let others = match self {
             Self::Leasehold | Self::LeaseholdKeys => {
@@ -99,7 +99,7 @@ impl System {
         others.into()
     }
 
-    /// Its version; asks a program that is installed.
+    /// Its version. An installed program is run to find out.
     pub(super) fn version(self) -> Result<String, Failure> {
         match self {
             Self::Leasehold | Self::LeaseholdKeys => Ok(env!("CARGO_PKG_VERSION").into()),
@@ -114,7 +114,7 @@ impl System {
         }
     }
 
-    /// Starts servers with empty data, has the work done, and stops them.
+    /// Starts servers with empty data, runs the workload, and stops them.
     pub(super) fn measure(self, work: &Work, place: &Place) -> Result<Outcome, Failure> {
         match self {
             Self::Leasehold => ours::measure(work, false, place),
@@ -126,7 +126,7 @@ impl System {
     }
 }
 
-/// The version of a crate in the peers' lock.
+/// The version of a crate in the peers' lock file.
 fn locked(name: &str) -> String {
     let named = format!("name = \"{name}\"\nversion = \"");
     let version = LOCK.split_once(&named).and_then(|(_, rest)| rest.split_once('"'));
@@ -158,7 +158,7 @@ impl Place {
     pub(super) fn prepare(data: Option<&Path>, systems: &[System]) -> Result<Self, Failure> {
         let failed = |what: &str, error: &dyn std::fmt::Display| Failure::runtime(format!("{what}: {error}"));
         let program = std::env::current_exe().map_err(|error| failed("this program's own path", &error))?;
-        // It is in the directory of a profile in cargo's target directory.
+        // The executable is in a profile directory under cargo's target directory.
         let built = program.ancestors().nth(2).expect("a program is in a directory");
         let data = data.map_or_else(|| built.join("peers-data"), Path::to_owned);
         fs::create_dir_all(&data).map_err(|error| failed(&data.display().to_string(), &error))?;
@@ -189,7 +189,7 @@ pub(super) fn machine() -> String {
     format!("{cpus} CPUs ({}), Linux {}", model.trim_start_matches([' ', '\t', ':']), kernel.trim())
 }
 
-/// What is in memory is never durable, and its figures would say nothing.
+/// Rejects in-memory file systems: they are not durable, so the results would be meaningless.
 fn refuse_memory(directory: &Path) -> Result<(), Failure> {
     let kind =
         statfs(directory).map_err(|error| Failure::runtime(format!("{}: {error}", directory.display())))?;

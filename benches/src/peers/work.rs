@@ -1,4 +1,4 @@
-//! The works that every system is measured by, and what comes of one.
+//! The workloads that every system runs, and their results.
 
 use std::io;
 use std::process::Child;
@@ -8,23 +8,23 @@ use clap::ValueEnum;
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::{Value, json};
 
-/// The latencies that are told: name, and the part of all operations that took no longer.
+/// The reported latency quantiles, with their names.
 pub(super) const QUANTILES: [(&str, f64); 5] =
     [("p50", 0.5), ("p90", 0.9), ("p99", 0.99), ("p999", 0.999), ("max", 1.0)];
 
 /// How many keys are touched.
 pub(super) const KEYS: u64 = 1000;
 
-/// How many clients update while the leader fails: as good as idle, and all that the machine can do.
+/// Client counts during a fail-over: nearly idle, and saturating the machine.
 const CLIENTS_OF_FAIL_OVER: [usize; 2] = [16, 1024];
-/// How long the load runs before the leader fails, and how long afterwards: longer than any of them takes.
+/// How long the load runs before the leader fails, and afterwards: longer than any system's fail-over.
 const BEFORE_FAULT: Duration = Duration::from_secs(1);
 const AFTER_FAULT: Duration = Duration::from_secs(4);
-/// etcd lets nobody join before its servers have been connected for five seconds.
+/// etcd rejects new members until its servers have been connected for five seconds.
 const SETTLED: Duration = Duration::from_secs(7);
-/// Longer than any of them takes to replace a server that has to learn what was written until then.
+/// Longer than any system takes to replace a server, including catch-up.
 const REPLACED_WITHIN: Duration = Duration::from_secs(4);
-/// Of so much time each it is told how many updates were completed.
+/// Width of the buckets in which completed updates are counted.
 pub(super) const PART: Duration = Duration::from_millis(100);
 
 /// What is done.
@@ -50,7 +50,7 @@ impl Kind {
     }
 }
 
-/// What is done, and by how many.
+/// A workload.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) struct Work {
     pub(super) kind: Kind,
@@ -62,7 +62,7 @@ pub(super) struct Work {
 }
 
 impl Work {
-    /// All of them, in the order of the table.
+    /// All workloads, in table order.
     pub(super) fn all(duration: Duration, warm_up: Duration) -> Vec<Self> {
         let work = |kind, clients| Self { kind, clients, warm_up, duration, struck_after: None };
         let fault = |kind, clients| Self {
@@ -86,15 +86,15 @@ impl Work {
                 clients: 256,
                 warm_up: SETTLED,
                 duration: REPLACED_WITHIN,
-                // What else the disk does is not to count.
+                // Keeps other disk activity out of the measurement.
                 struck_after: Some(Duration::ZERO),
             },
-            // What is counted and what is measured begin together.
+            // No warm-up, so that syncs and updates are counted from the same moment.
             Self { warm_up: Duration::ZERO, ..work(Kind::Syncs, 1) },
         ]
     }
 
-    /// For people.
+    /// A human-readable name.
     pub(super) fn name(&self) -> String {
         let what = match self.kind {
             Kind::Updates => "updates",
@@ -109,7 +109,7 @@ impl Work {
     }
 }
 
-/// Has a leader fail as this work wants it: it is killed, or stands still until it is.
+/// Kills or suspends the leader, depending on the workload. A suspended leader never resumes.
 pub(super) fn fail(leader: &mut Child, kind: Kind) -> io::Result<()> {
     if kind == Kind::Standstill {
         return Ok(kill_process(Pid::from_child(leader), Signal::STOP)?);
@@ -118,27 +118,27 @@ pub(super) fn fail(leader: &mut Child, kind: Kind) -> io::Result<()> {
     leader.wait().map(drop)
 }
 
-/// What came of a work on a system.
+/// The result of a workload on a system.
 #[derive(Clone, PartialEq, Debug)]
 pub(super) struct Outcome {
     pub(super) operations: u64,
     pub(super) per_second: f64,
-    /// By [`QUANTILES`].
+    /// In the order of [`QUANTILES`].
     pub(super) latency_us: [f64; QUANTILES.len()],
-    /// The longest time without an operation that ended; only where a server fails or is replaced.
+    /// The longest gap between completions; only if a server fails or is replaced.
     pub(super) longest_pause_ms: Option<f64>,
-    /// How many ended in each [`PART`]; also only there.
+    /// Completions per [`PART`]; only if a server fails or is replaced.
     pub(super) parts: Vec<u64>,
-    /// How long it took until the new server had the other one's place.
+    /// The time the replacement took.
     pub(super) replaced_within: Option<Duration>,
-    /// Syncs of all servers for each operation; only where they are counted.
+    /// Syncs per operation, over all servers; only if counted.
     pub(super) syncs_per_update: Option<f64>,
-    /// Attempts that failed or had no answer in time, as far as the load sees them.
+    /// Attempts that failed or timed out, if the load generator sees them.
     pub(super) retries: Option<u64>,
 }
 
 impl Outcome {
-    /// What `peer-load` prints.
+    /// Parses the output of `peer-load`.
     pub(super) fn parse(object: &Value, is_struck: bool) -> Option<Self> {
         let mut latency_us = [0.0; QUANTILES.len()];
         for (latency, (name, _)) in latency_us.iter_mut().zip(QUANTILES) {
@@ -158,7 +158,7 @@ impl Outcome {
         })
     }
 
-    /// With how many syncs there were meanwhile.
+    /// Sets `syncs_per_update` from the total number of syncs.
     #[expect(clippy::cast_precision_loss, reason = "it is shown with a few digits")]
     pub(super) fn with_syncs(self, syncs: Option<u64>) -> Self {
         let syncs_per_update = syncs.map(|syncs| syncs as f64 / self.operations as f64);

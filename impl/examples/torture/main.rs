@@ -1,7 +1,7 @@
-//! Tortures clusters of real processes, and asks: how long did nobody get an answer, and can what clients were told be?
+//! Injects faults into clusters of real processes, measures the outages, and checks that the responses are consistent.
 //!
-//! `ci/torture.sh` runs it as root in a network of its own. It follows the recipes of `recipes.rs`, one try each; with `--minutes`, one
-//! cluster has to stand a storm of all that `storm/faults.rs` has.
+//! `ci/torture.sh` runs it as root in a private network. It follows the recipes in `recipes.rs`, one per try. With
+//! `--minutes`, one cluster must survive a storm of all the faults in `storm/faults.rs`.
 
 mod net;
 mod recipes;
@@ -29,7 +29,7 @@ use storm::{Kind, Storm};
 const FIRST_ANSWER_TIMEOUT: Duration = Duration::from_secs(20);
 /// How long clients are served before anything happens.
 const WARM_UP: Duration = Duration::from_secs(1);
-/// Longer than anything here: the load ends when all else is over.
+/// Effectively unlimited: the load is stopped when everything else has finished.
 const LOAD_MAX: Duration = Duration::from_secs(1_000_000);
 const KEYS: u64 = 100;
 
@@ -85,7 +85,7 @@ struct Case {
 
 fn main() -> Result<ExitCode, Box<dyn Error>> {
     let arguments = Arguments::parse();
-    // All that was started is in the namespaces whose first process this is, and ends with it.
+    // This is the first process of the namespaces that all children run in, so they exit with it.
     ctrlc::set_handler(|| exit(Exit::Interrupted as i32))?;
     if let Some(minutes) = arguments.minutes {
         return storm(arguments, minutes);
@@ -119,7 +119,7 @@ fn storm(arguments: Arguments, minutes: f64) -> Result<ExitCode, Box<dyn Error>>
     Ok(if report.passes() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
-/// Every recipe that was asked for and can be followed, under each of its conditions.
+/// Every selected recipe that suits the cluster size, under each of its conditions.
 fn cases(arguments: &Arguments, servers: u8) -> Vec<Case> {
     let is_chosen = |recipe: &&Recipe| {
         servers >= recipe.servers_min && arguments.only.as_deref().is_none_or(|name| name == recipe.name)
@@ -136,7 +136,7 @@ fn cases(arguments: &Arguments, servers: u8) -> Vec<Case> {
     cases
 }
 
-/// Tortures one cluster. The longest time in which nobody got an answer, from the fault on.
+/// Tortures one cluster. Returns the longest time without a response after the fault.
 fn attempt(arguments: &Arguments, case: Case, number: usize) -> Result<Duration, Box<dyn Error>> {
     let settings = if case.lease == Lease::Off { "lease_ms = 0\n" } else { "" };
     let mut scene = Scene {
@@ -177,7 +177,7 @@ fn watch(scene: &mut Scene<'_>, case: Case, seed: u64) -> Result<Duration, Box<d
     Ok(longest_silence(&measured.trace, failed_at, measured.elapsed))
 }
 
-/// Follows a recipe while clients ask. When the fault came, from now on.
+/// Follows a recipe under load. Returns the time of the fault, relative to this call.
 fn torture(scene: &mut Scene<'_>, recipe: &Recipe) -> Result<Duration, Box<dyn Error>> {
     let begun = Instant::now();
     sleep(WARM_UP);
@@ -189,8 +189,8 @@ fn torture(scene: &mut Scene<'_>, recipe: &Recipe) -> Result<Duration, Box<dyn E
     Ok(failed_at)
 }
 
-/// The longest time between `from` and `until` in which no operation ended. What began before `from` does not count: a server that
-/// learns late what was chosen answers the client that waits for it, also where nothing new can be chosen.
+/// The longest gap between completions from `from` to `until`. Operations started before `from` are ignored: a server that
+/// learns a chosen value late answers the waiting client even if nothing new can be chosen.
 fn longest_silence(trace: &[Traced], from: Duration, until: Duration) -> Duration {
     let new = trace.iter().filter(|operation| operation.meant >= from);
     let mut ends: Vec<_> = new.map(|operation| operation.meant + operation.latency).collect();

@@ -1,4 +1,4 @@
-//! A network for each server, joined by a bridge: faults of the network are rules of `nftables` on what arrives there.
+//! A network namespace per server, joined by a bridge. Network faults are `nftables` rules on incoming traffic.
 
 use std::error::Error;
 use std::ffi::OsStr;
@@ -46,34 +46,34 @@ pub(crate) fn build(servers: u8) -> Result<(), Box<dyn Error>> {
     Ok(())
 }
 
-/// A command that runs where a server is.
+/// A command that runs in a server's namespace.
 pub(crate) fn command_at(server: u8, program: &Path) -> Command {
     let mut command = Command::new("ip");
     command.args(["netns", "exec", &namespace(server)]).arg(program);
     command
 }
 
-/// Something that happens to datagrams until it is removed. What happens at one place at a time adds up.
+/// A network fault that lasts until it is removed. Concurrent rules at one place are cumulative.
 #[derive(Debug)]
 pub(crate) enum Rule {
-    /// A table of `nftables`.
+    /// An `nftables` table.
     Table(Place, String),
-    /// A queue in front of a server's card.
+    /// A queue on a server's network interface.
     Queue(u8),
 }
 
 impl Rule {
-    /// Drops what arrives at a place and matches: a rule of `nftables` without its verdict.
+    /// Drops matching packets that arrive at a place. `matches` is an `nftables` rule without its verdict.
     pub(crate) fn drop_at(place: Place, matches: &str) -> Result<Self, Box<dyn Error>> {
         Self::table(place, "input", &format!("iifname != \"lo\" {matches} counter drop"))
     }
 
-    /// Sends everything twice that leaves a server.
+    /// Duplicates a server's outgoing packets.
     pub(crate) fn double_from(server: u8) -> Result<Self, Box<dyn Error>> {
         Self::table(Place::Server(server), "postrouting", "oifname eth0 counter dup to ip daddr device eth0")
     }
 
-    /// Holds back what leaves a server, as a slow line does, for up to a second; what does not fit the queue is lost.
+    /// Delays a server's outgoing packets by up to a second, like a slow link. Packets that overflow the queue are lost.
     pub(crate) fn delay_from(server: u8) -> Result<Self, Box<dyn Error>> {
         let queue = "rate 200kbit burst 16kb latency 1s";
         run("tc", &tc(server, &format!("qdisc add dev eth0 root tbf {queue}")), "")?;
@@ -88,7 +88,7 @@ impl Rule {
         Ok(Self::Table(place, table))
     }
 
-    /// Ends it. How many datagrams it met.
+    /// Removes the rule. Returns the number of datagrams that it affected.
     pub(crate) fn remove(self) -> Result<u64, Box<dyn Error>> {
         match self {
             Self::Table(place, table) => {
@@ -127,7 +127,7 @@ fn namespace(server: u8) -> String {
     format!("server{server}")
 }
 
-/// Runs a program that must succeed; what it prints.
+/// Runs a program that must succeed, and returns its output.
 pub(crate) fn run(
     program: &str,
     arguments: &[impl AsRef<OsStr>],

@@ -9,23 +9,23 @@ use crate::servers::Servers;
 
 type Outcome = Result<(), Box<dyn Error>>;
 
-/// A way in which servers fail while clients ask them, and how soon clients must be answered all the same.
+/// A failure scenario under load, and how soon clients must still be answered.
 pub(crate) struct Recipe {
     pub(crate) name: &'static str,
-    /// With fewer, no majority is left.
+    /// With fewer servers, no majority is left.
     pub(crate) servers_min: u8,
-    /// Each of these, with each loss and each lease, is a case of its own.
+    /// Each combination of clients, loss and lease is a separate case.
     pub(crate) clients: &'static [Clients],
-    /// How many of a thousand datagrams are lost from two seconds before the fault on.
+    /// Datagram loss per thousand, starting two seconds before the fault.
     pub(crate) losses: &'static [u32],
     pub(crate) leases: &'static [Lease],
-    /// What happens under load before clients are watched.
+    /// Runs under load, before measurement starts.
     pub(crate) setup: fn(&mut Scene<'_>) -> Outcome,
-    /// What happens then.
+    /// Injects the fault.
     pub(crate) fault: fn(&mut Scene<'_>) -> Outcome,
-    /// How long clients are watched after that.
+    /// The observation time after the fault.
     pub(crate) watched: Duration,
-    /// The longest time in which nobody may get an answer, from the fault on.
+    /// The longest allowed time without a response after the fault.
     pub(crate) budget: Duration,
 }
 
@@ -33,7 +33,7 @@ pub(crate) struct Recipe {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Clients {
     pub(crate) count: usize,
-    /// The length of what they write; none: they only read.
+    /// The length of written values; `None` for read-only clients.
     pub(crate) writes: Option<usize>,
 }
 
@@ -49,12 +49,12 @@ pub(crate) struct Scene<'a> {
     /// The program that is tested.
     pub(crate) program: &'a Path,
     pub(crate) loss: u32,
-    /// Of the try, from 0: what a recipe can do in several ways it does in turn.
+    /// The try's index, from 0. Recipes use it to cycle through their alternatives.
     pub(crate) number: usize,
 }
 
 impl Scene<'_> {
-    /// Does something to the leader, which must have led until then.
+    /// Applies `strike` to the leader. Fails if it had stopped leading by then.
     fn strike_leader(&mut self, strike: fn(&mut Servers, u8) -> Outcome) -> Result<u8, Box<dyn Error>> {
         let leader = self.servers.leader()?.ok_or("nobody led when the leader was to fail")?;
         strike(&mut self.servers, leader)?;
@@ -128,7 +128,7 @@ fn lose_datagrams(scene: &mut Scene<'_>) -> Outcome {
     Ok(())
 }
 
-/// Every other time the loss ends with the leader.
+/// Kills the leader. On every other try, datagram loss ends at the same time.
 fn leader_dies(scene: &mut Scene<'_>) -> Result<u8, Box<dyn Error>> {
     let leader = scene.strike_leader(Servers::kill)?;
     if scene.number.is_multiple_of(2) {

@@ -1,4 +1,4 @@
-//! What the tries of each case came to.
+//! The results of each case's tries.
 
 use std::error::Error;
 use std::fmt;
@@ -15,9 +15,9 @@ pub(crate) const JSON_SCHEMA: u32 = 1;
 /// The tries of one case.
 pub(crate) struct Row {
     case: Case,
-    /// How long nobody was answered, of each try whose fault took effect.
+    /// The longest time without a response, for each try whose fault took effect.
     silences: Vec<Duration>,
-    /// Tries that came to nothing: the cluster did not start, or the fault took no effect.
+    /// Invalid tries: the cluster did not start, or the fault had no effect.
     void: u32,
 }
 
@@ -34,7 +34,7 @@ impl Row {
         self.silences.sort();
     }
 
-    /// The name of the case as that of a file.
+    /// The case's name, usable as a file name.
     pub(crate) fn file_name(&self) -> String {
         let parts = self.to_string().replace([' ', ',', '%'], "-");
         parts.split('-').filter(|part| !part.is_empty()).collect::<Vec<_>>().join("-")
@@ -90,7 +90,7 @@ impl fmt::Display for Row {
     }
 }
 
-/// What a try came to, in words.
+/// Describes the result of a try.
 pub(crate) fn told(tried: &Result<Duration, Box<dyn Error>>) -> String {
     match tried {
         Ok(silence) => format!("nobody was answered for {} ms", millis(*silence)),

@@ -1,4 +1,4 @@
-//! Servers as a user would set them up, with keys and defaults, and what happens to them.
+//! Servers set up as a user would, with keys and defaults, and the means to inject faults into them.
 
 use std::error::Error;
 use std::ffi::OsStr;
@@ -19,22 +19,22 @@ use rustix::process::{Pid, Signal, kill_process};
 
 use crate::net::{self, Place, Rule};
 
-/// After so long without a leader none is expected any more.
+/// Timeout for waiting for a leader.
 const LEADERLESS: Duration = Duration::from_secs(5);
 const LOOK_EVERY: Duration = Duration::from_millis(20);
 /// A disk holds a few segments of the log and two snapshots.
 const DISK_BYTES: u64 = 512 << 20;
-/// What fills a disk.
+/// The name of the file that fills a disk.
 const FILLER: &str = "filler";
 
-/// The processes, each in a network namespace of its own. A server is known here by its place: others may take that of one that is dead.
+/// The server processes, each in its own network namespace. They are identified by place, which a replacement inherits.
 pub(crate) struct Servers {
     local: LocalServers,
     /// The id of the server at each place.
     ids: Vec<u8>,
     /// Lines for the configuration of the server with this id.
     settings: Box<dyn Fn(u8) -> String>,
-    /// Where datagrams are dropped.
+    /// Active rules that drop datagrams.
     rules: Vec<Rule>,
     /// Whether each server has a disk of its own.
     has_disks: bool,
@@ -43,8 +43,8 @@ pub(crate) struct Servers {
 }
 
 impl Servers {
-    /// Sets so many new ones up and starts them; `settings` are lines for the configuration of a server, by its id. A disk of its own can
-    /// be full.
+    /// Sets up and starts `count` servers. `settings` maps a server's id to configuration lines. With `has_disks`, each gets
+    /// its own disk, which can be filled.
     pub(crate) fn start(
         program: &Path,
         count: u8,
@@ -69,7 +69,7 @@ impl Servers {
         self.launch(program, server)
     }
 
-    /// The id of a server: its place is that of a founder.
+    /// The id of the server at a place. Places are numbered by the founders' ids.
     pub(crate) fn id(&self, server: u8) -> u8 {
         self.ids[usize::from(server)]
     }
@@ -79,8 +79,8 @@ impl Servers {
         self.local.addresses().len() < usize::from(SERVERS_MAX)
     }
 
-    /// Starts a new server, with an id and a disk of its own, in the place of one that is dead for good. The command that makes it a member
-    /// is yet to run.
+    /// Starts a server with a new id and disk in place of a permanently dead one. Returns the command that makes it a member,
+    /// for the caller to run.
     pub(crate) fn replace(&mut self, program: &Path, server: u8) -> Result<Command, Box<dyn Error>> {
         self.unmount(server)?;
         let (old, new) = (self.id(server), u8::try_from(self.local.addresses().len())?);
@@ -95,13 +95,13 @@ impl Servers {
         Ok(command)
     }
 
-    /// Those that run.
+    /// The places of the running servers.
     pub(crate) fn running(&self) -> Vec<u8> {
         let running = self.local.running();
         (0..self.size()).filter(|&server| running.contains(&self.id(server))).collect()
     }
 
-    /// Gives a server a file system in a file. That is in memory: how busy this machine's disk is must not matter.
+    /// Mounts a file system image for a server. The image is in memory, so that load on the host's disk does not matter.
     fn mount(&self, server: u8) -> Result<(), Box<dyn Error>> {
         let (data, memory) = (self.data(server), self.memory(server));
         fs::create_dir(&data)?;
@@ -113,12 +113,12 @@ impl Servers {
         net::run("mount", &["-oloop,discard".as_ref(), image.as_os_str(), data.as_os_str()], "").map(drop)
     }
 
-    /// Starts a server that does not run.
+    /// Starts a server that is down.
     pub(crate) fn launch(&mut self, program: &Path, server: u8) -> Result<(), Box<dyn Error>> {
         Ok(self.local.launch_by(self.id(server), net::command_at(server, program))?)
     }
 
-    /// The same, with a monotonic clock that is so many seconds ahead of the others'.
+    /// Like `launch`, with a monotonic clock that is `seconds` ahead of the others'.
     pub(crate) fn launch_ahead(
         &mut self,
         program: &Path,
@@ -135,24 +135,24 @@ impl Servers {
         Ok(self.local.kill(self.id(server))?)
     }
 
-    /// Has a server stop of itself.
+    /// Stops a server gracefully.
     pub(crate) fn stop(&mut self, server: u8) -> Result<(), Box<dyn Error>> {
         Ok(self.local.stop(self.id(server))?)
     }
 
-    /// Has a server stand still, or go on.
+    /// Suspends or resumes a server.
     pub(crate) fn signal(&mut self, server: u8, signal: Signal) -> Result<(), Box<dyn Error>> {
         let process = self.local.process(self.id(server)).ok_or("it runs")?;
         Ok(kill_process(Pid::from_child(process), signal)?)
     }
 
-    /// Whether a server stands still.
+    /// Whether a server is suspended.
     pub(crate) fn stands_still(&mut self, server: u8) -> Result<bool, Box<dyn Error>> {
         let process = self.local.process(self.id(server)).ok_or("it runs")?;
         Ok(fs::read_to_string(format!("/proc/{}/stat", process.id()))?.contains(") T "))
     }
 
-    /// A server that ended though nobody killed it, and how.
+    /// A server that exited unexpectedly, and its exit status.
     pub(crate) fn ended(&mut self) -> Result<Option<(u8, ExitStatus)>, Box<dyn Error>> {
         for server in self.running() {
             let process = self.local.process(self.id(server)).ok_or("it runs")?;
@@ -163,14 +163,14 @@ impl Servers {
         Ok(None)
     }
 
-    /// Takes the disk of a server that is down away, and gives it another one.
+    /// Replaces the disk of a server that is down with an empty one.
     pub(crate) fn lose_disk(&mut self, program: &Path, server: u8) -> Result<(), Box<dyn Error>> {
         // The directory stays: a file system may be mounted there.
         for entry in fs::read_dir(self.data(server))? {
             let path = entry?.path();
             if path.is_dir() { fs::remove_dir_all(path)? } else { fs::remove_file(path)? }
         }
-        // What it knew of those that joined after it was on the disk.
+        // Its knowledge of servers that joined later was on the lost disk.
         let id = self.id(server);
         self.local.configure_with_keys(id, &(self.settings)(id))?;
         self.run(program, "recover", server)
@@ -180,18 +180,18 @@ impl Servers {
     pub(crate) fn fill_disk(&self, server: u8) -> Result<(), Box<dyn Error>> {
         let filler = File::options().create(true).append(true).open(self.data(server).join(FILLER))?;
         match fallocate(filler, FallocateFlags::empty(), 0, DISK_BYTES) {
-            // It has taken all that there was.
+            // The filler took all free space.
             Err(Errno::NOSPC) => Ok(()),
             other => Err(format!("a disk of {DISK_BYTES} bytes is not full: {other:?}").into()),
         }
     }
 
-    /// Makes room again.
+    /// Undoes `fill_disk`.
     pub(crate) fn empty_disk(&self, server: u8) -> Result<(), Box<dyn Error>> {
         Ok(fs::remove_file(self.data(server).join(FILLER))?)
     }
 
-    /// The server that leads; none if nobody has for some time. Their logs say so: one that is busy does not answer at once.
+    /// Waits for a leader; `None` on timeout. Reads the servers' logs, because a busy server is slow to respond.
     pub(crate) fn leader(&self) -> Result<Option<u8>, Box<dyn Error>> {
         let begun = Instant::now();
         while begun.elapsed() < LEADERLESS {
@@ -204,31 +204,31 @@ impl Servers {
         Ok(None)
     }
 
-    /// The same, at this moment.
+    /// Like `leader`, without waiting.
     pub(crate) fn leads(&self) -> Result<Option<u8>, Box<dyn Error>> {
         let views = self.running().into_iter().map(|server| Ok((self.view_led(server)?, server)));
         let views = views.collect::<Result<Vec<_>, Box<dyn Error>>>()?;
         Ok(views.into_iter().max().filter(|(view, _)| view.is_some()).map(|(_, leader)| leader))
     }
 
-    /// Writes among a server's words what happened to it.
+    /// Appends a note about an event to a server's log output.
     pub(crate) fn note(&self, server: u8, what: &str) -> Result<(), Box<dyn Error>> {
         Ok(writeln!(File::options().append(true).open(self.log(server))?, "---- {what}")?)
     }
 
-    /// How many bytes a server has said.
+    /// The length of a server's log output, in bytes.
     pub(crate) fn said(&self, server: u8) -> Result<u64, Box<dyn Error>> {
         Ok(fs::metadata(self.log(server))?.len())
     }
 
-    /// Whether a server has said this after so many bytes.
+    /// Whether a server has logged `words` after byte offset `after`.
     pub(crate) fn has_said(&self, server: u8, after: u64, words: &str) -> Result<bool, Box<dyn Error>> {
         let mut log = File::open(self.log(server))?;
         log.seek(SeekFrom::Start(after))?;
         Ok(io::read_to_string(log)?.contains(words))
     }
 
-    /// The epoch and the number of the view that a server leads, or led when it was killed: the last that it said of its role.
+    /// The epoch and number of the view that a server leads, or led when it was killed, from the last role that it logged.
     pub(crate) fn view_led(&self, server: u8) -> Result<Option<(u64, u64)>, Box<dyn Error>> {
         let log = fs::read_to_string(self.log(server))?;
         let role = log.lines().rfind(|line| line.contains(" (view ")).unwrap_or_default();
@@ -239,8 +239,8 @@ impl Servers {
         Ok(Some((epoch.parse()?, number.parse()?)))
     }
 
-    /// Has all servers stop of themselves, and replays what they have written down. What is wrong with it, and where; the traces are
-    /// then left in a directory.
+    /// Stops all servers gracefully and replays their traces. On a violation, copies the traces to `into` and returns a
+    /// description.
     pub(crate) fn verify(&mut self, program: &Path, into: &Path) -> Result<Option<String>, Box<dyn Error>> {
         (0..self.size()).try_for_each(|server| self.stop(server))?;
         let ids = (0..).take(self.local.addresses().len());
@@ -257,7 +257,7 @@ impl Servers {
         Ok(Some(String::from_utf8_lossy(&said).trim_end().into()))
     }
 
-    /// Copies what all servers said into a directory.
+    /// Copies all servers' log output into a directory.
     pub(crate) fn save_logs(&self, into: &Path) -> Result<(), Box<dyn Error>> {
         fs::create_dir_all(into)?;
         for id in (0_u8..).take(self.local.addresses().len()) {
@@ -274,7 +274,7 @@ impl Servers {
         places.into_iter().try_for_each(|place| self.drop_at(place, matches))
     }
 
-    /// From now on a server hears nobody; what it says arrives.
+    /// Drops all of a server's incoming traffic. Outgoing traffic is unaffected.
     pub(crate) fn deafen(&mut self, server: u8) -> Result<(), Box<dyn Error>> {
         self.drop_at(Place::Server(server), "")
     }
@@ -310,7 +310,7 @@ impl Servers {
         self.local.directory().join(self.id(server).to_string())
     }
 
-    /// Where the file is that a server's own disk is in.
+    /// The directory that holds a server's disk image.
     fn memory(&self, server: u8) -> PathBuf {
         self.data(server).with_extension("memory")
     }
@@ -319,7 +319,7 @@ impl Servers {
         self.local.log_path(self.id(server))
     }
 
-    /// Takes the disk of its own from a server that is down.
+    /// Unmounts the disk of a server that is down.
     fn unmount(&self, server: u8) -> Result<(), Box<dyn Error>> {
         if !self.has_disks {
             return Ok(());
@@ -336,10 +336,10 @@ pub(crate) fn trace(server: u8) -> String {
 
 impl Drop for Servers {
     fn drop(&mut self) {
-        // The next servers begin with a network that is whole; one that cannot be mended shows there.
+        // The next cluster needs a healthy network. A failure to restore it will show there.
         let _ = self.mend_network();
         for server in 0..self.size() {
-            // What stays mounted goes with the namespace.
+            // Leftover mounts disappear with the namespace.
             let _ = self.kill(server).and_then(|()| self.unmount(server));
         }
     }

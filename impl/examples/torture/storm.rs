@@ -1,5 +1,5 @@
-//! One cluster under random faults that overlap, while clients write down every call. Afterwards each key's history is judged, and for
-//! how long nobody was answered though a majority could talk.
+//! One cluster under random overlapping faults, while clients record every call. Afterwards it checks each key's history, and
+//! the longest time without a response while a majority was connected.
 
 mod clients;
 mod faults;
@@ -32,20 +32,20 @@ pub(crate) use report::Report;
 use report::Told;
 use silence::{Silences, length};
 
-/// The longest time in which nobody may be answered while a majority can talk.
+/// The longest allowed time without a response while a majority is connected.
 const BUDGET: Duration = Duration::from_secs(2);
-/// How many clients have their calls written down.
+/// The number of clients whose calls are recorded.
 const CLIENTS: usize = 12;
 /// Snapshots are taken several times a minute.
 const SETTINGS: &str = "snapshot_slots = 20000\nsnapshot_bytes = 16777216\n";
-/// How often it is looked what is to begin and to end.
+/// Polling interval for starting and ending faults.
 const LOOK_EVERY: Duration = Duration::from_millis(50);
 /// How long the effects of a fault are watched after it is over.
 const AFTERMATH: Duration = Duration::from_secs(2);
-/// How long the servers may take to agree when all is over.
+/// Timeout for the servers to converge after the storm.
 const REST: Duration = Duration::from_secs(60);
 
-/// What kind of storm is wanted.
+/// A storm's parameters.
 pub(crate) struct Storm {
     pub(crate) program: PathBuf,
     pub(crate) servers: u8,
@@ -54,12 +54,11 @@ pub(crate) struct Storm {
     pub(crate) minutes: f64,
     pub(crate) seed: u64,
     pub(crate) kinds: Vec<Kind>,
-    /// Where to leave what is known of a storm that failed.
+    /// The directory for a failed storm's diagnostics.
     pub(crate) logs: PathBuf,
 }
 
 impl Storm {
-    /// Has it happen.
     pub(crate) fn run(&self) -> Result<Report, Box<dyn Error>> {
         let groups = self.groups;
         let settings = move |id| format!("{SETTINGS}groups = {groups}\ntrace = \"{}\"\n", trace(id));
@@ -173,7 +172,7 @@ impl Storm {
     }
 }
 
-/// Others who write, so much that a disk can be full.
+/// Background writes, heavy enough to run a disk out of space.
 fn background() -> Load {
     Load {
         clients: 16,
@@ -185,7 +184,7 @@ fn background() -> Load {
     }
 }
 
-/// The calls of a key, by when they began.
+/// Formats a key's calls in order of start time.
 fn written(calls: &[Call]) -> String {
     let mut calls: Vec<_> = calls.iter().collect();
     calls.sort_by_key(|call| call.begun);

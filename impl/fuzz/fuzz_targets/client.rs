@@ -1,4 +1,4 @@
-//! What clients and servers say to each other, and what the key-value store makes of what they carry.
+//! Fuzzes client requests and responses, and the key-value store's handling of their payloads.
 #![no_main]
 
 use fuzz::round_trip;
@@ -19,7 +19,7 @@ fuzz_target!(|data: &[u8]| {
     store.change(Slot(1), &Change::Put { key: b"k", value: b"v" });
     let before = store.clone();
     let said = Reply::decode(&store.apply(Slot(2), data)).expect("the store answers in its own words");
-    let is_tick = matches!(Change::decode(data), Some(Change::Tick(_))); // Which is answered as if it were none.
+    let is_tick = matches!(Change::decode(data), Some(Change::Tick(_))); // A tick is answered as if malformed.
     assert!(said != Reply::Malformed || is_tick || store == before, "what is no change changed something");
     Reply::decode(&store.query(data)).expect("the store answers in its own words");
     let before = store.clone();

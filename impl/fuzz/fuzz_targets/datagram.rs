@@ -1,5 +1,5 @@
-//! Datagrams behind the authentication: several of one sender after another, as pieces of messages are. Each is given
-//! twice: as it is, and with a header and a checksum that are right, so that what comes behind them is reached.
+//! Fuzzes datagrams after authentication: a sequence from one sender, as with pieces of a message. Each is fed in twice:
+//! unchanged, and with a valid header and checksum to reach the code behind those checks.
 #![no_main]
 
 use fuzz::Input;
@@ -19,13 +19,13 @@ fuzz_target!(|data: &[u8]| {
         let _ = unpacker.receive(datagram);
         let Some(sealed) = sealed(datagram) else { continue };
         let Ok(received) = unpacker.receive(&sealed) else { continue };
-        // What came is what a packer can send again.
+        // A packer must be able to resend anything that was received.
         let sender = received.sender;
         let origin = Origin { cluster: CLUSTER, sender, incarnation: received.incarnation };
         let frames: Vec<(u16, Vec<u8>)> =
             received.messages().map(|(group, body)| (group, body.to_vec())).collect();
         assert!(frames.iter().all(|(_, body)| body.len() <= MESSAGE_BYTES_MAX));
-        // In pieces they may be sent in another order: whole ones come first in a datagram.
+        // Fragmentation may reorder messages: whole ones come first in a datagram.
         let (mut again, mut datagrams) = (Vec::new(), Vec::new());
         let mut honest = Unpacker::new(CLUSTER);
         let mut packer = Packer::new(origin, DATAGRAM_BYTES);
@@ -46,7 +46,7 @@ fn sorted(mut frames: Vec<(u16, Vec<u8>)>) -> Vec<(u16, Vec<u8>)> {
     frames
 }
 
-/// The same datagram with all in its header right that says whether it is one.
+/// A copy of the datagram with a header that passes validation.
 fn sealed(datagram: &[u8]) -> Option<Vec<u8>> {
     let mut sealed = datagram.to_vec();
     let header = sealed.first_chunk_mut::<HEADER_BYTES>()?;

@@ -1,7 +1,7 @@
-//! Datagrams before the authentication. Two servers and a client talk on a network on which the input repeats, alters,
-//! cuts, delays and invents what it likes, restarts servers and lets time pass. What is heard was sent by whom it is
-//! said to be from, to whom it was sent, as it was sent, and not twice; but a client may say again, once, what a server that was
-//! restarted, or is slow, may not have understood.
+//! Fuzzes datagrams before authentication. Two servers and a client communicate while the input replays, alters, truncates,
+//! delays and forges datagrams, restarts servers and advances time. Every delivered message must come from its claimed
+//! sender, reach its intended recipient, be unaltered, and arrive at most once. The exception: a client may resend a message
+//! once if a restarted or slow server may not have understood it.
 #![no_main]
 
 use std::cell::{Cell, RefCell};
@@ -26,7 +26,7 @@ const STEPS_MAX: usize = 200;
 
 type Sent = (usize, SocketAddr, Vec<u8>);
 
-/// The network: what was ever sent, what waits at each side, and the time.
+/// The network: every datagram sent, each side's receive queue, and the time.
 #[derive(Clone, Default)]
 struct World {
     sent: Rc<RefCell<Vec<Sent>>>,
@@ -59,13 +59,13 @@ fn address(side: usize) -> SocketAddr {
     ([10, 0, 0, u8::try_from(side).expect("few")], 1000).into()
 }
 
-/// The keys of all sides, and one that nobody knows.
+/// Each side's key pair.
 static KEYS: LazyLock<Vec<(PrivateKey, PublicKey)>> = LazyLock::new(|| {
     let key = |seed| PrivateKey::generate(&mut Entropy::seeded(seed));
     (0..SIDES as u64).map(key).map(|key| (key.clone(), key.public())).collect()
 });
 
-/// How often each side was started, and who it is then.
+/// A side's identity after `boots` starts.
 fn peer(side: usize, boots: u64) -> Peer {
     match side {
         CLIENT => Peer::Client(Role::ReadOnly),
@@ -102,7 +102,7 @@ fuzz_target!(|data: &[u8]| {
         let step = input.byte();
         let side = usize::from(step >> 4) % SIDES;
         match step & 0x0F {
-            // Somebody says something new to a server. Who says it, and when, is part of it.
+            // Send a new message to a server. It encodes its sender, sequence number and boot count.
             0..=3 => {
                 let to = (side + 1) % CLIENT;
                 said += 1;
@@ -115,7 +115,7 @@ fuzz_target!(|data: &[u8]| {
                     sides[side].send(address(to), &words);
                 }
             }
-            // All that is on its way arrives.
+            // Deliver all datagrams in flight.
             4..=7 => {
                 let sent = world.sent.borrow();
                 for (to, from, bytes) in &sent[delivered..] {
@@ -123,7 +123,7 @@ fuzz_target!(|data: &[u8]| {
                 }
                 delivered = sent.len();
             }
-            // Something that was sent once arrives: as it was, altered, cut, or from another address.
+            // Replay a datagram: unchanged, altered, truncated, or from another address.
             8..=10 => {
                 let sent = world.sent.borrow();
                 let index = input.short();
@@ -139,7 +139,7 @@ fuzz_target!(|data: &[u8]| {
                     world.waiting.borrow_mut()[to].push_back((from, bytes));
                 }
             }
-            // Anything at all arrives.
+            // Inject arbitrary bytes.
             11 => {
                 let from = address(usize::from(input.byte()) % SIDES);
                 world.waiting.borrow_mut()[side].push_back((from, input.bytes().to_vec()));

@@ -1,6 +1,6 @@
-//! A segment of a log: as it is, or (an odd first byte) with a header, checksums and a chain that are right, so that
-//! what comes behind them is reached. What is to be looked at and what would be started from say the same; what is
-//! refused is left as it is; what is opened is found again, and was so before.
+//! Fuzzes a log segment: unchanged, or (if the first byte is odd) with a valid header, checksums and chain to reach the code
+//! behind those checks. Examining and opening the log must agree, a rejected log must stay untouched, and an opened log must
+//! read back its earlier records and the new ones.
 #![no_main]
 
 use std::fs;
@@ -15,7 +15,7 @@ use tempfile::TempDir;
 const IDENTITY: Identity = Identity { cluster: 0x0123_4567_89ab_cdef, server: 2 };
 const OPTIONS: LogOptions = LogOptions { segment_bytes: 1 << 20, zero_fill_bytes: 0 };
 
-/// In memory if the machine has such a place: there is a new log thousands of times a second.
+/// In memory if possible: the fuzzer creates thousands of logs a second.
 static DIRECTORY: LazyLock<TempDir> = LazyLock::new(|| {
     let memory = Path::new("/dev/shm");
     let made = if memory.is_dir() { TempDir::new_in(memory) } else { TempDir::new() };
@@ -48,7 +48,7 @@ fuzz_target!(|data: &[u8]| {
     let examined = wal::examine(directory).expect("it can be read");
     match Log::open_with(directory, IDENTITY, OPTIONS) {
         Ok((mut opened, recovery)) => {
-            // Whoever looks has only the header to know whose log it is, and it may be lost where nothing else is.
+            // `examine` knows the log's identity only from the header, which may be the only part lost.
             if examined.identity == Some(IDENTITY) {
                 assert!(examined.problem.is_none(), "opened, but {:?}", examined.problem);
                 assert_eq!((&examined.records, &examined.torn), (&recovery.records, &recovery.torn));
@@ -74,7 +74,7 @@ fuzz_target!(|data: &[u8]| {
         Err(error) => {
             let found = segments(directory);
             assert!(found.len() == 1 && found[0].1 == bytes, "refused ({error}), and changed");
-            // A log that was never begun is no damage, and no log.
+            // A log that was never initialised is absent, not damaged.
             let is_none = matches!(error, LogError::NotBegun { .. });
             let is_foreign = examined.identity.is_some_and(|identity| identity != IDENTITY);
             assert!(

@@ -1,4 +1,4 @@
-//! Everything that comes over a connection to the status page.
+//! Fuzzes the input of a connection to the status page.
 #![no_main]
 
 use leasehold::fuzzing::answers_of_page;
@@ -11,5 +11,5 @@ fuzz_target!(|data: &[u8]| {
         return assert!(text.is_empty(), "half a head: {text}");
     };
     assert!(head.starts_with("HTTP/1."), "{head}");
-    assert!(!body.contains("HTTP/1."), "one request a connection"); // No answer repeats what was asked.
+    assert!(!body.contains("HTTP/1."), "one request a connection"); // Responses never echo the request.
 });

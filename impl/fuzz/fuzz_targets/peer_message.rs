@@ -1,4 +1,4 @@
-//! What servers say to each other.
+//! Fuzzes messages between servers.
 #![no_main]
 
 use fuzz::round_trip;

@@ -1,4 +1,4 @@
-//! What Redis' clients send, up to the store and back.
+//! Fuzzes Redis client input, through to the store and back.
 #![no_main]
 
 use leasehold::kv::{Reply, Store};

@@ -1,4 +1,4 @@
-//! The file of a snapshot: as it is, and as the content of a file whose header and checksums are right.
+//! Fuzzes snapshot files: the input as a whole file, and as the body of a file with a valid header and checksums.
 #![no_main]
 
 use fuzz::round_trip;

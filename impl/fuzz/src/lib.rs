@@ -1,5 +1,5 @@
-//! What the fuzz targets share. Each target gives bytes to one decoder, and asserts more than that it does not panic:
-//! what decodes encodes to what decodes to the same; nothing that was not sent is heard; what is refused is unchanged.
+//! Helpers for the fuzz targets. Each target feeds bytes to one decoder and checks more than the absence of panics: decoded
+//! values round-trip, only sent messages are delivered, and a rejection changes nothing.
 
 #![forbid(unsafe_code)]
 
@@ -7,8 +7,7 @@ use leasehold_transport::decode;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-/// Takes bytes for a message. What is one encodes, and decodes to the same again: its bytes are compared, because
-/// a number that is not equal to itself may be in it.
+/// Decodes a message and, if that succeeds, checks that it round-trips. Compares encodings, because it may contain a NaN.
 pub fn round_trip<T: DeserializeOwned + Serialize>(bytes: &[u8]) -> Option<T> {
     let message: T = decode(bytes).ok()?;
     let encoded = postcard::to_allocvec(&message).expect("what was decoded encodes");
@@ -22,7 +21,7 @@ pub fn round_trip<T: DeserializeOwned + Serialize>(bytes: &[u8]) -> Option<T> {
 pub struct Input<'a>(pub &'a [u8]);
 
 impl<'a> Input<'a> {
-    /// The next byte; 0 behind the end.
+    /// The next byte; 0 past the end.
     pub fn byte(&mut self) -> u8 {
         let (first, rest) = self.0.split_first().unwrap_or((&0, &[]));
         self.0 = rest;
@@ -34,7 +33,7 @@ impl<'a> Input<'a> {
         usize::from(u16::from_le_bytes([self.byte(), self.byte()]))
     }
 
-    /// As many bytes as the next two say, or as are left.
+    /// A slice with a two-byte length prefix, truncated at the end of the input.
     pub fn bytes(&mut self) -> &'a [u8] {
         let length = self.short().min(self.0.len());
         let (bytes, rest) = self.0.split_at(length);

@@ -1,4 +1,4 @@
-//! A client's socket, and where the servers are that it speaks to.
+//! A client's socket and its servers' addresses.
 
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
@@ -14,9 +14,9 @@ use crate::names::{Address, Names, Resolver};
 use crate::rng::Rng;
 use crate::wire::{Answer, Request, Response};
 
-/// How long a client waits at its start for names that are looked up.
+/// Timeout for name resolution at start-up.
 const LOOK_UP_TIMEOUT: Duration = Duration::from_secs(3);
-/// The same where one server is enough, and its address is known.
+/// Timeout for the remaining names, if one server is enough and its address is known.
 const LOOK_UP_TIMEOUT_FOR_MORE: Duration = Duration::from_millis(300);
 
 /// A client's socket.
@@ -26,22 +26,21 @@ pub(crate) struct Link<N = Udp> {
     received: Received,
     /// The servers, and their IP addresses as far as they are known.
     servers: Vec<(Address, Option<SocketAddr>)>,
-    /// The epoch of the latest members that were told, and where they are; nobody if they are not all known here.
+    /// The latest reported epoch and its members' addresses, which are empty unless all are known here.
     members: (Slot, Vec<SocketAddr>),
     names: Names,
 }
 
 impl Link {
-    /// Looks up the servers whose names are given, and binds a socket. Whoever is not found soon is found later, by
-    /// [`Link::look_for`].
+    /// Resolves the servers' names and binds a socket. Names that are slow to resolve are left to [`Link::look_for`].
     ///
     /// # Errors
-    /// If no socket can be had, or there is no server whose address is known.
+    /// If the socket cannot be created, or no server's address is known.
     pub(super) fn to_any(destination: &Destination) -> io::Result<Self> {
         Self::new(destination, LOOK_UP_TIMEOUT_FOR_MORE)
     }
 
-    /// The same for who needs all servers at once.
+    /// Like `to_any`, for callers that need all servers at once.
     pub(crate) fn to_all(destination: &Destination) -> io::Result<Self> {
         Self::new(destination, LOOK_UP_TIMEOUT)
     }
@@ -85,20 +84,20 @@ impl Link {
 }
 
 impl<N: Network> Link<N> {
-    /// The same over any network, to servers at these addresses.
+    /// Creates a link over any network, to servers at these addresses.
     pub(crate) fn over(socket: Socket<N>, servers: &[SocketAddr]) -> Self {
         let servers = servers.iter().map(|&server| (server.into(), Some(server))).collect();
         let names = Names::of([], &Resolver::default(), None);
         Self { socket, received: Received::default(), servers, members: (Slot::NONE, Vec::new()), names }
     }
 
-    /// The addresses that are known, in the order of the servers, but for those of who was removed.
+    /// The known addresses in server order, excluding removed servers.
     pub(crate) fn addresses(&self) -> Vec<SocketAddr> {
         let (_, members) = &self.members;
         self.known().filter(|at| members.is_empty() || members.contains(at)).collect()
     }
 
-    /// All addresses that are known, also of who was removed.
+    /// All known addresses, including removed servers.
     pub(super) fn known(&self) -> impl Iterator<Item = SocketAddr> {
         self.servers.iter().filter_map(|(_, address)| *address)
     }
@@ -108,12 +107,11 @@ impl<N: Network> Link<N> {
         server.ip().or_else(|| self.servers.iter().find(|(name, _)| name == server)?.1)
     }
 
-    /// Looks up again where a server is that does not answer, if that is due. Whether it was found elsewhere than before: then
-    /// [`Link::addresses`] has changed.
+    /// Resolves the names of unresponsive servers again, when due. Returns whether [`Link::addresses`] has changed.
     pub(super) fn look_for(&mut self, is_silent: impl Fn(SocketAddr) -> bool) -> bool {
         let (servers, now) = (&self.servers, self.now());
         let news = self.names.tend(now, |server| servers[usize::from(server.0)].1.is_some_and(&is_silent));
-        // A client has nobody to tell that a name is unknown; whoever waits hears that no server answers.
+        // A client has nowhere to report an unknown name; callers see a timeout.
         let found: Vec<_> = news.into_iter().flatten().collect();
         for &(server, address) in &found {
             self.servers[usize::from(server.0)].1 = Some(address);
@@ -122,12 +120,12 @@ impl<N: Network> Link<N> {
         !found.is_empty()
     }
 
-    /// Whether a server is known to be there.
+    /// Whether this is a known server's address.
     pub(super) fn knows(&self, at: SocketAddr) -> bool {
         self.servers.iter().any(|(_, known)| *known == Some(at))
     }
 
-    /// Gets to know who has joined and who was removed, if that is what the answer says. Whether [`Link::addresses`] has changed.
+    /// Learns of added and removed servers from a membership response. Returns whether [`Link::addresses`] has changed.
     pub(super) fn learn(&mut self, response: &Response) -> bool {
         let Answer::Members(members) = &response.answer else { return false };
         let Members { epoch, addresses, .. } = &**members;
@@ -144,7 +142,7 @@ impl<N: Network> Link<N> {
         }
         if epoch.name >= self.members.0 {
             let members: Vec<_> = addresses.values().copied().filter(|&at| self.knows(at)).collect();
-            // Where servers have other addresses for clients than for each other, nobody can be told from who was removed.
+            // If servers use different addresses for clients and peers, members cannot be distinguished from removed servers.
             let are_all_known = members.len() == epoch.membership.members().count();
             self.members = (epoch.name, if are_all_known { members } else { Vec::new() });
         }
@@ -155,12 +153,12 @@ impl<N: Network> Link<N> {
         LocalTime(i64::try_from(self.socket.now().as_nanos()).unwrap_or(i64::MAX))
     }
 
-    /// Why no server lets this client in, if none ever has.
+    /// The reason this client is rejected, if no server has ever admitted it.
     pub(super) fn refusal(&self) -> Option<Refusal> {
         self.socket.refusal()
     }
 
-    /// Adds a request about a group to what [`Link::flush`] sends.
+    /// Queues a request to a group for [`Link::flush`].
     pub(crate) fn push(&mut self, to: SocketAddr, group: u16, request: &Request) {
         self.socket.send(to, group, request);
     }
@@ -169,18 +167,18 @@ impl<N: Network> Link<N> {
         self.socket.flush();
     }
 
-    /// Waits until something arrives or wakes it, at most until then.
+    /// Waits for a datagram, a wake-up or the deadline.
     pub(crate) fn wait(&mut self, until: Option<LocalTime>) -> io::Result<()> {
         let wait = until.map(|until| to_duration((until - self.now()).max(Span::ZERO)));
         self.socket.wait(wait)
     }
 
-    /// The responses of one datagram and who sent it; none if none is there.
+    /// Returns the sender and responses of one datagram, or `None` if there was none.
     pub(crate) fn receive(&mut self) -> io::Result<Option<(SocketAddr, Vec<Response>)>> {
         if !self.socket.receive(&mut self.received)? {
             return Ok(None);
         }
-        // Another client has no answers.
+        // Ignore responses from other clients.
         let is_server = matches!(self.received.sender, Sender::Server(_));
         let messages = self.received.messages().filter(|_| is_server);
         let responses = messages.filter_map(|(_, body)| decode(body).ok()).collect();
@@ -188,7 +186,7 @@ impl<N: Network> Link<N> {
     }
 }
 
-/// The address to bind: one of this machine's own if all servers are on it, else any, of the family that reaches `server`.
+/// The address to bind, in the family of `server`: loopback if all servers are local, otherwise the wildcard.
 fn address_to_reach(server: SocketAddr, is_local: bool) -> SocketAddr {
     let ip: IpAddr = match (server.is_ipv6(), is_local) {
         (false, true) => Ipv4Addr::LOCALHOST.into(),

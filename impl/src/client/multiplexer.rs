@@ -1,4 +1,4 @@
-//! What a client's thread does: it has many operations under way over one socket, each in a session of its own.
+//! The client's thread. It multiplexes operations over one socket, each in its own session.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::io;
@@ -18,19 +18,18 @@ use crate::names::Address;
 use crate::rng::Rng;
 use crate::wire::{Answer, Ask, GROUP, Request};
 
-/// Operations of one group that are under way at once, at most. Each update that is needs a session, and the servers keep
-/// only so many.
+/// Maximum operations in flight per group. Each update in flight needs a session, and servers keep a limited number.
 const SESSIONS_MAX: usize = 64;
-/// How often operations are looked at that wait for a session, whether their time is over.
+/// Interval between timeout checks for operations that wait for a session.
 const SWEEP_EVERY: Span = millis(10);
-/// How often a client that is in use asks who the members are by now.
+/// Interval at which an active client refreshes the membership.
 const LEARN_EVERY: Span = millis(5_000);
-/// How often it asks everybody while it does not know who is there: its list may be full of servers that are gone.
+/// Interval between membership requests to all servers while searching: the list may be full of servers that are gone.
 const SEARCH_EVERY: Span = millis(500);
-/// The number of that question: that of no session's.
+/// The request number for membership requests. No session uses it.
 const MEMBERS: u64 = u64::MAX;
 
-/// An operation that somebody waits for.
+/// An operation submitted by a caller.
 #[derive(Debug)]
 pub(super) struct Order {
     pub(super) group: u16,
@@ -40,22 +39,21 @@ pub(super) struct Order {
     pub(super) done: Done,
 }
 
-/// What the thread is told.
+/// A command to the thread.
 #[derive(Debug)]
 pub(super) enum Ordered {
     Operation(Order),
-    /// To say when so much time has passed.
+    /// Signal after this delay.
     Pause(Duration, oneshot::Sender<()>),
 }
 
 /// Which server is asked first.
 #[derive(Clone, Debug)]
 pub(super) enum Whom {
-    /// Whoever was asked last.
+    /// The last server used.
     Any,
-    /// This one.
     Server(Address),
-    /// Another one than the last time.
+    /// The next server in rotation.
     Next,
 }
 
@@ -65,9 +63,9 @@ pub(crate) struct Multiplexer<N = Udp> {
     link: Link<N>,
     rng: Rng,
     orders: Receiver<Ordered>,
-    /// Who is to be told that time has passed, and when.
+    /// Pending pauses: the deadline, and the channel to signal.
     pauses: Vec<(LocalTime, oneshot::Sender<()>)>,
-    /// A session's place here stands in the numbers of its requests.
+    /// A session's index here is encoded in its request numbers.
     lanes: Vec<Lane>,
     groups: BTreeMap<u16, Group>,
     sweep_at: LocalTime,
@@ -75,7 +73,7 @@ pub(crate) struct Multiplexer<N = Udp> {
     search_at: LocalTime,
 }
 
-/// A session, and who waits for the operation in it.
+/// A session, and the caller that waits for its operation.
 #[derive(Debug)]
 struct Lane {
     group: u16,
@@ -93,9 +91,9 @@ struct Current {
 #[derive(Debug, Default)]
 struct Group {
     lanes: usize,
-    /// The places of lanes without an operation. The one that was used last is used next: its session is the likeliest to be known.
+    /// A stack of idle lanes' indices. The most recently used session is the likeliest to be known to the servers.
     free: Vec<usize>,
-    /// What waits for a lane, and until when.
+    /// Operations that wait for a lane, with their deadlines.
     waiting: VecDeque<(Order, LocalTime)>,
 }
 
@@ -106,7 +104,7 @@ impl<N: Network> Multiplexer<N> {
         Self { link, rng, orders, pauses, lanes, groups, sweep_at: now, learn_at: now, search_at: now }
     }
 
-    /// Goes on until nobody can order any more, and nobody waits for an answer.
+    /// Runs until all clones of the client are dropped and no caller awaits a result.
     pub(super) fn run(mut self) {
         while self.take_orders() || self.is_awaited() {
             if let Err(error) = self.turn() {
@@ -115,7 +113,7 @@ impl<N: Network> Multiplexer<N> {
         }
     }
 
-    /// Takes what was ordered. Whether there may be more.
+    /// Drains the order channel. Returns false once it is closed.
     pub(crate) fn take_orders(&mut self) -> bool {
         loop {
             match self.orders.try_recv() {
@@ -139,7 +137,7 @@ impl<N: Network> Multiplexer<N> {
         under_way.chain(waiting).any(|done| !done.is_closed())
     }
 
-    /// Sends what is due, waits, and takes what has come.
+    /// Sends the requests that are due, waits, and handles the responses.
     pub(crate) fn turn(&mut self) -> io::Result<()> {
         let now = self.link.now();
         for Lane { group, session, .. } in &mut self.lanes {
@@ -190,12 +188,12 @@ impl<N: Network> Multiplexer<N> {
         Ok(())
     }
 
-    /// Asks who the servers are: those of the first group, which all of them have.
+    /// Requests the members of the first group, which includes every server.
     fn ask_for_members(&mut self, server: SocketAddr) {
         self.link.push(server, GROUP, &Request { number: MEMBERS, ask: Ask::Members });
     }
 
-    /// When there is something to do even if nothing arrives; none if there never is.
+    /// The next timer deadline, if any.
     pub(crate) fn next_due(&self) -> Option<LocalTime> {
         let lanes = self.lanes.iter().filter_map(|lane| {
             let deadline = lane.current.as_ref()?.deadline;
@@ -210,7 +208,7 @@ impl<N: Network> Multiplexer<N> {
         self.groups.entry(group).or_default()
     }
 
-    /// A lane without an operation, made if need be; none if there are enough.
+    /// Returns an idle lane, creating one if needed; `None` if the group is at its limit.
     fn free_lane(&mut self, id: u16) -> Option<usize> {
         let place = self.lanes.len();
         let group = self.group(id);
@@ -242,12 +240,12 @@ impl<N: Network> Multiplexer<N> {
         *current = Some(Current { done, timeout, deadline });
     }
 
-    /// Tells who waits how the operation ended, and begins another in its lane.
+    /// Reports an operation's result, and starts the next one in its lane.
     fn end(&mut self, place: usize, ended: Result<Completion, ClientError>) {
         let Lane { group, current, .. } = &mut self.lanes[place];
         let (id, current) = (*group, current.take());
         if let Some(Current { done, .. }) = current {
-            let _ = done.send(ended); // Whoever asked may have stopped waiting; that is theirs to decide.
+            let _ = done.send(ended); // The caller may have stopped waiting.
         }
         match self.group(id).waiting.pop_front() {
             Some((order, deadline)) => self.begin(place, order, deadline),
@@ -255,11 +253,11 @@ impl<N: Network> Multiplexer<N> {
         }
     }
 
-    /// Ends everything whose time is over.
+    /// Ends the pauses and operations whose deadline has passed.
     fn expire(&mut self) {
         let now = self.link.now();
         for (_, done) in self.pauses.extract_if(.., |(until, _)| *until <= now) {
-            let _ = done.send(()); // Whoever waited may have gone.
+            let _ = done.send(()); // The caller may have stopped waiting.
         }
         for place in 0..self.lanes.len() {
             let Lane { session, current, .. } = &mut self.lanes[place];
@@ -291,7 +289,7 @@ impl<N: Network> Multiplexer<N> {
         }
     }
 
-    /// The socket failed. Whoever waits is told; an update that was sent may be applied all the same.
+    /// Reports a socket failure to the waiting callers. An update that was sent may still be applied.
     fn fail(self, error: &io::Error) {
         for Lane { session, current, .. } in self.lanes {
             let Some(Current { done, timeout, .. }) = current else { continue };

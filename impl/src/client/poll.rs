@@ -1,4 +1,4 @@
-//! Asks servers about themselves.
+//! Polls servers for their status and settings.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -13,14 +13,14 @@ use crate::names::Address;
 use crate::status::{Standing, Status};
 use crate::wire::{Answer, Ask, GROUP, Request, Settings};
 
-/// How often a question is repeated: datagrams get lost.
+/// Retransmission interval.
 const REPEAT_AFTER: Span = millis(100);
 
-/// Asks each server for its status, all at once; none for those that do not answer within `timeout`. In the
-/// order of the servers.
+/// Requests every server's status concurrently. Results are in server order, with `None` for servers that do not respond
+/// within `timeout`.
 ///
 /// # Errors
-/// If no socket can be had, or it fails.
+/// If the socket cannot be created, or fails.
 pub fn poll_status(
     destination: &Destination,
     timeout: Duration,
@@ -28,10 +28,10 @@ pub fn poll_status(
     poll_group(destination, GROUP, timeout)
 }
 
-/// The same of another group than the first.
+/// Like `poll_status`, for any group.
 ///
 /// # Errors
-/// As above.
+/// If the socket cannot be created, or fails.
 pub fn poll_group(
     destination: &Destination,
     group: u16,
@@ -43,8 +43,8 @@ pub fn poll_group(
     })
 }
 
-/// Who would lead best if the leader stopped: the most up-to-date of the others, by what they have said. None if there is no
-/// leader among them, or no other server that votes.
+/// The best successor to the leader: the most up-to-date other voter, according to these statuses. `None` if they include no
+/// leader or no other voter.
 pub fn successor<'a>(heard: impl IntoIterator<Item = &'a Status>) -> Option<ServerId> {
     let heard: Vec<_> = heard.into_iter().collect();
     let leaders = heard.iter().filter(|status| status.role == Standing::Leading);
@@ -53,10 +53,10 @@ pub fn successor<'a>(heard: impl IntoIterator<Item = &'a Status>) -> Option<Serv
     others.max_by_key(|status| status.committed).map(|status| ServerId(status.server))
 }
 
-/// The settings of the cluster, from whichever server says them first; none if none does within `timeout`.
+/// The cluster's settings, from the first server to respond; `None` if none does within `timeout`.
 ///
 /// # Errors
-/// If no socket can be had, or it fails.
+/// If the socket cannot be created, or fails.
 pub fn settings(destination: &Destination, timeout: Duration) -> io::Result<Option<Settings>> {
     let heard = ask_all(destination, GROUP, timeout, 1, &Ask::Settings, |answer| match answer {
         Answer::Settings(settings) => Some(settings),
@@ -65,10 +65,10 @@ pub fn settings(destination: &Destination, timeout: Duration) -> io::Result<Opti
     Ok(heard.into_iter().find_map(|(_, settings)| settings))
 }
 
-/// The groups that there are, as whichever server says that answers first; none if none does within `timeout`.
+/// The existing groups, according to the first server to respond; `None` if none does within `timeout`.
 ///
 /// # Errors
-/// If no socket can be had, or it fails.
+/// If the socket cannot be created, or fails.
 pub fn groups(destination: &Destination, timeout: Duration) -> io::Result<Option<Vec<u16>>> {
     let heard = ask_all(destination, GROUP, timeout, 1, &Ask::Status, |answer| match answer {
         Answer::Status(status) => Some(status.groups),
@@ -86,7 +86,7 @@ pub fn groups(destination: &Destination, timeout: Duration) -> io::Result<Option
     Ok(Some(groups))
 }
 
-/// Asks until so many have answered.
+/// Polls all servers until `enough` have responded.
 fn ask_all<T>(
     destination: &Destination,
     group: u16,
@@ -97,7 +97,7 @@ fn ask_all<T>(
 ) -> io::Result<Vec<(Address, Option<T>)>> {
     let mut link = Link::to_all(destination)?;
     let (servers, deadline) = (link.addresses(), link.now() + span(timeout));
-    // None of those that have nothing to say, because others have the group.
+    // `None` for servers that do not host the group.
     let mut heard: BTreeMap<SocketAddr, Option<T>> = BTreeMap::new();
     let mut repeat_at = link.now();
     while link.now() < deadline

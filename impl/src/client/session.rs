@@ -1,5 +1,4 @@
-//! A client's side of the protocol, without a socket or a clock: which server to ask what and when, and
-//! what an answer means.
+//! The client side of the protocol, without a socket or a clock: server selection, retries and response handling.
 
 use std::net::SocketAddr;
 
@@ -13,42 +12,41 @@ use crate::wire::{Answer, Ask, Event, Request, Response};
 
 /// How long a client waits for an answer before it asks the next server.
 const RETRY_AFTER: Span = millis(150);
-/// The longest of these waits; they double up to here.
+/// The retry timeout doubles up to this limit.
 const RETRY_AFTER_MAX: Span = millis(600);
-/// A longer value travels in several datagrams, of which each may be lost.
+/// A longer value travels in several datagrams, any of which may be lost.
 const LONG_BYTES: usize = 1_000;
-/// How often a request with such a value is sent to one server before the next is asked: what is repeated fills the gaps of
-/// what arrived before.
+/// Sends of a long request to one server before trying the next. Retransmissions fill in the missing pieces.
 const LONG_SENDS: u8 = 3;
-/// How long a client pauses when nobody could help it.
+/// Back-off when no server could handle the request.
 const PAUSE: Span = millis(20);
-/// How long a client does not take for the leader whoever did not answer it, also if others do.
+/// How long a client ignores leader hints that name an unresponsive server.
 const SHUN_FOR: Span = millis(10_000);
-/// How long a client does not ask whoever did not answer it, whatever others say: about as long as it takes them to notice.
+/// How long a client avoids an unresponsive server, even if redirected to it: about the time its peers need to notice.
 const AVOID_FOR: Span = millis(250);
-/// Redirections that are followed at once; after them the client pauses, so that two servers that take each
-/// other for the leader are not asked in circles.
+/// Redirects that are followed immediately. The client then pauses, so that it does not spin between two servers that each
+/// name the other as leader.
 const HOPS_MAX: u8 = 2;
 
-/// The lower bits of a request's number count up, and the upper ones tell the session's place among those of one socket.
+/// The low bits of a request number are a counter. The high bits are the session's index on its socket.
 const COUNTED_BITS: u32 = 40;
 
-/// What a client wants.
+/// A client operation.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Operation {
     /// Apply an update.
     Propose(Payload),
     /// Answer a query.
     Read(Payload),
-    /// The same, from the state of whichever server is asked.
+    /// Like `Read`, but served from the target server's state.
     ReadHere(Payload),
-    /// Answer a query from the state of whichever server is asked, however old it is.
+    /// Answer a query from the target server's state, however stale.
     ReadStale(Payload),
-    /// Tell what was learnt from a slot on.
+    /// Fetch the learnt commands, starting at a slot.
     Since(Slot),
-    /// Make this server the leader; the most up-to-date one but the leader, if none is named.
+    /// Make this server the leader or, if none is named, the most up-to-date follower.
     Transfer(Option<ServerId>),
-    /// Say who the members are.
+    /// List the members.
     Members,
     /// Change the members.
     Change(Change),
@@ -59,38 +57,38 @@ pub enum Operation {
 pub enum Outcome {
     /// The update is applied.
     Applied {
-        /// Where in the log.
+        /// Its position in the log.
         slot: Slot,
         /// The state machine's result.
         result: Payload,
     },
     /// The answer to the query.
     Value {
-        /// What the state machine said.
+        /// The state machine's response.
         value: Payload,
         /// The last slot that its state reflects.
         as_of: Slot,
     },
-    /// What was learnt, slot by slot.
+    /// The learnt commands, slot by slot.
     Since(Vec<Event>),
-    /// What was learnt there is no longer in the log. It has what begins at this slot.
+    /// The requested slot is no longer in the log, which now starts at this slot.
     Compacted(Slot),
-    /// That server is to lead now.
+    /// Leadership is being handed to this server.
     Transferred(ServerId),
-    /// No server that could take over was heard of by the leader, which leads on.
+    /// The leader knows of no server that could take over, and continues to lead.
     NoSuccessor,
-    /// The session was evicted, or a server forbids the update after another may have taken it: whether a copy was applied before
-    /// that is not known.
+    /// The session was evicted, or a server forbade the update after another may have accepted it. An earlier copy may or may
+    /// not have been applied.
     SessionLost,
     /// The client's key does not allow it.
     Forbidden,
     /// The members.
     Members(Box<Members>),
-    /// The members are those that were asked for.
+    /// The requested membership is in effect.
     Changed,
-    /// Another change of the members was quicker, so this one changed nothing.
+    /// Another membership change came first, so this one had no effect.
     Superseded,
-    /// The leader did not take the members that were asked for: nothing was changed.
+    /// The leader rejected the membership. Nothing was changed.
     Refused(Refusal),
     /// The group is removed, and nothing was changed. Its log changed nothing after this slot.
     Removed(Slot),
@@ -102,13 +100,13 @@ pub struct Session {
     servers: Vec<SocketAddr>,
     /// The server to rotate from.
     next: usize,
-    /// The server that is asked.
+    /// The server that requests go to.
     target: SocketAddr,
-    /// The server that did not answer last, and when that was noticed.
+    /// The last server that timed out, and when.
     silent: Option<(SocketAddr, LocalTime)>,
     rng: Rng,
     session: Option<SessionId>,
-    /// Of the next update in the session.
+    /// The sequence number of the session's next update.
     sequence: u64,
     /// The number of the latest request.
     number: u64,
@@ -122,21 +120,20 @@ struct Current {
     nonce: u64,
     send_at: LocalTime,
     retry_after: Span,
-    /// How often it goes to the server that is asked, before the next is.
+    /// Sends to the target server before trying the next.
     sends: u8,
-    /// Of these, how many are left.
     sends_left: u8,
-    /// Whether the request that was sent last has had no answer.
+    /// Whether the last request sent is unanswered.
     unanswered: bool,
     hops: u8,
-    /// Whether a request was sent that changes something.
+    /// Whether a mutating request was sent.
     is_unsettled: bool,
-    /// Whether the request that was sent last was such a one that had been sent before.
+    /// Whether the last request sent was a retransmission of a mutating request.
     is_repeated: bool,
 }
 
 impl Session {
-    /// A client of these servers; it begins with any of them.
+    /// Creates a session for these servers, starting with a random one.
     ///
     /// # Panics
     /// If there is no server.
@@ -145,16 +142,16 @@ impl Session {
         assert!(!servers.is_empty(), "a client needs a server to ask");
         let next = usize::try_from(rng.below(servers.len() as u64)).unwrap_or(0);
         let target = servers[next];
-        // A number that no earlier process at this address has used, so that a late answer to it is not taken
-        // for ours.
+        // Start from a number that no earlier process at this address has used, so that late responses to that process are
+        // not mistaken for ours.
         let number = rng.next_u64() >> 1;
         Self { servers, next, target, silent: None, rng, session: None, sequence: 1, number, current: None }
     }
 
-    /// The same for one of several sessions that share a socket: the numbers of its requests tell its place among them.
+    /// Encodes `place` in the request numbers, to distinguish sessions that share a socket.
     #[must_use]
     pub(crate) fn at_place(self, place: usize) -> Self {
-        // Still from anywhere, but with room to count up.
+        // Still random, but with room to count up.
         let counted = self.number >> (u64::BITS - COUNTED_BITS);
         Self { number: (place as u64) << COUNTED_BITS | counted, ..self }
     }
@@ -164,30 +161,30 @@ impl Session {
         usize::try_from(number >> COUNTED_BITS).unwrap_or(usize::MAX)
     }
 
-    /// These are the servers from now on.
+    /// Replaces the server list.
     ///
     /// # Panics
-    /// If there is none.
+    /// If the list is empty.
     pub(crate) fn set_servers(&mut self, servers: Vec<SocketAddr>, now: LocalTime) {
         let moved = self.servers.contains(&self.target) && !servers.contains(&self.target);
         self.servers = servers;
         self.next %= self.servers.len();
         if moved {
             self.target = self.servers[self.next];
-            // Nothing was asked there yet.
+            // The new target has not been tried yet.
             if let Some(current) = &mut self.current {
                 (current.send_at, current.unanswered) = (now, false);
             }
         }
     }
 
-    /// Whether a server did not answer what is asked, and the next one has not yet.
+    /// Whether the current operation has timed out at one server and is still pending.
     pub(crate) fn is_searching(&self) -> bool {
         self.current.as_ref().is_some_and(|current| current.retry_after > RETRY_AFTER)
     }
 
-    /// Begins an operation. One that was not ended is given up; if it was an update, the session with it,
-    /// because the update may yet be applied.
+    /// Starts an operation, abandoning any pending one. Abandoning an update also abandons the session, because the update
+    /// may yet be applied.
     pub fn begin(&mut self, operation: Operation, now: LocalTime) {
         self.give_up();
         self.number += 1;
@@ -207,18 +204,18 @@ impl Session {
         });
     }
 
-    /// The operation that goes on, if it may have changed something by now.
+    /// The pending operation, if it may already have changed something.
     #[must_use]
     pub fn unsettled(&self) -> Option<&Operation> {
         self.current.as_ref().filter(|current| current.is_unsettled).map(|current| &current.operation)
     }
 
-    /// Whether this server did not answer lately.
+    /// Whether this server timed out recently.
     pub(crate) fn misses(&self, server: SocketAddr, now: LocalTime) -> bool {
         self.was_silent(server, SHUN_FOR, now)
     }
 
-    /// The server that is asked, or was asked last.
+    /// The current or most recent target server.
     #[must_use]
     pub fn target(&self) -> SocketAddr {
         self.target
@@ -229,7 +226,7 @@ impl Session {
         self.target = server;
     }
 
-    /// Asks the next server next, but for one that has just been silent.
+    /// Switches to the next server, skipping one that has just timed out.
     pub fn rotate(&mut self, now: LocalTime) {
         for _ in 0..self.servers.len() {
             self.next = (self.next + 1) % self.servers.len();
@@ -240,20 +237,20 @@ impl Session {
         }
     }
 
-    /// Gives up what goes on, as [`Self::begin`] does.
+    /// Abandons the pending operation, as [`Self::begin`] does.
     pub fn give_up(&mut self) {
         if self.current.take().is_some_and(|old| matches!(old.operation, Operation::Propose(_))) {
             self.session = None;
         }
     }
 
-    /// When something is to be sent, if an operation goes on.
+    /// The time of the next send, if an operation is pending.
     #[must_use]
     pub fn next_send(&self) -> Option<LocalTime> {
         self.current.as_ref().map(|current| current.send_at)
     }
 
-    /// What to send at `now`, and to which server.
+    /// The request that is due at `now`, if any, and its destination.
     pub fn poll(&mut self, now: LocalTime) -> Option<(SocketAddr, Request)> {
         let current = self.current.as_mut().filter(|current| current.send_at <= now)?;
         if !current.unanswered {
@@ -287,14 +284,14 @@ impl Session {
         Some((self.target, Request { number: self.number, ask }))
     }
 
-    /// A server answered. Returns how the operation ended, if it did.
+    /// Handles a response. Returns the outcome if the operation has ended.
     pub fn on_response(&mut self, response: Response, now: LocalTime) -> Option<Outcome> {
         let current = self.current.as_mut().filter(|_| response.number == self.number)?;
         let ended = match (response.answer, &current.operation) {
             (Answer::Opened(session), Operation::Propose(_)) => {
                 self.session = Some(session);
                 self.sequence = 1;
-                self.number += 1; // What still comes for the opening means nothing any more.
+                self.number += 1; // Ignore late responses to the Open request.
                 (current.send_at, current.unanswered) = (now, false);
                 return None;
             }
@@ -333,7 +330,7 @@ impl Session {
             }
             (Answer::Changed(_), Operation::Change(_)) => Outcome::Changed,
             (Answer::Superseded(_), Operation::Change(_)) => Outcome::Superseded,
-            // Another leader may have taken an earlier copy: what became of that shows when the next answer comes, or none does.
+            // Another leader may have accepted an earlier copy. Wait for the next response, or the timeout.
             (Answer::Refused(_), Operation::Change(_)) if current.is_repeated => return None,
             (Answer::Refused(refusal), Operation::Change(_)) => Outcome::Refused(refusal),
             (Answer::Redirect { view, leader }, _) => {
@@ -356,7 +353,7 @@ impl Session {
         Some(ended)
     }
 
-    /// Whether this server did not answer, not longer ago than `span`.
+    /// Whether this server timed out within the last `span`.
     fn was_silent(&self, server: SocketAddr, span: Span, now: LocalTime) -> bool {
         self.silent.is_some_and(|(silent, at)| silent == server && now < at + span)
     }

@@ -1,4 +1,4 @@
-//! The key-value store, asked by its own words instead of bytes.
+//! A typed client API for the key-value store.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -11,17 +11,17 @@ use crate::kv::router::{self, Router};
 use crate::kv::{Change, Outcome, Question, Reply, Step};
 use crate::members::Foundation;
 
-/// A client of the key-value store. Where several groups share that, each request goes to the one of its key, and what is about keys of
-/// several happens in all of them or in none.
+/// A client of the key-value store. If the store is sharded, each request goes to its key's group, and requests that span
+/// groups are atomic.
 #[derive(Clone, Debug)]
 pub struct StoreClient(Router<Client>);
 
-/// All groups of a store at one moment, which lasts until [`StoreClient::thaw`], or for a second.
+/// All groups of a store, frozen at one moment until [`StoreClient::thaw`], or for a second.
 #[derive(Clone, Debug)]
 pub struct Frozen(router::Frozen);
 
 impl Frozen {
-    /// Up to which slot each group has come.
+    /// The slot that each group has reached.
     #[must_use]
     pub fn slots(&self) -> &BTreeMap<GroupId, Slot> {
         &self.0.slots
@@ -33,12 +33,12 @@ impl StoreClient {
         Self(router)
     }
 
-    /// A key's value; none if it has none.
+    /// Returns a key's value, or `None` if it is absent.
     pub fn get(&self, key: impl AsRef<[u8]>) -> Pending<Option<Vec<u8>>> {
         self.ask(Question::Get { key: key.as_ref().into() }, found)
     }
 
-    /// Gives a key a value.
+    /// Sets a key's value.
     pub fn put(&self, key: impl AsRef<[u8]>, value: impl AsRef<[u8]>) -> Pending<()> {
         let put = Change::Put { key: key.as_ref().into(), value: value.as_ref().into() };
         self.order(put, |_, reply| match reply {
@@ -47,7 +47,7 @@ impl StoreClient {
         })
     }
 
-    /// Gives a key a value if it has none. The value that it has instead; none if it was given this one.
+    /// Sets a key if it is absent. Returns the existing value, or `None` if the key was set.
     pub fn put_if_absent(&self, key: impl AsRef<[u8]>, value: impl AsRef<[u8]>) -> Pending<Option<Vec<u8>>> {
         let put = Change::PutIfAbsent { key: key.as_ref().into(), value: value.as_ref().into() };
         self.order(put, |_, reply| match reply {
@@ -56,7 +56,7 @@ impl StoreClient {
         })
     }
 
-    /// Gives a key a value if it has the expected one. Whether it had.
+    /// Sets a key if it has the expected value. Returns whether it was set.
     pub fn swap(
         &self,
         key: impl AsRef<[u8]>,
@@ -67,40 +67,40 @@ impl StoreClient {
         self.order(Change::Swap { key: key.as_ref().into(), expected, value }, |_, reply| happened(&reply))
     }
 
-    /// Removes a key. Whether it was there.
+    /// Removes a key. Returns whether it existed.
     pub fn delete(&self, key: impl AsRef<[u8]>) -> Pending<bool> {
         self.order(Change::Delete { key: key.as_ref().into() }, |_, reply| happened(&reply))
     }
 
-    /// Removes a key if it has the expected value. Whether it had.
+    /// Removes a key if it has the expected value. Returns whether it was removed.
     pub fn delete_if_equal(&self, key: impl AsRef<[u8]>, expected: impl AsRef<[u8]>) -> Pending<bool> {
         let delete = Change::DeleteIfEqual { key: key.as_ref().into(), expected: expected.as_ref().into() };
         self.order(delete, |_, reply| happened(&reply))
     }
 
-    /// Does steps in their order, so that nobody sees a state between two of them: the revision of what they have changed, and what
-    /// became of each. Where the keys are in several groups there is no revision for all: it is 0.
+    /// Runs the steps in order, atomically. Returns the revision of their changes and each step's outcome. If the keys span
+    /// groups there is no common revision, and it is 0.
     pub fn steps(&self, steps: Vec<Step>) -> Pending<(Slot, Vec<Outcome>)> {
         self.order(Change::steps(steps), |revision, reply| Ok((revision, outcomes(reply)?)))
     }
 
-    /// Carries any change out: the revision, as above, and what the store said.
+    /// Applies any change. Returns the revision, as `steps` does, and the store's reply.
     pub fn change(&self, change: Change) -> Pending<(Slot, Reply)> {
         self.order(change, |revision, reply| Ok((revision, reply)))
     }
 
-    /// What several keys hold at one moment: steps that only read.
+    /// Reads several keys atomically. The steps must be read-only.
     pub fn read(&self, steps: Vec<Step>) -> Pending<Vec<Outcome>> {
         self.ask(Question::Read(steps), outcomes)
     }
 
-    /// How long it waits for an answer.
+    /// The timeout of each operation.
     #[must_use]
     pub fn timeout(&self) -> Duration {
         self.0.reach().timeout()
     }
 
-    /// The client of the group that a key is in, as far as is known.
+    /// A client for a key's last known group.
     #[must_use]
     pub fn of_key(&self, key: &[u8]) -> Client {
         self.0.reach().in_group(self.0.group_of(key))
@@ -117,26 +117,26 @@ impl StoreClient {
         self.0.group_of(key) == group
     }
 
-    /// Keeps all groups as they are until [`Self::thaw`], or for a second where somebody waits to change something.
+    /// Freezes all groups until [`Self::thaw`], or for a second if a change is waiting.
     pub fn freeze(&self) -> Pending<Frozen> {
         let router = self.0.clone();
         Pending::begin(async move { router.freeze().await.map(Frozen) })
     }
 
-    /// Lets changes go on. Whether there was none until now.
+    /// Lets changes resume. Returns true if there was none during the freeze.
     pub fn thaw(&self, frozen: Frozen) -> Pending<bool> {
         let router = self.0.clone();
         Pending::begin(async move { router.thaw(&frozen.0).await })
     }
 
-    /// Where every partition is, by number, after asking.
+    /// Fetches the group of every partition, indexed by partition number.
     pub fn partitions(&self) -> Pending<Vec<GroupId>> {
         let router = self.0.clone();
         Pending::begin(async move { router.partitions().await })
     }
 
-    /// Has another group founded, at these servers, or at those of the first one: its number, once it is there. It has no keys yet.
-    /// None if the cluster has had [`GROUPS_MAX`](crate::kv::GROUPS_MAX) groups.
+    /// Creates an empty group on these servers, or by default on the first group's. Returns its number once it is up, or
+    /// `None` if the cluster has had [`GROUPS_MAX`](crate::kv::GROUPS_MAX) groups.
     pub fn add_group(&self, voters: Option<ServerSet>) -> Pending<Option<GroupId>> {
         let router = self.0.clone();
         Pending::begin(async move {
@@ -149,21 +149,21 @@ impl StoreClient {
         })
     }
 
-    /// Removes a group for good, which takes a few seconds. False if it has partitions or is the first one: then nothing has changed.
-    /// After an error the group may be [closed](Self::is_closed); another call goes on from there.
+    /// Removes a group permanently, which takes a few seconds. Returns false, and changes nothing, if it has partitions or is
+    /// the first group. After an error the group may be [closed](Self::is_closed); another call resumes the removal.
     pub fn remove_group(&self, group: GroupId) -> Pending<bool> {
         let router = self.0.clone();
         Pending::begin(async move { router.remove(group).await })
     }
 
-    /// Whether a group takes no partitions any more, because its removal has begun; as far as is known.
+    /// Whether a group is known to accept no more partitions because its removal has started.
     #[must_use]
     pub fn is_closed(&self, group: GroupId) -> bool {
         self.0.is_closed(group)
     }
 
-    /// Moves partitions from one group to another while they are used; changes of their keys wait meanwhile. Whether it was done. If
-    /// not, nothing has changed, for something was in the way.
+    /// Moves partitions between groups online; changes to their keys wait meanwhile. Returns false, and changes nothing, if
+    /// the move was blocked.
     pub fn move_partitions(&self, partitions: Vec<Partition>, way: Move) -> Pending<bool> {
         let router = self.0.clone();
         Pending::begin(async move { router.move_partitions(&partitions, way).await })
@@ -202,7 +202,7 @@ fn found(reply: Reply) -> Result<Option<Vec<u8>>, ClientError> {
     }
 }
 
-/// Whether a change with a condition happened.
+/// Whether a conditional change was applied.
 fn happened(reply: &Reply) -> Result<bool, ClientError> {
     match reply {
         Reply::Swapped | Reply::Deleted => Ok(true),

@@ -1,4 +1,4 @@
-//! Following the log: what was learnt, slot by slot, without a gap, whoever leads.
+//! Follows the log slot by slot, without gaps, across leader changes.
 //!
 //! A slot's value never changes once it is learnt, so any server may be asked, and a server that dies or falls
 //! behind is replaced by the next without a gap or a repetition. The client asks for the slot that it wants next:
@@ -13,12 +13,12 @@ use spec::Slot;
 use super::multiplexer::Whom;
 use super::{Client, ClientError, Completion, Event, Operation, Outcome, refused};
 
-/// How long a watch rests where there is nothing new.
+/// Polling interval while there are no new events.
 const REST: Duration = Duration::from_millis(20);
-/// After so many answers without anything new, another server is asked: this one may be cut off from the others.
+/// Empty responses before switching servers, in case this one is cut off from the others.
 const IDLE_ANSWERS_MAX: u32 = 16;
 
-/// What is learnt from a slot on. Made by [`Client::watch`].
+/// A stream of learnt commands, starting at a slot. Created by [`Client::watch`].
 #[derive(Debug)]
 pub struct Watch {
     client: Client,
@@ -78,7 +78,7 @@ impl Watch {
     }
 }
 
-/// What follows `next` without a gap. A server of this release sends nothing else.
+/// The consecutive events that start at `next`. A server of this release sends no others.
 fn gapless(next: Slot, events: Vec<Event>) -> VecDeque<Event> {
     let expected = (next.0..).map(Slot);
     events

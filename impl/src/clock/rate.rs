@@ -1,15 +1,15 @@
-//! How fast a peer's clock runs beside one's own: what messages prove of it, whatever their delays.
+//! Bounds on a peer's clock rate relative to ours, derived from messages and valid for any delays.
 //!
 //! Leases rest on a bound `ε` on that rate (4.3.4). A message cannot arrive before it was sent; nothing else is assumed
 //! of the network:
 //!
-//! - a time of the peer's that a message brought was over when it came (*not later*);
-//! - the time at which the peer had a message of ours was still to come when that one left (*not earlier*).
+//! - the peer's send time was *not later* than our receipt of that message;
+//! - the peer's receive time was *not earlier* than our sending of that message.
 //!
-//! From a moment of one kind to a later one of the other, no more, or no less, passed here than lies between our times.
-//! That bounds the average rate from one side. Long delays widen the bounds and never make them wrong: who is found
-//! beyond `ε` was beyond it. Of each window the moment with the shortest delay is kept for either direction; windows are
-//! the wider the longer ago they are.
+//! Between a moment of one kind and a later moment of the other, our own timestamps give an upper or a lower bound on the elapsed
+//! local time. That bounds the average rate from one side. Long delays widen the bounds but never invalidate them, so a clock
+//! reported beyond `ε` really was. Each window keeps the moment with the shortest delay in each direction; older windows are
+//! wider.
 
 use std::collections::VecDeque;
 
@@ -18,50 +18,49 @@ use spec::{LocalTime, Span};
 
 use super::millis;
 
-/// Windows that are kept.
 const WINDOWS_MAX: usize = 48;
-/// Windows that are older say little of now.
+/// Older windows are dropped: they say little about the current rate.
 const HORIZON: Span = millis(600_000);
-/// The latest windows, any of which may end the interval with the closest bounds.
+/// How many of the latest windows are tried as the end of the interval with the tightest bounds.
 const RECENT: usize = 8;
-/// A difference of two readings of a clock may be off by so much.
+/// Maximum error in the difference of two clock readings.
 const READING_ERROR_NANOS: i128 = 1_000;
 const MILLION: i128 = 1_000_000;
 
-/// What one message of a peer tells of its clock.
+/// The timestamps of one message from a peer.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Sample {
     /// The peer's clock, read before the message left.
     pub(crate) sent: Span,
-    /// One's own, read after it came.
+    /// Our clock, read after it arrived.
     pub(crate) came: LocalTime,
-    /// A message of one's own that the peer had by then.
+    /// A message of ours that the peer had received by then.
     pub(crate) echo: Option<Reached>,
 }
 
-/// A message of one's own that the peer has.
+/// A message of ours that the peer has received.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Reached {
-    /// One's own clock, read before it left.
+    /// Our clock, read before sending.
     pub(crate) left: LocalTime,
-    /// The peer's, read after it came there.
+    /// The peer's clock, read after receipt.
     pub(crate) came: Span,
 }
 
-/// Bounds on how much faster a peer's clock ran than one's own, in millionths; negative where it ran slower.
+/// Bounds on how much faster a peer's clock ran than ours, in parts per million; negative if it ran slower.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize)]
 pub struct Rates {
-    /// So much at least.
+    /// Lower bound.
     pub least_ppm: i64,
-    /// So much at most.
+    /// Upper bound.
     pub most_ppm: i64,
 }
 
-/// How a peer's clock runs that does not keep the bound.
+/// The direction in which a peer's clock exceeds the drift bound.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Pace {
-    /// Faster than one's own.
+    /// Faster than ours.
     Faster,
     /// Slower.
     Slower,
@@ -73,7 +72,7 @@ impl Rates {
     }
 }
 
-/// A time of the peer's, and one of one's own that it was not later, or not earlier, than.
+/// A peer's timestamp, and a local timestamp that bounds it from above or below.
 #[derive(Clone, Copy, Debug)]
 struct Moment {
     theirs: i128,
@@ -99,7 +98,7 @@ struct Window {
 }
 
 impl Window {
-    /// Takes the next window in.
+    /// Merges the next window into this one.
     fn absorb(&mut self, next: &Self) {
         if next.not_later.delay() <= self.not_later.delay() {
             self.not_later = next.not_later;
@@ -123,20 +122,20 @@ impl Window {
     }
 }
 
-/// How many millionths more passed there than here; `ours` is positive.
+/// By how many parts per million `theirs` exceeds `ours`, which must be positive.
 fn ppm(theirs: i128, ours: i128) -> i64 {
     let ppm = theirs * MILLION / ours - MILLION;
     i64::try_from(ppm).unwrap_or(if ppm < 0 { i64::MIN } else { i64::MAX })
 }
 
-/// What is known of one peer's clock.
+/// Measures one peer's clock rate.
 #[derive(Clone, Default, Debug)]
 pub(crate) struct RateMeter {
     windows: VecDeque<Window>,
 }
 
 impl RateMeter {
-    /// Takes a message into account, the latest of the peer so far.
+    /// Adds a sample, which must be the peer's latest so far.
     pub(crate) fn note(&mut self, sample: Sample) {
         let Sample { sent, came, echo } = sample;
         self.windows.push_back(Window {
@@ -152,7 +151,7 @@ impl RateMeter {
         }
     }
 
-    /// Makes one window of two neighbours: of those that are the longest ago for their width.
+    /// Merges the two adjacent windows that are oldest relative to their width.
     fn merge(&mut self, now: LocalTime) {
         let width_and_age = |at: usize| {
             let (first, next) = (self.windows[at].begun, self.windows.get(at + 2).map(|next| next.begun));
@@ -169,18 +168,18 @@ impl RateMeter {
         }
     }
 
-    /// Forgets everything but the latest message: what was is no sign of what will be.
+    /// Drops all but the latest sample, for when the past rate no longer predicts the future.
     pub(crate) fn restart(&mut self) {
         let all_but_one = self.windows.len().saturating_sub(1);
         self.windows.drain(..all_but_one);
     }
 
-    /// Forgets everything: the peer's clock shows something else now.
+    /// Drops all samples, for when the peer's new readings are not comparable with its old ones.
     pub(crate) fn clear(&mut self) {
         self.windows.clear();
     }
 
-    /// The bounds on the average rate from earlier times until the latest message, and how long ago each of them is.
+    /// For each earlier window: its age, and the bounds on the average rate from it to the latest message.
     pub(crate) fn until_now(&self) -> impl Iterator<Item = (Span, Rates)> {
         let latest = self.windows.back().into_iter();
         latest.flat_map(|latest| {
@@ -189,7 +188,7 @@ impl RateMeter {
         })
     }
 
-    /// The closest bounds there are on the rate of late; none before messages went both ways.
+    /// The tightest bounds on the recent rate; none until messages have gone both ways.
     pub(crate) fn rates(&self) -> Option<Rates> {
         let first_end = self.windows.len().saturating_sub(RECENT);
         let ends = self.windows.iter().enumerate().skip(first_end);

@@ -1,4 +1,4 @@
-//! A clock that never goes back, whatever the one beneath it does.
+//! A clock that stays monotonic even if the underlying clock does not.
 
 use std::cell::Cell;
 
@@ -6,9 +6,9 @@ use spec::{LocalTime, Span};
 
 use super::Clock;
 
-/// Shows what another clock shows, and goes on from where it was when that one goes back.
+/// Follows another clock, and continues from its last reading when that clock steps back.
 ///
-/// Time is missing then: it has been running slow, and no lease may be counted by it. So whoever uses it asks
+/// Such a step loses time: this clock has then run slow and must not be trusted for leases. Callers therefore check
 /// [`Self::went_back`] before each decision.
 #[derive(Debug)]
 pub(crate) struct Steady<C> {
@@ -24,17 +24,17 @@ impl<C: Clock> Steady<C> {
         Self { clock, latest, added: Cell::default(), went_back: Cell::default() }
     }
 
-    /// How far the clock beneath has gone back since this was last asked; zero if it has not.
+    /// How far the underlying clock has stepped back since the last call; zero if it has not.
     pub(crate) fn went_back(&self) -> Span {
         self.went_back.take()
     }
 
-    /// What this one shows when the clock beneath shows this.
+    /// Converts the underlying clock's time to this clock's.
     pub(crate) fn above(&self, time: LocalTime) -> LocalTime {
         time + self.added.get()
     }
 
-    /// What the clock beneath shows at a time of this one.
+    /// Converts this clock's time to the underlying clock's.
     pub(crate) fn beneath(&self, time: LocalTime) -> LocalTime {
         time - self.added.get()
     }

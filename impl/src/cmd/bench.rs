@@ -1,4 +1,4 @@
-//! `leasehold bench`: how fast a cluster is, and what bounds it.
+//! `leasehold bench`: measures a cluster's performance and finds its bottleneck.
 
 mod report;
 mod usage;
@@ -24,7 +24,7 @@ use super::Servers;
 use report::Report;
 use usage::{MemoryWatch, Usage};
 
-/// How long the first answer, or a server's status, may take.
+/// Timeouts for the first response and for a server's status.
 const FIRST_ANSWER_TIMEOUT: Duration = Duration::from_secs(20);
 const STATUS_TIMEOUT: Duration = Duration::from_secs(1);
 
@@ -104,7 +104,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
     measured.map_err(|failure| own.keep_for(failure))
 }
 
-/// Measures a cluster; `own_ids` are the processes of its servers, if they were started for it.
+/// Measures a cluster. `own_ids` are the servers' process ids, if the benchmark started them.
 fn measure(
     arguments: &Arguments,
     destination: &Destination,
@@ -135,10 +135,10 @@ fn measure(
     Ok(if stop.load(Ordering::Relaxed) { Exit::Interrupted } else { Exit::Done })
 }
 
-/// What is known of servers and CPUs at a moment.
+/// A sample of server status and CPU usage.
 struct Sample {
     usage: Usage,
-    /// Of each server, by address, if it answered.
+    /// Each server's status, in the order of the addresses; none if it did not respond.
     statuses: Vec<Option<Status>>,
 }
 
@@ -164,7 +164,7 @@ fn load_of(arguments: &Arguments) -> Load {
     }
 }
 
-/// The cluster that is running.
+/// Finds an already running cluster.
 fn running(arguments: &Arguments) -> Result<Destination, Failure> {
     let servers = Servers {
         servers: arguments.addresses.clone(),
@@ -186,7 +186,7 @@ fn running(arguments: &Arguments) -> Result<Destination, Failure> {
 fn own_servers(arguments: &Arguments, count: u8) -> Result<LocalServers, Failure> {
     let mut settings = arguments.window.map_or(String::new(), |window| format!("window = {window}\n"));
     if let Some(trace) = &arguments.trace {
-        // A new one, because the traces of two clusters would be verified as those of one.
+        // The directory must be new, or the traces of two clusters would be verified as one.
         let made = fs::create_dir(trace).and_then(|()| trace.canonicalize()).map_err(|error| {
             Failure::runtime(format!("cannot make a new directory {} for traces: {error}", trace.display()))
         })?;
@@ -198,7 +198,7 @@ fn own_servers(arguments: &Arguments, count: u8) -> Result<LocalServers, Failure
     Ok(own)
 }
 
-/// Set when the program is interrupted: the load ends early, and what was measured is printed.
+/// Returns a flag that is set on interrupt: the load then ends early, and the results so far are printed.
 fn stop_on_interrupt() -> Result<Arc<AtomicBool>, Failure> {
     let interrupted = super::on_interrupt()?;
     let stop = Arc::new(AtomicBool::new(false));

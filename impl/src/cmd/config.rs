@@ -69,7 +69,7 @@ fn load(file: &Path) -> Result<(String, NodeConfig), Failure> {
     Ok((text, config))
 }
 
-/// The setting that an error of the whole is about; none if the error itself says which file or setting it is.
+/// The setting that a start error refers to; none if the error already names the file or setting.
 fn key_of(config: &NodeConfig, error: &StartError) -> Option<&'static str> {
     Some(match error {
         StartError::Config(ConfigError::NotAMember) => "server",
@@ -89,7 +89,7 @@ fn key_of(config: &NodeConfig, error: &StartError) -> Option<&'static str> {
     })
 }
 
-/// Where a setting stands, as `file:line`; the file alone if it is not given there.
+/// A setting's location as `file:line`; just the file if it is not set there.
 fn place(file: &Path, text: &str, key: &str) -> String {
     let sets = |line: &str| line.split('=').next().is_some_and(|name| name.trim() == key);
     match text.lines().position(sets) {

@@ -1,5 +1,5 @@
-//! `leasehold demo`: three servers as three processes, a fail-over and a lost disk before your eyes, and a check that
-//! nothing that was acknowledged is lost.
+//! `leasehold demo`: runs three server processes through a fail-over and a lost disk, and checks that no acknowledged write is
+//! lost.
 
 mod groups;
 mod lost_disk;
@@ -23,7 +23,7 @@ const SERVERS: u8 = 3;
 const SNAPSHOT_SLOTS: u32 = 50;
 const UPDATES_BEFORE: u32 = 100;
 const UPDATES_AFTER: u32 = 100;
-/// How long the demo waits for any one thing before it says that it failed.
+/// Timeout for each step of the demo.
 const STEP_TIMEOUT: Duration = Duration::from_secs(20);
 const LOOK_EVERY: Duration = Duration::from_millis(20);
 
@@ -50,7 +50,7 @@ pub(crate) struct Arguments {
     verbose: bool,
 }
 
-/// What the scripted part found.
+/// The results of the scripted part.
 struct Outcome {
     old_leader: u8,
     new_leader: u8,
@@ -143,7 +143,7 @@ impl Demo {
         eprintln!("\nKilling server {} …", old_leader.server);
         let killed = Instant::now();
         self.servers.kill(old_leader.server)?;
-        // The first update that is acknowledged again is the end of the outage, as a client sees it.
+        // For a client, the outage ends with the next acknowledged update.
         self.put(1)?;
         let failover = killed.elapsed();
         let new_leader = self.await_leader(Some(old_leader.server))?;
@@ -166,7 +166,7 @@ impl Demo {
         })
     }
 
-    /// Puts so many keys, one after the other.
+    /// Puts `count` keys, one at a time.
     fn put(&mut self, count: u32) -> Result<(), Failure> {
         for _ in 0..count {
             self.check_interrupt()?;
@@ -177,7 +177,7 @@ impl Demo {
         Ok(())
     }
 
-    /// Reads everything that was acknowledged, and counts what is not there.
+    /// Reads back every acknowledged write and counts the missing ones.
     fn count_lost(&mut self) -> Result<u32, Failure> {
         let mut lost = 0;
         for index in 0..self.acknowledged {
@@ -247,15 +247,15 @@ impl Demo {
                 eprintln!("  {}", self.servers.log_path(server).display());
             }
         }
-        // An error means that nobody can interrupt any more: then it is over too.
+        // An error means that no interrupt can arrive any more, so stop in that case too.
         let _ = self.interrupted.recv();
         self.check_servers()
     }
 
-    /// Whether no server has ended of itself with an error.
+    /// Fails if a server has exited with an error.
     fn check_servers(&mut self) -> Result<(), Failure> {
         for server in 0..SERVERS {
-            // One that was interrupted together with the demo has ended well.
+            // A server interrupted together with the demo exits successfully.
             let ended = self.servers.process(server).and_then(|process| process.try_wait().ok().flatten());
             if let Some(status) = ended.filter(|status| !status.success()) {
                 return Err(Failure::runtime(format!("server {server} has ended: {status}")));

@@ -46,7 +46,7 @@ pub(crate) struct Arguments {
     json: bool,
 }
 
-/// What is to be said about a directory.
+/// The findings for a data directory.
 struct Diagnosis<'a> {
     arguments: &'a Arguments,
     found: Examination,
@@ -55,7 +55,7 @@ struct Diagnosis<'a> {
     exit: Exit,
 }
 
-/// What a group must not forget.
+/// A summary of a group's durable state.
 struct Group {
     attempted: View,
     promised: View,
@@ -63,7 +63,7 @@ struct Group {
     committed: Slot,
     votes_above: usize,
     snapshot: Slot,
-    /// Who votes; none if it is the founders still.
+    /// None if the voters are still the founders.
     voters: Option<ServerSet>,
 }
 
@@ -169,7 +169,7 @@ impl Diagnosis<'_> {
             .collect()
     }
 
-    /// What a start refuses.
+    /// Damage that prevents a start.
     fn refused(&self) -> Option<Value> {
         let Some(LogError::Damaged { path, offset, record, damage }) = &self.found.problem else {
             return None;
@@ -182,7 +182,7 @@ impl Diagnosis<'_> {
         }))
     }
 
-    /// What is damaged, and the log goes on behind it.
+    /// Damaged ranges after which the log continues.
     fn damaged(&self) -> Vec<Value> {
         let gap = |gap: &DamagedRange| {
             let lacks = gap.lacks.iter().map(|(group, slot)| json!({"group": group, "up_to_slot": slot}));

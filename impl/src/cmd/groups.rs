@@ -1,4 +1,4 @@
-//! `leasehold groups`: which group has how much of the keys, more groups or fewer, and the keys divided anew while they are used.
+//! `leasehold groups`: lists, adds and removes groups, and rebalances keys online.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{IsTerminal, stderr};
@@ -33,9 +33,9 @@ waits for some milliseconds. Ctrl-C leaves the partitions that have not moved wh
 
 Exit codes: 0 done · 2 there is no such group · 24 no answer in time";
 
-/// How long partitions should take that move together: their keys wait meanwhile.
+/// Target time for moving one batch of partitions, whose keys are blocked meanwhile.
 const MOVE_TIME: Duration = Duration::from_millis(100);
-/// So many move together at first.
+/// Initial batch size, in partitions.
 const TOGETHER: usize = 16;
 
 #[derive(Args, Debug)]
@@ -222,8 +222,8 @@ fn spread(store: &StoreClient, over: &BTreeSet<GroupId>, json: bool) -> Result<E
     Ok(Exit::Done)
 }
 
-/// Moves partitions until each of these groups has as many as the others, and no other group has any: how many, and for how long one was
-/// away at most.
+/// Moves partitions until they are spread evenly over the groups in `over` and no other group has any. Returns how many moved,
+/// and the longest time that one was unavailable.
 pub(super) fn divide(
     store: &StoreClient,
     over: &BTreeSet<GroupId>,
@@ -242,7 +242,7 @@ pub(super) fn divide(
         partitions.truncate(together);
         let (count, begun) = (partitions.len(), Instant::now());
         if !store.move_partitions(partitions, way).wait().map_err(|error| kv::failure(&error))? {
-            together = (together / 2).max(1); // Something was in the way: fewer may be free.
+            together = (together / 2).max(1); // A conflict: a smaller batch may succeed.
             continue;
         }
         let took = begun.elapsed();
@@ -252,7 +252,7 @@ pub(super) fn divide(
     }
 }
 
-/// Which partitions are to go from which group to which next; none if each of `over` has as many as the others, and the rest none.
+/// The next move and its partitions; none if all partitions are already spread evenly over the groups in `over`.
 fn next_move(owners: &[GroupId], over: &BTreeSet<GroupId>) -> Option<(Move, Vec<Partition>)> {
     let mut of_group: BTreeMap<GroupId, Vec<Partition>> =
         over.iter().map(|&group| (group, Vec::new())).collect();
@@ -260,7 +260,7 @@ fn next_move(owners: &[GroupId], over: &BTreeSet<GroupId>) -> Option<(Move, Vec<
         of_group.entry(owner).or_default().push(partition);
     }
     let (share, rest) = (owners.len() / over.len(), owners.len() % over.len());
-    // What cannot be divided evenly stays with those who have most.
+    // The remainder stays with the largest groups.
     let mut by_size: Vec<_> = over.iter().collect();
     by_size.sort_by_key(|group| std::cmp::Reverse(of_group[group].len()));
     let shares: BTreeMap<_, _> = by_size
@@ -279,7 +279,7 @@ fn next_move(owners: &[GroupId], over: &BTreeSet<GroupId>) -> Option<(Move, Vec<
 mod tests {
     use super::*;
 
-    /// Moves until there is nothing to move; how many partitions each group has then, and how many were moved.
+    /// Moves partitions until balanced. Returns the count per group and the number moved.
     fn settle(mut owners: Vec<GroupId>, over: &[GroupId]) -> (BTreeMap<GroupId, usize>, usize) {
         let over = over.iter().copied().collect();
         let mut moved = 0;

@@ -1,4 +1,4 @@
-//! `leasehold init`: makes a directory that of a server which may vote. Once in a server's life.
+//! `leasehold init`: initialises the data directory of a server that may vote. Run only once per server.
 
 use std::path::PathBuf;
 

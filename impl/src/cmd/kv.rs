@@ -211,7 +211,7 @@ fn print_pairs(store: &StoreClient, prefix: OsString, json: bool) -> Result<Exit
     Ok(Exit::Done)
 }
 
-/// Writes all pairs of a store, in order of the keys, and says how many there are.
+/// Writes all pairs of a store in key order and returns their count.
 pub(super) fn write_pairs(pairs: &Store, json: bool) -> Result<u64, Failure> {
     let mut out = BufWriter::new(io::stdout().lock());
     let mut count = 0;
@@ -240,7 +240,7 @@ fn import_file(store: &StoreClient, file: &Path, skip: u64) -> Result<Exit, Fail
     Ok(Exit::Done)
 }
 
-/// What a store says that does not do what it was asked.
+/// The failure for a request that the store rejected.
 fn refused(reply: &Reply) -> Failure {
     let message = match reply {
         Reply::TooMuch => "the answer fits no message; nothing was changed",
@@ -249,7 +249,7 @@ fn refused(reply: &Reply) -> Failure {
     Failure::runtime(message)
 }
 
-/// How a command ends whose client had no result.
+/// Maps a client error to a failure with its exit code.
 pub(super) fn failure(error: &ClientError) -> Failure {
     let exit = match error {
         ClientError::OutcomeUnknown(_)

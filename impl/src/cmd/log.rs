@@ -1,4 +1,4 @@
-//! What a node says on standard error, as text for people or as JSON, one object a line.
+//! A node's logging to standard error, as text or as JSON lines.
 
 use std::fmt;
 use std::io::{self, IsTerminal};
@@ -29,7 +29,7 @@ enum Format {
 }
 
 impl Logging {
-    /// From here on, everything goes to standard error in the format that was asked for.
+    /// Starts logging to standard error in the requested format.
     pub(crate) fn start(&self) {
         let plain = std::env::var_os("NO_COLOR").is_some_and(|value| !value.is_empty());
         let builder = tracing_subscriber::fmt()
@@ -38,7 +38,7 @@ impl Logging {
             .with_target(false)
             .with_ansi(!plain && io::stderr().is_terminal());
         match self.log_format {
-            // The message says all that the fields say.
+            // The message already includes the fields.
             Format::Text => builder.fmt_fields(format::debug_fn(only_message)).init(),
             Format::Json => builder.json().flatten_event(true).init(),
         }
@@ -49,7 +49,7 @@ fn only_message(to: &mut Writer<'_>, field: &Field, value: &dyn fmt::Debug) -> f
     if field.name() == "message" { write!(to, "{value:?}") } else { Ok(()) }
 }
 
-/// Writes what a node has to say.
+/// Logs a notice from the node.
 pub(crate) fn write(server: u8, notice: &Notice) {
     match notice {
         Notice::TornTail(torn) => {

@@ -1,7 +1,7 @@
-//! `leasehold members`: who the members of a running cluster are, and others in their place.
+//! `leasehold members`: lists and changes the members of a running cluster.
 //!
-//! Every action is a set of members that there is to be. Servers that join learn first, without a vote, and vote once they have
-//! caught up; so nobody rests on them before.
+//! Every action defines a target membership. Servers join as learners and vote only once they have caught up, so no quorum
+//! depends on them before then.
 
 use std::thread::sleep;
 use std::time::{Duration, Instant};
@@ -18,9 +18,9 @@ use serde_json::{Value, json};
 
 use super::{Found, JSON_SCHEMA, Servers, kv};
 
-/// How often it is looked whether a server has caught up.
+/// How often to check whether a server has caught up.
 const LOOK_EVERY: Duration = Duration::from_millis(100);
-/// Within this time a leader that has just begun has heard of everybody who is up.
+/// The time within which a new leader hears from every live server.
 const HEARD_WITHIN: Duration = Duration::from_secs(2);
 
 const EXAMPLES: &str = "\
@@ -107,7 +107,7 @@ fn set(servers: &[ServerId]) -> ServerSet {
 }
 
 impl Action {
-    /// Whether it is about a group with these members: a server that is none of them need not leave it.
+    /// Whether the action applies to a group with these members: a non-member need not leave.
     fn is_about(&self, members: &Members) -> bool {
         match self {
             Self::Remove { server } | Self::Replace { old: server, .. } => {
@@ -118,7 +118,7 @@ impl Action {
         }
     }
 
-    /// The members that there are to be in the place of these.
+    /// The membership that results from applying the action to `members`.
     fn target(&self, members: &Members) -> Result<Target, Failure> {
         let membership = &members.epoch.membership;
         let all: ServerSet = membership.members().collect();
@@ -145,11 +145,11 @@ impl Action {
     }
 }
 
-/// The members that there are to be.
+/// The target membership.
 struct Target {
     voters: ServerSet,
     learners: ServerSet,
-    /// Who votes then, whether or not it does now.
+    /// Servers that are to vote, whether or not they already do.
     joining: ServerSet,
     leaving: ServerSet,
 }
@@ -184,7 +184,7 @@ pub(crate) fn run(arguments: Arguments) -> Result<Exit, Failure> {
     Ok(Exit::Done)
 }
 
-/// Those of these groups that an action is about. If it is about none, the first one will say why.
+/// The groups that the action applies to. If there are none, returns the first group, which will report why.
 fn groups(client: &Client, groups: &[u16], action: &Action) -> Result<Vec<Client>, Failure> {
     if let [only] = *groups {
         return Ok(vec![client.in_group(only)]);
@@ -198,12 +198,12 @@ fn groups(client: &Client, groups: &[u16], action: &Action) -> Result<Vec<Client
     Ok(if concerned.is_empty() { vec![client.clone()] } else { concerned })
 }
 
-/// Says of a group who its members would be, and how many of them might fail then.
+/// Dry run: prints the resulting members of a group, and how many failures they would tolerate.
 fn foretell(client: &Client, action: &Action) -> Result<Exit, Failure> {
     let members = client.members().wait().map_err(|error| kv::failure(&error))?;
     let Target { voters, learners, joining, .. } = action.target(&members)?;
     let change = members.change(voters, learners, Contacts::new(), 0);
-    // Who joins has caught up by then.
+    // Joining servers will have caught up by then.
     if let Some(refusal) = members.epoch.refuses(&change.membership, members.ready.and(joining)) {
         return Err(kv::failure(&ClientError::NotTheseMembers(refusal)));
     }
@@ -216,8 +216,8 @@ fn foretell(client: &Client, action: &Action) -> Result<Exit, Failure> {
     Ok(Exit::Done)
 }
 
-/// Does in one group what there is left to do. Who the members are then, and who was one before. Everybody knows how the members of the
-/// first group are reached, who were `known`.
+/// Performs the remaining steps of the action in one group. Returns the new members and the removed servers. `known` holds the
+/// members of the first group, whose contacts every server has.
 fn change(
     client: &Client,
     action: &Action,
@@ -249,7 +249,7 @@ fn change(
             if let Some(heir) = heirs.iter().next().filter(|_| leaving.contains(members.server))
                 && !std::mem::replace(&mut has_handed_over, true)
             {
-                // Clients wait for less than where a leader is removed. If it fails, one is.
+                // A transfer stalls clients less than removing the leader, which is the fallback if it fails.
                 let _ = client.transfer(heir).wait();
                 begun = Instant::now();
                 continue;
@@ -290,7 +290,7 @@ fn await_ready(
     Ok(())
 }
 
-/// How those who join are reached: as the first group says, if they are in that, else as `others` says.
+/// The contacts of joining servers: from the first group if they are members of it, otherwise from `others`.
 fn contacts_of(
     new: ServerSet,
     known: &Members,
@@ -303,7 +303,7 @@ fn contacts_of(
     Ok(contacts)
 }
 
-/// How those who join are reached, as the client's configuration says.
+/// The contacts of joining servers, from the client's configuration.
 fn contacts(
     members: &Members,
     new: ServerSet,

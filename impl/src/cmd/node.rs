@@ -16,7 +16,7 @@ use leasehold::node::Node;
 use leasehold::server::Stopped;
 use tracing::info;
 
-/// How often a node looks whether it is to end.
+/// How often to check for shutdown.
 const LOOK_EVERY: Duration = Duration::from_millis(50);
 
 const EXAMPLE: &str = "\
@@ -115,7 +115,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
 
 fn watch_stdin(gone: Arc<AtomicBool>) {
     thread::spawn(move || {
-        // Nothing is ever written to it: reading ends when the other end is closed, however that came about.
+        // Nothing is ever written to it, so the read returns when the other end closes, for whatever reason.
         let _ = std::io::stdin().read(&mut [0]);
         gone.store(true, Ordering::Relaxed);
     });

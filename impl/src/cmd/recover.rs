@@ -1,4 +1,4 @@
-//! `leasehold recover`: another disk for a server that lost its own. What the lost one held comes from the others.
+//! `leasehold recover`: initialises a replacement for a server's lost disk. The lost state is recovered from its peers.
 
 use std::path::PathBuf;
 use std::time::{SystemTime, UNIX_EPOCH};
@@ -73,8 +73,8 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
     Ok(Exit::Done)
 }
 
-/// The time of the day is no time to decide by; but no earlier disk of the server can have had this number, unless the
-/// clock was set back, and then the other servers say so.
+/// Wall-clock time is not trusted for decisions. But no earlier disk of this server can have had this number unless the clock was
+/// set back, and the other servers report that.
 fn unix_time_ms() -> u64 {
     let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
     u64::try_from(since.as_millis()).unwrap_or(u64::MAX)

@@ -1,4 +1,4 @@
-//! `leasehold refound`: what is left of a cluster whose majority is gone for good, for another one.
+//! `leasehold refound`: salvages the data of a cluster that has permanently lost its majority, for import into a new one.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;

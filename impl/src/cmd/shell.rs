@@ -1,4 +1,4 @@
-//! `leasehold completions` and `leasehold man`: printed from the same description that reads the command line.
+//! `leasehold completions` and `leasehold man`: generated from the command-line parser's definition.
 
 use std::io::{self, Write};
 

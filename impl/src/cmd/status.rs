@@ -1,4 +1,4 @@
-//! `leasehold status`: whether the cluster works, and how every server is.
+//! `leasehold status`: the health of the cluster and the status of each server.
 
 use std::io::{self, ErrorKind, IsTerminal, Write};
 use std::sync::mpsc::RecvTimeoutError;
@@ -58,9 +58,9 @@ pub(crate) fn run(arguments: Arguments) -> Result<Exit, Failure> {
     Ok(if look.verdict.health() == Health::Waiting { Exit::Runtime } else { Exit::Done })
 }
 
-/// Looks again and again until Ctrl-C, or until nobody reads it any more.
+/// Polls until Ctrl-C, or until standard output is closed.
 fn watch(found: &Found, timeout: Duration, every: Duration, json: bool) -> Result<Exit, Failure> {
-    // Cursor to the top left, and all behind it away: less flicker than an empty screen in between.
+    // Move the cursor to the top left and erase from there: this flickers less than clearing the screen first.
     const RENEW: &str = "\x1b[H\x1b[J";
     let interrupted = super::on_interrupt()?;
     let lines = json || !io::stdout().is_terminal();
@@ -78,13 +78,13 @@ fn watch(found: &Found, timeout: Duration, every: Duration, json: bool) -> Resul
     }
 }
 
-/// What the servers said at one moment.
+/// The result of polling the servers once.
 struct Look {
     servers: Vec<Server>,
     verdict: Verdict,
 }
 
-/// One server: its id, if that is known, whether it is a member, and what it says of itself, if it answers.
+/// One server: its id if known, whether it is a member, and its status if it responded.
 struct Server {
     id: Option<u8>,
     is_member: bool,
@@ -168,7 +168,7 @@ impl Server {
     }
 }
 
-/// What is to be said of a server where not all is well.
+/// Notes on a server's problems, if it has any.
 fn notes(status: &Status) -> Vec<String> {
     let recovery = status.recovery.as_ref();
     let recovery = recovery.map(|recovery| format!("server {} recovers: {recovery}", status.server));

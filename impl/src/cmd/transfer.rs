@@ -1,4 +1,4 @@
-//! `leasehold transfer`: another leader, without waiting for a lease to run out.
+//! `leasehold transfer`: transfers leadership without waiting for a lease to expire.
 
 use std::time::{Duration, Instant};
 
@@ -12,7 +12,7 @@ use serde_json::json;
 
 use super::{Found, JSON_SCHEMA, Servers, kv};
 
-/// How long the first look at the servers takes at most, while one of them does not answer.
+/// Timeout of the first poll, in case a server does not respond.
 const FIRST_LOOK: Duration = Duration::from_millis(100);
 
 const EXAMPLES: &str = "\
@@ -72,7 +72,7 @@ pub(crate) fn run(arguments: Arguments) -> Result<Exit, Failure> {
     Ok(Exit::Done)
 }
 
-/// Has another server lead one group: which does, and after how many milliseconds.
+/// Transfers one group's leadership. Returns the new leader and the elapsed milliseconds.
 fn transfer(
     found: &Found,
     group: u16,
@@ -84,7 +84,7 @@ fn transfer(
         (_, None) => {
             return Err(Failure::runtime("no server answers, and none was asked to lead"));
         }
-        // Servers that have joined are in the file, or are named.
+        // Servers that joined later are listed in the file or on the command line.
         (Some(to), Some(Settings { servers, .. }))
             if to >= servers && usize::from(to) >= destination.servers.len() =>
         {
@@ -95,7 +95,7 @@ fn transfer(
         (None, _) => await_successor(destination, group, timeout)?,
     };
     let begun = Instant::now();
-    // Half of the time is for an answer, and the rest for finding out what became of the request.
+    // Allow half the timeout for a response, and the rest for finding out the outcome.
     let client = Client::connect(destination).map_err(Failure::runtime)?;
     let unanswered = match client.in_group(group).with_timeout(timeout / 2).transfer(to).wait() {
         Ok(()) => None,
@@ -124,7 +124,7 @@ fn transfer(
     Ok((to, u64::try_from(begun.elapsed().as_millis()).unwrap_or(u64::MAX)))
 }
 
-/// Surveys that take longer from one to the next, for links of any length, until there was time for all.
+/// Polls the servers until `timeout`, doubling the wait each time to allow for any link latency.
 fn surveys(
     destination: &Destination,
     group: u16,
@@ -139,7 +139,7 @@ fn surveys(
     })
 }
 
-/// Who would lead best after the leader.
+/// Finds the best successor to the leader.
 fn await_successor(destination: &Destination, group: u16, timeout: Duration) -> Result<ServerId, Failure> {
     for heard in surveys(destination, group, Instant::now(), timeout) {
         if let Some(to) = successor(&heard?) {
@@ -150,7 +150,7 @@ fn await_successor(destination: &Destination, group: u16, timeout: Duration) -> 
     Err(Failure::runtime(message))
 }
 
-/// Waits until a server says that it leads. Returns who leads by then; none if nobody was heard to.
+/// Waits until `to` reports that it leads. Returns the latest leader seen, if any.
 fn await_leader(
     destination: &Destination,
     group: u16,
@@ -160,7 +160,7 @@ fn await_leader(
 ) -> Result<Option<ServerId>, Failure> {
     let mut latest = None;
     for heard in surveys(destination, group, begun, timeout) {
-        // Whoever has promised more has the later view; an old leader may not know of it yet.
+        // The highest view wins: an old leader may not know yet that it was replaced.
         let leading = heard?.into_iter().filter(|status| status.role == Standing::Leading);
         latest = leading.map(|status| (status.view, ServerId(status.server))).chain(latest).max();
         if latest.is_some_and(|(_, leader)| leader == to) {

@@ -1,4 +1,4 @@
-//! `leasehold verify`: whether servers did what their handlers said, by what they wrote down with `trace`.
+//! `leasehold verify`: checks from their `trace` files that servers did what their handlers specified.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -62,7 +62,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
     Ok(exit)
 }
 
-/// The traces in these directories, those of a server in order.
+/// The trace files in these directories, in order for each server.
 fn files(dirs: &[PathBuf]) -> Result<Vec<PathBuf>, Failure> {
     let mut files = Vec::new();
     for dir in dirs {
@@ -85,7 +85,7 @@ fn files(dirs: &[PathBuf]) -> Result<Vec<PathBuf>, Failure> {
     Ok(files)
 }
 
-/// Whether two paths lead to one file: a directory that is given twice is one.
+/// Whether two paths refer to the same file, so that a directory given twice counts once.
 fn same(one: &Path, other: &Path) -> bool {
     matches!((one.canonicalize(), other.canonicalize()), (Ok(one), Ok(other)) if one == other)
 }
@@ -118,7 +118,7 @@ fn text(verdict: &Verdict, damaged: &[String]) -> String {
 
 const NANOS_PER_SECOND: i64 = 1_000_000_000;
 
-/// Hours, minutes, seconds and milliseconds, as the logs have them.
+/// Hours, minutes, seconds and milliseconds, as in the logs.
 fn time_of_day(violation: &Violation) -> String {
     let millis = violation.wall.rem_euclid(86_400 * NANOS_PER_SECOND) / 1_000_000;
     let (seconds, millis) = (millis / 1_000, millis % 1_000);

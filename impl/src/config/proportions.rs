@@ -1,29 +1,29 @@
-//! Settings with which a node starts, but with which it may not do what is hoped of it.
+//! Warnings about settings that are valid but may not behave as intended.
 
 use super::NodeConfig;
 
-/// A setting that is allowed and unwise.
+/// A setting that is allowed but unwise.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Warning {
     /// The setting.
     pub key: &'static str,
-    /// What is to be expected of it, and what to do.
+    /// The likely consequence, and what to do.
     pub reason: String,
 }
 
 /// An ordinary quartz is off by up to 100 ppm; two of them by twice that.
 const QUARTZ_PPM: u32 = 200;
-/// Below this, pauses that any machine has now and then end leases.
+/// Below this, the occasional pauses of any machine make leases expire.
 const LEASE_MS_MIN: u32 = 100;
 /// Above this, people notice a fail-over.
 const LEASE_MS_MAX: u32 = 5_000;
-/// A drift bound above this takes more than a fifth from the time in which nobody leads.
+/// A drift bound above this lengthens each fail-over by more than a fifth of the lease.
 const DRIFT_PPM_MAX: u32 = 100_000;
-/// What fits an Ethernet frame beside the headers of IP and UDP.
+/// The payload that fits an Ethernet frame after the IP and UDP headers.
 const UNFRAGMENTED_BYTES: usize = 1_472;
 
 impl NodeConfig {
-    /// What is allowed and unwise, in the order in which the manual lists the settings.
+    /// Warnings about unwise settings, in the order in which the manual lists them.
     #[must_use]
     pub fn warnings(&self) -> Vec<Warning> {
         let mut warnings = Vec::new();
@@ -40,7 +40,7 @@ impl NodeConfig {
             "servers",
             format!("{address} stands twice: one of the two servers can hear nothing"),
         );
-        let count = usize::from(self.founders()); // Others join in the place of some of them.
+        let count = usize::from(self.founders()); // Later servers replace some of the founders.
         warn(
             count % 2 == 1,
             "servers",

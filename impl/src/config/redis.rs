@@ -1,4 +1,4 @@
-//! What the configuration says about Redis' clients.
+//! Configuration for Redis clients.
 
 use std::path::PathBuf;
 
@@ -7,11 +7,11 @@ use ring::digest::{SHA256, SHA256_OUTPUT_LEN, digest};
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer};
 
-/// The files, in PEM format, by which Redis' clients know this server.
+/// The PEM files that identify this server to Redis clients.
 #[derive(Clone, PartialEq, Eq, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct RedisTls {
-    /// Its certificate, and those that vouch for it.
+    /// The certificate chain.
     pub certificate: PathBuf,
     /// The certificate's private key.
     pub key: PathBuf,
@@ -21,12 +21,12 @@ pub struct RedisTls {
 #[derive(Clone, PartialEq, Eq, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct RedisClient {
-    /// The name by which it is let in; `default` if it gives only a password.
+    /// The user name; `default` for a client that gives only a password.
     pub name: String,
     /// The SHA-256 of its password.
     #[serde(deserialize_with = "hash")]
     password_sha256: [u8; SHA256_OUTPUT_LEN],
-    /// What it may do.
+    /// Its permissions.
     pub role: Role,
 }
 

@@ -1,4 +1,4 @@
-//! What the configuration says about keys, and the files that it names.
+//! Key configuration and key files.
 
 use std::fmt;
 use std::net::SocketAddr;
@@ -16,19 +16,19 @@ use crate::names::Address;
 /// Keys that one peer may have at once: an old and a new one.
 const KEYS_MAX: usize = 2;
 
-/// Why a network cannot be guarded, or must not be left open.
+/// Why a network cannot be secured, or must not be left insecure.
 #[derive(Debug, Error)]
 pub enum SecurityError {
     /// A file cannot be used.
     #[error(transparent)]
     File(#[from] KeyFileError),
-    /// Something that a guarded network needs is not there.
+    /// A setting that a secure network needs is missing.
     #[error(
         "`{0}` is not given. A cluster needs `key`, `secret` and `server_keys`; `leasehold keygen` makes them. On \
          loopback addresses `insecure = true` does without"
     )]
     Missing(&'static str),
-    /// There are keys for more or fewer servers than there are.
+    /// The number of entries in `server_keys` differs from the number of servers.
     #[error(
         "`server_keys` has {keys} entries for {servers} servers; give each server's public key, in their order"
     )]
@@ -57,13 +57,13 @@ pub enum SecurityError {
         /// The public key that belongs to the file.
         public: PublicKey,
     },
-    /// An open network that others could reach.
+    /// `insecure` is set on a network that others could reach.
     #[error(
         "`insecure` is for loopback addresses only, and {0} is none: anybody who can send a datagram there could \
          read and change everything. Make keys with `leasehold keygen`"
     )]
     NotLoopback(Address),
-    /// Keys and no guard.
+    /// Both keys and `insecure` are set.
     #[error("`insecure` and `{0}` contradict each other; leave one of them out")]
     Contradiction(&'static str),
 }
@@ -71,7 +71,7 @@ pub enum SecurityError {
 /// The public keys of all servers.
 ///
 /// # Errors
-/// Says whose key is none, and what is wrong with it.
+/// Names the server whose key is invalid, and the reason.
 pub(crate) fn keys_of_servers<'de, D: Deserializer<'de>>(
     deserializer: D,
 ) -> Result<Vec<ServerKeys>, D::Error> {
@@ -105,29 +105,27 @@ impl<'de> Visitor<'de> for KeysOfServers {
 #[serde(transparent)]
 pub struct ServerKeys(#[serde(deserialize_with = "one_or_more")] pub Vec<PublicKey>);
 
-/// What both a server and a client are told about keys.
+/// The key settings common to servers and clients.
 #[derive(Debug)]
 pub(super) struct Security<'a> {
-    /// The servers' addresses.
     pub(super) servers: &'a [Address],
-    /// The servers' public keys.
     pub(super) server_keys: &'a [ServerKeys],
-    /// The file of one's own private key.
+    /// Our private key file.
     pub(super) key: Option<&'a Path>,
     /// The files of the cluster's secrets.
     pub(super) secrets: &'a [PathBuf],
-    /// The clients that are let in.
+    /// The authorised clients.
     pub(super) clients: &'a [ClientKeys],
-    /// Whether to do without.
+    /// Whether to run without keys.
     pub(super) insecure: bool,
 }
 
 impl Security<'_> {
-    /// What handshakes need; none if the network is to be an open one. `server`: whose it is, if not a client's. `bound`:
-    /// the address to bind, if it is known.
+    /// The handshake credentials; none in insecure mode. `server` is our id, or none for a client. `bound` is the address to
+    /// bind, if known.
     ///
     /// # Errors
-    /// Names the file, the key of the configuration, or the address that is wrong.
+    /// Names the file, setting or address that is wrong.
     pub(super) fn credentials(
         &self,
         server: Option<u8>,
@@ -162,7 +160,7 @@ impl Security<'_> {
         }))
     }
 
-    /// An open network must be one that only this machine's users reach.
+    /// An insecure network must be reachable from this machine only.
     fn check_open(&self, bound: Option<SocketAddr>) -> Result<(), SecurityError> {
         let bound = bound.map(Address::from);
         if let Some(address) = self.servers.iter().chain(&bound).find(|address| !address.is_loopback()) {

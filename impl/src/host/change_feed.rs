@@ -1,5 +1,4 @@
-//! What clients are told of the log: the values that were learnt, slot by slot, and which of them changed the
-//! state machine.
+//! The log as clients see it: the learnt values, slot by slot, and which of them changed the state machine.
 
 use std::collections::VecDeque;
 
@@ -10,24 +9,24 @@ use crate::wire::{Answer, Event};
 
 /// About how many bytes of values one answer carries; a single value always fits.
 const ANSWER_BYTES: usize = 48 * 1024;
-/// How many slots one answer tells of at most.
+/// Maximum slots per response.
 const ANSWER_SLOTS_MAX: usize = 1024;
 
-/// For each slot above the base of the log, whether its command was applied: one byte a slot, beside a command.
+/// For each slot above the log's base, whether its command was applied. Costs one extra byte per slot.
 #[derive(Debug, Default)]
 pub(super) struct ChangeFeed {
     base: Slot,
-    /// Of slot base + 1, base + 2, ….
+    /// For slots base + 1, base + 2, ….
     slots: VecDeque<bool>,
 }
 
 impl ChangeFeed {
-    /// The last slot that was looked at.
+    /// The last slot processed.
     pub(super) fn up_to(&self) -> Slot {
         Slot(self.base.0 + self.slots.len() as u64)
     }
 
-    /// The command of `slot` was applied; those between it and the one noted last were not.
+    /// Marks `slot` as applied, and any slots skipped before it as not applied.
     pub(super) fn note(&mut self, slot: Slot) {
         if slot > self.up_to() {
             self.pass(Slot(slot.0 - 1));
@@ -35,10 +34,10 @@ impl ChangeFeed {
         }
     }
 
-    /// All slots up to `up_to` have been looked at, and those up to `base` are no longer in the log.
+    /// Marks all slots up to `up_to` as processed, and drops those up to `base`, which are no longer in the log.
     pub(super) fn advance(&mut self, base: Slot, up_to: Slot) {
         if base >= self.up_to() {
-            (self.base, self.slots) = (base, VecDeque::new()); // A snapshot stands for all of them.
+            (self.base, self.slots) = (base, VecDeque::new()); // A snapshot covers all of them.
         }
         self.pass(up_to);
         while self.base < base && self.slots.pop_front().is_some() {
@@ -52,7 +51,7 @@ impl ChangeFeed {
         self.slots.extend(std::iter::repeat_n(false, usize::try_from(more).unwrap_or(usize::MAX)));
     }
 
-    /// What was learnt from `first` on, as much as one answer carries.
+    /// The commands learnt from `first` on, as many as fit one response.
     pub(super) fn since(&self, first: Slot, history: &History<Payload>) -> Answer {
         let first = first.max(Slot(1));
         if first <= self.base {

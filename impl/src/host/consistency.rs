@@ -1,5 +1,5 @@
-//! Replicas that diverge are noticed and halted: every update and its result go into a running hash, which snapshots
-//! carry on, and servers tell each other theirs every so many slots.
+//! Detects and halts diverged replicas. Every update and its result go into a running hash, which snapshots preserve, and servers
+//! exchange their hashes at fixed slot intervals.
 //!
 //! A server halts when too many others differ for it to be one of a majority that agrees. So of three, the one
 //! that differs from the other two halts; if all differ, nobody knows who is right, and all halt.
@@ -13,12 +13,12 @@ use crate::wire::StateHash;
 
 /// Slots from one comparison to the next.
 const EVERY: u64 = 64;
-/// The latest comparisons that are remembered, and told again each time: one of them gets through.
+/// How many recent hashes are kept. All are resent each time, to tolerate loss.
 const REMEMBERED: usize = 8;
 /// An odd constant that spreads bits (2⁶⁴ over the golden ratio).
 const SPREAD: u64 = 0x9E37_79B9_7F4A_7C15;
 
-/// This server's state is not what others have.
+/// This server's state differs from its peers'.
 #[derive(Clone, PartialEq, Eq, Debug, Error)]
 #[error(
     "group {group}: after slot {slot} this server's results hash to {own:016x}, and {others}: the replicas have diverged. \
@@ -32,11 +32,11 @@ pub struct Diverged {
     pub slot: Slot,
     /// This server's hash.
     pub own: u64,
-    /// What the others said.
+    /// The peers' hashes.
     pub others: String,
 }
 
-/// A group's running hash, and what the others said of theirs.
+/// A group's running hash, and the hashes reported by peers.
 #[derive(Debug, Default)]
 pub(crate) struct Digest {
     /// Covers every update so far and its result.
@@ -45,7 +45,7 @@ pub(crate) struct Digest {
     covered: Slot,
     own: BTreeMap<Slot, u64>,
     reports: BTreeMap<Slot, BTreeMap<ServerId, u64>>,
-    /// Whether there is something to tell the others.
+    /// Whether there is a new hash to send.
     is_news: bool,
 }
 
@@ -55,12 +55,12 @@ impl Digest {
         self.chain
     }
 
-    /// Goes on from a snapshot's.
+    /// Resumes from a snapshot's hash.
     pub(crate) fn restore(&mut self, chain: u64, slot: Slot) {
         *self = Self { chain, covered: slot, ..Self::default() };
     }
 
-    /// The next update was applied.
+    /// Adds the next applied update to the hash.
     pub(crate) fn applied(&mut self, slot: Slot, update: &[u8], result: &[u8]) {
         let mark = Slot((slot.0 - 1) / EVERY * EVERY);
         if mark > Slot::NONE && mark >= self.covered {
@@ -73,22 +73,22 @@ impl Digest {
         self.chain = (self.chain.rotate_left(29) ^ sums ^ slot.0.wrapping_mul(SPREAD)).wrapping_mul(SPREAD);
     }
 
-    /// What there is to tell the others, the latest comparisons again with the new one: one of them gets through.
+    /// The hashes to send, if there is a new one. Recent ones are repeated, to tolerate loss.
     pub(crate) fn take_news(&mut self) -> impl Iterator<Item = StateHash> {
         let is_news = std::mem::take(&mut self.is_news);
         self.own.iter().filter(move |_| is_news).map(|(&slot, &hash)| StateHash { slot, hash })
     }
 
-    /// Another server told its hash.
+    /// Stores a peer's hash.
     pub(crate) fn report(&mut self, from: ServerId, report: StateHash) {
         self.reports.entry(report.slot).or_default().insert(from, report.hash);
         forget_oldest(&mut self.reports);
     }
 
-    /// Whether this server is in a majority that agrees, as far as the others have told.
+    /// Checks that this server can still be in an agreeing majority, given the reports so far.
     ///
     /// # Errors
-    /// Where so many of them differ that it is not.
+    /// If too many peers differ.
     pub(crate) fn check(&self, group: u16, servers: usize) -> Result<(), Diverged> {
         let minority_max = servers - (servers / 2 + 1);
         for (&slot, &own) in &self.own {

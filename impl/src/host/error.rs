@@ -1,9 +1,8 @@
-//! Why the program around a node has no answer.
+//! Errors returned to the embedding application.
 
 use thiserror::Error;
 
-/// Why an update or a question of the program around a node has no answer. What leaves open whether an update was applied
-/// says *outcome unknown*.
+/// Why an application's update or query failed. If the update may still have been applied, the message says *outcome unknown*.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Error)]
 pub enum NodeError {
     /// The update may have been applied, or may be later.
@@ -12,24 +11,24 @@ pub enum NodeError {
          update. It may be applied, also later. Repeat it only under a condition or if twice does no harm"
     )]
     OutcomeUnknown,
-    /// The node has stopped, and a question has no answer.
+    /// The node stopped before answering the query.
     #[error("no answer: this node has stopped. Nothing was changed")]
     Stopped,
     /// The group is removed.
     #[error("that group was removed. Nothing was changed")]
     Removed,
-    /// Too much waits. The request was not sent.
+    /// Too many requests are pending. The request was not sent.
     #[error(
         "busy: too many requests wait at this server, because it is overloaded or reaches no quorum. Nothing was changed; \
          try again"
     )]
     Busy,
-    /// The update or query fits no message. It was not sent.
+    /// The update or query is too long for a message. It was not sent.
     #[error("{bytes} bytes are too long: a request takes at most {max}. Nothing was changed")]
     TooLong {
-        /// What was given.
+        /// The request's size.
         bytes: usize,
-        /// What is possible.
+        /// The limit.
         max: usize,
     },
 }

@@ -1,5 +1,5 @@
-//! Linearizable reads at a follower or a learner. The leader is sent an empty query, and serves it by the rules of any read; its answer
-//! says how far its state goes, the *read index*. A server that has applied as much has every update that was acknowledged before.
+//! Linearizable reads at a follower or learner. The leader serves an empty query like any other read, and returns the slot that
+//! its state reflects: the *read index*. A server that has applied that slot has every update acknowledged before the read.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
@@ -10,9 +10,9 @@ use crate::clock::millis;
 use crate::payload::Payload;
 use crate::wire::Answer;
 
-/// A client that has no answer by then has asked another server.
+/// How long a read is kept. By then its client has retried at another server.
 const KEPT_FOR: Span = millis(5_000);
-/// The most reads that wait. The oldest one makes room, and its client asks again.
+/// Maximum pending reads. The oldest is evicted, and its client retries.
 const WAITING_MAX: usize = 4096;
 
 /// A client, and its number for the read.
@@ -20,11 +20,11 @@ pub(crate) type Reader = (SocketAddr, u64);
 
 #[derive(Debug)]
 pub(crate) struct FollowerReads {
-    /// The number of the latest question to the leader.
+    /// The number of the latest request to the leader.
     number: u64,
-    /// By that number, and so in the order in which they came.
+    /// Pending reads by request number, and so in arrival order.
     waiting: BTreeMap<u64, Waiting>,
-    /// Read index and number of those for which the leader has answered.
+    /// The read index and number of each read that the leader has answered.
     indexed: BTreeSet<(Slot, u64)>,
 }
 
@@ -37,12 +37,12 @@ struct Waiting {
 }
 
 impl FollowerReads {
-    /// Numbers begin at random, so that no answer to an earlier start of this server is taken for one to this.
+    /// Numbers start at a random value, so that responses from before a restart do not match new requests.
     pub(crate) fn new(random: u64) -> Self {
         Self { number: random >> 1, waiting: BTreeMap::new(), indexed: BTreeSet::new() }
     }
 
-    /// Notes a read. Returns the number under which the leader is to be asked.
+    /// Registers a read. Returns the number for the request to the leader.
     pub(crate) fn push(&mut self, reader: Reader, query: Payload, now: LocalTime) -> u64 {
         while let Some((&number, oldest)) = self.waiting.first_key_value()
             && (oldest.until <= now || self.waiting.len() >= WAITING_MAX)
@@ -54,7 +54,7 @@ impl FollowerReads {
         self.number
     }
 
-    /// Takes the leader's answer. Returns the client if the answer is to be passed on, because that server does not lead.
+    /// Handles the leader's response. If it is a redirect, returns the client to forward it to.
     pub(crate) fn on_answer(&mut self, number: u64, answer: &Answer) -> Option<Reader> {
         match answer {
             Answer::Value { as_of, .. } => {
@@ -67,7 +67,7 @@ impl FollowerReads {
         }
     }
 
-    /// The next read that a state up to this slot may answer.
+    /// Takes the next read whose read index is at most `applied`.
     pub(crate) fn take(&mut self, applied: Slot) -> Option<(Reader, Payload)> {
         let &(_, number) = self.indexed.first().filter(|(index, _)| *index <= applied)?;
         self.remove(number).map(|read| (read.reader, read.query))

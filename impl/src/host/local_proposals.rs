@@ -1,5 +1,5 @@
-//! Updates that the program around a node proposes, many at once: each in a session that has no other under way, and sent again
-//! until it is decided. Sessions are used again, and a new one is opened only while all others are busy.
+//! Concurrent updates from the embedding application. Each session has at most one update in flight, which is retried until it is
+//! decided. Sessions are reused; a new one is opened only if all are busy.
 
 use std::collections::{HashMap, VecDeque};
 
@@ -10,12 +10,12 @@ use super::error::NodeError;
 use crate::payload::Payload;
 use crate::rng::Rng;
 
-/// How an update ended: its slot and the state machine's result.
+/// An applied update's slot and result.
 pub type Applied = (Slot, Vec<u8>);
 
-/// The most updates under way at once, and so the most sessions.
+/// Maximum updates in flight, and so maximum sessions.
 const SESSIONS_MAX: usize = 256;
-/// Of the sessions that the cluster keeps, one server's program takes at most one in so many.
+/// One server's application uses at most `1 / SHARE` of the cluster's sessions.
 const SHARE: usize = 64;
 
 /// A node's own updates.
@@ -25,14 +25,14 @@ pub(crate) struct LocalProposals {
     retry_interval: Span,
     sessions_max: usize,
     waiting_max: usize,
-    /// What no session has taken up yet.
+    /// Updates not yet assigned to a session.
     queue: VecDeque<Proposal>,
     sessions: Vec<Session>,
-    /// The sessions without an update. The one used last is used next, so that those of a busy hour are forgotten after it.
+    /// Idle sessions. The most recently used is reused first, so that those opened at peak load are evicted afterwards.
     idle: Vec<usize>,
-    /// When to submit the updates of which sessions, the earliest first.
+    /// Sessions with a request to submit, and when; earliest first.
     due: VecDeque<(LocalTime, usize)>,
-    /// Whose requests the replica has in hand.
+    /// The session of each request pending at the replica.
     asked: HashMap<RequestId, usize>,
 }
 
@@ -46,13 +46,13 @@ struct Proposal {
 struct Session {
     /// None until it is open.
     id: Option<SessionId>,
-    /// With which it is opened.
+    /// The nonce that opens the session.
     nonce: u64,
-    /// Of its next update.
+    /// The sequence number of its next update.
     sequence: u64,
     proposal: Option<Proposal>,
-    /// Whether the update may have been applied unseen: in a slot that a snapshot stood for, or by a copy that was on its way when the
-    /// replica gave the request back.
+    /// Whether the update may have been applied unobserved: in a slot covered by a snapshot, or through a copy still in flight
+    /// when the replica rejected the request.
     is_obscured: bool,
 }
 
@@ -75,11 +75,11 @@ impl LocalProposals {
         if self.queue.len() < self.waiting_max {
             self.queue.push_back(Proposal { value, done });
         } else {
-            let _ = done.send(Err(NodeError::Busy)); // Whoever asked may have stopped waiting, here and below.
+            let _ = done.send(Err(NodeError::Busy)); // The caller may have stopped waiting, here and below.
         }
     }
 
-    /// When there is something to submit; none while the replica has everything in hand.
+    /// When the next submission is due; none while everything is pending at the replica.
     pub(crate) fn next(&self) -> Option<LocalTime> {
         let is_free = !self.idle.is_empty() || self.sessions.len() < self.sessions_max;
         if is_free && !self.queue.is_empty() {
@@ -109,9 +109,9 @@ impl LocalProposals {
         Some(command)
     }
 
-    /// Gives the next update to a session without one.
+    /// Assigns the next update to a free session.
     fn begin(&mut self) -> Option<usize> {
-        // Nobody waits for these, and nothing has been sent of them.
+        // Drop abandoned updates that were never sent.
         while self.queue.front().is_some_and(|proposal| proposal.done.is_closed()) {
             self.queue.pop_front();
         }
@@ -138,12 +138,12 @@ impl LocalProposals {
         Some(at)
     }
 
-    /// The state is another server's from now on.
+    /// Called when another server's snapshot replaces the state.
     pub(super) fn on_restore(&mut self) {
         self.sessions.iter_mut().for_each(|session| session.is_obscured = true);
     }
 
-    /// A request has an outcome; `kept` is the latest result of its session. Requests of others are none of its business.
+    /// Handles a request's outcome; `kept` is its session's latest result. Ignores requests that are not local.
     pub(super) fn on_outcome(
         &mut self,
         request: RequestId,
@@ -169,8 +169,8 @@ impl LocalProposals {
                 if session.is_obscured || outcome == Outcome::Stale {
                     self.finish(at, Err(NodeError::OutcomeUnknown));
                 } else {
-                    // It was evicted while it had nothing to do. This server has applied every slot since, and the update was in
-                    // none of them, so a new session may have it.
+                    // The session was evicted while idle. This server has applied every slot since, and none held the update, so
+                    // it is safe to retry in a new session.
                     self.due.push_front((now, at));
                 }
             }
@@ -178,7 +178,7 @@ impl LocalProposals {
                 session.is_obscured = true;
                 self.due.push_back((now + self.retry_interval, at));
             }
-            Outcome::Changed(_) | Outcome::Superseded(_) | Outcome::NoQuorums => {} // It asks for no change of the members.
+            Outcome::Changed(_) | Outcome::Superseded(_) | Outcome::NoQuorums => {} // Only for membership changes.
         }
     }
 
@@ -200,7 +200,7 @@ mod tests {
     const NOW: LocalTime = LocalTime(0);
     const SESSION: SessionId = SessionId(Slot(7));
 
-    /// Those of a program that may have so many sessions.
+    /// Proposals limited to this many sessions.
     fn proposals(sessions: usize) -> LocalProposals {
         let mut config = Config::new(ServerId(0), 3, Span(1000));
         config.sessions_max = sessions * SHARE;
@@ -213,7 +213,7 @@ mod tests {
         answer
     }
 
-    /// Opens the session that is asked for next, and takes the update for it.
+    /// Opens the next requested session, and returns its update.
     fn open(proposals: &mut LocalProposals, session: SessionId) -> Update<Payload> {
         let request = proposals.take(NOW).and_then(|command| command.request());
         let Some(request @ RequestId::Open { .. }) = request else { panic!("{request:?}") };

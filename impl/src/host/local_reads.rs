@@ -1,5 +1,5 @@
-//! Questions of the program around a node to the state machine. The leader answers them, as it answers clients: this server if it
-//! leads, else the one that does, which is asked again until there is an answer.
+//! Reads from the embedding application. The leader serves them like client reads. If another server leads, they are forwarded to
+//! it and retried until answered.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,18 +9,18 @@ use super::Done;
 use super::error::NodeError;
 use crate::payload::Payload;
 
-/// A node's own questions.
+/// A node's own reads.
 #[derive(Debug)]
 pub(crate) struct LocalReads {
-    /// How long to wait for an answer before it is asked for again.
+    /// Retransmission timeout.
     timeout: Span,
-    /// How long to wait where nobody could answer.
+    /// Retry delay when no leader is available.
     pause: Span,
     waiting_max: usize,
-    /// Of the next question. Begins anywhere, so that no answer to an earlier start of this server is taken for one to this.
+    /// The latest read's number. Starts at a random value, so that responses from before a restart do not match new reads.
     number: u64,
     waiting: BTreeMap<u64, Waiting>,
-    /// When to ask which.
+    /// When each read is due to be sent.
     due: BTreeSet<(LocalTime, u64)>,
 }
 
@@ -28,18 +28,18 @@ pub(crate) struct LocalReads {
 struct Waiting {
     query: Payload,
     done: Done<Vec<u8>>,
-    /// As in `due`; none while this server's own replica has it in hand.
+    /// Its time in `due`; none while it is pending at the local replica.
     ask_at: Option<LocalTime>,
 }
 
-/// Who could answer a question.
+/// The server that can serve a read.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Leader {
     /// This server.
     Here,
     /// Another one.
     There,
-    /// Nobody knows one.
+    /// No leader is known.
     Unknown,
 }
 
@@ -57,7 +57,7 @@ impl LocalReads {
 
     pub(crate) fn push(&mut self, query: Payload, done: Done<Vec<u8>>) {
         if self.waiting.len() >= self.waiting_max {
-            let _ = done.send(Err(NodeError::Busy)); // Whoever asked may have stopped waiting, here and below.
+            let _ = done.send(Err(NodeError::Busy)); // The caller may have stopped waiting, here and below.
             return;
         }
         self.number += 1;
@@ -65,12 +65,12 @@ impl LocalReads {
         self.ask_at(self.number, LocalTime(i64::MIN));
     }
 
-    /// When there is something to ask.
+    /// When the next read is due.
     pub(crate) fn next(&self) -> Option<LocalTime> {
         self.due.first().map(|&(at, _)| at)
     }
 
-    /// A question to ask of `leader` at `now`, and its number. One that nobody waits for any more is forgotten.
+    /// A read to send to `leader` at `now`, and its number. Drops abandoned reads.
     pub(crate) fn take(&mut self, leader: Leader, now: LocalTime) -> Option<(u64, Payload)> {
         while let Some(&(at, number)) = self.due.first().filter(|(at, _)| *at <= now) {
             self.due.remove(&(at, number));
@@ -93,7 +93,7 @@ impl LocalReads {
         None
     }
 
-    /// Whoever was asked says this; none if it does not lead.
+    /// Handles a response. `value` is none if the responder does not lead.
     pub(crate) fn on_answer(&mut self, number: u64, value: Option<Vec<u8>>, now: LocalTime) {
         let Some(value) = value else { return self.ask_at(number, now + self.pause) };
         let Some(Waiting { done, ask_at, .. }) = self.waiting.remove(&number) else { return };

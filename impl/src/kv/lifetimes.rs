@@ -1,12 +1,12 @@
-//! When keys expire. The store has a clock of its own, which only [`Tick`](super::Tick)s move: the server that leads proposes how much time has passed
-//! on its clock, and all servers apply that.
+//! Key expiry. The store has its own clock, which only [`Tick`](super::Tick)s advance: the leader proposes the time elapsed on
+//! its clock, and all servers apply it.
 //!
 //! A key never expires early, because no time is counted that it did not live through:
 //!
-//! - two ticks never count the same time. Each names the tick since which it was measured, and counts for nothing if another one
-//!   came between. Who proposed that tick goes on from where it had measured it; any other server begins anew;
-//! - a key's time begins with the first tick whose server had already applied the change that gave the key its lifetime when it
-//!   looked at its clock. What passed before is not charged to the key.
+//! - two ticks never count the same time. Each names the tick that it was measured from, and is ignored if another came between.
+//!   That tick's proposer continues from its own measurement; any other server starts afresh;
+//! - a lifetime starts with the first tick whose proposer read its clock after applying the change that set the lifetime. Earlier
+//!   time is not charged to the key.
 
 use std::collections::BTreeSet;
 
@@ -16,18 +16,18 @@ use spec::{LocalTime, ServerId, Slot, Span};
 use super::request::Lifetime;
 
 const NANOS_PER_MILLI: u64 = 1_000_000;
-/// The most that one tick counts: an hour. Whoever may write can send one, and the clock never goes back.
+/// One tick counts an hour at most, because any writer can send one and the clock never goes back.
 const TICK_NANOS_MAX: u64 = 3_600_000 * NANOS_PER_MILLI;
-/// The most keys that one tick names, and about how many bytes of them. The next tick names the others.
+/// Limits on the expired keys in one tick: count and approximate bytes. The rest go in the next tick.
 const EXPIRED_MAX: usize = 16_384;
 const EXPIRED_BYTES_MAX: usize = 256 * 1024;
 
-/// When a key's time is over. What has not begun comes first, then the others by their time.
+/// A key's expiry time. Lifetimes that have not started sort first, then the others by time.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub(super) enum End {
-    /// So many nanoseconds after the first tick that has seen this slot.
+    /// `nanos` after the first tick that has seen `slot`.
     Later { slot: Slot, nanos: u64 },
-    /// When the store's clock shows this.
+    /// At this time on the store's clock.
     At(u64),
 }
 
@@ -47,7 +47,7 @@ impl End {
 pub(super) struct Lifetimes {
     /// All the time that was counted, in nanoseconds.
     now: u64,
-    /// The last tick that was.
+    /// The slot of the last tick counted.
     tick: Slot,
     ends: BTreeSet<(End, Vec<u8>)>,
 }
@@ -57,12 +57,12 @@ impl Lifetimes {
         Self { now, tick, ends: BTreeSet::new() }
     }
 
-    /// What the clock shows, and since which tick.
+    /// The clock's value, and the slot of the last tick.
     pub(super) fn clock(&self) -> (u64, Slot) {
         (self.now, self.tick)
     }
 
-    /// Whether any key expires.
+    /// True if no key has an expiry time.
     pub(super) fn is_empty(&self) -> bool {
         self.ends.is_empty()
     }
@@ -75,7 +75,7 @@ impl Lifetimes {
         self.ends.remove(&(end, key.to_vec()));
     }
 
-    /// Gives a key that ends so another lifetime, at this slot.
+    /// Sets a key's lifetime at `slot`, updating its expiry time `end`.
     pub(super) fn change(&mut self, key: &[u8], end: &mut Option<Box<End>>, lifetime: Lifetime, slot: Slot) {
         let new = match (lifetime, end.as_deref()) {
             (Lifetime::Endless | Lifetime::Kept | Lifetime::MillisMore(_), None)
@@ -93,7 +93,7 @@ impl Lifetimes {
         }
     }
 
-    /// How long a key lives on, in milliseconds.
+    /// The remaining lifetime, in milliseconds.
     pub(super) fn left(&self, end: End) -> u64 {
         match end {
             End::Later { nanos, .. } => nanos.div_ceil(NANOS_PER_MILLI),
@@ -105,7 +105,7 @@ impl Lifetimes {
         matches!(end, End::At(at) if at <= self.now)
     }
 
-    /// The last slot that gave a key a lifetime which has not begun.
+    /// The last slot that set a lifetime which has not started yet.
     pub(super) fn seen(&self) -> Slot {
         match self.ends.range(..(End::FIRST, Vec::new())).next_back() {
             Some((End::Later { slot, .. }, _)) => *slot,
@@ -113,7 +113,7 @@ impl Lifetimes {
         }
     }
 
-    /// The keys whose time is over once so much has passed, as many as one tick names.
+    /// The keys that will have expired after `passed`, as many as fit one tick.
     pub(super) fn over_after(&self, passed: Span) -> impl Iterator<Item = &[u8]> {
         let then = End::At(self.now.saturating_add(length(passed)));
         let mut bytes = 0;
@@ -128,13 +128,14 @@ impl Lifetimes {
             .map(|(_, key)| key.as_slice())
     }
 
-    /// The tick at `slot` counts.
+    /// Advances the clock by the tick at `slot`.
     pub(super) fn tick(&mut self, slot: Slot, passed: Span) {
         self.now = self.now.saturating_add(length(passed));
         self.tick = slot;
     }
 
-    /// A key whose time begins with the tick that counted last, because its server had seen up to `seen`, and its end.
+    /// Starts the next pending lifetime set at or before `seen`, counting from the last tick. Returns the key and its expiry
+    /// time.
     pub(super) fn begin_next(&mut self, seen: Slot) -> Option<(Vec<u8>, End)> {
         let &(End::Later { slot, nanos }, _) = self.ends.first()? else { return None };
         if slot > seen {
@@ -151,35 +152,35 @@ fn nanos(millis: u64) -> u64 {
     millis.saturating_mul(NANOS_PER_MILLI)
 }
 
-/// What a tick counts.
+/// The nanoseconds that a tick counts, after clamping.
 fn length(span: Span) -> u64 {
     u64::try_from(span.0).unwrap_or(0).min(TICK_NANOS_MAX)
 }
 
-/// What a server knows of the time since the last tick: its own measure, and no part of the state.
+/// A server's local measurement of the time since the last tick. Not part of the replicated state.
 #[derive(Clone, Default, Debug)]
 pub(super) struct Stopwatch {
-    /// The time up to here is counted if this is the last tick.
+    /// A tick's slot, and the local time counted so far; valid while that is the last tick.
     counted: Option<(Slot, LocalTime)>,
-    /// This server's latest tick, which may not be in the log yet: who this is, and up to where it was measured.
+    /// This server's id, and when it measured its latest tick, which may not be in the log yet.
     proposed: Option<(ServerId, LocalTime)>,
 }
 
 impl Stopwatch {
-    /// How much time there is to count at `now`, where `tick` was the last one.
+    /// The uncounted time at `now`, given that `tick` was the last tick.
     pub(super) fn passed(&mut self, tick: Slot, now: LocalTime) -> Span {
         let (_, since) =
             *self.counted.insert(self.counted.filter(|&(slot, _)| slot == tick).unwrap_or((tick, now)));
         (now - since).max(Span::ZERO)
     }
 
-    /// A tick was measured at `now`, and is proposed.
+    /// Notes that a tick measured at `now` is being proposed.
     pub(super) fn propose(&mut self, server: ServerId, now: LocalTime) {
         self.proposed = Some((server, now));
     }
 
-    /// The tick of this server at this slot counts. If it was this very one's, it goes on from there. If it has proposed another one since,
-    /// which is in vain, it goes on from that, and leaves out what lies between.
+    /// Called when `server`'s tick at `slot` is counted. If it is ours, measurement continues from it. If we have proposed
+    /// another since, which will be ignored, measurement continues from that one and skips the time between.
     pub(super) fn counts(&mut self, server: ServerId, slot: Slot) {
         if let Some((me, measured)) = self.proposed
             && me == server
@@ -189,7 +190,7 @@ impl Stopwatch {
     }
 }
 
-/// Servers with the same state measure differently.
+/// Always equal: servers with the same state have different measurements.
 impl PartialEq for Stopwatch {
     fn eq(&self, _: &Self) -> bool {
         true

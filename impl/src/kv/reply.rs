@@ -1,4 +1,4 @@
-//! What the store says.
+//! The store's replies.
 
 use serde::{Deserialize, Serialize};
 use spec::Slot;
@@ -6,10 +6,10 @@ use spec::shard::{GroupId, Partition, TransactionId};
 
 use crate::byte_string;
 
-/// What the store says to a change or a question.
+/// The store's reply to a change or a question.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub enum Reply {
-    /// Put, also if absent: the key was new.
+    /// Put or put-if-absent: the key was new.
     Created,
     /// Put: the key had a value before.
     Replaced,
@@ -17,17 +17,17 @@ pub enum Reply {
     Deleted,
     /// Swap: the key had the expected value and has the new one now.
     Swapped,
-    /// Get: the value. Of a change: the value that the key has, and with which the change does not happen; nothing changed.
+    /// Get: the value. Conditional change: the current value, which failed the condition; nothing changed.
     Found(#[serde(with = "byte_string")] Vec<u8>),
     /// There is no such key; nothing changed.
     NotFound,
-    /// The bytes are no request of this store; nothing changed.
+    /// The bytes are not a valid request; nothing changed.
     Malformed,
     /// List: keys and values.
     Listed {
         /// The pairs, by key.
         entries: Vec<(Vec<u8>, Vec<u8>)>,
-        /// Whether there are more behind the last of them.
+        /// Whether more entries follow.
         more: bool,
     },
     /// The key belongs to another shard of the store; nothing changed.
@@ -35,113 +35,113 @@ pub enum Reply {
         /// How many shards there are.
         shards: u16,
     },
-    /// Transaction and read: what became of each step, in their order.
+    /// Transaction and read: the outcome of each step, in order.
     Outcomes(Vec<Outcome>),
     /// Transaction: the guard with this index does not hold; nothing changed.
     Unmet(u32),
-    /// The keys belong to several shards of the store, which have no moment in common; nothing changed.
+    /// The keys span several shards, which share no common order; nothing changed.
     Apart {
         /// How many shards there are.
         shards: u16,
     },
-    /// There are too many steps, or what they read fits no answer; nothing changed.
+    /// There are too many steps, or they read too much for one reply; nothing changed.
     TooMuch,
-    /// Scan: keys and what there is to say of them.
+    /// Scan: keys and their entries.
     Scanned {
-        /// By key.
+        /// The entries, in key order.
         entries: Vec<(Vec<u8>, Entry)>,
-        /// Whether there are more behind the last of them.
+        /// Whether more entries follow.
         more: bool,
         /// How many keys the store holds in all.
         total: u64,
     },
     /// A transaction over several groups has to end first; nothing changed.
     Locked {
-        /// Which.
+        /// The transaction.
         id: TransactionId,
-        /// Where it was prepared here first.
+        /// The slot in which this group first prepared it.
         since: Slot,
     },
-    /// As [`Self::Outcomes`], in a group where partitions have come: there the revision of what has changed is not its slot.
+    /// Like [`Self::Outcomes`], in a group that has received partitions, where a change's revision differs from its slot.
     Revised {
         /// The revision.
         revision: Slot,
-        /// What became of each step.
+        /// The outcome of each step.
         outcomes: Vec<Outcome>,
     },
-    /// Prepare: nothing is in the way, and the steps will come to this if the transaction commits.
+    /// Prepare: there is no conflict, and the steps will have these outcomes if the transaction commits.
     Prepared {
-        /// No revision that this group has told is higher.
+        /// An upper bound on the revisions that this group has reported.
         revision: Slot,
-        /// What will become of each step.
+        /// The outcome that each step will have.
         outcomes: Vec<Outcome>,
     },
-    /// End and decision: whether the transaction is carried out; none if that is not decided.
+    /// End and decision: whether the transaction committed; none if undecided.
     Decided(Option<bool>),
-    /// Which group has which partition.
+    /// The assignment of partitions to groups.
     Directory {
-        /// How many groups there were at first. A partition that is not listed is in the group of its number, modulo this.
+        /// The initial number of groups. A partition not in `moved` belongs to group `partition % founders`.
         founders: u16,
-        /// How many there are, with those that were removed.
+        /// The number of groups, including removed ones.
         groups: u16,
-        /// The others.
+        /// The partitions that have moved, and their groups.
         moved: Vec<(Partition, GroupId)>,
-        /// Where a partition moved last, or the groups changed.
+        /// The last slot in which a partition moved or the groups changed.
         version: Slot,
-        /// The groups that take no partitions any more.
+        /// The groups that no longer accept partitions.
         closed: Vec<GroupId>,
-        /// Those of them that are removed.
+        /// The closed groups that have been removed.
         removed: Vec<GroupId>,
     },
-    /// What has not ended.
+    /// Unfinished transactions.
     Unfinished {
-        /// What is prepared here, and where it was first.
+        /// Transactions prepared here, each with the slot of its first prepare.
         prepared: Vec<(TransactionId, Slot)>,
-        /// What this group has coordinated and committed, and the others that may not have finished.
+        /// Transactions that this group coordinated and committed, each with the other groups, which may not have finished.
         committed: Vec<(Slot, Vec<GroupId>)>,
     },
 }
 
-/// What became of a step.
+/// The outcome of a step.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub enum Outcome {
     /// The key was changed.
     Done,
-    /// What was read.
+    /// The entry that was read.
     Found(Entry),
     /// Add: the sum. Append: how long the value is now.
     Number(i64),
     /// There is no such key.
     NotFound,
-    /// The step's condition does not hold; it was left out.
+    /// The step's condition does not hold; it was skipped.
     Unmet,
-    /// Add: the key holds no number, or the sum is too large for one; it was left out.
+    /// Add: the value is not a number, or the sum overflows; the step was skipped.
     NotANumber,
-    /// Append: the value would fit no message; it was left out.
+    /// Append: the value would be too long for a message; the step was skipped.
     TooLong,
 }
 
-/// What there is to say of a key.
+/// A key's value and metadata.
 #[derive(Clone, Default, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Entry {
-    /// Its value; empty where it was not asked for.
+    /// Its value; empty if not requested.
     #[serde(with = "byte_string")]
     pub value: Vec<u8>,
     /// The slot of its last change.
     pub revision: Slot,
-    /// How much longer it lives, in milliseconds, as of the last tick; none if it does not expire.
+    /// Its remaining lifetime in milliseconds, as of the last tick; none if it does not expire.
     pub lives_ms: Option<u64>,
 }
 
 impl Reply {
-    /// In one allocation, where it is one that most are.
+    /// Needs only one allocation for the common replies.
     pub(super) fn encode(&self) -> Vec<u8> {
-        const MORE_BYTES: usize = 8; // Beside a value.
+        const MORE_BYTES: usize = 8; // In addition to the value.
         let value = if let Self::Found(value) = self { value.len() } else { 0 };
         postcard::to_extend(self, Vec::with_capacity(value + MORE_BYTES)).expect("byte strings always encode")
     }
 
-    /// Reads what the store said.
+    /// Decodes a reply.
     ///
     /// # Errors
     /// If the server runs another state machine, or another version of this one.

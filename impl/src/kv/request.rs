@@ -1,4 +1,4 @@
-//! What the store is told and asked.
+//! Requests to the store.
 
 use serde::{Deserialize, Serialize};
 use spec::shard::{GroupId, Move, Partition, TransactionId};
@@ -7,16 +7,16 @@ use spec::{ServerId, Slot, Span};
 use super::encode;
 use crate::byte_string;
 
-/// A change of the store. `B` is how it holds bytes: its own, or slices of those that it was read from.
+/// A change to the store. `B` is the byte string type: owned, or borrowed from the encoded update.
 ///
 /// A new operation on one key is an [`Action`], so that transactions have it, too.
 ///
-/// In both, a new one goes last, for its place is its number in the log; [`Store`](super::Store) says what it does. It may be used once all servers
-/// know it.
+/// In both enums, add new variants last, because the position is the tag in the log; [`Store`](super::Store) defines the
+/// behaviour. A new variant may be used once all servers support it.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[serde(bound(serialize = "B: AsRef<[u8]>", deserialize = "B: From<&'de [u8]>"))]
 pub enum Change<B = Vec<u8>> {
-    /// Gives a key a value, whatever it had.
+    /// Sets a key's value unconditionally.
     Put {
         /// The key.
         #[serde(with = "byte_string")]
@@ -36,7 +36,7 @@ pub enum Change<B = Vec<u8>> {
         /// The key.
         #[serde(with = "byte_string")]
         key: B,
-        /// What it must hold for the change to happen.
+        /// The value that the key must have.
         #[serde(with = "byte_string")]
         expected: B,
         /// Its new value.
@@ -57,71 +57,70 @@ pub enum Change<B = Vec<u8>> {
         /// The key.
         #[serde(with = "byte_string")]
         key: B,
-        /// What it must hold for the change to happen.
+        /// The value that the key must have.
         #[serde(with = "byte_string")]
         expected: B,
     },
-    /// All that the changes above cannot do: several keys at once, keys that expire, numbers, and reads among changes. If every
-    /// guard holds, the steps are done in their order, and nobody sees a state between two of them. [`Reply::Outcomes`] says what
-    /// each found.
+    /// The general form, for multiple keys, expiry, counters, and reads mixed with writes. If every guard holds, the steps run in
+    /// order, atomically. [`Reply::Outcomes`] reports the outcome of each.
     ///
     /// [`Reply::Outcomes`]: super::Reply::Outcomes
     Transaction {
-        /// What must hold before the first step; otherwise nothing is done.
+        /// Conditions checked before the first step; if one fails, nothing is done.
         guards: Vec<Guard<B>>,
-        /// At most [`STEPS_MAX`], with the guards.
+        /// At most [`STEPS_MAX`], including the guards.
         steps: Vec<Step<B>>,
     },
-    /// Time has passed. The store itself has it proposed, at the server that leads.
+    /// Advances the store's clock. Proposed by the store itself, at the leader.
     Tick(Tick<B>),
-    /// This group's part of a transaction over several groups ([`spec::shard`]), or more of its part.
+    /// Prepares or extends this group's part of a cross-group transaction ([`spec::shard`]).
     Prepare(Prepare<B>),
-    /// Such a transaction ends here. Its coordinator decides it, unless it has, and says how.
+    /// Ends a cross-group transaction in this group. The coordinator decides it, if undecided, and returns the decision.
     End {
-        /// Which.
+        /// The transaction.
         id: TransactionId,
-        /// Whether it is carried out.
+        /// Whether to commit.
         commit: bool,
-        /// Where it was prepared here first, for those who follow the log.
+        /// The slot in which this group first prepared it, for readers of the log.
         since: Slot,
     },
-    /// All groups have finished these transactions, which this one has coordinated.
+    /// Forgets transactions that this group coordinated and all groups have finished.
     Forget(Vec<Slot>),
-    /// There is to be another group, unless it is there already. Said to the first one.
+    /// Founds a group, unless it already exists. Sent to the first group.
     Found {
         /// Its number.
         group: GroupId,
         /// Its members, an encoded [`Foundation`](crate::members::Foundation).
         foundation: Vec<u8>,
     },
-    /// A group that has no partitions is never to get one again. Said to the first group.
+    /// Permanently bars a group without partitions from receiving any. Sent to the first group.
     Close(GroupId),
-    /// The servers are to stop a group that is closed, and whose decisions no other group waits for. Said to the first group.
+    /// Makes the servers stop a closed group whose decisions no other group awaits. Sent to the first group.
     Remove {
         /// Its number, which is not used again.
         group: GroupId,
-        /// The slot of its log in which its last partition left, for those who follow the log.
+        /// The slot of its log in which its last partition left, for readers of the log.
         last: Slot,
     },
 }
 
-/// A group's part of a transaction over several. It is as a [`Change::Transaction`], which is done later, or never.
+/// A group's part of a cross-group transaction. Like a [`Change::Transaction`], but applied only on commit.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[serde(bound(serialize = "B: AsRef<[u8]>", deserialize = "B: From<&'de [u8]>"))]
 pub struct Prepare<B = Vec<u8>> {
-    /// Which transaction; none for the first part, whose group coordinates it, and whose slot names it.
+    /// The transaction; none for the first part, whose group becomes the coordinator and whose slot identifies it.
     pub id: Option<TransactionId>,
     /// In the first part: the other groups.
     pub others: Vec<GroupId>,
-    /// What must hold of the group's keys.
+    /// Conditions on this group's keys.
     pub guards: Vec<Guard<B>>,
-    /// What is to be done with them. It is tried, and undone, so what it comes to is known before it is decided.
+    /// Steps on this group's keys. They are run and rolled back, so their outcomes are known before the decision.
     pub steps: Vec<Step<B>>,
-    /// The partitions that go to another group. What they hold comes there as steps.
+    /// The partitions that move to another group. Their contents arrive there as steps.
     pub moves: Vec<(Partition, Move)>,
-    /// No revision that was told of a key that comes here was higher.
+    /// An upper bound on the revisions reported for incoming keys.
     pub above: Slot,
-    /// Whether nothing is to change here until it ends.
+    /// Whether to block all changes in this group until the transaction ends.
     pub freezes: bool,
 }
 
@@ -139,25 +138,25 @@ impl<B> Default for Prepare<B> {
     }
 }
 
-/// The most steps and guards of a transaction.
+/// The maximum number of steps plus guards in a transaction.
 pub const STEPS_MAX: usize = 4096;
 
-/// What a transaction rests on.
+/// A precondition of a transaction.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[serde(bound(serialize = "B: AsRef<[u8]>", deserialize = "B: From<&'de [u8]>"))]
 pub struct Guard<B = Vec<u8>> {
     /// The key.
     #[serde(with = "byte_string")]
     pub key: B,
-    /// What must hold of it.
+    /// The condition on the key.
     pub condition: Condition<B>,
 }
 
-/// What may be asked of a key before something is done.
+/// A condition on a key.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[serde(bound(serialize = "B: AsRef<[u8]>", deserialize = "B: From<&'de [u8]>"))]
 pub enum Condition<B = Vec<u8>> {
-    /// Nothing.
+    /// Always holds.
     Always,
     /// It has a value.
     Exists,
@@ -165,37 +164,37 @@ pub enum Condition<B = Vec<u8>> {
     Absent,
     /// It has this value.
     Equals(#[serde(with = "byte_string")] B),
-    /// It has a value, and what it has was not changed behind this slot: the revision of a read, or the slot of a change.
+    /// It has a value and has not changed after this slot: the revision of a read, or the slot of a change.
     UnchangedSince(Slot),
 }
 
-/// What is done with one key.
+/// An operation on one key.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[serde(bound(serialize = "B: AsRef<[u8]>", deserialize = "B: From<&'de [u8]>"))]
 pub struct Step<B = Vec<u8>> {
     /// The key.
     #[serde(with = "byte_string")]
     pub key: B,
-    /// What must hold of it when it is this step's turn; otherwise this step is left out, and the others are done.
+    /// Checked when the step is reached; if it fails, only this step is skipped.
     pub condition: Condition<B>,
-    /// What is done.
+    /// The action.
     pub action: Action<B>,
 }
 
-/// What can be done with a key.
+/// An action on a key.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[serde(bound(serialize = "B: AsRef<[u8]>", deserialize = "B: From<&'de [u8]>"))]
 pub enum Action<B = Vec<u8>> {
     /// Reads it.
     Get,
-    /// Reads all of it but the value.
+    /// Reads its metadata, without the value.
     Look,
     /// Gives it a value.
     Put {
         /// The value.
         #[serde(with = "byte_string")]
         value: B,
-        /// For how long.
+        /// The key's lifetime.
         lifetime: Lifetime,
     },
     /// Removes it.
@@ -213,11 +212,11 @@ pub enum Action<B = Vec<u8>> {
 pub enum Lifetime {
     /// Until it is removed.
     Endless,
-    /// As long as before.
+    /// Keeps the current lifetime.
     Kept,
-    /// So many milliseconds from now on.
+    /// This many milliseconds from now.
     Millis(u64),
-    /// So many milliseconds longer than before; without an end if it had none.
+    /// Extends the lifetime by this many milliseconds; an endless one stays endless.
     MillisMore(u64),
 }
 
@@ -225,15 +224,15 @@ pub enum Lifetime {
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[serde(bound(serialize = "B: AsRef<[u8]>", deserialize = "B: From<&'de [u8]>"))]
 pub struct Tick<B = Vec<u8>> {
-    /// Whose clock it is.
+    /// The server that measured the time.
     pub server: ServerId,
-    /// The slot of the tick since which it was measured. If another one came between, this one counts for nothing.
+    /// The slot of the tick that it was measured from. If another tick came between, this one is ignored.
     pub after: Slot,
-    /// How much time.
+    /// The elapsed time.
     pub passed: Span,
-    /// Up to this slot the server had applied every change that gives a key a lifetime when it looked at its clock.
+    /// When it read its clock, the server had applied every change that sets a lifetime up to this slot.
     pub seen: Slot,
-    /// The keys whose time is over then. Those that got more meanwhile stay.
+    /// The keys that expire with this tick, unless their lifetime was extended meanwhile.
     pub expired: Vec<Key<B>>,
 }
 
@@ -245,45 +244,45 @@ pub struct Key<B = Vec<u8>>(#[serde(with = "byte_string")] pub B);
 /// A question to the store.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub enum Question {
-    /// What does the key hold?
+    /// Reads a key's value.
     Get {
         /// The key.
         #[serde(with = "byte_string")]
         key: Vec<u8>,
     },
-    /// Which keys begin so, in their order, and what do they hold? As many as fit one answer.
+    /// Lists the keys with a prefix and their values, in order, as many as fit one reply.
     List {
-        /// How the keys begin.
+        /// The key prefix.
         #[serde(with = "byte_string")]
         prefix: Vec<u8>,
-        /// Only keys behind this one: the last of the page before.
+        /// Only keys after this one, the last of the previous page.
         after: Option<Vec<u8>>,
     },
-    /// What do several keys hold at one moment? The steps of a transaction that only reads.
+    /// Reads several keys atomically: the steps of a read-only transaction.
     Read(Vec<Step>),
-    /// As [`Self::List`], with all that there is to say of each key.
+    /// Like [`Self::List`], with each key's metadata.
     Scan {
-        /// How the keys begin.
+        /// The key prefix.
         #[serde(with = "byte_string")]
         prefix: Vec<u8>,
-        /// Only keys behind this one: the last of the page before.
+        /// Only keys after this one, the last of the previous page.
         after: Option<Vec<u8>>,
-        /// The most keys.
+        /// The maximum number of keys.
         max: u32,
-        /// Whether to tell the values.
+        /// Whether to include the values.
         values: bool,
     },
-    /// Which group has which partition? Only the [directory](spec::shard::DIRECTORY) always knows.
+    /// The assignment of partitions to groups. Only the [directory](spec::shard::DIRECTORY) is always up to date.
     Directory,
-    /// What was decided of the transaction that this group coordinates, and prepared in this slot?
+    /// The decision on the transaction that this group prepared in this slot as coordinator.
     Decision(Slot),
-    /// Which transactions over several groups have not ended here?
+    /// The cross-group transactions that have not ended here.
     Unfinished,
-    /// What do these partitions hold, which a transaction is about to move? As [`Self::Scan`] tells it.
+    /// The contents of partitions that a transaction is about to move. The reply is as for [`Self::Scan`].
     Partitions {
-        /// Which.
+        /// The partitions.
         partitions: Vec<Partition>,
-        /// Only keys behind this one: the last of the page before.
+        /// Only keys after this one, the last of the previous page.
         after: Option<Vec<u8>>,
     },
 }
@@ -301,7 +300,7 @@ impl Change {
         encode(self)
     }
 
-    /// Reads an update; none if it is not one of this store, which changes nothing.
+    /// Decodes an update; none if it is malformed, in which case it changes nothing.
     #[must_use]
     pub fn decode(update: &[u8]) -> Option<Self> {
         postcard::from_bytes(update).ok()
@@ -309,7 +308,7 @@ impl Change {
 }
 
 impl<B: AsRef<[u8]>> Change<B> {
-    /// The update to propose, in the room of what `buffer` held.
+    /// Like `encode`, but reuses `buffer`'s allocation.
     #[must_use]
     pub fn encode_into(&self, mut buffer: Vec<u8>) -> Vec<u8> {
         buffer.clear();
@@ -324,7 +323,7 @@ impl<B: AsRef<[u8]>> Change<B> {
         key.into_iter().chain(steps).chain(expired.iter().map(|Key(key)| key)).map(AsRef::as_ref)
     }
 
-    /// The keys that decide which part of the store it is for.
+    /// The keys that determine which shard it goes to.
     pub(crate) fn named(&self) -> impl Iterator<Item = &[u8]> {
         let (key, guards, steps) = self.parts();
         let guards = guards.iter().map(|guard| &guard.key);
@@ -358,7 +357,7 @@ impl Step {
         Self { key: key.into(), condition: Condition::Always, action }
     }
 
-    /// The same, if this holds of the key.
+    /// Sets the step's condition.
     #[must_use]
     pub fn only_if(self, condition: Condition) -> Self {
         Self { condition, ..self }
@@ -374,7 +373,6 @@ impl<B> Step<B> {
 }
 
 impl<B: AsRef<[u8]>> Step<B> {
-    /// The same, with bytes of its own.
     pub(super) fn to_owned(&self) -> Step {
         let action = match &self.action {
             Action::Get => Action::Get,
@@ -392,7 +390,6 @@ impl<B: AsRef<[u8]>> Step<B> {
 }
 
 impl<B: AsRef<[u8]>> Guard<B> {
-    /// The same, with bytes of its own.
     pub(super) fn to_owned(&self) -> Guard {
         Guard { key: self.key.as_ref().into(), condition: self.condition.to_owned() }
     }

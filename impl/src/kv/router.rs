@@ -1,7 +1,6 @@
-//! Finds the group of each request to the store, and takes from group to group what concerns several of them. It keeps what
-//! `spec::shard` asks of whoever does that.
+//! Routes each store request to its group, and drives cross-group operations by the rules of `spec::shard`.
 //!
-//! A request for one group costs what it would without the others. Only what was denied is asked again: nothing was changed by it.
+//! A single-group request costs no more than with only one group. Only denied requests are retried, since they changed nothing.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::future::Future;
@@ -16,33 +15,30 @@ use super::{
 };
 use crate::pending::Pending;
 
-/// How long whoever waits for a transaction leaves it to whoever began it, who may be on a long link.
+/// How long to wait before aborting a blocking transaction, whose initiator may be on a slow link.
 const TIMEOUT: Duration = Duration::from_secs(1);
-/// How long it is waited at first, and at most, before the next look.
+/// Initial and maximum polling backoff.
 const PAUSE: Duration = Duration::from_millis(1);
 const PAUSE_MAX: Duration = Duration::from_millis(20);
 
-/// Several groups, as a client reaches them, or a server that has them all. What is asked of them is on its way at once.
+/// Access to the groups, from a client or from a server that hosts them all. Requests are sent eagerly.
 pub(crate) trait Groups: Clone + Send + Sync + 'static {
-    /// Why there is no answer.
     type Error: Send + 'static;
-    /// Proposes a change: its slot, and what the store says.
+    /// Proposes a change. Resolves to its slot and the store's reply.
     fn propose(&self, group: GroupId, change: Vec<u8>) -> Pending<(Slot, Vec<u8>), Self::Error>;
-    /// Asks a question.
     fn read(&self, group: GroupId, question: Vec<u8>) -> Pending<Vec<u8>, Self::Error>;
-    /// Waits.
     fn pause(&self, length: Duration) -> impl Future<Output = ()> + Send;
-    /// How long whoever asks waits.
+    /// The caller's timeout.
     fn timeout(&self) -> Duration;
-    /// Nothing was changed, and that time is over.
+    /// The error for a timeout that changed nothing.
     fn late(&self) -> Self::Error;
-    /// The answer is none to what was asked.
+    /// The error for a reply that does not match the request.
     fn unexpected() -> Self::Error;
-    /// Whether the group that was asked is removed, and the request has changed nothing.
+    /// Whether the error means that the group was removed, and the request changed nothing.
     fn is_removed(error: &Self::Error) -> bool;
 }
 
-/// Where the partitions are, as was heard last.
+/// The cached assignment of partitions to groups.
 #[derive(Clone, Default, PartialEq, Eq, Debug)]
 struct Directory {
     founders: u16,
@@ -66,14 +62,14 @@ impl Directory {
     }
 }
 
-/// The way to the group of each key. Clones learn from each other.
+/// Routes keys to groups. Clones share the cached directory.
 #[derive(Clone, Debug)]
 pub(crate) struct Router<G> {
     groups: G,
     directory: Arc<RwLock<Directory>>,
 }
 
-/// What a page of keys is to be like: those with a prefix and behind a key, so many at most, and whether with their values.
+/// A request for a page of at most `max` keys with a prefix, after a given key, with or without values.
 #[derive(Clone, Debug)]
 pub(crate) struct Scan {
     pub(crate) prefix: Vec<u8>,
@@ -85,15 +81,15 @@ pub(crate) struct Scan {
 /// Keys that were found, whether there are more, and how many the store holds in all.
 pub(crate) type Page = (Vec<(Vec<u8>, Entry)>, bool, u64);
 
-/// All groups, while nothing changes.
+/// A freeze of all groups.
 #[derive(Clone, Debug)]
 pub(crate) struct Frozen {
     id: TransactionId,
-    /// Up to which slot each has come.
+    /// The slot at which each group is frozen.
     pub(crate) slots: BTreeMap<GroupId, Slot>,
 }
 
-/// What one group has to do with a transaction, with the places of that in the whole.
+/// One group's guards and steps, with their indices in the whole transaction.
 #[derive(Default)]
 struct Share {
     guards: Vec<(usize, Guard)>,
@@ -101,39 +97,39 @@ struct Share {
 }
 
 impl<G> Router<G> {
-    /// One to so many groups, as far as is known.
+    /// A router that initially assumes `founders` groups.
     pub(crate) fn new(groups: G, founders: u16) -> Self {
         let founders = founders.max(1);
         let directory = Directory { founders, groups: founders, ..Directory::default() };
         Self { groups, directory: Arc::new(RwLock::new(directory)) }
     }
 
-    /// The same for groups that are reached otherwise.
+    /// A router that shares this directory but accesses the groups through `groups`.
     pub(crate) fn with<H>(&self, groups: H) -> Router<H> {
         Router { groups, directory: Arc::clone(&self.directory) }
     }
 
-    /// What reaches the groups.
+    /// The underlying access to the groups.
     pub(crate) fn reach(&self) -> &G {
         &self.groups
     }
 
-    /// Which groups there are.
+    /// The known groups, excluding removed ones.
     pub(crate) fn groups(&self) -> BTreeSet<GroupId> {
         self.read_directory(|it| (0..it.groups).filter(|group| !it.removed.contains(group)).collect())
     }
 
-    /// Whether a group takes no partitions any more.
+    /// Whether a group no longer accepts partitions.
     pub(crate) fn is_closed(&self, group: GroupId) -> bool {
         self.read_directory(|directory| directory.closed.contains(&group))
     }
 
-    /// Where a key is, as far as is known.
+    /// A key's group, according to the cached directory.
     pub(crate) fn group_of(&self, key: &[u8]) -> GroupId {
         self.read_directory(|directory| directory.group_of(key))
     }
 
-    /// The only group that these keys are in, if there is only one.
+    /// The group of these keys; none if they span several.
     pub(crate) fn only_group<'a>(&self, keys: impl IntoIterator<Item = &'a [u8]>) -> Option<GroupId> {
         self.read_directory(|directory| {
             let mut groups = keys.into_iter().map(|key| directory.group_of(key));
@@ -148,8 +144,8 @@ impl<G> Router<G> {
 }
 
 impl<G: Groups> Router<G> {
-    /// Carries a change out. The revision of what it has changed, and what the store says. A change in several groups has none: its
-    /// keys are to be read for theirs.
+    /// Executes a change. Returns its revision and the store's reply. A cross-group change has no single revision: read its keys
+    /// to get theirs.
     pub(crate) async fn change(&self, change: Change) -> Result<(Slot, Reply), G::Error> {
         let mut waited = Duration::ZERO;
         loop {
@@ -169,7 +165,7 @@ impl<G: Groups> Router<G> {
         }
     }
 
-    /// Where every partition is, by number, after asking.
+    /// Refreshes the directory and returns the owner of each partition.
     pub(crate) async fn partitions(&self) -> Result<Vec<GroupId>, G::Error> {
         self.learn().await?;
         Ok(self.read_directory(|directory| {
@@ -200,7 +196,7 @@ impl<G: Groups> Router<G> {
         let encoded = question.encode();
         loop {
             let (group, reply) = match (self.only_group(keys.iter().copied()), &question) {
-                // At one moment: as a transaction that changes nothing.
+                // Read atomically, in a read-only transaction.
                 (None, Question::Read(steps)) => {
                     let (group, _, reply) = self.transact(&[], steps).await?;
                     (group, reply)
@@ -216,7 +212,7 @@ impl<G: Groups> Router<G> {
         }
     }
 
-    /// A page of keys, of all groups together. Each is as it is at some moment while this is asked.
+    /// A page of keys from all groups. Each key is read at some point during the call.
     pub(crate) async fn scan(&self, scan: Scan) -> Result<Page, G::Error> {
         let mut waited = Duration::ZERO;
         let question = || {
@@ -241,7 +237,7 @@ impl<G: Groups> Router<G> {
                     return Err(G::unexpected());
                 };
                 if more {
-                    // What lies behind is on a later page, for this group may have something before it.
+                    // Later keys go on a later page, because this group may have more that precede them.
                     let last = entries.last().map(|(key, _)| key.clone()).unwrap_or_default();
                     end = Some(end.map_or(last.clone(), |end| end.min(last)));
                 }
@@ -270,12 +266,12 @@ impl<G: Groups> Router<G> {
         decode::<G>(self.groups.read(group, question).await)
     }
 
-    /// Does what a denial asks for. Whether the same is to be asked again.
+    /// Handles a denial. Returns whether to retry the request.
     async fn heed(&self, group: GroupId, reply: &Reply, waited: &mut Duration) -> Result<bool, G::Error> {
         match *reply {
             Reply::Elsewhere { .. } | Reply::Apart { .. } => {
                 if !self.learn().await? {
-                    self.rest(PAUSE, waited).await?; // It is on its way.
+                    self.rest(PAUSE, waited).await?; // The partition is still moving.
                 }
             }
             Reply::Locked { id, since } => self.await_end(group, id, since, waited).await?,
@@ -284,7 +280,7 @@ impl<G: Groups> Router<G> {
         Ok(true)
     }
 
-    /// Waits a little, unless that was too long in all.
+    /// Sleeps, or fails if the total wait has reached the timeout.
     async fn rest(&self, length: Duration, waited: &mut Duration) -> Result<(), G::Error> {
         if *waited >= self.groups.timeout() {
             return Err(self.groups.late());
@@ -294,7 +290,7 @@ impl<G: Groups> Router<G> {
         Ok(())
     }
 
-    /// Learns where the partitions are. Whether that is news.
+    /// Refreshes the directory. Returns whether it changed.
     pub(crate) async fn learn(&self) -> Result<bool, G::Error> {
         let reply = self.question(DIRECTORY, Question::Directory.encode()).await?;
         let learnt = match reply {
@@ -313,7 +309,7 @@ impl<G: Groups> Router<G> {
         Ok(is_news)
     }
 
-    /// Waits until a transaction has ended in a group. If that takes long, whoever began it may have gone.
+    /// Waits for a transaction to end in a group. Aborts it after `TIMEOUT`, since its initiator may have died.
     async fn await_end(
         &self,
         group: GroupId,
@@ -328,7 +324,7 @@ impl<G: Groups> Router<G> {
             let decided = self.question(id.coordinator, Question::Decision(id.slot).encode()).await?;
             match if decided == REMOVED { Reply::Decided(Some(false)) } else { decided } {
                 Reply::Decided(Some(_)) if group == id.coordinator => return Ok(()),
-                // Who may only read waits for somebody else to do it.
+                // A read-only client cannot end it, and waits for someone else to.
                 Reply::Decided(Some(commit)) => {
                     let _ = self.end(group, id, commit, since).await;
                     return Ok(());
@@ -342,7 +338,7 @@ impl<G: Groups> Router<G> {
         }
     }
 
-    /// Ends a transaction in a group. Whether it is carried out.
+    /// Ends a transaction in a group. Returns whether it committed.
     async fn end(
         &self,
         group: GroupId,
@@ -357,7 +353,7 @@ impl<G: Groups> Router<G> {
         }
     }
 
-    /// Does something in several groups, or in none: the group that has said no if one has, a revision, and what is to be said.
+    /// Runs a cross-group transaction. Returns the group that rejected it (or else the coordinator), a revision, and the reply.
     async fn transact(&self, guards: &[Guard], steps: &[Step]) -> Result<(GroupId, Slot, Reply), G::Error> {
         let mut shares = BTreeMap::<GroupId, Share>::new();
         for (place, guard) in guards.iter().enumerate() {
@@ -382,7 +378,7 @@ impl<G: Groups> Router<G> {
         };
         let (id, since) = (prepared.id, prepared.slots[&prepared.id.coordinator]);
         if !self.end(id.coordinator, id, true, since).await? {
-            // Somebody has given up waiting. Nothing has changed.
+            // A waiter timed out and aborted it. Nothing has changed.
             self.finish(&prepared, false).await;
             return Ok((id.coordinator, Slot::NONE, Reply::Locked { id, since }));
         }
@@ -393,12 +389,12 @@ impl<G: Groups> Router<G> {
                 outcomes[*place] = outcome;
             }
         }
-        // Each group has revisions of its own, and one for all might be taken for a later one than a key has.
+        // Revisions are per group, so a common one might be higher than a key's real revision.
         Ok((id.coordinator, Slot::NONE, Reply::Outcomes(outcomes)))
     }
 
-    /// Has every group prepare its part, the first one as coordinator. If one does not, none keeps its part: that group, and what it
-    /// said.
+    /// Prepares each group's part, with the first as coordinator. If a group refuses, aborts and returns that group and its
+    /// reply.
     async fn prepare(
         &self,
         parts: Vec<(GroupId, Prepare)>,
@@ -434,7 +430,7 @@ impl<G: Groups> Router<G> {
         refused.map(Err)
     }
 
-    /// Has a transaction aborted. What has no answer is left to those whom it is in the way of.
+    /// Aborts a transaction. Parts that do not respond are cleaned up by the requests that they block.
     async fn give_up(&self, prepared: &Prepared) {
         let id = prepared.id;
         if let Ok(false) = self.end(id.coordinator, id, false, Slot::NONE).await {
@@ -442,7 +438,7 @@ impl<G: Groups> Router<G> {
         }
     }
 
-    /// Ends a transaction in all groups but the coordinator, as that has decided.
+    /// Sends the coordinator's decision to the other groups.
     async fn finish(&self, prepared: &Prepared, commit: bool) {
         let Prepared { id, slots, .. } = prepared;
         let others = slots.iter().filter(|(group, _)| **group != id.coordinator);
@@ -450,11 +446,11 @@ impl<G: Groups> Router<G> {
             self.groups.propose(group, Change::End { id: *id, commit, since }.encode())
         });
         for end in ends.collect::<Vec<_>>() {
-            let _ = end.await; // Whoever finds the group waiting ends it there.
+            let _ = end.await; // On failure, the next request that it blocks ends it there.
         }
     }
 
-    /// Keeps everything from changing until [`Self::thaw`], or until somebody gives up waiting.
+    /// Blocks all changes until [`Self::thaw`], or until a waiter times out and aborts the freeze.
     pub(crate) async fn freeze(&self) -> Result<Frozen, G::Error> {
         let mut waited = Duration::ZERO;
         loop {
@@ -478,7 +474,7 @@ impl<G: Groups> Router<G> {
         }
     }
 
-    /// Lets everything go on. Whether nothing has changed since it was frozen.
+    /// Ends a freeze. Returns whether it held throughout, so that nothing changed.
     pub(crate) async fn thaw(&self, frozen: &Frozen) -> Result<bool, G::Error> {
         let Frozen { id, slots } = frozen;
         let was_frozen = self.end(id.coordinator, *id, true, slots[&id.coordinator]).await?;
@@ -488,8 +484,7 @@ impl<G: Groups> Router<G> {
         Ok(was_frozen)
     }
 
-    /// Takes partitions from one group to another while they are used. Whether that has happened; if not, nothing has changed, for
-    /// something was in the way.
+    /// Moves partitions between groups online. Returns false, and changes nothing, if there was a conflict.
     pub(crate) async fn move_partitions(
         &self,
         partitions: &[Partition],
@@ -522,7 +517,7 @@ impl<G: Groups> Router<G> {
         Ok(committed)
     }
 
-    /// Gives the new group of partitions what the old one has of them. Nobody changes that meanwhile.
+    /// Copies the partitions' contents from the old group to the new one. They are locked meanwhile.
     async fn copy(
         &self,
         partitions: &[Partition],
@@ -559,7 +554,7 @@ impl<G: Groups> Router<G> {
         }
     }
 
-    /// Has another group founded, with these members. Returns its number; none if all numbers are used.
+    /// Founds a group with these members. Returns its number; none if all numbers are used.
     pub(crate) async fn found(&self, foundation: Vec<u8>) -> Result<Option<GroupId>, G::Error> {
         loop {
             let group = self.read_directory(|directory| directory.groups);
@@ -575,11 +570,11 @@ impl<G: Groups> Router<G> {
         if !self.regroup(Change::Close(group)).await? {
             return Ok(false);
         }
-        // It coordinates nothing new, but other groups may still have to hear what it has committed.
+        // It coordinates nothing new, but other groups may still need its commit decisions.
         let (mut unfinished, mut waited) = (BTreeSet::new(), Duration::ZERO);
         loop {
             self.tend(group, &mut unfinished).await?;
-            // Also after the last look: whoever watches the group reads the rest of its log meanwhile.
+            // Wait after the last check too, so that watchers can read the rest of the group's log.
             self.rest(TIMEOUT, &mut waited).await?;
             if unfinished.is_empty() {
                 break;
@@ -601,8 +596,8 @@ impl<G: Groups> Router<G> {
         Ok(is_done)
     }
 
-    /// Ends what a group has prepared, or coordinated, and nobody goes on with. `known` is what was found there the last time that
-    /// this was called; it is to be long ago.
+    /// Ends abandoned transactions that a group prepared or coordinated. `known` holds those found by the previous call, which
+    /// should be long ago.
     pub(crate) async fn tend(
         &self,
         group: GroupId,
@@ -618,7 +613,7 @@ impl<G: Groups> Router<G> {
             if !self.groups().contains(&id.coordinator) {
                 self.learn().await?; // It may be a new group, which has committed.
             }
-            let is_there = self.groups().contains(&id.coordinator); // Whatever a client says.
+            let is_there = self.groups().contains(&id.coordinator); // A client can name any group.
             let commit = is_there && self.end(id.coordinator, id, false, Slot::NONE).await?;
             if id.coordinator != group {
                 self.end(group, id, commit, since).await?;
@@ -660,17 +655,17 @@ impl<G: Groups> Router<G> {
 /// The fields of [`Reply::Unfinished`].
 type Unfinished = (Vec<(TransactionId, Slot)>, Vec<(Slot, Vec<GroupId>)>);
 
-/// What every group has prepared.
+/// A transaction prepared in all its groups.
 struct Prepared {
     id: TransactionId,
-    /// Where each did.
+    /// The slot in which each group prepared it.
     slots: BTreeMap<GroupId, Slot>,
     outcomes: BTreeMap<GroupId, Vec<Outcome>>,
-    /// No group has told a higher one.
+    /// An upper bound on the revisions that the groups have reported.
     revision: Slot,
 }
 
-/// Stands for the reply of a group that is removed. All keys are elsewhere, and every transaction that still waits for it was aborted.
+/// The stand-in reply for a removed group: all keys are elsewhere, and any transaction still waiting for it was aborted.
 const REMOVED: Reply = Reply::Elsewhere { shards: 0 };
 
 fn decode<G: Groups>(answer: Result<Vec<u8>, G::Error>) -> Result<Reply, G::Error> {

@@ -1,4 +1,4 @@
-//! What a store knows of the other groups that share it; `spec::shard` has the rules.
+//! A store's cross-group state; `spec::shard` has the rules.
 
 use std::collections::BTreeSet;
 
@@ -10,22 +10,22 @@ use super::request::Step;
 use super::{GROUPS_MAX, Reply, partition_of, partitions};
 use crate::members::Foundation;
 
-/// What a store knows of the others.
+/// A store's cross-group state.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(super) struct Sharing {
     pub(super) shard: Shard<Vec<u8>, Portion>,
-    /// How much higher revisions are than slots: those of keys that come from another group go on rising.
+    /// The offset from slots to revisions, so that revisions keep increasing for keys that move here.
     pub(super) ahead: u64,
-    /// Where a partition moved last, or the groups changed.
+    /// The last slot in which a partition moved or the groups changed.
     pub(super) version: Slot,
-    /// The groups that were founded later, in the first one.
+    /// The groups founded later; kept by the first group.
     pub(super) founded: Vec<Vec<u8>>,
-    /// A part of its own in a snapshot, which earlier formats lack.
+    /// Stored separately in a snapshot, because earlier formats lack it.
     #[serde(skip)]
     pub(super) retired: Retired,
 }
 
-/// The groups that are closed or removed, as the first one knows.
+/// The closed and removed groups; kept by the first group.
 #[derive(Clone, Default, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(super) struct Retired {
     pub(super) closed: BTreeSet<GroupId>,
@@ -33,13 +33,13 @@ pub(super) struct Retired {
     pub(super) removed: Vec<(GroupId, Slot)>,
 }
 
-/// What is done if a transaction commits, from one request.
+/// The steps from one prepare request, applied if the transaction commits.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub(super) struct Portion {
-    /// Where it was prepared.
+    /// The slot of the prepare.
     pub(super) slot: Slot,
     pub(super) steps: Vec<Step>,
-    /// No revision that was told of a key that comes with them was higher.
+    /// An upper bound on the revisions reported for incoming keys.
     pub(super) above: Slot,
 }
 
@@ -60,7 +60,7 @@ impl Sharing {
         }
     }
 
-    /// Whether there is nothing to know yet but how many groups there are.
+    /// Whether this is still the initial state, which holds only the number of groups.
     pub(super) fn is_new(&self) -> bool {
         let shard = &self.shard;
         self.ahead == 0
@@ -75,7 +75,7 @@ impl Sharing {
         partition_of(key, self.shard.founders())
     }
 
-    /// Whether a transaction has prepared something about a key, which must stay as it is.
+    /// Whether a prepared transaction has locked this key.
     pub(super) fn is_locked(&self, key: &[u8]) -> bool {
         matches!(self.shard.may_read(self.partition(key), key), Err(Denial::Locked(_)))
     }
@@ -85,7 +85,7 @@ impl Sharing {
         Reply::Locked { id, since: first.map_or(Slot::NONE, |portion| portion.slot) }
     }
 
-    /// Why keys cannot be read or changed together here, if they cannot.
+    /// The denial, if these keys cannot be read or changed together here.
     pub(super) fn denial<'a>(&self, keys: impl IntoIterator<Item = &'a [u8]>, change: bool) -> Option<Reply> {
         if self.shard.is_whole() {
             return None;
@@ -108,8 +108,8 @@ impl Sharing {
         }
     }
 
-    /// The first key with a prefix, behind `after`, that cannot be told yet, and what is said of it. While a partition comes or goes
-    /// that is all of them: a key might be missed.
+    /// The first locked key with `prefix` after `after`, and the reply for it. While a partition moves in or out, all keys count
+    /// as locked, since a scan might miss one.
     pub(super) fn first_locked(&self, prefix: &[u8], after: Option<&[u8]>) -> Option<(&[u8], Reply)> {
         let is_wanted = |key: &&[u8]| key.starts_with(prefix) && after.is_none_or(|after| *key > after);
         let own = self.shard.group();
@@ -123,7 +123,7 @@ impl Sharing {
         first.min().map(|(key, id)| (key, self.locked(id)))
     }
 
-    /// The revision of what is changed in a slot.
+    /// The revision of a change made in `slot`.
     pub(super) fn revision(&self, slot: Slot) -> Slot {
         Slot(slot.0.saturating_add(self.ahead))
     }

@@ -17,47 +17,47 @@ use crate::state_machine::{NotASnapshot, StateMachine};
 
 /// About how many bytes one page of a list takes; a single pair always fits a message, because its update did.
 const PAGE_BYTES: usize = 128 * 1024;
-/// What a pair takes beside its bytes, at most.
+/// Maximum encoding overhead of a pair.
 const ENTRY_BYTES: usize = 32;
-/// What an outcome without a pair takes, at most: its kind and a number.
+/// Maximum size of an outcome without a pair: its tag and a number.
 const OUTCOME_BYTES: usize = 11;
-/// The most bytes that the steps of a transaction read together, so that they fit one message.
+/// Maximum total bytes read by a transaction, so that the reply fits one message.
 const READ_BYTES_MAX: usize = MESSAGE_BYTES_MAX - 512;
-/// The most bytes of a pair to whose value something is appended, so that an update can hold it.
+/// Maximum size of a pair after an append, so that it still fits an update.
 const APPENDED_BYTES_MAX: usize = MESSAGE_BYTES_MAX - 2048;
-/// The most bytes of a number: those of the least one.
+/// Maximum length of a number: that of `i64::MIN`.
 const NUMBER_BYTES_MAX: usize = "-9223372036854775808".len();
 
-/// What the store has of a key.
+/// A key's value and metadata.
 #[derive(Clone, PartialEq, Eq, Debug)]
 struct Record {
     value: Vec<u8>,
-    /// The slot of the last change, if that is behind [`Store::since`].
+    /// The slot of the last change, if that is after [`Store::since`].
     revision: Slot,
-    /// When it expires, if it does. Few keys do, and the others take no room for it.
+    /// The expiry time, if any. Boxed to save space, because few keys expire.
     end: Option<Box<End>>,
 }
 
-/// The store at one server, or what one of several groups has of it.
+/// The store at one server, or one group's shard of it.
 #[derive(Clone, Default, PartialEq, Eq, Debug)]
 pub struct Store {
     records: BTreeMap<Vec<u8>, Record>,
     lifetimes: Lifetimes,
     stopwatch: Stopwatch,
     pub(super) sharing: Sharing,
-    /// The first transaction, where revisions begin. A snapshot from before it has none, so servers of which one restored that and
-    /// another applied the log know different ones; nothing that is behind it may tell them apart.
+    /// The slot of the first transaction, where revisions start. Earlier snapshots have no revisions, so a server that restored
+    /// one and a server that replayed the log hold different values. No later operation may expose the difference.
     since: Slot,
 }
 
 impl Store {
-    /// What one of several groups has of a store, where so many founded it.
+    /// One group's shard of a store founded with `founders` groups.
     #[must_use]
     pub fn shard(group: GroupId, founders: u16) -> Self {
         Self { sharing: Sharing::new(group, founders), ..Self::default() }
     }
 
-    /// Carries out the change that a slot holds.
+    /// Applies the change in `slot`.
     pub fn change<B: AsRef<[u8]>>(&mut self, slot: Slot, change: &Change<B>) -> Reply {
         if !matches!(change, Change::Prepare(_))
             && let Some(refused) = self.sharing.denial(change.named(), true)
@@ -97,7 +97,7 @@ impl Store {
             Change::Transaction { guards, steps } => self.transaction(slot, guards, steps),
             Change::Tick(tick) => {
                 self.tick(slot, tick);
-                // Nobody reads it. It is what a release says that knows no ticks, so one that still runs does not diverge by it.
+                // Nobody reads this reply. It matches that of releases without ticks, so that they do not diverge.
                 Reply::Malformed
             }
             Change::Prepare(asked) => self.prepare(slot, asked),
@@ -112,7 +112,7 @@ impl Store {
         }
     }
 
-    /// Tries to change which groups there are.
+    /// Tries to change the set of groups.
     fn regroup(&mut self, slot: Slot, change: impl FnOnce(&mut Sharing) -> bool) -> Reply {
         let is_done = change(&mut self.sharing);
         if is_done {
@@ -122,14 +122,14 @@ impl Store {
         Reply::Decided(Some(is_done))
     }
 
-    /// There is a transaction: from the first one on, snapshots have more than pairs.
+    /// Notes the first transaction, after which snapshots hold more than pairs.
     pub(super) fn note_transaction(&mut self, slot: Slot) {
         if self.since == Slot::NONE {
             self.since = slot;
         }
     }
 
-    /// When a key was changed last, as all servers know it.
+    /// A key's revision, identical at all servers.
     fn revision(&self, record: &Record) -> Slot {
         record.revision.max(self.since)
     }
@@ -138,7 +138,7 @@ impl Store {
         self.records.get(key).map(|record| record.value.as_slice())
     }
 
-    /// Gives a key a value. Whether it had one.
+    /// Sets a key's value. Returns whether the key existed.
     fn put(&mut self, slot: Slot, key: &[u8], value: &[u8], lifetime: Lifetime) -> bool {
         let Some(record) = self.records.get_mut(key) else {
             let revision = self.sharing.revision(slot);
@@ -147,7 +147,7 @@ impl Store {
             self.records.insert(key.to_vec(), record);
             return false;
         };
-        record.value.clear(); // In the room of the one that it had.
+        record.value.clear(); // Reuses the allocation.
         record.value.extend_from_slice(value);
         record.revision = self.sharing.revision(slot);
         if record.end.is_some() || lifetime != Lifetime::Endless {
@@ -156,7 +156,7 @@ impl Store {
         true
     }
 
-    /// Removes a key. Whether it was there.
+    /// Removes a key. Returns whether it existed.
     fn remove(&mut self, key: &[u8]) -> bool {
         let Some(record) = self.records.remove(key) else { return false };
         if let Some(end) = record.end {
@@ -173,7 +173,7 @@ impl Store {
         if let Some(unmet) = guards.iter().position(|guard| !self.holds(&guard.key, &guard.condition)) {
             return Reply::Unmet(u32::try_from(unmet).expect("there are few guards"));
         }
-        // Only on the way does it turn out how much is read. So what is changed before is kept, to be put back.
+        // The size of the reads is known only as the steps run, so keep the old records for rollback.
         let may_end_early = steps.iter().any(|step| matches!(step.action, Action::Get));
         let (mut before, mut outcomes, mut bytes) = (BTreeMap::new(), Vec::with_capacity(steps.len()), 0);
         for step in steps {
@@ -195,7 +195,7 @@ impl Store {
         }
     }
 
-    /// What a transaction would come to. Changes nothing, but that there was one.
+    /// Runs a transaction and rolls it back. The only lasting effect is that of `note_transaction`.
     pub(super) fn try_out(&mut self, slot: Slot, guards: &[Guard], steps: &[Step]) -> Reply {
         let keys = steps.iter().filter(|step| !step.only_reads()).map(|step| &step.key);
         let before: BTreeMap<_, _> = keys.map(|key| (key, self.records.get(key).cloned())).collect();
@@ -204,7 +204,7 @@ impl Store {
         reply
     }
 
-    /// Removes all keys of which this holds.
+    /// Removes all keys that match `leaves`.
     pub(super) fn remove_all(&mut self, leaves: impl Fn(&[u8]) -> bool) {
         let lifetimes = &mut self.lifetimes;
         self.records.retain(|key, record| {
@@ -281,7 +281,6 @@ impl Store {
         }
     }
 
-    /// What a step reads.
     fn read<B: AsRef<[u8]>>(&self, step: &Step<B>) -> Outcome {
         if !self.holds(&step.key, &step.condition) {
             return Outcome::Unmet;
@@ -301,7 +300,7 @@ impl Store {
     }
 
     fn tick<B: AsRef<[u8]>>(&mut self, slot: Slot, tick: &Tick<B>) {
-        // No key expires before the first transaction. Of two ticks since the same one, the second counts some time again.
+        // No key expires before the first transaction. A second tick measured from the same tick would count time twice.
         if self.since == Slot::NONE || tick.after != self.lifetimes.clock().1 {
             return;
         }
@@ -378,8 +377,8 @@ impl Store {
         Reply::Outcomes(outcomes)
     }
 
-    /// Keys with a prefix and what is told of each, as many as fit one answer, and whether there are more. A key that a transaction has
-    /// locked is waited for: the page ends before it.
+    /// A page of keys with a prefix, as many as fit one reply, and whether more follow. The page ends before the first key locked
+    /// by a transaction.
     fn page<T>(
         &self,
         prefix: &[u8],
@@ -401,22 +400,22 @@ impl Store {
         if entries.is_empty() { Err(reply) } else { Ok((entries, true)) }
     }
 
-    /// Adds what another group has, as far as the key is to be kept.
+    /// Adds the keys of another group's store that match `is_kept`.
     pub fn merge(&mut self, other: Self, is_kept: impl Fn(&[u8]) -> bool) {
         self.records.extend(other.records.into_iter().filter(|(key, _)| is_kept(key)));
     }
 
-    /// What it holds, by key, and for how many milliseconds longer if not for good.
+    /// All entries in key order: key, value, and remaining lifetime in milliseconds if it expires.
     pub fn entries(&self) -> impl Iterator<Item = (&[u8], &[u8], Option<u64>)> {
         let left = |record: &Record| record.end.as_deref().map(|end| self.lifetimes.left(*end));
         self.records.iter().map(move |(key, record)| (key.as_slice(), record.value.as_slice(), left(record)))
     }
 }
 
-/// Keys with what is told of each, and whether there are more.
+/// Keys with their data, and whether more follow.
 type Page<T> = (Vec<(Vec<u8>, T)>, bool);
 
-/// As many as fit one answer.
+/// Collects as many records as fit one reply.
 fn fill<'a, T>(
     records: impl Iterator<Item = (&'a Vec<u8>, &'a Record)>,
     max: usize,
@@ -438,14 +437,14 @@ fn fill<'a, T>(
     (entries, false)
 }
 
-/// What an outcome adds to an answer, at most.
+/// An upper bound on an outcome's encoded size.
 fn size(outcome: &Outcome) -> usize {
     if let Outcome::Found(entry) = outcome { entry.value.len() + ENTRY_BYTES } else { OUTCOME_BYTES }
 }
 
 fn number(value: &[u8]) -> Option<i64> {
     if value.len() > NUMBER_BYTES_MAX {
-        return None; // Zeros without end would be one, and be read anew by each step.
+        return None; // Otherwise any run of zeros would be a number, and each step would parse it again.
     }
     std::str::from_utf8(value).ok()?.parse().ok()
 }
@@ -543,19 +542,19 @@ impl StateMachine for Store {
     }
 }
 
-/// Of a snapshot. A later one cannot be read.
+/// The current snapshot format. Later formats cannot be read.
 const FORMAT: u8 = 3;
-/// The same where no group was ever closed.
+/// The format used if no group was ever closed.
 const FORMAT_SHARED: u8 = 2;
-/// The same without what a store knows of other groups, which ends a snapshot.
+/// The format without the trailing cross-group state.
 const FORMAT_ALONE: u8 = 1;
-/// How a snapshot with a format begins: [`Image::pairs`].
+/// The prefix of a versioned snapshot: [`Image::pairs`].
 const NO_PAIRS: [u8; 10] = [255, 255, 255, 255, 255, 255, 255, 255, 255, 1];
 
-/// A snapshot of a store that has seen a transaction. One from before is a list of [`Pair`]s, which every release reads.
+/// A snapshot of a store that has seen a transaction. Earlier snapshots are lists of [`Pair`]s, which every release reads.
 #[derive(Serialize, Deserialize)]
 struct Image<'a> {
-    /// More than there can be: a release that expects a list of pairs finds it broken, not empty.
+    /// An impossible count, so that a release expecting a list of pairs sees a corrupt snapshot, not an empty one.
     pairs: u64,
     format: u8,
     since: Slot,
@@ -565,7 +564,7 @@ struct Image<'a> {
     records: Vec<Saved<'a>>,
 }
 
-/// A key, as a snapshot has it.
+/// A key's record in a snapshot.
 #[derive(Serialize, Deserialize)]
 struct Saved<'a> {
     #[serde(with = "byte_string", borrow)]
@@ -576,7 +575,7 @@ struct Saved<'a> {
     end: Option<End>,
 }
 
-/// The same before the first transaction.
+/// Like `Saved`, for snapshots from before the first transaction.
 #[derive(Serialize, Deserialize)]
 struct Pair<'a> {
     #[serde(with = "byte_string", borrow)]

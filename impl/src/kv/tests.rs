@@ -30,7 +30,7 @@ fn set(key: &str, value: &str, lifetime: Lifetime) -> Step {
     Step::new(key, Action::Put { value: value.into(), lifetime })
 }
 
-/// What steps come to.
+/// Applies steps and returns their outcomes.
 fn run(store: &mut Store, slot: u64, steps: &[Step]) -> Vec<Outcome> {
     match apply(store, slot, &Change::steps(steps.to_vec())) {
         Reply::Outcomes(outcomes) => outcomes,
@@ -267,7 +267,6 @@ fn a_restored_store_is_the_one_that_the_snapshot_was_taken_of() {
     assert!(later.to_string().contains("later release, in format 4"), "{later}");
 }
 
-/// Servers take snapshots by turns. So after an upgrade one restores an old snapshot where another applies its whole log.
 #[test]
 fn keys_that_came_from_another_group_are_there_after_a_restart_also_if_nothing_else_has_happened() {
     let (id, steps) =
@@ -284,6 +283,7 @@ fn keys_that_came_from_another_group_are_there_after_a_restart_also_if_nothing_e
     assert_eq!(get(&store, "a"), Reply::Found("1".into()));
 }
 
+/// Servers take turns to snapshot, so after an upgrade one may restore an old snapshot while another replays its whole log.
 #[test]
 fn a_store_from_an_old_snapshot_tells_nothing_else_than_one_from_the_whole_log() {
     let put = |slot: u64| put(&(slot % 7).to_string(), &slot.to_string());
@@ -315,7 +315,7 @@ fn a_store_from_an_old_snapshot_tells_nothing_else_than_one_from_the_whole_log()
     assert_eq!(get(&stores[0], "3"), Reply::NotFound);
 }
 
-/// A program that knows no transactions reads a list of pairs, and ignores what is behind it.
+/// A release without transactions reads a list of pairs and ignores trailing bytes.
 #[test]
 fn an_older_program_reads_a_snapshot_from_before_the_first_transaction_and_refuses_others() {
     let read = |store: &Store| postcard::from_bytes::<Vec<(String, String)>>(&store.snapshot().unwrap());
@@ -387,8 +387,8 @@ fn below(rng: &mut Rng, limit: usize) -> usize {
     usize::try_from(rng.below(limit as u64)).unwrap()
 }
 
-/// Three servers that apply one log, each at its own pace and with a clock of its own. Any of them may take itself for the leader,
-/// and what it proposes comes late, in another order or never.
+/// Three servers apply one log, each at its own pace and with its own clock. Any of them may believe that it leads, and its
+/// proposals may be delayed, reordered or lost.
 #[test]
 fn no_key_expires_early_whoever_leads_whenever() {
     const KEYS: u64 = 4;
@@ -397,7 +397,7 @@ fn no_key_expires_early_whoever_leads_whenever() {
         let mut rng = Rng::seeded(seed);
         let mut servers: Vec<_> = (0..3).map(|server| (ServerId(server), Store::default(), 0)).collect();
         let (mut log, mut under_way) = (Vec::<Vec<u8>>::new(), Vec::new());
-        // What the log comes to, and when each key got how long a lifetime.
+        // The store with the whole log applied, and the start and length of each key's lifetime.
         let (mut first, mut given) = (Store::default(), BTreeMap::new());
         let mut now = 0;
         for _ in 0..300 {
@@ -411,7 +411,7 @@ fn no_key_expires_early_whoever_leads_whenever() {
                     let shown = LocalTime(0) + millis(now + 1_000_000 * i64::from(server.0));
                     if rng.below(20) == 0 {
                         let snapshot = store.snapshot().unwrap();
-                        *store = Store::default(); // It is started again.
+                        *store = Store::default(); // A restart.
                         store.restore(&snapshot).unwrap();
                     }
                     let up_to = *applied + below(&mut rng, log.len() - *applied + 1);
@@ -450,7 +450,7 @@ fn no_key_expires_early_whoever_leads_whenever() {
     assert!(expired > 100, "{expired}");
 }
 
-/// Whoever may write can send any of these. All servers must go on, alike.
+/// Any writer can send these. All servers must keep running and stay consistent.
 #[test]
 fn a_client_that_makes_up_transactions_stops_nothing() {
     let id = |coordinator| TransactionId { coordinator, slot: Slot(u64::MAX) };

@@ -1,4 +1,4 @@
-//! A store's part in what several groups do together: it is prepared, and then carried out or dropped, as `spec::shard` says.
+//! A store's part of a cross-group transaction: prepared, then committed or aborted, as `spec::shard` specifies.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,11 +10,11 @@ use super::sharing::Portion;
 use super::store::Store;
 use super::{Reply, partition_of};
 
-/// More than a group will ever have slots: whatever a client says, revisions go on rising.
+/// Caps the revision offset above any real slot count, so that revisions keep increasing whatever a client sends.
 const AHEAD_MAX: u64 = 1 << 48;
 
 impl Store {
-    /// Prepares this group's part of a transaction, if nothing is in the way.
+    /// Prepares this group's part of a transaction, unless there is a conflict.
     pub(super) fn prepare<B: AsRef<[u8]>>(&mut self, slot: Slot, asked: &Prepare<B>) -> Reply {
         self.note_transaction(slot);
         if asked.moves.iter().any(|(_, way)| self.sharing.retired.closed.contains(&way.to)) {
@@ -46,7 +46,7 @@ impl Store {
         };
         let tried = match asked.moves.is_empty() {
             true => self.try_out(slot, &guards, &steps),
-            false => Reply::Outcomes(Vec::new()), // What has come is not here yet.
+            false => Reply::Outcomes(Vec::new()), // Incoming keys do not belong to this group yet.
         };
         match tried {
             Reply::Outcomes(outcomes) | Reply::Revised { outcomes, .. } => {
@@ -59,7 +59,7 @@ impl Store {
         }
     }
 
-    /// A transaction ends here, as is said, or as was decided before.
+    /// Ends a transaction in this group as `commit` says, unless it was already decided.
     pub(super) fn end(&mut self, slot: Slot, id: TransactionId, commit: bool) -> Reply {
         let shard = &mut self.sharing.shard;
         let (committed, part) = match id.coordinator == shard.group() {
@@ -87,7 +87,7 @@ impl Store {
     }
 }
 
-/// Ends what is under way between the groups of a store of which no server runs any more, as it was decided.
+/// Ends all pending cross-group transactions as their coordinators decided. For a store whose servers have all stopped.
 pub fn end_all(groups: &mut BTreeMap<GroupId, Store>) {
     let decided: Vec<_> = groups
         .iter()

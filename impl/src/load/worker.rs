@@ -14,25 +14,25 @@ use crate::kv::{Change, Question};
 use crate::payload::Payload;
 use crate::rng::Rng;
 
-/// How often clients that had no answer are looked at.
+/// How often clients without a response are polled for retries.
 const RETRY_EVERY: Span = millis(5);
 
 #[derive(Debug)]
 pub(super) struct Worker {
     link: Link,
     clients: Vec<Client>,
-    /// The clients that have nothing to do.
+    /// Idle clients.
     free: Vec<usize>,
     keys: u64,
     owners: Owners,
-    /// The latest key; kept for its room, as is the update that was encoded last.
+    /// The latest key. Kept to reuse its allocation, as is `encoded`.
     key: String,
     encoded: Vec<u8>,
     value: Vec<u8>,
     read_share: f64,
     /// The time from one operation to the next in an open loop, in nanoseconds.
     interval: Option<f64>,
-    /// How many operations have begun since the load did.
+    /// Operations started since the start of the load.
     begun: u64,
     retry_at: LocalTime,
     trace: bool,
@@ -48,7 +48,7 @@ struct Client {
     session: Session,
     /// All its keys are in this group.
     group: u16,
-    /// When its operation was meant to begin; in a closed loop, from when it is free.
+    /// The intended start of its operation; in a closed loop, the time at which it became idle.
     meant: LocalTime,
 }
 
@@ -90,7 +90,7 @@ impl Worker {
         })
     }
 
-    /// Lets each client make one update. Whether all were answered in time.
+    /// Makes one update from each client. Returns whether all were answered in time.
     pub(super) fn open_sessions(&mut self, timeout: Duration, stop: &AtomicBool) -> io::Result<bool> {
         let timeout = Span(i64::try_from(timeout.as_nanos()).unwrap_or(i64::MAX));
         let deadline = self.link.now() + timeout;
@@ -109,7 +109,7 @@ impl Worker {
         Ok(self.free.len() == self.clients.len())
     }
 
-    /// Runs the load from `begin` on, and measures what ends from `from` until `until`.
+    /// Runs the load from `begin`, and measures the operations that complete between `from` and `until`.
     pub(super) fn run(
         &mut self,
         begin: LocalTime,
@@ -152,7 +152,7 @@ impl Worker {
         Ok(measured)
     }
 
-    /// Begins what is due as far as clients are free; when there is more to begin.
+    /// Starts due operations while clients are idle. Returns when the next is due.
     fn begin_what_is_due(&mut self, begin: LocalTime) -> LocalTime {
         let now = self.link.now();
         while let Some(&index) = self.free.last() {
@@ -194,7 +194,7 @@ impl Worker {
         let group = self.clients[index].group;
         loop {
             self.key.clear();
-            let _ = write!(self.key, "key {}", self.rng.below(self.keys)); // A string takes everything.
+            let _ = write!(self.key, "key {}", self.rng.below(self.keys)); // Writing to a string cannot fail.
             if self.owners.group_of(&self.key) == group {
                 break;
             }
@@ -214,14 +214,14 @@ impl Worker {
         self.ask(index, now);
     }
 
-    /// Sends what client `index` has to send now.
+    /// Sends the due requests of client `index`.
     fn ask(&mut self, index: usize, now: LocalTime) {
         while let Some((to, request)) = self.clients[index].session.poll(now) {
             self.link.push(to, self.clients[index].group, &request);
         }
     }
 
-    /// Waits until something arrives, at most until `until`; what ended.
+    /// Waits for responses, at most until `until`, and appends completed operations to `ended`.
     fn turn(&mut self, until: LocalTime, ended: &mut Vec<(usize, Outcome)>) -> io::Result<()> {
         self.link.flush();
         self.link.wait(Some(until.min(self.retry_at)))?;

@@ -1,4 +1,4 @@
-//! The page behind a connection in memory, for its fuzz target.
+//! Serves the page over an in-memory connection, for its fuzz target.
 
 use std::path::PathBuf;
 use std::sync::{Arc, mpsc};
@@ -14,7 +14,7 @@ use crate::kv::router::Router;
 use crate::telemetry::LatestReport;
 use crate::wire::GROUP;
 
-/// More than any answer of a page without a report has.
+/// Larger than any response of a page that has no report.
 const ROOM_BYTES: usize = 1 << 20;
 
 /// The store of a node that has stopped.
@@ -23,7 +23,7 @@ pub(super) fn stopped_store() -> Router<Handle> {
     Router::new(Handle::new(GROUP, mpsc::channel().0, waker), 1)
 }
 
-/// What the page of a server that has stopped answers to these bytes, all that come over a connection. It has the store, too.
+/// The response of a stopped server's page, with the store enabled, to a connection that sends exactly these bytes.
 #[must_use]
 pub fn answers_of_page(request: &[u8], names: &[String]) -> Vec<u8> {
     let latest = LatestReport::default();

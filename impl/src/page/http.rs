@@ -1,4 +1,4 @@
-//! What all answers of the page have in common, and under which names it may be asked.
+//! Response helpers and the `Host` check.
 
 use std::net::IpAddr;
 
@@ -11,10 +11,10 @@ use hyper::header::{
 };
 use hyper::{Response, StatusCode};
 
-/// All of it at once, or what is still to come.
+/// A response with a complete or a streamed body.
 pub(super) type Answer = Response<Either<Full<Bytes>, Channel<Bytes>>>;
 
-/// Sent with everything: scripts and styles from here only, no frames, no forms, nothing that is guessed or kept.
+/// Sent with every response: same-origin scripts and styles only; no frames, forms, MIME sniffing or caching.
 const HEADERS: [(HeaderName, &str); 6] = [
     (
         CONTENT_SECURITY_POLICY,
@@ -29,12 +29,12 @@ const HEADERS: [(HeaderName, &str); 6] = [
 ];
 const TEXT: &str = "text/plain; charset=utf-8";
 
-/// An answer with a body of this type.
+/// A response with a complete body.
 pub(super) fn answer(media_type: &'static str, body: impl Into<Bytes>) -> Answer {
     with_headers(media_type, Either::Left(Full::new(body.into())))
 }
 
-/// An answer whose body comes bit by bit.
+/// A response with a streamed body.
 pub(super) fn stream(media_type: &'static str, body: Channel<Bytes>) -> Answer {
     with_headers(media_type, Either::Right(body))
 }
@@ -46,14 +46,14 @@ fn with_headers(media_type: &'static str, body: Either<Full<Bytes>, Channel<Byte
     answer
 }
 
-/// An answer in one sentence. It repeats nothing of what was asked.
+/// A one-sentence response. It never echoes the request.
 pub(super) fn say(status: StatusCode, sentence: &str) -> Answer {
     let mut answer = answer(TEXT, format!("{sentence}\n"));
     *answer.status_mut() = status;
     answer
 }
 
-/// A refusal of every method but these.
+/// A 405 response that lists the allowed methods.
 pub(super) fn not_allowed(allowed: &'static str) -> Answer {
     let mut answer =
         say(StatusCode::METHOD_NOT_ALLOWED, &format!("this can only be asked by these methods: {allowed}"));
@@ -61,7 +61,7 @@ pub(super) fn not_allowed(allowed: &'static str) -> Answer {
     answer
 }
 
-/// Refuses requests that do not name this page: none of its names, or more than one.
+/// Rejects a request unless it has exactly one `Host` header, which names this page.
 pub(super) fn check_host(headers: &HeaderMap, names: &[String]) -> Option<Answer> {
     let mut hosts = headers.get_all(HOST).iter();
     let (Some(host), None) = (hosts.next(), hosts.next()) else {
@@ -73,8 +73,8 @@ pub(super) fn check_host(headers: &HeaderMap, names: &[String]) -> Option<Answer
     })
 }
 
-/// Whether a `Host` names this machine by a number, by `localhost`, or by one of the names that were given. A page of
-/// another site that has its own name point here (DNS rebinding) is told by this.
+/// Whether a `Host` is an IP address, `localhost`, or one of `names`. This detects another site that points its own name here
+/// (DNS rebinding).
 pub(super) fn is_own_host(host: &str, names: &[String]) -> bool {
     let (name, port) = match host.strip_prefix('[').and_then(|rest| rest.split_once(']')) {
         Some((name, rest)) if name.contains(':') && (rest.is_empty() || rest.starts_with(':')) => {

@@ -1,4 +1,4 @@
-//! `/status.json`, and what the page's script is sent.
+//! JSON for `/status.json` and for the page's script.
 
 use serde_json::{Value, json};
 use spec::Span;
@@ -8,12 +8,11 @@ use crate::names::Address;
 use crate::status::Status;
 use crate::telemetry::{BOUNDS_S, Drops, Histogram, LoggedEvent, PeerReport, Report, reason_name};
 
-/// The version of the object.
+/// The version of the JSON schema.
 const SCHEMA: u32 = 1;
 
-/// A report as one object.
 pub(super) fn report(report: &Report, servers: &[Address]) -> Value {
-    // As the configuration has it, which does not know those that joined later.
+    // From the configuration, which lacks servers that joined later.
     let address = |server: u8| servers.get(usize::from(server)).map(Address::to_string);
     let peers: Vec<_> =
         report.peers.iter().map(|known| peer(known, report, address(known.server.0))).collect();
@@ -36,12 +35,11 @@ pub(super) fn report(report: &Report, servers: &[Address]) -> Value {
     })
 }
 
-/// What the server had to do in the last minutes.
+/// The server's load over the last minutes.
 pub(super) fn history(report: &Report) -> Value {
     json!({"schema": SCHEMA, "boots": report.status.boots, "work": &*report.history})
 }
 
-/// An event as one object.
 pub(super) fn event(event: &LoggedEvent) -> Value {
     json!({
         "number": event.number,
@@ -85,7 +83,7 @@ fn histogram(histogram: &Histogram) -> Value {
     json!({"counts": histogram.counts, "sum_s": histogram.sum_s})
 }
 
-/// Seconds, as metrics want them.
+/// Converts to seconds, the unit of the metrics.
 pub(super) fn to_seconds(span: Span) -> f64 {
     to_millis(span) / 1_000.0
 }

@@ -17,11 +17,11 @@ use crate::status::Standing;
 use crate::storage::usage::BytesOnDisk;
 use crate::telemetry::{BOUNDS_S, Histogram, PeerReport, Report, reason_name};
 
-/// What `/metrics` is.
+/// The content type of `/metrics`.
 pub(super) const MEDIA_TYPE: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";
-/// Prometheus names the unit of a share in the singular, unlike its library.
+/// Prometheus' convention is the singular, but its library uses the plural.
 const RATIO: &str = "ratio";
-/// Before every name.
+/// The prefix of every metric name.
 const PREFIX: &str = "leasehold";
 
 /// All metrics of a report.
@@ -242,7 +242,7 @@ where
     rows.into_iter().try_for_each(|(name, help, value)| one(to, name, help, unit, &ConstGauge::new(value)))
 }
 
-/// A metric for each label.
+/// A family of metrics, one per label set.
 fn family<const LABELS: usize, T: Default, M: EncodeMetric>(
     to: &mut DescriptorEncoder<'_>,
     name: &str,

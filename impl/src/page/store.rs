@@ -1,8 +1,8 @@
 //! `/kv/KEY`: the key-value store for scripts.
 //!
-//! A value is a body. Its revision is the `ETag`, by which `If-Match` changes nothing but what was read; `If-None-Match: *` puts
-//! nothing in the place of another value. Another site's script cannot write: it has to ask for leave to send a PUT or DELETE, and
-//! nobody here answers that.
+//! The body is the value, and the `ETag` is its revision. `If-Match` changes a value only if it is still the one that was read;
+//! `If-None-Match: *` never overwrites. Another site's script cannot write: PUT and DELETE need a CORS preflight, which is never
+//! granted.
 
 use std::time::Duration;
 
@@ -22,12 +22,12 @@ use crate::host::NodeError;
 use crate::kv::router::Router;
 use crate::kv::{Action, Change, Condition, Lifetime, Outcome, Question, Reply, Step};
 
-/// How long a body may take.
+/// Timeout for reading a request body.
 const BODY_TIMEOUT: Duration = Duration::from_secs(10);
-/// How long the cluster may take.
+/// Timeout for the cluster's response.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// The store, as far as whoever reaches the page may use it.
+/// The store, and the role given to anyone who can reach the page.
 #[derive(Debug)]
 pub(super) struct Store {
     pub(super) groups: Router<Handle>,
@@ -35,7 +35,7 @@ pub(super) struct Store {
 }
 
 impl Store {
-    /// Answers a request for the value of a key, which is written as in a path.
+    /// Handles a request for `key`, which is percent-encoded.
     pub(super) async fn answer(&self, key: &str, request: Request<Incoming>) -> Answer {
         let key: Vec<u8> = percent_decode_str(key).collect();
         let method = request.method().clone();
@@ -74,7 +74,7 @@ impl Store {
             )
         };
         if body.size_hint().lower() > REQUEST_BYTES_MAX as u64 {
-            return Err(too_long()); // Before whoever asks for leave to send it has sent it.
+            return Err(too_long()); // Reject before a client that waits for `100 Continue` sends the body.
         }
         let body = timeout(BODY_TIMEOUT, Limited::new(body, REQUEST_BYTES_MAX).collect()).await;
         let body = body.map_err(|_| http::say(StatusCode::REQUEST_TIMEOUT, "the value took too long"))?;
@@ -104,7 +104,7 @@ impl Store {
     }
 }
 
-/// What must hold of the key for a request to change it.
+/// The precondition that a request's headers put on its key.
 fn condition(request: &Request<Incoming>) -> Result<Condition, Answer> {
     let header = |name: HeaderName| request.headers().get(name).map(HeaderValue::as_bytes);
     if header(ORIGIN).is_some() {
@@ -134,7 +134,7 @@ fn revision(slot: Slot) -> HeaderValue {
     HeaderValue::try_from(format!("\"{slot}\"")).expect("a number in quotes is one")
 }
 
-/// What the store made of the only step.
+/// The outcome of a single-step request.
 fn outcome(reply: Reply) -> Result<Outcome, Answer> {
     match reply {
         Reply::Outcomes(mut outcomes) if outcomes.len() == 1 => Ok(outcomes.remove(0)),

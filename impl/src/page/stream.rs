@@ -1,4 +1,4 @@
-//! The live stream: what happens, and how the server is, as Server-Sent Events.
+//! The live stream of events and status reports, as Server-Sent Events.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -10,15 +10,15 @@ use tokio::sync::OwnedSemaphorePermit;
 use super::http::{self, Answer};
 use super::{Site, json};
 
-/// How often the latest report is looked at. Reports come as often at most.
+/// Polling interval for the latest report. Reports are published no more often than this.
 const LOOK_EVERY: Duration = Duration::from_millis(100);
 
-/// Answers with what is new until whoever listens has gone, or the node has ended. `last_event`: what they have seen already.
+/// Streams events and reports until the client disconnects or the node stops. `last_event` is the last id that it has seen.
 pub(super) fn begin(site: &Arc<Site>, last_event: Option<&str>, place: OwnedSemaphorePermit) -> Answer {
     let (sender, body) = Channel::new(1);
     let (site, seen) = (Arc::clone(site), last_event.and_then(number_in));
     tokio::spawn(async move {
-        let _ = run(&site, seen, sender).await; // Whoever listened has gone.
+        let _ = run(&site, seen, sender).await; // An error means that the client has disconnected.
         drop(place);
     });
     http::stream("text/event-stream", body)
@@ -28,7 +28,7 @@ async fn run(site: &Site, seen: Option<(u64, u64)>, mut to: Sender<Bytes>) -> Re
     to.send_data("retry: 1000\n\n".into()).await?;
     let (mut edition, mut last) = (0, None);
     while !site.latest.is_over() {
-        // Numbers of an earlier run of the server say nothing about this one.
+        // Event numbers from an earlier run of the server do not apply to this one.
         let after = last.unwrap_or(0);
         let (new, report, events) = site.latest.next(edition, after, Duration::ZERO);
         let Some(report) = report.filter(|_| new != edition) else {
@@ -52,7 +52,7 @@ async fn run(site: &Site, seen: Option<(u64, u64)>, mut to: Sender<Bytes>) -> Re
     Ok(())
 }
 
-/// The server's start and the event's number in an event's id.
+/// Parses an event id into the server's boot count and the event's number.
 fn number_in(id: &str) -> Option<(u64, u64)> {
     let (boots, number) = id.split_once('-')?;
     Some((boots.parse().ok()?, number.parse().ok()?))

@@ -19,7 +19,7 @@ fn latest() -> Arc<LatestReport> {
 }
 
 fn page(latest: Arc<LatestReport>) -> Page {
-    // Server 2 has joined since this was written.
+    // Server 2 joined after this configuration was written.
     let servers = (7000..7002).map(|port| ([127, 0, 0, 1], port).into()).collect();
     let mut config = NodeConfig::new(0, "unused".into(), servers);
     config.page = Some(([127, 0, 0, 1], 0).into());
@@ -32,7 +32,7 @@ fn talk(page: &Page, request: &str) -> String {
     let mut connection = TcpStream::connect(page.address()).unwrap();
     connection.write_all(request.as_bytes()).unwrap();
     let mut answer = String::new();
-    let _ = connection.read_to_string(&mut answer); // A reset after the answer is no matter.
+    let _ = connection.read_to_string(&mut answer); // A reset after the response is harmless.
     answer
 }
 
@@ -133,7 +133,7 @@ fn connections_are_bounded_and_streams_leave_room_for_a_scrape() {
     assert!(get(&page, "/events", "localhost").starts_with("HTTP/1.1 503"));
     assert!(get(&page, "/metrics", "localhost").starts_with("HTTP/1.1 200"));
     streams.truncate(1);
-    drop(page); // Ends the one that is left.
+    drop(page); // Ends the remaining stream.
     streams[0].read_to_end(&mut Vec::new()).unwrap();
 }
 

@@ -1,5 +1,5 @@
-//! Requests of several connections reach the cluster together. What comes while others are under way waits, and then goes as one
-//! update or query: an agreement, a vote and a sync cost the same for one step as for a thousand.
+//! Batches requests across connections. Requests that arrive while others are in flight are queued, then sent as one update or
+//! query: an agreement, a vote and a sync cost the same for one step as for a thousand.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -15,11 +15,11 @@ use crate::host::NodeError;
 use crate::kv::router::Router;
 use crate::kv::{Change, Question, Reply, Step};
 
-/// How long a client waits for the store. Most clients' own timeout is longer, so they hear why.
+/// Timeout for the store's response. Most clients have a longer one, so they get to see the error.
 pub(super) const ANSWER_TIMEOUT: Duration = Duration::from_secs(2);
-/// How many batches of each kind are under way at once: while one is agreed on, the next is on its way.
+/// Maximum batches of each kind in flight: while one is agreed on, the next is being sent.
 const UNDER_WAY_MAX: usize = 2;
-/// The most requests that make a batch, and about how many bytes.
+/// Maximum requests per batch, and approximate maximum bytes.
 const REQUESTS_MAX: usize = 256;
 const BYTES_MAX: usize = 64 * 1024;
 
@@ -32,7 +32,7 @@ pub(super) struct Batches {
     queries: Lane,
 }
 
-/// Those of one kind.
+/// The queue for one kind of request.
 struct Lane {
     waiting: Mutex<VecDeque<Waiting>>,
     places: Arc<Semaphore>,
@@ -53,13 +53,13 @@ impl Batches {
         self.store.groups().len() > 1
     }
 
-    /// Has the cluster answer a request, alone or with others.
+    /// Sends a request to the cluster, alone or in a batch.
     pub(super) async fn ask(&self, request: Request) -> Answer {
         let lane = if matches!(request, Request::Update(_)) { &self.updates } else { &self.queries };
         let (done, mut answer) = oneshot::channel();
         lane.push(Waiting { request, done });
-        tokio::task::yield_now().await; // Whoever else has something to ask now says it first.
-        // A batch may be of others' requests only. Until nothing waits, this one may.
+        tokio::task::yield_now().await; // Let other ready connections enqueue their requests first.
+        // A batch may not include this request, so loop until it is answered or the queue is empty.
         loop {
             tokio::select! {
                 biased;
@@ -67,7 +67,7 @@ impl Batches {
                 place = Arc::clone(&lane.places).acquire_owned() => {
                     let batch = lane.take();
                     let (Ok(place), false) = (place, batch.is_empty()) else { break };
-                    // A task of its own, for it must go on also if whoever began it has gone.
+                    // Spawned, because the batch must finish even if this caller is cancelled.
                     tokio::spawn(carry_out(self.store.clone(), batch, place));
                 }
             }
@@ -81,7 +81,7 @@ impl Lane {
         self.waiting.lock().unwrap_or_else(PoisonError::into_inner).push_back(waiting);
     }
 
-    /// The next batch. Whoever has gone is left out: nothing was sent of what they asked.
+    /// Takes the next batch. Requests whose caller has gone are dropped unsent.
     fn take(&self) -> Vec<Waiting> {
         let mut waiting = self.waiting.lock().unwrap_or_else(PoisonError::into_inner);
         let (mut batch, mut bytes) = (Vec::new(), 0);
@@ -102,7 +102,7 @@ async fn carry_out(store: Router<Handle>, mut batch: Vec<Waiting>, place: OwnedS
     if batch.len() == 1
         && let Some(waiting) = batch.pop()
     {
-        return carry_out_alone(store, waiting).await; // With its place.
+        return carry_out_alone(store, waiting).await; // Holds the permit until it is done.
     }
     let place = Arc::new(place);
     let mut by_group = BTreeMap::<GroupId, Vec<(Waiting, Vec<Step>)>>::new();
@@ -143,11 +143,11 @@ async fn carry_out_together(
         Ok(Reply::Outcomes(outcomes)) => {
             let mut outcomes = outcomes.into_iter();
             for (Waiting { done, .. }, count) in joined {
-                // Whoever asked may have gone, here and below.
+                // The caller may have gone, here and below.
                 let _ = done.send(Ok(Reply::Outcomes(outcomes.by_ref().take(count).collect())));
             }
         }
-        // Together they are too much, or one of them is, and nothing was done.
+        // The batch, or one request in it, is too large. Nothing was applied.
         Ok(Reply::TooMuch) | Err(NodeError::TooLong { .. }) => {
             for (waiting, _) in joined {
                 tokio::spawn(carry_out_alone(store.clone(), waiting));
@@ -164,14 +164,14 @@ async fn carry_out_alone(store: Router<Handle>, Waiting { request, done }: Waiti
 async fn send(store: &Router<Handle>, request: Request) -> Answer {
     match request {
         Request::Update(change) => store.change(change).await.map(|(_, reply)| reply),
-        // The node asks until it is answered, and nobody waits for that so long.
+        // The node retries until it gets a response, but no client waits that long.
         Request::Query(question) => {
             timeout(ANSWER_TIMEOUT, store.ask(question)).await.unwrap_or(Err(NodeError::Busy))
         }
     }
 }
 
-/// The steps of a request, if that is all there is to it: then others may stand before and behind them.
+/// The steps of a request that consists of nothing else, and so can be batched with others.
 fn steps_of(request: &Request) -> Option<&Vec<Step>> {
     match request {
         Request::Update(Change::Transaction { guards, steps }) if guards.is_empty() => Some(steps),
@@ -200,7 +200,7 @@ mod tests {
     use crate::kv::{Action, Lifetime, Store};
     use crate::state_machine::StateMachine;
 
-    /// What requests that are made at once are answered by a store that never answers its first queries.
+    /// Sends requests concurrently to a store that ignores its first `unanswered` queries. Returns the responses.
     fn ask(requests: Vec<Request>, unanswered: usize) -> Vec<Answer> {
         let (orders, taken) = mpsc::channel();
         let waker = Udp::bind("127.0.0.1:0".parse().unwrap()).unwrap().waker();

@@ -1,4 +1,4 @@
-//! What a client says, as steps on the store, and what their outcomes are to the client.
+//! Parses commands into steps on the store, and turns their outcomes into replies.
 
 use crate::kv::{Action, Condition, Entry, Lifetime, Outcome, Step};
 
@@ -6,19 +6,19 @@ use super::resp::{Frame, Words, array, bulk, error, number, ok, simple};
 use super::task::{Task, count, integer, take};
 use super::{pattern, script};
 
-/// A command, understood.
+/// A parsed command.
 #[derive(Debug)]
 pub(super) enum Command {
-    /// Is answered at once.
+    /// An immediate reply.
     Say(Frame),
-    /// Is for the store.
+    /// Steps to run on the store.
     Task(Task),
     Scan {
         cursor: u64,
         pattern: Vec<u8>,
         count: u32,
     },
-    /// With what was found so far.
+    /// `found` holds the matches so far.
     Keys {
         pattern: Vec<u8>,
         found: Vec<Frame>,
@@ -42,13 +42,12 @@ pub(super) enum Command {
     Quit,
 }
 
-/// A command, or what is said about it instead.
+/// A command, or an error message.
 type Parsed = Result<Command, String>;
 
-/// The most bytes of a connection's name.
 const NAME_BYTES_MAX: usize = 256;
 
-/// What of Redis is often asked for and not here, and what is there instead.
+/// Common Redis commands that are not supported, and their alternatives.
 const INSTEAD: &[(&str, &str)] = &[
     ("SETNX", "SET key value NX"),
     ("SETEX", "SET key value EX seconds"),
@@ -68,7 +67,7 @@ const INSTEAD: &[(&str, &str)] = &[
     ("BGSAVE", "nothing: every write is durable before it is answered"),
 ];
 
-/// User and password, if a command has any: AUTH, and HELLO with AUTH. They are the listener's to judge.
+/// The user and password in AUTH, or in HELLO with AUTH. The listener must verify them.
 #[must_use]
 pub fn credentials(words: &[Vec<u8>]) -> Option<(&[u8], &[u8])> {
     let is = |word: &[u8], name: &str| word.eq_ignore_ascii_case(name.as_bytes());
@@ -83,7 +82,7 @@ pub fn credentials(words: &[Vec<u8>]) -> Option<(&[u8], &[u8])> {
     }
 }
 
-/// Understands a command of one word or more.
+/// Parses a command. `words` must not be empty.
 pub(super) fn parse(mut words: Words) -> Command {
     let name = String::from_utf8_lossy(&words.remove(0)).to_ascii_uppercase();
     of_name(&name, words).unwrap_or_else(|reason| Command::Say(error(&reason)))
@@ -211,12 +210,12 @@ fn of_name(name: &str, words: Words) -> Parsed {
 
 pub(super) const OVERFLOW: &str = "ERR increment or decrement would overflow";
 
-/// A step on the only word.
+/// A step on the command's only argument.
 fn only(words: Words, action: Action, arity: impl Fn() -> String) -> Result<[Step; 1], String> {
     take(words, arity).map(|[key]| [Step::new(key, action)])
 }
 
-/// The same for each of one key or more.
+/// Like `only`, for each of one or more keys.
 fn each(words: Words, action: &Action, arity: impl Fn() -> String) -> Result<Vec<Step>, String> {
     if words.is_empty() {
         return Err(arity());
@@ -307,7 +306,7 @@ fn hello(words: Words) -> Parsed {
     let mut name = None;
     while let Some(option) = words.next() {
         match option.to_ascii_uppercase().as_slice() {
-            b"AUTH" => drop((words.next(), words.next())), // Judged by the listener.
+            b"AUTH" => drop((words.next(), words.next())), // Verified by the listener.
             b"SETNAME" => name = words.next().map(check_name).transpose()?,
             _ => return Err("ERR syntax error in HELLO".into()),
         }
@@ -315,7 +314,7 @@ fn hello(words: Words) -> Parsed {
     Ok(Command::Hello { version, name })
 }
 
-/// A connection's name, unless it is too long: a short command asks for it, and many of those are answered at once.
+/// Limits the length of a connection's name: a short command returns it, and many of those can be pipelined.
 fn check_name(name: Vec<u8>) -> Result<Vec<u8>, String> {
     if name.len() > NAME_BYTES_MAX {
         return Err(format!("ERR a client's name has at most {NAME_BYTES_MAX} bytes"));
@@ -337,7 +336,7 @@ fn client(mut words: Words, arity: impl Fn() -> String) -> Parsed {
     }
 }
 
-/// A value, or nothing where there is none. What follows the first outcome is not told.
+/// The first outcome's value, or null. Later outcomes are ignored.
 fn value(outcomes: &mut [Outcome]) -> Frame {
     match outcomes.first_mut() {
         Some(Outcome::Found(entry)) => bulk(std::mem::take(&mut entry.value)),
@@ -362,7 +361,7 @@ fn sum(outcomes: &mut [Outcome]) -> Frame {
     }
 }
 
-/// How many milliseconds a key lives on; −1 if it does not expire, −2 if it is not there.
+/// A key's time to live in milliseconds; −1 if it does not expire, −2 if it does not exist.
 fn millis_left(outcomes: &mut [Outcome]) -> Frame {
     number(match outcomes {
         [Outcome::Found(Entry { lives_ms: Some(millis), .. })] => i64::try_from(*millis).unwrap_or(i64::MAX),

@@ -1,6 +1,6 @@
-//! Where Redis' clients come in: all connections on one thread, each with a [`Session`].
+//! The Redis listener: all connections on one thread, each with a [`Session`].
 //!
-//! On loopback anybody may, as long as no `redis_clients` are named. Everywhere else a client needs TLS, a name and a password.
+//! On loopback anybody may connect, unless `redis_clients` is set. Elsewhere a client needs TLS, a name and a password.
 
 use std::io;
 use std::net::SocketAddr;
@@ -29,17 +29,17 @@ use crate::kv::Reply;
 use crate::kv::router::Router;
 use crate::listener::{Door, Listener};
 
-/// Connections that are served at once.
+/// Maximum concurrent connections.
 const CONNECTIONS_MAX: usize = 512;
-/// How long a client may take to say who it is, and to finish a command that it has begun.
+/// Timeout for authenticating, and for completing a partly sent command.
 const HURRY: Duration = Duration::from_secs(10);
-/// How long a client may say nothing.
+/// Idle timeout.
 const IDLE: Duration = Duration::from_secs(3600);
-/// How long somebody with a wrong password waits, so that nobody tries many.
+/// Delay after a wrong password, to slow down guessing.
 const PENALTY: Duration = Duration::from_secs(1);
-/// How many bytes somebody may send who has not said who it is.
+/// Maximum bytes of an incomplete command from an unauthenticated client.
 const STRANGERS_BYTES_MAX: usize = 16 * 1024;
-/// How much is read at once, and about how much is answered at once.
+/// The size of a read, and the approximate size of a write.
 const CHUNK_BYTES: usize = 64 * 1024;
 
 /// Why Redis' protocol cannot be served.
@@ -53,7 +53,7 @@ pub enum RedisError {
     Open {
         /// The address.
         address: SocketAddr,
-        /// What would guard it.
+        /// The setting that is needed to secure it.
         missing: &'static str,
     },
     /// The certificate or its key cannot be read.
@@ -61,23 +61,23 @@ pub enum RedisError {
     File {
         /// The file.
         path: PathBuf,
-        /// Why.
+        /// The cause.
         source: pem::Error,
     },
     /// Certificate and key cannot be used.
     #[error("`redis_tls`: {0}")]
     Tls(#[from] rustls::Error),
-    /// The address cannot be had.
+    /// The address cannot be bound.
     #[error("cannot bind {address} for `redis`: {source}")]
     Bind {
         /// The address.
         address: SocketAddr,
-        /// Why.
+        /// The cause.
         source: io::Error,
     },
 }
 
-/// What all connections share.
+/// State shared by all connections.
 struct House {
     batches: Batches,
     clients: Vec<RedisClient>,
@@ -86,18 +86,18 @@ struct House {
     connections: AtomicU64,
 }
 
-/// Redis' protocol while it is served. Dropping it ends that.
+/// A running Redis listener. Dropping it stops the listener.
 #[derive(Debug)]
 pub(crate) struct Redis(Listener);
 
-/// Where and how the configuration wants it.
+/// The listener's validated configuration.
 pub(crate) struct Plan {
     address: SocketAddr,
     tls: Option<TlsAcceptor>,
 }
 
 impl Plan {
-    /// None if the configuration wants none.
+    /// Returns none if `redis` is not configured.
     ///
     /// # Errors
     /// If others could read and change everything, or the certificate cannot be used.
@@ -116,10 +116,10 @@ impl Plan {
         }
     }
 
-    /// Serves it for a node whose state machine is the key-value store.
+    /// Starts the listener, for a node whose state machine is the key-value store.
     ///
     /// # Errors
-    /// If the address cannot be had.
+    /// If the address cannot be bound.
     pub(crate) fn start(self, config: &NodeConfig, store: Router<Handle>) -> Result<Redis, RedisError> {
         let Self { address, tls } = self;
         let house = Arc::new(House {
@@ -161,7 +161,6 @@ fn acceptor(RedisTls { certificate, key }: &RedisTls) -> Result<TlsAcceptor, Red
 }
 
 impl Redis {
-    /// Where it is served.
     pub(crate) fn address(&self) -> SocketAddr {
         self.0.address()
     }
@@ -169,7 +168,7 @@ impl Redis {
 
 impl House {
     async fn serve(self: Arc<Self>, connection: TcpStream) {
-        // However a connection ends, whoever was there has gone.
+        // Errors are ignored: the client is gone either way.
         let _ = match &self.tls {
             None => self.talk(connection).await,
             Some(tls) => match timeout(HURRY, tls.accept(connection)).await {
@@ -179,7 +178,7 @@ impl House {
         };
     }
 
-    /// Answers a client until one of the two takes its leave.
+    /// Serves a client until either side closes the connection.
     async fn talk(&self, mut connection: impl AsyncRead + AsyncWrite + Unpin) -> io::Result<()> {
         let id = self.connections.fetch_add(1, Ordering::Relaxed);
         let mut session = Session::new(id, Arc::clone(&self.cursors));
@@ -201,7 +200,7 @@ impl House {
             let (mut taken, mut refused) = (0, None);
             while refused.is_none() && !session.is_over() {
                 if !is_known && begun.elapsed() >= HURRY {
-                    return Ok(()); // Whatever was sent: places are few.
+                    return Ok(()); // Even if commands are buffered: connections are scarce.
                 }
                 match decode(&received[taken..]) {
                     Ok(Some((words, bytes))) => {
@@ -242,7 +241,7 @@ impl House {
         }
     }
 
-    /// Lets a client in that knows its password, and says so in its turn. Whether it did.
+    /// Authenticates a client and queues the reply. Returns whether it succeeded.
     async fn admit(&self, name: &[u8], password: &[u8], words: &[Vec<u8>], session: &mut Session) -> bool {
         let is_meant =
             |client: &&RedisClient| client.name.as_bytes() == name && client.has_password(password);
@@ -255,13 +254,13 @@ impl House {
         if words[0].eq_ignore_ascii_case(b"AUTH") {
             session.say(ok());
         } else {
-            session.push(words.to_vec()); // HELLO has more to say.
+            session.push(words.to_vec()); // HELLO has its own reply.
         }
         true
     }
 
-    /// Has the cluster answer, or says why it does not. The first word is a code. Some clients repeat by themselves what was refused
-    /// with CLUSTERDOWN or TRYAGAIN, and nothing may be so whose outcome is unknown.
+    /// Sends a request to the cluster. An error's first word is its code. Some clients retry automatically on CLUSTERDOWN or
+    /// TRYAGAIN, so those codes must never be used when the outcome is unknown.
     async fn ask(&self, request: Request) -> Result<Reply, String> {
         let is_update = matches!(request, Request::Update(_));
         let late = |_| {

@@ -1,6 +1,6 @@
-//! Redis' patterns of keys: `*`, `?`, `[a-z]`, `[^a]` and `\` before what stands for itself.
+//! Redis' key patterns: `*`, `?`, `[a-z]`, `[^a]`, and `\` to escape a character.
 
-/// The most bytes of a pattern: all clients wait while a long key is compared with it.
+/// Maximum pattern length: matching a long key blocks all clients.
 const BYTES_MAX: usize = 256;
 
 /// The pattern, unless it is too long.
@@ -11,7 +11,7 @@ pub(super) fn check(pattern: Vec<u8>) -> Result<Vec<u8>, String> {
     Ok(pattern)
 }
 
-/// What every key begins with that matches.
+/// The literal prefix that all matching keys share.
 pub(super) fn prefix(pattern: &[u8]) -> &[u8] {
     let end = pattern.iter().position(|byte| b"*?[\\".contains(byte));
     &pattern[..end.unwrap_or(pattern.len())]
@@ -20,7 +20,7 @@ pub(super) fn prefix(pattern: &[u8]) -> &[u8] {
 /// Whether a key matches. Takes at most as many steps as the product of both lengths.
 pub(super) fn matches(pattern: &[u8], key: &[u8]) -> bool {
     let (mut pattern_at, mut key_at) = (0, 0);
-    // Behind the last star, and how much of the key that star stood for up to now.
+    // Backtracking point: the pattern position after the last star, and the key position that it has matched up to.
     let mut star = None;
     while key_at < key.len() {
         if pattern.get(pattern_at) == Some(&b'*') {
@@ -38,7 +38,7 @@ pub(super) fn matches(pattern: &[u8], key: &[u8]) -> bool {
     pattern[pattern_at..].iter().all(|&byte| byte == b'*')
 }
 
-/// How long the part of the pattern is that stands for this byte; none if its first part does not.
+/// The length of the pattern's first element, if that matches `byte`.
 fn one(pattern: &[u8], byte: u8) -> Option<usize> {
     match *pattern {
         [] => None,
@@ -52,7 +52,7 @@ fn one(pattern: &[u8], byte: u8) -> Option<usize> {
     }
 }
 
-/// Whether a set, from behind its `[`, has a byte, and how long it is. One without an end goes on to the end of the pattern.
+/// Whether a set (given without its `[`) contains `byte`, and its length. An unclosed set extends to the end of the pattern.
 fn set_has(set: &[u8], byte: u8) -> (bool, usize) {
     let is_negated = set.first() == Some(&b'^');
     let (mut at, mut is_in) = (usize::from(is_negated), false);

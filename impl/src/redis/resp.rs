@@ -6,21 +6,21 @@ use redis_protocol::resp3::{self, types::Resp3Frame};
 
 use crate::kv::STEPS_MAX;
 
-/// A reply. A client that speaks RESP2 gets the nearest that there is.
+/// A reply. A RESP2 client gets the closest equivalent.
 pub type Frame = redis_protocol::resp3::types::OwnedFrame;
 
-/// The most words of a command: keys and values of as many steps as a transaction has.
+/// Maximum words in a command: a key and a value for each step of the largest transaction.
 const WORDS_MAX: usize = 2 * STEPS_MAX + 1;
-/// The most bytes of a command, as they are sent. No update holds more.
+/// Maximum size of a command on the wire. No update holds more.
 const COMMAND_BYTES_MAX: usize = MESSAGE_BYTES_MAX + 16 * WORDS_MAX;
 
 /// The name of a command and its arguments.
 pub type Words = Vec<Vec<u8>>;
 
-/// Takes the first command off what was received: its words, and how many bytes it is long. None if it is not whole yet.
+/// Decodes the first command in `bytes`. Returns its words and its length in bytes, or none if it is incomplete.
 ///
 /// # Errors
-/// What to tell the client before the connection is closed, for nobody knows where the next command begins.
+/// A message for the client. The connection must then be closed, because the start of the next command is unknown.
 pub fn decode(bytes: &[u8]) -> Result<Option<(Words, usize)>, String> {
     let refused = |reason: &str| Err(format!("ERR Protocol error: {reason}"));
     let too_many_words = || refused(&format!("a command has at most {WORDS_MAX} words"));
@@ -30,11 +30,11 @@ pub fn decode(bytes: &[u8]) -> Result<Option<(Words, usize)>, String> {
     };
     let (line, mut at) = (&bytes[..end], end + 2);
     let Some(count) = line.strip_prefix(b"*") else {
-        // Typed by hand, say.
+        // An inline command, such as one typed by hand.
         let words = line.split(u8::is_ascii_whitespace).filter(|word| !word.is_empty());
         let words: Words = words.map(<[u8]>::to_vec).take(WORDS_MAX + 1).collect();
         return match words.first() {
-            // Any web page can have a browser send this, and commands behind it.
+            // Any web page can make a browser send this, followed by commands.
             Some(first) if [&b"POST"[..], b"Host:"].iter().any(|http| first.eq_ignore_ascii_case(http)) => {
                 refused("this is HTTP, and here is Redis' protocol")
             }
@@ -46,7 +46,7 @@ pub fn decode(bytes: &[u8]) -> Result<Option<(Words, usize)>, String> {
     let Some(count) = count.filter(|&count: &usize| count <= WORDS_MAX) else {
         return too_many_words();
     };
-    // Word by word: the decoder follows arrays within arrays as deep as they go, and the stack does not.
+    // Decode word by word: the decoder recurses into nested arrays without limit, and could overflow the stack.
     let mut words = Vec::new();
     while words.len() < count {
         match bytes.get(at) {
@@ -67,7 +67,7 @@ pub fn decode(bytes: &[u8]) -> Result<Option<(Words, usize)>, String> {
     Ok(Some((words.into_iter().map(|word| bytes[word].to_vec()).collect(), at)))
 }
 
-/// Appends a reply to what is to be sent, for a client that speaks this version of the protocol.
+/// Appends a reply to `out`, in the given protocol version.
 pub(super) fn encode(frame: Frame, version: u8, out: &mut Vec<u8>) {
     let begin = out.len();
     let encoded = if version == 2 {
@@ -115,7 +115,7 @@ pub(super) fn array(data: Vec<Frame>) -> Frame {
     Frame::Array { data, attributes: None }
 }
 
-/// An error in one line, whatever the client sent that it quotes.
+/// An error reply. Line breaks are replaced, because the text may quote client input.
 pub(super) fn error(text: &str) -> Frame {
     Frame::SimpleError { data: text.replace(['\r', '\n'], " "), attributes: None }
 }

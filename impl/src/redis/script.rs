@@ -1,31 +1,31 @@
-//! The scripts of lock recipes. There is no Lua here; but redis-py and others give locks back and keep them by scripts, always the same
-//! few, and each is one step on the store.
+//! The scripts of lock recipes. There is no Lua here, but redis-py and others release and renew locks with a few fixed scripts,
+//! each of which maps to one step on the store.
 
 use crate::kv::{Action, Condition, Lifetime, Step};
 
 use super::resp::{Frame, bulk};
 use super::task::{Task, count, integer, take};
 
-/// What a script does to the key if its value is the first argument.
+/// A script's action on the key, taken if its value equals the first argument.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Script {
     Release,
-    /// By the second argument, in milliseconds; in place of the time that is left if there is a third one, which is not 0.
+    /// Adds the second argument (ms) to the time to live if the third is 0; otherwise replaces the time to live.
     Extend,
-    /// For the second argument, in milliseconds.
+    /// Sets the time to live to the second argument, in milliseconds.
     Renew,
 }
 
-/// The names by which clients ask for those of redis-py: the SHA-1 of each.
+/// The SHA-1 hashes by which clients call redis-py's scripts.
 const NAMES: [(&[u8], Script); 3] = [
     (b"c3f8721cbb97f72bc19e972846bd7aaf91901658", Script::Release),
     (b"f335028e570b0f7f958d558097d9857b8dd9b09b", Script::Extend),
     (b"86adac77e1e4eac7090cbbe12386ad98a2b4124c", Script::Renew),
 ];
 
-/// The scripts without spaces, with one kind of quotes.
+/// The scripts, with whitespace removed and quotes normalised.
 const TEXTS: [(&str, Script); 6] = [
-    // That of Redis' own documentation, and of many clients.
+    // From Redis' documentation; many clients use it.
     (
         "ifredis.call('get',keys[1])==argv[1]thenreturnredis.call('del',keys[1])elsereturn0end",
         Script::Release,
@@ -34,7 +34,7 @@ const TEXTS: [(&str, Script); 6] = [
         "ifredis.call('get',keys[1])==argv[1]thenreturnredis.call('pexpire',keys[1],argv[2])elsereturn0end",
         Script::Renew,
     ),
-    // Those of redis-py, and the later two as they were before release 7.
+    // From redis-py; the last two as they were before release 7.
     (
         "localtoken=redis.call('get',keys[1])ifnottokenortoken~=argv[1]thenreturn0endredis.call('del',keys[1])return1",
         Script::Release,

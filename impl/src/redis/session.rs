@@ -1,4 +1,4 @@
-//! One connection: what was said and is not answered yet, and what it remembers.
+//! One connection's state and pending commands.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::fmt::Display;
@@ -14,35 +14,35 @@ use super::task::Task;
 use crate::kv::{Action, Change, Condition, Guard, Outcome, Question, Reply, Step};
 use crate::rng::Rng;
 
-/// The release of Redis whose clients find most of what they expect.
+/// The Redis version to report: its clients find most of what they expect.
 const REDIS_VERSION: &str = "7.4.0";
-/// Commands that were sent together go to the store in requests of at most so many steps, and about so many bytes.
+/// Maximum steps, and approximate maximum bytes, in one batch of pipelined commands.
 const JOINED_STEPS_MAX: usize = 1024;
 const JOINED_BYTES_MAX: usize = 64 * 1024;
-/// The most steps of a transaction of a client.
+/// Maximum steps in a client's transaction.
 const MULTI_STEPS_MAX: usize = 2048;
-/// The most keys that KEYS tells, and the most bytes.
+/// Maximum keys and bytes that KEYS returns.
 const KEYS_MAX: usize = 100_000;
 const KEYS_BYTES_MAX: usize = 8 << 20;
-/// How many SCANs can be under way, and the most bytes of the keys where they go on.
+/// Maximum SCAN cursors, and maximum total size of their keys.
 const CURSORS_MAX: usize = 4096;
 const CURSORS_BYTES_MAX: usize = 16 << 20;
 
-/// What the store is to be asked.
+/// A request to the store.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Request {
-    /// To be proposed.
+    /// An update to propose.
     Update(Change),
-    /// To be read.
+    /// A read-only query.
     Query(Question),
 }
 
-/// Where the SCANs of all connections of a server go on: clients know a number, and the store goes by keys.
+/// The SCAN cursors of all of a server's connections: maps the number that a client holds to the key to resume from.
 #[derive(Debug)]
 pub struct Cursors(Mutex<(u64, BTreeMap<u64, Vec<u8>>)>);
 
 impl Default for Cursors {
-    /// Begins anywhere, so that the cursors of an earlier start are unknown. Small enough for clients whose numbers are floats.
+    /// Starts at a random number, so that cursors from an earlier run are invalid. Small enough for clients that use floats.
     fn default() -> Self {
         Self(Mutex::new((Rng::from_system().next_u64() >> 13, BTreeMap::new())))
     }
@@ -64,17 +64,17 @@ impl Cursors {
     }
 }
 
-/// One connection. The module says how it is used.
+/// One connection. See the module documentation for usage.
 #[derive(Debug)]
 pub struct Session {
     id: u64,
     cursors: Arc<Cursors>,
-    /// Of the protocol.
+    /// The RESP version.
     version: u8,
     name: Vec<u8>,
     may_write: bool,
     waiting: VecDeque<Waiting>,
-    /// How many steps may be joined, and how many are: fewer, once so many read more than fits an answer.
+    /// The normal and the current limit on steps per batch. The current one shrinks when a batch reads more than fits a reply.
     joinable: usize,
     joined_max: usize,
     under_way: Option<UnderWay>,
@@ -89,24 +89,24 @@ enum Waiting {
     Command(Command),
 }
 
-/// What was said since MULTI.
+/// The commands queued since MULTI.
 #[derive(Default, Debug)]
 struct Multi {
     parts: Vec<Part>,
     steps: usize,
     bytes: usize,
-    /// Whether something was refused, and EXEC will be.
+    /// Whether a command was rejected, so that EXEC will fail.
     is_refused: bool,
 }
 
-/// What a command between MULTI and EXEC comes to.
+/// A command queued between MULTI and EXEC.
 #[derive(Debug)]
 enum Part {
     Said(Frame),
     Task(Task),
 }
 
-/// What the store was asked.
+/// The store request in flight.
 #[derive(Debug)]
 enum UnderWay {
     Tasks(Vec<Task>),
@@ -119,7 +119,7 @@ enum UnderWay {
 }
 
 impl Session {
-    /// A connection with a number that no other has.
+    /// A new session. `id` must be unique among connections.
     #[must_use]
     pub fn new(id: u64, cursors: Arc<Cursors>) -> Self {
         Self {
@@ -138,37 +138,37 @@ impl Session {
         }
     }
 
-    /// Whether its client may change anything. It may, unless this says otherwise.
+    /// Sets whether the client may write. The default is true.
     pub fn allow_writes(&mut self, may_write: bool) {
         self.may_write = may_write;
     }
 
-    /// Several groups share the store: commands that were sent together are asked for one by one, as most are about another group
-    /// than the one before.
+    /// Disables batching of pipelined commands. For a store of several groups, where consecutive commands mostly go to different
+    /// groups.
     pub fn join_nothing(&mut self) {
         (self.joinable, self.joined_max) = (1, 1);
     }
 
-    /// The client has sent a command.
+    /// Queues a command from the client.
     pub fn push(&mut self, words: Words) {
         if !words.is_empty() {
             self.waiting.push_back(Waiting::Words(words));
         }
     }
 
-    /// The answer to a command that is not given to [`Self::push`], in its turn.
+    /// Queues, in order, the reply to a command that is not passed to [`Self::push`].
     pub fn say(&mut self, frame: Frame) {
         self.waiting.push_back(Waiting::Command(Command::Say(frame)));
     }
 
-    /// Whether the client has taken its leave: once everything is sent, the connection is to be closed.
+    /// Whether the client has quit. If so, close the connection once all replies are sent.
     #[must_use]
     pub fn is_over(&self) -> bool {
         self.is_over
     }
 
-    /// Goes on as far as the store is not needed, and appends the answers to `out`. What the store is to be asked next, to be told to
-    /// [`Self::answer`]; none if everything is answered.
+    /// Runs queued commands until one needs the store, appending replies to `out`. Returns the next request, whose result must be
+    /// passed to [`Self::answer`]; none if everything is answered.
     pub fn next(&mut self, out: &mut Vec<u8>) -> Option<Request> {
         let (mut tasks, mut steps, mut bytes) = (Vec::<Task>::new(), 0, 0);
         while let Some(waiting) = self.waiting.pop_front().filter(|_| !self.is_over) {
@@ -186,7 +186,7 @@ impl Session {
                 }
             }
             if !tasks.is_empty() {
-                self.waiting.push_front(Waiting::Command(command)); // After these.
+                self.waiting.push_front(Waiting::Command(command)); // Runs after this batch.
                 break;
             }
             if let Some(request) = self.perform(command, out) {
@@ -289,7 +289,7 @@ impl Session {
         None
     }
 
-    /// About how many bytes would be watched with these keys.
+    /// The approximate size of the watched keys, with `more` added.
     fn watched_bytes(&self, more: &[Vec<u8>]) -> usize {
         let keys = self.watched.iter().map(|guard| &guard.key).chain(more);
         keys.map(|key| size_of::<Guard>() + key.len()).sum()
@@ -330,8 +330,8 @@ impl Session {
         Frame::Map { data, attributes: None }
     }
 
-    /// What became of the request that [`Self::next`] returned last: the store's reply, or why there is none, in words that begin with
-    /// a code. The answers to the client are appended to `out`.
+    /// Takes the result of the last request from [`Self::next`]: the store's reply, or an error message that begins with a code.
+    /// Appends the replies for the client to `out`.
     pub fn answer(&mut self, answer: Result<Reply, impl Display>, out: &mut Vec<u8>) {
         let Some(under_way) = self.under_way.take() else { return };
         let reply = match answer {
@@ -344,7 +344,7 @@ impl Session {
                 let mut outcomes = &mut outcomes[..];
                 tasks.iter().for_each(|task| self.write(task.say(&mut outcomes), out));
             }
-            // Together they are too much. Nothing was done yet; in halves they may fit.
+            // The batch is too large. Nothing was applied, so retry in halves.
             (UnderWay::Tasks(tasks), Reply::TooMuch) if tasks.len() > 1 => {
                 self.joined_max = tasks.iter().map(|task| task.steps.len()).sum::<usize>() / 2;
                 for task in tasks.into_iter().rev() {
@@ -359,7 +359,7 @@ impl Session {
                 });
                 self.write(array(said.collect()), out);
             }
-            // A key was changed since it was watched. In RESP2 a missing array is not written as a missing string is.
+            // A watched key has changed. RESP2 encodes a null array differently from a null string.
             (UnderWay::Exec(_), Reply::Unmet(_)) if self.version == 2 => out.extend(b"*-1\r\n"),
             (UnderWay::Exec(_), Reply::Unmet(_)) => self.write(Frame::Null, out),
             (UnderWay::Watch(keys), Reply::Outcomes(outcomes)) => {
@@ -402,7 +402,7 @@ impl Session {
         }
     }
 
-    /// Says the same to everybody who waits for an answer.
+    /// Replies with this error to every command in flight.
     fn refuse(&self, under_way: &UnderWay, reason: &str, out: &mut Vec<u8>) {
         let answers = if let UnderWay::Tasks(tasks) = under_way { tasks.len() } else { 1 };
         (0..answers).for_each(|_| self.write(error(reason), out));
@@ -414,7 +414,7 @@ impl Session {
 }
 
 impl Multi {
-    /// Takes a command for EXEC, and says so.
+    /// Queues a command for EXEC and returns the reply.
     fn add(&mut self, command: Command) -> Frame {
         let (part, steps, bytes) = match command {
             Command::Say(frame @ Frame::SimpleError { .. }) => return self.refuse(frame),
@@ -444,14 +444,14 @@ impl Multi {
         simple("QUEUED")
     }
 
-    /// There will be no transaction, and nothing of it is kept.
+    /// Aborts the transaction and discards its commands.
     fn refuse(&mut self, reason: Frame) -> Frame {
         (self.is_refused, self.parts) = (true, Vec::new());
         reason
     }
 }
 
-/// Asks for the steps of several tasks at once.
+/// One request for the steps of several tasks.
 fn ask<'a>(guards: Vec<Guard>, tasks: impl Iterator<Item = &'a Task>) -> Request {
     let steps: Vec<_> = tasks.flat_map(|task| task.steps.iter().cloned()).collect();
     if guards.is_empty() && steps.iter().all(Step::only_reads) {
@@ -485,7 +485,7 @@ fn info(keys: u64) -> String {
     )
 }
 
-/// What a client is told of a reply that is no answer to what it asked.
+/// The error message for a reply that does not answer the request.
 fn refusal(reply: &Reply) -> &'static str {
     match reply {
         Reply::TooMuch => {

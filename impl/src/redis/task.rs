@@ -1,10 +1,10 @@
-//! Steps on the store that answer a command, and what the readers of commands share.
+//! The store steps that implement a command, and helpers for command parsers.
 
 use crate::kv::{Outcome, Step};
 
 use super::resp::{Frame, Words, number};
 
-/// Steps on the store, and how their outcomes are told.
+/// Steps on the store, and the function that turns their outcomes into a reply.
 #[derive(Debug)]
 pub(super) struct Task {
     pub(super) steps: Vec<Step>,
@@ -12,7 +12,7 @@ pub(super) struct Task {
 }
 
 impl Task {
-    /// The answer, by the outcomes of its own steps, which come first of these and are taken off.
+    /// Takes this task's outcomes off the front of `outcomes` and builds its reply.
     pub(super) fn say(&self, outcomes: &mut &mut [Outcome]) -> Frame {
         let all = std::mem::take(outcomes);
         let (own, others) = all.split_at_mut(self.steps.len().min(all.len()));
@@ -21,7 +21,7 @@ impl Task {
     }
 }
 
-/// So many words.
+/// Exactly `N` words, or an arity error.
 pub(super) fn take<const N: usize>(words: Words, arity: impl Fn() -> String) -> Result<[Vec<u8>; N], String> {
     words.try_into().map_err(|_| arity())
 }
@@ -31,7 +31,7 @@ pub(super) fn integer(word: &[u8]) -> Result<i64, String> {
     number.ok_or_else(|| "ERR value is not an integer or out of range".into())
 }
 
-/// How many steps found their key and did what they should.
+/// The number of steps that found their key and succeeded.
 pub(super) fn count(outcomes: &mut [Outcome]) -> Frame {
     let done = outcomes.iter().filter(|outcome| matches!(outcome, Outcome::Done | Outcome::Found(_)));
     number(i64::try_from(done.count()).unwrap_or(i64::MAX))

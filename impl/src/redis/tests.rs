@@ -34,7 +34,7 @@ impl Server {
         String::from_utf8(out).unwrap().replace("\r\n", " ").trim_end().to_owned()
     }
 
-    /// What commands, one a line, are answered.
+    /// Runs commands, one per line, and returns the replies.
     fn say(&mut self, session: &mut Session, commands: &str) -> String {
         for line in commands.lines() {
             session.push(line.split_whitespace().map(|word| word.as_bytes().to_vec()).collect());
@@ -42,7 +42,7 @@ impl Server {
         self.serve(session)
     }
 
-    /// Lets this time pass.
+    /// Advances the time by `by` milliseconds.
     fn pass(&mut self, now: &mut i64, by: i64) {
         for _ in 0..2 {
             if let Some(tick) = self.store.pass_time(ServerId(0), LocalTime(0) + millis(*now)) {
@@ -59,7 +59,7 @@ fn session() -> Session {
     Session::new(7, Arc::default())
 }
 
-/// Each line is a command, and what it is answered in RESP2.
+/// Each line is a command and its expected RESP2 reply.
 fn check(transcript: &str) {
     let (mut server, mut session) = (Server::default(), session());
     for line in transcript.lines().map(str::trim).filter(|line| !line.is_empty()) {

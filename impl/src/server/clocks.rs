@@ -1,29 +1,29 @@
-//! A server watches its own clock and compares it with the peers', and tells the handlers on whose grants no lease may rest.
+//! Compares this server's clock with its peers', to tell the handlers which grants must not count towards a lease.
 //!
-//! A lease is safe as long as no grantor's clock runs faster than its holder's by more than `ε` (4.3.4). So it is the
-//! holder who must act, and about each grantor by itself: grants of one that is proved to run faster make no lease. A
-//! holder whose own clock is slow finds everybody faster, and is left without. A peer that runs slower is harmless
-//! here, and told of only: it finds this server faster, and acts.
+//! A lease is safe as long as no grantor's clock runs faster than its holder's by more than `ε` (4.3.4). So the holder must act,
+//! for each grantor separately: grants from one that is proved faster do not count. A holder whose own clock is slow finds every
+//! peer faster, and gets no lease. A slower peer is harmless here, and is only reported: it finds this server faster, and acts
+//! itself.
 //!
-//! What was found stands until rates within the bound are proved over [`AGREE_FOR`], also if the peer restarts.
+//! A finding stands until the rates are proved to be within the bound for [`AGREE_FOR`], even if the peer restarts.
 
 use spec::Span;
 
 use crate::clock::{Pace, RateMeter, Rates, Sample, millis};
 
-/// Over so long the rates must be proved to be within the bound before a clock is relied upon again.
+/// How long the rates must be proved to be within the bound before a clock is trusted again.
 pub(crate) const AGREE_FOR: Span = millis(10_000);
 const MILLION: i64 = 1_000_000;
 
-/// A peer's clock beside this server's.
+/// A peer's clock relative to this server's.
 #[derive(Clone, Default, Debug)]
 pub(super) struct PeerClock {
     meter: RateMeter,
-    /// How it is out of step; none if it is not known to be.
+    /// The direction in which it is known to be out of step, if any.
     apart: Option<Pace>,
 }
 
-/// What a message changed.
+/// A change in the assessment of a peer's clock.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Finding {
     Apart { pace: Pace, ppm: u64 },
@@ -31,7 +31,7 @@ pub(super) enum Finding {
 }
 
 impl PeerClock {
-    /// How it is out of step with this server's.
+    /// The direction in which it is out of step with this server's, if any.
     pub(super) fn apart(&self) -> Option<Pace> {
         self.apart
     }
@@ -41,12 +41,12 @@ impl PeerClock {
         self.meter.rates()
     }
 
-    /// The peer began anew, and its clock may show anything.
+    /// Discards the samples: after a restart the peer's clock may show anything.
     pub(super) fn restarted(&mut self) {
         self.meter.clear();
     }
 
-    /// This server's own clock lost time: this one ran faster.
+    /// Marks the peer's clock as faster, because the local clock lost time.
     pub(super) fn doubt(&mut self) {
         self.meter.clear();
         self.apart = Some(Pace::Faster);
@@ -55,7 +55,7 @@ impl PeerClock {
     pub(super) fn note(&mut self, sample: Sample, drift_ppm: u32) -> Option<Finding> {
         let Self { meter, apart } = self;
         meter.note(sample);
-        // Slower by `ε` of one's own rate is faster by `ε` the other way round.
+        // The lower bound is the rate at which this server is faster than the peer by `ε`.
         let faster = i64::from(drift_ppm);
         let slower = -(faster * MILLION / (MILLION + faster)) - 1;
         let proved = |of: fn(Rates) -> i64| meter.until_now().map(move |(_, rates)| of(rates));
@@ -72,7 +72,7 @@ impl PeerClock {
             return (agrees && apart.take().is_some()).then_some(Finding::Agrees);
         };
         meter.restart();
-        // Who was too fast is doubted on, even if it is too slow now.
+        // A clock that was too fast stays doubted, even if it is too slow now.
         let is_new = match apart {
             None => true,
             Some(before) => *before == Pace::Slower && pace == Pace::Faster,

@@ -1,8 +1,8 @@
-//! A group that other servers have. Clients who ask for it are sent to them. What the program around this server asks of it goes there, too,
-//! as a client's requests do: several at once, each in a session, until there is an answer.
+//! A group hosted on other servers. Clients are redirected to them. The embedding program's requests are forwarded like a
+//! client's: several at once, each in a session, and retried until they are answered.
 //!
-//! A server that has left a group keeps one record of it, a *tombstone*. It must never take itself for a member again, for it has
-//! forgotten what it promised. A group that is removed has been left by all servers, and whoever asks for it is told so.
+//! A server that has left a group keeps one record of it, a *tombstone*. It must never act as a member again, because it has
+//! forgotten its promises. A removed group has been left by all servers, and requests for it get a response that says so.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
@@ -15,27 +15,27 @@ use crate::payload::Payload;
 use crate::rng::Rng;
 use crate::wire::{Answer, Request, Response};
 
-/// Requests that are under way at once, at most.
+/// Maximum requests in flight.
 const SESSIONS_MAX: usize = 64;
-/// Requests that wait for one of these, at most.
+/// Maximum requests waiting for a session.
 const WAITING_MAX: usize = 10_000;
-/// How far all groups have to come until what the log must keep is repeated, in thousandths of the way from one snapshot to the next.
+/// The total progress of all groups after which the tombstone is logged again, in thousandths of a snapshot interval.
 const LOGGED_EVERY: u64 = 1000;
 
 #[derive(Debug)]
 pub(super) struct Elsewhere {
     members: ServerSet,
-    /// Where they are, as far as that is known.
+    /// The members' known addresses.
     addresses: Vec<SocketAddr>,
-    /// Where all servers are: there may be other members by now, and whoever is asked knows some.
+    /// All servers' addresses: the membership may have changed, and any server knows some members.
     servers: Vec<SocketAddr>,
-    /// What the log must keep, if this server was one of them.
+    /// The record that the log must keep, if this server was a member.
     tombstone: Option<Record<Payload>>,
-    /// How far all groups had come when that was logged last.
+    /// Total progress of all groups when the tombstone was last logged.
     logged_at: u64,
-    /// To whom of them a client is sent next.
+    /// Round-robin index for redirects.
     next: usize,
-    /// Whether they have spoken to this server as to one of theirs.
+    /// Whether the group has addressed this server as a member.
     calls: bool,
     /// If the group is removed: the last slot that changed anything.
     removed: Option<Slot>,
@@ -44,18 +44,18 @@ pub(super) struct Elsewhere {
     waiting: VecDeque<Asked>,
 }
 
-/// A session, and what is under way in it.
+/// A session and its request in flight.
 #[derive(Debug)]
 struct Lane {
     session: Session,
     waits: Option<Waits>,
 }
 
-/// What the program asks.
+/// A request from the embedding program.
 #[derive(Debug)]
 struct Asked(Operation, Waits);
 
-/// Where it is answered.
+/// The channel for a request's response.
 #[derive(Debug)]
 enum Waits {
     Update(Done<Applied>),
@@ -70,7 +70,7 @@ impl Waits {
         }
     }
 
-    /// Whoever asked may have stopped waiting.
+    /// Sends the result. The caller may have stopped waiting.
     fn end(self, ended: Result<Outcome, NodeError>) {
         match (self, ended) {
             (waits, Ok(Outcome::Removed(_))) => waits.end(Err(NodeError::Removed)),
@@ -91,7 +91,7 @@ impl Waits {
 }
 
 impl Elsewhere {
-    /// A group that these servers have.
+    /// A group hosted on `members`.
     pub(super) fn new(members: ServerSet, all: &BTreeMap<ServerId, SocketAddr>, rng: Rng) -> Self {
         let mut group = Self {
             members,
@@ -110,18 +110,18 @@ impl Elsewhere {
         group
     }
 
-    /// What the log must keep of it from now on.
+    /// Sets the tombstone that the log must keep.
     #[must_use]
     pub(super) fn keeping(self, tombstone: Record<Payload>) -> Self {
         Self { tombstone: Some(tombstone), ..self }
     }
 
-    /// No server has the group any more. Requests that are under way hear so from the server that they ask.
+    /// Marks the group as removed. Requests in flight learn this from the server that they are sent to.
     pub(super) fn remove(&mut self, last: Slot) {
         self.removed = Some(last);
     }
 
-    /// What is to be logged again, now that all groups have come so far: the log begins where the first group needs it.
+    /// The tombstone, if it is due to be logged again at total progress `all`: the log starts at the oldest record still needed.
     pub(super) fn log_again(&mut self, all: u64) -> Option<&Record<Payload>> {
         if all < self.logged_at.saturating_add(LOGGED_EVERY) {
             return None;
@@ -130,7 +130,6 @@ impl Elsewhere {
         self.tombstone.as_ref()
     }
 
-    /// The other servers are there from now on.
     pub(super) fn set_addresses(&mut self, all: &BTreeMap<ServerId, SocketAddr>, now: LocalTime) {
         let members = all.iter().filter(|(server, _)| self.members.contains(**server));
         self.addresses = members.map(|(_, &address)| address).collect();
@@ -140,33 +139,33 @@ impl Elsewhere {
         }
     }
 
-    /// A server has spoken to this one as to a member. If it was removed before, that was said earlier, or by one that does not know it.
+    /// Notes that a peer addressed this server as a member. Ignored after a removal: the message or its sender is out of date.
     pub(super) fn call(&mut self) {
         self.calls = self.tombstone.is_none() && self.removed.is_none();
     }
 
-    /// Whether this server is to have the group as well.
+    /// Whether this server should host the group too.
     pub(super) fn calls(&self) -> bool {
         self.calls
     }
 
-    /// For a client that asks here.
+    /// The response to a client that asks here for this group.
     pub(super) fn redirect(&mut self) -> Answer {
         if let Some(last) = self.removed {
             return Answer::Removed(last);
         }
         self.next = (self.next + 1) % self.addresses.len().max(1);
         let leader = self.addresses.get(self.next).copied();
-        // Of some view: who is asked there knows which.
+        // An arbitrary view: the target knows the real one.
         Answer::Redirect { view: View::new(1, ServerId(0)), leader }
     }
 
-    /// The program asks for an update.
+    /// Queues an update from the embedding program.
     pub(super) fn propose(&mut self, update: Payload, done: Done<Applied>) {
         self.ask(Asked(Operation::Propose(update), Waits::Update(done)));
     }
 
-    /// The program asks the state machine.
+    /// Queues a query from the embedding program.
     pub(super) fn query(&mut self, query: Payload, done: Done<Vec<u8>>) {
         self.ask(Asked(Operation::Read(query), Waits::Query(done)));
     }
@@ -181,7 +180,7 @@ impl Elsewhere {
         }
     }
 
-    /// When there is something to send.
+    /// When the next send is due.
     pub(super) fn next_send(&self) -> Option<LocalTime> {
         let is_free = self.lanes.len() < SESSIONS_MAX || self.lanes.iter().any(|lane| lane.waits.is_none());
         let begins = is_free && !self.waiting.is_empty() && !self.servers.is_empty();
@@ -189,10 +188,10 @@ impl Elsewhere {
         sends.chain(begins.then_some(LocalTime(i64::MIN))).min()
     }
 
-    /// What to send at `now`, and where.
+    /// The requests to send at `now`, with their destinations.
     pub(super) fn poll(&mut self, now: LocalTime) -> Vec<(SocketAddr, Request)> {
         for Lane { session, waits } in &mut self.lanes {
-            // An update that is under way may be applied, whoever waits for it.
+            // An update in flight may be applied even if its caller has gone.
             if session.unsettled().is_none() && waits.as_ref().is_some_and(Waits::is_over) {
                 session.give_up();
                 *waits = None;
@@ -224,7 +223,7 @@ impl Elsewhere {
         })
     }
 
-    /// One of its servers has answered.
+    /// Handles a response from one of the group's servers.
     pub(super) fn on_response(&mut self, response: Response, now: LocalTime) {
         let Some(lane) = self.lanes.get_mut(Session::place_of(response.number)) else { return };
         if let Some(outcome) = lane.session.on_response(response, now)
@@ -249,7 +248,7 @@ mod tests {
         ([10, 0, 0, server], 1).into()
     }
 
-    /// A group that servers 1 and 2 of four have, for server 0.
+    /// A group hosted on servers 1 and 2 of four, as seen by server 0.
     fn group() -> Elsewhere {
         let all = (1..4).map(|server| (ServerId(server), address(server))).collect();
         Elsewhere::new([ServerId(1), ServerId(2)].into_iter().collect(), &all, Rng::seeded(1))

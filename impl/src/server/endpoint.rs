@@ -14,21 +14,20 @@ use crate::status::Counters;
 use crate::telemetry::Drops;
 use crate::wire::{GROUP, PeerMessage, Request, Response};
 
-/// The socket, and where the servers are.
+/// The socket and the servers' addresses.
 #[derive(Debug)]
 pub(super) struct Endpoint<N> {
     me: ServerId,
-    /// Where the servers are, as far as that is known.
+    /// The server addresses known so far.
     addresses: BTreeMap<ServerId, SocketAddr>,
     socket: Socket<N>,
-    /// Datagrams that were whole and authentic, but not from their server's current generation.
+    /// Datagrams that were intact and authentic, but not from their server's current generation.
     not_its_server: u64,
     frames_dropped: u64,
     overflowed: u64,
 }
 
 impl<N: Network> Endpoint<N> {
-    /// The end of server `me`.
     pub(super) fn new(me: ServerId, addresses: &[Option<SocketAddr>], socket: Socket<N>) -> Self {
         let known = (0..).map(ServerId).zip(addresses);
         let addresses = known.filter_map(|(server, address)| Some((server, (*address)?))).collect();
@@ -47,33 +46,31 @@ impl<N: Network> Endpoint<N> {
         &self.addresses
     }
 
-    /// A server has these public keys from now on.
     pub(super) fn set_keys(&mut self, server: ServerId, keys: Vec<PublicKey>) {
         self.socket.set_keys(server.0, keys);
     }
 
-    /// A server is at this address from now on.
     pub(super) fn set_address(&mut self, server: ServerId, address: SocketAddr) {
         self.addresses.insert(server, address);
         self.socket.set_address(server.0, address);
     }
 
-    /// Waits until a datagram is there, or the time is over.
+    /// Waits for a datagram or the timeout.
     pub(super) fn wait(&mut self, wait: Option<Span>) -> io::Result<()> {
         self.socket.wait(wait.map(to_duration))
     }
 
-    /// Takes the messages of one datagram. Whether one was there.
+    /// Receives the messages of one datagram. Returns false if there was none.
     pub(super) fn receive(&mut self, received: &mut Received) -> io::Result<bool> {
         self.socket.receive(received)
     }
 
-    /// A datagram is not from its server's current generation.
+    /// Counts a datagram that is not from its server's current generation.
     pub(super) fn drop_datagram(&mut self) {
         self.not_its_server += 1;
     }
 
-    /// A message is not understood, or about a group that is not here.
+    /// Counts a message that cannot be decoded, or is for an unknown group.
     pub(super) fn drop_frame(&mut self) {
         self.frames_dropped += 1;
     }
@@ -85,7 +82,7 @@ impl<N: Network> Endpoint<N> {
         }
     }
 
-    /// Tells another server something about itself or this one, and no group.
+    /// Sends a peer a message that is not specific to a group.
     pub(super) fn tell(&mut self, to: ServerId, message: &PeerMessage<&Message<Payload>>) {
         self.send(to, GROUP, message);
     }
@@ -99,22 +96,22 @@ impl<N: Network> Endpoint<N> {
         }
     }
 
-    /// Asks another server something, as a client of a group.
+    /// Sends a request to a peer, as a client of a group.
     pub(super) fn ask(&mut self, to: SocketAddr, group: u16, request: Request) {
         self.socket.send(to, group, &PeerMessage::<&Message<Payload>>::Request(request));
     }
 
-    /// Sends everything that waits for a datagram to be full.
+    /// Sends all partly filled datagrams.
     pub(super) fn flush(&mut self) {
         self.socket.flush();
     }
 
-    /// Asks the operating system what it dropped.
+    /// Reads the operating system's count of dropped datagrams.
     pub(super) fn look_for_overflow(&mut self) {
         self.overflowed = self.socket.overflowed();
     }
 
-    /// What was counted here; the rest is zero.
+    /// The network counters; the other fields are zero.
     pub(super) fn counters(&self) -> Counters {
         let counted = self.socket.counters();
         Counters {
@@ -131,12 +128,12 @@ impl<N: Network> Endpoint<N> {
         }
     }
 
-    /// What was dropped, and why.
+    /// Dropped datagrams, by reason.
     pub(super) fn drops(&self) -> Drops {
         Drops::of(&self.socket.counters(), self.not_its_server, self.overflowed)
     }
 
-    /// What is to be said about somebody who was not let in.
+    /// A warning about a rejected peer, if there is one.
     pub(super) fn take_warning(&mut self) -> Option<String> {
         self.socket.take_warning()
     }

@@ -10,7 +10,7 @@ use crate::host::Diverged;
 use crate::state_machine::NotASnapshot;
 use crate::storage::StorageError;
 
-/// Why a server can go on no more.
+/// A fatal server error.
 #[derive(Debug, Error)]
 pub enum Stopped {
     /// The disk failed.
@@ -19,10 +19,10 @@ pub enum Stopped {
     /// The socket failed.
     #[error("the socket can receive no more: {0}")]
     Network(#[from] io::Error),
-    /// The state machine does not take a snapshot.
+    /// The state machine rejects a snapshot.
     #[error("the state machine does not take a snapshot that is whole: {0}. Start the program that wrote it")]
     State(#[from] NotASnapshot),
-    /// The state machine's copies are not alike.
+    /// The state machine's replicas have diverged.
     #[error(transparent)]
     Diverged(#[from] Diverged),
     /// A group was founded that cannot be started here.
@@ -39,7 +39,7 @@ pub enum GroupError {
     /// The configuration is not a safe one.
     #[error(transparent)]
     Config(#[from] ConfigError),
-    /// What the disk held is lost, and no other server could know it.
+    /// Data on the disk is lost, and there is no other server to recover it from.
     #[error(
         "group {group} has lost what its disk held for slots up to {slot}: votes in its log, or a snapshot that is missing \
          or cannot be read ({alarms}). There is no other server that could know what was chosen there. Nothing was sent"
@@ -49,10 +49,10 @@ pub enum GroupError {
         group: u16,
         /// The highest slot for which something may be lost.
         slot: Slot,
-        /// What is wrong with its snapshots.
+        /// The problems with its snapshots.
         alarms: String,
     },
-    /// The state machine does not take the snapshot.
+    /// The state machine rejects the snapshot.
     #[error("the state machine does not take a snapshot that is whole: {0}. Start the program that wrote it")]
     State(#[from] NotASnapshot),
 }

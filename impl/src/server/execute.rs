@@ -1,4 +1,4 @@
-//! Carries out what handlers ask for, in the order in which they list it.
+//! Executes the handlers' effects, in order.
 
 use std::collections::VecDeque;
 
@@ -15,14 +15,14 @@ use crate::trace::Recorder;
 use crate::wire::PeerMessage;
 use leasehold_transport::Network;
 
-/// What effects are carried out with.
+/// The resources needed to execute effects.
 #[derive(Debug)]
 pub(super) struct Io<D, N> {
     pub(super) journal: Journal<D>,
     pub(super) endpoint: Endpoint<N>,
-    /// What this server says to itself.
+    /// Messages from this server to itself.
     to_self: VecDeque<(u16, Message<Payload>)>,
-    /// What handlers list; empty between two calls, and kept for its memory.
+    /// The effect buffer; empty between calls, and kept to reuse its allocation.
     effects: Effects<Payload>,
     rng: Rng,
 }
@@ -33,14 +33,14 @@ impl<D: Storage, N: Network> Io<D, N> {
         Self { journal, endpoint, to_self: VecDeque::new(), effects, rng }
     }
 
-    /// Gives a group's handlers an input at `now`, and carries out what they list. The only way to them.
+    /// Gives a group's handlers an input at `now`, and executes their effects. All inputs go through here.
     pub(super) fn step<S: StateMachine>(
         &mut self,
         group: &mut Group<S>,
         input: Input<Payload>,
         now: LocalTime,
     ) {
-        // What arrived together shares a time, and others of it may have been given a later one meanwhile.
+        // Keep time monotonic: a batch shares one timestamp, but another input may have been given a later one meanwhile.
         let now = now.max(group.now);
         group.now = now;
         if let Some(recorder) = self.recorder() {
@@ -58,12 +58,12 @@ impl<D: Storage, N: Network> Io<D, N> {
         self.effects = effects;
     }
 
-    /// Where it is written down what happens, if that is wanted.
+    /// The trace recorder, if tracing is on.
     pub(super) fn recorder(&mut self) -> Option<&mut Recorder> {
         self.journal.recorder()
     }
 
-    /// Carries out what a group's handlers have listed at `now`.
+    /// Executes the effects that a group's handlers emitted at `now`.
     pub(super) fn execute<S: StateMachine>(
         &mut self,
         listed: impl Iterator<Item = Effect<Payload>>,
@@ -73,7 +73,7 @@ impl<D: Storage, N: Network> Io<D, N> {
         let id = group.id;
         for effect in listed {
             match effect {
-                // It was written together with its file.
+                // Already logged when the snapshot's file was written.
                 Effect::Persist(Record::Snapshot(snapshot)) if snapshot.slot <= group.snapshots.logged() => {}
                 Effect::Persist(record) => self.journal.append(id, &record),
                 Effect::Send { to, message, when: When::Durable } if self.journal.holds() => {
@@ -97,7 +97,7 @@ impl<D: Storage, N: Network> Io<D, N> {
         }
     }
 
-    /// Sends a message of the protocol that waits for nothing, also to this very server.
+    /// Sends a protocol message without waiting for a sync. `to` may be this server.
     pub(super) fn send(&mut self, group: u16, to: ServerId, message: Message<Payload>) {
         if let Some(recorder) = self.recorder() {
             recorder.sent(group, to, &message);
@@ -119,17 +119,17 @@ impl<D: Storage, N: Network> Io<D, N> {
         self.journal.is_due() || !self.to_self.is_empty()
     }
 
-    /// How many messages of this server to itself are on their way.
+    /// The number of pending messages from this server to itself.
     pub(super) fn own_messages(&self) -> usize {
         self.to_self.len()
     }
 
-    /// Another generator of random numbers.
+    /// A new generator, seeded from this server's.
     pub(super) fn new_rng(&mut self) -> Rng {
         Rng::seeded(self.rng.next_u64())
     }
 
-    /// The one for timers.
+    /// The generator for timers.
     pub(super) fn rng(&mut self) -> &mut Rng {
         &mut self.rng
     }

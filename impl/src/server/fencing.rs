@@ -1,11 +1,11 @@
-//! Which start of a server is heard. What an earlier one still says is void, and a server whose disk was wiped or set back is
-//! found out by those that heard of what it held.
+//! Fencing. Messages from an earlier start of a server are ignored, and a server whose disk was wiped or rolled back is detected
+//! by the peers that know how much it held.
 //!
-//! Every datagram says which [`Generation`] of its sender it is from. Twice a second a server also tells the others how many
-//! records its log began with in this generation, and how many are durable by now. So one that comes back with less than it told of
-//! before has lost promises or votes (an old backup, a disk that lies about syncs): it is not heard, and halts as soon as it is
-//! told. After a restart nothing of a server is heard before it has said what it began with, where anything is known that this
-//! could be compared with. What is known is in memory, but for incarnations: handlers note those durably.
+//! Every datagram carries its sender's [`Generation`]. Twice a second a server also reports how many records its log began with
+//! in this generation, and how many are durable now. A server that restarts with fewer than it reported has lost promises or
+//! votes (an old backup, a disk that lies about syncs): peers ignore it, and it halts as soon as it is told. A restarted server
+//! is ignored until it has reported its initial count, if there is an earlier report to compare with. This state is in memory
+//! only, except for incarnations, which the handlers persist.
 
 use spec::{Incarnation, LocalTime, ServerId, Span};
 use thiserror::Error;
@@ -14,15 +14,15 @@ use crate::clock::millis;
 use crate::generation::Generation;
 use crate::wire::{Fenced, LogExtent};
 
-/// How often a server tells the others how much it holds.
+/// Interval between reports of the log's extent.
 const TELL_EVERY: Span = millis(500);
-/// A server that is not heard is told so at most this often.
+/// Minimum interval between rejections sent to a fenced server.
 const REFUSE_EVERY: Span = millis(500);
 
-/// This server has forgotten what it promised or voted for, or must be taken for one that has.
+/// This server has forgotten promises or votes, or must be assumed to have.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Error)]
 pub enum FencedOff {
-    /// It has been started since, somewhere.
+    /// A later generation of this server has been started somewhere.
     #[error(
         "server {by} has heard of a later generation of this server ({later}; this is {own}). Either another process runs under its \
          id, or its disk was set back, or begun as if it had never run: then it has forgotten what it promised and voted for, \
@@ -30,76 +30,76 @@ pub enum FencedOff {
          --above {}`", later.incarnation()
     )]
     NewerGeneration {
-        /// Who says so.
+        /// The peer that reported it.
         by: ServerId,
         /// The later generation.
         later: Generation,
-        /// This one.
+        /// This server's generation.
         own: Generation,
     },
-    /// It was heard in this generation already, and that was not this start.
+    /// A peer has seen a different start with the same generation.
     #[error(
         "server {by} has heard of another start of this server that was the same ({own}): a copy of the data directory was put \
          back, or is run elsewhere. What it did meanwhile is not known here, so this server must not vote, and stops. Stop \
          the other process; or, if there is none, run `leasehold recover --config FILE --force`"
     )]
     DuplicateStart {
-        /// Who says so.
+        /// The peer that reported it.
         by: ServerId,
         /// The generation.
         own: Generation,
     },
-    /// Its log held more once.
+    /// The log has fewer records than it once had.
     #[error(
         "this server's log began with {began} records, and it had told server {by} of {held} that were durable: an old backup \
          was put back, or the disk lost what it had synced. Promises and votes may be among them, so this server must not \
          vote, and stops. Run `leasehold recover --config FILE --force`"
     )]
     RolledBack {
-        /// Who says so.
+        /// The peer that reported it.
         by: ServerId,
-        /// How many records there were.
+        /// The number of records previously reported as durable.
         held: u64,
-        /// How many there are.
+        /// The number of records at this start.
         began: u64,
     },
 }
 
-/// Whether what a server says counts.
+/// Whether a peer's messages are accepted.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
 enum Standing {
     #[default]
     Heard,
-    /// Not before it has said what its log began with.
+    /// Ignored until it reports how many records its log began with.
     Unchecked,
-    /// Not in this generation.
+    /// Rejected for the rest of this generation.
     Refused(Fenced),
 }
 
-/// What is known of another server's generations.
+/// The fencing state of one peer.
 #[derive(Clone, Copy, Default, Debug)]
 pub(super) struct Fence {
     generation: Generation,
-    /// The most records that its log held, as it said itself.
+    /// The highest number of durable records that it has reported.
     held: u64,
-    /// The start that is heard; none before it has said which it is.
+    /// The id of the accepted start; none until the peer reports it.
     start: Option<u64>,
     standing: Standing,
     refused: Option<LocalTime>,
 }
 
 impl Fence {
-    /// Handlers have noted this disk of the server, maybe in an earlier generation of this one.
+    /// Takes an incarnation of the peer that the handlers have noted, perhaps before this server restarted.
     pub(super) fn know(&mut self, incarnation: Incarnation) {
         self.generation = self.generation.max(Generation::new(incarnation, 0));
     }
 
-    /// Whether a generation is later than every one that was heard.
+    /// Whether a generation is later than any seen so far.
     pub(super) fn is_new(&self, generation: Generation) -> bool {
         generation > self.generation
     }
 
-    /// Whether a datagram of this generation counts, but for what it says of its own log. The error is what to answer, if anything.
+    /// Checks a datagram's generation; the log's extent is checked separately. The error is the rejection to send, if any.
     pub(super) fn hear(&mut self, generation: Generation, now: LocalTime) -> Result<(), Option<Fenced>> {
         if self.is_new(generation) {
             if generation.incarnation() > self.generation.incarnation() {
@@ -120,12 +120,12 @@ impl Fence {
         }))
     }
 
-    /// The disk of the server, if it may be heard.
+    /// The peer's incarnation, if its messages are accepted.
     pub(super) fn incarnation(&self) -> Option<Incarnation> {
         (self.standing == Standing::Heard).then(|| self.generation.incarnation())
     }
 
-    /// Takes the server's word on its log. Whether it was found out just now.
+    /// Checks the peer's reported log extent. Returns true if this call fenced it off.
     pub(super) fn check(&mut self, LogExtent { start, began, durable }: LogExtent) -> bool {
         let (generation, held) = (self.generation, self.held);
         let fenced = match (self.standing, self.start.replace(start)) {
@@ -144,17 +144,17 @@ impl Fence {
     }
 }
 
-/// What this server tells the others of its own start, and what they say of it.
+/// This server's start as reported to its peers, and their verdict on it.
 #[derive(Debug)]
 pub(super) struct OwnStart {
     generation: Generation,
     /// How many records its log began with.
     began: u64,
-    /// How many it had when that was last told.
+    /// The number of durable records in the last report.
     durable: u64,
-    /// A random number that stands for it.
+    /// A random id for this start.
     number: u64,
-    /// When to tell the others the next time.
+    /// When the next report is due.
     next: LocalTime,
     verdict: Option<FencedOff>,
 }
@@ -168,12 +168,12 @@ impl OwnStart {
         self.generation
     }
 
-    /// When there is something to tell the others.
+    /// When the next report is due.
     pub(super) fn next(&self) -> LocalTime {
         self.next
     }
 
-    /// What to tell the others, if it is time to; so many records were made durable since the start.
+    /// The extent to report, if a report is due. `durable_records` counts from this start.
     pub(super) fn tell(&mut self, durable_records: u64, now: LocalTime) -> Option<LogExtent> {
         if now < self.next {
             return None;
@@ -182,12 +182,12 @@ impl OwnStart {
         Some(self.extent())
     }
 
-    /// What it told them last.
+    /// The extent last reported.
     pub(super) fn extent(&self) -> LogExtent {
         LogExtent { start: self.number, began: self.began, durable: self.durable }
     }
 
-    /// Another server does not hear this one.
+    /// Handles a peer's notice that this server is fenced off.
     pub(super) fn on_fenced(&mut self, by: ServerId, fenced: Fenced) {
         let (own, began) = (self.generation, self.began);
         self.verdict = match fenced {
@@ -205,7 +205,7 @@ impl OwnStart {
         };
     }
 
-    /// Halts a server that others know to have forgotten something, before it says anything more.
+    /// Fails if a peer knows that this server has lost state, so that it halts before sending anything more.
     pub(super) fn check(&self) -> Result<(), FencedOff> {
         self.verdict.map_or(Ok(()), Err)
     }

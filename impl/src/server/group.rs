@@ -14,10 +14,10 @@ use crate::storage::checkpoint::checkpoint;
 use crate::storage::snapshot::Content;
 use crate::timers::Timers;
 
-/// How long a server must have been back before it leads again what is its own: one that comes and goes is no leader.
+/// How long a home server must be ready before it gets the leadership back, so that a flapping server does not lead.
 const HOME_AFTER: Span = millis(5_000);
 
-/// The parts of a group. Each keeps its own.
+/// A group's components, each with its own state.
 #[derive(Debug)]
 pub(super) struct Group<S> {
     pub(super) id: u16,
@@ -35,7 +35,7 @@ pub(super) struct Group<S> {
     known_epoch: Option<Slot>,
     /// The epoch for which this server has asked for a slot.
     asked_slot: Option<Slot>,
-    /// Since when this server leads in the place of another one that is ready to.
+    /// Since when this server has led although the group's home server is ready.
     leads_for_another: Option<LocalTime>,
 }
 
@@ -58,34 +58,34 @@ impl<S: StateMachine> Group<S> {
         }
     }
 
-    /// Its epoch, if that has begun since this was last asked.
+    /// The epoch, if it has changed since the last call.
     pub(super) fn new_epoch(&mut self) -> Option<&Epoch> {
         let epoch = self.replica.epoch();
         (self.known_epoch.replace(epoch.name) != Some(epoch.name)).then_some(epoch)
     }
 
-    /// When there is something to do even if nothing arrives.
+    /// The next deadline.
     pub(super) fn next(&self) -> Option<LocalTime> {
         let next = [self.timers.next(), self.host.next(), self.sending.next(), self.fetching.next()];
         next.into_iter().flatten().min()
     }
 
-    /// Whether nothing was committed yet in an epoch that a change has brought. Whoever was removed by it is needed until something
-    /// is, and clients may not come for long: a session that nobody uses will do. Asked of a leader; says so once.
+    /// Whether nothing has been committed since a membership change. Removed servers are needed until something is, and clients
+    /// may be idle for long, so the leader opens an unused session. Called on the leader; true once per epoch.
     pub(super) fn needs_a_slot(&mut self) -> bool {
         let (name, committed) = (self.replica.epoch().name, self.replica.history().committed());
         let is_new = name > Slot::NONE && committed == name;
         is_new && self.asked_slot.replace(name) != Some(name)
     }
 
-    /// Whether it is time to give the lead back to the server whose it is. `is_ready`: that one is another, and could.
+    /// Whether it is time to hand leadership back to the home server. `is_ready`: that is another server, and it could lead.
     pub(super) fn may_go_home(&mut self, is_ready: bool, now: LocalTime) -> bool {
         let since = is_ready.then(|| *self.leads_for_another.get_or_insert(now));
         self.leads_for_another = since.filter(|&since| now < since + HOME_AFTER);
         since.is_some() && self.leads_for_another.is_none()
     }
 
-    /// A snapshot of the state, if the time for one has come. Everything that was listed has been carried out.
+    /// A snapshot of the state, if one is due. All effects must have been executed.
     pub(super) fn snapshot_if_due(&mut self, policy: SnapshotPolicy, now: LocalTime) -> Option<Content> {
         let Self { replica, host, snapshots, .. } = self;
         let intervals = if self.sending.is_in_use(now) { INTERVALS_PUT_OFF_MAX } else { 1 };
@@ -101,7 +101,7 @@ impl<S: StateMachine> Group<S> {
         Some(content)
     }
 
-    /// Repeats in the log what the group needs of it, if that keeps the log long and is little.
+    /// Logs a new checkpoint if this group keeps the log from being trimmed and the checkpoint is small.
     pub(super) fn make_way<D: Storage>(
         &mut self,
         policy: SnapshotPolicy,
@@ -119,7 +119,7 @@ impl<S: StateMachine> Group<S> {
         self.log_checkpoint(latest.unwrap_or(known), all.0, journal);
     }
 
-    /// A snapshot's record goes into the log, with what must be kept of the records before it; one frame of the log holds all of that.
+    /// Logs a snapshot's record and the state that must be kept from earlier records, all in one log frame.
     pub(super) fn log_checkpoint<D: Storage>(
         &mut self,
         snapshot: Snapshot,
@@ -134,10 +134,10 @@ impl<S: StateMachine> Group<S> {
         }
     }
 
-    /// The writing of a snapshot is over. If it is durable, its record goes into the log. Returns what the handlers are to install.
+    /// Finishes a snapshot write, and logs its record if it is durable. Returns the snapshot for the handlers to install.
     ///
     /// # Errors
-    /// What is to be said if it could not be written.
+    /// An alarm, if it could not be written.
     pub(super) fn log_snapshot<D: Storage>(
         &mut self,
         content: Content,
@@ -154,7 +154,7 @@ impl<S: StateMachine> Group<S> {
             Origin::Fetched => format!("a snapshot that was fetched could not be kept: {reason}"),
         })?;
         if slot <= self.snapshots.logged() {
-            return Ok(None); // This server's own came first, which is as late; what lets that go lets this go as well.
+            return Ok(None); // A local snapshot at least as recent came first; this one is deleted along with it.
         }
         let snapshot = content.protocol.clone();
         self.snapshots.note_logged(slot, origin);

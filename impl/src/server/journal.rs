@@ -1,13 +1,13 @@
-//! Records on their way to the disk, and messages that wait for them.
+//! Records waiting to be synced, and the messages held for them.
 //!
-//! One sync is under way at a time, and what comes meanwhile goes with the next: that is the batching. The disk is synced only if
-//! something waits for it. While it works on many records the server goes on: it takes what arrives, runs handlers, and sends what
-//! need not wait. A few are written at once: to tell another thread of them and be woken by it would take as long as the sync.
+//! One sync is in flight at a time, and records appended meanwhile form the next batch. The disk is synced only if a message is
+//! waiting or many records have accumulated. During a large sync the server keeps receiving, running handlers and sending
+//! messages that need no sync. Small batches are synced inline: a round trip to another thread would take as long as the sync.
 //!
-//! Before the first record that rests on the server's settings these are noted, so that no later start forgets them.
+//! The server's settings are persisted before the first record that depends on them, so that every later start knows them.
 //!
-//! A full disk says so before anything is written that counts ([`StorageError::Full`]), and still holds the records. So nothing
-//! is in doubt, and to try again is safe, as it never is after a sync that failed.
+//! A full disk is reported before any write that matters ([`StorageError::Full`]), and the storage keeps the records. So nothing
+//! is in doubt, and a retry is safe, unlike after a failed sync.
 
 use std::mem;
 
@@ -19,41 +19,40 @@ use crate::settings::Settings;
 use crate::storage::{Storage, StorageError};
 use crate::trace::Recorder;
 
-/// Records that wait for no message are kept in memory at most up to this number.
+/// Maximum records buffered while no message is waiting for them.
 const UNSYNCED_RECORDS_MAX: usize = 1024;
-/// The server goes on during a sync of so many records or more.
+/// Syncs of at least this many records run in the background.
 const OVERLAPPED_RECORDS_MIN: usize = 8;
-/// With so many bytes for the next sync the server waits for the one that is under way: a disk that is stuck must not fill the
-/// memory.
+/// Above this many buffered bytes the server blocks on the sync in flight, so that a stuck disk cannot exhaust memory.
 const BUFFERED_BYTES_MAX: usize = 16 << 20;
-/// How often room is looked for on a disk that is full.
+/// Retry interval for a full disk.
 const TRY_EVERY: Span = millis(500);
 
 /// A message that waits for the disk, and its group.
 pub(super) type Held = (u16, ServerId, Message<Payload>);
 
-/// The storage, what is on its way there, and what waits for that; and the server's trace, if it has one.
+/// The storage, its pending records and the messages held for them; also the server's trace, if any.
 #[derive(Debug)]
 pub(super) struct Journal<D> {
     storage: D,
     recorder: Option<Box<Recorder>>,
-    /// What the server runs with, until the storage has noted it.
+    /// The server's settings, until the storage has persisted them.
     unnoted: Option<Settings>,
-    /// Whether a record was appended that rests on it.
+    /// Whether a record that depends on the settings was appended.
     bears_settings: bool,
     /// Records that were appended since the last sync began.
     unsynced: usize,
-    /// Messages that wait for these.
+    /// Messages held for the unsynced records.
     held: Vec<Held>,
     under_way: Option<Sync>,
     /// An empty list, kept for its allocation.
     spare: Vec<Held>,
-    /// When to look for room again, if the disk is full.
+    /// When to retry, if the disk is full.
     full_until: Option<LocalTime>,
     counts: Counts,
 }
 
-/// A sync that is under way.
+/// A sync in flight.
 #[derive(Debug)]
 struct Sync {
     begun: LocalTime,
@@ -62,7 +61,7 @@ struct Sync {
     held: Vec<Held>,
 }
 
-/// What has been written since the start.
+/// Write counters since the start.
 #[derive(Clone, Copy, Default, Debug)]
 pub(super) struct Counts {
     /// Records, durable or not.
@@ -72,7 +71,7 @@ pub(super) struct Counts {
     pub(super) syncs: u64,
 }
 
-/// What came of trying to begin a sync.
+/// The result of trying to start a sync.
 #[derive(Debug)]
 pub(super) enum Begun {
     /// None is due.
@@ -81,7 +80,7 @@ pub(super) enum Begun {
     Sync,
     /// It has begun on a disk that was full.
     HasRoom,
-    /// The disk is full, for this reason, if that is new.
+    /// The disk is full. Carries the reason the first time only.
     Full(Option<String>),
 }
 
@@ -101,12 +100,10 @@ impl<D: Storage> Journal<D> {
         }
     }
 
-    /// Where the records go, and snapshots are.
     pub(super) fn storage(&mut self) -> &mut D {
         &mut self.storage
     }
 
-    /// Everything is traced from now on.
     pub(super) fn begin_trace(&mut self, recorder: Recorder) {
         self.recorder = Some(Box::new(recorder));
     }
@@ -119,7 +116,7 @@ impl<D: Storage> Journal<D> {
         self.counts
     }
 
-    /// The server runs with these settings.
+    /// Sets the settings to persist.
     pub(super) fn run_with(&mut self, settings: Settings) {
         self.unnoted = Some(settings);
     }
@@ -135,7 +132,7 @@ impl<D: Storage> Journal<D> {
         self.counts.records += 1;
     }
 
-    /// Whether a message that waits for every record so far has to.
+    /// Whether any record is not yet durable, so that a message which needs durability must be held.
     pub(super) fn holds(&self) -> bool {
         self.unsynced > 0 || self.under_way.is_some()
     }
@@ -148,7 +145,7 @@ impl<D: Storage> Journal<D> {
         }
     }
 
-    /// The messages that wait, oldest first, each with how many records must be durable besides those that are.
+    /// The held messages, oldest first, each with the number of records that must still become durable.
     pub(super) fn waiting(&self) -> impl Iterator<Item = (usize, &Held)> {
         let syncing = self.under_way.as_ref().map_or(0, |sync| sync.records);
         let sooner = self.under_way.iter().flat_map(|sync| &sync.held);
@@ -156,7 +153,7 @@ impl<D: Storage> Journal<D> {
         sooner.map(move |held| (syncing, held)).chain(later)
     }
 
-    /// Whether something waits for a sync that has not begun, though it might.
+    /// Whether a sync is needed and none is in flight.
     pub(super) fn is_due(&self) -> bool {
         self.under_way.is_none() && (!self.held.is_empty() || self.unsynced > UNSYNCED_RECORDS_MAX)
     }
@@ -169,7 +166,7 @@ impl<D: Storage> Journal<D> {
         Ok(())
     }
 
-    /// When room is looked for, if the disk is full as far as is known.
+    /// When to retry, if the disk is believed to be full.
     pub(super) fn full_until(&self) -> Option<LocalTime> {
         self.full_until
     }
@@ -198,7 +195,7 @@ impl<D: Storage> Journal<D> {
         Ok(if self.full_until.take().is_some() { Begun::HasRoom } else { Begun::Sync })
     }
 
-    /// If the sync that is under way is over: when it was begun, and what waited for it.
+    /// If the sync in flight has completed, returns its start time and the messages held for it.
     ///
     /// # Errors
     /// If the disk failed.
@@ -216,7 +213,7 @@ impl<D: Storage> Journal<D> {
         Ok(Some((begun, held)))
     }
 
-    /// Takes back the list of what waited, for its allocation.
+    /// Takes back the list of held messages, to reuse its allocation.
     pub(super) fn keep_empty(&mut self, mut held: Vec<Held>) {
         held.clear();
         self.spare = held;

@@ -1,8 +1,8 @@
-//! What is known of the other servers: one [`Peer`] for each. Nothing here touches the disk, or the protocol.
+//! This server's knowledge of the others: one [`Peer`] for each. Nothing here touches the disk or the protocol.
 //!
-//! Servers tell each other their settings at first contact, and nothing else that a peer says is heard before they are known to be
-//! the same: neither its votes nor its promises count, and it is promised nothing. A server that differs from
-//! all others is left alone by them, which go on; an alarm on either side names what differs.
+//! Servers exchange settings at first contact, and ignore a peer until its settings are known to match: neither its votes nor its
+//! promises count, and it is promised nothing. If one server differs, the others continue without it; an alarm on each side names
+//! the difference.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -21,22 +21,21 @@ use crate::telemetry::{Event, Heartbeat, Heartbeats, PeerReport, Reachability};
 use crate::wire::{Fenced, LogExtent, PeerMessage};
 use leasehold_transport::Network;
 
-/// What is known of another server.
 #[derive(Debug, Default)]
 struct Peer {
-    /// Which of its starts is heard.
+    /// Decides which of its starts is accepted.
     fence: Fence,
-    /// Whether its settings are this server's.
+    /// Whether its settings match this server's.
     settings: Agreement,
-    /// How its clock runs beside this server's.
+    /// Its clock rate relative to this server's.
     clock: PeerClock,
-    /// How it is, and the way to it, as its heartbeats tell.
+    /// Its status and link quality, from its heartbeats.
     reachability: Reachability,
-    /// By group: how far it has said that it is, and when it last said so.
+    /// By group: the highest slot that it has reported, and the time of its last report.
     progress: BTreeMap<u16, (Slot, LocalTime)>,
 }
 
-/// What is known of a peer's settings, as it runs now.
+/// Whether the settings of a peer's current generation match this server's.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
 enum Agreement {
     #[default]
@@ -49,16 +48,16 @@ enum Agreement {
 #[derive(Debug)]
 pub(super) struct Peers {
     me: ServerId,
-    /// By id: whoever is or was a member. This server's own place is there, too, and empty.
+    /// Current and former members, by id. Includes an unused entry for this server.
     peers: Vec<Peer>,
-    /// The other members of now.
+    /// The other current members.
     others: ServerSet,
     own: OwnStart,
     /// This server's settings; none as long as it has no group.
     settings: Option<Settings>,
-    /// Whether the others were told them.
+    /// Whether the settings have been sent to the peers.
     introduced: bool,
-    /// None if this server does not tell the others how it is.
+    /// None if heartbeats are off.
     heartbeats: Option<Heartbeats>,
 }
 
@@ -70,7 +69,7 @@ impl Peers {
         peers
     }
 
-    /// These are the members of now. Who is none any more is told nothing, and may still ask.
+    /// Sets the current members. Former members are sent nothing unprompted, but may still ask.
     pub(super) fn set_members(&mut self, members: ServerSet) {
         self.others = members.without([self.me].into_iter().collect());
         let places = members.iter().last().map_or(0, |last| usize::from(last.0) + 1);
@@ -89,13 +88,13 @@ impl Peers {
         self.others.iter().filter_map(|server| Some((server, self.get(server)?)))
     }
 
-    /// When there is something to tell the others.
+    /// When the next log extent or heartbeat is due.
     pub(super) fn next(&self) -> Option<LocalTime> {
         let extent = Some(self.own.next()).filter(|_| !self.others.is_empty());
         extent.into_iter().chain(self.next_heartbeat()).min()
     }
 
-    /// Disks of servers that a group's handlers have noted, maybe in an earlier generation of this server.
+    /// Takes the peer incarnations that a group's handlers have noted, perhaps before this server restarted.
     pub(super) fn know_incarnations(&mut self, noted: &BTreeMap<ServerId, Incarnation>) {
         for (&server, &incarnation) in noted {
             if let Some(peer) = self.get_mut(server) {
@@ -104,7 +103,7 @@ impl Peers {
         }
     }
 
-    /// Whether what this generation of a server says counts. Where it does not, it is told so.
+    /// Whether messages from this generation of a peer are accepted. If not, the peer is notified.
     pub(super) fn hears(
         &mut self,
         from: ServerId,
@@ -114,7 +113,7 @@ impl Peers {
     ) -> bool {
         let Some(peer) = self.get_mut(from) else { return false };
         if peer.fence.is_new(generation) {
-            peer.settings = Agreement::Unknown; // It may have been configured anew.
+            peer.settings = Agreement::Unknown; // It may have been reconfigured.
         }
         match peer.fence.hear(generation, now) {
             Ok(()) => true,
@@ -127,12 +126,12 @@ impl Peers {
         }
     }
 
-    /// The disk of a server that may be heard; none if it may not be.
+    /// A peer's incarnation, if its messages are accepted.
     pub(super) fn incarnation_of(&self, server: ServerId) -> Option<Incarnation> {
         self.get(server)?.fence.incarnation()
     }
 
-    /// A server says how much its log holds. What is to be said about it, if it was found out just now.
+    /// Handles a peer's log extent. Returns an alarm if this fences the peer off.
     pub(super) fn on_extent(&mut self, from: ServerId, extent: LogExtent) -> Option<String> {
         self.get_mut(from)?.fence.check(extent).then(|| {
             format!(
@@ -142,17 +141,17 @@ impl Peers {
         })
     }
 
-    /// Another server does not hear this one.
+    /// Handles a peer's notice that this server is fenced off.
     pub(super) fn on_fenced(&mut self, by: ServerId, fenced: Fenced) {
         self.own.on_fenced(by, fenced);
     }
 
-    /// Halts a server that others know to have forgotten something, before it says anything more.
+    /// Fails if a peer knows that this server has lost state, so that it halts before sending anything more.
     pub(super) fn check_own_start(&self) -> Result<(), FencedOff> {
         self.own.check()
     }
 
-    /// Tells the others how much this server's log holds, if it is time.
+    /// Sends this server's log extent to the peers, when due.
     pub(super) fn tell_extent(
         &mut self,
         durable_records: u64,
@@ -169,19 +168,19 @@ impl Peers {
         self.settings
     }
 
-    /// With these settings this server runs.
+    /// Sets this server's settings.
     pub(super) fn run_with(&mut self, settings: Settings) {
         self.settings = Some(settings);
     }
 
-    /// Tells all peers the settings before anything else is said to them.
+    /// Sends the settings to all peers, once, as an introduction.
     pub(super) fn introduce(&mut self, endpoint: &mut Endpoint<impl Network>) {
         if !std::mem::replace(&mut self.introduced, true) {
             self.others().for_each(|(peer, _)| self.tell_settings(peer, true, endpoint));
         }
     }
 
-    /// Has a peer say with which settings it runs, and what its log holds: it tells only members of itself.
+    /// Requests a peer's settings and log extent, which it sends unprompted only to members.
     pub(super) fn ask(&self, peer: ServerId, endpoint: &mut Endpoint<impl Network>) {
         self.tell_settings(peer, true, endpoint);
     }
@@ -192,7 +191,7 @@ impl Peers {
         }
     }
 
-    /// Whether a peer has the same settings. One of which nothing is known is asked, and says again what it has to say.
+    /// Whether a peer has the same settings. If they are unknown, requests them; the peer will retransmit its message.
     pub(super) fn agrees(&self, peer: ServerId, endpoint: &mut Endpoint<impl Network>) -> bool {
         let known = self.get(peer).map(|peer| peer.settings);
         if known == Some(Agreement::Unknown) {
@@ -201,7 +200,7 @@ impl Peers {
         known == Some(Agreement::Same)
     }
 
-    /// A peer says with which settings it runs. What is to be said about it, if they are found to be others.
+    /// Handles a peer's settings. Returns an alarm if they are newly found to differ.
     pub(super) fn on_settings(
         &mut self,
         from: ServerId,
@@ -219,7 +218,7 @@ impl Peers {
         (known == Agreement::Other && before != known).then(|| ours.complaint(from, theirs))
     }
 
-    /// A follower's answers to its leader tell how much it has.
+    /// Tracks a follower's progress from its responses to the leader.
     pub(super) fn note_progress(
         &mut self,
         from: ServerId,
@@ -235,36 +234,35 @@ impl Peers {
         (*furthest, *at) = (slot.max(*furthest), now);
     }
 
-    /// How much each server has of a group that was heard of since then.
+    /// The progress in a group of each peer heard from at or after `since`.
     fn alive(&self, group: u16, since: LocalTime) -> impl Iterator<Item = (ServerId, (Slot, LocalTime))> {
         let heard =
             self.others().filter_map(move |(server, peer)| Some((server, *peer.progress.get(&group)?)));
         heard.filter(move |&(_, (_, at))| at >= since)
     }
 
-    /// The one of these servers that has most of a group, of those heard of since then.
+    /// The most up-to-date server in `of` that was heard from at or after `since`.
     pub(super) fn furthest(&self, of: ServerSet, group: u16, since: LocalTime) -> Option<ServerId> {
         let alive = self.alive(group, since).filter(|&(server, _)| of.contains(server));
         alive.max_by_key(|&(_, progress)| progress).map(|(server, _)| server)
     }
 
-    /// Who was heard of since then, and has as much of a group as this.
+    /// The peers that have reached slot `least` and were heard from at or after `since`.
     pub(super) fn who_has(&self, least: Slot, group: u16, since: LocalTime) -> ServerSet {
         let alive = self.alive(group, since).filter(|&(_, (slot, _))| slot >= least);
         alive.map(|(server, _)| server).collect()
     }
 
-    /// Whether a server was heard of in a group since then.
+    /// Whether a server was heard from in a group at or after `since`.
     pub(super) fn is_alive(&self, server: ServerId, group: u16, since: LocalTime) -> bool {
         self.get(server).and_then(|peer| peer.progress.get(&group)).is_some_and(|&(_, at)| at >= since)
     }
 
-    /// From now on tells the others how this server is, a few times a second, so that each knows all.
+    /// Starts sending this server's status to its peers a few times a second, so that each knows the status of all.
     pub(super) fn begin_heartbeats(&mut self, now: LocalTime) {
         self.heartbeats = Some(Heartbeats::new(self.own.generation(), now));
     }
 
-    /// Whether the others are told how this server is.
     pub(super) fn has_heartbeats(&self) -> bool {
         self.heartbeats.is_some()
     }
@@ -274,7 +272,7 @@ impl Peers {
         self.heartbeats.as_ref().map(Heartbeats::next)
     }
 
-    /// Begins a heartbeat, if one is due. Also tells which peers have fallen silent or are heard again, each once.
+    /// Starts a heartbeat, if one is due. Returns one event for each peer that has fallen silent or come back.
     pub(super) fn begin_heartbeat(&mut self, now: LocalTime) -> Option<Vec<Event>> {
         self.heartbeats.as_mut().filter(|heartbeats| heartbeats.next() <= now)?.begin(now);
         let peers = (0..).map(ServerId).zip(&mut self.peers);
@@ -290,7 +288,7 @@ impl Peers {
         Some(changes.collect())
     }
 
-    /// Sends a last heartbeat, out of turn.
+    /// Sends a final, unscheduled heartbeat.
     pub(super) fn send_last_heartbeat(
         &mut self,
         group: u16,
@@ -319,8 +317,7 @@ impl Peers {
         }
     }
 
-    /// A peer says how it is. What it tells of its clock is compared with this server's, which may differ by `bound_ppm`; what
-    /// is found is returned.
+    /// Handles a peer's heartbeat and compares the clock rates, which may differ by `bound_ppm`. Returns any new finding.
     pub(super) fn on_heartbeat(
         &mut self,
         from: ServerId,
@@ -341,14 +338,14 @@ impl Peers {
         })
     }
 
-    /// This server's own clock lost time: everybody's ran faster.
+    /// Marks every peer's clock as faster, because the local clock lost time.
     pub(super) fn doubt_all_clocks(&mut self) {
         let me = usize::from(self.me.0);
         let others = self.peers.iter_mut().enumerate().filter(|&(server, _)| server != me);
         others.for_each(|(_, peer)| peer.clock.doubt());
     }
 
-    /// The servers on whose grants no lease may rest.
+    /// The servers whose grants must not count towards a lease.
     pub(super) fn doubted(&self) -> ServerSet {
         let faster = self.others().filter(|(_, peer)| peer.clock.apart() == Some(Pace::Faster));
         faster.map(|(server, _)| server).collect()
@@ -360,7 +357,7 @@ impl Peers {
         apart.map(|(server, _)| server).collect()
     }
 
-    /// What is known of each of the others, if they are told how this server is.
+    /// A report on each peer; empty if heartbeats are off.
     pub(super) fn reports(
         &self,
         now: LocalTime,
@@ -376,8 +373,8 @@ impl Peers {
         others.map(report).collect()
     }
 
-    /// Whether so few of these are heard that they and this server are fewer than `quorum`. Unknown is no: whoever tells its peers
-    /// nothing is told nothing.
+    /// Whether this server and the peers in `of` that it hears are fewer than `quorum`. False if heartbeats are off: a server
+    /// that sends none receives none, so it cannot know.
     pub(super) fn hears_fewer_than(&self, quorum: u8, of: ServerSet, now: LocalTime) -> bool {
         let those = self.others().filter(|&(server, _)| of.contains(server));
         let heard = those.filter(|(_, peer)| peer.reachability.is_heard(now)).count();
@@ -389,7 +386,7 @@ impl Peers {
         server != self.me && self.get(server).is_some_and(|peer| !peer.reachability.is_heard(now))
     }
 
-    /// The furthest slot that a peer says to be chosen.
+    /// The highest slot that any peer reports as chosen.
     pub(super) fn furthest_committed(&self) -> Slot {
         let committed = self.others().filter_map(|(_, peer)| peer.reachability.committed());
         committed.max().unwrap_or(Slot::NONE)

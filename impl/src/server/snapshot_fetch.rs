@@ -1,7 +1,6 @@
-//! Snapshots on their way from server to server: the one that lags asks for a window of bytes at a time, and for the
-//! next when it has them all. So the transfer goes no faster than both sides and the network keep up, and a piece that is
-//! lost, late or comes again does no harm. What has come is kept when either side stands still, and when the
-//! source restarts or another one that holds the same snapshot takes over.
+//! Snapshot transfer. The lagging server requests one window of bytes at a time, and the next once that is complete. So the
+//! transfer never outruns either side or the network, and lost, late or duplicate pieces are harmless. Received bytes are kept if
+//! either side stalls, the source restarts, or another source with the same snapshot takes over.
 
 use std::collections::BTreeMap;
 
@@ -14,29 +13,28 @@ use crate::storage::Storage;
 use crate::storage::snapshot::Content;
 use crate::wire::{Edition, SnapshotAsk, SnapshotPiece};
 
-/// What is asked for at once.
+/// Bytes per request.
 const WINDOW_BYTES: u64 = 64 << 10;
-/// A piece travels in one datagram, of which so many bytes may be needed for the rest of it.
+/// Space reserved in a piece's datagram for everything but its data.
 const OVERHEAD_BYTES: usize = 160;
-/// The most bytes of a piece.
 const PIECE_BYTES_MAX: usize = 16 << 10;
-/// The longest snapshot that is fetched.
+/// Maximum size of a fetched snapshot.
 const SNAPSHOT_BYTES_MAX: u64 = 8 << 30;
-/// What has not come after this is asked for again.
+/// Retransmission timeout.
 const ASK_AGAIN_AFTER: Span = millis(50);
-/// A source that is silent for so long is left for another.
+/// Timeout after which a silent source is replaced.
 const SILENT_MAX: Span = millis(1_000);
-/// A snapshot is kept in memory, and the next one put off, for so long after somebody asked for a part of it, and twice as
-/// long again as it has been on its way: whoever fetched it has to write it, to start from it and to learn what came after it.
+/// After a request, a snapshot stays in memory and the next is postponed for this long plus twice the transfer time so far: the
+/// receiver has to write it, restore it and learn the slots after it.
 const KEPT_FOR_MIN: Span = millis(500);
-/// But for no longer than this.
+/// Upper limit on that time.
 const KEPT_FOR_MAX: Span = millis(5_000);
 
 /// The snapshot that others are fetching from here.
 #[derive(Debug, Default)]
 pub(super) struct Sending {
     current: Option<(Edition, Payload)>,
-    /// When somebody asked for some of it first, after a time in which nobody did.
+    /// The time of the first request after an idle period.
     since: Option<LocalTime>,
     until: Option<LocalTime>,
 }
@@ -46,26 +44,26 @@ impl Sending {
         self.until.is_some_and(|until| now < until)
     }
 
-    /// Notes that somebody has asked for a part of it.
+    /// Notes a request, which extends the time that the snapshot is kept.
     fn note_ask(&mut self, now: LocalTime) {
         let on_its_way = now - *self.since.get_or_insert(now);
         let kept_for = KEPT_FOR_MIN.0.saturating_add(on_its_way.times(2).0);
         self.until = Some(now + Span(kept_for).min(KEPT_FOR_MAX));
     }
 
-    /// When it may be forgotten.
+    /// When the snapshot may be dropped from memory.
     pub(super) fn next(&self) -> Option<LocalTime> {
         self.until
     }
 
-    /// Forgets it if nobody asks for it any more.
+    /// Drops the snapshot from memory once requests have stopped.
     pub(super) fn forget_unused(&mut self, now: LocalTime) {
         if !self.is_in_use(now) {
             *self = Self::default();
         }
     }
 
-    /// The pieces that somebody asks for, each for a datagram of so many bytes; none if the group has no such snapshot.
+    /// The requested pieces, each sized to fit `datagram_bytes`; none if the group has no such snapshot.
     pub(super) fn pieces(
         &mut self,
         group: u16,
@@ -96,12 +94,13 @@ impl Sending {
     }
 }
 
-/// The snapshot that this server is fetching, if it is.
+/// The snapshot that this server is fetching, if any.
 #[derive(Debug, Default)]
 pub(super) struct Fetch(Option<Fetching>);
 
 impl Fetch {
-    /// The handlers need a snapshot up to `least` or later, which `from` has. One that is being fetched already goes on if no other one `may` be begun.
+    /// Fetches a snapshot up to `least` or later from `from`. If `may` is false, no new fetch starts, but a current one
+    /// continues.
     pub(super) fn want(&mut self, from: ServerId, least: Slot, now: LocalTime, may: bool) {
         match &mut self.0 {
             None if !may => {}
@@ -114,12 +113,12 @@ impl Fetch {
         }
     }
 
-    /// When to ask for what is missing.
+    /// When the next request is due.
     pub(super) fn next(&self) -> Option<LocalTime> {
         self.0.as_ref().map(|fetching| fetching.ask_at)
     }
 
-    /// Whom to ask for what, if it is time to. Values up to `committed` were learnt from somebody in the meantime.
+    /// The next request and its destination, if due. Cancels the fetch if `committed` has caught up meanwhile.
     pub(super) fn ask_if_due(&mut self, committed: Slot, now: LocalTime) -> Option<(ServerId, SnapshotAsk)> {
         let fetching = self.0.as_mut().filter(|fetching| fetching.ask_at <= now)?;
         if committed >= fetching.least {
@@ -129,10 +128,10 @@ impl Fetch {
         Some((fetching.from, fetching.ask(now)))
     }
 
-    /// Takes a piece. The snapshot, if it is complete.
+    /// Takes a piece. Returns the snapshot once it is complete.
     ///
     /// # Errors
-    /// If it is not what was sent.
+    /// If the snapshot is corrupt.
     pub(super) fn take(
         &mut self,
         from: ServerId,
@@ -146,28 +145,28 @@ impl Fetch {
     }
 }
 
-/// A snapshot is not what was sent.
+/// A fetched snapshot is corrupt.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Error)]
 #[error("a snapshot from server {from} is not what was sent, and is fetched again if it is still needed")]
 pub(super) struct Altered {
     from: ServerId,
 }
 
-/// What has come of it.
+/// The state of a fetch in progress.
 #[derive(Debug)]
 struct Fetching {
     from: ServerId,
-    /// Whether anything has come from there. Until then its snapshot may be older than what others have sent.
+    /// Whether this source has responded. Until it has, a snapshot older than an earlier source's is accepted.
     has_answered: bool,
-    /// The least slot that will do.
+    /// The lowest acceptable slot.
     least: Slot,
     edition: Option<Edition>,
     received: Vec<u8>,
-    /// Pieces of the window that came before others.
+    /// Pieces that arrived out of order.
     early: BTreeMap<u64, Payload>,
     ask_at: LocalTime,
     heard_at: LocalTime,
-    /// Where the window ends that was asked for last.
+    /// The end of the last requested window.
     window_end: u64,
 }
 
@@ -197,7 +196,7 @@ impl Fetching {
         now - self.heard_at > SILENT_MAX
     }
 
-    /// Takes a piece. Whether the snapshot is complete.
+    /// Takes a piece. Returns whether the snapshot is complete.
     fn take(&mut self, from: ServerId, piece: SnapshotPiece, now: LocalTime) -> bool {
         let SnapshotPiece { edition, offset, bytes } = piece;
         let is_older = self.has_answered && self.edition.is_some_and(|current| edition.slot < current.slot);
@@ -205,7 +204,7 @@ impl Fetching {
             return false;
         }
         if self.edition != Some(edition) {
-            // The source has another one by now, whose bytes are others.
+            // The source has a different snapshot now, so start again.
             self.edition = Some(edition);
             self.received.clear();
             self.early.clear();
@@ -228,7 +227,7 @@ impl Fetching {
         have == edition.bytes
     }
 
-    /// What was received, if its checksum says that it is what was sent.
+    /// The received snapshot, if its checksum matches.
     fn finish(self) -> Option<Content> {
         let edition = self.edition?;
         let is_whole = crc32c::crc32c(&self.received) == edition.checksum;
@@ -257,7 +256,7 @@ mod tests {
         Content { protocol, state: state.into(), ..Content::default() }
     }
 
-    /// The pieces that answer an ask.
+    /// The pieces that answer a request.
     fn pieces(body: &[u8], ask: SnapshotAsk) -> Vec<SnapshotPiece> {
         let window = ask.offset..(ask.offset + WINDOW_BYTES).min(body.len() as u64);
         let edition = edition(body);
@@ -334,7 +333,7 @@ mod tests {
         for _ in 0..100 {
             let (from, ask) = fetch.ask_if_due(Slot(3), later).unwrap();
             assert_eq!((from, ask.least), (other, Slot(5)));
-            // As the source does: it begins anew if what has come is of another snapshot.
+            // Like a real source, start again if the received bytes belong to another snapshot.
             let goes_on = ask.edition.is_some_and(|edition| edition.slot == older.slot());
             let ask = SnapshotAsk { offset: if goes_on { ask.offset } else { 0 }, ..ask };
             for piece in pieces(&older, ask) {

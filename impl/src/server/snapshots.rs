@@ -1,11 +1,11 @@
-//! When a group's state machine is written to a snapshot, and how far that is.
+//! Scheduling and progress of a group's snapshots.
 //!
-//! The content is taken between two updates; while the disk writes it the server goes on. A snapshot's record goes into the log
-//! as soon as its file is durable, with what must be kept of the records up to then. The handlers forget the values that it
-//! stands for only when the next one is taken, so that a server which lags a little needs values and no snapshot.
+//! The content is captured between two updates and written in the background. A snapshot's record is logged as soon as its file
+//! is durable, with the state that must be kept from earlier records. The handlers drop the values that it covers only when the
+//! next one is taken, so that a slightly lagging server can catch up without a snapshot.
 //!
-//! Groups share a log, which begins where the first of them needs it. So one that has little to do repeats there now and then what
-//! it needs, or the log of the others would never be trimmed.
+//! Groups share a log, which starts at the oldest record that any of them needs. So a quiet group logs a checkpoint now and then;
+//! otherwise the log would never be trimmed.
 
 use std::collections::VecDeque;
 
@@ -13,37 +13,37 @@ use spec::{LocalTime, Membership, ServerId, Slot, Snapshot, Span};
 
 use crate::clock::millis;
 
-/// While a snapshot is being sent, the next one is put off for at most so many intervals.
+/// While a snapshot is being sent, the next is postponed for at most this many intervals.
 pub(super) const INTERVALS_PUT_OFF_MAX: u64 = 8;
-/// Where one that was fetched could not be kept, the disk is full, say, and would not take the next one either.
+/// Back-off after a fetched snapshot could not be written: the disk may be full, and would reject the next one too.
 const FETCHED_AGAIN_AFTER: Span = millis(1_000);
 
 /// When a group's state machine is to be written to a snapshot.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct SnapshotPolicy {
-    /// After so many slots.
+    /// After this many slots.
     pub slots: u64,
-    /// After updates of so many bytes.
+    /// After this many bytes of updates.
     pub bytes: u64,
 }
 
 impl SnapshotPolicy {
-    /// When a server takes its first snapshot after a start that has so many `before` it: the last of them soonest, so that from
-    /// then on they take turns. Servers that are busy with snapshots at the same time hold every update up.
+    /// The policy for the first snapshot after a start, for a server with `before` members ahead of it. The last member goes
+    /// first, so that snapshots stay staggered: servers that take them at the same time delay every update.
     fn first(self, before: usize, servers: usize) -> Self {
         let (before, servers) = (before as u64, (servers as u64).max(1));
         let part = |interval: u64| (interval / servers).saturating_mul(servers.saturating_sub(before)).max(1);
         Self { slots: part(self.slots), bytes: part(self.bytes) }
     }
 
-    /// How much this is of the way from one snapshot to the next, in thousandths.
+    /// Converts slots and bytes to thousandths of a snapshot interval.
     pub(super) fn part_of_way(self, slots: u64, bytes: u64) -> u64 {
         let part = |done: u64, interval: u64| done.saturating_mul(1000) / interval.max(1);
         part(slots, self.slots) + part(bytes, self.bytes)
     }
 }
 
-/// What groups repeat is at most one part in so many of the log.
+/// Repeated checkpoints take up at most `1 / REPEATED_PART` of the log.
 const REPEATED_PART: u64 = 8;
 
 impl Default for SnapshotPolicy {
@@ -52,28 +52,28 @@ impl Default for SnapshotPolicy {
     }
 }
 
-/// How far a group's snapshots have come.
+/// A group's snapshot state.
 #[derive(Debug, Default)]
 pub(super) struct Progress {
-    /// The last slot of the latest snapshot, or of the last try.
+    /// The last slot of the latest snapshot or attempt.
     tried: Slot,
-    /// The bytes of all updates that had been applied by the last try.
+    /// Total bytes of updates applied at the last attempt.
     tried_bytes: u64,
-    /// Whether one was tried since the start.
+    /// Whether a snapshot was attempted since the start.
     has_tried: bool,
     /// The last slot of the latest snapshot whose record is in the log.
     logged: Slot,
-    /// How far all groups together had come when what the group needs was logged last.
+    /// Total progress of all groups at this group's last checkpoint.
     logged_at: u64,
-    /// Whether somebody asks for a later snapshot than there is.
+    /// Whether a newer snapshot has been requested.
     is_asked_for: bool,
-    /// Whether the server lacked what its disk lost when this was last looked at.
+    /// Whether the server was repairing lost data at the last check.
     is_repairing: bool,
     /// A snapshot that the handlers are not told of yet.
     held_back: Option<Snapshot>,
-    /// Those that are being written, oldest first.
+    /// The snapshots being written, oldest first.
     writing: VecDeque<Origin>,
-    /// Until then none is fetched.
+    /// No fetch starts before this time.
     fetches_from: Option<LocalTime>,
     counts: Counts,
 }
@@ -85,7 +85,7 @@ pub(super) enum Origin {
     Fetched,
 }
 
-/// What became of snapshots since the start.
+/// Snapshot counters since the start.
 #[derive(Clone, Copy, Default, Debug)]
 pub(super) struct Counts {
     pub(super) taken: u64,
@@ -94,7 +94,7 @@ pub(super) struct Counts {
 }
 
 impl Progress {
-    /// Of a group that starts from the snapshot at its history's base.
+    /// The state of a group that starts from the snapshot at its history's base.
     pub(super) fn since(base: Slot) -> Self {
         Self { tried: base, logged: base, ..Self::default() }
     }
@@ -107,30 +107,30 @@ impl Progress {
         self.counts
     }
 
-    /// Somebody needs a snapshot up to `least` or later, and there is none. If this server has come that far, it is worth one
-    /// out of turn, unless one that will do is being written.
+    /// Notes that a peer needs a snapshot up to `least` or later, and none exists. Schedules an early one if this server has
+    /// applied that far, unless a suitable one is being written.
     pub(super) fn ask(&mut self, least: Slot, applied: Slot) {
         let is_coming = !self.writing.is_empty() && self.tried >= least;
         self.is_asked_for = applied >= least && !is_coming;
     }
 
-    /// Whether a snapshot of another server's is being written.
+    /// Whether a fetched snapshot is being written.
     pub(super) fn is_keeping_fetched(&self) -> bool {
         self.writing.contains(&Origin::Fetched)
     }
 
-    /// Whether another one may be fetched: not while one is being written, nor when that has just failed.
+    /// Whether a fetch may start: not while a fetched snapshot is being written, nor just after that failed.
     pub(super) fn may_fetch(&self, now: LocalTime) -> bool {
         !self.is_keeping_fetched() && self.fetches_from.is_none_or(|from| from <= now)
     }
 
-    /// Notes whether the server lacks what its disk lost. Once it has learnt all of that again, a snapshot is taken: two of
-    /// them let the damaged part of the log go.
+    /// Notes whether the server is repairing lost data. A snapshot is taken when the repair ends: after two snapshots the damaged
+    /// part of the log can be trimmed.
     pub(super) fn note_repair(&mut self, is_repairing: bool) {
         self.is_asked_for |= std::mem::replace(&mut self.is_repairing, is_repairing) && !is_repairing;
     }
 
-    /// When the next one is to be taken: the first one after a start in turn with the other servers.
+    /// The policy for the next snapshot. The first after a start is staggered across the servers.
     pub(super) fn in_turn(
         &self,
         policy: SnapshotPolicy,
@@ -141,7 +141,7 @@ impl Progress {
         if self.has_tried { policy } else { policy.first(before.count(), servers.count()) }
     }
 
-    /// Whether one is to be taken, where so many slots and bytes have been applied.
+    /// Whether a snapshot is due, given the slots and bytes applied.
     pub(super) fn is_due(
         &self,
         applied: Slot,
@@ -158,8 +158,8 @@ impl Progress {
         slots > 0 && (self.is_asked_for || is_far(slots, policy.slots) || is_far(bytes, policy.bytes))
     }
 
-    /// Whether the log is long for this group's sake, and it would take little to repeat what it needs. All of so many groups have come
-    /// `all` of the [way](SnapshotPolicy::part_of_way) since the start.
+    /// Whether this group keeps the log from being trimmed, and its checkpoint would be small. `all` is the total
+    /// [progress](SnapshotPolicy::part_of_way) of all `groups` since the start.
     pub(super) fn is_in_the_way(
         &self,
         applied: Slot,
@@ -173,7 +173,7 @@ impl Progress {
         self.writing.is_empty() && all >= 1000 && own.saturating_mul(REPEATED_PART * groups) <= all
     }
 
-    /// What the group needs goes into the log, behind everything that was there.
+    /// Notes that a checkpoint of the group is appended to the log.
     pub(super) fn note_checkpoint(&mut self, all: u64) {
         self.logged_at = all;
     }
@@ -183,18 +183,18 @@ impl Progress {
         self.held_back.as_ref()
     }
 
-    /// One is tried here, whatever comes of it.
+    /// Notes a snapshot attempt, whether or not it succeeds.
     pub(super) fn begin_try(&mut self, applied: Slot, applied_bytes: u64) {
         (self.tried, self.tried_bytes) = (applied, applied_bytes);
         (self.has_tried, self.is_asked_for) = (true, false);
     }
 
-    /// One is being written.
+    /// Notes that a snapshot write has started.
     pub(super) fn begin(&mut self, origin: Origin) {
         self.writing.push_back(origin);
     }
 
-    /// The oldest that was being written no longer is. Where it came from.
+    /// Ends the oldest snapshot write and returns its origin.
     pub(super) fn end(&mut self, is_written: bool, now: LocalTime) -> Option<Origin> {
         self.counts.failed += u64::from(!is_written);
         let origin = self.writing.pop_front()?;
@@ -204,7 +204,7 @@ impl Progress {
         Some(origin)
     }
 
-    /// The record of one goes into the log.
+    /// Notes that a snapshot's record is logged.
     pub(super) fn note_logged(&mut self, slot: Slot, origin: Origin) {
         (self.logged, self.tried) = (slot, self.tried.max(slot));
         match origin {
@@ -213,7 +213,7 @@ impl Progress {
         }
     }
 
-    /// The handlers are not to be told of this one yet, but of the one before it.
+    /// Holds this snapshot back from the handlers, and returns the previous one for them to install.
     pub(super) fn hold_back(&mut self, snapshot: Snapshot) -> Option<Snapshot> {
         self.held_back.replace(snapshot)
     }

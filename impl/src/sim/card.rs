@@ -1,4 +1,4 @@
-//! A simulated client's network card and clock, which is the world's.
+//! A simulated client's network card and clock. The clock follows world time.
 
 use std::cell::RefCell;
 use std::io;
@@ -8,10 +8,10 @@ use std::time::Duration;
 
 use leasehold_transport::Network;
 
-/// What the clock shows when the world begins: keys are older than nothing from the first moment on.
+/// The clock's reading when the world starts, so that keys have a non-zero age from the first moment.
 const BEGAN: Duration = Duration::from_secs(86_400);
 
-/// A datagram, and from where it came or whereto it goes.
+/// A datagram, with its source or destination.
 pub(super) type Mail = (SocketAddr, Vec<u8>);
 
 #[derive(Clone, Default, Debug)]
@@ -25,23 +25,21 @@ struct Traffic {
 }
 
 impl Card {
-    /// It is later.
     pub(super) fn set_time(&self, now: i64) {
         self.0.borrow_mut().now = now;
     }
 
-    /// A datagram has come.
     pub(super) fn deliver(&self, now: i64, mail: Mail) {
         let mut traffic = self.0.borrow_mut();
         (traffic.now, traffic.arrived) = (now, Some(mail));
     }
 
-    /// What was sent since this was called last.
+    /// Takes the datagrams sent since the last call.
     pub(super) fn take_sent(&self) -> Vec<Mail> {
         std::mem::take(&mut self.0.borrow_mut().sent)
     }
 
-    /// When the world's time is what this clock shows then.
+    /// Converts a reading of this clock to world time.
     pub(super) fn world_time(shown: i64) -> i64 {
         shown.saturating_sub(i64::try_from(BEGAN.as_nanos()).unwrap_or(0))
     }

@@ -16,19 +16,19 @@ use crate::wire::Response;
 
 /// The longest update: more than fits a small datagram.
 const UPDATE_BYTES_MAX: u64 = 3_000;
-/// How long a client waits while there are faults.
+/// The client's timeout during the fault phase.
 const TIMEOUT: Span = millis(3_000);
-/// How long it thinks between two operations in a hurry, at most.
+/// Maximum think time between operations at a fast pace.
 const HURRY_THINKS: Span = millis(5);
 
-/// How fast a client asks.
+/// A client's request rate.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Pace {
     /// As the plan says.
     Usual,
-    /// One operation after another.
+    /// Back-to-back operations.
     Fast,
-    /// The same, and all of them are updates of so many bytes.
+    /// Like `Fast`, but all operations are updates of this many bytes.
     Rush(usize),
 }
 
@@ -40,26 +40,26 @@ pub(super) struct Client {
     received: Received,
     session: Session,
     rng: Rng,
-    /// The number of its next update; no other client has the same.
+    /// The number of its next update, unique across clients.
     next_update: u64,
-    /// How many clients share the numbers.
+    /// The number of clients, which is the stride of update numbers.
     clients: u64,
     current: Option<Current>,
-    /// How long it thinks between two operations, at most.
+    /// Maximum think time between operations.
     thinks: Span,
-    /// How many of its operations in a hundred are reads, and how many of these any server answers.
+    /// The percentage of operations that are reads, and the percentage of those that any server may answer.
     reads_percent: u64,
     follower_reads_percent: u64,
     pace: Pace,
     rest_until: i64,
 }
 
-/// The operation that goes on.
+/// The operation in flight.
 #[derive(Debug)]
 struct Current {
     /// The update's number; none for a read.
     update: Option<u64>,
-    /// What any client knew of when it began.
+    /// The longest ledger that any client had seen when the operation started.
     told: u64,
     begun: i64,
 }
@@ -100,12 +100,12 @@ impl Client {
         self.current.is_some()
     }
 
-    /// These are the servers from now on: who learns of members, learns of that.
+    /// Updates the list of servers after a membership change.
     pub(super) fn set_servers(&mut self, servers: Vec<SocketAddr>, now: i64) {
         self.session.set_servers(servers, LocalTime(now));
     }
 
-    /// What it is doing, in a line.
+    /// A one-line description of its state.
     pub(super) fn doing(&self, now: i64) -> String {
         let Some(Current { update, begun, .. }) = self.current else { return "thinks".into() };
         let (what, waits) =
@@ -121,12 +121,12 @@ impl Client {
         self.rest_until = self.rest_until.min(now);
     }
 
-    /// Since when it has waited for an answer, if it does.
+    /// The start time of the operation in flight, if any.
     pub(super) fn waits_since(&self) -> Option<i64> {
         self.current.as_ref().map(|current| current.begun)
     }
 
-    /// When it next does something of itself. `begins`: whether it may begin another operation.
+    /// The time of its next action. `begins`: whether it may start another operation.
     pub(super) fn next(&self, begins: bool) -> Option<i64> {
         match self.current {
             Some(_) => self.session.next_send().map(|at| at.0),
@@ -134,7 +134,7 @@ impl Client {
         }
     }
 
-    /// Does what is due at `now`: begins an operation, or sends again.
+    /// Starts an operation or retransmits, whichever is due at `now`.
     pub(super) fn act(&mut self, now: i64, judge: &Judge, impatient: bool) {
         let patient =
             |current: &Current| !impatient || now - current.begun < TIMEOUT.0 || current.update.is_none();
@@ -148,7 +148,7 @@ impl Client {
         }
     }
 
-    /// What it has sent since it was asked last.
+    /// Takes the datagrams sent since the last call.
     pub(super) fn take_sent(&mut self) -> Vec<Mail> {
         self.card.take_sent()
     }
@@ -178,7 +178,6 @@ impl Client {
         self.current = Some(Current { update, told: judge.told(), begun: now });
     }
 
-    /// A datagram arrived.
     pub(super) fn receive(
         &mut self,
         from: SocketAddr,

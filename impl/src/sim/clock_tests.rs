@@ -1,5 +1,5 @@
-//! Clocks that leases do not allow for, one at a time: how soon it is known, that nothing rests on it from then on whatever
-//! the network does, and that leases come back.
+//! Clock faults beyond the lease assumptions, one at a time. Tests how soon each is detected, that nothing relies on the clock
+//! afterwards whatever the network does, and that leases resume.
 
 use spec::Span;
 
@@ -12,12 +12,12 @@ use crate::server::AGREE_FOR;
 
 /// When the clock goes wrong.
 const WRONG_AT_MS: i64 = 3_000;
-/// As long as it may take on this network until all that hear each other know it: a few heartbeats.
+/// Maximum time on this network until all connected servers detect it: a few heartbeats.
 const NOTICED_WITHIN_MS: i64 = 1_000;
-/// How long the network fails then.
+/// The duration of the network faults that follow.
 const ADVERSITY_MS: i64 = 45_000;
 
-/// A calm run that has come to a lease, and who holds it.
+/// A fault-free run in which a lease is held, and its holder.
 fn with_a_lease(lasting_ms: i64) -> (World, usize) {
     let mut world = calm(lasting_ms);
     run_until(&mut world, WRONG_AT_MS);
@@ -63,7 +63,7 @@ fn a_leader_whose_clock_goes_back_reads_nothing_stale_from_the_first_moment_on()
         let (mut world, leader) = with_a_lease(WRONG_AT_MS + ADVERSITY_MS);
         world.jump_clock(leader, Span(-millis(back_ms).0));
         world.clocks.excuse_nothing();
-        // Nobody can tell it so.
+        // Isolate the leader, so that no peer can warn it.
         for other in (0..3).filter(|&other| other != leader) {
             let (one, other) = (world.addresses[leader], world.addresses[other]);
             world.links.cut((one, other), world.now + CUT_OFF.0, Fault::Symmetric);

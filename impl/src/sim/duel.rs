@@ -1,14 +1,14 @@
-//! Duels: for a while servers stand for election one after another though nobody has to, and leaders hand over, so that views overtake
-//! each other in the midst of what clients ask for. Whoever stands asks nobody before, like the heir of a leader that gives way. One
-//! of the servers may lose power, to be back before what was said to it has arrived, or much later.
+//! Duels: for a while servers needlessly stand for election one after another, and leaders hand over, so that views overtake each
+//! other during client requests. Candidates skip the pre-vote, like the successor in a leadership transfer. One server may lose
+//! power, and restart either before the messages in flight to it arrive, or much later.
 //!
 //! Meanwhile links fail, in one of three ways:
 //!
-//! - those of any server, for moments, so that each has votes that others lack;
-//! - those of the leader, all the while. The others stand so often that one of them leads as soon as its lease allows it: a lease that
-//!   is counted a few milliseconds too long shows there;
-//! - those of all but a majority, of others at each turn; or those between two halves, of which each is a majority with the server between
-//!   them. So the quorums of one view after the other have as little in common as they may.
+//! - any server's links, briefly, so that each has votes that others lack;
+//! - the leader's links, throughout. The others stand so often that one leads as soon as the lease allows, which exposes a lease
+//!   that is counted a few milliseconds too long;
+//! - the links of a minority, a different one at each turn; or the links between two halves, each of which forms a majority with
+//!   the server that bridges them. So the quorums of successive views overlap as little as possible.
 
 use spec::{Role, ServerId, Span};
 
@@ -20,21 +20,22 @@ use crate::node::GROUP;
 
 /// How long a duel lasts, at most: more than two leases.
 const LASTS_MAX: Span = millis(600);
-/// How long it is from one turn to the next, at most: from about the time that a promise takes to many times that.
+/// Maximum gaps between turns: from about the time that a promise takes to many times that.
 const GAPS_MAX: [Span; 3] = [millis(1), millis(5), millis(30)];
-/// The same where others are left out at each turn: some of these outlast a lease. Such a duel lasts for so many of them.
+/// Like `GAPS_MAX`, for duels that isolate different servers at each turn; some gaps outlast a lease. Such a duel lasts up to
+/// `LEFT_OUT_TURNS` gaps.
 const LEFT_OUT_MAX: [Span; 3] = [millis(6), millis(20), millis(600)];
 const LEFT_OUT_TURNS: i64 = 12;
-/// After so many views a duel ends.
+/// A duel ends after this many views.
 const VIEWS_MAX: u64 = 40;
-/// In how many of a hundred a server loses power.
+/// The percentage of duels in which a server loses power.
 const DIES_PERCENT: u64 = 50;
-/// How soon that server is back, at most, if it is soon.
+/// That server's maximum downtime, if it restarts quickly.
 const SOON: Span = millis(2);
-/// In how many of a hundred turns links of a server fail, and for how many gaps, at most.
+/// The percentage of turns in which a server's links fail, and the maximum duration, in gaps.
 const FALTERS_PERCENT: u64 = 12;
 const FALTERS_FOR: i64 = 4;
-/// How many in a hundred give way that lead when it is their turn.
+/// The chance that a leader hands over on its turn.
 const GIVES_WAY_PERCENT: u64 = 30;
 
 impl World {
@@ -63,7 +64,7 @@ impl World {
         }
     }
 
-    /// Has the next one stand if it is time.
+    /// Plays the duel's next turn, if it is due.
     pub(super) fn go_on_duelling(&mut self) {
         let Some(mut duel) = self.duel.filter(|duel| duel.next <= self.now) else { return };
         if duel.until <= self.now || self.highest_view() > duel.last_view {
@@ -87,8 +88,7 @@ impl World {
         self.duel = Some(duel);
     }
 
-    /// Leaves all but a majority out, this server or the leader among them; or has two halves of the others hear this server, and not
-    /// each other.
+    /// Isolates a minority that includes this server or the leader, or splits the others into halves bridged by this server.
     fn leave_out(&mut self, index: usize, until: i64) {
         let servers = self.servers.len();
         if self.rng.percent(50) {
@@ -128,7 +128,7 @@ impl World {
         replicas.map(|replica| replica.seen().number).max().unwrap_or(0)
     }
 
-    /// Other servers do not hear one, or it does not hear them, or neither; clients reach it all the while.
+    /// Cuts a server off from its peers, in one or both directions. Clients still reach it.
     fn cut_off(&mut self, index: usize, until: i64) {
         let fault = [Fault::Symmetric, Fault::Mute, Fault::Deaf][self.any(3)];
         let one = self.addresses[index];

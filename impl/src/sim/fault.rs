@@ -1,11 +1,11 @@
-//! The kinds of fault that a simulation knows, and how often each has really struck.
+//! The kinds of simulated fault, and how often each took effect.
 
 use std::fmt;
 
 /// A kind of fault. It counts when it does something: a cut link when it loses a datagram, not when it is cut.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Fault {
-    /// Disk: the power fails; of what was not synced any prefix survives.
+    /// Disk: the power fails; an arbitrary prefix of the unsynced records survives.
     PowerFailure,
     /// Disk: the power fails while records are being written.
     CutSync,
@@ -17,15 +17,15 @@ pub enum Fault {
     FailedSync,
     /// Disk: it is full for a while, and the server stands aside.
     Full,
-    /// Disk: it is lost with all that it holds, and begun anew by `recover`.
+    /// Disk: all its data is lost, and `recover` reinitialises it.
     WipedDisk,
-    /// Disk: a stretch of the log is no longer what was written.
+    /// Disk: a range of the log is corrupted.
     Rot,
     /// Network: a datagram is lost.
     Loss,
     /// Network: a datagram arrives twice.
     Repeat,
-    /// Network: a datagram is overtaken by seconds of others.
+    /// Network: a datagram is delayed by seconds, and others overtake it.
     Late,
     /// Network: a copy of a datagram arrives long after it.
     Replay,
@@ -33,15 +33,15 @@ pub enum Fault {
     Bent,
     /// Network: a link is cut in one direction.
     OneWay,
-    /// Network: a server is heard, and hears nobody, clients neither.
+    /// Network: a server can send, but receives nothing, even from clients.
     Deaf,
-    /// Network: a server hears, and is heard by nobody.
+    /// Network: a server can receive, but everything that it sends is lost.
     Mute,
     /// Network: a server is cut off from all others, in both directions.
     Symmetric,
     /// Network: two servers cannot reach each other, and others reach both.
     Bridge,
-    /// Network: a link holds back what it should carry, and lets go of all of it at once.
+    /// Network: a link holds datagrams back, then releases them all at once.
     Clogged,
     /// Network: a link goes up and down.
     Flapping,
@@ -59,26 +59,26 @@ pub enum Fault {
     Jump,
     /// Process: it is killed, and started again soon.
     Kill,
-    /// Process: it stands still, perhaps for longer than a lease, then goes on in the middle of its work.
+    /// Process: it pauses in the middle of its work, perhaps for longer than a lease.
     Pause,
     /// Process: the leader is killed in a rush of long updates, and stays down.
     BusyDeath,
-    /// Process: for a while servers stand for election one after another though nobody has to, and leaders hand over.
+    /// Process: for a while servers needlessly stand for election one after another, and leaders hand over.
     Duel,
-    /// Process: others join, go, or take the places of others.
+    /// Process: servers join, leave, or replace others.
     OtherMembers,
 }
 
-/// What a fault is a fault of.
+/// The component that a fault affects.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Class {
-    /// What keeps records.
+    /// A server's storage.
     Disk,
-    /// What carries datagrams.
+    /// The network.
     Network,
-    /// What shows local time.
+    /// A server's local clock.
     Clock,
-    /// What runs the handlers.
+    /// A server's process.
     Process,
 }
 
@@ -118,7 +118,7 @@ impl Fault {
         Self::OtherMembers,
     ];
 
-    /// What it is a fault of.
+    /// The component that it affects.
     #[must_use]
     pub fn class(self) -> Class {
         match self {

@@ -23,67 +23,67 @@ use crate::storage::{SnapshotError, Storage, StorageError, WrittenSnapshot};
 
 /// How much faster one clock may run than another, in millionths.
 pub(super) const DRIFT_PPM: u32 = 10_000;
-/// Datagrams that wait at a card at most; more are lost.
+/// Maximum datagrams queued at a network card; further ones are dropped.
 const SOCKET_BUFFER_DATAGRAMS: usize = 2_000;
 const MILLION: i64 = 1_000_000;
-/// How often a server may look at its clock at one moment. One that does so more often will never come to an end.
+/// Maximum clock reads at one instant. More mean that the server is in an endless loop.
 const LOOKS_MAX: u32 = 100_000;
 /// The rate of a clock that stands still.
 pub(super) const STAND_STILL_PPM: i64 = -MILLION;
-/// What a record takes in memory, about: so much that a server comes to wait for a disk that is stuck.
+/// A record's nominal size in memory: large enough that a server ends up blocking on a stuck disk.
 const RECORD_BYTES: usize = 256 << 10;
 const SYNC_TIME_MAX: Span = Span(400_000);
 const SLOW_SYNC_TIME_MAX: Span = millis(60);
-/// How long a snapshot takes to be written, at most, unless the disk is stuck.
+/// Maximum time to write a snapshot, unless the disk is stuck.
 const SNAPSHOT_TIME_MAX: Span = millis(200);
-/// How many records in a row are damaged at once, at most.
+/// Maximum consecutive records damaged at once.
 const ROT_RECORDS_MAX: u64 = 40;
-/// How long a disk that is stuck takes for a sync, at most.
+/// Maximum duration of a sync on a stuck disk.
 const STALL_MAX: Span = millis(4_000);
-/// How long the operating system may leave a process aside in the middle of its work.
+/// Maximum time for which a process is descheduled in the middle of its work.
 const PAUSE_MAX: Span = millis(1_500);
 
-/// One datagram in so many finds the card full, which then takes nothing for so long at most.
+/// One send in this many finds the card full. It then rejects sends for up to `CLOGGED_MAX`.
 const CLOGGED_ONCE_IN: u64 = 5_000;
 const CLOGGED_MAX: Span = millis(300);
 
-/// A datagram that left: when, whereto, and its bytes.
+/// A sent datagram: time, destination and bytes.
 pub(super) type Sent = (i64, SocketAddr, Vec<u8>);
 
 /// The parts of a computer that outlive its processes. All times of the world are in nanoseconds.
 #[derive(Debug)]
 pub(super) struct Hardware {
     rng: Rng,
-    /// How many its server has.
+    /// The number of groups on its server.
     groups: u16,
     /// The world's time at the beginning of the current step.
     pub(super) world: i64,
     /// How much time the current step has taken so far.
     pub(super) ahead: Span,
-    /// A moment of the world, what the clock showed then, and how much too fast it has run since.
+    /// A reference point in world time, the clock's reading then, and its drift since.
     clock_since: i64,
     clock_showed: i64,
     pub(super) clock_ppm: i64,
-    /// The latest moment at which its server looked at the clock, and how often.
+    /// The instant of the latest clock read, and the number of reads at that instant.
     looked: (i64, u32),
-    /// Which disk it has.
+    /// Identifies its current disk.
     pub(super) incarnation: Incarnation,
     pub(super) durable: Vec<(u16, Record<Payload>)>,
     written: Vec<(u16, Record<Payload>)>,
-    /// Whether a snapshot's record has come since the log was trimmed last.
+    /// Whether a snapshot's record was logged since the last trim.
     may_trim: bool,
-    /// With which settings its data is made.
+    /// The settings that its data was created with.
     settings: Option<Settings>,
-    /// Of how many records written the sync is that is under way, and when it ends.
+    /// The sync in flight: its number of records and its completion time.
     syncing: Option<(usize, i64)>,
-    /// How many records this disk's log has had, whatever became of them.
+    /// The number of records ever made durable on this disk.
     pub(super) position: u64,
     pub(super) snapshots: SnapshotStore,
     pub(super) arrived: VecDeque<(SocketAddr, Vec<u8>)>,
     pub(super) sent: Vec<Sent>,
-    /// Whether syncs may be slow and the process be left aside.
+    /// Whether slow syncs and process pauses are injected.
     pub(super) troubled: bool,
-    /// After so many more writes and sends the power fails.
+    /// The number of writes and sends left before the power fails.
     pub(super) power_for: Option<u64>,
     /// Whether the power has failed since the server was started.
     pub(super) dead: bool,
@@ -95,14 +95,14 @@ pub(super) struct Hardware {
     pub(super) full_until: i64,
     /// The next sync is stuck for a while.
     pub(super) stalls: bool,
-    /// Until then no sync ends, and the server may go on.
+    /// Until then no sync completes, but the server keeps running.
     pub(super) hangs_until: i64,
-    /// Until then the network card takes nothing.
+    /// Until then the network card rejects sends.
     clogged_until: i64,
     pub(super) records_lost: u64,
     /// Records that were damaged.
     pub(super) records_rotten: u64,
-    /// Records that the disk forgot because a snapshot stands for them.
+    /// Records trimmed because a snapshot covers them.
     pub(super) records_trimmed: u64,
     /// Snapshots that it damaged.
     pub(super) snapshots_damaged: u64,
@@ -149,14 +149,13 @@ impl Hardware {
         }
     }
 
-    /// What this computer's clock shows.
     pub(super) fn local_time(&self) -> LocalTime {
         let world = self.world + self.ahead.0;
         let since = scaled(world - self.clock_since, MILLION + self.clock_ppm, MILLION);
         LocalTime(self.clock_showed + since)
     }
 
-    /// When its clock will show `local`, or a moment later.
+    /// The world time at which its clock will show `local`, or a moment later.
     pub(super) fn world_time(&self, local: LocalTime) -> i64 {
         let shown = local.0.saturating_sub(self.clock_showed);
         if self.clock_ppm == STAND_STILL_PPM {
@@ -165,33 +164,33 @@ impl Hardware {
         scaled(shown, MILLION, MILLION + self.clock_ppm).saturating_add(self.clock_since + 1)
     }
 
-    /// From now on, which is the beginning of a step, the clock runs at another rate within the bound.
+    /// Picks a new clock rate within the bound. Call this at the start of a step.
     pub(super) fn change_rate(&mut self) {
         self.faults.count(Fault::RateChange);
         let ppm = some_ppm(&mut self.rng);
         self.set_rate(ppm);
     }
 
-    /// From now on, which is the beginning of a step, the clock is so many millionths too fast.
+    /// Makes the clock run `ppm` millionths too fast. Call this at the start of a step.
     pub(super) fn set_rate(&mut self, ppm: i64) {
         self.clock_showed = self.local_time().0;
         self.clock_since = self.world;
         self.clock_ppm = ppm;
     }
 
-    /// From now on, which is the beginning of a step, the clock shows so much more, or less.
+    /// Moves the clock forwards or backwards. Call this at the start of a step.
     pub(super) fn jump(&mut self, by: Span) {
         self.clock_showed = (self.local_time() + by).0;
         self.clock_since = self.world;
     }
 
-    /// Whether its clock is within the bound of the true rate by which any two are within the bound of each other.
+    /// Whether its clock is within half the bound of the true rate, which keeps any two clocks within the bound of each other.
     pub(super) fn keeps_time(&self) -> bool {
         2 * self.clock_ppm.abs() <= i64::from(DRIFT_PPM)
     }
 
-    /// Whether it runs, its disk takes what is written and will have done what it is at by `soon`, its network card takes what is
-    /// sent, and its clock is right.
+    /// Whether it is awake, its disk accepts writes and will finish any sync by `soon`, its network card accepts sends, and its
+    /// clock keeps time.
     pub(super) fn is_well(&self, now: i64, soon: i64) -> bool {
         let disk_works = now >= self.refuses_until && now >= self.full_until && now >= self.hangs_until;
         let is_stuck = self.syncing.is_some_and(|(_, ends)| ends > soon);
@@ -207,8 +206,8 @@ impl Hardware {
         }
     }
 
-    /// The server ends without a warning: any prefix of what was not synced survives. But a snapshot's record is in one frame with
-    /// what must be kept of the records before it, and a frame is there as a whole or not at all.
+    /// Crashes the server: an arbitrary prefix of the unsynced records survives. But a snapshot's record shares a frame with its
+    /// checkpoint, and frames are atomic.
     pub(super) fn crash(&mut self, fault: Fault) {
         self.faults.count(fault);
         let kept = self.rng.below(self.written.len() as u64 + 1);
@@ -227,7 +226,7 @@ impl Hardware {
         self.dead = true;
     }
 
-    /// What was written first stays. What it lets go is forgotten sooner or later.
+    /// Makes the oldest written records durable. Records that they supersede are trimmed eventually.
     fn make_durable(&mut self, records: usize) {
         let rest_on_settings = self.written[..records].iter().any(|(_, record)| Settings::bear(record));
         assert!(!rest_on_settings || self.settings.is_some(), "nobody noted what the data was made with");
@@ -237,19 +236,19 @@ impl Hardware {
         }
     }
 
-    /// So many records are durable now.
+    /// Moves the oldest `records` written records to the durable log.
     fn keep(&mut self, records: usize) {
         self.may_trim |= self.written[..records].iter().any(|(_, it)| matches!(it, Record::Snapshot(_)));
         self.durable.extend(self.written.drain(..records));
         self.position += records as u64;
     }
 
-    /// When the disk has next done something that it is at.
+    /// When the next disk operation completes.
     pub(super) fn disk_ends(&self) -> Option<i64> {
         self.syncing.map(|(_, ends)| ends).into_iter().chain(self.snapshots.next()).min()
     }
 
-    /// Forgets what comes before the second newest snapshot's record of every group, and older snapshots.
+    /// Drops the records that precede every group's second newest snapshot record, and older snapshots.
     fn trim(&mut self) {
         let mut marks = BTreeMap::<u16, Vec<_>>::new();
         for (at, (group, record)) in self.durable.iter().enumerate() {
@@ -269,7 +268,7 @@ impl Hardware {
         needed.into_iter().for_each(|(_, group, slot)| self.snapshots.forget_before(group, slot));
     }
 
-    /// Everything on the disk is lost, and so is what the process knew; `recover` begins another one.
+    /// Loses all state on disk and in memory; `recover` starts a new incarnation.
     pub(super) fn wipe(&mut self) {
         self.crash(Fault::WipedDisk);
         self.records_lost += self.durable.len() as u64;
@@ -280,7 +279,7 @@ impl Hardware {
         self.incarnation += 1;
     }
 
-    /// Whether the disk was begun by `recover`, and what it must know of one of the groups is not on it yet.
+    /// Whether the disk was created by `recover`, and some group's recovery is not yet durable.
     pub(super) fn recovers(&self) -> bool {
         let has_recovered = |group| {
             self.of_group(group).rev().find_map(|record| match record {
@@ -292,13 +291,13 @@ impl Hardware {
         self.incarnation > 0 && (0..self.groups).any(|group| has_recovered(group) != Some(true))
     }
 
-    /// Whether a group's log tells of a snapshot up to this slot, with the next sync at the latest.
+    /// Whether a group's log, including unsynced records, has a snapshot up to this slot.
     pub(super) fn logs_snapshot(&self, group: u16, slot: Slot) -> bool {
         let records = self.durable.iter().chain(&self.written).filter(|(of, _)| *of == group);
         is_logged(slot, records.map(|(_, record)| record))
     }
 
-    /// What is durable of a group.
+    /// A group's durable records.
     fn of_group(&self, group: u16) -> impl DoubleEndedIterator<Item = &Record<Payload>> {
         self.durable.iter().filter(move |(of, _)| *of == group).map(|(_, record)| record)
     }
@@ -308,7 +307,7 @@ impl Hardware {
         self.snapshots_damaged += self.snapshots.damage(&mut self.rng);
     }
 
-    /// A stretch of the log is damaged. What the log makes of it at the next start is in its place from now on.
+    /// Damages a range of the log, replacing it with the records that the real log would substitute at the next start.
     pub(super) fn damage_log(&mut self) {
         let records = self.durable.len() as u64;
         let from = usize::try_from(self.rng.below(records + 1)).unwrap_or(0);
@@ -323,7 +322,7 @@ impl Hardware {
         }
     }
 
-    /// Whether what was damaged of one of the groups has not been learnt again.
+    /// Whether some group has not yet relearnt its damaged records.
     pub(super) fn lacks_records(&self) -> bool {
         (0..self.groups).any(|group| {
             let durable: Durable<Payload> = self.of_group(group).cloned().collect();
@@ -344,7 +343,7 @@ impl Hardware {
         }
     }
 
-    /// Whether the card takes nothing at the moment.
+    /// Whether the card currently rejects sends.
     fn refuses_to_send(&mut self, at: i64) -> bool {
         if self.troubled && self.rng.below(CLOGGED_ONCE_IN) == 0 {
             self.clogged_until = at + self.rng.up_to(CLOGGED_MAX).0;
@@ -356,7 +355,7 @@ impl Hardware {
         refuses
     }
 
-    /// Does one thing that takes power. Whether there was any.
+    /// Counts one operation towards a power failure. Returns false if the power is off.
     fn spend_power(&mut self) -> bool {
         match &mut self.power_for {
             _ if self.dead => return false,
@@ -375,7 +374,7 @@ impl Hardware {
     }
 }
 
-/// A rate within half the bound of the true one on either side, with room for rounding: every other time as far from it as may be.
+/// A drift within half the bound either way, with room for rounding. Half of the results are at an extreme.
 fn some_ppm(rng: &mut Rng) -> i64 {
     let most = i64::from(DRIFT_PPM) * 49 / 100;
     match rng.below(4) {
@@ -385,7 +384,7 @@ fn some_ppm(rng: &mut Rng) -> i64 {
     }
 }
 
-/// `time · numerator / denominator`, or the nearest that there is.
+/// `time · numerator / denominator`, saturating.
 fn scaled(time: i64, numerator: i64, denominator: i64) -> i64 {
     if let Some(product) = time.checked_mul(numerator) {
         return product / denominator;
@@ -435,7 +434,7 @@ impl Storage for SimDisk {
         }
     }
 
-    /// Whether the sync overlaps with what the server does is a matter of chance, whatever it asks for.
+    /// Decides at random whether the sync runs in the background, whatever the server asks for.
     fn begin_sync(&mut self, _: bool) -> Result<(), StorageError> {
         let mut hardware = self.0.borrow_mut();
         if !hardware.spend_power() {
@@ -460,7 +459,7 @@ impl Storage for SimDisk {
     fn end_sync(&mut self, waits: bool) -> Result<bool, StorageError> {
         let mut hardware = self.0.borrow_mut();
         if hardware.dead {
-            return Err(StorageError::Simulated); // A disk without power says nothing.
+            return Err(StorageError::Simulated); // A disk without power completes no sync.
         }
         let Some((records, ends)) = hardware.syncing else { return Ok(true) };
         let left = Span(ends - hardware.world - hardware.ahead.0);

@@ -1,4 +1,4 @@
-//! Which faults strike, whom, and for how long.
+//! Fault injection: kinds, targets and durations.
 
 use std::net::SocketAddr;
 
@@ -11,9 +11,9 @@ use super::world::{DOWN_MAX, Order, World};
 use crate::clock::millis;
 use crate::node::GROUP;
 
-/// How long clients are in a rush until the leader dies.
+/// The length of the rush before the leader dies.
 const RUSH: Span = millis(200);
-/// For how long before its death the leader hears no vote, so that what others have voted for is not chosen yet.
+/// The leader receives no votes for this long before it dies, so that others hold votes for values not yet chosen.
 const RUSH_UNHEARD: Span = millis(50);
 /// How long a link that flaps is up or down at a time, at most.
 const FLAP_MAX: Span = millis(700);
@@ -27,7 +27,7 @@ const REFUSAL_MAX: Span = millis(3_000);
 const KILL_DOWN_MAX: Span = millis(200);
 /// How many more writes and sends a failing power supply lasts, at most.
 const POWER_OPERATIONS_MAX: u64 = 60;
-/// What strikes by itself from time to time in every run.
+/// The default set of periodically injected faults.
 pub(super) const STRIKES: [Fault; 18] = [
     Fault::PowerFailure,
     Fault::CutSync,
@@ -49,7 +49,7 @@ pub(super) const STRIKES: [Fault; 18] = [
     Fault::Duel,
 ];
 
-/// What strikes where faults are few and last, so that it shows for how long nobody is answered.
+/// The set for runs with rare, long faults, which measure how long the cluster is unavailable.
 pub(super) const LASTING: [Fault; 8] = [
     Fault::OneWay,
     Fault::Deaf,
@@ -61,7 +61,7 @@ pub(super) const LASTING: [Fault; 8] = [
     Fault::Duel,
 ];
 
-/// What strikes where servers stand for election all the time, and lose now and then what they promised.
+/// The set for runs with constant elections, in which servers sometimes lose their promises.
 pub(super) const DUELS: [Fault; 10] = [
     Fault::Duel,
     Fault::Duel,
@@ -75,14 +75,14 @@ pub(super) const DUELS: [Fault; 10] = [
     Fault::Kill,
 ];
 
-/// What strikes where clocks do what leases do not allow for.
+/// The set for runs in which clocks violate the lease assumptions.
 pub(super) fn with_bad_clocks() -> Vec<Fault> {
     let bad = [Fault::RateBeyond, Fault::StandStill, Fault::Jump];
     STRIKES.into_iter().chain(bad).collect()
 }
 
 impl World {
-    /// Lets a fault strike when its time has come.
+    /// Injects a fault, if one is due.
     pub(super) fn inject(&mut self) {
         if self.rush_ends.take_if(|at| *at <= self.now).is_some() {
             self.end_rush();
@@ -128,7 +128,7 @@ impl World {
         }
     }
 
-    /// Clients propose long updates one after another.
+    /// Makes clients propose large updates back to back.
     fn begin_rush(&mut self) {
         self.end_duel();
         let ends = self.now + RUSH.0;
@@ -143,7 +143,7 @@ impl World {
         }
     }
 
-    /// The leader dies in the middle of it, and stays dead. Where that leaves enough, another server goes deaf besides.
+    /// Kills the leader mid-rush and keeps it down. If enough servers remain, another may go deaf too.
     fn end_rush(&mut self) {
         for client in &mut self.clients {
             client.go_at(Pace::Usual, self.now);
@@ -167,8 +167,8 @@ impl World {
         (0..self.servers.len()).filter_map(view).max().map(|(_, index)| index)
     }
 
-    /// A disk is lost, unless another server still depends on it: what it held is in one copy less until that one has
-    /// recovered, or has fetched the snapshot that it lacks.
+    /// Wipes a disk, unless another server depends on it: the data is one copy short until that server has recovered, or has
+    /// fetched the snapshot that it lacks.
     fn wipe(&mut self, index: usize) {
         let are_whole = self.there().all(|other| other == index || self.servers[other].is_whole());
         if self.servers.len() < 2 || !are_whole || !self.are_others_whole(index) {
@@ -206,7 +206,7 @@ impl World {
             Fault::Stall => hardware.stalls = true,
             Fault::FailedSync => hardware.refuses_until = refuses_until,
             Fault::Full => hardware.full_until = refuses_until,
-            // A step that is under way has looked at its clock already.
+            // A step in progress has already read the clock.
             _ if is_idle => {
                 (hardware.world, hardware.ahead) = (self.now, Span::ZERO);
                 hardware.change_rate();
@@ -215,7 +215,7 @@ impl World {
         }
     }
 
-    /// Links of a server fail.
+    /// Injects a fault into a server's links.
     fn cut(&mut self, index: usize, fault: Fault) {
         let one = self.addresses[index];
         let others: Vec<SocketAddr> = self.addresses.iter().copied().filter(|&other| other != one).collect();
@@ -235,7 +235,7 @@ impl World {
                     let link = if fault == Fault::Mute { (one, other) } else { (other, one) };
                     self.links.cut(link, until, fault);
                 }
-                // It may have had its pre-votes just before: then it asks for promises all the while, and hears none.
+                // As if it had just won its pre-vote: it keeps requesting promises and receives none.
                 if fault == Fault::Deaf {
                     self.servers[index].order = Some(Order::Campaign);
                 }

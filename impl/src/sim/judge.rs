@@ -1,8 +1,7 @@
-//! What must hold in every run: the state machine of the simulation, and who judges what it and the clients
-//! see.
+//! The simulation's state machine, and the judge that checks what it and the clients observe in every run.
 //!
-//! The state machine is a ledger: an update appends its number and is told its place; a query is told how
-//! long the ledger is. So an answer says what came before it, and histories are easy to judge.
+//! The state machine is a ledger: an update appends its number and returns its position; a query returns the length. So a
+//! response reveals what preceded it, and histories are easy to check.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -12,19 +11,19 @@ use spec::Slot;
 
 use crate::state_machine::{NotASnapshot, StateMachine};
 
-/// What has been applied anywhere, and what was said to clients.
+/// The updates applied on any server, and the responses to clients.
 #[derive(Debug, Default)]
 pub(super) struct Judge {
-    /// The update of each slot, and its place.
+    /// Each slot's update and its position in the ledger.
     slots: BTreeMap<Slot, (u64, u64)>,
     /// Where each update was applied.
     updates: BTreeMap<u64, Slot>,
-    /// The longest ledger that any answer so far has told of: every later answer must tell of it too.
+    /// The longest ledger in any response so far: a lower bound for later responses.
     told: u64,
     /// Acknowledged updates: slot, number.
     acknowledged: Vec<(Slot, u64)>,
     complaint: Option<String>,
-    /// Whether stale reads, and leases that are held twice, may come of clocks that are not known yet to be beyond the bound.
+    /// Whether stale reads and overlapping leases are excused, because a clock exceeds the bound undetected.
     pub(super) excuses_reads: bool,
     pub(super) excuses_leases: bool,
     excused: u64,
@@ -70,12 +69,12 @@ impl Judge {
         }
     }
 
-    /// What an operation that begins now must be told at least.
+    /// The minimum ledger length that an operation starting now must observe.
     pub(super) fn told(&self) -> u64 {
         self.told
     }
 
-    /// A client learnt that its update has this place. `told` was noted when it began.
+    /// Checks an update acknowledged at position `place`. `told` was sampled when the update started.
     pub(super) fn acknowledged(&mut self, update: u64, slot: Slot, place: u64, told: u64) {
         if place <= told {
             self.complain(|| {
@@ -89,7 +88,7 @@ impl Judge {
         self.told = self.told.max(place);
     }
 
-    /// A client read this length. `told` was noted when it began.
+    /// Checks a read that returned `length`. `told` was sampled when the read started.
     pub(super) fn read(&mut self, length: u64, told: u64) {
         if length < told {
             self.complain_unless(self.excuses_reads, || {
@@ -148,7 +147,7 @@ impl StateMachine for Ledger {
     }
 }
 
-/// The number that bytes begin with.
+/// The number in the first eight bytes.
 pub(super) fn read_number(bytes: &[u8]) -> Option<u64> {
     Some(u64::from_le_bytes(*bytes.first_chunk()?))
 }

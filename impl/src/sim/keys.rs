@@ -1,5 +1,5 @@
-//! The keys of a simulated cluster, and the network that they guard. Bits that flip, copies that come minutes late and
-//! servers that start again meet the authentication here, with keys that are renewed every few seconds.
+//! The keys and secured sockets of a simulated cluster. They test authentication against bit flips, replays that are minutes late
+//! and server restarts, with keys renewed every few seconds.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -12,7 +12,7 @@ use leasehold_transport::{
 use super::PAYERS;
 use super::Plan;
 
-/// Keys wear out so fast that they are renewed many times in a run.
+/// Keys expire fast enough to be renewed many times in a run.
 const POLICY: RekeyPolicy = RekeyPolicy {
     datagrams: 5_000,
     renew_after: Duration::from_secs(5),
@@ -25,18 +25,18 @@ pub(super) struct Keys {
     secret: Secret,
     servers: Vec<PrivateKey>,
     clients: Vec<PrivateKey>,
-    /// What all are told of the servers' and the clients' keys.
+    /// The servers' and clients' public keys, known to all.
     known_servers: Vec<(Option<SocketAddr>, Vec<PublicKey>)>,
     known_clients: Vec<ClientKeys>,
 }
 
 impl Keys {
-    /// The keys of a run; none if it does without.
+    /// The keys of a run; none if it uses no keys.
     pub(super) fn of(plan: &Plan, addresses: &[SocketAddr]) -> Option<Self> {
         if !plan.keys {
             return None;
         }
-        // Not of the run's own chance, which is to be the same without keys.
+        // A separate generator, so that the run's random sequence is the same with and without keys.
         let mut entropy = Entropy::seeded(plan.seed.rotate_left(32));
         let mut make = |count: u8| (0..count).map(|_| PrivateKey::generate(&mut entropy)).collect::<Vec<_>>();
         let payers = if plan.shards > 0 { PAYERS } else { 0 };
@@ -74,7 +74,7 @@ impl Keys {
     }
 }
 
-/// An end of a simulated network, guarded if there are credentials.
+/// A socket on a simulated network, secured if there are credentials.
 pub(super) fn socket<N: Network>(
     network: N,
     origin: Origin,

@@ -1,4 +1,4 @@
-//! The network between simulated computers: what is on its way, and what becomes of it there.
+//! The simulated network: datagrams in flight, and the faults that affect them.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -10,25 +10,25 @@ use super::fault::{Fault, FaultCounts};
 use super::world::silence::CONNECTED_LOSS_PERCENT;
 use crate::rng::Rng;
 
-/// The usual longest time on the way.
+/// Maximum normal delay.
 const DELAY_MAX: Span = Span(400_000);
-/// How many datagrams in ten thousand are late, come again much later, or are bent.
+/// How many datagrams in ten thousand are delayed, replayed or corrupted.
 const LATE_PER_10_000: u64 = 200;
 const REPLAYED_PER_10_000: u64 = 50;
 const BENT_PER_10_000: u64 = 50;
 
-/// From where to where.
+/// Source and destination.
 pub(super) type Link = (SocketAddr, SocketAddr);
-/// A datagram that arrives: from where, whereto, and its bytes.
+/// A datagram in flight: source, destination and bytes.
 pub(super) type Flight = (SocketAddr, SocketAddr, Vec<u8>);
 
 /// A link that loses everything for a while.
 #[derive(Clone, Copy)]
 struct Cut {
     until: i64,
-    /// What this is a part of.
+    /// The fault that caused the cut.
     fault: Fault,
-    /// The link is down in every other of these; one that is cut for good has none.
+    /// A flapping link is down in every other period; none for a continuous cut.
     period: Option<i64>,
 }
 
@@ -45,7 +45,7 @@ pub(super) struct Links {
     duplicate_percent: u64,
     late: Span,
     replay: Span,
-    /// Whether anything may go wrong.
+    /// Whether faults are enabled.
     pub(super) troubled: bool,
     flying: BTreeMap<(i64, u64), Flight>,
     flown: u64,
@@ -71,7 +71,7 @@ impl Links {
         }
     }
 
-    /// When something next arrives or is let go.
+    /// The time of the next arrival, or release of a clogged link.
     pub(super) fn next(&self) -> Option<i64> {
         let arrival = self.flying.first_key_value().map(|(&(at, _), _)| at);
         arrival.into_iter().chain(self.clogs.values().map(|clog| clog.until)).min()
@@ -84,17 +84,17 @@ impl Links {
         Some(first.remove())
     }
 
-    /// A link loses everything.
+    /// Makes a link drop every datagram.
     pub(super) fn cut(&mut self, link: Link, until: i64, fault: Fault) {
         self.add(link, Cut { until, fault, period: None });
     }
 
-    /// A link goes down and up again and again.
+    /// Makes a link go down and up repeatedly.
     pub(super) fn flap(&mut self, link: Link, until: i64, period: Span) {
         self.add(link, Cut { until, fault: Fault::Flapping, period: Some(period.0.max(1)) });
     }
 
-    /// Links that were cut and are mended by now need no room.
+    /// Discards expired cuts.
     pub(super) fn forget_mended(&mut self, now: i64) {
         self.cuts.values_mut().for_each(|cuts| cuts.retain(|cut| now < cut.until));
     }
@@ -103,25 +103,25 @@ impl Links {
         self.cuts.entry(link).or_default().push(cut);
     }
 
-    /// Whether a link carries what it should, but for a few datagrams in a hundred.
+    /// Whether a link works, apart from a few percent of loss.
     pub(super) fn connects(&self, link: Link, now: i64) -> bool {
         let is_cut = self.cuts.get(&link).into_iter().flatten().any(|cut| now < cut.until);
         let is_clogged = self.clogs.get(&link).is_some_and(|clog| (clog.from..clog.until).contains(&now));
         !self.troubled || (self.loss_percent <= CONNECTED_LOSS_PERCENT && !is_cut && !is_clogged)
     }
 
-    /// A link holds everything back from one time until another.
+    /// Makes a link hold datagrams back between `from` and `until`.
     pub(super) fn clog(&mut self, link: Link, from: i64, until: i64) {
         self.clogs.entry(link).or_insert_with(|| Clog { from, until, held: Vec::new() });
     }
 
-    /// Whatever is wrong is mended, and what was held back goes on.
+    /// Ends all faults and releases the held datagrams.
     pub(super) fn heal(&mut self) {
         self.troubled = false;
         self.release(i64::MAX);
     }
 
-    /// A datagram leaves at `at`.
+    /// Sends a datagram at time `at`.
     pub(super) fn send(&mut self, at: i64, from: SocketAddr, to: SocketAddr, datagram: Vec<u8>) {
         if !self.troubled {
             return self.arrive(at, DELAY_MAX, (from, to, datagram));
@@ -142,7 +142,7 @@ impl Links {
         self.disturb(at, (from, to, datagram));
     }
 
-    /// A datagram is on its way, and may come again, late, or bent.
+    /// Schedules a datagram, which may be duplicated, delayed or corrupted.
     fn disturb(&mut self, at: i64, mut flight: Flight) {
         if self.rng.percent(self.duplicate_percent) {
             self.faults.count(Fault::Repeat);
@@ -172,7 +172,7 @@ impl Links {
         self.flying.insert((at + self.rng.up_to(longest).0, self.flown), flight);
     }
 
-    /// What clogged links have held back until `now` arrives.
+    /// Releases the datagrams of clogs that have ended by `now`.
     fn release(&mut self, now: i64) {
         while let Some(&link) = self.clogs.iter().find(|(_, clog)| clog.until <= now).map(|(link, _)| link) {
             let Some(clog) = self.clogs.remove(&link) else { return };

@@ -1,5 +1,5 @@
-//! Other members while everything else fails: servers join, go, and take the places of others. Those who are to join run from the beginning, and ask
-//! until somebody has made them members; those who were removed go on running and asking, or are switched off.
+//! Membership changes amid the other faults: servers join, leave and replace others. Spares run from the start, and keep asking
+//! until they are made members. Removed servers keep running and asking, or are switched off.
 
 use spec::{Membership, ServerId, ServerSet, Span};
 
@@ -9,11 +9,11 @@ use crate::members::Contacts;
 use crate::node::GROUP;
 use crate::rng::Rng;
 
-/// So few may be left: with fewer, a disk that is lost may have held what nobody else knows.
+/// With fewer voters, a lost disk may have held the only copy of some data.
 const VOTERS_MIN: u8 = 3;
 
 impl World {
-    /// The leader is to have other members. Half of those who may be switched off are, for good.
+    /// Orders the leader to change the membership. Permanently switches off about half of the removed servers that allow it.
     pub(super) fn change_members(&mut self) {
         for index in self.removed() {
             if self.rng.percent(50) {
@@ -25,7 +25,7 @@ impl World {
         }
     }
 
-    /// Nobody recovers a server that was removed: whom it would ask may be gone, and nobody else speaks to it.
+    /// Switches off removed servers that are recovering: the peers they would ask may be gone, and no others contact them.
     pub(super) fn switch_off_who_lacks_all(&mut self) {
         for index in self.removed() {
             if self.servers[index].hardware.borrow().recovers() {
@@ -41,38 +41,38 @@ impl World {
         self.clients.iter_mut().for_each(|client| client.set_servers(servers.clone(), self.now));
     }
 
-    /// Who knows most, of those that are up.
+    /// The most up-to-date replica that is running.
     fn latest(&self) -> Option<&Replica> {
         let replicas = self.servers.iter().filter_map(|server| server.process.as_ref()?.replica(GROUP));
         replicas.max_by_key(|replica| (replica.epoch().name, replica.history().committed()))
     }
 
-    /// Who was removed and may be switched off, and was not.
+    /// Removed servers that may be switched off and have not been yet.
     fn removed(&self) -> Vec<usize> {
         let latest = self.latest().filter(|latest| latest.history().committed() > latest.epoch().name);
         let removed = latest.map_or(ServerSet::EMPTY, |latest| latest.epoch().removed);
         self.there().filter(|&index| removed.iter().any(|server| usize::from(server.0) == index)).collect()
     }
 
-    /// Who votes by now, as the server knows that knows most, and since when.
+    /// The slot that began the current epoch, and its voters, according to the most up-to-date server.
     pub(super) fn voters(&self) -> Option<(u64, Vec<usize>)> {
         let latest = self.latest()?.epoch();
         let voters = latest.membership.voters.iter().map(|server| usize::from(server.0));
         Some((latest.name.0, voters.collect()))
     }
 
-    /// Whether a server knows itself to vote: the program around another one waits until it does.
+    /// Whether a server knows that it is a voter. Its embedding program waits until it does.
     pub(super) fn votes(&self, index: usize) -> bool {
         self.servers[index].process.as_ref().is_none_or(Self::has_vote)
     }
 
-    /// Whether a server knows itself to vote.
+    /// Whether a server knows that it is a voter.
     pub(super) fn has_vote(process: &SimServer) -> bool {
         let replica = process.replica(GROUP);
         replica.is_none_or(|replica| replica.epoch().membership.voters.contains(replica.config().me))
     }
 
-    /// Has a leader propose others of so many servers as members. Whether it does.
+    /// Makes a leader propose a new membership drawn from `servers` servers. Returns whether it did.
     pub(super) fn propose_others(process: &mut SimServer, servers: usize, dice: u64) -> bool {
         let Some(members) = process.members(GROUP).filter(|members| members.are_leaders()) else {
             return false;

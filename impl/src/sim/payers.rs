@@ -1,5 +1,4 @@
-//! The clients of a simulated cluster whose servers have a key-value store beside the ledger: real clients, with everything that they do
-//! but wait.
+//! Clients of a simulated cluster that has a key-value store beside the ledger. They run the real client code, but never block.
 
 use std::future::Future;
 use std::net::SocketAddr;
@@ -21,18 +20,18 @@ use crate::members::{Contacts, Foundation};
 use crate::node::GROUP;
 use crate::rng::Rng;
 
-/// How many groups that were founded on the way there are at once, at most.
+/// Maximum number of groups founded at run time that exist at once.
 const FOUNDED_MAX: usize = 2;
-/// How many servers have such a group at least: with fewer, a disk that is lost may have held what nobody else knows.
+/// Minimum number of voters in such a group: with fewer, a lost disk may have held the only copy of some data.
 const VOTERS_MIN: u8 = 3;
-/// How long an operator is content, at most.
+/// Maximum pause between operator actions.
 const CONTENT_MAX: u64 = 10_000_000_000;
-/// How often a steward looks.
+/// The steward's polling interval.
 const TENDS_EVERY: Duration = Duration::from_secs(2);
-/// A client lives for so many seconds at most, until another one comes.
+/// Maximum lifetime of a client before another replaces it, in nanoseconds.
 const LIVES_MAX: u64 = 20_000_000_000;
 
-/// The groups of the store, which come behind the one of the ledger.
+/// The store's groups, numbered after the ledger's.
 #[derive(Clone)]
 struct Shards(Client);
 
@@ -74,11 +73,11 @@ pub(super) struct Payer {
     multiplexer: Multiplexer<Card>,
     client: Client,
     task: Option<Pin<Box<dyn Future<Output = ()>>>>,
-    /// Which it is, and how often another one has taken its place.
+    /// The payer's index, and how often it has been replaced.
     name: (usize, usize),
     dies_at: i64,
     shards: u16,
-    /// Whether there are groups to be founded.
+    /// Whether groups are founded during the run.
     founds: bool,
     thinks: Duration,
     shared: SharedCounts,
@@ -143,7 +142,7 @@ impl Payer {
         self.task = Some(Box::pin(client.work(index + usize::from(PAYERS - 2) * lives)));
     }
 
-    /// When it next does something of itself.
+    /// The time of its next timer.
     pub(super) fn next(&self) -> Option<i64> {
         self.multiplexer.next_due().map(|at| Card::world_time(at.0))
     }
@@ -154,7 +153,7 @@ impl Payer {
         self.go_on(now);
     }
 
-    /// A datagram arrived.
+    /// Handles an incoming datagram.
     pub(super) fn receive(&mut self, from: SocketAddr, datagram: Vec<u8>, now: i64) {
         self.card.deliver(now, (from, datagram));
         self.go_on(now);
@@ -171,18 +170,18 @@ impl Payer {
         self.multiplexer.take_orders();
     }
 
-    /// It ends, unless it is the one that ends what others have left.
+    /// Stops the task, unless it is the steward, which finishes abandoned work.
     pub(super) fn end(&mut self) {
         self.task = self.task.take().filter(|_| self.name.0 == 0);
     }
 
-    /// What it has sent since it was asked last.
+    /// Takes the datagrams sent since the last call.
     pub(super) fn take_sent(&mut self) -> Vec<Mail> {
         self.card.take_sent()
     }
 }
 
-/// Founds groups at some of the servers, lets others take their places, and removes the groups again.
+/// Founds groups on some of the servers, changes their members, and removes them again.
 async fn operate(client: Client, router: Router<Shards>, mut rng: Rng, shared: SharedCounts) {
     let founders = router.groups().len();
     loop {
@@ -213,7 +212,7 @@ async fn operate(client: Client, router: Router<Shards>, mut rng: Rng, shared: S
     }
 }
 
-/// These servers, or all but some.
+/// A random subset of `servers`, possibly all of them.
 fn some_of(servers: ServerSet, rng: &mut Rng) -> ServerSet {
     let mut some = servers;
     while some.len() > VOTERS_MIN && rng.percent(70) {

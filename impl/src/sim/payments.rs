@@ -1,5 +1,5 @@
-//! What clients do with a key-value store that several groups share: they pay each other, look whether the money is all there, and take
-//! partitions from group to group. They may die at any time, and no payment may happen in part, twice, or be forgotten.
+//! Client workload for a sharded key-value store: clients pay each other, audit the total, and move partitions between groups.
+//! They may die at any time, and no payment may be partial, duplicated or lost.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -14,28 +14,28 @@ use crate::rng::Rng;
 const ACCOUNTS: u64 = 8;
 const MONEY: i64 = 100;
 
-/// What clients know to have done.
+/// Operation counts as observed by the clients.
 #[derive(Clone, Default, Debug)]
 pub(crate) struct SharedCounts(Arc<Mutex<Counts>>);
 
 #[derive(Default, Debug)]
 pub(crate) struct Counts {
-    /// How often each client has paid, for certain and at most.
+    /// Lower and upper bound on each client's number of payments.
     payments: BTreeMap<usize, (i64, i64)>,
     /// How often partitions have moved.
     pub(crate) moves: u64,
     /// How many groups were founded.
     pub(crate) founded: u64,
-    /// How many were removed.
+    /// How many groups were removed.
     pub(crate) removed: u64,
-    /// How often the members of one have changed.
+    /// Number of membership changes.
     pub(crate) changes: u64,
-    /// How often somebody has seen all the money.
+    /// Number of successful audits.
     pub(crate) audits: u64,
 }
 
 impl Counts {
-    /// How many payments there were for certain.
+    /// Number of acknowledged payments.
     pub(crate) fn paid(&self) -> i64 {
         self.payments.values().map(|(certain, _)| certain).sum()
     }
@@ -50,16 +50,16 @@ impl SharedCounts {
 /// A client of the store.
 pub(crate) struct Client<G> {
     pub(crate) router: Router<G>,
-    /// How many groups there were at first.
+    /// Initial number of groups.
     pub(crate) groups: u16,
     pub(crate) rng: Rng,
-    /// How long it thinks between two things that it does, at most.
+    /// Maximum think time between operations.
     pub(crate) thinks: Duration,
     pub(crate) shared: SharedCounts,
 }
 
 impl<G: Groups> Client<G> {
-    /// Goes on with one of these things for ever, by its number.
+    /// Runs the workload selected by `me`, for ever.
     pub(crate) async fn work(self, me: usize) {
         while self.open().await.is_err() {}
         match me % 4 {
@@ -69,7 +69,7 @@ impl<G: Groups> Client<G> {
         }
     }
 
-    /// Has the accounts opened, unless somebody else has.
+    /// Opens the accounts, unless another client already has.
     pub(crate) async fn open(&self) -> Result<(), G::Error> {
         let all = (0..ACCOUNTS).map(|index| add(format!("account {index}"), 0));
         let steps = all.chain([add("account 0", MONEY)]).collect();
@@ -84,7 +84,7 @@ impl<G: Groups> Client<G> {
         }
     }
 
-    /// Moves money, and counts on a key of its own how often it did.
+    /// Moves money, and counts its payments in a key of its own.
     async fn pay(mut self, me: usize) {
         loop {
             self.think().await;
@@ -114,7 +114,7 @@ impl<G: Groups> Client<G> {
         }
     }
 
-    /// Looks whether the money is always the same: in one transaction, and in pages while everything is frozen.
+    /// Checks that the total is constant, either in one transaction or by a paged scan of the frozen store.
     async fn audit(mut self) {
         loop {
             self.think().await;
@@ -141,7 +141,7 @@ impl<G: Groups> Client<G> {
         }
     }
 
-    /// Takes partitions from group to group.
+    /// Moves partitions between groups.
     async fn rearrange(mut self) {
         loop {
             self.think().await;
@@ -171,28 +171,28 @@ pub(crate) async fn remove<G: Groups>(router: &Router<G>, group: GroupId, shared
     shared.with(|counts| counts.removed += 1);
 }
 
-/// Ends what clients have left, as the servers' stewards do.
+/// Finishes operations that clients abandoned, as the servers' stewards do.
 pub(crate) async fn tend<G: Groups>(router: Router<G>, every: Duration) {
     let mut known = BTreeMap::<GroupId, BTreeSet<_>>::new();
     loop {
         router.reach().pause(every).await;
         let _ = router.learn().await;
         for group in router.groups() {
-            let _ = router.tend(group, known.entry(group).or_default()).await; // It is looked at again.
+            let _ = router.tend(group, known.entry(group).or_default()).await; // Retried next round.
         }
     }
 }
 
-/// Whether a group's store has nothing to do with others any more.
+/// Whether a group's store has no unfinished cross-group operations.
 pub(crate) fn is_settled(query: impl Fn(&[u8]) -> Vec<u8>) -> bool {
     let unfinished = Reply::decode(&query(&Question::Unfinished.encode()));
     unfinished == Ok(Reply::Unfinished { prepared: Vec::new(), committed: Vec::new() })
 }
 
-/// What must hold when everything has come to an end: `stores` answer the questions that the groups' stores are asked.
+/// Checks the end-of-run invariants. `stores` has one query function per group.
 ///
 /// # Errors
-/// What does not.
+/// Describes the violated invariant.
 pub(crate) fn check<Q: Fn(&[u8]) -> Vec<u8>>(
     stores: impl IntoIterator<Item = Q>,
     shared: &SharedCounts,
@@ -212,7 +212,7 @@ pub(crate) fn check<Q: Fn(&[u8]) -> Vec<u8>>(
         }
     }
     let money: i64 = all.iter().filter(|(key, _)| key.starts_with("account")).map(|(_, value)| value).sum();
-    // Where next to nothing was answered, nobody may have opened the accounts.
+    // If almost no request was answered, the accounts may never have been opened.
     if money != MONEY && !all.is_empty() {
         return Err(format!("there are {money} in the accounts, and {MONEY} were paid in"));
     }

@@ -1,4 +1,4 @@
-//! The program around a simulated server: proposes and reads through it, several at once.
+//! The application that embeds a simulated server: issues concurrent proposals and reads through it.
 
 use leasehold_transport::Network;
 use tokio::sync::oneshot::error::TryRecvError;
@@ -14,9 +14,9 @@ use crate::server::Server;
 use crate::state_machine::StateMachine;
 use crate::storage::Storage;
 
-/// How many operations go on at once, at most.
+/// Maximum number of operations in flight.
 const OPERATIONS_MAX: usize = 4;
-/// In how many steps of a hundred it begins one.
+/// Percentage of steps that start an operation.
 const BEGINS_PERCENT: u64 = 3;
 /// Updates of clients have lower numbers.
 const FIRST_UPDATE: u64 = 1 << 32;
@@ -24,7 +24,7 @@ const FIRST_UPDATE: u64 = 1 << 32;
 #[derive(Debug)]
 pub(super) struct Program {
     rng: Rng,
-    /// The number of its next update; no other program has the same.
+    /// The number of its next update; unique across programs.
     next_update: u64,
     programs: u64,
     operations: Vec<Operation>,
@@ -32,7 +32,7 @@ pub(super) struct Program {
 
 #[derive(Debug)]
 struct Operation {
-    /// What any client knew of when it began.
+    /// The latest state that any client had observed when the operation started.
     told: u64,
     answer: Answer,
 }
@@ -44,18 +44,18 @@ enum Answer {
 }
 
 impl Program {
-    /// The program around server `index` of so many.
+    /// The program that embeds server `index` out of `servers`.
     pub(super) fn new(index: u8, servers: u8, rng: Rng) -> Self {
         let next_update = FIRST_UPDATE + u64::from(index);
         Self { rng, next_update, programs: servers.into(), operations: Vec::new() }
     }
 
-    /// Whether it waits for an answer.
+    /// Whether any operation is pending.
     pub(super) fn waits(&self) -> bool {
         !self.operations.is_empty()
     }
 
-    /// It ends with its server.
+    /// Drops the pending operations when the server goes down.
     pub(super) fn end(&mut self) {
         self.operations.clear();
     }
@@ -83,7 +83,7 @@ impl Program {
         self.operations.push(Operation { told: judge.told(), answer });
     }
 
-    /// Takes the answers that have come.
+    /// Collects and checks the responses that have arrived.
     pub(super) fn take_answers(&mut self, judge: &mut Judge, findings: &mut Findings) {
         self.operations.retain_mut(|Operation { told, answer }| {
             match answer {

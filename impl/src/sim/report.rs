@@ -1,4 +1,4 @@
-//! What a failed run says: what went wrong and when, what everybody was doing, and what happened last.
+//! The report of a failed run: the failure and its time, the state of each server and client, and the latest events.
 
 use spec::Role;
 
@@ -22,7 +22,7 @@ impl World {
         report
     }
 
-    /// What a server is doing, in a line.
+    /// A one-line summary of a server's state.
     fn doing(&self, index: usize) -> String {
         let server = &self.servers[index];
         let process = server.process.as_ref();
@@ -61,7 +61,7 @@ impl World {
     }
 }
 
-/// What a server is doing as a leader.
+/// Describes a replica's role.
 fn leads(replica: &Replica) -> String {
     match replica.role() {
         Role::Follower => "follows".into(),

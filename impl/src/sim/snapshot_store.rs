@@ -1,4 +1,4 @@
-//! The snapshots of a simulated disk, and those that are on their way to it.
+//! The snapshots of a simulated disk, both durable and being written.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -10,29 +10,29 @@ use crate::storage::{SnapshotError, WrittenSnapshot};
 
 #[derive(Default, Debug)]
 pub(super) struct SnapshotStore {
-    /// What is durable, by group and slot.
+    /// Durable snapshots, by group and slot.
     kept: BTreeMap<(u16, Slot), Vec<u8>>,
-    /// What is being written, one after another, and when each is over.
+    /// Queued writes, each with its completion time.
     writing: VecDeque<(u16, Content, i64)>,
     /// Snapshots whose writing was cut short.
     pub(super) cut: u64,
-    /// How long each takes, if that is not left to chance.
+    /// Fixed duration of each write; random if none.
     pub(super) takes: Option<Span>,
 }
 
 impl SnapshotStore {
-    /// Begins to write a snapshot, which takes so long from now on, or from when those before it are over.
+    /// Queues a snapshot write that lasts `takes`, starting now or when the earlier writes complete.
     pub(super) fn begin(&mut self, group: u16, content: Content, now: i64, takes: Span) {
         let before = self.writing.back().map_or(now, |&(.., ends)| ends.max(now));
         self.writing.push_back((group, content, before + self.takes.unwrap_or(takes).0));
     }
 
-    /// When the next one is over.
+    /// When the next write completes.
     pub(super) fn next(&self) -> Option<i64> {
         self.writing.front().map(|&(.., ends)| ends)
     }
 
-    /// The next one if it is over by now; `fails` says why it is not kept.
+    /// Completes the next write if it is due. If `fails` is set, the write fails with that reason.
     pub(super) fn end(&mut self, now: i64, fails: Option<&str>) -> Option<WrittenSnapshot> {
         let (group, content, _) =
             self.next().filter(|&ends| ends <= now).and_then(|_| self.writing.pop_front())?;
@@ -47,7 +47,7 @@ impl SnapshotStore {
         self.kept.insert((group, content.slot()), content.encode());
     }
 
-    /// The server ends. What was being written is lost, unless all of it had been and only nobody was told yet.
+    /// Simulates a crash. A pending write is lost, unless it had completed and was just not reported yet.
     pub(super) fn crash(&mut self, rng: &mut Rng) {
         for (group, content, _) in std::mem::take(&mut self.writing) {
             self.cut += 1;
@@ -58,24 +58,24 @@ impl SnapshotStore {
         }
     }
 
-    /// Everything is lost.
+    /// Discards all snapshots and pending writes.
     pub(super) fn clear(&mut self) {
         self.kept.clear();
         self.writing.clear();
     }
 
-    /// Forgets those of a group before `slot`.
+    /// Discards a group's snapshots before `slot`.
     pub(super) fn forget_before(&mut self, group: u16, slot: Slot) {
         self.kept.retain(|&(of, kept), _| of != group || kept >= slot);
     }
 
-    /// How many are on their way.
+    /// Number of pending writes.
     #[cfg(test)]
     pub(super) fn under_way(&self) -> usize {
         self.writing.len()
     }
 
-    /// Damages the newest, or all of them; how many that are.
+    /// Damages the newest snapshot, or all of them. Returns how many.
     pub(super) fn damage(&mut self, rng: &mut Rng) -> u64 {
         let count = if rng.percent(50) { 1 } else { self.kept.len() };
         self.kept.values_mut().rev().take(count).map(Vec::clear).count() as u64

@@ -37,7 +37,7 @@ fn power_may_fail_at_every_write_sync_and_send_of_any_server() {
     assert!(faults(Fault::CutSync) > 10 && sum.records_lost > 10 && sum.acknowledged > 0, "{sum:?}");
 }
 
-/// What the servers write down in a run in which nothing goes wrong, by server, with the names of the files.
+/// The trace files (name and content) of each server after a fault-free run.
 pub(crate) fn traces(seed: u64, lasts_ms: i64) -> Vec<Vec<(String, Vec<u8>)>> {
     let mut world = calm_of(seed, lasts_ms);
     world.servers.iter_mut().for_each(|server| server.record = Memory::new(16 << 10));
@@ -49,7 +49,7 @@ pub(crate) fn traces(seed: u64, lasts_ms: i64) -> Vec<Vec<(String, Vec<u8>)>> {
     world.servers.iter_mut().map(take).collect()
 }
 
-/// Runs until this server holds the lease; the simulated time that it took.
+/// Runs until a server matching `holder` holds the lease. Returns it and the simulated time elapsed.
 fn until_holder(world: &mut World, holder: impl Fn(usize) -> bool) -> (usize, i64) {
     let begun = world.now;
     loop {
@@ -89,7 +89,7 @@ fn a_leader_hands_over_to_the_server_that_is_named_without_an_election_time_out(
     assert!(took < millis(300).0, "half an election time-out is enough: {took} ns of simulated time");
 }
 
-/// A run of three servers with leases in which nothing goes wrong by itself.
+/// A run of three servers with leases and no random faults.
 pub(super) fn calm(faults_for_ms: i64) -> World {
     calm_of(1, faults_for_ms)
 }
@@ -129,7 +129,7 @@ fn updates_go_on_while_the_disk_of_the_leader_or_a_follower_hangs_for_a_while() 
         let meanwhile = world.findings.acknowledged - before;
         assert!(meanwhile > 5, "{meanwhile} updates; the leader's disk: {with_leader}");
         let findings = world.run().unwrap();
-        // A leader that can write nothing for long is replaced.
+        // A leader that cannot write for a long time is replaced.
         assert!(findings.leader_changes <= u64::from(with_leader), "{findings:?}");
     }
 }
@@ -214,8 +214,8 @@ fn a_flapping_link_to_the_leader_raises_at_most_two_views_each_time_that_it_come
         }
         run_until(&mut world, 5_000 + FLAPS_FOR_MS);
         let views = highest_view(&world).number - before.number;
-        // Each time that the link came back the server may have stood once and the leader answered once, and no
-        // faster than elections time out.
+        // Each time the link comes back, the server may campaign once and the leader respond once, but at most once per election
+        // timeout.
         let bound = 2 * u64::try_from(FLAPS_FOR_MS / (2 * period_ms).max(600)).unwrap_or(0);
         println!("period {period_ms} ms: {views} views, at most {bound}");
         assert!(views <= bound, "period {period_ms} ms: {views} views, more than {bound}");

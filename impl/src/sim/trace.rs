@@ -1,5 +1,5 @@
-//! What happened in a run, in order: the latest of it for people, and a hash over all of it, which two runs of
-//! one seed must share.
+//! The event trace of a run: the latest events for debugging, and a hash of all events, which must be equal for two runs of one
+//! seed.
 
 use std::collections::VecDeque;
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -11,7 +11,6 @@ use super::fault::Fault;
 const TAIL: usize = 40;
 const NANOS_PER_MICRO: i64 = 1_000;
 
-/// One thing that happened.
 #[derive(Clone, Copy, Hash, Debug)]
 pub(super) enum Event {
     Sent { from: SocketAddr, to: SocketAddr, bytes: usize, checksum: u32 },
@@ -23,7 +22,6 @@ pub(super) enum Event {
     Healed,
 }
 
-/// The events of a run.
 #[derive(Default)]
 pub(super) struct Trace {
     latest: VecDeque<(i64, Event)>,
@@ -41,19 +39,19 @@ impl Trace {
         self.latest.push_back((at, event));
     }
 
-    /// Stands for everything that happened and when.
+    /// A hash of all events and their times.
     pub(super) fn hash(&self) -> u64 {
         self.hash
     }
 
-    /// What happened last, a line each.
+    /// The latest events, one per line.
     pub(super) fn tail(&self) -> String {
         let line = |(at, event): &(i64, Event)| format!("\n  {:>12} µs  {event:?}", at / NANOS_PER_MICRO);
         self.latest.iter().map(line).collect()
     }
 }
 
-/// A handler's assertion ends a run without a report: what led to it is worth as much.
+/// A failed assertion in a handler ends the run without a report, so print the events that led to it.
 impl Drop for Trace {
     fn drop(&mut self) {
         if std::thread::panicking() {

@@ -1,5 +1,5 @@
-//! What is chosen, by the votes that the servers' disks hold, as the model's observer has it. So it shows that servers contradict what is
-//! chosen, or take for chosen what is not, also where no client will ever be told.
+//! Derives the chosen values from the votes on the servers' disks, like the model's observer. Detects servers that contradict a
+//! chosen value or treat an unchosen one as chosen, even if no client would ever notice.
 
 use std::collections::BTreeMap;
 
@@ -13,16 +13,16 @@ use crate::payload::Payload;
 pub(super) struct Votes {
     /// How many votes choose a value.
     needed: u8,
-    /// What was voted for, in each slot and view.
+    /// Proposals that received votes, by slot and view.
     slots: BTreeMap<Slot, BTreeMap<View, Proposal>>,
     servers: Vec<Looked>,
 }
 
 struct Proposal {
     command: Command<Payload>,
-    /// Whose disk has ever held a vote for it, its own or one that it was told of when it recovered.
+    /// Servers whose disk has ever held a vote for it, either their own or one copied during recovery.
     held_by: ServerSet,
-    /// Who voted for it, and has not lost the vote with its disk.
+    /// Servers that voted for it and have not lost that vote with their disk.
     voted: ServerSet,
 }
 
@@ -36,14 +36,14 @@ impl Proposal {
     }
 }
 
-/// What was already looked at of a server.
+/// How far a server has been checked.
 #[derive(Clone, Copy, Default)]
 struct Looked {
     /// How many records its disk had.
     records: u64,
-    /// Up to which slot it knew what is chosen.
+    /// Its commit point at the last check.
     learnt: Slot,
-    /// Whether it has lost its disk, and notes what others tell it of their votes.
+    /// Whether it is recovering from a lost disk, and so logs votes reported by others.
     recovers: bool,
 }
 
@@ -52,19 +52,19 @@ impl Votes {
         Self { needed, slots: BTreeMap::new(), servers: vec![Looked::default(); servers.into()] }
     }
 
-    /// A server was started, with what its disk holds.
+    /// Notes that a server has started from its disk.
     pub(super) fn started(&mut self, server: usize, replica: &Replica) {
         self.servers[server].learnt = replica.history().committed();
     }
 
-    /// A disk has lost votes. It has had so many records.
+    /// Notes that a server's disk has lost votes. `records` is its log position.
     pub(super) fn lost(&mut self, server: usize, records: u64) {
         self.servers[server].records = records;
         let proposals = self.slots.values_mut().flat_map(BTreeMap::values_mut);
         proposals.for_each(|proposal| proposal.voted.remove(id(server)));
     }
 
-    /// Looks at what has become durable at a server, and what it has learnt.
+    /// Checks a server's newly durable records and newly learnt slots.
     pub(super) fn look_at(
         &mut self,
         server: usize,
@@ -105,7 +105,7 @@ impl Votes {
         let needed = self.needed;
         let proposals = self.slots.entry(slot).or_default();
         if proposals.get(&view).is_some_and(|proposal| proposal.command != *command) {
-            // Who voted for another value than was chosen has the chosen one in its place when it takes a snapshot.
+            // When a server takes a snapshot, the chosen value replaces any other value that it voted for.
             return match proposals.values().any(|proposal| proposal.is_chosen(command, needed)) {
                 true => Ok(()),
                 false => Err(format!("two values were proposed for slot {slot} in view {view}")),
@@ -118,7 +118,7 @@ impl Votes {
                 proposal.voted.insert(id(server));
             }
         }
-        // Whatever is proposed in a higher view than one that chose a value must be that value.
+        // Once a view has chosen a value, every higher view must propose that value.
         let mut chosen: Option<&Command<Payload>> = None;
         for proposal in proposals.values() {
             if chosen.is_some_and(|chosen| *chosen != proposal.command) {

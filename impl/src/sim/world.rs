@@ -1,4 +1,4 @@
-//! The world of a simulation: who runs, what is on its way, and which faults strike.
+//! The simulated world: servers, clients, datagrams in flight, and injected faults.
 
 mod clocks;
 pub(super) mod silence;
@@ -38,13 +38,13 @@ use silence::Silence;
 const CLUSTER: u64 = 7;
 /// How long a server stays down, at most.
 pub(super) const DOWN_MAX: Span = millis(2_000);
-/// How long clients go on asking when the faults are over; but not longer than those lasted.
+/// How long clients keep sending requests after the faults end; capped at the length of the fault phase.
 const AFTERWARDS: Span = millis(6_000);
-/// How long it may take after that until everything is answered.
+/// Time allowed after that for all requests to be answered.
 pub(super) const REST_WITHIN: Span = millis(60_000);
-/// So few that servers begin another file now and then.
+/// Small enough that trace files occasionally roll over.
 const TRACE_FILE_BYTES: usize = 256 << 10;
-/// When a server starts that was switched off for good.
+/// The start time of a server that is switched off permanently.
 pub(super) const NEVER: i64 = i64::MAX;
 pub(super) type SimServer = Server<SimClock, SimDisk, SimNetwork, Box<dyn StateMachine>>;
 
@@ -52,42 +52,42 @@ pub(super) struct Machine {
     pub(super) hardware: Rc<RefCell<Hardware>>,
     /// None while it is down.
     pub(super) process: Option<SimServer>,
-    /// The process's next deadline as of its last step: to ask it at every event took much of a run's time.
+    /// The process's next deadline, cached at its last step: querying it at every event took much of the run time.
     deadline: Option<LocalTime>,
     program: Program,
-    /// What its servers write down.
+    /// The traces written by this machine's server processes.
     pub(super) record: Memory,
-    /// What the log held at the start of groups that were founded on the way.
+    /// Records found in the log at start-up, for groups founded at run time.
     of_founded: BTreeMap<u16, Vec<Record<Payload>>>,
     pub(super) boots: u64,
     pub(super) busy_until: i64,
     pub(super) starts_at: i64,
-    /// What it is told to do next.
+    /// The order to carry out at its next step.
     pub(super) order: Option<Order>,
 }
 
-/// A duel that goes on.
+/// A duel in progress.
 #[derive(Clone, Copy)]
 pub(super) struct Duel {
-    /// When it is the next one's turn.
+    /// When the next turn starts.
     pub(super) next: i64,
     pub(super) until: i64,
     pub(super) gap: Span,
-    /// Whether others are left out at each turn.
+    /// Whether different servers are left out at each turn.
     pub(super) leaves_out: bool,
     pub(super) last_view: u64,
     /// When a server loses power, if one does.
     pub(super) death: Option<i64>,
 }
 
-/// What a server is told to do.
+/// A command injected into a server.
 #[derive(Clone, Copy)]
 pub(super) enum Order {
-    /// To stand for election.
+    /// Stand for election.
     Campaign,
-    /// To hand its leadership over.
+    /// Transfer leadership.
     GiveWay(ServerId),
-    /// To have other members, as chance has it.
+    /// Propose a random membership change.
     ChangeMembers(u64),
 }
 
@@ -98,10 +98,10 @@ pub(super) struct World {
     pub(super) servers: Vec<Machine>,
     pub(super) addresses: Vec<SocketAddr>,
     pub(super) clients: Vec<Client>,
-    /// The clients of the store that several groups share, if there is one.
+    /// The clients of the sharded store, if there is one.
     pub(super) payers: Vec<Payer>,
     payment_counts: SharedCounts,
-    /// None: the network is an open one.
+    /// None if the network is unauthenticated.
     keys: Option<Keys>,
     pub(super) links: Links,
     pub(super) trace: Trace,
@@ -110,7 +110,7 @@ pub(super) struct World {
     pub(super) votes: Votes,
     pub(super) clocks: ClockWatch,
     pub(super) silence: Silence,
-    /// When a rush of long updates ends, and the leader with it.
+    /// When a burst of large updates ends and the leader goes down.
     pub(super) rush_ends: Option<i64>,
     pub(super) duel: Option<Duel>,
     pub(super) leader: Option<usize>,
@@ -122,7 +122,7 @@ impl World {
         let mut rng = Rng::seeded(!plan.seed);
         let all = plan.servers + plan.spares;
         let addresses: Vec<SocketAddr> = (0..all).map(|id| ([10, 0, 0, id + 1], 1000).into()).collect();
-        let mut programs = Rng::seeded(plan.seed.rotate_left(32)); // Of its own: what strikes stays as it is.
+        let mut programs = Rng::seeded(plan.seed.rotate_left(32)); // Separate, so the faults are unchanged.
         let mut server = |rng: &mut Rng, index| Machine {
             hardware: Rc::new(RefCell::new(Hardware::new(Rng::seeded(rng.next_u64()), plan.groups()))),
             process: None,
@@ -218,7 +218,7 @@ impl World {
         Ok(self.findings)
     }
 
-    /// Lets the next thing happen.
+    /// Advances to the next event and processes it.
     pub(super) fn advance(&mut self, begins: bool, faults: bool) -> Result<(), String> {
         self.now = self.next_event(begins).max(self.now);
         self.deliver();
@@ -249,7 +249,7 @@ impl World {
 
     fn look_at_votes(&mut self, index: usize) {
         if self.plan.spares > 0 {
-            return; // What votes behind a change chose is void.
+            return; // Values chosen in slots after a membership change are void.
         }
         let Machine { hardware, process, .. } = &self.servers[index];
         let replica = process.as_ref().and_then(|process| process.replica(GROUP));
@@ -287,7 +287,7 @@ impl World {
         }
     }
 
-    /// What a client has sent is on its way.
+    /// Puts a client's outgoing datagrams on the network.
     fn carry(&mut self, index: usize) {
         let from = self.clients[index].address;
         for (to, datagram) in self.clients[index].take_sent() {
@@ -295,7 +295,7 @@ impl World {
         }
     }
 
-    /// What somebody who pays has sent is on its way.
+    /// Like `carry`, for a payer.
     fn carry_paid(&mut self, index: usize) {
         let from = self.payers[index].address;
         for (to, datagram) in self.payers[index].take_sent() {
@@ -425,13 +425,13 @@ impl World {
         }
     }
 
-    /// A server has ended, and is started again before `down` is over.
+    /// Takes a server down, and schedules its restart within `down`.
     pub(super) fn go_down(&mut self, index: usize, down: Span) {
         self.trace.note(self.now, Event::Down { server: index });
         self.note_counters(index);
         self.look_at_votes(index);
         let damages = index == 0 && self.servers.len() > 1 && self.links.troubled && self.rng.percent(30);
-        // What one server lost is not taken from another as well, and what is not chosen yet the others must be able to choose.
+        // Two servers must not lose the same data, and the others must still be able to decide the open slots.
         let are_others_whole = self.are_others_whole(index)
             && !self.servers.iter().any(|server| server.hardware.borrow().recovers());
         let rots = self.servers.len() > 2 && self.links.troubled && self.rng.percent(20);
@@ -449,11 +449,10 @@ impl World {
         server.starts_at = self.now + self.rng.up_to(down).0;
     }
 
-    /// Whether the disks of all other servers hold everything that they should: what is damaged at two servers at once,
-    /// nobody might have.
+    /// Whether all other servers' disks are complete. Data damaged on two servers at once might have no copy left.
     pub(super) fn are_others_whole(&self, index: usize) -> bool {
         if self.plan.founds() {
-            return false; // Who has which group, and all of it, is not known here.
+            return false; // Which servers hold a full copy of which group is not known here.
         }
         let others = self.servers.iter().enumerate().filter(|&(other, _)| other != index);
         let mut others = others.map(|(_, server)| {
@@ -463,7 +462,7 @@ impl World {
         others.all(|is_whole| is_whole)
     }
 
-    /// Takes over what a server has counted, whose counters are about to be gone. What keys let in was sent as it is.
+    /// Collects a server's counters before they are lost, and checks that no altered datagram passed authentication.
     fn note_counters(&mut self, index: usize) {
         let report = self.servers[index].process.as_ref().and_then(Server::report);
         if let Some(report) = report {
@@ -489,7 +488,7 @@ impl World {
         self.links.send(at, from, to, datagram);
     }
 
-    /// The faults are over, and whoever is down starts.
+    /// Ends the faults and restarts the servers that are down.
     fn heal(&mut self) {
         self.end_duel();
         self.switch_off_who_lacks_all();
@@ -522,10 +521,10 @@ impl World {
         self.holders().first().copied()
     }
 
-    /// No two servers hold the lease at the same moment.
+    /// Checks that no two servers hold the lease at once.
     fn check_leases(&mut self) {
         let holders = self.holders();
-        // One whose epoch is over may count the rest of its term, and serves nothing by it.
+        // A holder whose epoch has ended may still count down its term, but serves nothing under that lease.
         let epoch = |&index: &usize| Some(self.servers[index].process.as_ref()?.replica(GROUP)?.epoch().name);
         if holders.len() > 1 && holders.iter().map(epoch).collect::<BTreeSet<_>>().len() < holders.len() {
             let mut judge = self.judge.borrow_mut();
@@ -542,13 +541,13 @@ impl World {
         }
     }
 
-    /// Up to where a server has applied each group's log that all servers have.
+    /// A server's last applied slot in each of the groups that all servers have.
     fn applied(&self, index: usize) -> Option<Vec<Slot>> {
         let process = self.servers[index].process.as_ref()?;
         (GROUP..self.plan.groups()).map(|group| Some(process.replica(group)?.applied())).collect()
     }
 
-    /// Whether the servers that have a group which was founded on the way have applied the same of it.
+    /// Whether, in each group founded at run time, all replicas have applied the same slots.
     fn are_founded_equal(&self) -> bool {
         let processes = || self.servers.iter().filter_map(|server| server.process.as_ref());
         (self.plan.groups()..GROUPS_MAX).filter(|&group| self.voter_of(group).is_some()).all(|group| {
@@ -558,7 +557,7 @@ impl World {
         })
     }
 
-    /// A server that votes in a group, as it knows itself.
+    /// A server that considers itself a voter in the group.
     fn voter_of(&self, group: u16) -> Option<&SimServer> {
         let processes = self.servers.iter().filter_map(|server| server.process.as_ref());
         let votes = |process: &&SimServer| {
@@ -574,7 +573,7 @@ impl World {
         (0..self.servers.len()).filter(|&index| self.servers[index].starts_at < NEVER)
     }
 
-    /// Whether every client has its answers, and every server has applied the same slots: also who was removed, or has not joined.
+    /// Whether all clients are answered, and all servers, even removed or not yet joined ones, have applied the same slots.
     fn is_at_rest(&self) -> bool {
         let Some((_, voters)) = self.voters() else { return false };
         let mut applied = self.there().map(|index| self.applied(index));
@@ -588,13 +587,13 @@ impl World {
             && voters.iter().all(|&index| self.servers[index].is_whole())
     }
 
-    /// What answers for the groups of the store.
+    /// A query function for each group of the store.
     fn stores(&self) -> impl Iterator<Item = impl Fn(&[u8]) -> Vec<u8>> {
         let machines = (GROUP + 1..GROUPS_MAX).filter_map(|group| self.voter_of(group)?.machine(group));
         machines.map(|machine| |question: &[u8]| machine.query(question))
     }
 
-    /// Whether every server did what its handlers said, all of it, and nothing else.
+    /// Checks that every server carried out exactly the effects of its handlers.
     fn verify(&mut self) -> Result<(), String> {
         let mut verifier = Verifier::default();
         for index in 0..self.servers.len() {
@@ -604,7 +603,7 @@ impl World {
             }
         }
         let verdict = verifier.end();
-        // Where clocks were wrong, leases may have been held twice until that could be known.
+        // With faulty clocks, two servers may have held the lease until the fault could be detected.
         let excuses = self.clocks.were_wrong() || self.plan.spares > 0; // In two epochs, as above.
         match verdict.violations.iter().find(|violation| !(excuses && violation.file.is_empty())) {
             Some(violation) => {
@@ -630,12 +629,12 @@ impl World {
 }
 
 impl Machine {
-    /// Whether it is up, and knows all that its disk should hold.
+    /// Whether it is up and has all the state that its disk should hold.
     pub(super) fn is_whole(&self) -> bool {
         self.process.as_ref().is_some_and(Server::has_state) && !self.hardware.borrow().recovers()
     }
 
-    /// When it next does something of itself.
+    /// When it is next due to start or step.
     fn next(&self) -> Option<i64> {
         if self.process.is_none() {
             return Some(self.starts_at);
@@ -650,12 +649,12 @@ impl Machine {
 }
 
 impl Plan {
-    /// How many groups there are at first.
+    /// Initial number of groups.
     pub(super) fn groups(&self) -> u16 {
         GROUP + 1 + self.shards
     }
 
-    /// Whether others are founded on the way.
+    /// Whether more groups are founded during the run.
     pub(super) fn founds(&self) -> bool {
         self.shards > 0 && self.servers >= 3 && self.seed % 4 >= 2
     }

@@ -1,4 +1,4 @@
-//! Whether a cluster works, in one line: from what its servers say of themselves.
+//! A one-line verdict on a cluster's health, derived from its servers' statuses.
 
 use std::fmt;
 
@@ -8,7 +8,7 @@ use spec::{Membership, ServerId, ServerSet};
 
 use super::{Standing, Status};
 
-/// What is to be said of a cluster as a whole, as whoever asked its servers sees it.
+/// The health of a whole cluster, as seen by the party that queried its servers.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Verdict {
     finding: Finding,
@@ -16,7 +16,7 @@ pub struct Verdict {
     servers: u8,
     /// Servers that do not answer.
     down: u8,
-    /// Servers that answer, and take part in no decision.
+    /// Servers that answer but do not vote.
     idle: u8,
     /// Servers that see clocks out of step.
     apart: u8,
@@ -28,9 +28,9 @@ enum Finding {
     NoLeader,
     NoQuorum,
     NoAnswer,
-    /// Whoever says it was removed, and is told nothing.
+    /// The reporting server was removed, and no longer hears from the others.
     Removed,
-    /// Only so many servers were asked.
+    /// Only this many servers were asked.
     TooFewAsked(u8),
 }
 
@@ -39,16 +39,16 @@ enum Finding {
 pub enum Health {
     /// All is well.
     Well,
-    /// It works, and somebody should look at it.
+    /// It works, but needs attention.
     Impaired,
     /// Writes are not answered.
     Waiting,
-    /// Too few servers were asked to say, or one that was removed.
+    /// Too few servers were asked, or the one asked was removed.
     Unknown,
 }
 
 impl Health {
-    /// A word for programs.
+    /// A machine-readable name.
     #[must_use]
     pub fn name(self) -> &'static str {
         match self {
@@ -61,11 +61,10 @@ impl Health {
 }
 
 impl Verdict {
-    /// What a server says of the cluster that it was removed from.
+    /// A removed server's verdict on its former cluster.
     pub const OF_REMOVED: Self = Self { finding: Finding::Removed, servers: 0, down: 0, idle: 0, apart: 0 };
 
-    /// The verdict on a cluster of which so many servers were asked, and these answered. Those count that vote by now, as the
-    /// one says that knows most.
+    /// The verdict after querying `asked` servers and receiving `answers`. Only voters of the latest reported epoch count.
     pub fn of<'a>(asked: usize, answers: impl IntoIterator<Item = &'a Status>) -> Self {
         let mut answers: Vec<_> = answers.into_iter().collect();
         let latest = answers.iter().max_by_key(|status| status.epoch).map(|status| status.membership.clone());
@@ -98,7 +97,7 @@ impl Verdict {
         }
     }
 
-    /// How bad it is.
+    /// The verdict's severity.
     #[must_use]
     pub fn health(&self) -> Health {
         match self.finding {
@@ -109,7 +108,7 @@ impl Verdict {
         }
     }
 
-    /// Whether as many servers vote as it takes to write or, without a leader, to elect one.
+    /// Whether enough servers vote to write or, without a leader, to elect one.
     #[must_use]
     pub fn has_quorum(&self) -> bool {
         matches!(self.finding, Finding::Works | Finding::NoLeader)
@@ -164,7 +163,7 @@ mod tests {
         Membership::of((0..servers).map(ServerId).collect())
     }
 
-    /// Servers with these roles that know these members.
+    /// Statuses of servers with the given roles and membership.
     fn answers(membership: &Membership, roles: &[Standing]) -> Vec<Status> {
         let of = |(server, &role)| Status {
             server,
@@ -176,7 +175,7 @@ mod tests {
         (0..).zip(roles).map(of).collect()
     }
 
-    /// What is said of a cluster where these servers answer, and the others are down.
+    /// The verdict when servers with these roles answer and the others are down.
     fn verdict(membership: &Membership, roles: &[Standing]) -> (Health, String) {
         let verdict = Verdict::of(membership.voters.len().into(), &answers(membership, roles));
         (verdict.health(), verdict.to_string())

@@ -1,4 +1,4 @@
-//! What a snapshot and the records behind it amount to, and what must be kept of the records before it.
+//! Rebuilds state from a snapshot and the records after it, and checkpoints the state of the records before it.
 
 use spec::{Durable, Epoch, Record, ServerId, Slot, Snapshot, View};
 
@@ -9,11 +9,11 @@ use crate::panic_context::PanicContext;
 use crate::payload::Payload;
 use crate::state_machine::StateMachine;
 
-/// A log that lacks more slots in a row than this is not one that a snapshot's loss can be made up from.
+/// A log with more consecutive slots missing than this cannot make up for a lost snapshot.
 const GAP_SLOTS_MAX: u64 = 1 << 20;
 
-/// What must be kept of the records before a snapshot's: disks, views, terms, what is lacking, and the votes and chosen values
-/// above it.
+/// The state to keep from the records before a snapshot's record: incarnations, views, terms, missing slots, and the votes and
+/// chosen values above the snapshot.
 pub fn checkpoint(durable: &Durable<Payload>, slot: Slot) -> Vec<Record<Payload>> {
     let Durable { attempted, promised, grant_term, incarnation, .. } = *durable;
     let mut records = Vec::new();
@@ -39,25 +39,25 @@ pub fn checkpoint(durable: &Durable<Payload>, slot: Slot) -> Vec<Record<Payload>
             records.push(Record::Learnt { slot, command: command() });
         }
     }
-    // After the votes that it is about, so that the values of most slots are written once.
+    // Comes after the votes that it covers, so that most values are written only once.
     if committed > slot {
         records.push(Record::Committed(committed));
     }
     records
 }
 
-/// The snapshot that a group was founded with while the cluster ran, with its empty state machine.
+/// The initial snapshot of a group founded at run time, with an empty state machine.
 pub(crate) fn founded(foundation: &Foundation, machine: &impl StateMachine) -> Content {
     let (protocol, state) = (foundation.snapshot(), machine.snapshot().unwrap_or_default().into());
     Content { protocol, state, ..Content::default() }
 }
 
-/// Whether a group's records say that they rest on a snapshot up to this slot, or on a later one.
+/// Whether a group's records refer to a snapshot at `slot` or later.
 pub(crate) fn is_logged<'a>(slot: Slot, records: impl IntoIterator<Item = &'a Record<Payload>>) -> bool {
     records.into_iter().any(|record| matches!(record, Record::Snapshot(snapshot) if snapshot.slot >= slot))
 }
 
-/// The tombstone of a group that is left in this epoch: the record of a snapshot in which this server is removed. It has no file.
+/// The tombstone for a group that this server leaves in `epoch`: a snapshot record that marks it as removed. It has no file.
 pub(crate) fn tombstone(epoch: &Epoch, applied: Slot, me: ServerId) -> Record<Payload> {
     let mut epoch = epoch.clone();
     epoch.removed.insert(me);
@@ -76,17 +76,17 @@ pub(crate) fn find_tombstone(
     })
 }
 
-/// What a group starts from.
+/// A group's state at start-up.
 pub(crate) struct Start {
     pub(crate) durable: Durable<Payload>,
     /// The snapshot at the history's base, if there is one.
     pub(crate) content: Option<Content>,
-    /// What is wrong with snapshots that could not be used.
+    /// Warnings about unusable snapshots.
     pub(crate) alarms: Vec<String>,
 }
 
-/// Starts from the newest snapshot that is whole, if the log has what comes after it. The oldest is the one that the group was founded
-/// with, if there is one.
+/// Starts from the newest intact snapshot for which the log has all later records. The last one tried is the group's founding
+/// snapshot, if any.
 pub(crate) fn start(
     storage: &impl Storage,
     group: u16,
@@ -108,7 +108,7 @@ pub(crate) fn start(
     if let Some(durable) = sum(None, records) {
         return Start { durable, content: None, alarms };
     }
-    // What it voted for above the snapshot is here. What the snapshot stands for has to be learnt again before it takes part.
+    // The votes above the snapshot survive. The slots that it covered must be relearnt before the server participates.
     if alarms.is_empty() {
         alarms.push(format!("group {group} has no snapshot, and its log begins with one"));
     }
@@ -117,7 +117,7 @@ pub(crate) fn start(
     Start { durable, content: None, alarms }
 }
 
-/// What a group would start from, for tests of a disk.
+/// A group's state at start-up, for storage tests.
 #[cfg(test)]
 pub(crate) fn start_of(
     storage: &impl Storage,
@@ -128,8 +128,8 @@ pub(crate) fn start_of(
     (durable, content)
 }
 
-/// The sum of the records above a snapshot. None if they rest on a later one: leaving that out would take votes
-/// that it stands for as chosen.
+/// Applies the records on top of a snapshot. None if they depend on a later snapshot: skipping it would treat votes in the slots
+/// that it covers as chosen.
 pub(crate) fn sum(snapshot: Option<Snapshot>, records: &[Record<Payload>]) -> Option<Durable<Payload>> {
     let mut durable = Durable::default();
     durable.apply(Record::Snapshot(snapshot.unwrap_or_default()));
@@ -182,7 +182,7 @@ mod tests {
         let all = sum(Some(snapshot(2)), &before()).unwrap();
         let kept = checkpoint(&before().into_iter().collect(), Slot(2));
         assert_eq!(sum(Some(snapshot(2)), &kept).unwrap(), all);
-        // Also of a server that lost its disk, while it recovers and afterwards.
+        // This also holds for a server that lost its disk, during and after recovery.
         let lost = [Record::Recovering(7), Record::Noted { server: ServerId(1), incarnation: 3 }];
         let term = Record::Recovered { promised: VIEW, attempted: VIEW, grant_term: Span(3) };
         for so_far in [lost.to_vec(), [&lost[..], &[term]].concat()] {

@@ -1,9 +1,8 @@
-//! Whose data it is.
+//! The owner of stored data.
 
 use std::fmt;
 
-/// The server whose data it is. Part of every checksum, so that a block of another server's log is never taken for one's
-/// own.
+/// The server that owns the data. Part of every checksum, so that a block from another server's log is never accepted.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Identity {
     /// The cluster's id.

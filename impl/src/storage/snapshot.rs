@@ -1,7 +1,7 @@
-//! Snapshots of a group's state machine: what they hold, and their files.
+//! Snapshots of a group's state machine: content and file format.
 //!
 //! A file is a header of 64 bytes and a body, the [`Content`] in `postcard`. Numbers are little endian, checksums
-//! are CRC32C. PeerMessage servers only the body travels: a header names its server, a body says the same everywhere.
+//! are CRC32C. Only the body is sent between servers: the header names its server, while the body is the same everywhere.
 
 use std::collections::BTreeMap;
 
@@ -12,16 +12,16 @@ use thiserror::Error;
 use crate::payload::Payload;
 use crate::storage::identity::Identity;
 
-/// The version of everything in this file. A program reads its own and refuses others.
+/// The format version. Other versions are rejected.
 pub const VERSION: u32 = 1;
 /// The length of a file's header in bytes.
 pub const HEADER_BYTES: usize = 64;
 const MAGIC: [u8; 8] = *b"LEASESNP";
 
-/// What a snapshot holds, at any server.
+/// The server-independent content of a snapshot.
 #[derive(Clone, Default, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Content {
-    /// The last slot whose effect is in it, and the open sessions.
+    /// The last slot that it covers, and the open sessions.
     pub protocol: Snapshot,
     /// The latest result of each session, and its slot.
     pub results: BTreeMap<SessionId, (Slot, Payload)>,
@@ -32,7 +32,7 @@ pub struct Content {
 }
 
 impl Content {
-    /// The last slot whose effect is in it.
+    /// The last slot that it covers.
     #[must_use]
     pub fn slot(&self) -> Slot {
         self.protocol.slot
@@ -44,16 +44,16 @@ impl Content {
         &self.protocol.sessions
     }
 
-    /// As bytes.
+    /// Serialises the content.
     #[must_use]
     pub fn encode(&self) -> Vec<u8> {
         postcard::to_allocvec(self).expect("a snapshot is plain data, and writing it to memory cannot fail")
     }
 
-    /// From bytes.
+    /// Deserialises the content.
     ///
     /// # Errors
-    /// If they are no content of a snapshot.
+    /// If the bytes are not valid snapshot content.
     pub fn decode(bytes: &[u8]) -> Result<Self, Unusable> {
         match postcard::take_from_bytes(bytes) {
             Ok((content, [])) => Ok(content),
@@ -68,24 +68,24 @@ pub enum Unusable {
     /// Bytes are missing, or there are too many.
     #[error("it has {found} bytes where {expected} belong")]
     Length {
-        /// How many there are.
+        /// The actual length in bytes.
         found: u64,
-        /// How many there should be.
+        /// The expected length in bytes.
         expected: u64,
     },
-    /// The header is not as it was written.
+    /// The header is corrupt.
     #[error("its header fails its checksum")]
     Header,
-    /// The body is not as it was written.
+    /// The body is corrupt.
     #[error("its content fails its checksum")]
     Body,
-    /// Another program wrote it.
+    /// It has another format version.
     #[error("it has format version {0}, and this program reads {VERSION}")]
     Version(u32),
     /// It belongs to another server, cluster, group or slot.
     #[error("it is another one's: {0}")]
     Foreign(String),
-    /// It is whole, and still no snapshot.
+    /// It is intact, but does not decode as a snapshot.
     #[error("it is whole, but is no snapshot of this format")]
     Undecodable,
 }
@@ -107,10 +107,10 @@ pub fn header(identity: Identity, group: u16, slot: Slot, body: &[u8]) -> [u8; H
     bytes
 }
 
-/// The content of a file that should be this group's snapshot up to `slot`.
+/// Validates and decodes a file that should be this group's snapshot up to `slot`.
 ///
 /// # Errors
-/// If anything of it is not as it was written.
+/// If any part of the file fails validation.
 pub fn read(identity: Identity, group: u16, slot: Slot, file: &[u8]) -> Result<Content, Unusable> {
     let found = file.len() as u64;
     let Some((head, body)) = file.split_first_chunk::<HEADER_BYTES>() else {

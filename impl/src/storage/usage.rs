@@ -1,18 +1,18 @@
-//! How much of its disk a data directory takes.
+//! Disk usage of a data directory.
 
 use std::ffi::OsStr;
 use std::fs;
 use std::path::Path;
 
-/// What a data directory takes of its disk, in bytes.
+/// Disk usage in bytes.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
 pub(crate) struct BytesOnDisk {
     pub(crate) log: u64,
-    /// The latest two of each group's state.
+    /// The latest two snapshots of each group.
     pub(crate) snapshots: u64,
 }
 
-/// Looks at the sizes of a directory's files. One that is gone meanwhile counts for nothing.
+/// Sums the sizes of a directory's files. A file removed meanwhile counts as zero.
 pub(crate) fn bytes_on_disk(directory: &Path) -> BytesOnDisk {
     let files = fs::read_dir(directory).into_iter().flatten().flatten();
     files.fold(BytesOnDisk::default(), |mut bytes, file| {

@@ -1,24 +1,23 @@
-//! The write-ahead log: what a server must not forget, in the order in which its handlers listed it.
+//! The write-ahead log: a server's durable records, in the order in which its handlers emitted them.
 //!
-//! A log is a directory of numbered segments. All records that one [`Log::sync`] makes durable are one *frame*, under
-//! one checksum; it is there as a whole or not at all, and the next is written only once it is durable. That
-//! is what lets [`Log::open`] tell a write that a crash cut short (removed, and reported) from damage (never removed).
-//! Each checksum covers the cluster, the server, the segment and the offset, and each
-//! frame names the one before it, so a block that is stale, misplaced or somebody else's is damage too.
+//! A log is a directory of numbered segments. The records of one [`Log::sync`] form one *frame*, under one checksum. A frame is
+//! atomic, and the next is written only once it is durable. This lets [`Log::open`] distinguish a torn write (removed and
+//! reported) from damage (never removed). Each checksum covers the cluster, server, segment and offset, and each frame refers to
+//! its predecessor, so a stale, misplaced or foreign block counts as damage too.
 //!
-//! Behind every frame of records stands a *summary* of all of them so far: views, terms, and the highest slot. Where the log
-//! is damaged, the next summary says what a server must not forget, and what it has to learn again from others before it
-//! may vote. Damage that no summary follows is refused, and nothing is changed.
+//! Every frame of records is followed by a *summary* of all records so far: views, terms, and the highest slot. If the log is
+//! damaged, the next summary gives the state that the server must not forget, and the slots that it must relearn from its peers
+//! before it may vote. If no summary follows the damage, the log is rejected and left unchanged.
 //!
-//! Beside the log stand the [snapshots](crate::storage::snapshot) of each group. What comes before the second newest is removed
-//! in whole segments. Threads may work for a log while its owner goes on: one syncs records, one makes the next segment, and
-//! one writes snapshots and removes what they let go.
+//! Each group's [snapshots](crate::storage::snapshot) are stored next to the log. Whole segments before the second newest
+//! snapshot are removed. A log may use background threads: one syncs records, one preallocates the next segment, and one writes
+//! snapshots and removes the files that they make obsolete.
 //!
-//! A file beside it says with which [settings](Settings) its data was made; a later start with others is refused.
+//! A separate file stores the [settings](Settings) that the data was written with; a start with other settings is rejected.
 //!
-//! A log is begun once, by [`Log::create`]: a directory without one is that of a server that lost its disk, and is refused.
-//! What a log cannot notice is that its newest frames are missing without a trace, as on a disk that lies about syncs, or
-//! in an old backup. The other servers can: see [`Opened::position`].
+//! A log is created once, by [`Log::create`]: a directory without one is treated as a lost disk, and rejected. A log cannot
+//! detect that its newest frames have vanished, as on a disk that lies about syncs or in an old backup. The other servers can:
+//! see [`Opened::position`].
 
 mod begin;
 #[cfg(test)]
@@ -83,20 +82,20 @@ pub use crate::storage::identity::Identity;
 use crate::storage::snapshot::Content;
 use crate::storage::{SnapshotError, Storage, StorageError, WrittenSnapshot};
 
-/// What [`Log::open`] found.
+/// The state recovered by [`Log::open`].
 #[derive(Default, Debug)]
 pub struct Opened {
     /// Every record with its group, oldest first; durable by now.
     pub records: Vec<(u16, spec::Record<Payload>)>,
-    /// A write that a crash cut short and that was removed.
+    /// A torn write that was removed.
     pub torn: Option<TornTail>,
     /// How often this directory was opened, this time included.
     pub boots: u64,
-    /// Which of the server's disks this is: 0 for the first, and higher than all that any of them knew for a later one.
+    /// Which of the server's disks this is: 0 for the first; for a later one, higher than any previously known incarnation.
     pub incarnation: u64,
-    /// How many records the log has had, with those that were removed since: never less than at any time before.
+    /// Number of records ever written, including trimmed ones. Never decreases.
     pub position: u64,
-    /// What is damaged, oldest first. It stays as it is.
+    /// Damaged ranges, oldest first. They are left unchanged.
     pub damaged: Vec<DamagedRange>,
 }
 
@@ -110,37 +109,37 @@ pub struct Log {
     segment: Segment,
     /// The next segment's file.
     preallocated: Preallocated,
-    /// Where the log stands, without what is buffered.
+    /// The log's position, excluding buffered records.
     position: Position,
     /// The next frame: room for its header, then the records that were appended since the last sync.
     frame: Vec<u8>,
     buffered_records: u64,
-    /// What all records amount to, with those that are buffered.
+    /// Running totals of all records, including buffered ones.
     totals: Totals,
-    /// Where snapshots stand in the log, with those of the records that are buffered.
+    /// Locations of the snapshot records, including buffered ones.
     marks: Marks,
-    /// Whether a snapshot is among the records that are buffered.
+    /// Whether a snapshot record is buffered.
     is_snapshot_buffered: bool,
-    /// Writes while this log's owner goes on, if it is to; see [`Log::write_behind`].
+    /// The background writer, if enabled; see [`Log::write_behind`].
     writer: Option<Writer>,
-    /// Whether a write is with the writer.
+    /// Whether a background write is in flight.
     is_writing: bool,
-    /// What a write that is under way lets go when it is over: what comes before these marks.
+    /// The marks to trim up to once the write in flight completes.
     trims: Option<Marks>,
-    /// Writes snapshots and removes what is let go. Dropped before the lock is: what it is at is over then.
+    /// Writes snapshots and removes obsolete files. Dropped before the lock, so its current job finishes under the lock.
     snapshot_writer: SnapshotWriter,
-    /// What a write was in, kept for its allocation.
+    /// The previous write's buffer, kept for its allocation.
     former: Vec<u8>,
     is_poisoned: bool,
     _lock: File,
 }
 
 impl Log {
-    /// Begins a log in `dir`, which is made if it is not there, on the disk that this `incarnation` stands for: 0 if the
-    /// server never ran. What a crash leaves of it is no log, and does not keep the next try from beginning one.
+    /// Creates a log in `dir`, and `dir` itself if needed. `incarnation` identifies the disk: 0 if the server never ran. The
+    /// remains of an interrupted attempt do not count as a log, and do not block a retry.
     ///
     /// # Errors
-    /// If there is a log already, or a part of one, whosever it is; and if the disk fails.
+    /// If `dir` already holds all or part of any server's log, or if the disk fails.
     pub fn create(dir: &Path, identity: Identity, incarnation: u64) -> Result<(), LogError> {
         begin::create(dir, identity, incarnation)
     }
@@ -153,12 +152,12 @@ impl Log {
         Self::open_with(dir, identity, LogOptions::default())
     }
 
-    /// Opens the log in `dir`. Reads all of it into memory, removes a write that a crash cut short, and durably counts
-    /// one more opening. Where something is damaged, the records hold what the server must not forget, and what it lacks.
+    /// Opens the log in `dir`: reads it all into memory, removes a torn write, and durably increments the boot count. Damaged
+    /// records are replaced by ones that give the state the server must not forget and the slots it lacks.
     ///
     /// # Errors
-    /// If there is no log, if it is damaged and nothing behind says what is lost, if it is another's, of another format or
-    /// in use, and if the disk fails. Then nothing but the lock file was changed, unless a write failed.
+    /// If the log is missing, damaged with no later summary, another server's, in another format or in use, or if the disk fails.
+    /// Only the lock file has then been changed, unless a write failed.
     pub fn open_with(
         dir: &Path,
         identity: Identity,
@@ -212,16 +211,15 @@ impl Log {
             .expect("records are plain data, and writing them to memory cannot fail");
         self.buffered_records += 1;
         self.totals.add(group, record);
-        // Should the frame go to the next segment, what is kept is a segment more than is needed.
+        // If the frame ends up in the next segment, one more segment than necessary is kept.
         self.marks.note(group, record, self.segment.number);
         self.is_snapshot_buffered |= matches!(record, spec::Record::Snapshot(_));
     }
 
-    /// From now on a sync may overlap with what this log's owner does, and snapshots do: threads of the log's work on
-    /// them, and call `wake` when something is over.
+    /// Starts background threads for snapshots and for overlapping syncs. They call `wake` when a job completes.
     ///
     /// # Errors
-    /// If no thread can be had.
+    /// If a thread cannot be spawned.
     pub fn write_behind(&mut self, wake: impl Fn() + Clone + Send + 'static) -> io::Result<()> {
         self.writer = Some(Writer::start(Box::new(wake.clone()))?);
         self.snapshot_writer.start(Box::new(wake))
@@ -236,16 +234,14 @@ impl Log {
         self.end_sync(true).map(|_| ())
     }
 
-    /// Begins to make every record that was appended so far durable, all at once; does nothing if there is none. The sync
-    /// before must be over. If it `overlaps`, and [`Log::write_behind`] was called, this returns while a thread works on it;
-    /// else it is over when this returns.
+    /// Starts an atomic sync of all records appended so far, if any. The previous sync must have completed. The sync runs in the
+    /// background if `overlaps` is set and [`Log::write_behind`] was called; otherwise it completes before this returns.
     ///
     /// # Errors
-    /// [`LogError::NoRoom`] if the disk is full. Then nothing of the records was written, they are still buffered, and this
-    /// may be tried again.
+    /// [`LogError::NoRoom`] if the disk is full. No record was written, all are still buffered, and the call may be retried.
     ///
-    /// If the write or the sync fails, now or at any time before: what reached the disk is unknown then, and
-    /// no later success would prove that it did, so the log takes nothing more. Close it and open it again.
+    /// If this or any earlier write or sync failed. The state on disk is then unknown, and a later success would prove nothing,
+    /// so the log accepts no more writes. Close and reopen it.
     pub fn begin_sync(&mut self, overlaps: bool) -> Result<(), LogError> {
         assert!(!self.is_writing, "one sync at a time");
         self.check_poison()?;
@@ -265,8 +261,8 @@ impl Log {
         Ok(())
     }
 
-    /// Whether the sync that was begun last is over; waits for it if it `waits`. What a snapshot among its records lets go is
-    /// removed from then on, and before this returns unless [`Log::write_behind`] was called.
+    /// Whether the latest sync has completed. Blocks if `waits` is set. If the sync included a snapshot record, obsolete files
+    /// are then removed: in the background after [`Log::write_behind`], otherwise before this returns.
     ///
     /// # Errors
     /// If the write or the sync failed, as [`Log::begin_sync`] says, or if something could not be removed, as
@@ -285,29 +281,28 @@ impl Log {
             self.segment.go_on_behind(place);
             self.is_poisoned = false;
         }
-        self.check_poison()?; // What is let go rests on a write that has gone well.
+        self.check_poison()?; // Trimming is safe only after a successful write.
         if let Some(marks) = self.trims.take() {
             self.snapshot_writer.trim(marks)?;
         }
         Ok(true)
     }
 
-    /// Begins to make a group's snapshot durable. After [`Log::write_behind`] a thread does that while this log's owner goes
-    /// on; else it is done when this returns.
+    /// Starts writing a group's snapshot durably: in the background after [`Log::write_behind`], otherwise synchronously.
     pub fn begin_snapshot(&mut self, group: u16, content: Content) {
         self.snapshot_writer.write(group, content);
     }
 
-    /// A snapshot that was begun and is over by now, in the order in which they were begun; none if there is none.
+    /// The next completed snapshot write, if any, in the order started.
     ///
     /// # Errors
-    /// If what snapshots let go could not be removed. The log is whole, but what it looks like after a crash is unknown
-    /// then, so nothing more may be removed. Close it and open it again.
+    /// If an obsolete file could not be removed. The log is intact, but its state after a crash is unknown, so nothing more may
+    /// be removed. Close and reopen it.
     pub fn end_snapshot(&mut self) -> Result<Option<WrittenSnapshot>, LogError> {
         self.snapshot_writer.next()
     }
 
-    /// The slots of a group's snapshots, whole or not, newest first.
+    /// The slots of a group's snapshots, intact or not, newest first.
     #[must_use]
     pub fn snapshots(&self, group: u16) -> Vec<Slot> {
         let found = snapshots::snapshots_in(&self.dir).unwrap_or_default();
@@ -317,7 +312,7 @@ impl Log {
     /// Reads a snapshot.
     ///
     /// # Errors
-    /// If it is not as it was written, or not this server's.
+    /// If it is damaged, or not this server's.
     pub fn read_snapshot(&self, group: u16, slot: Slot) -> Result<Content, SnapshotError> {
         let path = snapshots::snapshot_path(&self.dir, group, slot);
         snapshots::read(&path, self.identity, group, slot).map_err(|reason| SnapshotError { path, reason })
@@ -331,20 +326,19 @@ impl Log {
         Ok(())
     }
 
-    /// How many bytes wait for the next sync.
+    /// Number of bytes buffered for the next sync.
     #[must_use]
     pub fn buffered_bytes(&self) -> usize {
         self.frame.len().saturating_sub(FRAME_HEADER_BYTES)
     }
 
-    /// Makes the buffered records durable, if there are any, and the summary of everything.
+    /// Durably writes any buffered records and a summary.
     fn write_boot(&mut self, boots: u64) -> Result<(), LogError> {
         let place = self.prepare_write(boots)?;
         self.write(place)
     }
 
-    /// Makes frames of the buffered records, if there are any, and of the summary of everything. Until they are written the log
-    /// takes nothing more. Returns where they go.
+    /// Frames any buffered records and a summary, and returns where to write them. The log is poisoned until they are written.
     fn prepare_write(&mut self, boots: u64) -> Result<Place, LogError> {
         let buffered = self.frame.len();
         let (records, summary) = self.close_write(boots);
@@ -353,7 +347,7 @@ impl Log {
             self.frame.truncate(buffered);
             return Err(error);
         }
-        self.is_poisoned = true; // until it has gone well
+        self.is_poisoned = true; // until the write succeeds
         self.seal_write(records, summary);
         self.position.boots = boots;
         let place = self.segment.place(self.frame.len());
@@ -371,7 +365,7 @@ impl Log {
         Ok(())
     }
 
-    /// Pads the records' frame, if there are any, and puts the summary behind it. Returns the lengths of the two bodies.
+    /// Pads the records' frame, if any, and appends the summary. Returns the lengths of the two bodies.
     fn close_write(&mut self, boots: u64) -> (Option<u32>, u32) {
         let records = (self.buffered_records > 0).then(|| format::pad(&mut self.frame, 0));
         if records.is_none() {
@@ -380,7 +374,7 @@ impl Log {
         (records, self.totals.summary(boots, self.incarnation).write(&mut self.frame))
     }
 
-    /// Goes on to the next segment if this one is full, and sees to it that the write does not make the file longer.
+    /// Rolls over to the next segment if this one is full, and ensures that the write will not extend the file.
     fn make_room(&mut self) -> Result<(), LogError> {
         if self.segment.is_full(self.frame.len(), &self.options) {
             let header = SegmentHeader {
@@ -415,7 +409,7 @@ impl Log {
     }
 }
 
-/// The segment to go on with, made fit to be written.
+/// Creates or reopens the last segment for writing.
 fn open_segment(dir: &Path, identity: Identity, replay: &Replay) -> Result<Segment, LogError> {
     if replay.end == 0 {
         let Replay { incarnation, segment, position: start, .. } = *replay;

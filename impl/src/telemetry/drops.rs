@@ -1,4 +1,4 @@
-//! What was dropped of that which arrived, and why.
+//! Counts of dropped incoming datagrams.
 
 use std::fmt;
 
@@ -8,16 +8,16 @@ use leasehold_transport::{Counters, DropReason};
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
 pub struct Drops {
     by_reason: [u64; DropReason::ALL.len()],
-    /// Not from their server's address, or of an incarnation that is over.
+    /// Not from the sending server's address, or from an old incarnation.
     pub not_its_server: u64,
-    /// By the operating system, because the socket's buffer was full.
+    /// Dropped by the operating system because the socket's buffer was full.
     pub buffer_full: u64,
 }
 
-/// Why a datagram was dropped anywhere.
+/// Why a datagram was dropped, at any layer.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Reason {
-    /// It is none that makes sense.
+    /// The transport rejected it.
     Datagram(DropReason),
     /// [`Drops::not_its_server`].
     NotItsServer,
@@ -26,26 +26,26 @@ pub enum Reason {
 }
 
 impl Drops {
-    /// What the socket dropped, the server, and the operating system.
+    /// Combines the drop counts of the socket, the server and the operating system.
     pub(crate) fn of(counters: &Counters, not_its_server: u64, buffer_full: u64) -> Self {
         let by_reason = DropReason::ALL.map(|reason| counters.dropped(reason));
         Self { by_reason, not_its_server, buffer_full }
     }
 
-    /// How many were not authentic, or came again.
+    /// Number of unauthentic or replayed datagrams.
     #[must_use]
     pub fn unauthentic(&self) -> u64 {
         let reasons = [DropReason::NotAuthentic, DropReason::NoSession, DropReason::Repeated];
         reasons.into_iter().map(|reason| self.by_reason[reason as usize]).sum()
     }
 
-    /// How many came through the authentication, if there is one, and made no sense.
+    /// Number of datagrams that passed authentication, if enabled, but were malformed.
     #[must_use]
     pub fn malformed(&self) -> u64 {
         self.by_reason.iter().sum::<u64>() - self.unauthentic()
     }
 
-    /// All reasons and how many.
+    /// Each reason with its count.
     pub fn iter(&self) -> impl Iterator<Item = (Reason, u64)> + '_ {
         let reasons = DropReason::ALL.into_iter().map(Reason::Datagram).zip(self.by_reason);
         reasons.chain([(Reason::NotItsServer, self.not_its_server), (Reason::BufferFull, self.buffer_full)])
@@ -53,7 +53,7 @@ impl Drops {
 }
 
 impl Reason {
-    /// Whether it happens where nothing is wrong.
+    /// Whether it occurs in normal operation.
     #[must_use]
     pub fn is_harmless(self) -> bool {
         matches!(self, Self::Datagram(reason) if reason.is_harmless())
@@ -70,7 +70,7 @@ impl fmt::Display for Reason {
     }
 }
 
-/// A word for a reason, for programs.
+/// A machine-readable name for a reason.
 pub(crate) fn reason_name(reason: Reason) -> String {
     let mut name = String::new();
     let word = match reason {

@@ -1,4 +1,4 @@
-//! What happened at a server, numbered, so that whoever looks again misses nothing that is still there.
+//! A server's event log. Events are numbered, so that a polling reader misses none that is still retained.
 
 use std::collections::VecDeque;
 use std::fmt;
@@ -11,28 +11,28 @@ use super::drops::Reason;
 use crate::clock::{Pace, to_millis};
 use crate::status::{Health, RecoveryProgress, Stage, Standing, Verdict};
 
-/// Events that are kept; older ones make room.
+/// Number of events retained; older ones are evicted.
 pub const EVENTS_MAX: usize = 1024;
 
 /// One event.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct LoggedEvent {
-    /// Counts the events of a server since it started, from 1.
+    /// Sequence number, from 1 at server start.
     pub number: u64,
-    /// When, since the server started.
+    /// Time since the server started.
     pub at: Span,
-    /// What.
+    /// The event itself.
     pub what: Event,
 }
 
-/// What can happen.
+/// The kinds of event.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub enum Event {
-    /// The server is something else as a leader now.
+    /// The server's role changed.
     Role {
-        /// What it is.
+        /// The new role.
         standing: Standing,
-        /// The view that it stands for; the one that it has promised if it stands for none.
+        /// The view that it is a candidate for, or else the one that it has promised.
         view: View,
     },
     /// It has promised a higher view of another server.
@@ -41,16 +41,16 @@ pub enum Event {
     LeaseGained(View),
     /// Its lease ran out.
     LeaseLost(View),
-    /// It gave up the lease, with the lead.
+    /// It gave up the lease along with the leadership.
     LeaseReleased(View),
     /// It lacks slots that a peer knows to be chosen.
     CatchingUp {
-        /// How many.
+        /// Number of missing slots.
         slots: u64,
     },
-    /// It has what it lacked.
+    /// It has caught up.
     CaughtUp {
-        /// Up to here.
+        /// The slot that it has reached.
         slot: Slot,
     },
     /// A peer was not heard for some time.
@@ -59,64 +59,64 @@ pub enum Event {
     PeerStopped(ServerId),
     /// A peer is heard, for the first time or again.
     PeerHeard(ServerId),
-    /// The cluster as a whole is well, or in trouble, in another way than before.
+    /// The verdict on the cluster's health changed.
     Verdict(Verdict),
-    /// A peer's clock was proved to run at another rate than this server's, by more than the bound.
+    /// A peer's clock rate provably differs from this server's by more than the bound.
     ClockApart {
         /// The peer.
         peer: ServerId,
         /// Whether it runs faster.
         pace: Pace,
-        /// By how much at least, in millionths.
+        /// The minimum difference, in parts per million.
         ppm: u64,
-        /// The bound, in millionths.
+        /// The bound, in parts per million.
         bound_ppm: u32,
     },
     /// The peer's clock was proved to run within the bound again.
     ClockAgrees(ServerId),
     /// This server's own clock went back.
     ClockWentBack {
-        /// How far.
+        /// The size of the jump.
         by: Span,
     },
-    /// Datagrams in the name of a server came from another address; told once a minute at most.
+    /// Datagrams with a server's id came from another address. Reported at most once a minute.
     Twin {
-        /// Whose id it uses.
+        /// The id that the sender claims.
         server: ServerId,
-        /// Where it is.
+        /// The sender's address.
         at: SocketAddr,
     },
-    /// Datagrams were dropped; told once a second at most.
+    /// Datagrams were dropped. Reported at most once a second.
     Dropped {
-        /// Why.
+        /// Why they were dropped.
         reason: Reason,
-        /// How many since this was last told.
+        /// Number dropped since the last report.
         count: u64,
     },
-    /// The disk is full: the server stands aside.
+    /// The disk is full, so the server stops participating.
     DiskFull,
-    /// It has room again.
+    /// The disk has free space again.
     DiskHasRoom,
     /// It lost its disk, and may not vote yet.
     Recovering {
-        /// What it is waiting for.
+        /// The stage of recovery.
         stage: Stage,
-        /// Of whom.
+        /// The servers that it is waiting for.
         waits_for: ServerSet,
     },
-    /// It lost its disk, and votes again.
+    /// It has recovered from a lost disk, and votes again.
     Recovered,
     /// It was removed, and nobody needs it any more.
     Removed,
-    /// The disk took long; told once a second at most.
+    /// A sync was slow. Reported at most once a second.
     SlowSync {
-        /// How long.
+        /// The sync's duration.
         took: Span,
     },
 }
 
 impl Event {
-    /// A word for programs.
+    /// A machine-readable name.
     #[must_use]
     pub fn name(&self) -> &'static str {
         match self {
@@ -145,7 +145,7 @@ impl Event {
         }
     }
 
-    /// Whether somebody should look at it.
+    /// Whether it needs an operator's attention.
     #[must_use]
     pub fn is_warning(&self) -> bool {
         match self {
@@ -222,7 +222,7 @@ impl fmt::Display for Event {
     }
 }
 
-/// How often things happened since the server started.
+/// Event counts since the server started.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug, Serialize)]
 pub struct EventCounts {
     /// Times that the promised view rose.
@@ -233,13 +233,13 @@ pub struct EventCounts {
     pub elections_won: u64,
     /// Times that it got a lease.
     pub leases_gained: u64,
-    /// Times that it prolonged one.
+    /// Times that it renewed a lease.
     pub leases_renewed: u64,
-    /// Times that one ended.
+    /// Times that its lease ended.
     pub leases_lost: u64,
     /// Times that it lagged.
     pub catch_ups: u64,
-    /// Syncs that took long.
+    /// Number of slow syncs.
     pub slow_syncs: u64,
     /// Times that a clock was found out of step, or this server's own went back.
     pub clock_alarms: u64,
@@ -254,7 +254,7 @@ pub struct Events {
 }
 
 impl Events {
-    /// None yet.
+    /// Creates an empty event log.
     #[must_use]
     pub fn new(started: LocalTime) -> Self {
         Self { started, last: 0, kept: VecDeque::new() }
@@ -272,7 +272,7 @@ impl Events {
         self.kept.push_back(LoggedEvent { number: self.last, at: now - self.started, what });
     }
 
-    /// The events after `number` that are kept, oldest first.
+    /// The retained events after `number`, oldest first.
     pub fn after(&self, number: u64) -> impl Iterator<Item = &LoggedEvent> {
         let new = usize::try_from(self.last.saturating_sub(number)).unwrap_or(usize::MAX);
         self.kept.iter().skip(self.kept.len().saturating_sub(new))

@@ -1,5 +1,5 @@
-//! Servers tell each other how they are, a few times a second. From it each knows the others' state, how long a
-//! datagram takes to them and back, and how many are lost on the way. Nothing of the protocol rests on it.
+//! Servers exchange heartbeats a few times a second, which give each one its peers' status, round-trip times and loss rates. The
+//! protocol does not depend on them.
 
 use std::collections::VecDeque;
 use std::net::SocketAddr;
@@ -11,82 +11,80 @@ use crate::clock::{Pace, Rates, Reached, Sample, millis};
 use crate::generation::Generation;
 use crate::status::{Standing, Status};
 
-/// How often a server tells the others.
 pub(crate) const HEARTBEAT_INTERVAL: Span = millis(250);
-/// A peer that was not heard for so long is silent.
+/// A peer that is not heard for this long counts as silent.
 const SILENT_AFTER: Span = millis(1_000);
-/// Heartbeats over which the loss is reckoned.
+/// Number of heartbeats over which loss is measured.
 const WINDOW: u32 = u64::BITS;
-/// Heartbeats of which the time of sending is remembered.
+/// Number of heartbeats whose send time is remembered.
 const SENT_MAX: usize = 16;
-/// The part of a new round trip in the mean: one of so many.
+/// A new round-trip sample has weight `1 / SMOOTHING` in the mean.
 const SMOOTHING: i64 = 4;
 
-/// What a server tells another of itself.
+/// A server's periodic status message to a peer.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Heartbeat {
-    /// Counts the sender's heartbeats since it started, from 1.
+    /// Sequence number, from 1 at the sender's start.
     pub number: u64,
-    /// The receiver's latest heartbeat that the sender has.
+    /// The latest heartbeat that the sender got from the receiver.
     pub echo: Option<Echo>,
-    /// How long the sender has been telling its peers how it is, by its clock. For comparing the rates of clocks; no
-    /// handler sees it.
+    /// Time since the sender began its heartbeats, by its own clock. Used to compare clock rates; no handler sees it.
     pub running: Span,
-    /// How the sender is.
+    /// The sender's status.
     pub status: Status,
 }
 
-/// A heartbeat that came.
+/// Acknowledges a received heartbeat.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Echo {
-    /// The [`Generation`] of its sender: numbers begin anew in each.
+    /// The [`Generation`] of its sender: numbering restarts in each.
     pub boots: u64,
     /// Its number.
     pub number: u64,
-    /// How long ago it came.
+    /// Time since it arrived.
     pub held: Span,
 }
 
-/// What a server knows of another.
+/// A server's information about one peer.
 #[derive(Clone, PartialEq, Debug)]
 pub struct PeerReport {
     /// The peer.
     pub server: ServerId,
-    /// Where it is; none before that is known.
+    /// Its address, once known.
     pub address: Option<SocketAddr>,
     /// How long ago it was heard; none if never.
     pub heard: Option<Span>,
-    /// The part of its latest heartbeats that were lost, from 0 to 1; none if it was never heard.
+    /// The fraction of its recent heartbeats that were lost, from 0 to 1; none if it was never heard.
     pub loss: Option<f64>,
-    /// How long a datagram takes to it and back, smoothed.
+    /// Smoothed round-trip time.
     pub round_trip: Option<Span>,
-    /// How it was when it was heard last.
+    /// Its last reported status.
     pub status: Option<Status>,
     /// How much faster its clock runs than this server's; none before that was measured.
     pub clock: Option<Rates>,
-    /// How its clock is out of step; none if it is not known to be.
+    /// The direction in which its clock is out of step, if it is known to be.
     pub clock_apart: Option<Pace>,
 }
 
 impl PeerReport {
-    /// Whether it can be taken for running.
+    /// Whether the peer is presumed to be running.
     #[must_use]
     pub fn is_heard(&self) -> bool {
         self.heard.is_some_and(|heard| heard < SILENT_AFTER) && !has_stopped(self.status.as_ref())
     }
 }
 
-/// Whether a server's last word was that it stops.
+/// Whether a server's last status announced its shutdown.
 fn has_stopped(status: Option<&Status>) -> bool {
     status.is_some_and(|status| status.role == Standing::Stopped)
 }
 
-/// What heartbeats tell of a peer, and of the way to it.
+/// A peer's status and link quality, derived from its heartbeats.
 #[derive(Debug, Default)]
 pub(crate) struct Reachability {
     heard: Option<LocalTime>,
     number: u64,
-    /// Bit i: whether heartbeat `number - i` came.
+    /// Bit i: whether heartbeat `number - i` arrived.
     came: u64,
     round_trip: Option<Span>,
     status: Option<Status>,
@@ -94,23 +92,23 @@ pub(crate) struct Reachability {
 }
 
 impl Reachability {
-    /// Whether the peer has been started again since its last heartbeat came.
+    /// Whether the peer has restarted since its last heartbeat.
     pub(crate) fn is_of_another_start(&self, heartbeat: &Heartbeat) -> bool {
         let start = |status: &Status| (status.incarnation, status.boots);
         self.status.as_ref().is_some_and(|status| start(status) != start(&heartbeat.status))
     }
 
-    /// Whether the peer can be taken for running.
+    /// Whether the peer is presumed to be running.
     pub(crate) fn is_heard(&self, now: LocalTime) -> bool {
         self.heard.is_some_and(|heard| now - heard < SILENT_AFTER) && !self.has_stopped()
     }
 
-    /// Whether the peer has said that it stops.
+    /// Whether the peer has announced its shutdown.
     pub(crate) fn has_stopped(&self) -> bool {
         has_stopped(self.status.as_ref())
     }
 
-    /// Whether the peer is heard, if that has changed since this was last asked.
+    /// The new value of `is_heard`, if it has changed since the last call.
     pub(crate) fn change(&mut self, now: LocalTime) -> Option<bool> {
         let is_heard = self.is_heard(now);
         let was_heard = std::mem::replace(&mut self.was_heard, is_heard);
@@ -122,7 +120,7 @@ impl Reachability {
         self.status.as_ref().map(|status| status.committed)
     }
 
-    /// What is known, but for the peer's address and clock.
+    /// A report on the peer, without its address and clock.
     pub(crate) fn report(&self, server: ServerId, now: LocalTime) -> PeerReport {
         let heard = self.heard.map(|heard| now - heard);
         PeerReport {
@@ -138,7 +136,7 @@ impl Reachability {
     }
 }
 
-/// The heartbeats of one server, and what it makes of its peers'.
+/// Produces a server's heartbeats and processes its peers'.
 #[derive(Debug)]
 pub(crate) struct Heartbeats {
     generation: Generation,
@@ -153,12 +151,12 @@ impl Heartbeats {
         Self { generation, begun: now, next: now, number: 0, sent: VecDeque::with_capacity(SENT_MAX) }
     }
 
-    /// When the next one is due.
+    /// When the next heartbeat is due.
     pub(crate) fn next(&self) -> LocalTime {
         self.next
     }
 
-    /// Begins one.
+    /// Starts a round of heartbeats.
     pub(crate) fn begin(&mut self, now: LocalTime) {
         self.next = now + HEARTBEAT_INTERVAL;
         self.number += 1;
@@ -168,7 +166,7 @@ impl Heartbeats {
         self.sent.push_back((self.number, now));
     }
 
-    /// The one that was begun, for one peer.
+    /// The current round's heartbeat for one peer.
     pub(crate) fn to(&self, peer: &Reachability, status: Status, now: LocalTime) -> Heartbeat {
         let echo = peer.status.as_ref().zip(peer.heard).map(|(status, heard)| {
             let boots = Generation::new(status.incarnation, status.boots).number();
@@ -177,7 +175,7 @@ impl Heartbeats {
         Heartbeat { number: self.number, echo, running: now - self.begun, status }
     }
 
-    /// What a peer's heartbeat tells of its clock; none if it is not the latest.
+    /// Processes a peer's heartbeat. Returns a clock sample, or none if the heartbeat is not the latest.
     pub(crate) fn receive(
         &self,
         peer: &mut Reachability,
@@ -205,7 +203,7 @@ impl Heartbeats {
         }
         let passed = if peer.heard.is_some() { heartbeat.number - peer.number } else { 1 };
         let kept = if passed < u64::from(WINDOW) { peer.came << passed } else { 0 };
-        // Those from before it was first heard are not missing.
+        // Heartbeats from before the peer was first heard do not count as lost.
         peer.came = if peer.heard.is_some() { kept | 1 } else { u64::MAX };
         (peer.heard, peer.number, peer.status) = (Some(now), heartbeat.number, Some(heartbeat.status));
         let echo =
@@ -214,7 +212,7 @@ impl Heartbeats {
     }
 }
 
-/// The part of the heartbeats that were lost, those that are overdue by now among them.
+/// The fraction of heartbeats lost, including overdue ones.
 fn loss(came: u64, heard: Span) -> f64 {
     let overdue = u32::try_from(heard.0 / HEARTBEAT_INTERVAL.0 - 1).unwrap_or(0).min(WINDOW);
     let came = came.checked_shl(overdue).unwrap_or(0);

@@ -1,24 +1,24 @@
-//! How long something took, counted by classes of fixed bounds.
+//! A latency histogram with fixed buckets.
 
 use serde::Serialize;
 use spec::Span;
 
-/// The upper bounds of the classes, in seconds; one more class holds what took longer.
+/// The buckets' upper bounds in seconds; one more bucket holds longer durations.
 pub const BOUNDS_S: [f64; 16] =
     [0.0001, 0.000_25, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 2.5, 5.0, 10.0];
 const NANOS_PER_SECOND: f64 = 1e9;
 
-/// Durations by class. All of it starts at zero with the node.
+/// Durations by bucket, counted since the node started.
 #[derive(Clone, Copy, Default, PartialEq, Debug, Serialize)]
 pub struct Histogram {
-    /// How many durations fell between the bound before and that of the same index in [`BOUNDS_S`]; the last, above all.
+    /// The count per bucket (not cumulative), indexed like [`BOUNDS_S`]. The last is the overflow bucket.
     pub counts: [u64; BOUNDS_S.len() + 1],
     /// The sum of all durations, in seconds.
     pub sum_s: f64,
 }
 
 impl Histogram {
-    /// Counts one duration. One below zero counts as zero.
+    /// Counts one duration. A negative one counts as zero.
     #[expect(clippy::cast_precision_loss, reason = "classes are coarse")]
     pub fn note(&mut self, took: Span) {
         let seconds = took.0.max(0) as f64 / NANOS_PER_SECOND;
@@ -26,20 +26,20 @@ impl Histogram {
         self.sum_s += seconds;
     }
 
-    /// Adds what another one counted.
+    /// Merges another histogram into this one.
     pub fn add(&mut self, other: &Self) {
         self.counts.iter_mut().zip(other.counts).for_each(|(count, more)| *count += more);
         self.sum_s += other.sum_s;
     }
 
-    /// What was counted since `before`.
+    /// The durations counted since `before`.
     #[must_use]
     pub fn since(&self, before: &Self) -> Self {
         let counts = std::array::from_fn(|class| self.counts[class].saturating_sub(before.counts[class]));
         Self { counts, sum_s: self.sum_s - before.sum_s }
     }
 
-    /// The bound that 99 % do not pass, in seconds, or the highest one; none if nothing was counted.
+    /// The upper bound of the 99th percentile's bucket in seconds, capped at the highest bound; none if empty.
     #[must_use]
     pub fn percentile_99_s(&self) -> Option<f64> {
         let total = self.count();

@@ -1,4 +1,4 @@
-//! What a server had to do in the last minutes: what its page plots, also from before somebody looked.
+//! A server's load over the last few minutes, so that its page can also plot the time before it was opened.
 
 use std::sync::Arc;
 
@@ -8,7 +8,7 @@ use spec::{LocalTime, Span};
 use super::histogram::Histogram;
 use crate::clock::{millis, to_millis};
 
-/// How much time a point stands for, at least.
+/// Minimum interval covered by a point.
 const EVERY: Span = millis(1_000);
 /// How many points are kept: five minutes.
 const POINTS_MAX: usize = 300;
@@ -18,15 +18,15 @@ const POINTS_MAX: usize = 300;
 pub struct Work {
     /// When, in milliseconds since the server started.
     pub at_ms: f64,
-    /// Updates applied in a second.
+    /// Updates applied per second.
     pub updates_per_second: f64,
-    /// What 99 % of all updates of clients took at most, in seconds; none if there were none.
+    /// 99th percentile latency of client updates, in seconds; none if there were none.
     pub update_s: Option<f64>,
-    /// The same of syncs.
+    /// Like `update_s`, for syncs.
     pub sync_s: Option<f64>,
 }
 
-/// How much a server had done since its start, at a moment.
+/// A sample of a server's cumulative counts.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Done {
     pub(super) at: LocalTime,
@@ -39,7 +39,7 @@ pub(super) struct Done {
 pub(super) struct History {
     started: LocalTime,
     points: Arc<[Work]>,
-    /// At the end of the latest point.
+    /// The sample at the end of the latest point.
     before: Option<Done>,
 }
 
@@ -53,7 +53,7 @@ impl History {
         Arc::clone(&self.points)
     }
 
-    /// Adds a point, if it is time. What was done before the first call, the log's updates among it, is in none.
+    /// Adds a point if one is due. Work before the first call, including log replay, is not counted.
     #[expect(clippy::cast_precision_loss, reason = "a plot is coarse")]
     pub(super) fn note(&mut self, done: Done) {
         let before = *self.before.get_or_insert(done);

@@ -1,4 +1,4 @@
-//! Where a node's thread leaves what others want to look at.
+//! Publishes reports from a node's thread to other threads.
 
 use std::collections::VecDeque;
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
@@ -16,8 +16,7 @@ struct Shown {
     is_over: bool,
 }
 
-/// The latest report and events. The node never waits for those who look: if one of them is just taking
-/// a copy, it comes again later.
+/// The latest report and events. The node never blocks on readers: if one holds the lock, the node retries later.
 #[derive(Debug, Default)]
 pub struct LatestReport {
     shown: Mutex<Shown>,
@@ -25,7 +24,7 @@ pub struct LatestReport {
 }
 
 impl LatestReport {
-    /// Puts a report up, and the events that are not there yet. Whether that was possible at once.
+    /// Publishes a report and any new events. Returns false if that would block.
     pub(crate) fn publish(&self, report: Report, events: &Events) -> bool {
         let Ok(mut shown) = self.shown.try_lock() else { return false };
         let last = shown.events.back().map_or(0, |event| event.number);
@@ -38,13 +37,13 @@ impl LatestReport {
         true
     }
 
-    /// Nothing more will be put up: whoever waits is told.
+    /// Ends publishing, and wakes all waiting readers.
     pub(crate) fn close(&self) {
         self.lock().is_over = true;
         self.changed.notify_all();
     }
 
-    /// Whether nothing more will come.
+    /// Whether publishing has ended.
     pub fn is_over(&self) -> bool {
         self.lock().is_over
     }
@@ -54,8 +53,7 @@ impl LatestReport {
         self.lock().report.clone()
     }
 
-    /// Waits for a report after that of `edition`, for `timeout` at most. The report's edition, the report, and the
-    /// events after `event`.
+    /// Waits up to `timeout` for a report newer than `edition`. Returns its edition, the report, and the events after `event`.
     pub fn next(
         &self,
         edition: u64,
@@ -70,7 +68,7 @@ impl LatestReport {
     }
 
     fn lock(&self) -> MutexGuard<'_, Shown> {
-        // Nothing is half done where a panic could come.
+        // Poisoning is harmless: the state is consistent wherever a panic could occur.
         self.shown.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -1,4 +1,4 @@
-//! Notes what happens at a server, a few comparisons a step. No decision rests on it.
+//! Collects a server's telemetry, at a few comparisons per step. No decision depends on it.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -15,21 +15,20 @@ use crate::status::{Health, RecoveryProgress, Standing, Verdict};
 
 /// A sync that takes longer is slow.
 const SLOW_SYNC: Span = millis(100);
-/// A server that lacks so many slots that a peer has, for so long, is catching up. A busy server lacks as many for a moment all the time.
+/// A server that lags a peer by this many slots for `LAG_LASTS` is catching up. A busy server often lags as much for a moment.
 const LAG_SLOTS: u64 = 64;
 const LAG_LASTS: Span = millis(100);
-/// What can happen at any rate is told so often at most.
+/// Minimum interval between reports of events that can occur at any rate.
 const TOLD_EVERY: Span = millis(1_000);
-/// How often the operating system is asked what it dropped.
+/// Polling interval for the operating system's drop count.
 const LOOK_EVERY: Span = millis(1_000);
-/// A cluster that has no leader for so long is in trouble.
+/// A cluster without a leader for this long is in trouble.
 const ELECTED_WITHIN: Span = millis(2_000);
-/// One that was started as a whole comes up within this time.
+/// Time allowed for a whole cluster to start.
 const STARTS_WITHIN: Span = millis(10_000);
-/// How often somebody who uses another's id is told of, at most.
+/// Minimum interval between reports of a duplicate server id.
 const TWIN_TOLD_EVERY: Span = millis(60_000);
 
-/// What one server has noted.
 #[derive(Debug)]
 pub(crate) struct Telemetry {
     events: Events,
@@ -40,17 +39,17 @@ pub(crate) struct Telemetry {
     recovery: Option<RecoveryProgress>,
     /// The end of the lease that it holds, and its view.
     lease: Option<(View, LocalTime)>,
-    /// Since when it has lagged, and whether that was told.
+    /// When it began to lag, and whether that was reported.
     lags: Option<(LocalTime, bool)>,
     told_drops: (LocalTime, Drops),
-    /// When the operating system is next asked what it dropped.
+    /// When to poll the operating system's drop count next.
     look_at: LocalTime,
     told_slow: Option<LocalTime>,
     told_twin: Option<LocalTime>,
-    /// The latest verdict, and since when it has been this one.
+    /// The latest verdict, and when it last changed.
     verdict: Option<(Verdict, LocalTime)>,
     told_verdict: Option<Verdict>,
-    /// Whether it was told that the server may be switched off.
+    /// Whether it has been reported that the server may be switched off.
     told_removed: bool,
     history: History,
 }
@@ -82,7 +81,6 @@ impl Telemetry {
         &self.events
     }
 
-    /// How often things happened.
     pub(crate) fn event_counts(&self) -> EventCounts {
         self.event_counts
     }
@@ -92,18 +90,18 @@ impl Telemetry {
         &self.syncs
     }
 
-    /// What it had to do lately.
+    /// The recent load.
     pub(crate) fn history(&self) -> Arc<[Work]> {
         self.history.points()
     }
 
-    /// Notes how much has been done by now.
+    /// Samples the cumulative counts for the history.
     pub(crate) fn note_work(&mut self, applied: u64, updates: Histogram, now: LocalTime) {
         self.history.note(Done { at: now, applied, updates, syncs: self.syncs });
     }
 
-    /// Notes how the cluster is. That is told once it has been so for a while: an election is over by then, and after a start
-    /// the others are there.
+    /// Notes the cluster's verdict. It is reported only once it has been stable for long enough that an election would have
+    /// finished or, after a start, the peers would be up.
     pub(crate) fn note_verdict(&mut self, verdict: Verdict, now: LocalTime) {
         let since = self.verdict.filter(|&(before, _)| before == verdict).map_or(now, |(_, since)| since);
         self.verdict = Some((verdict, since));
@@ -121,7 +119,7 @@ impl Telemetry {
         self.events.note(what, now);
     }
 
-    /// Notes how a replica is by now: its role, its view and its lease.
+    /// Notes a replica's current role, view and lease.
     pub(crate) fn note_replica(&mut self, replica: &Replica, now: LocalTime) {
         let (view, attempted) = (replica.durable().promised, replica.durable().attempted);
         self.note_role(Standing::of(replica), view, attempted, now);
@@ -136,7 +134,7 @@ impl Telemetry {
         if view > self.view {
             self.event_counts.view_changes += u64::from(before.is_some());
             self.view = view;
-            // Its own views are told with its role.
+            // Its own views are reported with its role.
             if before.is_some() && standing == Standing::Follower {
                 self.note(Event::View(view), now);
             }
@@ -146,7 +144,7 @@ impl Telemetry {
         }
         self.event_counts.elections += u64::from(standing == Standing::Preparing);
         self.event_counts.elections_won += u64::from(standing == Standing::Leading);
-        // A candidate has not promised its own view before that is durable.
+        // A candidate does not promise its own view until that view is durable.
         let view = if standing == Standing::Preparing { attempted } else { view };
         self.note(Event::Role { standing, view }, now);
     }
@@ -189,7 +187,7 @@ impl Telemetry {
         }
     }
 
-    /// Notes whether this server lacks much of what a peer says to be chosen.
+    /// Notes whether this server lags far behind a peer's commit point.
     pub(crate) fn note_lag(&mut self, furthest: Slot, committed: Slot, now: LocalTime) {
         let slots = furthest.0.saturating_sub(committed.0);
         match self.lags {
@@ -208,7 +206,7 @@ impl Telemetry {
         }
     }
 
-    /// Notes what was dropped since this was last told.
+    /// Notes the drops since the last report.
     pub(crate) fn note_drops(&mut self, drops: Drops, now: LocalTime) {
         let (told_at, told) = std::mem::replace(&mut self.told_drops, (now, drops));
         if drops == told {
@@ -227,7 +225,7 @@ impl Telemetry {
         more.into_iter().for_each(|(reason, count)| self.note(Event::Dropped { reason, count }, now));
     }
 
-    /// Whether it is time to ask the operating system what it dropped.
+    /// Whether it is time to poll the operating system's drop count.
     pub(crate) fn looks_for_overflow(&mut self, now: LocalTime) -> bool {
         let is_due = now >= self.look_at;
         if is_due {
@@ -236,7 +234,7 @@ impl Telemetry {
         is_due
     }
 
-    /// Somebody at another address speaks in the name of a server.
+    /// Notes that a server's id is being used from another address.
     pub(crate) fn note_twin(&mut self, server: ServerId, at: SocketAddr, now: LocalTime) {
         if self.told_twin.is_none_or(|told| now - told >= TWIN_TOLD_EVERY) {
             self.told_twin = Some(now);
@@ -244,7 +242,7 @@ impl Telemetry {
         }
     }
 
-    /// A sync that began at `begun` has ended.
+    /// Notes the completion of a sync that started at `begun`.
     pub(crate) fn note_sync(&mut self, begun: LocalTime, now: LocalTime) {
         let took = now - begun;
         self.syncs.note(took);

@@ -11,7 +11,7 @@ use super::histogram::Histogram;
 use super::history::Work;
 use crate::status::{Standing, Status, Verdict};
 
-/// Everything that a page, `/status.json` and `/metrics` show, but for the events.
+/// Everything that the page, `/status.json` and `/metrics` show, except the events.
 #[derive(Clone, PartialEq, Debug)]
 pub struct Report {
     /// The cluster's id.
@@ -20,19 +20,19 @@ pub struct Report {
     pub uptime: Span,
     /// The term of its leases; zero if leases are off.
     pub lease_term: Span,
-    /// How it is.
+    /// The server's status.
     pub status: Status,
-    /// What it knows of the others.
+    /// Its information about its peers.
     pub peers: Vec<PeerReport>,
-    /// How often things happened.
+    /// Event counts since it started.
     pub event_counts: EventCounts,
-    /// What it dropped.
+    /// Dropped datagrams, by reason.
     pub drops: Drops,
     /// How long syncs took.
     pub syncs: Histogram,
-    /// How long updates of clients took, from their arrival here to their answer.
+    /// Latency of client updates, from their arrival here to the response.
     pub updates: Histogram,
-    /// What it had to do in the last minutes, oldest first.
+    /// Its load over the last few minutes, oldest first.
     pub history: Arc<[Work]>,
 }
 
@@ -44,7 +44,7 @@ impl Report {
     }
 }
 
-/// Whether a cluster works, as a server with this status sees it that knows this of its peers.
+/// The cluster's health as seen by a server with this status and these peer reports.
 pub(crate) fn verdict(status: &Status, peers: &[PeerReport]) -> Verdict {
     if status.role == Standing::Removed {
         return Verdict::OF_REMOVED;
@@ -81,7 +81,7 @@ pub(crate) mod tests {
         }
     }
 
-    /// A report with something in every place.
+    /// A report with every field populated.
     pub(crate) fn report() -> Report {
         let mut histogram = Histogram::default();
         [1, 2, 40].into_iter().for_each(|took| histogram.note(millis(took)));

@@ -1,20 +1,19 @@
-//! Addresses for servers that are about to start on this machine: of a demo, a measurement or a test.
+//! Free addresses for the local servers of a demo, benchmark or test.
 
 use std::hash::{BuildHasher, RandomState};
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr, TcpListener, UdpSocket};
 use std::ops::Range;
 
-/// Below the ports that the kernel gives to whoever asks for any: nobody gets one of these by chance between now and the
-/// start of the server, or while it is down.
+/// Below the kernel's ephemeral range, so no other socket gets one by chance before the server starts or while it is down.
 const PORTS: Range<u16> = 10_240..32_768;
 
-/// Different addresses on loopback whose ports nobody uses now, neither for UDP nor for TCP.
+/// Returns distinct loopback addresses whose ports are currently free for both UDP and TCP.
 ///
 /// # Errors
-/// If hardly any port is free.
+/// If too few ports are free.
 pub fn free_addresses(count: usize) -> io::Result<Vec<SocketAddr>> {
-    // Begins anywhere, so that programs that look at the same time look at different ports.
+    // Start at a random port, so that concurrent programs try different ones.
     let begin = RandomState::new().hash_one(count) % PORTS.len() as u64;
     let ports = PORTS.cycle().skip(usize::try_from(begin).unwrap_or(0)).take(PORTS.len());
     let free: Vec<_> =

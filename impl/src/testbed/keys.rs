@@ -1,5 +1,4 @@
-//! New keys for a cluster of one's own, for a demonstration or a measurement: all in one directory, which in service
-//! they never are.
+//! New keys for a demo or benchmark cluster. Unlike in production, they are all in one directory.
 
 use std::fmt::Display;
 use std::path::{Path, PathBuf};
@@ -9,21 +8,21 @@ use leasehold_transport::{Entropy, KeyFileError, PrivateKey, Secret};
 const CLIENT_KEY: &str = "client.key";
 const SECRET: &str = "cluster.secret";
 
-/// The keys of servers and one client, as files.
+/// Key files for the servers and one client.
 #[derive(Clone, Debug)]
 pub struct FreshKeys {
     directory: PathBuf,
     /// The servers' public keys.
     servers: Vec<String>,
-    /// Whom the servers let in.
+    /// The authorised clients, in TOML.
     clients: String,
 }
 
 impl FreshKeys {
-    /// Writes them into a directory. The client may do everything; `client` is what it is called.
+    /// Writes new keys to a directory. The client is named `client` and has every permission.
     ///
     /// # Errors
-    /// Names the file that cannot be written, because it is there, or why.
+    /// If a file already exists or cannot be written. The error names it.
     pub fn write(directory: &Path, servers: u8, client: &str) -> Result<Self, KeyFileError> {
         let key = make(&directory.join(CLIENT_KEY))?;
         Secret::generate(&mut Entropy::system()).save(&directory.join(SECRET))?;
@@ -33,10 +32,10 @@ impl FreshKeys {
         Ok(keys)
     }
 
-    /// Writes those of one more server.
+    /// Writes the key of one more server.
     ///
     /// # Errors
-    /// Names the file that cannot be written, because it is there, or why.
+    /// If a file already exists or cannot be written. The error names it.
     pub fn add(&mut self) -> Result<(), KeyFileError> {
         let file = self.directory.join(server_key(self.servers.len()));
         self.servers.push(make(&file)?);
@@ -49,19 +48,19 @@ impl FreshKeys {
         self.directory.join(CLIENT_KEY)
     }
 
-    /// The end of a server's configuration, in TOML. Its file stands in the same directory.
+    /// The last part of a server's TOML configuration, which must be in the same directory as the keys.
     #[must_use]
     pub fn settings(&self, server: u8) -> String {
         format!("key = \"{}\"\n{}{}", server_key(server), self.shared(), self.clients)
     }
 
-    /// The end of the client's configuration. Its file stands in the same directory.
+    /// The last part of the client's configuration, which must be in the same directory as the keys.
     #[must_use]
     pub fn client_settings(&self) -> String {
         format!("key = \"{CLIENT_KEY}\"\n{}", self.shared())
     }
 
-    /// What every configuration says of them.
+    /// The key settings common to all configurations.
     fn shared(&self) -> String {
         format!("secret = \"{SECRET}\"\nserver_keys = {:?}\n", self.servers)
     }
@@ -71,7 +70,7 @@ fn server_key(server: impl Display) -> String {
     format!("{server}.key")
 }
 
-/// Writes a new private key. The public one.
+/// Writes a new private key and returns its public key.
 fn make(file: &Path) -> Result<String, KeyFileError> {
     let key = PrivateKey::generate(&mut Entropy::system());
     key.save(file).map(|()| key.public().to_string())

@@ -1,9 +1,9 @@
-//! How much CPU time a process has used, as `/proc` tells it.
+//! The CPU time of a process, read from `/proc`.
 
 use std::fs;
 use std::time::Duration;
 
-/// User and system time of a process by its number, or of this one by `self`; none if it is not there.
+/// User plus system time of a process, given its PID or `self`; `None` if it does not exist.
 #[must_use]
 pub fn processor_time(process: &str) -> Option<Duration> {
     parse(&fs::read_to_string(format!("/proc/{process}/stat")).ok()?)

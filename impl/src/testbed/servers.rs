@@ -1,5 +1,4 @@
-//! Servers on this machine, each a process of its own, none of which outlives the program that started them: for a
-//! demonstration, a measurement or a test.
+//! Local server processes for demos, benchmarks and tests. None outlives the program that started it.
 
 use std::fmt::Display;
 use std::fs::File;
@@ -16,22 +15,22 @@ use crate::config::NodeConfig;
 use crate::data;
 use crate::exit::Failure;
 
-/// The processes, and a directory with their configurations and data. Dropping it kills them and removes the directory. If this
-/// program is killed itself, they see their standard input close, and end.
+/// Server processes and a directory with their configurations and data. Dropping it kills them and removes the directory. If this
+/// program is killed, they exit when their standard input closes.
 pub struct LocalServers {
     directory: TempDir,
-    /// Of the founders, then of those that joined.
+    /// The founders first, then the servers that joined.
     addresses: Vec<SocketAddr>,
     founders: usize,
-    /// None if the servers do without.
+    /// `None` if the servers run without keys.
     keys: Option<FreshKeys>,
     processes: Vec<Option<Child>>,
     has_log_files: bool,
 }
 
 impl LocalServers {
-    /// Configures a server for each address, in a new directory `within` another one: with new keys or `insecure`, and with these further
-    /// lines of TOML. None runs yet.
+    /// Configures one server per address in a new directory under `within`, with new keys or `insecure`, plus the TOML from
+    /// `settings`. Does not start them.
     ///
     /// # Errors
     /// If the directory cannot be written.
@@ -56,8 +55,8 @@ impl LocalServers {
         Ok(servers)
     }
 
-    /// Configures one more server, with these further lines of TOML, and lets the client know of it. It is a member once
-    /// `leasehold members` has made it one. Its id.
+    /// Configures one more server with the TOML from `settings`, adds it to the client's configuration and returns its id. It
+    /// becomes a member only through `leasehold members`.
     ///
     /// # Errors
     /// If the directory cannot be written.
@@ -72,12 +71,12 @@ impl LocalServers {
         Ok(server)
     }
 
-    /// Writes a server's configuration with its keys, with these further lines of TOML, and with all servers that there are by now.
+    /// Writes a server's configuration with its keys, the TOML in `settings` and the current server list.
     ///
     /// # Errors
     /// If the directory cannot be written.
     pub fn configure_with_keys(&self, server: u8, settings: &str) -> Result<(), Failure> {
-        // Keys last: they end in a table of TOML.
+        // Keys go last because they end with a TOML table.
         let security = self.keys.as_ref().map_or_else(insecure, |keys| keys.settings(server));
         self.configure(server, &(settings.to_owned() + &security))
     }
@@ -87,13 +86,12 @@ impl LocalServers {
         write(&self.client_config_path(), &(self.addresses_setting() + &security))
     }
 
-    /// From now on, what a server says goes to its [log file](Self::log_path) instead of this program's standard error.
+    /// Servers started from now on write to their [log file](Self::log_path) instead of this program's standard error.
     pub fn log_to_files(&mut self) {
         self.has_log_files = true;
     }
 
-    /// Leaves the directory where it is when this is dropped, and says so: the reason of a failure may be in what the servers
-    /// said.
+    /// Keeps the directory on drop and adds its path to the failure's message: the servers' logs may show the cause.
     #[must_use]
     pub fn keep_for(&mut self, Failure { exit, message }: Failure) -> Failure {
         self.directory.disable_cleanup(true);
@@ -101,7 +99,7 @@ impl LocalServers {
         Failure { exit, message: message + &left }
     }
 
-    /// Writes a server's configuration: who and where it is, then these lines of TOML.
+    /// Writes a server's configuration: id, data directory and addresses, then the TOML in `settings`.
     ///
     /// # Errors
     /// If the directory cannot be written.
@@ -120,10 +118,10 @@ impl LocalServers {
         format!("servers = {addresses:?}\n{founders}")
     }
 
-    /// Begins the data of all servers, and launches them.
+    /// Initialises and launches all servers.
     ///
     /// # Errors
-    /// If a configuration cannot be used, the disk fails, or a process cannot be had.
+    /// If a configuration is unusable, the disk fails, or a process cannot be spawned.
     pub fn start(&mut self) -> Result<(), Failure> {
         for server in (0..).take(self.addresses.len()) {
             self.init(server)?;
@@ -132,7 +130,7 @@ impl LocalServers {
         Ok(())
     }
 
-    /// Begins the data of a server.
+    /// Initialises a server's data directory.
     ///
     /// # Errors
     /// If the configuration cannot be used, or the disk fails.
@@ -140,18 +138,19 @@ impl LocalServers {
         data::init(&self.config(server)?).map_err(|error| Failure::new(error.exit(), error))
     }
 
-    /// Starts a server that does not run, by this very program: `PROGRAM node --until-stdin-closes --config FILE` must run one.
+    /// Starts a stopped server using the current executable, which must support
+    /// `PROGRAM node --until-stdin-closes --config FILE`.
     ///
     /// # Errors
-    /// If a process cannot be had.
+    /// If the process cannot be spawned.
     pub fn launch(&mut self, server: u8) -> Result<(), Failure> {
         self.launch_by(server, this_program()?)
     }
 
-    /// Starts a server by another program, or by a wrapper around one. The arguments from `node` on are added to it.
+    /// Starts a server using another program or a wrapper. Appends the arguments from `node` on.
     ///
     /// # Errors
-    /// If a process cannot be had.
+    /// If the process cannot be spawned.
     pub fn launch_by(&mut self, server: u8, program: Command) -> Result<(), Failure> {
         let process = self
             .command_of(program, server, &["node", "--until-stdin-closes"])?
@@ -162,8 +161,7 @@ impl LocalServers {
         Ok(())
     }
 
-    /// One of this very program's commands, for a server: `PROGRAM WORDS… --config FILE`. What it says goes where the server's
-    /// own words go.
+    /// Builds `PROGRAM WORDS… --config FILE` for a server, using the current executable. It logs to the same place as the server.
     ///
     /// # Errors
     /// If this program or the log file cannot be found.
@@ -192,10 +190,10 @@ impl LocalServers {
         killed.map(drop).map_err(|error| failure(&format!("server {server} killed"), &error))
     }
 
-    /// Has a server stop of itself, if it runs.
+    /// Stops a server gracefully, if it is running.
     ///
     /// # Errors
-    /// If it ends with an error.
+    /// If it exits with an error.
     pub fn stop(&mut self, server: u8) -> Result<(), Failure> {
         let Some(mut process) = self.processes[usize::from(server)].take() else { return Ok(()) };
         // This closes its standard input.
@@ -206,7 +204,7 @@ impl LocalServers {
         Err(Failure::runtime(format!("server {server} stopped with {status}")))
     }
 
-    /// The process of a server, if it was started and not ended since.
+    /// A server's process, if it was started and has not been stopped or killed since.
     pub fn process(&mut self, server: u8) -> Option<&mut Child> {
         self.processes[usize::from(server)].as_mut()
     }
@@ -218,13 +216,13 @@ impl LocalServers {
         processes.filter(|(_, process)| process.is_some()).map(|(server, _)| server).collect()
     }
 
-    /// The numbers of all processes.
+    /// The PIDs of all servers.
     #[must_use]
     pub fn process_ids(&self) -> Vec<u32> {
         self.processes.iter().flatten().map(Child::id).collect()
     }
 
-    /// The directory of all configurations and data; that of server 0 is called `0`.
+    /// The directory with all configurations and data. Server 0's data is in the subdirectory `0`.
     #[must_use]
     pub fn directory(&self) -> &Path {
         self.directory.path()
@@ -236,19 +234,19 @@ impl LocalServers {
         &self.addresses
     }
 
-    /// The file of a server's configuration.
+    /// A server's configuration file.
     #[must_use]
     pub fn config_path(&self, server: u8) -> PathBuf {
         self.directory().join(format!("{server}.toml"))
     }
 
-    /// The file of a client's configuration.
+    /// The client's configuration file.
     #[must_use]
     pub fn client_config_path(&self) -> PathBuf {
         self.directory().join("client.toml")
     }
 
-    /// Where a server's words are, after [`Self::log_to_files`].
+    /// A server's log file, used after [`Self::log_to_files`].
     #[must_use]
     pub fn log_path(&self, server: u8) -> PathBuf {
         self.directory().join(format!("{server}.log"))
@@ -258,10 +256,10 @@ impl LocalServers {
         NodeConfig::load(&self.config_path(server)).map_err(Failure::runtime)
     }
 
-    /// What a client needs to find them.
+    /// The destination for a client of these servers.
     ///
     /// # Errors
-    /// If the configuration of the last cannot be used any more.
+    /// If the last server's configuration is no longer usable.
     pub fn destination(&self) -> Result<Destination, Failure> {
         let key = self.keys.as_ref().map(FreshKeys::client);
         let last = u8::try_from(self.addresses.len() - 1).map_err(|error| failure("a server", &error))?;
@@ -273,7 +271,7 @@ impl LocalServers {
 impl Drop for LocalServers {
     fn drop(&mut self) {
         for mut process in self.processes.drain(..).flatten() {
-            // One that has ended already cannot be killed, and need not be.
+            // Ignore errors: the process may have exited already.
             let _ = process.kill();
             let _ = process.wait();
         }

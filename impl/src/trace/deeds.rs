@@ -1,5 +1,5 @@
-//! What stands for what a server did: how much it was, and of each deed its kind, its group, to whom, and for which slot. The rest is
-//! what the handlers listed, and has only been passed on.
+//! A digest of the effects that a server carried out: their count, and each one's kind, group, recipient and slot. The server
+//! passes the other fields on from the handlers unchanged.
 
 use std::hash::{Hash, Hasher};
 use std::mem::discriminant;
@@ -9,7 +9,7 @@ use spec::{Command, Delivery, Effect, Message, Record, ServerId, Slot, Timer};
 
 use crate::payload::Payload;
 
-/// One thing that a server did.
+/// An effect that a server carried out.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Deed<'a> {
     Appended(&'a Record<Payload>),
@@ -31,7 +31,7 @@ impl<'a> From<&'a Effect<Payload>> for Deed<'a> {
     }
 }
 
-/// Deeds, in their order.
+/// The count and digest of a sequence of deeds.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug, Serialize, Deserialize)]
 pub(super) struct Deeds {
     pub(super) number: u32,
@@ -60,7 +60,7 @@ impl Deeds {
         self.digest = u32::from_be_bytes([a, b, c, d]);
     }
 
-    /// Whether they are the first of these.
+    /// Whether these deeds are a prefix of `others`.
     pub(super) fn begin<'a>(&self, others: impl Iterator<Item = (u16, Deed<'a>)>) -> bool {
         let mut deeds = Self::default();
         others.take(self.number as usize).for_each(|(group, deed)| deeds.add(group, deed));
@@ -92,14 +92,14 @@ fn slot_of_delivery(delivery: &Delivery<Payload>) -> Slot {
     }
 }
 
-/// What stands for a command between servers: the same in every run and on every machine.
+/// A hash for comparing commands between servers, stable across runs and machines.
 pub(super) fn hash(command: &Command<Payload>) -> u64 {
     let mut hasher = Folding(0);
     command.hash(&mut hasher);
     hasher.0
 }
 
-/// Takes eight bytes at a time. The standard library's hashers are slower, or differ from release to release.
+/// Hashes eight bytes at a time. The standard library's hashers are slower, or differ between releases.
 struct Folding(u64);
 
 impl Folding {

@@ -1,5 +1,5 @@
-//! The files of a trace. Each begins with a magic number and the format's version, and goes on with frames: length, checksum, and as
-//! many entries as were written at once. A frame that is not whole at the end of a file is what a crash leaves, and no damage.
+//! Trace files: a magic number and the format version, then frames. A frame holds a length, a checksum and the entries of one
+//! write. An incomplete last frame is the result of a crash and does not count as damage.
 
 use std::fmt::Debug;
 use std::fs::{self, File};
@@ -17,15 +17,15 @@ const FORMAT: u8 = 6;
 const MAGIC: [u8; 7] = *b"LEASTRC";
 /// Length and checksum of a frame.
 pub(super) const FRAME_HEADER_BYTES: usize = 8;
-/// What all files of a server take together, at most; the oldest are removed.
+/// Limit on the total size of a server's files; the oldest are removed.
 const TOTAL_BYTES_MAX: u64 = 512 << 20;
 
-/// Where a trace goes.
+/// A sink for trace files.
 pub trait Out: Debug + Send {
-    /// Ends the file so far, if there is one, and begins the one of this number.
+    /// Closes the current file, if any, and starts file `number`.
     ///
     /// # Errors
-    /// If it cannot be made.
+    /// If the file cannot be created.
     fn begin(&mut self, origin: &Origin, number: u64) -> io::Result<()>;
 
     /// Writes to the file.
@@ -34,7 +34,7 @@ pub trait Out: Debug + Send {
     /// If that fails.
     fn write(&mut self, bytes: &[u8]) -> io::Result<()>;
 
-    /// A file is ended after so many bytes of entries.
+    /// Files are rotated after this many bytes of entries.
     fn file_bytes(&self) -> usize {
         48 << 20
     }
@@ -48,7 +48,7 @@ pub struct Directory {
 }
 
 impl Directory {
-    /// Files will be made here; the directory as well if it is not there.
+    /// Files will be created in `path`, which is itself created if missing.
     #[must_use]
     pub fn new(path: &Path) -> Self {
         Self { path: path.to_owned(), file: None }
@@ -89,7 +89,7 @@ impl Out for Directory {
     }
 }
 
-/// A file's name: files of one server are in order by it.
+/// A server's file names sort in the order of writing.
 fn name_of(origin: &Origin, number: u64) -> String {
     format!("{}{:016x}-{number:08}.trace", server_prefix(origin), origin.generation)
 }
@@ -109,7 +109,7 @@ pub(crate) struct Memory {
 }
 
 impl Memory {
-    /// A file is ended after so many bytes of entries.
+    /// Files are rotated after `file_bytes` bytes of entries.
     pub(crate) fn new(file_bytes: usize) -> Self {
         Self { files: Arc::default(), file_bytes }
     }
@@ -144,36 +144,36 @@ impl Out for Memory {
 /// Why a file cannot be replayed.
 #[derive(Debug, Error)]
 pub enum Unreadable {
-    /// It is something else.
+    /// The file is not a trace.
     #[error("it is no trace of a server")]
     NoTrace,
-    /// Another program wrote it.
+    /// The file has a different format version.
     #[error("it is of format {0}, and this program reads format {FORMAT}: take the version that wrote it")]
     Format(u8),
-    /// Another program wrote it, whose handlers may decide otherwise.
+    /// The file was written by another release, whose handlers may behave differently.
     #[error("leasehold {0} wrote it, whose handlers may differ from those here: verify it with that version")]
     Version(String),
-    /// It is of another cluster than the files before.
+    /// The file is from a different cluster than the previous files.
     #[error("it is of cluster {found}, and the files before it are of cluster {expected}")]
     Cluster {
         /// Its cluster.
         found: u64,
-        /// That of the others.
+        /// The cluster of the previous files.
         expected: u64,
     },
-    /// It is not what was written.
+    /// The file is corrupt.
     #[error("it is damaged at offset {0}. What comes after that was not looked at")]
     Damaged(usize),
 }
 
-/// What a file begins with.
+/// The magic number and format version.
 pub(super) fn preamble() -> [u8; MAGIC.len() + 1] {
     let mut bytes = [FORMAT; MAGIC.len() + 1];
     bytes[..MAGIC.len()].copy_from_slice(&MAGIC);
     bytes
 }
 
-/// Fills in the first bytes of a frame, which were left free for that.
+/// Fills in the header reserved at the start of a frame.
 pub(super) fn seal(frame: &mut [u8]) {
     let (header, body) = frame.split_at_mut(FRAME_HEADER_BYTES);
     let length = u32::try_from(body.len()).expect("a frame is written long before it has four gigabytes");
@@ -190,7 +190,7 @@ pub(super) struct Frames<'a> {
 impl<'a> Frames<'a> {
     pub(super) fn new(file: &'a [u8]) -> Result<Self, Unreadable> {
         if file.len() < MAGIC.len() + 1 && MAGIC.starts_with(file) {
-            return Ok(Self { file, at: file.len() }); // It had just been begun.
+            return Ok(Self { file, at: file.len() }); // The file had only just been created.
         }
         match file.strip_prefix(&MAGIC) {
             Some([FORMAT, ..]) => Ok(Self { file, at: MAGIC.len() + 1 }),
@@ -208,7 +208,7 @@ impl<'a> Frames<'a> {
         let Some(body) = rest.get(..length as usize) else { return Ok(None) };
         let is_last = rest.len() == body.len() || rest[body.len()..].iter().all(|&byte| byte == 0);
         if crc32c::crc32c(body) != checksum || body.is_empty() {
-            // After a power failure the end may be there and not hold what was written.
+            // After a power failure the tail may exist but hold other data than was written.
             return if is_last { Ok(None) } else { Err(Unreadable::Damaged(self.at)) };
         }
         self.at += FRAME_HEADER_BYTES + body.len();

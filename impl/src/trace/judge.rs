@@ -1,4 +1,4 @@
-//! What must hold between servers: one command for each slot of a group, and one holder of its lease at a time.
+//! Cross-server checks: each group has one command per slot and one lease holder at a time.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -9,33 +9,33 @@ use super::deeds::hash;
 use crate::clock::{millis, to_millis};
 use crate::payload::Payload;
 
-/// For how long two servers may seem to hold the lease at once. Their clocks are compared by the time of the day, which differs a
-/// little from machine to machine.
+/// How long two servers' leases may appear to overlap. They are compared by wall-clock time, which differs slightly between
+/// machines.
 pub const LEASE_TOLERANCE: Span = millis(50);
 
-/// What should have happened, and what did.
+/// A mismatch between expected and actual behaviour.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) struct Fault {
     pub(super) expected: String,
     pub(super) happened: String,
 }
 
-/// What was done that the handlers did not ask for, or not so.
+/// A deviation from the effects that the handlers asked for.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Violation {
     /// The server.
     pub server: ServerId,
-    /// The file of its trace; empty where two servers contradict each other.
+    /// The trace file; empty if two servers contradict each other.
     pub file: String,
     /// How many inputs of the file came before it.
     pub inputs: u64,
-    /// The time of the day, in nanoseconds since 1970.
+    /// Wall-clock time in nanoseconds since 1970.
     pub wall: i64,
     /// The latest input.
     pub input: String,
-    /// What should have happened.
+    /// The expected behaviour.
     pub expected: String,
-    /// What did.
+    /// The actual behaviour.
     pub happened: String,
 }
 
@@ -51,7 +51,7 @@ impl fmt::Display for Violation {
     }
 }
 
-/// A time in which a server held a group's lease, on the clock of the day.
+/// An interval in which a server held a group's lease, in wall-clock time.
 #[derive(Clone, Copy, Debug)]
 struct Tenure {
     group: u16,
@@ -61,19 +61,19 @@ struct Tenure {
     until: i64,
 }
 
-/// What all servers have shown so far.
+/// The chosen commands and leases seen so far, across all servers.
 #[derive(Default, Debug)]
 pub(super) struct Judge {
-    /// The command of each slot, and who had learnt it first, by group and page.
+    /// Each slot's command hash and the first server seen to learn it, by group and page.
     chosen: BTreeMap<(u16, u64), Box<Page>>,
     tenures: Vec<Tenure>,
 }
 
-/// The slots that differ in their last byte only. They are learnt one after the other, so they lie together in memory.
+/// Slots that differ only in their lowest byte. They are learnt consecutively, so they are stored together.
 type Page = [Option<(u64, ServerId)>; 256];
 
 impl Judge {
-    /// A server has learnt what is chosen for a slot.
+    /// Records the command that a server learnt for a slot. Fails if it conflicts with an earlier one.
     pub(super) fn learnt(
         &mut self,
         group: u16,
@@ -98,7 +98,7 @@ impl Judge {
         self.chosen.values().map(|page| page.iter().flatten().count()).sum()
     }
 
-    /// How often a server came to hold a lease.
+    /// The number of lease acquisitions.
     pub(super) fn leases(&self) -> usize {
         self.tenures.len()
     }
@@ -109,7 +109,7 @@ impl Judge {
         self.tenures.push(Tenure { group, server, view, from, until });
     }
 
-    /// A server was started at this time, and held nothing any more.
+    /// Records a server's start, which ends any lease it held.
     pub(super) fn started(&mut self, server: ServerId, wall: i64) {
         let own = self.tenures.iter_mut().filter(|tenure| tenure.server == server);
         own.for_each(|tenure| tenure.until = tenure.until.min(wall));
@@ -153,7 +153,7 @@ impl Judge {
     }
 }
 
-/// A time in which a server held a group's lease, on its own clock.
+/// An interval in which a server held a group's lease, in its local time.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Lease {
     pub(super) group: u16,
@@ -162,7 +162,7 @@ pub(super) struct Lease {
     pub(super) until: LocalTime,
 }
 
-/// What a server's clock and that of the day showed at the same moments, in order.
+/// Simultaneous readings of a server's local clock and the wall clock, in order.
 #[derive(Default, Debug)]
 pub(super) struct Clocks(Vec<(LocalTime, i64)>);
 
@@ -177,7 +177,7 @@ impl Clocks {
         }
     }
 
-    /// The time of the day when the server's clock showed this.
+    /// Converts local time to wall-clock time.
     pub(super) fn wall(&self, now: LocalTime) -> i64 {
         let after = self.0.partition_point(|&(at, _)| at <= now);
         let Some(&(at, wall)) = self.0.get(after.max(1) - 1) else { return 0 };

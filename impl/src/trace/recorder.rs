@@ -1,4 +1,4 @@
-//! Writes a trace. A disk that does not take it ends the trace, and nothing else.
+//! Writes a trace. A disk error ends the trace but does not affect the server.
 
 use std::borrow::Cow;
 use std::io;
@@ -14,15 +14,15 @@ use crate::clock::millis;
 use crate::handlers::Replica;
 use crate::payload::Payload;
 
-/// Entries are written at the latest when there are so many bytes of them,
+/// Buffered entries are flushed when they reach this size.
 const FRAME_BYTES: usize = 64 << 10;
-/// or have waited for so long.
+/// The longest that entries stay buffered.
 const WRITE_EVERY: Span = millis(200);
-/// A file's entries take at least so many times the bytes of the state at its head.
+/// Minimum size of a file's entries, as a multiple of the state at its head.
 const FILE_HEADS: usize = 4;
 
-// How the most frequent entries begin, as `postcard` would write them: that takes it longer than all else here. Every simulation reads
-// them back.
+// Precomputed `postcard` prefixes of the most frequent entries: encoding them would cost more than everything else here. Every
+// simulation reads them back.
 const DID: u8 = 0;
 const OWN_AT_SAME_TIME: [u8; 3] = [1, 0, 0];
 const NEXT_VOTE: [u8; 2] = [2, 0];
@@ -37,31 +37,30 @@ pub(crate) struct Recorder {
     number: u64,
     /// Room for a header, and the entries that are not written yet.
     frame: Vec<u8>,
-    /// How many bytes the current file has, and when the next one is due.
+    /// The current file's size, and the size at which it is rotated.
     file_bytes: usize,
     file_ends: usize,
-    /// When entries were last written, and the clocks with them.
+    /// When the clocks were last recorded and the entries flushed.
     written: LocalTime,
     /// The latest time in the trace.
     latest: LocalTime,
-    /// When the latest thing arrived that may become an input.
+    /// Arrival time of the latest potential input.
     arrived: LocalTime,
     /// The series that the latest input in this file belongs to.
     series: Option<Series>,
-    /// What was done since the last entry, and what was delivered of a group that is at it.
+    /// The effects since the last entry, and the deliveries of the group that is currently delivering.
     done: Deeds,
     delivered: Deeds,
     appended: u64,
     synced: u64,
-    /// Of how many records the sync is that is under way.
+    /// The number of records covered by the sync in flight.
     syncing: u64,
-    /// Whether there is no more of it, and why, until that is told.
+    /// Whether the trace has ended, and the reason until it is reported.
     ended: bool,
     alarm: Option<String>,
 }
 
 impl Recorder {
-    /// Begins a trace.
     pub(crate) fn new(origin: Origin, out: impl Out + 'static) -> Self {
         let mut recorder = Self {
             file_ends: out.file_bytes(),
@@ -122,7 +121,7 @@ impl Recorder {
         }
     }
 
-    /// Writes what there is. The system has it then, also if this program is killed.
+    /// Flushes buffered entries to the operating system, so that they survive if this process is killed.
     fn write(&mut self) {
         if self.frame.len() == FRAME_HEADER_BYTES {
             return;
@@ -146,24 +145,24 @@ impl Recorder {
         }
     }
 
-    /// Why the trace has ended; once.
+    /// Returns the reason the trace ended, only once.
     pub(crate) fn take_alarm(&mut self) -> Option<String> {
         self.alarm.take()
     }
 
-    /// Whether the clocks are to be noted. Then everything so far is written as well.
+    /// Whether it is time to record the clocks, which also flushes.
     pub(crate) fn is_due(&self, now: LocalTime) -> bool {
         now >= self.written + WRITE_EVERY
     }
 
-    /// Notes both clocks, and writes what there is.
+    /// Records both clocks and flushes.
     pub(crate) fn clocks(&mut self, (now, wall): (LocalTime, i64)) {
         (self.written, self.latest) = (now, now);
         self.note(&Entry::Clock { now, wall });
         self.write();
     }
 
-    /// Whether the file is long enough. Then the state of each group, and what waits for records, are to be noted.
+    /// Rotates the file if it is full. If this returns true, the caller must record each group's state and the held messages.
     pub(crate) fn begins_another(&mut self) -> bool {
         if self.ended || self.file_bytes < self.file_ends {
             return false;
@@ -173,7 +172,7 @@ impl Recorder {
         true
     }
 
-    /// The head of a file is complete.
+    /// Marks the end of a file's head.
     pub(crate) fn end_head(&mut self) {
         self.write();
         self.file_ends = self.file_bytes + self.out.file_bytes().max(FILE_HEADS * self.file_bytes);
@@ -190,7 +189,7 @@ impl Recorder {
         self.note(&Entry::State(Box::new(State { group, replica, timers, logged })));
     }
 
-    /// A message waits until `records` more than are durable now are.
+    /// Records a message that is held until `records` more records are durable.
     pub(crate) fn held(&mut self, group: u16, to: ServerId, message: &Message<Payload>, records: u64) {
         let records = self.synced + records;
         self.note(&Entry::Held { group, to, message: Cow::Borrowed(message), records });
@@ -206,7 +205,7 @@ impl Recorder {
         self.note(&Entry::Left { group });
     }
 
-    /// Something has arrived that may become an input.
+    /// Notes the arrival time of a potential input.
     pub(crate) fn arrived(&mut self, at: LocalTime) {
         self.arrived = at;
     }
@@ -258,7 +257,7 @@ impl Recorder {
         self.delivered.add(group, Deed::Delivered(delivery));
     }
 
-    /// A group has delivered all that it had.
+    /// Records that a group has finished its pending deliveries.
     pub(crate) fn settled(&mut self, group: u16) {
         let deeds = std::mem::take(&mut self.delivered);
         if deeds.number > 0 {
@@ -288,7 +287,7 @@ impl Recorder {
     }
 }
 
-/// What is not written yet is lost with a server that is killed, and with no other.
+/// Flushes, so buffered entries are lost only if the server is killed.
 impl Drop for Recorder {
     fn drop(&mut self) {
         self.note_deeds();

@@ -1,7 +1,7 @@
-//! One run of a server, replayed: the handlers get the inputs that they had, and what they list is held against what the server did.
+//! Replays one run of a server: feeds the recorded inputs to the handlers and compares their effects with the server's actions.
 //!
-//! What is listed must be done in its order, without gaps and without more, before the next input: but a message that waits for
-//! records is due as soon as those are durable, and not before, and what is delivered may take until the server has done all else.
+//! Exactly the listed effects must be carried out, in order, before the next input. There are two exceptions: a held message is
+//! due exactly when its records become durable, and deliveries may wait until the server has done everything else.
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, VecDeque};
@@ -20,14 +20,14 @@ use crate::handlers::{Replica, Rules};
 use crate::payload::Payload;
 use crate::storage::checkpoint::checkpoint;
 
-/// What a value looks like in a report, at most.
+/// Maximum length of a value in a report.
 const SHOWN_CHARACTERS: usize = 400;
 
 fn fault(expected: impl Into<String>, happened: impl Into<String>) -> Result<(), Fault> {
     Err(Fault { expected: expected.into(), happened: happened.into() })
 }
 
-/// A value in words, not too many.
+/// A value's `Debug` output, truncated.
 pub(super) fn words(value: &impl Debug) -> String {
     let text = format!("{value:?}");
     match text.char_indices().nth(SHOWN_CHARACTERS) {
@@ -36,19 +36,19 @@ pub(super) fn words(value: &impl Debug) -> String {
     }
 }
 
-/// What the disk of a server must hold when it starts again, by group.
+/// The state that a server's disk must hold at restart, by group.
 pub(super) type Disk = BTreeMap<u16, Durable<Payload>>;
 
-/// A server from its start on, or from the beginning of a file.
+/// The replay of a server from its start, or from the beginning of a file.
 #[derive(Debug)]
 pub(super) struct ServerRun {
     server: ServerId,
     groups: BTreeMap<u16, Group>,
-    /// What is due before the next input.
+    /// Effects due before the next input.
     pub(super) due: VecDeque<(u16, Effect<Payload>)>,
-    /// Messages that wait until so many records are durable.
+    /// Held messages, each with the number of records that must be durable first.
     waiting: VecDeque<(u64, (u16, Effect<Payload>))>,
-    /// Those that left for this very server, and have not arrived.
+    /// Messages in flight from this server to itself.
     own: VecDeque<(u16, Message<Payload>)>,
     /// The latest time in the trace.
     pub(super) latest: LocalTime,
@@ -57,13 +57,13 @@ pub(super) struct ServerRun {
     /// Records that were appended, and how many of them are durable.
     appended: u64,
     synced: u64,
-    /// Those that are not. None: it was appended before the replay began.
+    /// Records that are not durable yet; `None` for those appended before the replay began.
     unsynced: VecDeque<Option<(u16, Record<Payload>)>>,
-    /// How many there were when the replay began: what of those is durable is not known before all of them are.
+    /// The record count when the replay began. The disk's state is unknown until all of those are durable.
     known_from: u64,
-    /// Whether it began with this file, and takes its head for true.
+    /// Whether the replay began with this file, and so trusts its head.
     adopts: bool,
-    /// What the disk must hold from the run before.
+    /// The state that the previous run made durable.
     before: Disk,
     effects: Effects<Payload>,
     pub(super) clocks: Clocks,
@@ -77,11 +77,11 @@ struct Group {
     timers: BTreeMap<Timer, LocalTime>,
     /// The last slot of the latest snapshot whose record is in the log.
     logged: Slot,
-    /// What is yet to reach the state machine and clients.
+    /// Pending deliveries to the state machine and clients.
     deliveries: VecDeque<Delivery<Payload>>,
-    /// What the disk holds at least.
+    /// A lower bound on the state on disk.
     disk: Durable<Payload>,
-    /// Up to here the judge knows what is chosen.
+    /// The last chosen slot reported to the judge.
     judged: Slot,
     lease: Option<Lease>,
 }
@@ -95,7 +95,7 @@ impl Group {
 }
 
 impl ServerRun {
-    /// One after which the disk must have held this.
+    /// A run whose disk must hold at least `before` at the start.
     pub(super) fn new(server: ServerId, before: Disk) -> Self {
         Self {
             server,
@@ -116,7 +116,7 @@ impl ServerRun {
         }
     }
 
-    /// It is over. What the disk must hold.
+    /// Ends the run and returns the state that the disk must hold.
     pub(super) fn end(mut self, judge: &mut Judge) -> Disk {
         for group in self.groups.values_mut() {
             if let Some(lease) = group.lease.take() {
@@ -129,7 +129,7 @@ impl ServerRun {
         self.groups.into_iter().map(|(id, group)| (id, group.disk)).collect()
     }
 
-    /// Takes what happened next.
+    /// Replays the next entry.
     pub(super) fn take(&mut self, entry: Entry<'_>, judge: &mut Judge) -> Result<(), Fault> {
         match entry {
             Entry::Clock { now, wall } => {
@@ -206,7 +206,7 @@ impl ServerRun {
         self.look_at(id, now, judge)
     }
 
-    /// A file begins. Whoever comes from the file before knows all that its head says.
+    /// Starts a file. A replay that continues from the previous file already knows everything in its head.
     fn resume(&mut self, appended: u64, synced: u64) -> Result<(), Fault> {
         self.adopts = self.groups.is_empty();
         if self.adopts {
@@ -281,7 +281,7 @@ impl ServerRun {
         self.look_at(id, now, judge)
     }
 
-    /// Whether everything was done that was to be done by now.
+    /// Fails if an effect is still due.
     fn is_all_done(&self) -> Result<(), Fault> {
         match self.due.front() {
             Some(left) => fault(words_of(Some(left)), "the next input came, and it had not been done"),
@@ -289,13 +289,13 @@ impl ServerRun {
         }
     }
 
-    /// Sorts what the handlers have listed.
+    /// Sorts the handlers' effects into due effects, held messages and deliveries.
     fn list(&mut self, id: u16) {
         let Some(group) = self.groups.get_mut(&id) else { return };
         let mut records = self.appended;
         for effect in self.effects.drain() {
             match effect {
-                // It was written together with its file.
+                // This record was already written with the snapshot file.
                 Effect::Persist(Record::Snapshot(snapshot)) if snapshot.slot <= group.logged => {}
                 Effect::Send { when: When::Durable, .. } if records > self.synced => {
                     self.waiting.push_back((records, (id, effect)));
@@ -309,7 +309,7 @@ impl ServerRun {
         }
     }
 
-    /// Tells the judge what has changed.
+    /// Reports newly chosen slots and lease changes to the judge.
     fn look_at(&mut self, id: u16, now: LocalTime, judge: &mut Judge) -> Result<(), Fault> {
         let Some(group) = self.groups.get_mut(&id) else { return Ok(()) };
         let history = group.replica.history();
@@ -344,7 +344,7 @@ impl ServerRun {
         Ok(())
     }
 
-    /// The server did so much more of what was due.
+    /// Checks that `deeds` are the next effects due, and applies them.
     fn did(&mut self, deeds: Deeds) -> Result<(), Fault> {
         if !deeds.begin(self.due.iter().map(deed)) {
             return Err(self.explain(deeds));
@@ -359,7 +359,7 @@ impl ServerRun {
                 Effect::Arm { timer, after, .. } => {
                     if let Some(Group { now, timers, .. }) = self.groups.get_mut(&id) {
                         let runs = timers.get(&timer).filter(|_| timer == Timer::CatchUp);
-                        // Armed while it runs, that one keeps its time. Others may take a little longer, by chance.
+                        // Re-arming `CatchUp` keeps its deadline. Other timers may expire a little later because of jitter.
                         let until = runs.copied().unwrap_or(*now + after);
                         timers.insert(timer, until);
                     }
@@ -370,7 +370,7 @@ impl ServerRun {
         Ok(())
     }
 
-    /// What it may have done instead of what was due.
+    /// Guesses how the server deviated from the effects due.
     fn explain(&self, deeds: Deeds) -> Fault {
         let due: Vec<_> = self.due.iter().collect();
         let waiting: Vec<_> = self.waiting.iter().map(|(_, message)| message).collect();
@@ -407,8 +407,8 @@ impl ServerRun {
         Fault { expected: expected.join(", then "), happened }
     }
 
-    /// A record was appended that comes from a handler, or from the server. If it is that of a snapshot, what must be kept of the records
-    /// before is due then.
+    /// Replays the append of a record from a handler or from the server itself. After a snapshot record, the earlier records that
+    /// must be kept become due.
     fn on_appended(&mut self, id: u16, record: Record<Payload>) -> Result<(), Fault> {
         let snapshot = match &record {
             Record::Snapshot(snapshot) => Some(snapshot.slot),
@@ -420,7 +420,7 @@ impl ServerRun {
                 let kept = checkpoint(group.replica.durable(), slot);
                 self.due.extend(kept.into_iter().map(|record| (id, Effect::Persist(record))));
             }
-            (None, None, _) => {} // The server tells a new disk which one it is, or keeps what it must of a group that it has left.
+            (None, None, _) => {} // The server labels a new disk, or keeps required state of a group it has left.
             (other, ..) => {
                 return fault(words_of(other.as_ref()), format!("it appended {} to the log", words(&record)));
             }
@@ -469,12 +469,11 @@ impl ServerRun {
     }
 }
 
-/// An effect of a group as what a server did.
 fn deed((group, effect): &(u16, Effect<Payload>)) -> (u16, Deed<'_>) {
     (*group, effect.into())
 }
 
-/// What was to be done next.
+/// Describes the next effect due.
 fn words_of(effect: Option<&(u16, Effect<Payload>)>) -> String {
     match effect {
         Some((group, effect)) => format!("in group {group}: {}", words(effect)),
@@ -482,10 +481,10 @@ fn words_of(effect: Option<&(u16, Effect<Payload>)>) -> String {
     }
 }
 
-/// Whether a disk has what it must have: all that was durable before.
+/// Checks that a disk still holds everything that was durable before.
 fn covers(found: &Durable<Payload>, before: &Durable<Payload>) -> Result<(), Fault> {
     if found.incarnation > before.incarnation {
-        return Ok(()); // It is another disk, and its server asks the others what it promised.
+        return Ok(()); // A new disk: the server recovers its promises from its peers.
     }
     let terms = |durable: &Durable<Payload>| {
         [
@@ -514,7 +513,7 @@ fn covers(found: &Durable<Payload>, before: &Durable<Payload>) -> Result<(), Fau
             "it does not",
         );
     }
-    // What the disk says that it lacks is asked for again, and so is what was chosen behind it.
+    // Slots that the disk reports as lacking are fetched again, as are the chosen slots after them.
     let (known, is_whole) = (found.lacks.max(found.history.base()), found.lacks == Slot::NONE);
     let lost = before.history.above(known).find(|(slot, entry)| {
         found

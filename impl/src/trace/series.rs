@@ -1,5 +1,5 @@
-//! Under load, most inputs come in series, each in one datagram: commands of clients, or proposals or votes for one slot after the
-//! other. Only the first input of a series is written in full.
+//! Under load, most inputs arrive in series, one per datagram: client commands, or proposals or votes for consecutive slots. Only
+//! the first input of a series is written in full.
 
 use spec::{Command, Input, Message, ServerId, Slot, View};
 
@@ -25,14 +25,14 @@ struct Header {
 }
 
 impl Series {
-    /// None if inputs of this kind make no series.
+    /// Returns `None` if this kind of input cannot start a series.
     pub(super) fn begun_by(group: u16, input: &Input<Payload>) -> Option<Self> {
         let mut series = Self { group, header: split(input)?.0 };
         series.advance();
         Some(series)
     }
 
-    /// If this is the next input: its command, if it has one.
+    /// If `input` continues the series, advances and returns its command, if any.
     #[inline(always)]
     pub(super) fn continue_with<'a>(
         &mut self,

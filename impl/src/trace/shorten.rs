@@ -1,16 +1,16 @@
-//! How an entry is written: as `postcard` does, but only both ends of a long string of bytes.
+//! Entry encoding: `postcard`, except that only the two ends of a long byte string are kept.
 //!
-//! Most of what a server is given are its clients' values. The handlers copy and compare them, and read nothing but their length: they decide
-//! the same over what stands for a value here. Whether servers hold the same values they tell each other while they run.
+//! Client values make up most of a server's input. The handlers only copy them, compare them and read their length, so they
+//! behave the same on shortened values. Servers check among themselves at run time that they hold the same values.
 
 use leasehold_transport::MESSAGE_BYTES_MAX;
 use postcard::{Deserializer, Error, Result, de_flavors, ser_flavors, serialize_with_flavor};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-/// A string of so many bytes or more is long.
+/// Strings of at least this many bytes are shortened.
 pub(super) const LONG_BYTES: usize = 64;
-/// So much is kept of each of its ends.
+/// Bytes kept at each end.
 pub(super) const END_BYTES: usize = 8;
 
 /// Appends a value.
@@ -18,7 +18,7 @@ pub(super) fn write(value: &impl Serialize, to: &mut Vec<u8>) {
     serialize_with_flavor(value, Shortening(to)).expect("what is traced is plain data");
 }
 
-/// Reads a value; also what follows it.
+/// Returns a value and the remaining bytes.
 pub(super) fn read<T: DeserializeOwned>(bytes: &[u8]) -> Result<(T, &[u8])> {
     let mut deserializer = Deserializer::from_flavor(Lengthening { rest: bytes, long: Vec::new() });
     let value = T::deserialize(&mut deserializer)?;
@@ -39,7 +39,7 @@ impl ser_flavors::Flavor for Shortening<'_> {
     #[inline(always)]
     fn try_extend(&mut self, bytes: &[u8]) -> Result<()> {
         match *bytes {
-            // Nearly everything is a small number, for which a call of `memcpy` would cost more than all else.
+            // Most writes are small numbers, for which a `memcpy` call would dominate the cost.
             [a] => self.0.push(a),
             [a, b] => self.0.extend([a, b]),
             [a, b, c] => self.0.extend([a, b, c]),
@@ -60,7 +60,7 @@ impl ser_flavors::Flavor for Shortening<'_> {
 
 struct Lengthening<'de> {
     rest: &'de [u8],
-    /// The latest long string, with zeros where it is not known.
+    /// The latest long string, with zeros for the omitted bytes.
     long: Vec<u8>,
 }
 
@@ -106,7 +106,7 @@ mod tests {
     use super::{END_BYTES, LONG_BYTES, read, write};
     use crate::payload::Payload;
 
-    /// What a trace makes of a value, and how many bytes it takes for it.
+    /// Returns a value as read back from a trace, and its encoded size.
     fn traced(value: &[u8]) -> (Payload, usize) {
         let mut bytes = Vec::new();
         write(&Payload::from(value), &mut bytes);

@@ -1,4 +1,4 @@
-//! Faults are planted in what simulated servers have written down: each is found, and its place named.
+//! Injects faults into the traces of simulated servers. Each must be detected and located.
 
 use spec::{Durable, Message, Record, View};
 
@@ -11,7 +11,7 @@ use crate::sim::tests::traces;
 
 const SHORT_MS: i64 = 3_000;
 
-/// A file, taken apart.
+/// A decoded trace file.
 struct Opened {
     name: String,
     origin: (Origin, u64),
@@ -55,7 +55,7 @@ fn verdict<'a>(files: impl IntoIterator<Item = &'a (String, Vec<u8>)>) -> Verdic
     verifier.end()
 }
 
-/// What is found of a change to what one server wrote down, which leads nobody yet.
+/// Applies `change` to the trace of a server that is not yet a leader, and returns the violation found.
 fn found(change: impl FnOnce(&mut Opened)) -> Violation {
     let file = traces(1, SHORT_MS).swap_remove(1).swap_remove(0);
     let mut opened = Opened::new(file);
@@ -129,7 +129,7 @@ fn an_effect_that_was_left_out_or_carried_out_twice_is_found() {
 
 #[test]
 fn of_what_was_due_that_is_named_which_was_left_out_or_came_twice() {
-    // With these of the things that were due at once, by their places, in the place of all.
+    // Replaces a batch of due effects with those at the given indices.
     let instead = |places: &[usize]| {
         found(|file| {
             let (mut replay, mut judge) = (ServerRun::new(ServerId(1), Disk::new()), Judge::default());

@@ -1,4 +1,4 @@
-//! Replays the traces of any number of servers, and sums up what they show.
+//! Replays the traces of any number of servers and summarises the results.
 
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -10,7 +10,7 @@ use super::judge::{Fault, Judge};
 use super::replay::{Disk, ServerRun, words};
 use super::{Entry, Origin, Unreadable, Violation};
 
-/// Takes the files of traces, those of each server in the order of their names.
+/// Verifies trace files. Each server's files must be read in name order.
 #[derive(Default, Debug)]
 pub struct Verifier {
     cluster: Option<u64>,
@@ -26,30 +26,30 @@ struct Server {
     /// The number of the next file of this run.
     next: u64,
     replay: ServerRun,
-    /// Whether it did what it should not have. What comes after that shows nothing.
+    /// Whether a violation was found. The rest of the trace is then meaningless.
     has_failed: bool,
-    /// The first and the last time of the day that it noted.
+    /// The first and last wall-clock times recorded.
     walls: Option<(i64, i64)>,
 }
 
-/// What traces show.
+/// The result of verifying traces.
 #[derive(Default, Debug)]
 pub struct Verdict {
-    /// How many servers they are of.
+    /// The number of servers traced.
     pub servers: usize,
-    /// How often those had been started.
+    /// The number of server starts.
     pub starts: usize,
-    /// How many inputs their handlers got.
+    /// The number of handler inputs.
     pub inputs: u64,
-    /// From the first time of the day that was noted to the last, in nanoseconds.
+    /// Nanoseconds between the first and last wall-clock times recorded.
     pub nanos: i64,
-    /// For how many slots it is known what is chosen.
+    /// The number of slots whose chosen command is known.
     pub slots: usize,
-    /// How often a server came to hold a lease.
+    /// The number of lease acquisitions.
     pub leases: usize,
-    /// Files that are missing between others: their names would follow these.
+    /// Gaps where files are missing, each named by the first file after it.
     pub gaps: Vec<String>,
-    /// What went wrong first at each server, and between them.
+    /// The first violation at each server, and the first between servers.
     pub violations: Vec<Violation>,
 }
 
@@ -57,7 +57,7 @@ impl Verifier {
     /// Replays a file.
     ///
     /// # Errors
-    /// If it cannot be read to its end. What comes before the damage counts.
+    /// If the file cannot be read to its end. Entries before the damage still count.
     pub fn read(&mut self, name: &str, file: &[u8]) -> Result<(), Unreadable> {
         let mut frames = Frames::new(file)?;
         let Some(mut body) = frames.next()? else { return Ok(()) };
@@ -121,7 +121,7 @@ impl Verifier {
         Ok(())
     }
 
-    /// What all of it shows.
+    /// Returns the verdict on all files read.
     #[must_use]
     pub fn end(self) -> Verdict {
         let Self { mut judge, servers, mut verdict, .. } = self;
@@ -145,7 +145,7 @@ impl Server {
     }
 }
 
-/// A handler's assertion is as good as any other finding.
+/// Replays an entry. A failed assertion in a handler is reported like any other fault.
 fn take(replay: &mut ServerRun, entry: Entry<'_>, judge: &mut Judge) -> Result<(), Fault> {
     catch_unwind(AssertUnwindSafe(|| replay.take(entry, judge))).unwrap_or_else(|_| {
         Err(Fault {

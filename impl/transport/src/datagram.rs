@@ -1,12 +1,12 @@
 //! The datagrams between servers, and between clients and servers.
 //!
-//! Messages to one destination share datagrams ([`Packer`]); one that does not fit into a datagram travels in pieces, which the
-//! receiver puts together ([`Unpacker`]). If some of them are lost, those of the next repetition fill the gaps: a
-//! message has the same number whenever it is sent. What is bent, cut, foreign or of another format is dropped and
-//! counted, never answered. The package's README has every byte.
+//! Messages to one destination share datagrams ([`Packer`]). A message too long for one datagram is split into pieces, which the
+//! receiver reassembles ([`Unpacker`]). A retransmitted message keeps its number, so its pieces fill the gaps left by losses.
+//! Datagrams that are corrupt, truncated, foreign or in another format are dropped and counted, never answered. The package's
+//! README gives the byte layout.
 //!
-//! The checksum finds accidents. What keeps others out is [`Secure`](crate::secure::Secure): there a datagram is decrypted
-//! before it is looked at here.
+//! The checksum only detects accidental corruption. [`Secure`](crate::secure::Secure) keeps attackers out: it decrypts a datagram
+//! before this module sees it.
 
 mod counters;
 mod packer;
@@ -25,16 +25,15 @@ pub use received::Received;
 pub use sender::{Peer, Role, Sender};
 pub use unpacker::Unpacker;
 
-/// The longest message in bytes, in however many pieces.
+/// Maximum message size in bytes, across all its pieces.
 pub const MESSAGE_BYTES_MAX: usize = 1 << 20;
-/// What a datagram may take on any path, in bytes: an Ethernet frame less the headers of IP and UDP, and some
-/// for tunnels.
+/// A datagram size that fits any path: an Ethernet frame less the IP and UDP headers and an allowance for tunnels.
 pub const DATAGRAM_BYTES_DEFAULT: usize = 1_400;
-/// What a datagram may take where no frame of a network limits it, in bytes.
+/// The datagram size when no network frame limits it.
 pub const DATAGRAM_BYTES_LOOPBACK: usize = 16 << 10;
-/// The least that a datagram may be limited to, in bytes: shorter ones would carry mostly headers.
+/// The lowest allowed datagram size limit: shorter datagrams would be mostly headers.
 pub const DATAGRAM_BYTES_MIN: usize = 512;
-/// The most that UDP carries in a datagram over IPv4, in bytes.
+/// Maximum UDP payload over IPv4, in bytes.
 pub const DATAGRAM_BYTES_MAX: usize = 65_507;
 
 const MAGIC: [u8; 2] = *b"LH";
@@ -45,7 +44,7 @@ const PIECE_HEADER_BYTES: usize = 16;
 const KIND_WHOLE: u8 = 0;
 const KIND_PIECE: u8 = 1;
 
-/// What stands at the head of every datagram of one sender.
+/// The header fields common to all of a sender's datagrams.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Origin {
     /// The cluster that the sender belongs to.
@@ -73,7 +72,7 @@ impl Origin {
         header
     }
 
-    /// Reads the header of a datagram and checks all that a header can tell.
+    /// Decodes and validates a datagram's header.
     fn decode(datagram: &[u8], cluster: u64) -> Result<Self, DropReason> {
         let header = datagram.first_chunk::<HEADER_BYTES>().ok_or(DropReason::TooShort)?;
         if datagram.len() > DATAGRAM_BYTES_MAX {
@@ -101,12 +100,12 @@ impl Origin {
     }
 }
 
-/// The checksum of a datagram: of all but itself.
+/// A datagram's checksum, which covers every byte except the checksum field.
 fn checksum(datagram: &[u8]) -> u32 {
     crc32c::crc32c_append(crc32c::crc32c(&datagram[..4]), &datagram[8..])
 }
 
-/// A message's body is not what was expected of it.
+/// A message body could not be decoded as the expected type.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 #[error("a message's body is not of the expected kind, or has bytes left over")]
 pub struct Undecodable;

@@ -1,4 +1,4 @@
-//! How datagrams travel.
+//! The network abstraction and its UDP implementation.
 
 mod overflow;
 
@@ -14,30 +14,30 @@ use rustix::event::{EventfdFlags, PollFd, PollFlags, Timespec, eventfd, poll};
 use rustix::net::sockopt;
 use rustix::time::{ClockId, clock_gettime};
 
-/// How much the kernel is asked to hold in each direction: what arrives while the disk works waits here.
+/// Requested kernel buffer size in each direction. Incoming datagrams queue here during disk I/O.
 const SOCKET_BUFFER_BYTES: usize = 8 * 1024 * 1024;
-/// Whoever has just received something looks for more for so long before it sleeps, and lets others run meanwhile: in the
-/// course of an update the next datagram is often nearer than an idle processor takes to wake up.
+/// How long to poll, yielding the CPU, between receiving a datagram and sleeping. During an update the next datagram often
+/// arrives sooner than an idle processor can wake up.
 const LOOK: Duration = Duration::from_micros(50);
 
-/// A network that may lose, repeat, delay and reorder datagrams, and the time.
+/// A clock, and a network that may lose, duplicate, delay and reorder datagrams.
 pub trait Network {
-    /// The time since some moment, by which keys age. It goes on while the machine sleeps.
+    /// Time since an arbitrary origin, used to expire keys. It advances while the machine is suspended.
     fn now(&self) -> Duration;
 
-    /// Waits until a datagram is there, it was woken, or `wait` is over (`None`: as long as it takes).
+    /// Blocks until a datagram arrives, a wake-up occurs or `wait` elapses (`None`: no timeout).
     ///
     /// # Errors
     /// If nothing can be received any more.
     fn wait(&mut self, wait: Option<Duration>) -> io::Result<()>;
 
-    /// Takes one datagram that is there, without waiting: its length in `buffer`, and where it came from.
+    /// Receives a datagram into `buffer` without blocking. Returns its length and source address.
     ///
     /// # Errors
     /// If nothing can be received any more.
     fn receive(&mut self, buffer: &mut [u8]) -> io::Result<Option<(usize, SocketAddr)>>;
 
-    /// Sends a datagram. Whether it left: it may be lost here as well as anywhere.
+    /// Sends a datagram. Returns false if it was dropped locally; it may also be lost later.
     fn send(&mut self, to: SocketAddr, datagram: &[u8]) -> bool;
 
     /// How many datagrams the operating system dropped since the socket was bound, because its buffer was full.
@@ -46,7 +46,7 @@ pub trait Network {
     }
 }
 
-/// A UDP socket, and a way to wake up whoever waits for it.
+/// A UDP socket whose wait can be interrupted.
 #[derive(Debug)]
 pub struct Udp {
     socket: UdpSocket,
@@ -55,14 +55,14 @@ pub struct Udp {
     heard: bool,
 }
 
-/// Wakes up whoever waits for datagrams.
+/// Wakes the thread that waits for datagrams.
 #[derive(Clone, Debug)]
 pub struct Waker(Arc<OwnedFd>);
 
 impl Waker {
-    /// Ends the wait that goes on, or the next one.
+    /// Ends the current wait, or else the next one.
     pub fn wake(&self) {
-        // It fails only if the counter is full, and then nobody sleeps.
+        // This fails only if the counter is full, and then no thread is asleep.
         let _ = rustix::io::write(&*self.0, &1_u64.to_ne_bytes());
     }
 }
@@ -71,7 +71,7 @@ impl Udp {
     /// Binds a socket.
     ///
     /// # Errors
-    /// If the address cannot be had.
+    /// If the address cannot be bound.
     pub fn bind(address: SocketAddr) -> io::Result<Self> {
         let socket = UdpSocket::bind(address)?;
         socket.set_nonblocking(true)?;
@@ -83,12 +83,12 @@ impl Udp {
     /// The address that the socket is bound to.
     ///
     /// # Errors
-    /// If the operating system does not say.
+    /// If the system call fails.
     pub fn address(&self) -> io::Result<SocketAddr> {
         self.socket.local_addr()
     }
 
-    /// Another thread's way to end a wait.
+    /// A handle with which another thread can end a wait.
     #[must_use]
     pub fn waker(&self) -> Waker {
         Waker(Arc::clone(&self.wake))
@@ -98,7 +98,7 @@ impl Udp {
 /// Asks for large buffers: past the system's limit if this process may, else up to it.
 fn enlarge_buffers(socket: &UdpSocket) {
     if sockopt::set_socket_recv_buffer_size_force(socket, SOCKET_BUFFER_BYTES).is_err() {
-        // A smaller buffer loses datagrams under load; they are repeated.
+        // A smaller buffer drops datagrams under load; they are retransmitted.
         let _ = sockopt::set_socket_recv_buffer_size(socket, SOCKET_BUFFER_BYTES);
     }
     if sockopt::set_socket_send_buffer_size_force(socket, SOCKET_BUFFER_BYTES).is_err() {
@@ -139,7 +139,7 @@ impl Network for Udp {
                     return Ok(Some((length, from)));
                 }
                 Err(error) if error.kind() == io::ErrorKind::WouldBlock => return Ok(None),
-                // Refused: an earlier datagram met a server that is down. That is no error of this socket.
+                // Refused: an earlier datagram went to a server that is down. This socket is fine.
                 Err(error)
                     if matches!(
                         error.kind(),
@@ -154,7 +154,7 @@ impl Network for Udp {
         loop {
             match self.socket.send_to(datagram, to) {
                 Ok(_) => return true,
-                // What is reported may be an earlier datagram's refusal; this one has not left.
+                // The error may belong to an earlier datagram. This one was not sent, so retry.
                 Err(error)
                     if matches!(
                         error.kind(),
@@ -166,7 +166,7 @@ impl Network for Udp {
     }
 }
 
-/// Looks again and again for a while, at most for `wait`. Whether there is something.
+/// Polls briefly, for at most `wait`. Returns true if a descriptor is ready.
 fn look(waited: &mut [PollFd<'_>], wait: Option<Duration>) -> io::Result<bool> {
     let wait = wait.map_or(LOOK, |wait| LOOK.min(wait));
     let begun = Instant::now();
@@ -179,7 +179,7 @@ fn look(waited: &mut [PollFd<'_>], wait: Option<Duration>) -> io::Result<bool> {
     Ok(false)
 }
 
-/// A signal that came while waiting is no error.
+/// Ignores interruption by a signal.
 fn interrupted(ready: rustix::io::Result<usize>) -> io::Result<usize> {
     match ready {
         Err(rustix::io::Errno::INTR) => Ok(0),

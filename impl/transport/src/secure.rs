@@ -1,26 +1,25 @@
 //! A network on which every datagram is authenticated and encrypted.
 //!
-//! [`Secure`] is laid over a [`Network`]. Before two addresses exchange anything, they shake hands with Noise
-//! (pattern KKpsk0): each knows the other's static key, and both the cluster's secret. The keys that come of it
-//! are for one session of the two processes, so nothing of it can be replayed in another; within a session a
-//! sliding window takes each datagram once. A datagram is decoded only after it was found authentic.
+//! [`Secure`] wraps a [`Network`]. Two addresses first perform a Noise handshake (pattern KKpsk0): each knows the other's static
+//! key, and both know the cluster's secret. The resulting keys belong to one session between the two processes, so datagrams
+//! cannot be replayed in another. Within a session, a sliding window rejects duplicates. Datagrams are authenticated before
+//! decoding.
 //!
-//! - An index in each datagram names the receiver's session. New keys are a new handshake with a new index, so
-//!   datagrams may overtake each other while keys change: old keys open what is under way for a while.
-//! - A responder uses new keys only once the initiator has: a replayed initiation comes to nothing.
-//! - When both sides begin at once, both handshakes come through; either's keys open, and each side sends by those
-//!   that came about last.
-//! - A handshake that is not answered is sent again as it was, ever more seldom, and answered as before: however long the way
-//!   and however slow the machines, both sides compute its keys once.
-//! - Whoever lacks the secret costs one hash. Under a flood of handshakes from those who have it (or replay it),
-//!   an address must be proved before any asymmetric work (`cookie.rs`).
-//! - Whoever has the secret and is not let in is told why (`refusal.rs`).
-//! - Whoever has forgotten the keys, because it was restarted, says so, and the other side shakes hands again at once
-//!   (`reset.rs`).
-//! - What is not authentic is answered by nothing that is longer.
-//! - All that is kept is bounded: sessions, half-open handshakes, datagrams that wait, lines in the log.
+//! - An index in each datagram names the receiver's session. Rekeying is a new handshake with a new index, so it tolerates
+//!   reordering: for a while, the old keys still decrypt datagrams in flight.
+//! - A responder uses new keys only after the initiator has, so a replayed initiation has no effect.
+//! - If both sides initiate at once, both handshakes complete. Each side accepts both sessions and sends on the one established
+//!   last.
+//! - An unanswered initiation is retransmitted unchanged, with backoff, and gets the same response. Each side computes the keys
+//!   once, however slow the link or the machines.
+//! - Rejecting a sender without the secret costs one hash. Under a flood of handshakes made with the secret (or replayed),
+//!   senders must prove their address before any asymmetric work (`cookie.rs`).
+//! - A rejected peer that has the secret is told why (`refusal.rs`).
+//! - A peer that lost its keys in a restart sends a reset, which triggers a new handshake at once (`reset.rs`).
+//! - An unauthenticated datagram never gets a longer response.
+//! - All state is bounded: sessions, half-open handshakes, queued datagrams and log lines.
 //!
-//! There are no timers: what must be tried again is tried when something is sent.
+//! There are no timers: sending triggers any retries.
 
 mod cookie;
 mod credentials;
@@ -63,15 +62,14 @@ use rate::Rate;
 use route::{RETRY, Route, SESSIONS_MAX, is_servers};
 use session::Session;
 
-/// Datagrams that are looked at in one call before the caller gets on with other things: most of a flood is
-/// dropped here, and timers must run meanwhile.
+/// Maximum datagrams examined per call: most of a flood is dropped here, and the caller's timers must still run.
 const LOOKS_MAX: usize = 1024;
-/// Handshakes whose answers are kept, at most; the oldest make room, and their sessions if nobody has used them.
+/// Maximum cached handshake responses. The oldest are evicted, along with their sessions if unused.
 const ANSWERED_MAX: usize = 256;
-/// Clients with a session at most; who was not heard of the longest makes room.
+/// Maximum clients with a session. The one silent for longest is evicted.
 const CLIENTS_MAX: usize = 4096;
 
-/// Refusals and resets in a second at most: a flood of nonsense is not worth more answers.
+/// Maximum refusals and resets per second, to limit responses to a flood of garbage.
 const ANSWERS_MAX: u32 = 1024;
 
 /// A network that only those with a key can use.
@@ -80,24 +78,24 @@ pub struct Secure<N> {
     network: N,
     entropy: Entropy,
     cluster: u64,
-    /// Who one is.
+    /// The local identity.
     me: Claim,
     credentials: Credentials,
-    /// The public key of one's own: it takes long to compute.
+    /// The local public key, cached because it is slow to compute.
     public: PublicKey,
-    /// What initiations to this one are authenticated with, for each secret: a stranger costs one hash.
+    /// MAC keys for incoming initiations, one per secret, so that rejecting a stranger costs one hash.
     initiation_keys: Vec<[u8; HASH_BYTES]>,
     policy: RekeyPolicy,
-    /// By the index that the other side puts into its datagrams.
+    /// Keyed by the index that the peer puts in its datagrams.
     sessions: BTreeMap<u32, Session>,
     answered: VecDeque<Answered>,
     routes: BTreeMap<SocketAddr, Route>,
     cookies: Cookies,
     log: RateLimitedLog,
-    /// Refusals and resets.
+    /// The rate of refusals and resets sent.
     answers: Rate,
     drops: Counters,
-    /// Whether a server has ever let this one in: then what was said to it may have had an effect.
+    /// Whether any server has ever accepted this endpoint. If so, its requests may have taken effect.
     was_let_in: bool,
     refusal: Option<Refusal>,
     sealed: Vec<u8>,
@@ -105,7 +103,7 @@ pub struct Secure<N> {
 }
 
 impl<N: Network> Secure<N> {
-    /// Guards a network for whoever sends datagrams of this origin.
+    /// Secures a network for the sender that `origin` names.
     pub fn new(network: N, mut entropy: Entropy, origin: Origin, credentials: Credentials) -> Self {
         let public = credentials.key.public();
         Self {
@@ -135,21 +133,20 @@ impl<N: Network> Secure<N> {
         }
     }
 
-    /// The same with other limits to how long keys are used.
+    /// Sets the limits on key lifetime.
     #[must_use]
     pub fn with_policy(mut self, policy: RekeyPolicy) -> Self {
         self.policy = policy;
         self
     }
 
-    /// Why a server does not let this one in, if none ever has.
+    /// The reason a server rejected this endpoint, provided no server has ever accepted it.
     #[must_use]
     pub fn refusal(&self) -> Option<Refusal> {
         self.refusal.filter(|_| !self.was_let_in)
     }
 
-    /// Takes a datagram as it came. The length of what was in it, and from whom; none if it was a handshake, or
-    /// not authentic.
+    /// Handles a raw datagram. Returns the plaintext length and the peer; `None` for a handshake or if authentication fails.
     fn take(&mut self, length: usize, from: SocketAddr, out: &mut [u8]) -> Option<(usize, Peer)> {
         let buffer = std::mem::take(&mut self.buffer);
         let taken = match Packet::of(&buffer[..length]) {
@@ -168,7 +165,7 @@ impl<N: Network> Secure<N> {
         })
     }
 
-    /// What was in it; none if it is only a sign that the keys are there.
+    /// Decrypts into `out`. Returns `None` for an empty datagram, which only confirms the keys.
     fn on_data(
         &mut self,
         index: u32,
@@ -184,7 +181,7 @@ impl<N: Network> Secure<N> {
             return Err(DropReason::NoSession);
         };
         let length = session.open(number, sealed, out)?;
-        // Where both sides began at once, the other one may send by keys that are the older ones here.
+        // If both sides initiated at once, the peer may be sending on the session that is the older one here.
         let in_use = (now + self.policy.grace).min(session.born + self.policy.reject_after);
         session.expires = session.expires.max(in_use);
         let (peer, born) = (session.peer, session.born);
@@ -199,7 +196,7 @@ impl<N: Network> Secure<N> {
         Ok((length > 0).then_some((length, peer)))
     }
 
-    /// Sends by this session from now on.
+    /// Makes this the session for sending to `address`.
     fn adopt(&mut self, index: u32, address: SocketAddr, now: Duration) {
         if !self.routes.contains_key(&address) {
             self.make_room();
@@ -222,7 +219,7 @@ impl<N: Network> Secure<N> {
         }
     }
 
-    /// Forgets the client that was not heard of the longest, if there are too many.
+    /// Evicts the client silent for longest, if there are too many.
     fn make_room(&mut self) {
         if self.routes.len() < CLIENTS_MAX + self.credentials.servers.len() {
             return;
@@ -237,7 +234,7 @@ impl<N: Network> Secure<N> {
         }
     }
 
-    /// The session to send by.
+    /// The session to send on.
     fn session_to(&self, to: SocketAddr, now: Duration) -> Option<u32> {
         let &index = self.routes.get(&to)?.sessions.front()?;
         self.sessions
@@ -254,7 +251,7 @@ impl<N: Network> Secure<N> {
         }
     }
 
-    /// Forgets keys that are never used again, of one address.
+    /// Removes an address's expired sessions.
     fn forget_expired(&mut self, address: SocketAddr, now: Duration) {
         let Some(route) = self.routes.get_mut(&address) else { return };
         route.sessions.retain(|index| {
@@ -266,8 +263,7 @@ impl<N: Network> Secure<N> {
         });
     }
 
-    /// Takes one datagram that is there, without waiting: its length in `buffer`, where it came from, and who was
-    /// proved to have sent it.
+    /// Receives a datagram into `buffer` without blocking. Returns its length, source address and authenticated peer.
     ///
     /// # Errors
     /// If nothing can be received any more.
@@ -281,7 +277,7 @@ impl<N: Network> Secure<N> {
         Ok(None)
     }
 
-    /// Sends a datagram, which gets longer by [`OVERHEAD`]. Whether it left, or waits for a handshake.
+    /// Sends a datagram, adding [`OVERHEAD`] bytes. Returns true if it was sent, or queued for a handshake.
     pub fn send(&mut self, to: SocketAddr, datagram: &[u8]) -> bool {
         let now = self.network.now();
         self.forget_expired(to, now);
@@ -295,7 +291,7 @@ impl<N: Network> Secure<N> {
             if worn || route.is_silent(now) {
                 match current {
                     None => route.enqueue((now, datagram.to_vec())),
-                    Some(_) => route.repeat_unheard(), // By the old keys it may not be understood.
+                    Some(_) => route.repeat_unheard(), // The peer may have lost the old keys.
                 }
                 self.shake_hands(to, now);
             }
@@ -307,21 +303,21 @@ impl<N: Network> Secure<N> {
         current.is_some_and(|index| self.seal_and_send(index, to, datagram))
     }
 
-    /// A server has these keys from now on. Handshakes that were begun with others go on.
+    /// Replaces a server's keys. Handshakes started with other keys continue.
     pub fn set_keys(&mut self, server: u8, keys: Vec<PublicKey>) {
         let (servers, place) = (&mut self.credentials.servers, usize::from(server));
         servers.resize_with(servers.len().max(place + 1), || (None, Vec::new()));
         servers[place].1 = keys;
     }
 
-    /// A server is at another address than before. What was under way to the old one is lost, as on any network.
+    /// Changes a server's address. Datagrams in flight to the old one are lost, as on any network.
     pub fn set_address(&mut self, server: u8, address: SocketAddr) {
         let Some((known, _)) = self.credentials.servers.get_mut(usize::from(server)) else { return };
         let old = known.replace(address);
         if old == Some(address) {
             return;
         }
-        // Others may be there, too, and at either address other keys are tried from now on.
+        // Other servers may share either address, and the keys to try change at both.
         for at in old.into_iter().chain([address]) {
             self.routes.entry(at).and_modify(|route| route.pending.clear());
         }
@@ -335,22 +331,22 @@ impl<N: Network> Secure<N> {
         }
     }
 
-    /// The network beneath.
+    /// The underlying network.
     pub fn network(&self) -> &N {
         &self.network
     }
 
-    /// The network beneath, to wait for it.
+    /// The underlying network, for waiting on it.
     pub fn network_mut(&mut self) -> &mut N {
         &mut self.network
     }
 
-    /// What was dropped because it was not authentic, or is not taken twice.
+    /// Counts of datagrams dropped as unauthenticated or duplicate.
     pub fn drops(&self) -> &Counters {
         &self.drops
     }
 
-    /// What is to be said about somebody who was not let in.
+    /// A warning about a rejected peer, if there is one.
     pub fn take_warning(&mut self) -> Option<String> {
         self.log.take()
     }

@@ -1,4 +1,4 @@
-//! One end of the network: whole messages in, whole messages out.
+//! A network endpoint that sends and receives whole messages.
 
 use std::collections::HashMap;
 use std::io;
@@ -11,36 +11,36 @@ use crate::datagram::{Counters, NumbersKey, Origin, Packer, Peer, Received, Unpa
 use crate::network::{Network, Udp, Waker};
 use crate::secure::{Credentials, Entropy, OVERHEAD, PublicKey, Refusal, RekeyPolicy, Secure};
 
-/// Datagrams that are looked at in one call, if all that came make no sense: timers must run meanwhile.
+/// Maximum invalid datagrams examined per call, so that timers still run.
 const LOOKS_MAX: usize = 64;
 
-/// Sends messages to addresses, and receives those of others. Messages that leave together share datagrams.
+/// Sends and receives messages. Messages sent together share datagrams.
 ///
-/// The type behind it is how datagrams travel: [`Udp`], or a network in memory.
+/// `N` is the underlying network: [`Udp`], or an in-memory one.
 #[derive(Debug)]
 pub struct Socket<N = Udp> {
     way: Way<N>,
     outbox: Outbox,
     unpacker: Unpacker,
-    /// Of what leaves.
+    /// Counters for outgoing traffic.
     counters: Counters,
 }
 
-/// How datagrams travel.
+/// The network, with or without the secure layer.
 #[derive(Debug)]
 enum Way<N> {
-    /// Anybody can use it.
+    /// Unauthenticated.
     Open(N),
-    /// Only those with a key can.
+    /// Peers need a key.
     Guarded(Box<Secure<N>>),
 }
 
 impl Socket {
-    /// Binds a socket for whoever `origin` names. Datagrams take at most `datagram_bytes`. Without credentials nothing is
-    /// authenticated or encrypted: for loopback addresses only.
+    /// Binds a socket for the sender `origin`. Datagrams are limited to `datagram_bytes`. Without credentials nothing is
+    /// authenticated or encrypted, which is for loopback addresses only.
     ///
     /// # Errors
-    /// If the address cannot be had.
+    /// If the address cannot be bound.
     pub fn bind(
         address: SocketAddr,
         origin: Origin,
@@ -53,12 +53,12 @@ impl Socket {
     /// The address that it is bound to.
     ///
     /// # Errors
-    /// If the operating system does not say.
+    /// If the system call fails.
     pub fn address(&self) -> io::Result<SocketAddr> {
         self.way.network().address()
     }
 
-    /// Another thread's way to end [`Socket::wait`].
+    /// A handle with which another thread can end [`Socket::wait`].
     #[must_use]
     pub fn waker(&self) -> Waker {
         self.way.network().waker()
@@ -66,7 +66,7 @@ impl Socket {
 }
 
 impl<N: Network> Socket<N> {
-    /// The same over any network, with random bytes from anywhere.
+    /// Like `bind`, for any network and entropy source.
     pub fn over(
         network: N,
         origin: Origin,
@@ -83,7 +83,7 @@ impl<N: Network> Socket<N> {
         Self { way, outbox, unpacker: Unpacker::new(origin.cluster), counters: Counters::default() }
     }
 
-    /// The same with other limits to how long keys are used.
+    /// Sets the limits on key lifetime.
     #[must_use]
     pub fn with_policy(mut self, policy: RekeyPolicy) -> Self {
         if let Way::Guarded(secure) = self.way {
@@ -92,24 +92,24 @@ impl<N: Network> Socket<N> {
         self
     }
 
-    /// Sends a message once its datagram is full, or at the next [`Socket::flush`]. One that is longer than any receiver takes
-    /// is dropped and counted: whoever waits for an answer hears nothing, as if it had been lost.
+    /// Sends a message once its datagram is full, or at the next [`Socket::flush`]. An oversized message is dropped and counted;
+    /// to the requester it looks like a loss.
     pub fn send(&mut self, to: SocketAddr, channel: u16, message: &impl Serialize) {
         self.outbox.push(to, channel, message, &mut self.way, &mut self.counters);
     }
 
-    /// Sends everything that waits for its datagram to be full.
+    /// Sends all buffered messages.
     pub fn flush(&mut self) {
         self.outbox.flush(&mut self.way, &mut self.counters);
     }
 
-    /// The time since some moment, as the network tells it.
+    /// The network's clock: time since an arbitrary origin.
     #[must_use]
     pub fn now(&self) -> Duration {
         self.way.network().now()
     }
 
-    /// Waits until a datagram is there, somebody has called [`Waker::wake`], or `wait` is over (`None`: as long as it takes).
+    /// Blocks until a datagram arrives, [`Waker::wake`] is called or `wait` elapses (`None`: no timeout).
     ///
     /// # Errors
     /// If nothing can be received any more.
@@ -117,7 +117,7 @@ impl<N: Network> Socket<N> {
         self.way.network_mut().wait(wait)
     }
 
-    /// Takes the messages of the next datagram, without waiting. Whether there was one.
+    /// Receives the messages of the next datagram without blocking. Returns false if there was none.
     ///
     /// # Errors
     /// If nothing can be received any more.
@@ -132,21 +132,21 @@ impl<N: Network> Socket<N> {
         Ok(false)
     }
 
-    /// A server has these public keys from now on, also one that the credentials did not know.
+    /// Sets a server's public keys, even if the credentials did not list that server.
     pub fn set_keys(&mut self, server: u8, keys: Vec<PublicKey>) {
         if let Way::Guarded(secure) = &mut self.way {
             secure.set_keys(server, keys);
         }
     }
 
-    /// A server is at another address than the credentials say, or have said until now.
+    /// Changes a server's address in the credentials.
     pub fn set_address(&mut self, server: u8, address: SocketAddr) {
         if let Way::Guarded(secure) = &mut self.way {
             secure.set_address(server, address);
         }
     }
 
-    /// What came and left, and what was dropped.
+    /// Counts of traffic received, sent and dropped.
     #[must_use]
     pub fn counters(&self) -> Counters {
         let mut counters = self.counters;
@@ -163,7 +163,7 @@ impl<N: Network> Socket<N> {
         self.way.network().overflowed()
     }
 
-    /// Why a server does not let this one in, if none ever has.
+    /// The reason a server rejected this endpoint, provided no server has ever accepted it.
     #[must_use]
     pub fn refusal(&self) -> Option<Refusal> {
         match &self.way {
@@ -172,7 +172,7 @@ impl<N: Network> Socket<N> {
         }
     }
 
-    /// What is to be said about somebody who was not let in.
+    /// A warning about a rejected peer, if there is one.
     pub fn take_warning(&mut self) -> Option<String> {
         match &mut self.way {
             Way::Open(_) => None,
@@ -213,25 +213,25 @@ impl<N: Network> Way<N> {
     }
 }
 
-/// Destinations that are remembered. Beyond it they are forgotten and begin anew.
+/// Maximum cached destinations. Beyond it the cache is cleared.
 const DESTINATIONS_MAX: usize = 16 * 1024;
 
-/// Destinations that are looked up at a glance: what is sent in a row goes to a few.
+/// Recent destinations checked before the hash map: consecutive sends go to only a few.
 const RECENT: usize = 4;
 
-/// Messages on their way out, with one packer for each destination.
+/// Outgoing messages, with one packer per destination.
 #[derive(Debug)]
 struct Outbox {
     origin: Origin,
     datagram_bytes: usize,
     destinations: Vec<Destination>,
-    /// Where each address stands in `destinations`.
+    /// Each address's index in `destinations`.
     places: HashMap<SocketAddr, usize>,
-    /// The places used last, oldest first from `eldest` on, round.
+    /// A ring buffer of recently used indices, with the oldest at `eldest`.
     recent: [usize; RECENT],
     eldest: usize,
     key: NumbersKey,
-    /// The destinations for which something waits, in the order in which it came.
+    /// The destinations with buffered messages, in the order they were queued.
     unsent: Vec<usize>,
 }
 
@@ -256,8 +256,7 @@ impl Outbox {
         }
     }
 
-    /// Adds a message; sends what fills a datagram. One that is too long for any receiver is dropped: whoever
-    /// asked for it hears nothing, as if it had been lost.
+    /// Adds a message and sends any full datagrams. An oversized message is dropped; to the requester it looks like a loss.
     fn push<N: Network>(
         &mut self,
         to: SocketAddr,
@@ -279,7 +278,6 @@ impl Outbox {
         }
     }
 
-    /// Sends everything.
     fn flush<N: Network>(&mut self, way: &mut Way<N>, counters: &mut Counters) {
         for place in self.unsent.drain(..) {
             let Destination { address, packer, waits } = &mut self.destinations[place];
@@ -292,7 +290,7 @@ impl Outbox {
         }
     }
 
-    /// Where a destination stands, made if need be.
+    /// Returns a destination's index, adding it if necessary.
     fn place(&mut self, to: SocketAddr) -> usize {
         let is_it = |&&place: &&usize| self.destinations.get(place).is_some_and(|it| it.address == to);
         if let Some(&place) = self.recent.iter().find(is_it) {

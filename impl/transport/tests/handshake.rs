@@ -1,34 +1,34 @@
-//! The handshake with all that Leasehold adds to Noise, explored in every order in which things can happen, with an attacker on
-//! the network: whatever was ever sent may arrive at any time, anywhere, and any number of times, and the attacker says what its
-//! keys allow. Each property falls when its mechanism is taken out.
+//! Model-checks the handshake, with all of Leasehold's additions to Noise, in every interleaving. An attacker controls the
+//! network: any packet ever sent may arrive anywhere, at any time and any number of times, and the attacker forges whatever its
+//! keys allow. Each property fails when its mechanism is removed.
 //!
-//! Cryptography is perfect here: only who has the keys makes or opens what they seal. That Noise's KKpsk0 tells the sides from
-//! others and keeps its keys secret is proved elsewhere (<https://noiseexplorer.com>); here it is a rule, to be taken out like the
-//! others. The attacker knows the cluster's secret, owns a client that may only read (Eve), has a key that is in no list
-//! (Mallory), and may steal everybody's private keys in the end.
+//! Cryptography is assumed perfect: sealing or opening a packet requires its keys. Authentication and key secrecy of Noise's
+//! KKpsk0 are proved elsewhere (<https://noiseexplorer.com>); here they are rules that can be removed like the others. The
+//! attacker knows the cluster's secret, owns a read-only client (Eve), has an unlisted key (Mallory), and may steal all private
+//! keys at the end.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use stateright::{Checker, Model, Property};
 
-/// What can be taken out.
+/// A defence that can be disabled.
 #[derive(Clone, Copy, PartialEq, Debug)]
 enum Mechanism {
-    /// Only who has a private key can shake hands as its owner.
+    /// A handshake as a key's owner requires the private key.
     StaticKeys,
-    /// Keys that are made for one handshake and forgotten are mixed in.
+    /// Each handshake mixes in single-use keys.
     EphemeralKeys,
-    /// Only keys that are in a list are let in.
+    /// Only listed keys are accepted.
     Lists,
-    /// A role is the key's, whatever its owner says.
+    /// The key determines the role, whatever its owner claims.
     RoleOfKey,
-    /// A server uses keys only once it has received something by them.
+    /// A server uses keys only after receiving data under them.
     Confirmation,
-    /// Each number is taken once.
+    /// Each sequence number is accepted once.
     Window,
-    /// The window outlives a renewal of the keys, as long as the old ones open anything.
+    /// The replay window survives rekeying for as long as the old keys are accepted.
     WindowOfOldKeys,
-    /// Keys stay in use when a server is said to have forgotten them, until there are new ones.
+    /// After a reset, keys stay in use until they are replaced.
     KeysOutliveReset,
     /// A refusal says which server refuses.
     ServerInRefusal,
@@ -49,18 +49,18 @@ enum Role {
     ReadWrite,
 }
 
-/// A key that is made for one handshake, and who made it.
+/// An ephemeral key, identified by its creator.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 enum Ephemeral {
     Ann(u8),
     /// A server makes one for each initiation, another one after each restart.
     Server(u8),
     Attacker,
-    /// There is none.
+    /// Ephemeral keys are disabled.
     Missing,
 }
 
-/// The keys of a session follow from these.
+/// The inputs from which a session's keys are derived.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 struct Keys {
     by: Owner,
@@ -83,18 +83,18 @@ enum Packet {
     Reset(Keys),
 }
 
-/// What is said, and by whom really.
+/// A payload and its real author.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 enum Text {
     OfAnn(u8),
     OfAttacker,
 }
 
-/// From where a datagram seems to come.
+/// A datagram's apparent source.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 enum Address {
     Sender,
-    /// One at which the attacker receives nothing.
+    /// An address at which the attacker cannot receive.
     Elsewhere,
 }
 
@@ -103,14 +103,14 @@ struct State {
     /// Ann's handshakes so far, and those that wait for an answer.
     begun: u8,
     pending: BTreeSet<Ephemeral>,
-    /// Her keys, the newest last, and how many datagrams she has sent by each.
+    /// Her keys, newest last, and the number of datagrams sent under each.
     sessions: Vec<(Keys, u8)>,
     said: u8,
     is_refused: bool,
-    /// The server's keys since its last start: the numbers seen, and whether it sends by them.
+    /// The server's keys since its last start: the numbers seen, and whether it uses them for sending.
     server: BTreeMap<Keys, (BTreeSet<u8>, bool)>,
     restarts: u8,
-    /// What it heard: as whom, in which role, and what.
+    /// The data that the server accepted: apparent sender, role and payload.
     heard: Vec<(Owner, Role, Text)>,
     /// Everything that was ever sent.
     sent: BTreeSet<Packet>,
@@ -125,9 +125,9 @@ enum Action {
     Begin,
     Say,
     Restart,
-    /// Something arrives at the server, with the cookie for an address.
+    /// A packet arrives at the server, optionally with the cookie for an address.
     ToServer(Packet, Address, Option<Address>),
-    /// An initiation arrives at a server that it was not meant for, and Ann hears its refusal as if it came from the right one.
+    /// An initiation reaches the wrong server, whose refusal reaches Ann as if from the right one.
     ToOther(Ephemeral),
     ToAnn(Packet),
 }
@@ -147,12 +147,12 @@ impl Handshake {
         self.without != Some(mechanism)
     }
 
-    /// Whether somebody can read what these keys seal who was on the network and steals everybody's private keys now.
+    /// Whether an eavesdropper who now steals all private keys can decrypt this session.
     fn can_be_stolen(&self, keys: Keys) -> bool {
         keys.is_of_attacker() || !self.has(Mechanism::EphemeralKeys)
     }
 
-    /// What the attacker can make itself.
+    /// The packets that the attacker can forge.
     fn forged(&self, state: &State) -> Vec<Packet> {
         let mut owners = vec![Owner::Eve, Owner::Mallory];
         let mut forged = Vec::new();
@@ -165,14 +165,14 @@ impl Handshake {
         forged.extend(owners.into_iter().map(|by| Packet::Initiation { by, begun }));
         let known = state.server.keys().filter(|keys| keys.is_of_attacker());
         forged.extend(known.map(|&keys| Packet::Data { keys, number: 0, text: Text::OfAttacker }));
-        // A server that gets Ann's datagrams from elsewhere says so, too.
+        // A server also sends a reset if it gets Ann's datagrams from another address.
         forged.extend(
             state.sessions.iter().filter(|(_, sent)| *sent > 0).map(|(keys, _)| Packet::Reset(*keys)),
         );
         forged
     }
 
-    /// The role in which somebody is let in who says that it may write; none if it is not.
+    /// The role given to a client that claims write access; `None` if it is rejected.
     fn role(&self, by: Owner) -> Option<Role> {
         match by {
             Owner::Mallory if self.has(Mechanism::Lists) => None,
@@ -184,10 +184,10 @@ impl Handshake {
 
     fn answer(&self, state: &mut State, by: Owner, begun: Ephemeral) {
         if self.role(by).is_none() {
-            return; // Refused, which only the attacker is.
+            return; // Only the attacker is refused.
         }
         if state.server.keys().any(|keys| (keys.by, keys.begun) == (by, begun)) {
-            return; // The answer that is there is sent again.
+            return; // The cached response is resent.
         }
         let fresh = Ephemeral::Server(state.restarts);
         let answered = if self.has(Mechanism::EphemeralKeys) { fresh } else { Ephemeral::Missing };
@@ -309,7 +309,7 @@ impl Model for Handshake {
     }
 
     fn within_boundary(&self, state: &State) -> bool {
-        // Enough for each of Ann's words to be heard again, and for one of the attacker's.
+        // Enough for a replay of either of Ann's messages, or for one from the attacker.
         state.heard.len() <= 3
     }
 
@@ -360,7 +360,7 @@ const REFUSED: &str = "nobody is refused but by whom it asked";
 const PROVED: &str = "nothing is computed for an address that is not proved";
 const HEARD: &str = "a client is heard after a restart, too";
 
-/// The properties that fall without a mechanism. With all, a client is heard, too.
+/// The properties that fail without a mechanism. With all mechanisms, also asserts that a client gets through.
 fn fallen(without: Option<Mechanism>, is_flooded: bool) -> BTreeSet<&'static str> {
     let checker = Handshake { without, is_flooded }.checker().spawn_bfs().join();
     println!("{without:?}, flooded {is_flooded}: {} states", checker.unique_state_count());

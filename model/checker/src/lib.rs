@@ -1,4 +1,4 @@
-//! The layers of `model` that visit states, from the bounds to the search. `model` describes them, and tells what they find.
+//! The layers of `model` that explore states, from the bounds to the search. `model` documents them and reports their results.
 //!
 //! They are a package of their own because they are optimised in every build. The rest of `model` is not, and compiles quickly.
 

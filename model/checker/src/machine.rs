@@ -1,5 +1,5 @@
-//! The abstract machines of `spec/proof`. [`read`](read::read) makes an [`ast::Machine`] of a file. A solver proves its invariants, and
-//! each step of the handlers is judged by its guards.
+//! The abstract machines of `spec/proof`. [`read`](read::read) parses a file into an [`ast::Machine`]. A solver proves its
+//! invariants, and each handler step is checked against its guards.
 
 pub mod ast;
 pub mod read;
@@ -10,7 +10,7 @@ pub mod without;
 use ast::Machine;
 use sexpr::Wrong;
 
-/// The files of `spec/proof`, as they were when this program was built: where each stands, and what is in it.
+/// The path and contents of each file of `spec/proof`, embedded at build time.
 pub const SOURCES: &[(&str, &str)] = &[
     ("spec/proof/leasehold.machine", include_str!("../../../spec/proof/leasehold.machine")),
     ("spec/proof/recover.machine", include_str!("../../../spec/proof/recover.machine")),

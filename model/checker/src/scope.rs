@@ -25,7 +25,7 @@ pub type Value = u8;
 /// The most updates that a scope can have.
 pub const UPDATES_MAX: u8 = 8;
 
-/// How time passes: each tick advances each server's clock by a slow or a fast step, as it likes.
+/// The time model: each tick advances each server's clock by a slow or a fast step, nondeterministically.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Clocks {
@@ -33,52 +33,52 @@ pub struct Clocks {
     pub lease_term: u8,
     /// The grantor's term `G`.
     pub grant_term: u8,
-    /// The steps; their ratio is the drift bound `1 + ε`.
+    /// The slow step. The ratio `fast / slow` is the drift bound `1 + ε`.
     pub slow: u8,
     /// The fast step.
     pub fast: u8,
 }
 
-/// A clock that may go beyond the bound of [`Clocks`], as long as every leader doubts it: in a tick it may stand still, or
-/// go on by a whole grant term.
+/// A clock that may exceed the bound of [`Clocks`] while every leader doubts it: in a tick it may stand still, or advance by
+/// a whole grant term.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct OutOfBound {
-    /// Whose clock it is.
+    /// The clock's owner.
     pub server: ServerId,
-    /// How often servers come to doubt it, or trust it again, together.
+    /// How many times in total servers may start or stop doubting it.
     pub doubts: u8,
 }
 
 impl OutOfBound {
-    /// The clocks that a server of so many comes to doubt: that one, or all others if it is its own, which look to it as
-    /// if they were beyond the bound.
+    /// The clocks that `server` comes to doubt: the faulty one or, if that is its own, all others, which then appear to it to
+    /// be out of bound.
     pub fn doubted_by(&self, server: ServerId, servers: u8) -> ServerSet {
         let differs = |other: &ServerId| (server == self.server) != (*other == self.server);
         (0..servers).map(ServerId).filter(differs).collect()
     }
 }
 
-/// Drift up to 3/2 in units of which a slow step takes two and a fast one three; `L` is four slow steps and `G`
-/// four fast ones, the least that `L·(1+ε) ≤ G` allows.
+/// Drift up to 3/2: a slow step is two units and a fast one three. `L` is four slow steps and `G` four fast ones, the minimum
+/// that `L·(1+ε) ≤ G` allows.
 pub const CLOCKS: Clocks = Clocks { lease_term: 8, grant_term: 12, slow: 2, fast: 3 };
 
-/// The same drift with terms of two steps, where the state space must stay small.
+/// Like `CLOCKS`, with terms of two steps to keep the state space small.
 pub const SHORT_CLOCKS: Clocks = Clocks { lease_term: 4, grant_term: 6, slow: 2, fast: 3 };
 
-/// Clocks that all go at one pace, and terms of one step: nothing is said about drift, and there is little to explore.
+/// Equal clock rates and terms of one step: drift is not checked, and the state space is small.
 pub const ONE_PACE: Clocks = Clocks { lease_term: 1, grant_term: 1, slow: 1, fast: 1 };
 
-/// The terms that a server is configured with after a restart, where a scope has it: half of [`SHORT_CLOCKS`].
+/// Terms for scopes that reconfigure a server on restart: half of [`SHORT_CLOCKS`].
 pub const RESTART_CLOCKS: Clocks = Clocks { lease_term: 2, grant_term: 3, ..SHORT_CLOCKS };
 
-/// How long a server waits for a sign of a leader before it stands, in clock units, and what chance may add.
+/// The election timeout in clock units, and also its maximum jitter.
 const ELECTION_TIMEOUT: i64 = 12;
 
 /// How often a leader without a lease confirms its view.
 const RENEW_INTERVAL: Span = Span(60);
 
-/// How long the others wait for that before they stand, in scopes where they are patient.
+/// The election timeout in `patient` scopes, where followers wait for that confirmation.
 const LONG_ELECTION_TIMEOUT: Span = Span(72);
 
 /// Which reductions are on.
@@ -89,25 +89,23 @@ pub struct Reductions {
     pub own_at_once: bool,
     /// Dead messages are dropped.
     pub drop_dead: bool,
-    /// Of runs that differ in the names of servers only, one is explored.
+    /// Symmetry: runs that differ only in server names are explored once.
     pub symmetric: bool,
 }
 
 impl Reductions {
-    /// All of them.
     pub const ON: Self = Self { own_at_once: true, drop_dead: true, symmetric: true };
-    /// None.
     pub const OFF: Self = Self { own_at_once: false, drop_dead: false, symmetric: false };
 }
 
-/// A named bound.
+/// A named set of bounds.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default = "Scope::nothing")]
 pub struct Scope {
     /// Its name on the command line.
     #[serde(skip)]
     pub name: &'static str,
-    /// What it is for, in a line.
+    /// A one-line description.
     #[serde(skip)]
     pub purpose: &'static str,
     /// Whether it takes so long that only `check --all` explores it.
@@ -115,16 +113,16 @@ pub struct Scope {
     pub large: bool,
     /// `N`.
     pub servers: u8,
-    /// How many of them found the group, if not all: the first so many.
+    /// If set, only the first n servers found the group.
     #[serde(default)]
     pub founders: Option<u8>,
-    /// Who the members are after a change that an operator submits once, at any leader: from which server to which other.
+    /// A membership change, as the first and last member afterwards. An operator submits it once, at any leader.
     #[serde(default)]
     pub change: Option<(u8, u8)>,
-    /// The same for another change, before it or after it or at the same time.
+    /// A second change, submitted before, after or concurrently with `change`.
     #[serde(default)]
     pub other_change: Option<(u8, u8)>,
-    /// Whether all other servers learn after a change.
+    /// Whether all other servers become learners after a change.
     #[serde(default)]
     pub learners: bool,
     /// Quorums of phase 1 and phase 2, if they are not majorities.
@@ -133,82 +131,82 @@ pub struct Scope {
     pub slots: u8,
     /// How many views can be attempted, whatever their numbers.
     pub views: u8,
-    /// How many of them by one server.
+    /// How many views one server can attempt.
     pub views_each: u8,
-    /// Which servers may attempt a view, if not all: the first so many.
+    /// If set, only the first n servers may attempt a view.
     pub candidates: Option<u8>,
     /// Whether the first server leads from the beginning, in scopes that would be too large otherwise.
     pub begun: bool,
-    /// Pairs of servers that never hear of each other, in scopes that would be too large otherwise.
+    /// Pairs of servers that cannot communicate, in scopes that would be too large otherwise.
     pub cut: Option<[(u8, u8); 3]>,
     /// Updates that clients submit, each once, each at any leader.
     pub updates: u8,
-    /// How often clients ask again for an update that they have asked for, together, each time at any leader.
+    /// Total client retries of submitted updates, each at any leader.
     pub retries: u8,
     /// Crashes (and restarts) of each server.
     pub crashes: u8,
-    /// Crashes of all servers together, if that is less.
+    /// A limit on total crashes across servers.
     pub crashes_together: Option<u8>,
     /// Lease requests, or confirmations, of each view.
     pub rounds: u8,
-    /// Requests of all views together, if that is less.
+    /// A limit on total rounds across views.
     pub rounds_together: Option<u8>,
-    /// How often leaders resign, together.
+    /// Total resignations by leaders.
     pub resigns: u8,
     /// Reads that clients ask for, one at a time. Lease reads need none: each state in which one could be served
     /// counts as one.
     pub reads: u8,
     /// Leases and drifting clocks; without them no time passes.
     pub lease: Option<Clocks>,
-    /// A clock that goes beyond what they may drift, and is doubted.
+    /// A clock that exceeds the drift bound and is doubted.
     #[serde(default, alias = "astray")]
     pub out_of_bound: Option<OutOfBound>,
-    /// Whether time stands still all the same, so that a grant lasts.
+    /// Whether time stands still despite leases, so that grants never expire.
     pub still: bool,
-    /// The terms of a server that has restarted, if it is configured otherwise then.
+    /// A server's terms after a restart, if they differ.
     pub restart_lease: Option<Clocks>,
-    /// How many sessions a server keeps, if the scope tries the limit.
+    /// How many sessions a server keeps, if the scope tests the limit.
     pub sessions_max: Option<u8>,
-    /// How many chosen values a Promise or Commit carries, if the scope tries the limit.
+    /// How many chosen values a Promise or Commit carries, if the scope tests the limit.
     pub catch_up_max: Option<u8>,
-    /// How many votes one part of a Promise carries, if the scope tries the limit.
+    /// How many votes one part of a Promise carries, if the scope tests the limit.
     #[serde(default)]
     pub part_votes: Option<u8>,
-    /// Whether a server whose election timer runs out asks for pre-votes. Without, it stands at once, as any may at any time:
-    /// whatever can happen with pre-votes can happen without.
+    /// Whether a server requests pre-votes on election timeout. Otherwise it campaigns at once, as any server may at any
+    /// time, so every behaviour with pre-votes is also possible without.
     #[serde(default)]
     pub pre_votes: bool,
-    /// How many reports or commands the network lets through in one message: one with more is lost each time.
+    /// Maximum reports or commands per message; the network always drops longer messages.
     pub message_max: Option<u8>,
-    /// How often each server takes a snapshot and forgets its log up to there.
+    /// How many times each server takes a snapshot and compacts its log.
     #[serde(default)]
     pub compactions: u8,
-    /// How often servers lose their disks, and recover, together.
+    /// Total disk losses, each followed by recovery.
     #[serde(default)]
     pub wipes: u8,
-    /// How often disks are damaged: all but what the server promised is lost, or a snapshot and the votes above it.
+    /// How many times disks are damaged, losing either everything but the promise, or a snapshot and the votes above it.
     #[serde(default)]
     pub damages: u8,
     /// Whether records become durable in a step of their own.
     pub flush: bool,
     /// Whether updates can reach servers that do not lead, and be forwarded.
     pub forward: bool,
-    /// Whether all updates are one client's, which submits the next once it has the answer to the one before.
+    /// Whether one client submits all updates, each after the response to the previous one.
     #[serde(default)]
     pub one_client: bool,
-    /// Whether dead messages stay, whatever reductions are asked for: the branches that ignore them are branches too.
+    /// Whether dead messages are kept regardless of reductions, to cover the branches that ignore them.
     #[serde(default)]
     pub every_message: bool,
-    /// Whether what a server says to itself takes its time, whatever reductions are asked for.
+    /// Whether a server's messages to itself are delayed, regardless of reductions.
     #[serde(default)]
     pub own_late: bool,
     /// Whether every state must be able to recover.
     pub recovery: bool,
-    /// Whether it must also be able to while any one server is gone, deaf or mute for good, or any one link is cut one way.
+    /// Whether it must also recover with any one server permanently gone, deaf or mute, or any one link cut one way.
     #[serde(alias = "one_gone")]
     pub one_fault: bool,
-    /// Whether servers wait for a leader without a lease as long as it may be silent. Then no election cures what it
-    /// leaves undone.
+    /// Whether the election timeout outlasts the silence allowed to a leader without a lease, so that no election masks work
+    /// that the leader leaves undone.
     pub patient: bool,
     /// The probes that must be reached, by name.
     #[serde(skip)]
@@ -216,7 +214,7 @@ pub struct Scope {
 }
 
 impl Scope {
-    /// What scopes have in common, to be filled in.
+    /// Defaults for all scopes.
     pub(crate) const BASE: Self = Self {
         name: "custom",
         purpose: "",
@@ -264,17 +262,17 @@ impl Scope {
         probes: &["a view is established"],
     };
 
-    /// Bounds within which nothing can happen: what a saved file does not name, it did not know of.
+    /// Bounds that allow nothing: the defaults for fields that a saved file predates.
     fn nothing() -> Self {
         Self { servers: 0, slots: 0, views: 0, updates: 0, ..Self::BASE.unnamed() }
     }
 
-    /// A scope of one's own, to be filled in.
+    /// The starting point for a custom scope.
     pub fn custom() -> Self {
         Self::BASE.clone()
     }
 
-    /// The bounds alone, without what the table says of them.
+    /// The bounds alone, without the table's metadata.
     #[must_use]
     pub fn unnamed(&self) -> Self {
         Self { name: "", purpose: "", large: false, probes: &[], ..self.clone() }
@@ -301,12 +299,12 @@ impl Scope {
                 Some(_) => Span(clocks.slow.min(clocks.lease_term.saturating_sub(1)).into()),
                 None => RENEW_INTERVAL,
             },
-            // In a scope any timer may run out at any time; these delays matter to recovery only.
+            // In a scope any timer may fire at any time; these delays matter only for recovery.
             election_timeout: if self.patient { LONG_ELECTION_TIMEOUT } else { Span(ELECTION_TIMEOUT) },
             election_spread: Span(ELECTION_TIMEOUT),
             retry_interval: Span(ELECTION_TIMEOUT / 4),
             forward_interval: Span(ELECTION_TIMEOUT / 2),
-            // Elections that fail are as free to be repeated as any: the back-off is the environment's.
+            // Failed elections may be repeated freely: back-off is left to the environment.
             backoff_doublings_max: 0,
             ..Config::new(me, self.founders.unwrap_or(self.servers), Span(clocks.lease_term.into()))
         };
@@ -323,10 +321,10 @@ impl Scope {
         config
     }
 
-    /// Whether the bounds are such that a model can be made of them, for those that no code here has chosen.
+    /// Checks that user-supplied bounds can be modelled.
     ///
     /// # Errors
-    /// In words, if a bound is out of range or contradicts another.
+    /// A message, if a bound is out of range or contradicts another.
     pub fn validate(&self) -> Result<(), String> {
         const COUNT_MAX: u8 = 64;
         let within = |what: &str, value: u8, least: u8, most: u8| {
@@ -390,7 +388,7 @@ impl Scope {
         })
     }
 
-    /// The changes of the members, each with its number and what it brings.
+    /// The membership changes: the number and resulting membership of each.
     pub fn changes(&self) -> impl Iterator<Item = (u8, Membership)> {
         let all: ServerSet = (0..self.servers).map(ServerId).collect();
         let learners = move |voters| if self.learners { all.without(voters) } else { ServerSet::EMPTY };
@@ -401,13 +399,13 @@ impl Scope {
         (0..).zip(self.change.into_iter().chain(self.other_change).map(membership))
     }
 
-    /// Whether two servers never hear of each other.
+    /// Whether the link between two servers is cut.
     pub fn cuts(&self, one: ServerId, other: ServerId) -> bool {
         let pair = (one.0.min(other.0), one.0.max(other.0));
         self.cut.is_some_and(|pairs| pairs.contains(&pair))
     }
 
-    /// Whether the network loses a message because it is too long. A snapshot travels by other ways, in pieces.
+    /// Whether the network drops a message as too long. Snapshots travel separately, in chunks.
     pub fn is_too_long(&self, message: &Message<Value>) -> bool {
         let values = match message {
             Message::Promise { reports, .. } | Message::DiskLoss(DiskLoss::Told { reports, .. }) => {
@@ -419,7 +417,7 @@ impl Scope {
         self.message_max.is_some_and(|most| values > most.into())
     }
 
-    /// The request that submits an update: the first of its client's session, or the next of the one client's.
+    /// An update's session and sequence number: the first in its own session, or with `one_client` the next in the shared one.
     pub fn request(&self, value: Value) -> (SessionId, u64) {
         if self.one_client {
             return (SessionId(Slot(1)), u64::from(value) + 1);
@@ -427,7 +425,7 @@ impl Scope {
         (SessionId(Slot(u64::from(value) + 1)), 1)
     }
 
-    /// The slots that opened the clients' sessions before the exploration begins, one an update.
+    /// The number of slots that opened client sessions before the exploration starts, one per update.
     pub fn sessions(&self) -> u64 {
         self.updates.into()
     }
@@ -437,7 +435,7 @@ impl Scope {
         self.sessions() + u64::from(self.slots)
     }
 
-    /// The bounds in a line.
+    /// A one-line summary of the bounds.
     pub fn bounds(&self) -> String {
         let count = |count: u8, what: &str| {
             format!(
@@ -561,18 +559,18 @@ impl Scope {
 }
 
 impl Scope {
-    /// Whether disks and clocks are such as the machine that the handlers are refined to knows.
+    /// Whether disks and clocks meet the assumptions of the machine that the handlers refine.
     pub fn is_refined(&self) -> bool {
         !self.disks_fail() && self.out_of_bound.is_none()
     }
 
-    /// Whether disks lose what was durable; most reductions rest on it that they do not.
+    /// Whether disks can lose durable state; most reductions assume that they cannot.
     pub fn disks_fail(&self) -> bool {
         self.wipes > 0 || self.damages > 0
     }
 }
 
-/// The scope of that name: a default or a deep one, or one for variants or for TLC.
+/// Looks up a default, deep, variant or TLC scope by name.
 pub fn named(name: &str) -> Option<&'static Scope> {
     SCOPES.iter().chain(DEEP_SCOPES).chain(VARIANT_SCOPES).chain(TLC_SCOPES).find(|scope| scope.name == name)
 }

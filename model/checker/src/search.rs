@@ -1,4 +1,4 @@
-//! Exhausting scopes: a breadth-first search for each, several scopes at the same time.
+//! Exhaustive exploration: a breadth-first search per scope, several scopes in parallel.
 
 pub mod engine;
 pub mod onward;
@@ -19,28 +19,24 @@ use crate::system::{Action, System};
 use crate::variants::Variant;
 use crate::variants::rules::Branch;
 
-/// What to explore, and how far.
+/// The scopes to explore, and the search's limits.
 #[derive(Clone)]
 pub struct Request {
-    /// The scopes.
     pub scopes: Vec<Scope>,
-    /// Which Paxos.
     pub variant: Variant,
-    /// Which reductions.
     pub reductions: Reductions,
-    /// How many scopes at the same time.
+    /// The number of scopes explored in parallel.
     pub threads: usize,
-    /// How many threads for each scope.
+    /// Threads per scope.
     pub workers: usize,
-    /// How much memory all scopes that are explored at the same time may take together, in bytes.
+    /// The total memory limit for scopes explored in parallel.
     pub memory_bytes: Option<usize>,
-    /// When to end.
     pub deadline: Option<Instant>,
-    /// Whether the verdicts on a variant are on all properties, and not only on the one that must fall.
+    /// Whether to check all properties of a variant, not just the one that it must violate.
     pub all: bool,
-    /// The one property to look for, whatever the variant must break.
+    /// The only property to check, overriding the one that the variant must violate.
     pub only: Option<&'static str>,
-    /// A guard of the machine that is left out, to see that it is missed.
+    /// A guard of the machine to disable, to test that its absence is detected.
     pub without: Option<Guard>,
 }
 
@@ -61,7 +57,7 @@ impl Request {
         }
     }
 
-    /// How many scopes are really explored at the same time.
+    /// The actual number of scopes explored in parallel.
     fn side_by_side(&self) -> usize {
         self.threads.clamp(1, self.scopes.len().max(1))
     }
@@ -69,23 +65,20 @@ impl Request {
 
 /// A shortest run that breaks a property.
 pub struct Counterexample {
-    /// What it is a run of.
     pub system: Arc<System>,
-    /// The property.
     pub property: &'static str,
-    /// The states, each with the action that leads on.
+    /// The states, each with the action taken from it.
     pub path: Vec<(State, Option<Action>)>,
     /// Where it was saved, if it was.
     pub file: Option<PathBuf>,
 }
 
 impl Counterexample {
-    /// How many steps it has.
     pub fn steps(&self) -> usize {
         self.path.len() - 1
     }
 
-    /// What the machine that is proved has against the last step; none for other properties than refinement.
+    /// Why the proved machine rejects the last step; `None` for properties other than refinement.
     pub fn refused(&self) -> Option<Refused> {
         match self.path.as_slice() {
             [.., (before, Some(action)), (after, _)] if self.property == REFINEMENT => {
@@ -111,23 +104,21 @@ impl Verdict {
     }
 }
 
-/// What became of one scope.
+/// The result of exploring one scope.
 pub struct Outcome {
-    /// The scope, as the variant would have it.
+    /// The scope, as adjusted by the variant.
     pub scope: Scope,
     /// Transitions, and the initial state.
     pub states: usize,
-    /// Different states.
+    /// Distinct states.
     pub distinct: usize,
     /// The length of the longest shortest path, in states.
     pub depth: usize,
-    /// How long it took.
     pub elapsed: Duration,
     /// The most memory that the search took, in bytes.
     pub peak_bytes: usize,
-    /// Why not every reachable state was explored; none if all were, or the property that was looked for fell.
+    /// Why the search stopped early; `None` if it explored every state or found the violation that it was looking for.
     pub incomplete: Option<&'static str>,
-    /// The properties.
     pub verdicts: Vec<Verdict>,
     /// The probes that the scope must reach, and whether it did.
     pub probes: Vec<(&'static str, bool)>,
@@ -163,19 +154,17 @@ impl Outcome {
     }
 }
 
-/// How far an exploration has come.
 #[derive(Default)]
 pub struct Progress {
     /// Each scope's search.
     pub searches: Vec<engine::Progress>,
-    /// Whether a scope is done.
+    /// Whether each scope is done.
     pub done: Vec<AtomicBool>,
     /// Set to stop early.
     pub stop: AtomicBool,
 }
 
 impl Progress {
-    /// For so many scopes.
     pub fn new(scopes: usize) -> Self {
         Self {
             searches: (0..scopes).map(|_| engine::Progress::default()).collect(),
@@ -190,7 +179,7 @@ pub fn run(request: &Request, progress: &Progress) -> Vec<Outcome> {
     run_and_tell(request, progress, &|_| {})
 }
 
-/// The same, and tells of each scope as soon as it ends.
+/// Like `run`, but reports each outcome as soon as its scope finishes.
 pub fn run_and_tell(
     request: &Request,
     progress: &Progress,
@@ -215,7 +204,7 @@ pub fn run_and_tell(
     outcomes.into_iter().filter_map(|outcome| outcome.into_inner().expect("no panics while held")).collect()
 }
 
-/// One scope: all properties of the correct rules and of controls, or the one that the variant must break.
+/// Explores one scope: all properties for the correct rules and controls, otherwise the one that the variant must violate.
 pub fn explore(request: &Request, index: usize, progress: &Progress) -> Outcome {
     let scope = &request.scopes[index];
     let system = System::without(scope, request.variant, request.reductions, request.without);

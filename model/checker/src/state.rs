@@ -1,4 +1,4 @@
-//! The global state: what each server is, what is in flight, and what an observer has seen.
+//! The global state: servers, messages in flight and ghost state.
 
 mod facts;
 pub mod intern;
@@ -19,24 +19,19 @@ use crate::scope::{SERVERS_MAX, Value};
 use crate::state::intern::Interned;
 use crate::variants::rules::Watched;
 
-/// Each server is placed at this time of its own clock, always: after a tick every time that it stores is
-/// shifted back.
+/// Every server's clock always reads this time; a tick shifts all of its stored times back instead.
 pub const NOW: LocalTime = LocalTime(0);
 
-/// A message on its way.
+/// A message in flight.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Envelope {
-    /// The sender.
     pub from: ServerId,
     /// The sender's incarnation: which of its disks it had.
     pub incarnation: Incarnation,
-    /// The receiver.
     pub to: ServerId,
-    /// What it says.
     pub message: Message<Value>,
-    /// The snapshot itself, with a [`Message::SnapshotOffer`]: how the callers move it, and how long that takes, is all in
-    /// the time at which the envelope arrives. It may arrive whether it was asked for or not, for the asker may
-    /// have been restarted since.
+    /// The snapshot that accompanies a [`Message::SnapshotOffer`]. The envelope's delivery time models the whole transfer. It
+    /// may arrive unrequested, because the requester may have restarted since.
     pub snapshot: Option<Kept>,
 }
 
@@ -44,7 +39,7 @@ pub struct Envelope {
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Kept {
-    /// What the handlers must know of it.
+    /// The metadata that the handlers need.
     pub snapshot: Snapshot,
     /// The state: the updates that were applied, in order.
     pub applied: Vec<(Slot, Value)>,
@@ -53,9 +48,7 @@ pub struct Kept {
 /// A message that waits for its sender's disk.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Held {
-    /// The receiver.
     pub to: ServerId,
-    /// What it says.
     pub message: Message<Value>,
 }
 
@@ -64,20 +57,20 @@ pub struct Held {
 pub struct Node {
     /// The handlers and their state.
     pub replica: Replica<Value, Watched>,
-    /// What the disk holds: the sum of the records that are durable.
+    /// The disk: the result of applying all durable records.
     pub durable: Durable<Value>,
     /// Records that are not durable yet, in order.
     pub unwritten: Vec<Record<Value>>,
-    /// Messages that wait for them.
+    /// Messages waiting for those records.
     pub held: Vec<Held>,
     /// The state machine: the updates that were applied, in order.
     pub applied: Vec<(Slot, Value)>,
-    /// The timers that are armed, as bits (see [`timer_bit`](crate::step::timer_bit)), if the scope looks at them. Any
-    /// timer may run out at any time, so they matter for recovery only.
+    /// The armed timers, as bits (see [`timer_bit`](crate::step::timer_bit)), if the scope tracks them. Any timer may fire at
+    /// any time, so they matter only for recovery.
     pub armed: u8,
     /// The snapshots on its disk: the one that its durable records name, and later ones.
     pub snapshots: Vec<Kept>,
-    /// How often it has taken one.
+    /// How many snapshots it has taken.
     pub compactions: u8,
     /// How many views it has attempted.
     pub elections: u8,
@@ -89,13 +82,13 @@ pub struct Node {
     pub wipes: u8,
     /// How often its disk was damaged.
     pub damages: u8,
-    /// How often it has come to doubt a clock, or to trust it again.
+    /// How often it has started or stopped doubting a clock.
     pub doubts: u8,
-    /// Whether it holds the lease now; follows from the replica.
+    /// Whether it holds the lease now; derived from the replica.
     pub holder: bool,
-    /// The slots that a lease read would see now, if it would be served at once; follows from the replica.
+    /// The slots that a lease read would see now, if it would be served at once; derived from the replica.
     pub readable: Option<Slot>,
-    /// All that properties look at; follows from the rest.
+    /// The input to the properties; derived from the other fields.
     pub facts: FactsRef,
 }
 
@@ -108,7 +101,7 @@ pub type FactsRef = Interned<Facts>;
 /// An interned ghost.
 pub type GhostRef = Interned<Ghost>;
 
-/// Properties that a step can break for good; the step sets a bit of [`Ghost::broken`].
+/// Properties that a step can violate permanently, by setting a bit of [`Ghost::broken`].
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 #[repr(u8)]
 pub enum Broken {
@@ -118,39 +111,39 @@ pub enum Broken {
     Validity,
     /// Two values were proposed in one view and slot.
     OneValuePerView,
-    /// While a lease was held, an older view completed something else than the holder's promises told it.
+    /// While a lease was held, an older view completed a value other than the one that the holder's promises reported.
     OldViewUnderLease,
     /// A read did not see an update that was acknowledged before it began.
     Read,
-    /// A message left that its sender's durable records do not cover.
+    /// A message was sent that its sender's durable records do not cover.
     Uncovered,
     /// A leader with a valid lease left its view, and not for a higher one of its own.
     LeaderUnseated,
-    /// A step was none of the abstract machine.
+    /// A step did not refine the abstract machine.
     NotRefined,
 }
 
-/// What an observer knows about the run so far and no server does: ghost state.
+/// Ghost state: facts about the run so far that an observer knows and no server does.
 #[derive(Clone, Default, PartialEq, Eq, Hash)]
 pub struct Ghost {
     /// Updates that clients have submitted, as bits.
     pub submitted: u16,
-    /// Changes of the members that operators have submitted: what each brings.
+    /// Submitted membership changes, each with its resulting membership.
     pub changes: BTreeMap<u8, Membership>,
     /// Durable votes for values that are not chosen, by slot, view and value.
     pub votes: BTreeMap<(Slot, View, Choice), ServerSet>,
-    /// What is chosen: a quorum voted for it durably, in one view. Where members change, also everything before is chosen, for
-    /// else nobody can tell who is to vote: votes behind a change are void.
+    /// Chosen values: a quorum voted for each durably, in one view. With membership changes all earlier slots must be chosen
+    /// too, or the voters are unknown: votes in slots after a change are void.
     pub chosen: BTreeMap<Slot, Choice>,
     /// Updates whose clients have an answer, by slot.
     pub acknowledged: BTreeMap<Slot, Value>,
     /// The highest slot that a client has seen the effect of: acknowledged to it, or read.
     pub visible: Slot,
-    /// A read that is under way, and what it must see.
+    /// A pending read: its server and the slot that it must see.
     pub reading: Option<(ServerId, Slot)>,
     /// How many reads have begun.
     pub reads: u8,
-    /// How often clients have asked again.
+    /// The number of client retries.
     pub retries: u8,
     /// How often a leader has resigned.
     pub resigns: u8,
@@ -158,7 +151,7 @@ pub struct Ghost {
     pub broken: u16,
 }
 
-/// What a slot was decided to hold, as far as an observer cares. Ordered, to be a key.
+/// A slot's value, reduced to what the observer needs. Ordered, for use as a key.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Choice {
     /// A no-op.
@@ -167,7 +160,7 @@ pub enum Choice {
     Open(u64),
     /// An update.
     Update(Value),
-    /// A change of the members of that epoch, by its number among those of the scope.
+    /// A membership change: its number in the scope, and the epoch that it replaces.
     Change(u8, Slot),
 }
 
@@ -200,18 +193,18 @@ pub fn members(set: ServerSet) -> impl Iterator<Item = ServerId> {
     (0..spec::SERVERS_MAX).map(ServerId).filter(move |&server| set.contains(server))
 }
 
-/// Updates are called a, b, c, … wherever a person reads them.
+/// An update's display name: a, b, c, …
 pub fn letter(value: Value) -> char {
     char::from(b'a' + value % 26)
 }
 
 impl Ghost {
-    /// Notes that a property is broken.
+    /// Records a property violation.
     pub fn break_it(&mut self, what: Broken) {
         self.broken |= 1 << what as u8;
     }
 
-    /// Whether a property still stands.
+    /// Whether a property still holds.
     pub fn stands(&self, what: Broken) -> bool {
         self.broken & (1 << what as u8) == 0
     }
@@ -223,8 +216,8 @@ pub const WORDS: usize = 8;
 /// How many different messages a scope can have.
 pub const MESSAGES_MAX: usize = WORDS * 64;
 
-/// The messages that were sent and can still be delivered, any number of times: a set that only reductions take
-/// from. Loss is a message that is never delivered.
+/// The messages that were sent and can still be delivered, any number of times. Only reductions remove messages; a lost
+/// message is one that is never delivered.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 pub struct MessageSet {
     bits: [u64; WORDS],
@@ -233,7 +226,7 @@ pub struct MessageSet {
 }
 
 impl MessageSet {
-    /// Adds a message; whether it is new.
+    /// Adds a message. Returns true if it is new.
     pub fn insert(&mut self, message: MessageRef) -> bool {
         let (word, bit) = (message.0.index / 64, 1 << (message.0.index % 64));
         let new = self.bits[word] & bit == 0;
@@ -244,14 +237,14 @@ impl MessageSet {
         new
     }
 
-    /// The set of these bits, by the messages' indices.
+    /// Builds a set from a bitmap of message indices.
     pub fn of(bits: [u64; WORDS], messages: &[MessageRef]) -> Self {
         let mut set = Self { bits, hash: 0 };
         set.hash = set.indices().fold(0_u64, |sum, index| sum.wrapping_add(messages[index].0.hash));
         set
     }
 
-    /// The set as bits, by the messages' indices.
+    /// The bitmap of message indices.
     pub fn bits(&self) -> &[u64; WORDS] {
         &self.bits
     }
@@ -261,7 +254,6 @@ impl MessageSet {
         self.hash
     }
 
-    /// Takes a message out.
     pub fn remove(&mut self, message: MessageRef) {
         let (word, bit) = (message.0.index / 64, 1 << (message.0.index % 64));
         if self.bits[word] & bit != 0 {
@@ -270,7 +262,6 @@ impl MessageSet {
         }
     }
 
-    /// Whether the message is in the set.
     pub fn contains(&self, message: MessageRef) -> bool {
         self.bits[message.0.index / 64] & (1 << (message.0.index % 64)) != 0
     }
@@ -281,7 +272,7 @@ impl MessageSet {
     }
 }
 
-/// The places of the ones of a word, lowest first.
+/// The positions of a word's set bits, lowest first.
 pub fn ones(word: u64) -> impl Iterator<Item = usize> {
     let mut rest = word;
     std::iter::from_fn(move || {
@@ -296,11 +287,11 @@ pub fn ones(word: u64) -> impl Iterator<Item = usize> {
 /// The global state.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub struct State {
-    /// The servers; places beyond the scope's number repeat server 0 as it began.
+    /// The servers; unused entries hold the initial state of server 0.
     pub nodes: [NodeRef; SERVERS_MAX],
-    /// What is in flight.
+    /// The messages in flight.
     pub messages: MessageSet,
-    /// What an observer has seen.
+    /// The observer's state.
     pub ghost: GhostRef,
 }
 
@@ -330,7 +321,7 @@ impl fmt::Debug for Ghost {
     }
 }
 
-/// What the Explorer's page shows of a state.
+/// Formats a state for the Explorer's page.
 impl fmt::Debug for State {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let servers = usize::from(self.nodes[0].replica.config().servers);

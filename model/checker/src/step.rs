@@ -16,25 +16,25 @@ use crate::variants::Variant;
 use crate::variants::rules::{self, Branch, Watched};
 use run::Run;
 
-/// What can happen to one server.
+/// An input to one server.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum Input {
     /// A message arrives.
     Deliver(MessageRef),
-    /// Its election timer runs out.
+    /// The election timer fires.
     Elect,
-    /// Its renewal timer runs out.
+    /// The renewal timer fires.
     Renew,
-    /// Its timer for repeating what was not answered runs out. A network that may deliver a message any number of times
-    /// makes that no difference, so only recovery, where what was in flight is lost, asks for it.
+    /// The retransmission timer fires. This is redundant in a network that duplicates messages, so it is used only for
+    /// recovery: when messages in flight are dropped, or a disk was lost or damaged.
     Retry,
-    /// Its timer for forwarding what waits runs out; likewise.
+    /// The timer for forwarding pending requests fires. Used only to check recoverability.
     Forward,
-    /// Its timer for asking again for chosen values runs out; likewise.
+    /// The timer for re-requesting chosen values fires. Used only to check recoverability.
     CatchUp,
     /// A client submits an update.
     Submit(Value),
-    /// An operator submits a change of the members.
+    /// An operator submits a membership change.
     Change(u8),
     /// A client asks to read.
     Read,
@@ -42,23 +42,23 @@ pub enum Input {
     Resign,
     /// Its disk has written everything.
     Flush,
-    /// It crashes, keeps so many of the records that were not durable yet, and restarts.
+    /// It crashes, keeps this many of the records that were not durable yet, and restarts.
     Crash(u8),
     /// Its clock advances.
     Tick(u8),
-    /// It takes a snapshot of its state machine and forgets its log up to there.
+    /// It takes a snapshot of its state machine and compacts its log.
     Compact,
-    /// It loses its disk, and is started to recover with the next incarnation.
+    /// It loses its disk, and restarts in recovery with the next incarnation.
     Wipe,
-    /// Its disk loses its snapshot, and the votes above it; or else all that it held for slots, but for the snapshot. It
-    /// restarts, and knows what it promised.
+    /// Its disk loses the snapshot and the votes above it (true), or all slots outside the snapshot (false). It restarts with
+    /// its promise intact.
     Damage(bool),
-    /// From now on it doubts that these clocks keep the bound, and no others.
+    /// Sets the clocks that it suspects of exceeding the drift bound.
     Doubt(ServerSet),
 }
 
 impl Input {
-    /// A number of its own for each input.
+    /// A unique code for each input.
     pub fn code(self) -> u64 {
         let (kind, argument) = match self {
             Self::Deliver(message) => (0, message.0.index as u64),
@@ -83,12 +83,12 @@ impl Input {
     }
 }
 
-/// Something that an observer notes.
+/// An event that the observer records.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Event {
     /// A client submitted an update.
     Submitted(Value),
-    /// An operator submitted a change of the members, which brings these.
+    /// An operator submitted a change to this membership.
     ChangeSubmitted(u8, Membership),
     /// A client asked to read.
     ReadBegan,
@@ -98,15 +98,15 @@ pub enum Event {
     Voted(Slot, View, Choice),
     /// A client has its answer; the update is in this slot.
     Acknowledged(Value, Slot),
-    /// A read was served, with so many slots applied.
+    /// A read was served, with slots applied up to this one.
     Served(Slot),
     /// A read was refused.
     Refused,
-    /// A message left that the durable records do not cover.
+    /// A message was sent that the durable records do not cover.
     Uncovered,
     /// Its disk is lost.
     Wiped,
-    /// It noted another server's new incarnation, and counts nothing that the old one said.
+    /// It noted another server's new incarnation, and no longer counts messages from the old one.
     Noted(ServerId),
 }
 
@@ -114,15 +114,15 @@ pub enum Event {
 pub struct Local {
     /// The server afterwards.
     pub node: NodeRef,
-    /// What it sent to others, or to itself where own messages travel.
+    /// Messages sent to peers, and to itself if those go through the network.
     pub sent: Vec<MessageRef>,
-    /// What an observer notes.
+    /// Events for the observer.
     pub events: Vec<Event>,
     /// Whether the handlers went beyond the bounds of the scope.
     pub outside: bool,
-    /// The kinds of effects, for probes and for people.
+    /// The effects other than arming timers, for probes and display.
     pub effects: Vec<Effect<Value>>,
-    /// The timers that were armed: each with its least delay, and what chance may add.
+    /// The timers that were armed, each with its minimum delay and jitter.
     pub armed: Vec<(Timer, Span, Span)>,
 }
 
@@ -150,7 +150,7 @@ impl Stepper {
         }
     }
 
-    /// A server at the beginning: every client's session is open.
+    /// A server's initial state, with every client session open.
     pub fn first(&self, me: ServerId) -> NodeRef {
         let durable = self.first_disk(me);
         let (replica, effects) = self.start_replica(self.scope.config(me), durable.clone());
@@ -201,29 +201,29 @@ impl Stepper {
         })
     }
 
-    /// Brings copies of the lists of nodes and messages, by index, up to date.
+    /// Appends newly interned nodes and messages to copies of their lists.
     pub fn update(&self, nodes: &mut Vec<NodeRef>, messages: &mut Vec<MessageRef>) {
         self.nodes.update(nodes);
         self.messages.update(messages);
     }
 
-    /// What the disk of a server holds at the beginning.
+    /// A server's initial disk contents.
     fn first_disk(&self, me: ServerId) -> Durable<Value> {
         let sessions = (1..=self.scope.sessions())
             .map(|slot| Record::Learnt { slot: Slot(slot), command: Command::Open { nonce: slot } });
-        // Long ago each server attempted a view that nobody heard of. Only the order of views matters to the handlers,
-        // and so those of one attempt each are 1.0, 2.1, 3.2, … in every run.
+        // Each server starts as if it had attempted a view that no peer saw. Only the order of views matters to the handlers,
+        // and this makes the views 1.0, 2.1, 3.2, … in every run with one attempt per server.
         let attempted = Record::Attempt(View::new(me.0.into(), me));
         sessions.chain((me.0 > 0).then_some(attempted)).collect()
     }
 
-    /// The messages of these indices.
+    /// The messages at these indices.
     pub fn messages(&self, indices: impl Iterator<Item = usize>) -> Vec<MessageRef> {
         self.messages.select(indices)
     }
 
-    /// A server as this stepper would have it: all of its records are durable, what waited for them is lost, and
-    /// nothing that the bounds of a scope count has happened yet.
+    /// Imports a server into this stepper: all its records become durable, held messages are dropped, and the counters that
+    /// the scope bounds are reset.
     pub fn afresh(&self, node: &Node) -> NodeRef {
         self.nodes.intern(Node {
             durable: node.replica.durable().clone(),
@@ -247,7 +247,7 @@ impl Stepper {
         Command::Update(Update { session, sequence, value })
     }
 
-    /// What `input` does to `node`, by the real handlers; and what the rules answered.
+    /// Applies `input` to `node` using the real handlers. Also returns the rule outcomes.
     pub fn step(&self, node: NodeRef, input: Input) -> (Local, Vec<Branch>) {
         let mut run = Run::new(self, Node::clone(&node), input);
         let mut effects = Effects::new();
@@ -311,7 +311,7 @@ impl Stepper {
                 let durable = run.crash(kept.into());
                 let me = run.node.replica.config().me;
                 let (recovered, listed) = self.start_replica(self.scope.restart_config(me), durable);
-                // A crash that loses nothing is none: it need not be counted.
+                // A crash that loses nothing is not counted.
                 let lost = recovered != run.node.replica || usize::from(kept) < unwritten || held > 0;
                 run.node.crashes += u8::from(lost);
                 run.node.replica = recovered;
@@ -362,11 +362,11 @@ pub fn timer_bit(timer: Timer) -> u8 {
         Timer::Renew => 2,
         Timer::Retry => 4,
         Timer::Forward => 8,
-        Timer::CatchUp => 0, // Each word of what is chosen arms it, so nothing rests on whether it runs.
+        Timer::CatchUp => 0, // Every commit notice arms it, so nothing depends on whether it is armed.
     }
 }
 
-/// What a read that arrives now would see, if it is served at once: asked of the handlers.
+/// Asks the handlers which slot a read arriving now would see; `None` if it would not be served at once.
 fn lease_read(replica: &Replica<Value, Watched>, now: LocalTime) -> Option<Slot> {
     let mut effects = Effects::new();
     replica.clone().step(Core::Read(0), now, &mut effects);
@@ -375,7 +375,7 @@ fn lease_read(replica: &Replica<Value, Watched>, now: LocalTime) -> Option<Slot>
     served.then(|| replica.applied())
 }
 
-/// Whether what a message says of its sender is durable there.
+/// Whether the sender's durable state backs the message.
 pub fn covered(durable: &Durable<Value>, message: &Message<Value>) -> bool {
     match message {
         Message::Prepare { view, .. } => durable.attempted >= *view,

@@ -1,6 +1,5 @@
-//! The global transition system, directly over the handlers: which actions there are, and the one function that gives the
-//! next state. One action is one handler call at one server; messages stay in a set, which is loss, duplication and
-//! reordering at once.
+//! The global transition system, built directly on the handlers: the actions and the single next-state function. An action is
+//! one handler call at one server. Messages stay in a set, which models loss, duplication and reordering.
 
 pub mod branch_coverage;
 pub mod liveness;
@@ -36,7 +35,7 @@ use crate::variants::rules::{self, Branch};
 /// One step of the whole system.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum Action {
-    /// Something happens to one server.
+    /// An input at one server.
     At(ServerId, Input),
     /// Time passes.
     Tick(Tick),
@@ -46,22 +45,21 @@ pub enum Action {
 pub struct System {
     /// The bounds.
     pub scope: Scope,
-    /// Which Paxos.
     pub variant: Variant,
     drop_dead: bool,
     symmetric: bool,
-    /// The one property to look for, if not all.
+    /// If set, the only property to check.
     only: Option<&'static str>,
-    /// The one property that ends the search when it falls, if not the last that is looked for.
+    /// The property whose violation ends the search. By default it ends once all checked properties are violated.
     until: Option<&'static str>,
-    /// What tries whether a state recovers, if the scope asks for it.
+    /// The recoverability checker, if the scope enables it.
     pub liveness: Option<Liveness>,
     stepper: Stepper,
     machine: Machine,
     judged: Memo<Judged>,
     coverage: Coverage,
     observer: Observer,
-    /// What is remembered for those who ask for single steps.
+    /// The cache for callers that take single steps.
     memory: Mutex<Memory>,
     /// Bits of the probes that the scope must reach.
     wanted: u64,
@@ -71,16 +69,16 @@ pub struct System {
 }
 
 impl System {
-    /// All properties of `variant` in `scope`.
+    /// A system that checks all properties of `variant` in `scope`.
     pub fn new(scope: &Scope, variant: Variant, reductions: Reductions) -> Self {
         Self::without(scope, variant, reductions, None)
     }
 
-    /// The same, with a guard of the machine left out, to see that it is missed.
+    /// Like `new`, with a guard of the machine disabled, to test that its absence is detected.
     pub fn without(scope: &Scope, variant: Variant, reductions: Reductions, guard: Option<Guard>) -> Self {
         let (scope, reductions) = (variant.scope(scope), variant.reductions(reductions));
-        // Servers are interchangeable where each stands once and when its timer runs out, none has another part in a change of the
-        // members, and no disk or clock is worse than the others.
+        // Servers are interchangeable if each campaigns at most once, directly on timeout, none has a special role in a
+        // membership change, and no disk or clock is worse than the others.
         let alike = scope.is_refined() && scope.changes().next().is_none();
         let interchangeable = scope.views_each == 1 && alike && !scope.pre_votes;
         let disks_fail = scope.disks_fail();
@@ -104,22 +102,21 @@ impl System {
         }
     }
 
-    /// The same, looking for one property only: then the first counterexample of a breadth-first search by one
-    /// thread is a shortest one.
+    /// Checks only this property. The first counterexample of a single-threaded breadth-first search is then a shortest one.
     #[must_use]
     pub fn only(mut self, property: &'static str) -> Self {
         self.only = Some(property);
         self
     }
 
-    /// The same, looking for all properties until this one falls.
+    /// Checks all properties until this one is violated.
     #[must_use]
     pub fn until(mut self, property: &'static str) -> Self {
         self.until = Some(property);
         self
     }
 
-    /// Whether dead messages are dropped, and of runs that differ in the names of servers only one is explored.
+    /// Whether the dead-message and symmetry reductions are on, in that order.
     pub fn reduces(&self) -> (bool, bool) {
         (self.drop_dead, self.symmetric)
     }
@@ -129,7 +126,7 @@ impl System {
         (0..self.scope.servers).map(ServerId)
     }
 
-    /// The messages in flight, in an order that depends on what they say only.
+    /// The messages in flight, in an order that depends only on their content.
     pub fn in_flight(&self, state: &State) -> Vec<MessageRef> {
         let mut messages = self.stepper.messages(state.messages.indices());
         messages.sort_unstable_by_key(|message| (message.to, message.from, message.0.hash));
@@ -141,7 +138,7 @@ impl System {
         self.step(state.nodes[usize::from(server.0)], input)
     }
 
-    /// The same for a server by itself.
+    /// Like `local`, given just the server's state.
     fn step(&self, node: NodeRef, input: Input) -> &'static Judged {
         self.judged.get(node, input.code(), || {
             let (local, outcomes) = self.stepper.step(node, input);
@@ -153,19 +150,19 @@ impl System {
         })
     }
 
-    /// What the rules answer in a step at one server, in the order in which they are asked.
+    /// The rule outcomes of a step at one server, in call order.
     pub fn answers(&self, state: &State, server: ServerId, input: Input) -> Vec<Branch> {
-        rules::take_outcomes(); // What this thread was told since the last step.
+        rules::take_outcomes(); // Discard this thread's outcomes since the last step.
         self.stepper.step(state.nodes[usize::from(server.0)], input).1
     }
 
-    /// Brings copies of the lists of servers, messages and ghosts, by index, up to date.
+    /// Appends newly interned servers, messages and ghosts to copies of their lists.
     fn update(&self, nodes: &mut Vec<NodeRef>, messages: &mut Vec<MessageRef>, ghosts: &mut Vec<GhostRef>) {
         self.stepper.update(nodes, messages);
         self.observer.update(ghosts);
     }
 
-    /// Whether a property, by its place in [`PROPERTIES`], holds in a state.
+    /// Whether the property at this index of [`PROPERTIES`] holds in a state.
     pub fn holds(&self, property: usize, state: &State) -> bool {
         let facts = state.nodes.map(|node| node.facts);
         let servers = &facts[..usize::from(self.scope.servers)];
@@ -185,7 +182,7 @@ impl System {
         &self.machine
     }
 
-    /// Why a step is none of the machine that is proved, if it is not.
+    /// Why the proved machine rejects a step, if it does.
     pub fn refused(&self, before: &State, action: Action, after: &State) -> Option<Refused> {
         match action {
             Action::At(server, input) => {
@@ -205,20 +202,20 @@ impl System {
         }
     }
 
-    /// What is still amiss when a state has had time to recover, if the scope asks; and what happened in that time.
+    /// Why a state fails to recover in time, with a trace of the attempt. `None` if it recovers or the scope does not check.
     pub fn amiss(&self, state: &State) -> Option<(Amiss, Vec<Happened>)> {
         let (servers, liveness) = (&state.nodes[..usize::from(self.scope.servers)], self.liveness.as_ref()?);
         let amiss = liveness.attempt(servers, &state.ghost.chosen).err()?;
         Some((amiss, liveness.story(servers, amiss)))
     }
 
-    /// The properties that are looked for, as bits by their places in [`PROPERTIES`].
+    /// The checked properties, as a bitmask over [`PROPERTIES`].
     pub fn looked_for(&self) -> u64 {
         (0..PROPERTIES.len()).filter(|&at| self.judges(PROPERTIES[at].name)).map(|at| 1 << at).sum()
     }
 
-    /// Whether a property is looked for; recoverability only where the scope asks, and refinement only where disks and
-    /// clocks are the machine's, for elsewhere they would hold of themselves.
+    /// Whether a property is checked. Recoverability must be enabled by the scope, and refinement needs disks and clocks that
+    /// meet the machine's assumptions; otherwise they would hold vacuously.
     fn judges(&self, property: &str) -> bool {
         let asked = match property {
             RECOVERABILITY => self.liveness.is_some(),
@@ -228,14 +225,14 @@ impl System {
         asked && self.only.is_none_or(|only| only == property)
     }
 
-    /// The properties of which the last that falls ends the search, as bits by their places in [`PROPERTIES`].
+    /// The properties that end the search once all are violated, as a bitmask over [`PROPERTIES`].
     pub fn ends_with(&self) -> u64 {
         let ends = |at: &usize| self.until.is_some_and(|property| property == PROPERTIES[*at].name);
         (0..PROPERTIES.len()).find(ends).map_or_else(|| self.looked_for(), |at| 1 << at)
     }
 
-    /// The properties that a state breaks and that follow from facts and ghost, as bits by their places in
-    /// [`PROPERTIES`]; those that are not looked for hold.
+    /// The violated properties that depend only on facts and ghost, as a bitmask over [`PROPERTIES`]. Unchecked ones count as
+    /// holding.
     pub(crate) fn broken_by_facts(&self, state: &State) -> u64 {
         self.broken(state, |rule| rule.name != RECOVERABILITY)
     }
@@ -272,7 +269,7 @@ impl System {
         self.overflow.load(Ordering::Relaxed)
     }
 
-    /// What can happen at one server besides deliveries and time.
+    /// The inputs enabled at one server, other than deliveries and ticks.
     fn inputs(&self, state: &State, server: ServerId, node: NodeRef, add: &mut impl FnMut(Input)) {
         let (scope, ghost) = (&self.scope, &state.ghost);
         let leading = matches!(node.replica.role(), Role::Leading(_));
@@ -310,7 +307,7 @@ impl System {
         if !node.unwritten.is_empty() {
             add(Input::Flush);
         }
-        // Of a state machine that no client has changed, nobody takes a snapshot.
+        // No snapshot is taken of a state machine that no client has changed.
         let (applied, base) = (node.replica.applied(), node.replica.history().base());
         if node.compactions < scope.compactions && applied.0 > scope.sessions() && applied > base {
             add(Input::Compact);
@@ -358,7 +355,7 @@ impl System {
         for other in self.servers() {
             let other_node = &state.nodes[usize::from(other.0)];
             elections += other_node.elections;
-            // Servers are interchangeable. Where each stands at most once, let those with higher ids attempt the higher
+            // Servers are interchangeable. If each campaigns at most once, let those with higher ids attempt the higher
             // views: every other run is one of these with the servers renamed.
             let attempted = other_node.replica.durable().attempted;
             let ordered =
@@ -384,7 +381,7 @@ impl System {
         state
     }
 
-    /// A state after a step at one server, before anybody looks; none if it is outside the scope.
+    /// The state after a step at one server, before the ghost is updated; `None` if it is outside the scope.
     fn move_one(&self, state: &State, server: ServerId, local: &Local) -> Option<State> {
         if local.outside {
             return None;
@@ -401,8 +398,8 @@ impl System {
         Some(next)
     }
 
-    /// The state after an action, if it is within the scope and differs: the one function that says so. `memory` is the
-    /// asker's own.
+    /// The single next-state function. Returns `None` if the action leaves the scope or changes nothing. `memory` is the
+    /// caller's cache.
     fn next(&self, memory: &mut Memory, state: &State, action: Action) -> Option<State> {
         match action {
             Action::At(server, input) => self.at(memory, state, server, input),
@@ -440,7 +437,7 @@ impl System {
         if self.scope.begun { self.begin(state) } else { state }
     }
 
-    /// Every action that is possible in a state, messages in an order that depends on what they say only.
+    /// All enabled actions, with deliveries in an order that depends only on message content.
     pub fn actions(&self, state: &State) -> Vec<Action> {
         let deliver = |message: MessageRef| Action::At(message.to, Input::Deliver(message));
         let mut actions = self.in_flight(state).into_iter().map(deliver).collect();
@@ -448,7 +445,7 @@ impl System {
         actions
     }
 
-    /// All but deliveries.
+    /// All enabled actions except deliveries.
     fn other_actions(&self, state: &State, actions: &mut Vec<Action>) {
         for server in self.servers() {
             let node = state.nodes[usize::from(server.0)];
@@ -464,7 +461,7 @@ impl System {
         self.next(&mut self.memory.lock().expect("no panics while held"), state, action)
     }
 
-    /// Every state that follows, with the action that leads there.
+    /// Calls `found` with each successor and the action that leads to it.
     pub fn successors(&self, memory: &mut Memory, state: &State, found: &mut impl FnMut(Action, &State)) {
         let mut actions = Vec::new();
         for server in self.servers() {

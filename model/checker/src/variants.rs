@@ -1,11 +1,10 @@
-//! Variants: one rule replaced, or one thing at the boundary of the handlers done wrong, and nothing else. Each
-//! must break the property that it names; a check that no variant can fail would prove nothing. A few are
-//! harmless on purpose: these *controls* must survive.
+//! Variants: each replaces one rule, or injects one fault at the handlers' boundary. Each must violate the property that it
+//! names; a check that no variant can fail would prove nothing. A few are deliberately harmless: these *controls* must pass.
 //!
-//! - [`table`] describes them: what each does, who shipped it, which property falls and where.
+//! - [`table`] describes them: what each does, who shipped it, and which property it violates in which scope.
 //! - [`rules`] replaces functions of [`spec::Rules`].
-//! - [`boundary`] does wrong what the handlers leave to others: inputs, effects, configuration, disk; `step/boundary.rs` what
-//!   only the model's servers have: clocks that tick, and states that can be set back.
+//! - [`boundary`] injects faults outside the handlers: inputs, effects, configuration, disk. `step/boundary.rs` has those
+//!   specific to the model's servers: clock ticks and state rollback.
 
 pub mod boundary;
 pub mod rules;
@@ -16,7 +15,7 @@ use spec::Paxos;
 use crate::scope::Reductions;
 pub use table::Variant;
 
-/// Whoever reads what a server wrote down judges it by the rules as they are meant.
+/// Readers of a server's records interpret them by the correct rules.
 impl From<Paxos> for Variant {
     fn from(_: Paxos) -> Self {
         Self::Correct
@@ -29,48 +28,46 @@ impl From<Variant> for Paxos {
     }
 }
 
-/// What a variant is called, where it was seen, and what must fall.
+/// A variant's name, origin and expected violation.
 pub struct Description {
-    /// Which one.
     pub variant: Variant,
     /// Its name on the command line; a literal reading of the thesis begins with `thesis-`.
     pub name: &'static str,
-    /// A name that it had before.
+    /// A former name.
     pub alias: Option<&'static str>,
-    /// What it does, in a line.
+    /// A one-line description.
     pub deviation: &'static str,
-    /// Where somebody made it.
+    /// Where this mistake was made.
     pub source: &'static str,
     /// The rule that it breaks, by its name in `spec::rules`, or what it does at the boundary.
     pub rule: &'static str,
-    /// The scope that shows it.
+    /// The scope that exposes it.
     pub scope: &'static str,
-    /// The property that must fall; none for a control.
+    /// The property that it must violate; `None` for a control.
     pub falls: Option<&'static str>,
     /// Why a control is harmless.
     pub harmless: Option<&'static str>,
-    /// What the machine that is proved has against its first step that is none of the machine's: a guard, `ACTION.GUARD`,
-    /// or what the machine takes for granted. If it has nothing against any: why, in brackets.
+    /// Why the proved machine rejects its first non-refining step: a guard (`ACTION.GUARD`) or an assumption. If no step is
+    /// rejected, an explanation in parentheses.
     pub refused: &'static str,
-    /// The reductions that it leaves valid. What makes a message dead rests on durable state that never goes
-    /// back and views that are never used again; what makes servers interchangeable, on rules that do not look at
-    /// their order.
+    /// The reductions that remain sound. Dropping dead messages requires that durable state never rolls back and views are
+    /// never reused; symmetry requires rules that ignore the order of servers.
     pub reductions: Reductions,
 }
 
 impl Description {
-    /// What the machine that is proved has against it, if it has.
+    /// The guard or assumption by which the proved machine rejects it, if any.
     pub fn refused_by(&self) -> Option<&'static str> {
         (!self.refused.starts_with('(')).then_some(self.refused)
     }
 
-    /// Whether it goes by this name.
+    /// Whether this is its name or alias.
     pub fn is_called(&self, name: &str) -> bool {
         self.name == name || self.alias == Some(name)
     }
 }
 
-/// All of them, in the order of the [`table`].
+/// All variants, in [`table`] order.
 pub fn all() -> impl Iterator<Item = &'static Description> {
     table::TABLE.iter()
 }
@@ -86,12 +83,12 @@ impl Variant {
         all().find(|description| description.variant == self)
     }
 
-    /// The property that must fall; none for the correct rules and for controls, of which all must hold.
+    /// The property that it must violate; `None` for the correct rules and controls, which must satisfy all.
     pub fn falls(self) -> Option<&'static str> {
         self.description()?.falls
     }
 
-    /// Of these reductions, those that the variant leaves valid.
+    /// The subset of `wanted` that is sound for this variant.
     pub fn reductions(self, wanted: Reductions) -> Reductions {
         let valid = self.description().map_or(Reductions::ON, |description| description.reductions);
         Reductions {

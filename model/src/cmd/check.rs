@@ -81,7 +81,6 @@ fn gibibytes(text: &str) -> Result<usize, String> {
     }
 }
 
-/// A time limit.
 pub(crate) fn seconds(text: &str) -> Result<Duration, String> {
     let parsed = text.parse().ok().filter(|&number: &f64| number > 0.0).map(Duration::try_from_secs_f64);
     let limit = parsed.and_then(Result::ok).filter(|&limit| Instant::now().checked_add(limit).is_some());
@@ -137,7 +136,7 @@ fn search(request: &Request, arguments: &Arguments) -> Result<Vec<Outcome>, Fail
     let (line, begun) = (line(), Instant::now());
     let tell = |outcome: &Outcome| {
         if !arguments.json && outcome.begun() {
-            // What cannot be written now cannot be later, and is told then.
+            // A write error will recur later and is reported then.
             let _ = line.suspend(|| print(&table.row(outcome)));
         }
     };
@@ -155,9 +154,9 @@ fn search(request: &Request, arguments: &Arguments) -> Result<Vec<Outcome>, Fail
     }))
 }
 
-/// How far the search has come: a share of what there is, if that is known.
+/// Search progress, as a share of the total if that is known.
 fn far(progress: &Progress, known: Option<usize>, elapsed: Duration) -> String {
-    /// Below this share nothing can be said of the time: small scopes take longer than their share.
+    /// No time estimate below this share: small scopes take disproportionately long.
     const SHARE_MIN: f64 = 0.1;
     let sum = |count: fn(&engine::Progress) -> &AtomicUsize| {
         progress.searches.iter().map(|search| count(search).load(Ordering::Relaxed)).sum::<usize>()
@@ -171,7 +170,7 @@ fn far(progress: &Progress, known: Option<usize>, elapsed: Duration) -> String {
     format!("{:.0} % of the states{left}", share * 100.0)
 }
 
-/// Saves every counterexample. A failure is told and changes no verdict.
+/// Saves every counterexample. A failure is reported and changes no verdict.
 fn save_all(place: &Place, request: &Request, outcomes: &mut [Outcome]) -> Vec<Saved> {
     let mut all = Vec::new();
     for (scope, outcome) in request.scopes.iter().zip(outcomes) {

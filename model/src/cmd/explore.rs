@@ -62,7 +62,7 @@ fn export(world: &World, file: &Path) -> Result<Exit, Failure> {
     Ok(Exit::Done)
 }
 
-/// The scope that was named, with the rules that were named.
+/// The scope and variant named on the command line.
 fn named(arguments: &Arguments) -> Result<World, Failure> {
     let variant = variant_named(arguments.variant.as_deref())?;
     let default = variant.description().map_or("agreement", |description| description.scope);

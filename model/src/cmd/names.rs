@@ -4,7 +4,7 @@ use model::exit::{Exit, Failure};
 use model::scope::{self, SCOPES, Scope};
 use model::variants::{self, Description, Variant};
 
-/// What shows all scopes and variants.
+/// The command that lists all scopes and variants.
 const LIST: &str = "model check --list";
 
 /// The scope of that name.
@@ -24,7 +24,7 @@ pub(crate) fn variant_described(name: &str) -> Result<&'static Description, Fail
     variants::named(name).ok_or_else(|| unknown("variant", name, names, LIST))
 }
 
-/// There is no such thing; maybe another was meant, and `list` shows all.
+/// The error for an unknown name. Suggests the nearest name, and the `list` command.
 pub(crate) fn unknown<'a>(
     what: &str,
     name: &str,
@@ -36,10 +36,10 @@ pub(crate) fn unknown<'a>(
     Failure::new(Exit::Usage, message)
 }
 
-/// The name that is most like what was typed, if any is.
+/// The name closest to `typed`, if any is close enough.
 fn nearest<'a>(typed: &str, names: impl Iterator<Item = &'a str>) -> Option<&'a str> {
     let different = |name: &str| {
-        // A part of a name is as good as a slip of the finger.
+        // A substring match counts as one typo.
         if typed.len() >= 4 && name.contains(typed) { 1 } else { strsim::levenshtein(typed, name) }
     };
     let (differences, name) = names.map(|name| (different(name), name)).min()?;

@@ -1,4 +1,4 @@
-//! Scopes by name, and those of one's own: a file that says how its bounds differ from those of another.
+//! Named and custom scopes. A custom scope is a file that overrides another scope's bounds.
 
 use std::path::Path;
 
@@ -9,7 +9,7 @@ use toml::de::DeTable;
 
 use super::names::table_scope;
 
-/// The key that names the scope to begin with.
+/// The key that names the base scope.
 const LIKE: &str = "like";
 
 /// The scope of that name, or of that file.
@@ -20,14 +20,14 @@ pub(crate) fn scope_named(name: &str) -> Result<Scope, Failure> {
 /// The scope of a TOML file.
 ///
 /// # Errors
-/// If it cannot be read, or is none; with the line.
+/// If the file is unreadable or not a valid scope; the message gives the line.
 pub(crate) fn read(path: &Path) -> Result<Scope, Failure> {
     let text = std::fs::read_to_string(path)
         .map_err(|error| Failure::new(Exit::Runtime, format!("cannot read {}: {error}", path.display())))?;
     let scope = parse(&text)
         .and_then(|scope| scope.validate().map(|()| scope).map_err(|what| at_its_line(&text, &what)))
         .map_err(|what| Failure::new(Exit::Usage, format!("{}: {what}", path.display())))?;
-    // It is read once, and is there until the end.
+    // Leaked: the scope is read once and lives until exit.
     let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned().leak();
     let purpose = scope.bounds().leak();
     Ok(Scope { name, purpose, ..scope })
@@ -40,7 +40,7 @@ fn parse(text: &str) -> Result<Scope, String> {
         Some(Value::String(name)) => table_scope(&name).map_err(|error| at_its_line(text, &error.message))?,
         Some(_) => return Err(at_its_line(text, "like must be the name of a scope, in quotes")),
     };
-    // By itself, for what toml says of a wrong field: it shows the line.
+    // Parsed separately because toml's error for a bad field shows the line.
     toml::from_str::<Scope>(&without(text, LIKE)).map_err(|error| error.to_string())?;
     let mut bounds = serde_json::to_value(base.unnamed()).expect("it has string keys only");
     bounds.as_object_mut().expect("it is a struct").extend(given);
@@ -61,7 +61,7 @@ fn without(text: &str, key: &str) -> String {
     )
 }
 
-/// What is wrong, with the line of the field that it names.
+/// Prefixes an error message with the line of the field that it names.
 fn at_its_line(text: &str, what: &str) -> String {
     let table = DeTable::parse(text).ok();
     let table = table.as_ref().map(toml::Spanned::get_ref);

@@ -1,4 +1,4 @@
-//! How far a search has come: a line that changes, on a terminal only. And Ctrl-C, which ends it with what was reached.
+//! The progress line of a search (terminals only), and Ctrl-C, which stops the search with partial results.
 
 use std::io::IsTerminal;
 use std::sync::Arc;
@@ -21,14 +21,14 @@ pub(crate) fn columns() -> Option<usize> {
     console::Term::stdout().size_checked().map(|(_, columns)| columns.into())
 }
 
-/// The line, not drawn yet. What is printed meanwhile must be by its `suspend`.
+/// Creates the progress line without drawing it. Other output must go through its `suspend`.
 pub(crate) fn line() -> ProgressBar {
     let style = ProgressStyle::with_template("{spinner} {elapsed}  {wide_msg}");
     ProgressBar::with_draw_target(None, ProgressDrawTarget::stderr())
         .with_style(style.expect("the template is well-formed"))
 }
 
-/// Shows a message that changes, until it is to stop.
+/// Redraws `message` until `stop` is set.
 pub(crate) fn draw(line: &ProgressBar, stop: &AtomicBool, mut message: impl FnMut() -> String) {
     const REDRAW: Duration = Duration::from_millis(200);
     if !std::io::stderr().is_terminal() {
@@ -42,7 +42,7 @@ pub(crate) fn draw(line: &ProgressBar, stop: &AtomicBool, mut message: impl FnMu
     line.finish_and_clear();
 }
 
-/// Shows how far the exploration has come, in the words of `far`, and which of these it is at.
+/// Shows the progress text from `far` and the names of the running searches.
 pub(crate) fn show(line: &ProgressBar, names: &[&str], progress: &Progress, far: impl Fn() -> String) {
     draw(line, &progress.stop, || {
         let begun = |at: &usize| progress.searches[*at].states.load(Ordering::Relaxed) > 0;

@@ -173,7 +173,7 @@ fn without(machines: &[Machine], name: &str) -> Result<Vec<Machine>, Failure> {
 }
 
 fn selected<'a>(machines: &'a [Machine], arguments: &Arguments) -> Result<Vec<Obligation<'a>>, Failure> {
-    // Without a guard nothing else than its action can go wrong.
+    // Dropping a guard can only affect its own action.
     let action = arguments.drop.as_ref().and_then(|name| Some(name.split_once(':')?.0.to_string()));
     let names = if arguments.only.is_empty() { action.into_iter().collect() } else { arguments.only.clone() };
     select::selected(machines, &names)
@@ -189,7 +189,7 @@ fn find(kinds: &[Kind]) -> Result<Vec<Solver>, Failure> {
     kinds.iter().map(found).collect()
 }
 
-/// What Ctrl-C stops.
+/// Progress whose `stop` flag is set by Ctrl-C.
 fn interruptible() -> Result<Arc<Progress>, Failure> {
     let progress = Arc::new(Progress::default());
     let interrupt = Arc::clone(&progress);
@@ -198,7 +198,7 @@ fn interruptible() -> Result<Arc<Progress>, Failure> {
     Ok(progress)
 }
 
-/// Proves, and shows how far it has come. Ctrl-C ends it with what is known until then.
+/// Runs the proof and shows progress. Ctrl-C stops it with partial results.
 fn watched<'a>(
     obligations: &[Obligation<'a>],
     settings: &Settings,
@@ -217,7 +217,7 @@ fn watched<'a>(
     Ok(Proved { outcomes, solvers, dropped, elapsed: begun.elapsed() })
 }
 
-/// Shows how far it has come, until it stops.
+/// Shows progress until the proof stops.
 fn show(total: usize, progress: &Progress) {
     draw(&line(), &progress.stop, || {
         let done = progress.done.load(Ordering::Relaxed);
@@ -226,7 +226,7 @@ fn show(total: usize, progress: &Progress) {
     });
 }
 
-/// Each question in a file of its own, for `z3 FILE`.
+/// Writes each query to its own file, for `z3 FILE`.
 fn write_queries(directory: &Path, obligations: &[Obligation<'_>]) -> Result<(), Failure> {
     for obligation in obligations {
         let (machine, action, goal) =

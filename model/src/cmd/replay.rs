@@ -66,7 +66,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
     Ok(exit(&replayed))
 }
 
-/// The system that was saved, or that with other rules.
+/// The saved system, with other rules if requested.
 fn system(arguments: &Arguments, saved: &Saved) -> Result<System, Failure> {
     let variant = match &arguments.variant {
         _ if arguments.correct => Some(Variant::Correct),
@@ -94,7 +94,7 @@ fn tell(wait: bool, system: &System, saved: &Saved, replayed: &Replay) -> Result
     print(&format!("\n{}\n", conclusion(system, saved, replayed)))
 }
 
-/// Waits for Enter; whether to wait again.
+/// Waits for Enter. Returns whether to keep pausing.
 fn enter() -> bool {
     let mut line = String::new();
     eprint!("  Enter goes on, q and Enter to the end … ");

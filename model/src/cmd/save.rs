@@ -1,12 +1,11 @@
-//! Where counterexamples are saved: where one is told to, or else in the user's cache, since each can be found again.
-//! The current directory is left alone.
+//! Saves counterexamples to the requested path, or else to the user's cache, since they are reproducible. The current directory
+//! is left alone.
 
 use std::path::{Path, PathBuf};
 
 use model::exit::{Exit, Failure};
 use model::tell::saved::Saved;
 
-/// A place for counterexamples.
 pub(crate) enum Place {
     /// This file for the first, and files beside it for the others.
     File(PathBuf),
@@ -15,7 +14,7 @@ pub(crate) enum Place {
 }
 
 impl Place {
-    /// The place that was asked for, which must be there and writable before the long work begins; or the cache.
+    /// The requested place, checked for writability before the search starts. Defaults to the cache.
     ///
     /// # Errors
     /// If nothing can be written to the place that was asked for.
@@ -39,7 +38,7 @@ impl Place {
         }
     }
 
-    /// Writes and removes a file, so that the long work before the real one is not in vain.
+    /// Writes and removes a test file, so as to fail before a long search rather than after it.
     ///
     /// # Errors
     /// If nothing can be written there.
@@ -52,7 +51,7 @@ impl Place {
             .map_err(|error| cannot_write(directory, &error))
     }
 
-    /// Saves one, and says where; a failure is told on standard error.
+    /// Saves a counterexample and returns its path. Reports a failure on standard error.
     pub(crate) fn save(&self, saved: &Saved, first: bool) -> Option<PathBuf> {
         let file = match self {
             Self::File(path) if first => path.clone(),
@@ -80,7 +79,7 @@ pub(crate) fn prepare_report(directory: Option<&Path>) -> Result<(), Failure> {
     directory.map_or(Ok(()), |directory| Place::Directory(directory.into()).probe())
 }
 
-/// Writes a report, and says where.
+/// Writes a report and prints its path.
 ///
 /// # Errors
 /// If it cannot be written.
@@ -90,7 +89,7 @@ pub(crate) fn write_report(directory: &Path, name: &str, page: &str) -> Result<(
     Ok(())
 }
 
-/// Writes what a report refers to.
+/// Writes one of a report's files without printing its path.
 ///
 /// # Errors
 /// If it cannot be written.

@@ -1,5 +1,4 @@
-//! `model completions` and `model man`: what a shell and `man` want to know of the command, printed from the same
-//! description that reads the command line.
+//! `model completions` and `model man`: shell completions and manual pages, generated from the command-line definition.
 
 use clap::{Args, Command};
 use clap_complete::Shell;

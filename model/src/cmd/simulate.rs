@@ -1,7 +1,7 @@
 //! `model simulate`: random walks through scopes that are too large to exhaust.
 //!
-//! What a walk interns lives as long as its process, about 1.5 kB a step. So walks are made by processes of their
-//! own, some hundred each, and what they leave behind goes with them. A handler that panics ends such a process only.
+//! Interned values live until the process exits, about 1.5 kB a step. Walks therefore run in child processes, a few hundred each,
+//! whose exit frees the memory. A handler panic ends only that child.
 
 use std::fmt::Write;
 use std::io::IsTerminal;
@@ -129,7 +129,7 @@ fn plan(arguments: &Arguments) -> Result<Plan, Failure> {
         },
         variant: variant_named(arguments.variant.as_deref())?,
         reductions: reductions(arguments.no_reductions),
-        // A number that a person can type again.
+        // Short enough to retype.
         seed: arguments.seed.unwrap_or(u64::from(since.subsec_nanos()) ^ since.as_secs() & 0xffff),
         steps_max: usize::try_from(arguments.steps).unwrap_or(usize::MAX),
     })
@@ -145,7 +145,7 @@ static INTERRUPTED: AtomicBool = AtomicBool::new(false);
 
 /// Walks that are under way.
 struct Walks {
-    /// The next walk that nobody has been asked for.
+    /// The next unassigned walk.
     next: Mutex<u64>,
     batch: Mutex<Batch>,
     over: AtomicBool,
@@ -160,8 +160,8 @@ impl Walks {
         self.batch.lock().expect("no panics while held").clone()
     }
 
-    /// Makes walks by several processes until one fails or it is time to end. Numbers are handed out in order and
-    /// what was begun is finished, so the first walk that fails is the same in every run.
+    /// Runs walks in several processes until one fails or a limit is reached. Numbers are assigned in order and started batches
+    /// are finished, so the first failing walk is deterministic.
     fn run(&self, arguments: &Arguments, plan: &Plan, deadline: Option<Instant>) -> Result<(), Failure> {
         ctrlc::set_handler(|| INTERRUPTED.store(true, Ordering::Relaxed))
             .map_err(|error| Failure::new(Exit::Runtime, format!("cannot handle Ctrl-C: {error}")))?;
@@ -183,7 +183,7 @@ impl Walks {
             }
         });
         let failed = failed.into_inner().expect("no panics while held");
-        // Ctrl-C ends the other processes too, which is no failure of theirs.
+        // Ctrl-C also kills the child processes; that is not a failure.
         failed.filter(|_| !INTERRUPTED.load(Ordering::Relaxed)).map_or(Ok(()), Err)
     }
 
@@ -201,7 +201,7 @@ impl Walks {
     }
 }
 
-/// Has walks made by a process of their own.
+/// Runs a batch of walks in a child process.
 fn ask(arguments: &Arguments, plan: &Plan, numbers: std::ops::Range<u64>) -> Result<Batch, Failure> {
     let wrong = |what: String| Failure::new(Exit::Runtime, what);
     let this =
@@ -227,7 +227,7 @@ fn ask(arguments: &Arguments, plan: &Plan, numbers: std::ops::Range<u64>) -> Res
     })
 }
 
-/// The options that make the same walks again.
+/// The options that reproduce these walks.
 fn again(arguments: &Arguments, plan: &Plan, first: u64, walks: u64) -> Vec<String> {
     let mut options = vec![format!("--seed={}", plan.seed)];
     match &arguments.scope {
@@ -256,10 +256,10 @@ struct Broken {
     found: Counterexample,
 }
 
-/// Makes a walk again here, minimises and saves it.
+/// Repeats a walk in this process, then minimises and saves it.
 ///
 /// # Panics
-/// If the walk breaks nothing now: it is the same by its number.
+/// If the walk no longer fails; its number should determine it.
 fn failure(plan: &Plan, number: u64, place: &Place) -> Broken {
     let made = walk(plan, number);
     let property = made.fell.expect("the same walk broke a property in another process");
@@ -271,7 +271,6 @@ fn failure(plan: &Plan, number: u64, place: &Place) -> Broken {
     Broken { walk: number, property, steps: made.steps, found }
 }
 
-/// What there is to say in the end.
 struct Summary<'a> {
     arguments: &'a Arguments,
     plan: &'a Plan,
@@ -356,7 +355,7 @@ impl Summary<'_> {
     }
 }
 
-/// Each probe that the scope asks for, and whether a walk came by it.
+/// Each of the scope's probes, and whether a walk reached it.
 fn probes<'a>(plan: &'a Plan, batch: &'a Batch) -> impl Iterator<Item = (&'static str, bool)> + 'a {
     plan.scope.probes.iter().map(|&probe| (probe, batch.reached.contains(probe)))
 }

@@ -1,4 +1,4 @@
-//! `model tlc`: what TLC is given, and whether it reaches the same states.
+//! `model tlc`: generates TLC's configuration and checks that TLC reaches the same states.
 
 use std::fs::File;
 use std::io::BufReader;

@@ -35,7 +35,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
     Ok(Exit::Done)
 }
 
-/// The run up to the question, the question, what happens then, and why it must not.
+/// Prints the run up to the question, the question, the rest of the run, and the answer.
 fn tell(stop: &Stop) -> Result<(), Failure> {
     let description = variant_described(stop.variant)?;
     let scope = scope_named(description.scope)?;
@@ -53,7 +53,7 @@ fn tell(stop: &Stop) -> Result<(), Failure> {
     print(&format!("\nTry it yourself: {} explore --variant {}\n\n", program(), stop.variant))
 }
 
-/// The steps, without what servers write and send: who receives it says so again.
+/// The steps, without writes and sends: a message is shown when it is received.
 fn steps(world: &World, run: &Steps, which: std::ops::Range<usize>) -> String {
     let step = |at: usize| {
         let mut lines = words::step(&world.system, &run[at].0, run[at].1?, &run[at + 1].0);
@@ -63,7 +63,7 @@ fn steps(world: &World, run: &Steps, which: std::ops::Range<usize>) -> String {
     which.filter_map(step).collect()
 }
 
-/// Waits for Enter where a person is there to press it; whether to go on.
+/// Waits for Enter on a terminal. Returns whether to continue.
 fn enter(what: &str) -> bool {
     if !std::io::stdin().is_terminal() || !std::io::stdout().is_terminal() {
         return true;
@@ -73,7 +73,7 @@ fn enter(what: &str) -> bool {
     std::io::stdin().lock().read_line(&mut line).is_ok_and(|read| read > 0) && line.trim().is_empty()
 }
 
-/// In lines that are read without moving one's head.
+/// Wraps text to a readable width.
 fn wrapped(text: &str) -> String {
     const WIDTH: usize = 88;
     let mut lines = vec![String::new()];

@@ -64,7 +64,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
     }
     let tell = |trial: &Trial| {
         if !arguments.json && trial.outcome.begun() {
-            // What cannot be written now cannot be later, and is told then.
+            // A write error will recur later and is reported then.
             let _ = line.suspend(|| print(&trials::row(trial, columns)));
         }
     };

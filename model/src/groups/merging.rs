@@ -31,7 +31,6 @@ const fn told(
     (variant, Told { name, instead, falls, setting: SETTING })
 }
 
-/// Every variant.
 pub const VARIANTS: [(Variant, Told); 4] = [
     told(
         "gives-up-for-others",
@@ -72,15 +71,13 @@ fn group_of(command: Command) -> usize {
     usize::from(command == 2)
 }
 
-/// The rule by which the order is made.
+/// The merge rule.
 #[derive(Clone, Copy, Debug)]
 pub struct Scope {
-    /// Its name.
     pub name: &'static str,
     cuts: bool,
 }
 
-/// What is explored.
 pub const SCOPES: [Scope; 2] =
     [Scope { name: "one order, by turns", cuts: false }, Scope { name: "one order, by cuts", cuts: true }];
 
@@ -90,16 +87,14 @@ const CUTS_MAX: usize = 3;
 /// The groups under one variant, or none.
 #[derive(Clone, Copy, Debug)]
 pub struct System {
-    /// By which rule.
     pub scope: Scope,
     /// The rule that is left out.
     pub variant: Option<(Variant, Told)>,
 }
 
-/// What a group has chosen.
+/// A chosen entry in a group's log.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum Entry {
-    /// A command.
     Command(Command),
     /// The group gives up its turns below this one.
     GiveUp(u64),
@@ -119,31 +114,30 @@ pub struct Executor {
     read: [usize; 2],
     cuts: usize,
     executed: Vec<Command>,
-    /// Command 2, where 1 is still to come.
+    /// Whether command 2 is waiting for command 1.
     waits: bool,
 }
 
-/// Everything.
+/// The global state.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct State {
     logs: [Vec<Entry>; 2],
-    /// How long the logs were, as the first group's log says.
+    /// The log lengths at each cut, as recorded in the first group's log.
     cuts: Vec<[usize; 2]>,
     executors: [Executor; 2],
 }
 
-/// A step of somebody.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum Action {
     /// A group chooses a command.
     Choose(Command),
     /// A group gives up turns that the other has taken.
     GiveUp(usize, u64),
-    /// The first group says how long the logs are, as far as it has heard.
+    /// The first group records the log lengths that it knows of.
     Cut([usize; 2]),
     /// A server executes the next entry.
     Execute(usize),
-    /// It does not wait for the group whose turn it is.
+    /// A server skips the group whose turn it is.
     PassBy(usize),
 }
 
@@ -161,7 +155,7 @@ impl Executor {
         .map(usize::from)
     }
 
-    /// Executes the next entry of all that was chosen. Whether there was one.
+    /// Executes the next chosen entry. Returns false if there was none.
     fn execute(&mut self, logs: &[Vec<Entry>; 2], cuts: &[[usize; 2]], system: System) -> bool {
         while let (Order::Cuts(order), Some(lengths)) = (&mut self.order, cuts.get(self.cuts))
             && order.next().is_none()
@@ -283,7 +277,7 @@ impl Model for System {
                 let executor = &mut state.executors[at];
                 let group = executor.next()?;
                 let Order::Turns(turns) = &mut executor.order else { return None };
-                // Only where the other group has gone on, or it would pass by for ever.
+                // Skip only if the other group has unread entries, or skipping would never end.
                 if last.logs[group].len() > executor.read[group]
                     || last.logs[1 - group].len() <= executor.read[1 - group]
                 {
@@ -311,7 +305,7 @@ impl Model for System {
             }),
             Property::always(GOES_ON, |system: &Self, state: &State| system.goes_on(state)),
         ];
-        // stateright finds the shortest run only where nothing else is left to be found.
+        // stateright finds the shortest run only if it has no other property to look for.
         if let Some((_, told)) = self.variant {
             return always.into_iter().filter(|property| property.name == told.falls).collect();
         }

@@ -1,8 +1,8 @@
-//! Several groups that keep one store ([`spec::shard`]): a transaction over two of them, a partition that moves, and a client that changes a
-//! key there and is told nothing.
+//! Several groups that share one store ([`spec::shard`]): a transaction over two of them, a moving partition, and a client that
+//! changes a key in it and gets no response.
 //!
-//! Whoever carries a transaction from group to group may die after any step, anybody may have it given up or go on with it, also by what they
-//! knew long ago, and the steps come in any order that the rules of [`spec::shard`] allow. [`VARIANTS`] leave one of them out each.
+//! A transaction's driver may crash after any step. Anybody may abort or resume the transaction, even on stale information, and
+//! steps occur in any order that the rules of [`spec::shard`] allow. Each of the [`VARIANTS`] drops one rule.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::{self, Display, Formatter};
@@ -38,7 +38,6 @@ const fn told(
     (variant, Told { name, instead, falls, setting: SETTING })
 }
 
-/// Every variant.
 pub const VARIANTS: [(Variant, Told); 9] = [
     told(
         "commits-early",
@@ -85,7 +84,7 @@ const TOLD: &str = "a group tells of a key what was decided last";
 const ONE_OWNER: &str = "one group at most changes a key";
 const ONCE: &str = "a change is made once";
 const GOES_ON: &str = "whoever has gone, all can be ended, and one group has each key";
-/// What must happen somewhere.
+/// Situations that some run must reach.
 const PROBES: [&str; 3] = [
     "a transaction commits while a partition moves",
     "something is given up",
@@ -93,31 +92,29 @@ const PROBES: [&str; 3] = [
 ];
 
 type Key = u8;
-/// What becomes of a key: it gets a value, or more of it.
+/// An operation on a key.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum Work {
-    /// It is this from now on.
+    /// Sets the value.
     Put(Key, i8),
-    /// So much is added.
+    /// Adds to the value.
     Add(Key, i8),
 }
 
-/// The key of the transaction that stays where it is, in partition 0, and the one that moves, in partition 1.
+/// The transaction's keys: one stays (partition 0) and one moves (partition 1).
 const STAYS: Key = 0;
 const MOVES: Key = 1;
 
 /// Which groups there are, and where the partition moves.
 #[derive(Clone, Copy, Debug)]
 pub struct Scope {
-    /// Its name.
     pub name: &'static str,
     groups: u16,
     to: GroupId,
-    /// Where the transaction is coordinated: by the group of the key that stays, or by the other.
+    /// Whether the moving key's group coordinates the transaction, rather than the other key's.
     from_mover: bool,
 }
 
-/// What is explored.
 pub const SCOPES: [Scope; 4] = [
     Scope { name: "two groups", groups: 2, to: 0, from_mover: false },
     Scope { name: "two groups, the other way", groups: 2, to: 0, from_mover: true },
@@ -128,13 +125,12 @@ pub const SCOPES: [Scope; 4] = [
 /// The groups under one variant, or none.
 #[derive(Clone, Copy, Debug)]
 pub struct System {
-    /// Which groups there are.
     pub scope: Scope,
     /// The rule that is left out.
     pub variant: Option<(Variant, Told)>,
 }
 
-/// One group: what it knows, its keys, and the length of its log.
+/// One group: its shard state, keys and log length.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Group {
     shard: Shard<Key, Work>,
@@ -142,29 +138,29 @@ pub struct Group {
     slot: u64,
 }
 
-/// Something that goes from group to group.
+/// A cross-group operation: the transaction or the move.
 #[derive(Clone, Default, PartialEq, Eq, Hash, Debug)]
 pub struct Journey {
-    /// Once the coordinator has prepared.
+    /// Set once the coordinator has prepared.
     id: Option<TransactionId>,
-    /// What each group is to do, the coordinator first. A group may have two parts.
+    /// Each group's part, the coordinator's first. A group may have two.
     parts: Vec<(GroupId, Part<Key, Work>)>,
-    /// The places of those that are prepared.
+    /// Indices of the prepared parts.
     prepared: BTreeSet<usize>,
     committed: bool,
     finished: BTreeSet<GroupId>,
     forgotten: bool,
-    /// What others know who have found a group waiting: nothing yet, or what was decided.
+    /// For each group that a helper found waiting: the decision, once the helper knows it.
     helpers: BTreeMap<GroupId, Option<bool>>,
 }
 
-/// Everything.
+/// The global state.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct State {
     groups: Vec<Group>,
     /// The transaction and the move.
     journeys: [Journey; 2],
-    /// What was decided of each key: what anybody must be told from then on.
+    /// Each key's decided value, which all later reads must return.
     truth: [i8; 2],
     /// Where the late change was made.
     changed: Vec<GroupId>,
@@ -172,28 +168,27 @@ pub struct State {
     seen: BTreeSet<usize>,
 }
 
-/// The place of the transaction, and of the move, in [`State::journeys`].
+/// Indices of the transaction and the move in [`State::journeys`].
 const TRANSFER: usize = 0;
 const MOVE: usize = 1;
-/// Of the parts of the move, that of the group where the partition was.
+/// Index of the source group's part of the move.
 const FROM: usize = 1;
 
-/// A step of somebody.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum Action {
     /// The coordinator prepares; the key that moves is looked for in this group.
     Begin(usize, GroupId),
-    /// A group prepares the part with this place.
+    /// A group prepares the part with this index.
     Prepare(usize, usize, GroupId),
     /// The coordinator is told to commit.
     Commit(usize),
-    /// Anybody has the coordinator abort.
+    /// The coordinator is told to abort, by anybody.
     Abort(usize),
-    /// Somebody finds a group waiting.
+    /// A helper finds a group waiting.
     FindWaiting(usize, GroupId),
-    /// They ask the coordinator what was decided.
+    /// The helper asks the coordinator for the decision.
     AskDecision(usize, GroupId),
-    /// They tell the group, sooner or later.
+    /// The helper eventually passes the decision to the group.
     Finish(usize, GroupId),
     /// All have finished, and the coordinator forgets.
     Forget(usize),
@@ -237,7 +232,7 @@ impl System {
         self.variant.is_some_and(|(left_out, _)| left_out == variant)
     }
 
-    /// What a journey is about, if the key that moves is in `found`; none if there is nothing to do.
+    /// A journey's parts, given that the moving key is in `found`; none if there is nothing to do.
     fn parts(&self, state: &State, which: usize, found: GroupId) -> Option<Vec<(GroupId, Part<Key, Work>)>> {
         if which == TRANSFER {
             let stays = (partition(STAYS) % self.scope.groups, part(STAYS, Work::Add(STAYS, -1)));
@@ -247,7 +242,7 @@ impl System {
         }
         let way = Move { from: partition(MOVES) % self.scope.groups, to: self.scope.to };
         let moving = || Part { moves: [(partition(MOVES), way)].into(), ..Part::default() };
-        // What has come is the last part, where the partition is read after that has prepared.
+        // The last part carries the moved data, which is read after the source group has prepared.
         let mut parts: Vec<_> = [DIRECTORY, way.from, way.to].map(|group| (group, moving())).into();
         if self.is(Variant::CopiesUnlocked) {
             self.load(&mut parts, state.groups[usize::from(way.from)].values[&MOVES]);
@@ -256,7 +251,7 @@ impl System {
             .then_some(parts)
     }
 
-    /// Gives the group where a partition goes what is to be there.
+    /// Adds the partition's data to the destination group's part.
     fn load(&self, parts: &mut [(GroupId, Part<Key, Work>)], value: i8) {
         if let Some((_, target)) = parts.last_mut() {
             target.keys = [(partition(MOVES), [MOVES].into())].into();
@@ -264,7 +259,7 @@ impl System {
         }
     }
 
-    /// Whether a group tells what a key holds, and whether it changes it.
+    /// Whether a group allows reads of a key, and whether it allows writes.
     fn admits(&self, &(number, group): &Numbered<'_>, key: Key) -> (bool, bool) {
         let (shard, partition) = (&group.shard, partition(key));
         let is_owner = shard.owner(partition) == number;
@@ -282,7 +277,7 @@ impl System {
         (shard.may_read(partition, &key).is_ok() || through_locks || changes, changes)
     }
 
-    /// Ends all that is under way, as whoever comes next would.
+    /// Resolves all pending transactions, as the next helper would.
     fn ended(&self, state: &State) -> State {
         let mut state = state.clone();
         for group in 0..state.groups.len() {
@@ -468,7 +463,7 @@ impl Model for System {
                 })
             }),
         ];
-        // stateright finds the shortest run only where nothing else is left to be found.
+        // stateright finds the shortest run only if it has no other property to look for.
         if let Some((_, told)) = self.variant {
             return always.into_iter().filter(|property| property.name == told.falls).collect();
         }
@@ -488,7 +483,7 @@ fn numbered(state: &State) -> impl Iterator<Item = Numbered<'_>> {
 }
 
 impl Journey {
-    /// The groups beside the coordinator.
+    /// The groups other than the coordinator.
     fn others(&self, coordinator: GroupId) -> impl Iterator<Item = GroupId> {
         let groups: BTreeSet<_> = self.parts.iter().map(|(group, _)| *group).collect();
         groups.into_iter().filter(move |&group| group != coordinator)
@@ -496,7 +491,7 @@ impl Journey {
 }
 
 impl Scope {
-    /// Who has the partition that moves.
+    /// The original owner of the moving partition.
     fn from(&self) -> GroupId {
         partition(MOVES) % self.groups
     }

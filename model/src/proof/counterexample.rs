@@ -11,9 +11,9 @@ use crate::machine::sexpr::Form;
 pub enum Value {
     /// True or false.
     Truth(bool),
-    /// A number: the first over the second.
+    /// A fraction: numerator and denominator.
     Number(i64, i64),
-    /// An element: the declared sort, and which of it.
+    /// An element: its declared sort and its index.
     Element(usize, usize),
 }
 
@@ -22,12 +22,11 @@ pub enum Value {
 pub struct Counterexample {
     /// How many elements each declared sort has.
     pub sizes: Vec<usize>,
-    /// All values.
     pub values: Vec<(Asked, Value)>,
 }
 
 impl Counterexample {
-    /// Reads what a solver says to the `get-value` of a query.
+    /// Parses a solver's response to a query's `get-value`.
     pub fn read(machine: &Machine, sizes: &[usize], query: &Query, said: &[Form]) -> Result<Self, String> {
         let unreadable = || "what the solver says of its counterexample cannot be read".to_string();
         let pairs: &[Form] = said.first().and_then(Form::list).unwrap_or_default();

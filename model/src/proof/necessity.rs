@@ -1,10 +1,9 @@
 //! Every guard, every invariant and every axiom is necessary: without it, an obligation that holds with it has a
 //! counterexample in a finite instance. And every action can happen.
 //!
-//! Such an instance satisfies all that is left, so nothing else makes up for what was left out. A guard is needed by its
-//! own action alone. An invariant is needed by the proofs that name it; one that no other proof names stands for itself:
-//! it is a claim. An action whose guards contradict one another, or the invariants, would keep whatever there is; so each is
-//! shown to be possible in some instance.
+//! Such an instance satisfies all remaining parts, so none of them makes up for the dropped one. A guard is needed only by its
+//! own action. An invariant is needed by the proofs that name it; if no other proof does, it is a claim. An action whose guards
+//! contradict one another or the invariants would preserve everything vacuously, so each is shown to be enabled in some instance.
 
 use std::fmt::Write;
 use std::sync::atomic::AtomicBool;
@@ -22,25 +21,23 @@ use crate::exit::Exit;
 use crate::machine::ast::Machine;
 use crate::machine::without::Part;
 
-/// How long the solver may take for each.
+/// Solver timeout per part or action.
 const LIMIT: Duration = Duration::from_secs(60);
 
-/// What a part of a machine is needed for.
+/// The reason why a part of a machine is needed.
 #[derive(Clone, Debug)]
 pub struct Need {
-    /// The part.
     pub part: Part,
-    /// How it is called.
     pub name: String,
-    /// The obligations that are refuted without it, `action:invariant`, in the first instance in which any is. Of an
-    /// axiom, those of the first action.
+    /// The obligations (`action:invariant`) refuted without the part, in the first instance that refutes any. For an axiom, only
+    /// the first action's.
     pub refuted: Vec<String>,
     /// Whether it is an invariant on which no other proof relies.
     pub claim: bool,
 }
 
 impl Need {
-    /// What goes wrong without it.
+    /// Describes the effect of dropping the part.
     fn consequence(&self, quote: &str) -> String {
         if self.claim {
             return "no other proof relies on it: it is a claim".into();
@@ -49,16 +46,16 @@ impl Need {
         if quoted.is_empty() { "NOTHING".into() } else { quoted.join(", ") }
     }
 
-    /// Whether something goes wrong without it, or it is what was to be shown.
+    /// Whether the part is a claim, or an obligation fails without it.
     pub fn is_needed(&self) -> bool {
         self.claim || !self.refuted.is_empty()
     }
 }
 
-/// What each of these parts of a machine is needed for.
+/// Finds out why each of these parts is needed.
 ///
 /// # Errors
-/// If the solver gives no answer, and why.
+/// If the solver gives no answer; the error says why.
 pub fn needs(
     machine: &Machine,
     parts: &[Part],
@@ -87,7 +84,7 @@ fn need(machine: &Machine, part: Part, solver: &Solver, stop: &AtomicBool) -> Re
                 ));
             }
             refuted.extend(group.iter().zip(answers).filter(|(_, refuted)| *refuted).map(|(it, _)| name(it)));
-            // Much goes wrong without an axiom; the first is enough, as some of the rest takes long.
+            // Many obligations fail without an axiom. Stop at the first, as some of the rest are slow.
             if matches!(part, Part::Axiom(_)) && !refuted.is_empty() {
                 break;
             }
@@ -100,8 +97,8 @@ fn need(machine: &Machine, part: Part, solver: &Solver, stop: &AtomicBool) -> Re
     Ok(Need { part, name: part.name(machine), refuted, claim })
 }
 
-/// Whether the proof of an obligation can need the part. What the action does not touch needs nothing. What is stated is
-/// looked up by its name, as the places differ.
+/// Whether an obligation's proof may depend on the part; never if the action does not touch the goal. Statements are looked up by
+/// name because their indices differ.
 fn relies(machine: &Machine, part: Part, obligation: &Obligation<'_>) -> bool {
     let goal = obligation.statement();
     if let Goal::Keeps(action, _) = obligation.goal {
@@ -134,7 +131,7 @@ fn can_happen(machine: &Machine, action: usize, solver: &Solver, stop: &AtomicBo
     Ok(false)
 }
 
-/// What every part of some machines is needed for.
+/// Necessity results for every part of some machines.
 pub struct Necessity<'a> {
     /// Each machine, with its guards, its invariants and its axioms.
     pub machines: Vec<(&'a Machine, Vec<Need>)>,
@@ -146,7 +143,7 @@ impl<'a> Necessity<'a> {
     /// Leaves out each part in turn, and tries each action.
     ///
     /// # Errors
-    /// If the solver gives no answer, and why.
+    /// If the solver gives no answer; the error says why.
     pub fn of(
         machines: &'a [Machine],
         solver: &Solver,
@@ -171,13 +168,13 @@ impl<'a> Necessity<'a> {
         self.machines.iter().flat_map(|(machine, needs)| needs.iter().map(|need| (*machine, need)))
     }
 
-    /// How the command ends.
+    /// The command's exit code.
     pub fn exit(&self) -> Exit {
         let needed = self.all().all(|(_, need)| need.is_needed());
         if needed && self.idle.is_empty() { Exit::Done } else { Exit::Survived }
     }
 
-    /// The table in Markdown of the parts of a kind.
+    /// A Markdown table of the parts of one kind.
     pub fn markdown(&self, kind: &str, is: fn(Part) -> bool) -> String {
         let mut table = format!("| machine | {kind} | refuted without it |\n| --- | --- | --- |\n");
         for (machine, need) in self.all().filter(|(_, need)| is(need.part)) {
@@ -186,7 +183,7 @@ impl<'a> Necessity<'a> {
         table
     }
 
-    /// The table for people.
+    /// The human-readable table.
     pub fn text(&self) -> String {
         let mut table = Table::new();
         table.load_style(NOTHING).set_content_arrangement(ContentArrangement::Disabled);
@@ -208,7 +205,6 @@ impl<'a> Necessity<'a> {
         format!("{table}\n\n{needed}, and {happens}.\n")
     }
 
-    /// The JSON object.
     pub fn json(&self) -> Value {
         let need = |(machine, need): (&Machine, &Need)| {
             json!({

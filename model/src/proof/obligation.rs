@@ -1,12 +1,12 @@
-//! What has to be shown of a machine: that the invariants hold in the first states, that each action keeps each of
-//! them, that the properties follow from them, and the lemmas from the axioms.
+//! A machine's proof obligations: the invariants hold initially, each action preserves each invariant, the properties follow from
+//! the invariants, and the lemmas from the axioms.
 
 use crate::machine::ast::{Machine, Statement};
 
-/// What is to be shown. The numbers are indices of the machine's tables.
+/// A proof goal. The numbers index the machine's tables.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Goal {
-    /// The invariant holds in the first states.
+    /// The invariant holds in the initial states.
     Initially(usize),
     /// An action keeps an invariant, if all invariants held before.
     Keeps(usize, usize),
@@ -16,26 +16,24 @@ pub enum Goal {
     Lemma(usize),
 }
 
-/// Which invariants are taken for granted.
+/// The invariants to assume.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Hypotheses {
-    /// The invariant itself and those that its `by` names: what a solver finds a proof with soon.
+    /// The invariant itself and those named by its `by`, with which a solver finds a proof quickly.
     Named,
-    /// All: a state in which they do not all hold is no counterexample.
+    /// All invariants: a state that violates one is not a counterexample.
     All,
 }
 
-/// One thing to show of one machine.
+/// One proof goal of one machine.
 #[derive(Clone, Copy, Debug)]
 pub struct Obligation<'a> {
-    /// The machine.
     pub machine: &'a Machine,
-    /// What is to be shown of it.
     pub goal: Goal,
 }
 
 impl<'a> Obligation<'a> {
-    /// The action; for what is no action's doing, the kind of obligation.
+    /// The action's name, or the kind of obligation if it has no action.
     pub fn action(&self) -> &'a str {
         match self.goal {
             Goal::Initially(_) => "initially",
@@ -45,7 +43,7 @@ impl<'a> Obligation<'a> {
         }
     }
 
-    /// What must be true.
+    /// The statement to prove.
     pub fn statement(&self) -> &'a Statement {
         match self.goal {
             Goal::Initially(index) | Goal::Keeps(_, index) => &self.machine.invariants[index],
@@ -54,7 +52,7 @@ impl<'a> Obligation<'a> {
         }
     }
 
-    /// The invariants that are taken for granted.
+    /// The invariants to assume.
     pub fn hypotheses(&self, which: Hypotheses) -> Vec<&'a Statement> {
         let all = &self.machine.invariants;
         let goal = self.statement();
@@ -67,7 +65,7 @@ impl<'a> Obligation<'a> {
         }
     }
 
-    /// How it is called: `machine action:invariant`.
+    /// The name, as `machine action:invariant`.
     pub fn name(&self) -> String {
         format!("{} {}:{}", self.machine.name, self.action(), self.statement().name)
     }

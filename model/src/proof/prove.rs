@@ -1,8 +1,8 @@
-//! Proving: each obligation is asked of each solver, several at a time.
+//! Sends each obligation to each solver, several at a time.
 //!
-//! A question is first asked for any number of elements; `unsat` proves the obligation. If that does not help soon, a
-//! counterexample is looked for in finite instances of growing size; one that is found refutes it. Only then is the
-//! unbounded question given the time that is left, with all invariants as hypotheses.
+//! The unbounded query runs first; `unsat` proves the obligation. If that does not succeed quickly, finite instances of growing
+//! size are searched for a counterexample, which refutes it. Only then does the unbounded query get the remaining time, with all
+//! invariants as hypotheses.
 
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
@@ -28,19 +28,18 @@ pub fn sizes(machine: &Machine, [servers, views, others]: [usize; 3]) -> Vec<usi
     machine.sorts.iter().map(|sort| size(&sort.name)).collect()
 }
 
-/// What became of an obligation.
+/// The result for an obligation.
 #[derive(Clone, Debug)]
 pub enum Verdict {
     /// It holds, whatever the sizes.
     Proved,
     /// It does not.
     Refuted(Box<Counterexample>),
-    /// Nothing is known, and why.
+    /// Undecided, with the reason.
     Unknown(String),
 }
 
 impl Verdict {
-    /// In a word.
     pub fn word(&self) -> &'static str {
         match self {
             Self::Proved => "proved",
@@ -50,28 +49,24 @@ impl Verdict {
     }
 }
 
-/// What one solver made of one obligation.
+/// One solver's result for one obligation.
 #[derive(Clone, Debug)]
 pub struct Finding {
-    /// The solver.
     pub solver: Kind,
-    /// What became of it.
     pub verdict: Verdict,
-    /// How long it took.
     pub elapsed: Duration,
 }
 
-/// What all solvers made of one obligation.
+/// All solvers' results for one obligation.
 #[derive(Debug)]
 pub struct Outcome<'a> {
-    /// The obligation.
     pub obligation: Obligation<'a>,
-    /// One of each solver, in the order of [`Settings::solvers`].
+    /// One per solver, in the order of [`Settings::solvers`].
     pub findings: Vec<Finding>,
 }
 
 impl Outcome<'_> {
-    /// What it comes to: refuted if a solver refutes it, else proved if one proves it.
+    /// The overall verdict: refuted if any solver refutes it, else proved if any proves it.
     pub fn verdict(&self) -> &Verdict {
         let refuted = |finding: &&Finding| matches!(finding.verdict, Verdict::Refuted(_));
         let proved = |finding: &&Finding| matches!(finding.verdict, Verdict::Proved);
@@ -80,24 +75,23 @@ impl Outcome<'_> {
     }
 }
 
-/// How to prove.
 pub struct Settings {
-    /// Each obligation is asked of each of them.
+    /// Every solver gets every obligation.
     pub solvers: Vec<Solver>,
-    /// How many questions are asked at the same time.
+    /// The number of concurrent queries.
     pub workers: usize,
     /// How long a solver may take for an obligation.
     pub limit: Duration,
 }
 
-/// How far it has come; shared with whoever watches.
+/// Progress, shared with the thread that displays it.
 #[derive(Default)]
 pub struct Progress {
     /// Set it to end early.
     pub stop: AtomicBool,
-    /// So many questions are answered.
+    /// The number of finished queries.
     pub done: AtomicUsize,
-    /// What is being asked.
+    /// Names of the running queries.
     pub running: Mutex<Vec<String>>,
 }
 
@@ -116,7 +110,7 @@ impl Progress {
     }
 }
 
-/// Asks every solver of every obligation. The outcomes come in the order of the obligations.
+/// Runs every solver on every obligation. Returns the outcomes in obligation order.
 pub fn prove<'a>(
     obligations: &[Obligation<'a>],
     settings: &Settings,
@@ -166,7 +160,7 @@ pub fn parallel<T: Sync, R: Send>(all: &[T], workers: usize, work: impl Fn(&T) -
 fn settle(obligation: &Obligation<'_>, solver: &Solver, budget: Budget<'_>) -> Verdict {
     const EACH_TRY: Duration = Duration::from_secs(3);
     let unbounded = query(obligation, Hypotheses::Named).text;
-    // A search that goes astray from one seed finds the proof from another, mostly at once.
+    // A search that stalls with one seed usually finds the proof at once with another.
     for seed in 1..=3 {
         let seeded = format!("(set-option {} {seed})\n{unbounded}", solver.kind.seed());
         if let Answer::Unsat = solver.ask(&seeded, false, budget.at_most(EACH_TRY)) {
@@ -205,7 +199,7 @@ pub fn refute(
     Ok(None)
 }
 
-/// The counterexample of the same sizes with the least that is true before the action, as far as there is time.
+/// Minimises the number of facts that are true before the action, at the same sizes, as time allows.
 fn smaller(
     obligation: &Obligation<'_>,
     solver: &Solver,

@@ -1,8 +1,7 @@
-//! The question to a solver for one obligation: can its goal fail although its hypotheses hold? `unsat` means that it
-//! cannot, which proves it.
+//! The solver query for one obligation: can the goal fail while the hypotheses hold? `unsat` proves the obligation.
 //!
-//! A question can be asked of any number of elements, or of a finite instance, where every declared sort has so many.
-//! Then there are no quantifiers left, every solver decides it, and its answer can be read back.
+//! A query is either unbounded or about a finite instance, which fixes the size of every declared sort. A finite query has no
+//! quantifiers left, so every solver decides it and its answer can be read back.
 
 use std::fmt::Write;
 
@@ -10,39 +9,37 @@ use super::obligation::{Goal, Hypotheses, Obligation};
 use super::smt::{Sizes, Smt, Writer, combinations};
 use crate::machine::ast::{Machine, Node, Quantifier, Sort, Statement, Term, Variable};
 
-/// Of whose value a finite instance tells.
+/// A term whose value is requested in a finite instance.
 #[derive(Clone, Debug)]
 pub enum Asked {
     /// A function of these elements, before the action.
     Before(usize, Vec<usize>),
-    /// The same after the action; only for what the action sets.
+    /// Like `Before`, after the action; only for functions that the action sets.
     After(usize, Vec<usize>),
     /// A parameter of the action.
     Parameter(Variable),
-    /// What the goal fails for: one of its outermost variables.
+    /// A witness of the goal's failure: one of its outermost variables.
     Witness(Variable),
 }
 
-/// A question to a solver.
 pub struct Query {
-    /// A file in SMT-LIB, to be run by itself.
+    /// A self-contained SMT-LIB file.
     pub text: String,
-    /// Of what it asks the values, in that order; nothing unless the instance is finite.
+    /// The terms whose values are requested, in order; empty unless the instance is finite.
     pub asked: Vec<Asked>,
 }
 
-/// The question for an obligation, for any number of elements.
+/// The unbounded query for an obligation.
 pub fn query(obligation: &Obligation<'_>, hypotheses: Hypotheses) -> Query {
     page(obligation, hypotheses, None).end()
 }
 
-/// The question for an obligation in a finite instance.
+/// The query for an obligation in a finite instance.
 pub fn finite(obligation: &Obligation<'_>, sizes: &Sizes) -> Query {
     page(obligation, Hypotheses::All, Some(sizes)).end()
 }
 
-/// The questions for several obligations of one action in one finite instance, to be answered one after the other. All
-/// must be of the same action.
+/// Consecutive queries for several obligations in one finite instance. All must belong to the same action.
 pub fn together(obligations: &[Obligation<'_>], sizes: &Sizes) -> String {
     let Some(first) = obligations.first() else { return String::new() };
     let mut page = Page::new(first, Some(sizes));
@@ -55,15 +52,14 @@ pub fn together(obligations: &[Obligation<'_>], sizes: &Sizes) -> String {
     page.text
 }
 
-/// The question whether an action can happen in a finite instance, in a state in which all invariants hold. The obligation
-/// is one of those about the action.
+/// Queries whether the obligation's action is enabled in a finite instance, in a state that satisfies all invariants.
 pub fn step(obligation: &Obligation<'_>, sizes: &Sizes) -> String {
     let mut page = Page::new(obligation, Some(sizes));
     page.premises(obligation, Hypotheses::All);
     page.text + "\n(check-sat)\n"
 }
 
-/// The question for a finite instance in which at most so many facts are true before the action.
+/// The query for a finite instance with at most `most` facts true before the action.
 pub fn fewer(obligation: &Obligation<'_>, sizes: &Sizes, most: usize) -> Query {
     let mut page = page(obligation, Hypotheses::All, Some(sizes));
     let fact = |asked: &&Asked| asked.is_fact(obligation.machine);
@@ -119,7 +115,7 @@ impl<'a> Page<'a> {
         let _ = writeln!(self.text, "{line}");
     }
 
-    /// A command, after an empty line if something is said about it.
+    /// Writes a command, preceded by a blank line and a comment unless `about` is empty.
     fn command(&mut self, about: &str, name: &str, arguments: Vec<Smt>) {
         if !about.is_empty() {
             self.text.push('\n');
@@ -192,7 +188,7 @@ impl<'a> Page<'a> {
         }
     }
 
-    /// Asks for the value of a function of all its arguments.
+    /// Requests a function's value for every combination of arguments.
     fn ask(&mut self, symbol: usize, asked: fn(usize, Vec<usize>) -> Asked) {
         let arguments = &self.machine().symbols[symbol].arguments;
         let countable = arguments.iter().all(|sort| matches!(sort, Sort::Declared(_)));
@@ -203,7 +199,7 @@ impl<'a> Page<'a> {
         }
     }
 
-    /// The definitions; `next`: those that speak of what the action changes, once more.
+    /// Writes the definitions; with `next`, the post-state versions of those that the action affects.
     fn definitions(&mut self, next: bool) {
         let machine = self.machine();
         for (index, definition) in machine.definitions.iter().enumerate() {
@@ -270,7 +266,7 @@ impl<'a> Page<'a> {
         self.command("", "declare-const", vec![Smt::atom(name), sort]);
     }
 
-    /// That the goal does not hold: for some elements, if it begins with 'for all'.
+    /// Asserts the negated goal, with witness constants for a leading 'for all'.
     fn goal(&mut self, obligation: &Obligation<'_>) {
         let goal = obligation.statement();
         let next = matches!(obligation.goal, Goal::Keeps(..));
@@ -290,7 +286,7 @@ impl<'a> Page<'a> {
         let broken = Smt::apply("not", vec![self.writer.term(body, &mut names, next)]);
         self.command("", "assert", vec![broken]);
         if next {
-            // The invariant says so already; but what is untouched is proved by it alone, whatever a solver tries first.
+            // Implied by the invariant, but this alone proves an untouched goal, whatever the solver tries first.
             let before = self.writer.term(body, &mut names, false);
             self.command("It held before the action, also of these.", "assert", vec![before]);
         }
@@ -309,7 +305,7 @@ impl<'a> Page<'a> {
 }
 
 impl Asked {
-    /// Whether it says that something is so in the state before.
+    /// Whether this is a Boolean state function, before the action.
     pub fn is_fact(&self, machine: &Machine) -> bool {
         let fact =
             |symbol: &usize| machine.symbols[*symbol].state && machine.symbols[*symbol].result == Sort::Bool;

@@ -1,4 +1,4 @@
-//! What `prove` prints: a table for people, one JSON object for programs.
+//! The output of `prove`: a human-readable table, or one JSON object.
 
 use std::fmt::Write;
 use std::time::Duration;
@@ -13,20 +13,20 @@ use super::words::words;
 use crate::exit::Exit;
 use crate::machine::ast::Machine;
 
-/// What a run of the prover came to.
+/// The result of a prover run.
 pub struct Proved<'a> {
-    /// What became of each obligation.
+    /// One per obligation.
     pub outcomes: Vec<Outcome<'a>>,
     /// The solvers that were asked.
     pub solvers: Vec<Kind>,
-    /// What the machine was proved without.
+    /// The part dropped from the machine, if any.
     pub dropped: Option<String>,
     /// How long all of it took.
     pub elapsed: Duration,
 }
 
 impl Proved<'_> {
-    /// How the command ends.
+    /// The command's exit code.
     pub fn exit(&self) -> Exit {
         let any = |is: fn(&Verdict) -> bool| self.outcomes.iter().any(|outcome| is(outcome.verdict()));
         if any(|verdict| matches!(verdict, Verdict::Refuted(_))) {
@@ -38,12 +38,12 @@ impl Proved<'_> {
         }
     }
 
-    /// How many obligations came to this.
+    /// The number of obligations with this verdict.
     fn count(&self, word: &str) -> usize {
         self.outcomes.iter().filter(|outcome| outcome.verdict().word() == word).count()
     }
 
-    /// What it comes to, in a sentence or two.
+    /// A summary in a sentence or two.
     pub fn conclusion(&self) -> String {
         let (all, proved) = (self.outcomes.len(), self.count("proved"));
         let solvers: Vec<_> = self.solvers.iter().map(|solver| solver.name()).collect();
@@ -70,7 +70,7 @@ impl Proved<'_> {
         text
     }
 
-    /// What a solver left open, and why; another one may have proved or refuted it.
+    /// Obligations that a solver left undecided, with the reason. Another solver may have decided them.
     pub fn left(&self) -> impl Iterator<Item = (&Outcome<'_>, &Finding, &str)> {
         self.outcomes.iter().flat_map(|outcome| {
             outcome.findings.iter().filter_map(move |finding| match &finding.verdict {
@@ -80,7 +80,6 @@ impl Proved<'_> {
         })
     }
 
-    /// The JSON object.
     pub fn json(&self) -> Value {
         let obligations = self.outcomes.iter().flat_map(|outcome| {
             outcome.findings.iter().map(move |finding| {

@@ -1,11 +1,10 @@
-//! What to prove, by the names that people type.
+//! Selects obligations by name.
 
 use super::obligation::{Obligation, obligations};
 use crate::machine::ast::Machine;
 use crate::machine::without::Part;
 
-/// The obligations that a name selects: a machine, an action, what is to be shown, or `ACTION:INVARIANT`. All of
-/// them if there is no name.
+/// The obligations selected by `names`: each is a machine, an action, a goal or `ACTION:INVARIANT`. No names selects all.
 pub fn selected<'a>(machines: &'a [Machine], names: &[String]) -> Result<Vec<Obligation<'a>>, String> {
     let all: Vec<_> = machines.iter().flat_map(obligations).collect();
     if let Some(name) = names.iter().find(|name| !all.iter().any(|it| is_called(it, name))) {
@@ -33,7 +32,7 @@ pub fn names(machines: &[Machine]) -> Vec<String> {
     names
 }
 
-/// The machines that have a part of that name, `ACTION:GUARD`, an invariant or an axiom, without it.
+/// Drops the named part (`ACTION:GUARD`, an invariant or an axiom). Returns only the machines that had it.
 pub fn without(machines: &[Machine], name: &str) -> Vec<Machine> {
     let lacking = |machine: &Machine| {
         Part::all(machine)
@@ -44,7 +43,7 @@ pub fn without(machines: &[Machine], name: &str) -> Vec<Machine> {
     machines.iter().filter_map(lacking).collect()
 }
 
-/// Every name of what can be left out.
+/// The names of all parts that can be dropped.
 pub fn parts(machines: &[Machine]) -> Vec<String> {
     let each =
         |machine: &Machine| Part::all(machine).into_iter().map(|part| part.name(machine)).collect::<Vec<_>>();

@@ -1,8 +1,8 @@
-//! SMT-LIB: terms as a solver reads them, laid out so that a person can, too.
+//! SMT-LIB terms and their pretty-printing.
 
 use crate::machine::ast::{Machine, Node, Operator, Quantifier, Sort, Term, Variable};
 
-/// Lines are broken here.
+/// Maximum line width.
 const WIDTH: usize = 100;
 
 /// An s-expression for a solver.
@@ -10,7 +10,6 @@ const WIDTH: usize = 100;
 pub enum Smt {
     /// A name or a number.
     Atom(String),
-    /// A list.
     List(Vec<Smt>),
 }
 
@@ -20,7 +19,7 @@ impl Smt {
         Self::Atom(text.into())
     }
 
-    /// A function or operator of its arguments; a constant if there are none.
+    /// Applies a function or operator; a constant if there are no arguments.
     pub fn apply(name: &str, arguments: Vec<Self>) -> Self {
         if arguments.is_empty() {
             return Self::atom(name);
@@ -43,7 +42,7 @@ impl Smt {
         }
     }
 
-    /// On one line if it fits, else a part a line.
+    /// Formats on one line if it fits, else one part per line.
     pub fn layout(&self, indent: usize) -> String {
         let mut text = String::new();
         self.lay_out(indent, &mut text);
@@ -56,7 +55,7 @@ impl Smt {
             Self::List(parts) => parts,
         };
         let fits = indent + self.width() <= WIDTH;
-        // The head keeps what belongs to it on its line: a quantifier its variables, a definition its name.
+        // A quantifier's variables and a definition's name stay on the head's line.
         let beside = match parts.first() {
             Some(Self::Atom(head)) if head == "forall" || head == "exists" => 2,
             Some(Self::Atom(head)) if head == "define-fun" => 4,
@@ -82,7 +81,6 @@ pub type Sizes = [usize];
 /// Writes terms of a machine.
 #[derive(Clone)]
 pub struct Writer<'a> {
-    /// The machine.
     pub machine: &'a Machine,
     /// The state that the action changes: indices of [`Machine::symbols`].
     pub changed: Vec<usize>,
@@ -118,7 +116,7 @@ impl Writer<'_> {
         terms.iter().map(|term| self.term(term, names, next)).collect()
     }
 
-    /// The name of a function: what no action changes has the same one before and after.
+    /// A function's name, which is the same before and after unless the action changes the function.
     pub fn symbol(&self, symbol: usize, next: bool) -> String {
         let name = &self.machine.symbols[symbol].name;
         if next && self.changed.contains(&symbol) { format!("{name}_next") } else { name.clone() }
@@ -130,7 +128,7 @@ impl Writer<'_> {
         if next && self.changes(definition) { format!("{name}_next") } else { name.clone() }
     }
 
-    /// Whether a definition mentions what changes.
+    /// Whether a definition mentions state that the action changes.
     pub fn changes(&self, definition: usize) -> bool {
         self.machine.definitions[definition].mentions.iter().any(|symbol| self.changed.contains(symbol))
     }
@@ -214,14 +212,14 @@ fn number_of(number: i64, power: i64, sort: Sort) -> Smt {
 }
 
 fn plain(operator: Operator, mut arguments: Vec<Smt>) -> Smt {
-    // Of one, these are that one; some solvers insist on two.
+    // Unwrap a single operand: some solvers require at least two.
     match (operator, arguments.len()) {
         (Operator::And | Operator::Or, 1) => arguments.remove(0),
         _ => Smt::apply(operator.name(), arguments),
     }
 }
 
-/// Leaves out what the elements alone decide.
+/// Folds constants, including comparisons between elements.
 fn simplified(operator: Operator, mut arguments: Vec<Smt>) -> Smt {
     let truth = |truth: bool| Smt::atom(truth.to_string());
     match operator {
@@ -266,7 +264,7 @@ fn simplified(operator: Operator, mut arguments: Vec<Smt>) -> Smt {
     }
 }
 
-/// No name of a machine ends like that of an element.
+/// Recognises an element by its suffix, which no name in a machine has.
 fn is_element(term: &Smt) -> bool {
     let Smt::Atom(name) = term else { return false };
     let digits = |end: &str| !end.is_empty() && end.bytes().all(|letter| letter.is_ascii_digit());

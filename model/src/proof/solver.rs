@@ -1,4 +1,4 @@
-//! The solvers: which there are on this machine, and how one is asked.
+//! Finds the installed solvers and runs queries on them.
 
 use std::io::{Read, Write};
 use std::path::PathBuf;
@@ -27,7 +27,7 @@ impl Kind {
         }
     }
 
-    /// What to do where it is missing.
+    /// Installation instructions.
     pub fn install(self) -> &'static str {
         match self {
             Self::Z3 => "apt install z3, or pip install z3-solver",
@@ -35,7 +35,7 @@ impl Kind {
         }
     }
 
-    /// Its option for the seed of its search.
+    /// The option that sets the random seed.
     pub fn seed(self) -> &'static str {
         match self {
             Self::Z3 => ":smt.random_seed",
@@ -43,7 +43,7 @@ impl Kind {
         }
     }
 
-    /// How it reads a question from standard input. Quantifiers want more effort of cvc5 than it makes by itself.
+    /// Options for reading a query from standard input. For quantifiers, cvc5 needs more than its default effort.
     fn options(self, finite: bool) -> &'static [&'static str] {
         match (self, finite) {
             (Self::Z3, _) => &["-smt2", "-in"],
@@ -53,42 +53,37 @@ impl Kind {
     }
 }
 
-/// A solver of this machine.
+/// An installed solver.
 #[derive(Clone, Debug)]
 pub struct Solver {
-    /// Which one.
     pub kind: Kind,
-    /// Its program.
     pub program: PathBuf,
 }
 
-/// What a solver says.
 #[derive(Debug)]
 pub enum Answer {
     /// No counterexample exists.
     Unsat,
-    /// One exists; of a finite instance, the values that were asked for.
+    /// A counterexample exists. Holds the requested values if the instance is finite.
     Sat(Vec<Form>),
-    /// Neither, and why.
+    /// Undecided, with the reason.
     Unknown(String),
 }
 
-/// How long an answer may take, and whether it is still wanted.
+/// A query's deadline and cancellation flag.
 #[derive(Clone, Copy)]
 pub struct Budget<'a> {
-    /// When it must be there.
     pub until: Instant,
-    /// No answer is wanted any more.
     pub stop: &'a AtomicBool,
 }
 
 impl Budget<'_> {
-    /// The same, but no longer than this from now on.
+    /// This budget, capped at `limit` from now.
     pub fn at_most(self, limit: Duration) -> Self {
         Self { until: self.until.min(Instant::now() + limit), ..self }
     }
 
-    /// Why there is none left.
+    /// The reason why the budget is exhausted, if it is.
     pub fn over(&self) -> Option<&'static str> {
         if self.stop.load(Ordering::Relaxed) {
             return Some("interrupted");
@@ -107,15 +102,15 @@ impl Solver {
         Some(Self { kind, program })
     }
 
-    /// Asks one question; `finite`: of a finite instance. The solver is killed when its time is up.
+    /// Runs one query; `finite` marks a finite instance. Kills the solver on timeout.
     pub fn ask(&self, question: &str, finite: bool, budget: Budget<'_>) -> Answer {
         self.tell(question, finite, budget).map_or_else(Answer::Unknown, |said| self.understand(&said))
     }
 
-    /// Asks several questions about a finite instance in one go: whether each has a counterexample.
+    /// Runs a batch of queries on a finite instance. Returns whether each has a counterexample.
     ///
     /// # Errors
-    /// If one of the answers is neither yes nor no, and why.
+    /// If an answer is neither `sat` nor `unsat`; the error says why.
     pub fn ask_all(&self, questions: &str, budget: Budget<'_>) -> Result<Vec<bool>, String> {
         let said = self.tell(questions, true, budget)?;
         let answer = |line: &str| match line.trim() {
@@ -126,7 +121,7 @@ impl Solver {
         said.lines().map(answer).collect()
     }
 
-    /// What the solver says to this.
+    /// Runs the solver on `text` and returns its output.
     fn tell(&self, text: &str, finite: bool, budget: Budget<'_>) -> Result<String, String> {
         let started = Command::new(&self.program)
             .args(self.kind.options(finite))
@@ -137,13 +132,13 @@ impl Solver {
         let mut child =
             started.map_err(|error| format!("cannot start {}: {error}", self.program.display()))?;
         let said = wait(&converse(&mut child, text), budget);
-        // Whether it has ended already or not; a solver has nothing to lose.
+        // Safe whether or not the solver has exited: it has no state to lose.
         let _ = child.kill();
         let _ = child.wait();
         said.map_err(Into::into)
     }
 
-    /// What its words to one question mean.
+    /// Parses the solver's output for one query.
     pub fn understand(&self, said: &str) -> Answer {
         let (first, rest) = said.trim_start().split_once('\n').unwrap_or((said, ""));
         match first.trim() {
@@ -160,11 +155,11 @@ impl Solver {
     }
 }
 
-/// Writes the question and reads what is said to it, at the same time, as pipes hold only so much.
+/// Writes the query and reads the output concurrently, because pipe buffers are bounded.
 fn converse(child: &mut Child, question: &str) -> Receiver<String> {
     let (stdin, stdout) = (child.stdin.take(), child.stdout.take());
     let question = question.to_string();
-    // A solver that ends early does not read on; what it said counts.
+    // Ignore write errors: a solver may exit early, and its output still counts.
     std::thread::spawn(move || stdin.map(|mut stdin| stdin.write_all(question.as_bytes())));
     let (sender, said) = channel();
     std::thread::spawn(move || {
@@ -191,7 +186,7 @@ fn wait(said: &Receiver<String>, budget: Budget<'_>) -> Result<String, &'static 
     }
 }
 
-/// What is wrong where a solver is missing, and what to do.
+/// The error message for a missing solver, with installation instructions.
 pub fn missing(kind: Kind) -> String {
     format!(
         "there is no {} on the PATH, and without it nothing is proved; install it: {}",

@@ -5,7 +5,7 @@ use super::obligation::{Goal, Obligation};
 use super::query::Asked;
 use crate::machine::ast::{Machine, Sort, Variable};
 
-/// A counterexample, line by line; what belongs to a line is indented below it.
+/// Describes a counterexample line by line, with details indented.
 pub fn words(obligation: &Obligation<'_>, found: &Counterexample) -> Vec<String> {
     let teller = Teller::new(obligation.machine, found);
     let mut lines = vec![format!("With {}:", teller.sizes())];
@@ -37,7 +37,7 @@ struct Teller<'a> {
     found: &'a Counterexample,
     /// By sort: what each element is called, and the relation that orders the sort, if one does.
     ranks: Vec<(Vec<usize>, Option<usize>)>,
-    /// The elements, by sort, that have to do with what happens.
+    /// By sort: whether each element is relevant to the counterexample.
     relevant: Vec<Vec<bool>>,
 }
 
@@ -59,7 +59,7 @@ impl<'a> Teller<'a> {
         teller
     }
 
-    /// Notes that the elements of a told fact have to do with what happens.
+    /// Marks the elements of a reported fact as relevant.
     fn note(&mut self, asked: &Asked, value: Value) {
         if let Asked::Before(symbol, elements) | Asked::After(symbol, elements) = asked {
             for (sort, &element) in self.machine.symbols[*symbol].arguments.iter().zip(elements) {
@@ -81,14 +81,14 @@ impl<'a> Teller<'a> {
         if sizes.is_empty() { "numbers alone".into() } else { sizes.join(", ") }
     }
 
-    /// What the same function was before the action.
+    /// The function's value before the action.
     fn before(&self, after: &Asked) -> Option<Value> {
         let Asked::After(symbol, elements) = after else { return None };
         let same = |asked: &Asked| matches!(asked, Asked::Before(s, e) if (s, e) == (symbol, elements));
         self.found.values.iter().find(|(asked, _)| same(asked)).map(|(_, value)| *value)
     }
 
-    /// What holds of rigid functions, or of the state before.
+    /// Facts about rigid functions or, with `state`, about the state before the action.
     fn facts(&self, state: bool) -> Vec<String> {
         let orders = |symbol: usize| self.ranks.iter().any(|(_, order)| *order == Some(symbol));
         let told = self.found.values.iter().filter_map(|(asked, value)| {
@@ -173,7 +173,7 @@ fn witness(asked: &Asked) -> Option<&Variable> {
     if let Asked::Witness(variable) = asked { Some(variable) } else { None }
 }
 
-/// What to call the elements of a sort: if a rigid relation orders them, in its order. And that relation.
+/// Display numbers for a sort's elements, and the rigid relation that orders them, if there is one.
 fn ranks(machine: &Machine, found: &Counterexample, sort: usize) -> (Vec<usize>, Option<usize>) {
     let size = found.sizes[sort];
     let order = machine.symbols.iter().enumerate().find_map(|(symbol, declared)| {
@@ -186,7 +186,7 @@ fn ranks(machine: &Machine, found: &Counterexample, sort: usize) -> (Vec<usize>,
                     && matches!(asked, Asked::Before(s, e) if *s == symbol && *e == [one, other])
             })
         };
-        // In a total order, each element has a number of its own of others below it.
+        // In a total order, each element has a distinct number of predecessors.
         let below = |one: usize| (0..size).filter(|&other| other != one && holds(other, one)).count();
         let ranks: Vec<_> = (0..size).map(below).collect();
         let total = (0..size).all(|rank| ranks.contains(&rank));

@@ -1,4 +1,4 @@
-//! Actions that stand on their own, in files and in words.
+//! Self-contained actions, for files and descriptions.
 
 use serde::{Deserialize, Serialize};
 use spec::{Incarnation, Message, ServerId};
@@ -9,7 +9,7 @@ use crate::step::Input;
 use crate::system::Action;
 use crate::system::tick::{ClockFault, Tick};
 
-/// An [`Action`] that stands on its own.
+/// A self-contained [`Action`].
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case", deny_unknown_fields)]
 pub enum Act {
@@ -23,19 +23,19 @@ pub enum Act {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         snapshot: Option<Box<Kept>>,
     },
-    /// An election timer runs out.
+    /// An election timer fires.
     Elect { server: ServerId },
-    /// A renewal timer runs out.
+    /// A renewal timer fires.
     Renew { server: ServerId },
-    /// A timer for repeating what was not answered runs out.
+    /// A retransmission timer fires.
     Retry { server: ServerId },
-    /// A timer for forwarding what waits runs out.
+    /// The timer for forwarding pending updates fires.
     Forward { server: ServerId },
-    /// A timer for asking again for chosen values runs out.
+    /// The timer for requesting chosen values again fires.
     CatchUp { server: ServerId },
     /// A client submits an update: `a`, `b`, `c`, ….
     Submit { server: ServerId, update: char },
-    /// An operator submits a change of the members, by its number among those of the scope.
+    /// An operator submits a membership change, identified by its index in the scope.
     Change { server: ServerId, number: u8 },
     /// A client asks to read.
     Read { server: ServerId },
@@ -43,21 +43,20 @@ pub enum Act {
     Resign { server: ServerId },
     /// A disk has written everything.
     Flush { server: ServerId },
-    /// A server crashes, keeps so many of the records that were not durable yet, and restarts.
+    /// A server crashes, keeps `kept` of its unflushed records, and restarts.
     Crash { server: ServerId, kept: u8 },
-    /// One clock advances by so much.
+    /// One clock advances by `advance`.
     Clock { server: ServerId, advance: u8 },
     /// A server takes a snapshot of its state machine and forgets its log up to there.
     Compact { server: ServerId },
     /// A server loses its disk, and is started to recover with the next incarnation.
     Wipe { server: ServerId },
-    /// A server restarts with a disk that has lost its snapshot and the votes above it, or else whatever it held but for the
-    /// snapshot, and in both cases not what it promised.
+    /// A server restarts with a damaged disk. With `snapshot`, the snapshot and the votes above it are lost; otherwise everything
+    /// except the snapshot. The promise survives in both cases.
     Damage { server: ServerId, snapshot: bool },
     /// From now on a server doubts these clocks, and no others.
     Doubt { server: ServerId, clocks: Vec<ServerId> },
-    /// Every clock advances: those of these servers by the fast step, the others by the slow one, but for the one that goes
-    /// out of bound.
+    /// Every clock advances: by the fast step for servers in `fast`, else by the slow step, except for an out-of-bound clock.
     Tick {
         fast: Vec<ServerId>,
         #[serde(default, alias = "stray", skip_serializing_if = "Option::is_none")]
@@ -100,10 +99,10 @@ impl From<Action> for Act {
 }
 
 impl Act {
-    /// Whether this is that action.
+    /// Whether this matches `action`.
     pub fn is(&self, action: Action) -> bool {
         match (self, action) {
-            // Without a copy of the message: many are in flight.
+            // Avoids copying the message: many are in flight.
             (
                 Self::Deliver { from, to, incarnation, message, snapshot },
                 Action::At(server, Input::Deliver(sent)),
@@ -118,7 +117,7 @@ impl Act {
     }
 }
 
-/// Whether a sender has the disk that it began with, as almost all have.
+/// Whether a sender still has its original disk, as almost all do.
 #[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes a reference")]
 fn is_first(incarnation: &Incarnation) -> bool {
     *incarnation == 0

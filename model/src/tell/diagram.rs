@@ -20,10 +20,10 @@ const ROW_HEIGHT: usize = 34;
 const LEFT_MARGIN: usize = 70;
 const TOP_MARGIN: usize = 70;
 const RIGHT_MARGIN: usize = 40;
-/// About how wide a letter is, generously: a label must end within the picture whatever the font.
+/// A generous estimate of character width, so that labels fit the picture in any font.
 const LETTER_WIDTH: usize = 8;
 
-/// A colour of one meaning. Its class lets a page that embeds the diagram choose another shade.
+/// A semantic colour. Its class lets an embedding page override the shade.
 #[derive(Clone, Copy)]
 struct Colour {
     class: &'static str,
@@ -38,13 +38,12 @@ const CRASH: Colour = Colour { class: "crash", shade: "#c8362f" };
 const DISK: Colour = Colour { class: "disk", shade: "#7a4fc4" };
 const TIME: Colour = Colour { class: "time", shade: "#8f6108" };
 
-/// Draws a path, as a picture that stands alone.
+/// Draws a path as a standalone picture.
 pub fn svg(system: &System, path: &Steps) -> String {
     titled(system, path, "run", "A run, as a sequence diagram")
 }
 
-/// Draws a path for a page that has other diagrams: `id` tells them apart, and `title` says what is shown to those
-/// who cannot see it.
+/// Draws a path for a page with several diagrams: `id` distinguishes them, and `title` is for screen readers.
 pub fn titled(system: &System, path: &Steps, id: &str, title: &str) -> String {
     let mut drawing = Drawing::new(id, system.servers().collect(), path.len());
     drawing.bars(path);
@@ -77,7 +76,7 @@ pub fn titled(system: &System, path: &Steps, id: &str, title: &str) -> String {
     drawing.finish(title, &described(path))
 }
 
-/// The actions of a path, for those who cannot see the diagram.
+/// A path's actions, for screen readers.
 fn described(path: &Steps) -> String {
     let actions = path.iter().filter_map(|(_, action)| action.map(words::action));
     actions.enumerate().map(|(row, action)| format!("{}. {action}. ", row + 1)).collect()
@@ -88,7 +87,7 @@ fn writes(input: Input, effects: &[Effect<crate::scope::Value>]) -> bool {
     input == Input::Flush || effects.iter().any(|effect| matches!(effect, Effect::Persist(_)))
 }
 
-/// As text of an element.
+/// Escapes text for use as element content.
 fn escaped(text: &str) -> String {
     text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;")
 }
@@ -145,7 +144,7 @@ impl Drawing {
     fn label(&mut self, x: usize, y: usize, colour: Colour, words: &str) {
         self.width = self.width.max(x + words.chars().count() * LETTER_WIDTH + RIGHT_MARGIN);
         let (Colour { class, shade }, words) = (colour, escaped(words));
-        // A rim in the colour of the paper, so that a line behind the words does not cross them out.
+        // An outline in the background colour keeps lines from striking through the text.
         writeln!(
             self.labels,
             "<text x='{x}' y='{y}' class='{class} rim' style='fill:{shade};stroke:{};stroke-width:4;\
@@ -213,7 +212,7 @@ impl Drawing {
         self.label(x2 + 14, y2 - 4 + below, INK, words);
     }
 
-    /// What the last state breaks. That it is none of the proved machine goes without saying where more is broken.
+    /// Labels the properties that the last state breaks. Refinement is omitted if others are broken too.
     fn verdict(&mut self, system: &System, path: &Steps) {
         let Some((last, _)) = path.last() else { return };
         let broken = PROPERTIES.iter().enumerate().filter(|&(at, _)| !system.holds(at, last));
@@ -280,7 +279,7 @@ impl Drawing {
     }
 }
 
-/// The stretches of rows of which something holds: each from its first row to that after its last.
+/// The half-open ranges of rows for which `holds` is true.
 fn stretches(rows: usize, holds: impl Fn(usize) -> bool) -> Vec<(usize, usize)> {
     let begins = |&row: &usize| holds(row) && (row == 0 || !holds(row - 1));
     let end = |first: usize| (first..rows).find(|&row| !holds(row)).unwrap_or(rows);

@@ -1,4 +1,4 @@
-//! What a step changes, variable by variable: of the servers, of what an observer knows, and of what is in flight.
+//! The changes made by a step, variable by variable: in the servers, the observer and the messages in flight.
 
 use std::collections::BTreeMap;
 
@@ -9,15 +9,15 @@ use crate::state::{NOW, Node, State, members};
 use crate::system::System;
 use crate::tell::words;
 
-/// Whose variables the messages in flight are.
+/// The owner name for messages in flight.
 pub const NETWORK: &str = "network";
 
 /// A variable that a step changes.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize)]
 pub struct Change {
-    /// Whose it is: `server 1`, `observer` or `network`.
+    /// The owner: `server 1`, `observer` or `network`.
     pub of: String,
-    /// What it is called.
+    /// The variable's name.
     pub what: String,
     /// Its value before; none if it had none.
     pub was: Option<String>,
@@ -53,7 +53,7 @@ fn compare(of: &str, was: &Variables, is: &Variables) -> Vec<Change> {
         .collect()
 }
 
-/// The variables of a server that a person wants to see.
+/// The server variables worth showing.
 fn variables(node: &Node) -> Variables {
     let replica = &node.replica;
     let mut variables = Variables::new();

@@ -1,10 +1,9 @@
 //! `explore`: two pages on which a person steps through a scope. Ours is in [`page`] and has a [`server`]; stateright's Explorer is
 //! here, behind it.
 //!
-//! Of each state, stateright's page says that a property holds unless its own search has found otherwise; and until
-//! somebody clicks *Run to completion*, that search has looked at nothing. So its answers pass through here on their way
-//! to the browser. Each state is judged by itself, and the page names what is broken there, and why. It says of no
-//! property that it holds: for that there is `check`, which searches everything.
+//! stateright's page shows a property as holding unless its own search has found a violation, and that search only starts when
+//! the user clicks *Run to completion*. Its responses are therefore rewritten here: each state is checked individually, and the
+//! page shows which properties it breaks, and why. It never claims that a property holds; that is left to the exhaustive `check`.
 
 pub mod meant;
 pub mod page;
@@ -34,7 +33,7 @@ use crate::tell::why::{Steps, why};
 use crate::tell::{diagram, words};
 use crate::variants::Variant;
 
-/// A system as stateright has it, for its Explorer, and for its search, which the tests hold against our own.
+/// Adapts a system to stateright, for its Explorer and for its search, which the tests compare with ours.
 pub struct Explored(pub System);
 
 impl Model for Explored {
@@ -54,7 +53,7 @@ impl Model for Explored {
     }
 
     fn properties(&self) -> Vec<Property<Self>> {
-        /// The condition of the property at `8 * ROW + PLACE`: stateright takes plain functions, which know no more than their type.
+        /// The condition of the property at `8 * ROW + PLACE`. stateright takes plain functions, which cannot capture an index.
         fn holds<const ROW: usize, const PLACE: usize>(explored: &Explored, state: &State) -> bool {
             explored.0.holds(8 * ROW + PLACE, state)
         }
@@ -70,7 +69,7 @@ impl Model for Explored {
                 holds::<ROW, 7>,
             ]
         }
-        // As many as a search can tell apart by the bits of a word.
+        // A search tracks properties in the bits of one word, so this is the maximum.
         let conditions =
             [row::<0>(), row::<1>(), row::<2>(), row::<3>(), row::<4>(), row::<5>(), row::<6>(), row::<7>()];
         let looked_for = PROPERTIES.iter().zip(conditions.into_iter().flatten()).enumerate();
@@ -116,7 +115,7 @@ impl std::fmt::Display for Error {
 
 impl std::error::Error for Error {}
 
-/// Searches a scope for the counterexample of a variant, and makes it again in `system`.
+/// Searches a scope for a variant's counterexample, and replays it in `system`.
 ///
 /// # Errors
 /// If the variant survives.
@@ -133,7 +132,7 @@ pub fn counterexample(
     Ok(replay(system, &Saved::new((scope, variant, reductions), &found)).run)
 }
 
-/// Listens where the pages are to be served; a browser that comes early waits.
+/// Binds the address for the pages; early connections wait.
 ///
 /// # Errors
 /// If the address cannot be listened on.
@@ -141,9 +140,8 @@ pub fn listen(address: SocketAddr) -> Result<TcpListener, Error> {
     TcpListener::bind(address).map_err(|error| Error::Address(address, error))
 }
 
-/// The run of a path as stateright writes it: the index of the initial state, then of each action among those that are
-/// offered. Like the Explorer it stays where it is at an action that the model ignores; a path that leads nowhere has no
-/// steps in the page.
+/// The run for a stateright path: the index of the initial state, then each action's index among those offered. As in the
+/// Explorer, an action that the model ignores leaves the state unchanged; an invalid path shows no steps on the page.
 fn run_of(system: &System, path: &str) -> Run {
     let mut state = system.initial_state();
     let mut run = Run::new();
@@ -160,15 +158,15 @@ fn run_of(system: &System, path: &str) -> Run {
 /// stateright's own server of a scope.
 pub struct Behind {
     address: SocketAddr,
-    /// What is broken at the counterexample.
+    /// The properties that the counterexample breaks.
     opened: Vec<Value>,
 }
 
 impl Behind {
-    /// Starts it. Of two equal systems, one is for stateright's search, and one judges; `run` is the counterexample.
+    /// Starts the server. stateright searches `searched`; the identical `judge` checks states. `run` is the counterexample.
     ///
     /// # Errors
-    /// If it finds no place.
+    /// If no address can be bound.
     fn start(searched: System, judge: &System, run: &Steps) -> Result<Self, Error> {
         let address = spare()?;
         let explorer = thread::spawn(move || drop(Explored(searched).checker().serve(address)));
@@ -182,7 +180,7 @@ impl Behind {
         Ok(Self { address, opened: properties(&broken(judge, run), path.trim_end_matches('/')) })
     }
 
-    /// What it answers, with the properties that are broken and no others: the status and the body.
+    /// Proxies a request. Returns the status and the body, rewritten to list only broken properties.
     fn ask(&self, judge: &System, method: &str, url: &str) -> std::io::Result<(u16, Vec<u8>)> {
         let (status, body) = ask(self.address, method, url)?;
         let body = match serde_json::from_slice(&body) {
@@ -199,10 +197,10 @@ fn spare() -> Result<SocketAddr, Error> {
     listen(any)?.local_addr().map_err(|error| Error::Address(any, error))
 }
 
-/// What stateright's own server answers: the status and the body.
+/// Sends a request to stateright's server. Returns the status and the body.
 fn ask(server: SocketAddr, method: &str, url: &str) -> std::io::Result<(u16, Vec<u8>)> {
     let mut stream = TcpStream::connect(server)?;
-    // In this version of HTTP the end of the connection is the end of the answer.
+    // In HTTP/1.0 the response ends when the connection closes.
     write!(stream, "{method} {url} HTTP/1.0\r\n\r\n")?;
     let mut answer = Vec::new();
     stream.read_to_end(&mut answer)?;
@@ -212,7 +210,7 @@ fn ask(server: SocketAddr, method: &str, url: &str) -> std::io::Result<(u16, Vec
     Ok((status.ok_or(ErrorKind::InvalidData)?, body))
 }
 
-/// An answer of stateright's server, with the properties that are broken and no others.
+/// Rewrites a response from stateright's server to list only broken properties.
 fn told(judge: &System, opened: &[Value], url: &str, mut view: Value) -> Value {
     if let Some(path) = url.strip_prefix("/.states") {
         for step in view.as_array_mut().into_iter().flatten() {
@@ -240,12 +238,12 @@ fn broken(system: &System, run: &Steps) -> Vec<&'static str> {
     looked_for.filter(|&at| !system.holds(at, state)).map(|at| PROPERTIES[at].name).collect()
 }
 
-/// As the page wants to have them: with the path to a state that breaks them.
+/// Broken properties in the page's format, with the path to a violating state.
 fn properties(broken: &[&str], path: &str) -> Vec<Value> {
     broken.iter().map(|name| json!(["Always", name, path])).collect()
 }
 
-/// What stands above the diagram of a state.
+/// The explanations shown above a state's diagram.
 fn reasons(system: &System, broken: &[&str], run: &Steps) -> String {
     let reason = |name: &&str| {
         let why = escaped(&sentence(&why(system, name, run)));

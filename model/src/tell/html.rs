@@ -1,6 +1,6 @@
-//! What an HTML report is made of: a frame that stands on its own, and parts that escape what they are given.
+//! Building blocks for HTML reports: a self-contained frame, and components that escape their input.
 //!
-//! The page asks for nothing: style is within it, there is no script, and a content security policy forbids the rest.
+//! The page makes no requests: styles are inline, there is no script, and a content security policy forbids the rest.
 
 use std::fmt::Write;
 use std::time::{SystemTime, UNIX_EPOCH};
@@ -32,7 +32,7 @@ pub fn page(title: &str, lead: &str, sections: &[(&str, &str, String)]) -> Strin
     )
 }
 
-/// Text as the content of an element, or between quotes.
+/// Escapes text for element content or a quoted attribute.
 pub fn escaped(text: &str) -> String {
     let mut safe = String::with_capacity(text.len());
     for letter in text.chars() {
@@ -50,18 +50,16 @@ pub fn escaped(text: &str) -> String {
 
 /// One cell of a table.
 pub enum Cell {
-    /// Words.
     Text(String),
     /// A name, as in code.
     Code(String),
-    /// A number, which stands to the right.
+    /// A right-aligned number.
     Number(String),
-    /// What is well, or what is not, and how one says so.
+    /// A pass or fail mark, with its label.
     Mark(bool, String),
 }
 
 impl Cell {
-    /// Words.
     pub fn text(text: impl Into<String>) -> Self {
         Self::Text(text.into())
     }
@@ -86,7 +84,7 @@ impl Cell {
     }
 }
 
-/// A table, with a caption for those who cannot see the heading above it. The first cell of each row names it.
+/// A table with a caption for screen readers. The first cell of each row is its header.
 pub fn table(caption: &str, columns: &[&str], rows: &[Vec<Cell>]) -> String {
     let caption = escaped(caption);
     let mut text = scrolling(&caption);
@@ -107,7 +105,7 @@ pub fn table(caption: &str, columns: &[&str], rows: &[Vec<Cell>]) -> String {
     text + "</tbody></table></div>\n"
 }
 
-/// Opens a box that scrolls by itself, also by the keyboard, so that the page never does sideways.
+/// Opens a keyboard-scrollable box, so that the page itself never scrolls sideways.
 pub fn scrolling(label: &str) -> String {
     format!("<div class='scroll' role='region' tabindex='0' aria-label='{label}'>")
 }

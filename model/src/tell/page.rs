@@ -1,5 +1,5 @@
-//! The HTML reports. That of `check` is here: one file that says what was explored, what holds, what was reached, how a
-//! counterexample goes, and where the handlers differ from the paper.
+//! The HTML reports. This module has the one for `check`: a single file with the scopes, properties, probes, counterexamples, and
+//! the handlers' differences from the paper.
 
 mod proof;
 mod variants;
@@ -24,15 +24,14 @@ use crate::variants::Variant;
 const ERRATA: &str = include_str!("../../../spec/ERRATA.md");
 const README: &str = include_str!("../../README.md");
 
-/// What a report is about.
+/// The data for a report.
 pub struct Checked<'a> {
-    /// Which Paxos.
     pub variant: Variant,
-    /// What became of each scope.
+    /// One per scope.
     pub outcomes: &'a [Outcome],
     /// The counterexamples.
     pub saved: &'a [Saved],
-    /// When it was made.
+    /// The report's creation time.
     pub moment: SystemTime,
 }
 
@@ -82,7 +81,7 @@ fn lead(checked: &Checked<'_>) -> String {
     format!("<p class='verdict {class}'>{verdict}</p>\n{}", facts(moment, &counts))
 }
 
-/// What is worth knowing of a run, after when it was made and by what.
+/// A run's key facts, preceded by the time and the program version.
 fn facts(moment: SystemTime, more: &[(&str, String)]) -> String {
     let made = [("Made", utc(moment)), ("By", format!("model {}", env!("CARGO_PKG_VERSION")))];
     let mut text = String::from("<dl class='facts'>");
@@ -109,7 +108,7 @@ fn scopes(outcomes: &[Outcome]) -> String {
             Cell::Number(outcome.depth.to_string()),
             Cell::Number(format!("{:.1}", outcome.elapsed.as_secs_f64())),
             Cell::Mark(outcome.holds(), format!("{held} of {} hold", outcome.verdicts.len())),
-            // A search that ends at what it looks for need not come by everything.
+            // A search that stops at a violation need not reach every probe.
             if fell { Cell::text(probes) } else { Cell::Mark(outcome.all_reached(), probes) },
             if fell { Cell::text(complete) } else { Cell::Mark(outcome.complete(), complete.into()) },
         ]
@@ -168,7 +167,7 @@ fn probes(outcomes: &[Outcome]) -> String {
     intro.to_string() + &table("What was reached", &["Scope", "Probe", "Reached"], &rows)
 }
 
-/// What the handlers and the rules can come to, and where they did.
+/// The branches of the handlers and rules, and the scopes that exercised them.
 fn coverage(outcomes: &[Outcome]) -> String {
     const NAMED_MAX: usize = 3;
     let missed: Vec<_> = report::missed(Variant::Correct, outcomes).collect();

@@ -1,13 +1,12 @@
-//! The counts that `model/README.md` publishes: how far a search has come is known by them.
+//! The counts published in `model/README.md`, used to estimate a search's progress.
 
 const README: &str = include_str!("../../README.md");
 
-/// What was counted of a scope.
+/// A scope's state counts.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Counts {
     /// Transitions, and the initial state.
     pub states: usize,
-    /// Different states.
     pub distinct: usize,
     /// The length of the longest shortest path, in states.
     pub depth: usize,

@@ -10,12 +10,12 @@ use crate::tell::act::Act;
 use crate::tell::saved::Saved;
 use crate::tell::words;
 
-/// A run: states, each with the action that leads on.
+/// A run: states, each with the action taken from it.
 pub type Run = Vec<(State, Option<Action>)>;
 
-/// What became of a saved counterexample.
+/// The result of replaying a saved counterexample.
 pub struct Replay {
-    /// As far as it could be made.
+    /// The prefix that could be replayed.
     pub run: Run,
     /// The first state of the run, counted from 0, in which the property does not hold.
     pub violated: Option<usize>,
@@ -23,14 +23,14 @@ pub struct Replay {
     pub refused: Option<Refused>,
 }
 
-/// An action that is not possible where the file has it.
+/// A saved action that is not enabled at its step.
 #[derive(Debug)]
 pub struct Refused {
     /// The step, from 1.
     pub step: usize,
-    /// What was saved.
+    /// The saved action.
     pub action: String,
-    /// What could have happened instead.
+    /// The actions enabled instead.
     pub offered: Vec<String>,
 }
 

@@ -1,4 +1,4 @@
-//! What `check` prints: a table and counterexamples for people, one JSON object for programs.
+//! The output of `check`: a human-readable table and counterexamples, or one JSON object.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -19,7 +19,7 @@ use crate::tell::words::steps;
 use crate::variants::rules::Branch;
 use crate::variants::{Description, Variant};
 
-/// What the outcomes come to.
+/// The command's exit code.
 pub fn exit(variant: Variant, outcomes: &[Outcome]) -> Exit {
     if outcomes.iter().any(|outcome| !outcome.holds()) {
         let control = variant != Variant::Correct && variant.falls().is_none();
@@ -114,14 +114,14 @@ fn scope_json(outcome: &Outcome) -> Value {
 
 /// The table of `check`, which grows as scopes end.
 pub struct Table {
-    /// The longest name.
+    /// The length of the longest name.
     name: usize,
     /// How long a line may be, if there is a limit.
     line: Option<usize>,
 }
 
 impl Table {
-    /// For these scopes, in lines of so many columns.
+    /// A table for these scopes, at most `line` columns wide.
     pub fn new(scopes: &[Scope], line: Option<usize>) -> Self {
         let name = scopes.iter().map(|scope| scope.name.len()).max();
         Self { name: name.unwrap_or_default().max("scope".len()), line }
@@ -132,7 +132,7 @@ impl Table {
         self.cells("scope", "states", "seconds", "what it is for")
     }
 
-    /// What became of one scope. What is as it should be is said once for all, at the end.
+    /// One scope's result. Success is reported once for all scopes, at the end.
     pub fn row(&self, outcome: &Outcome) -> String {
         let fell: Vec<_> = outcome.verdicts.iter().filter(|it| !it.holds()).map(|it| it.name).collect();
         let missed: Vec<_> = outcome.probes.iter().filter(|it| !it.1).map(|it| it.0).collect();
@@ -157,7 +157,7 @@ impl Table {
     }
 }
 
-/// A line that is cut off where the terminal ends, if it is one.
+/// Truncates a line to the terminal width, if there is one.
 pub fn fitted(line: &str, columns: Option<usize>) -> String {
     match columns {
         Some(columns) if line.chars().count() > columns => {
@@ -168,8 +168,8 @@ pub fn fitted(line: &str, columns: Option<usize>) -> String {
     }
 }
 
-/// What follows the table: how each property fell, and what all of it comes to; `verbose`: also all that is as it should be.
-/// `program` is how this program was called.
+/// The text after the table: counterexamples and the conclusion; with `verbose`, also the checks that passed. `program` is how
+/// this program was called.
 pub fn text(variant: Variant, outcomes: &[Outcome], program: &str, verbose: bool) -> String {
     let mut text = String::from("\n");
     if verbose {
@@ -248,7 +248,7 @@ pub fn again(program: &str, file: &Path) -> String {
     )
 }
 
-/// As a shell reads it back.
+/// Quotes a word for the shell.
 fn quoted(word: &str) -> String {
     let plain = |letter: char| letter.is_alphanumeric() || "/._-+:,@%".contains(letter);
     if !word.is_empty() && word.chars().all(plain) {
@@ -258,7 +258,7 @@ fn quoted(word: &str) -> String {
     }
 }
 
-/// What the outcomes come to, in a sentence or two.
+/// A summary in a sentence or two.
 pub fn conclusion(variant: Variant, outcomes: &[Outcome]) -> String {
     let states = grouped(outcomes.iter().map(|outcome| outcome.distinct).sum());
     match (exit(variant, outcomes), variant.description()) {
@@ -291,7 +291,7 @@ pub fn conclusion(variant: Variant, outcomes: &[Outcome]) -> String {
     }
 }
 
-/// What the default check, which took `elapsed`, says of the scopes that are too large for it.
+/// The note on scopes too large for the default check, which took `elapsed`.
 pub fn larger(outcomes: &[Outcome], elapsed: Duration, program: &str) -> String {
     let known = |scope: &Scope| published::counts(scope.name).map_or(0, |counts| counts.states);
     let rest: usize = left_out(outcomes).map(known).sum();
@@ -304,7 +304,7 @@ pub fn larger(outcomes: &[Outcome], elapsed: Duration, program: &str) -> String 
     )
 }
 
-/// A time that was reckoned, for people.
+/// Formats an estimated duration.
 pub fn about(time: Duration) -> String {
     const EXACT_S: u64 = 90;
     match time.as_secs() {
@@ -313,7 +313,7 @@ pub fn about(time: Duration) -> String {
     }
 }
 
-/// Words as a sentence of their own.
+/// Capitalises the text and adds a full stop.
 pub fn sentence(text: &str) -> String {
     let mut letters = text.chars();
     letters
@@ -321,7 +321,7 @@ pub fn sentence(text: &str) -> String {
         .map_or_else(String::new, |first| first.to_uppercase().chain(letters).chain(['.']).collect())
 }
 
-/// A number with its thousands apart.
+/// Formats a number with thousands separators.
 pub fn grouped(number: usize) -> String {
     let digits = number.to_string();
     let mut text = String::new();

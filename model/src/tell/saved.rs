@@ -1,9 +1,8 @@
-//! Saved counterexamples: a run that breaks a property, in a file that stands on its own.
+//! Saved counterexamples: a run that breaks a property, in a self-contained file.
 //!
-//! The file is JSON. It holds the bounds of the scope by value, the variant by name, the reductions, the property,
-//! and each action with all that it says: the server, what happened to it, and the contents of a message. No number
-//! in it is an index into something else, so a file outlives changes of the tables and of the order in which
-//! actions are offered.
+//! The file is JSON. It holds the scope's bounds by value, the variant by name, the reductions, the property, and each action in
+//! full: the server, its input, and any message contents. No number in it is an index, so a file survives changes to the tables
+//! and to the order in which actions are offered.
 
 use std::fmt;
 use std::path::{Path, PathBuf};
@@ -21,11 +20,11 @@ use crate::tell::why::reason;
 use crate::tell::words::steps;
 use crate::variants::{self, Variant};
 
-/// What the field `format` says.
+/// The value of the `format` field.
 pub const FORMAT: &str = "leasehold counterexample";
 /// The version of the format.
 pub const SCHEMA: u32 = 1;
-/// A counterexample has tens of steps; a file of this size is none.
+/// Size limit; a real counterexample has only tens of steps.
 const FILE_BYTES_MAX: u64 = 64 << 20;
 
 /// A run that breaks a property.
@@ -36,17 +35,15 @@ pub struct Saved {
     pub schema: u32,
     /// [`FORMAT`].
     pub format: String,
-    /// The bounds.
     pub scope: SavedScope,
     /// The variant by name; none for the correct rules.
     pub variant: Option<String>,
     /// Which messages are dropped and handled at once.
     pub reductions: Reductions,
-    /// What falls.
+    /// The violated property.
     pub property: String,
-    /// Why, in a sentence; for people only.
+    /// A one-sentence explanation, for human readers only.
     pub why: String,
-    /// What happened, in order.
     pub steps: Vec<SavedStep>,
 }
 
@@ -54,19 +51,16 @@ pub struct Saved {
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct SavedScope {
-    /// What it was called; only a label.
+    /// Only a label.
     pub name: String,
-    /// Its bounds.
     pub bounds: Scope,
 }
 
-/// A step.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct SavedStep {
-    /// What happened.
     pub action: Act,
-    /// What came of it, a line each; for people only.
+    /// The step's description, line by line; for human readers only.
     #[serde(default)]
     pub words: Vec<String>,
 }
@@ -76,7 +70,7 @@ pub struct SavedStep {
 pub enum Error {
     /// It cannot be read or written.
     Io(PathBuf, std::io::Error),
-    /// It holds no counterexample, or not the whole of one.
+    /// It does not hold a complete counterexample.
     Damaged(PathBuf, String),
     /// It names something that this build does not have.
     Unknown(PathBuf, String),
@@ -110,7 +104,7 @@ impl From<Error> for Failure {
 }
 
 impl Saved {
-    /// A counterexample. The scope is that which was asked for, before the variant changed it.
+    /// `scope` is the requested scope, before the variant modified it.
     pub fn new((scope, variant, reductions): (&Scope, Variant, Reductions), found: &Counterexample) -> Self {
         let actions = found.path.iter().filter_map(|(_, action)| *action).map(Act::from);
         let words =
@@ -135,7 +129,7 @@ impl Saved {
         format!("{}.json", name.chars().map(safe).collect::<String>())
     }
 
-    /// Writes the file, whole or not at all, and the directories above it.
+    /// Writes the file atomically, creating parent directories.
     ///
     /// # Errors
     /// If the file cannot be written.
@@ -185,7 +179,7 @@ impl Saved {
             .ok_or_else(|| format!("no variant is called '{name}'"))
     }
 
-    /// The bounds that were saved, under the name of today's scope if there is one.
+    /// The saved bounds, under the saved name if that scope still exists.
     pub fn scope(&self) -> Scope {
         let name = scope::named(&self.scope.name).map_or(Scope::custom().name, |scope| scope.name);
         Scope { name, ..self.scope.bounds.clone() }
@@ -202,10 +196,10 @@ impl Saved {
             .map_err(|error| error.to_string())
     }
 
-    /// The system in which the run was found; or, with a variant of one's own choice, another.
+    /// The system in which the run was found, optionally with a different variant.
     ///
     /// # Errors
-    /// In words, if the bounds and the variant do not go together.
+    /// If the bounds and the variant are incompatible.
     pub fn system(&self, variant: Option<Variant>) -> Result<System, String> {
         let variant = variant.map_or_else(|| self.variant(), Ok)?;
         self.check_scope(variant)?;
@@ -213,14 +207,14 @@ impl Saved {
     }
 }
 
-/// What every version of the format begins with.
+/// The header common to all versions of the format.
 #[derive(Deserialize)]
 struct Version {
     schema: u32,
     format: String,
 }
 
-/// Writes beside the file first, so that nobody finds half of one.
+/// Writes a temporary file and renames it, so that readers never see a partial file.
 fn write_whole(path: &Path, text: &str) -> std::io::Result<()> {
     if let Some(directory) = path.parent().filter(|directory| !directory.as_os_str().is_empty()) {
         std::fs::create_dir_all(directory)?;

@@ -1,17 +1,17 @@
-//! How a server stands, in sentences for somebody who learns.
+//! Describes a server's state in sentences for beginners.
 
 use spec::{Role, ServerId, ServerSet, View};
 
 use crate::state::{Choice, NOW, Node, letter, members};
 use crate::tell::words::{self, the_servers};
 
-/// To whom a server has granted a lease that still runs; its own grant to itself keeps nobody out that matters.
+/// The recipient of a server's unexpired grant. A grant to itself is ignored: it excludes nobody that matters.
 pub fn granted(node: &Node) -> Option<ServerId> {
     let grant = node.replica.grant().filter(|grant| grant.until > NOW)?;
     (grant.view.leader != node.replica.config().me).then_some(grant.view.leader)
 }
 
-/// What matters of a server, the most important first.
+/// Describes a server, most important facts first.
 pub fn sentences(node: &Node) -> Vec<String> {
     let mut said = vec![role(node)];
     said.extend(lease(node));
@@ -83,7 +83,7 @@ fn trouble(node: &Node) -> Vec<String> {
     said
 }
 
-/// What it holds in its slots, but for those that opened the clients' sessions before the run.
+/// Describes a server's slots, except those that opened client sessions before the run.
 fn slots(node: &Node) -> Vec<String> {
     let history = node.replica.history();
     let mut said = Vec::new();

@@ -1,16 +1,15 @@
-//! Five bugs in ten minutes: each begins with a question, and the run that a wrong answer leads to is the answer.
+//! Five bugs in ten minutes: each begins with a question, then shows the run that a wrong answer leads to.
 
 /// A bug of the tour.
 pub struct Stop {
     /// The variant that has it, by name.
     pub variant: &'static str,
-    /// What it is about.
     pub title: &'static str,
-    /// What one must know; notation is explained where it is first used.
+    /// Background; notation is explained on first use.
     pub before: &'static str,
-    /// What may happen, before it does.
+    /// The question asked before the faulty step.
     pub question: &'static str,
-    /// Why it must not.
+    /// The reason why that step is wrong.
     pub answer: &'static str,
 }
 

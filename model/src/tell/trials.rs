@@ -1,5 +1,5 @@
-//! Every variant tried in its scope, with what it must break. What survives is a rule that the check
-//! cannot see; a control that falls was taken for harmless and is not.
+//! Checks each variant in its scope against the property that it must break. A surviving variant reveals a rule that the check
+//! does not cover; a failing control was wrongly thought harmless.
 
 use std::collections::VecDeque;
 use std::sync::Mutex;
@@ -17,43 +17,42 @@ use crate::system::refinement::Refused;
 use crate::tell::report::{fitted, grouped};
 use crate::variants::{self, Description};
 
-/// What became of one variant.
+/// The result for one variant.
 pub struct Trial {
-    /// The variant.
     pub description: &'static Description,
-    /// Its search. It ends with the level in which the property that must fall does; the verdicts are those of the
-    /// others as well, as far as it came.
+    /// The search result. The search stops after the level that violates the expected property; verdicts on the others cover the
+    /// states up to there.
     pub outcome: Outcome,
-    /// What the machine that is proved has against it: why it refuses the first step that is none of its own.
+    /// The proved machine's reason for refusing the first step that does not refine it.
     pub refused: Option<Refused>,
 }
 
 impl Trial {
-    /// The property that fell and had to; of a control, the first that did.
+    /// The expected violation; for a control, the first violation.
     pub fn fell(&self) -> Option<&Verdict> {
         let falls = |verdict: &&Verdict| verdict.counterexample.is_some();
         let expected = |verdict: &&Verdict| self.description.falls.is_none_or(|name| name == verdict.name);
         self.outcome.verdicts.iter().filter(expected).find(falls)
     }
 
-    /// What else fell on the way.
+    /// Other properties violated during the search.
     pub fn also(&self) -> Vec<&'static str> {
         let fell = self.fell().map(|verdict| verdict.name);
         let others = self.outcome.verdicts.iter().filter(|verdict| verdict.counterexample.is_some());
         others.map(|verdict| verdict.name).filter(|&name| Some(name) != fell).collect()
     }
 
-    /// Whether the machine that is proved refuses it for the reason that the description gives, or not at all.
+    /// Whether the proved machine's refusal, or lack of one, matches the description.
     pub fn as_the_machine_says(&self) -> bool {
         self.refused.map(|refused| refused.to_string()).as_deref() == self.description.refused_by()
     }
 
-    /// Steps of the shortest run that breaks what had to fall.
+    /// The length of the shortest run to the expected violation.
     pub fn steps(&self) -> Option<usize> {
         self.fell()?.counterexample.as_ref().map(Counterexample::steps)
     }
 
-    /// What it comes to: done if it fell as it should, or survived as it should.
+    /// The exit code: done if the variant failed or survived as expected.
     pub fn exit(&self) -> Exit {
         let control = self.description.falls.is_none();
         match self.fell() {
@@ -70,7 +69,7 @@ impl Trial {
 /// The scopes of the variants, as their descriptions name them.
 ///
 /// # Panics
-/// If a description names a scope that there is not.
+/// If a description names an unknown scope.
 pub fn scopes(variants: &[&'static Description]) -> Vec<Scope> {
     let scope = |description: &&Description| {
         let found = scope::named(description.scope);
@@ -79,7 +78,7 @@ pub fn scopes(variants: &[&'static Description]) -> Vec<Scope> {
     variants.iter().map(scope).collect()
 }
 
-/// Tries every variant, so many side by side, each by one thread, and tells of each as soon as it is done.
+/// Checks every variant, `threads` at a time with one thread each, and calls `tell` as each finishes.
 pub fn run(
     variants: &[&'static Description],
     threads: usize,
@@ -100,7 +99,7 @@ pub fn run(
                         Request { all: true, ..Request::new(scopes.clone(), description.variant, 1) };
                     let outcome = search::explore(&request, index, progress);
                     let refused = refused(&outcome).or_else(|| {
-                        // It broke what it had to before.
+                        // The search stopped at the expected violation before refinement failed.
                         let again = Request { only: Some(REFINEMENT), ..request };
                         let refusable = description.refused_by().is_some();
                         refusable.then(|| refused(&search::explore(&again, index, progress))).flatten()
@@ -116,13 +115,13 @@ pub fn run(
     trials.into_iter().filter_map(|trial| trial.into_inner().expect("no panics while held")).collect()
 }
 
-/// What the machine that is proved has against the step in which refinement fell, if it did.
+/// The proved machine's reason for refusing the step that broke refinement, if any.
 fn refused(outcome: &Outcome) -> Option<Refused> {
     let mut verdicts = outcome.verdicts.iter();
     verdicts.find(|verdict| verdict.name == REFINEMENT)?.counterexample.as_ref()?.refused()
 }
 
-/// What the trials come to.
+/// The command's exit code.
 pub fn exit(trials: &[Trial]) -> Exit {
     let any = |exit| trials.iter().any(|trial| trial.exit() == exit);
     [Exit::Survived, Exit::Incomplete].into_iter().find(|&exit| any(exit)).unwrap_or(Exit::Done)
@@ -163,7 +162,7 @@ pub fn head(columns: Option<usize>) -> String {
     cells("variant", "steps", "what breaks: what is wrong", columns)
 }
 
-/// What became of one variant, in a line.
+/// One variant's result, on one line.
 pub fn row(trial: &Trial, columns: Option<usize>) -> String {
     let steps = trial.steps().map_or_else(String::new, |steps| steps.to_string());
     let told = format!("{}: {}", verdict(trial), trial.description.deviation);
@@ -175,7 +174,7 @@ fn cells(name: &str, steps: &str, told: &str, columns: Option<usize>) -> String 
     fitted(&format!("{name:longest$}  {steps:>5}  {told}"), columns)
 }
 
-/// All that is known of each.
+/// A table with full details of each trial.
 pub fn details(trials: &[Trial]) -> String {
     let mut table = Table::new();
     table.load_style(NOTHING).set_content_arrangement(ContentArrangement::Disabled);
@@ -222,7 +221,7 @@ fn verdict(trial: &Trial) -> &'static str {
     }
 }
 
-/// What all of it comes to. `program` is how this program was called.
+/// The summary of all trials. `program` is how this program was called.
 pub fn conclusion(trials: &[Trial], program: &str) -> String {
     let mut text = String::new();
     for trial in trials {

@@ -1,7 +1,6 @@
-//! Why a run breaks a property: who believed what, with the numbers of the run.
+//! Explains why a run breaks a property, using the run's concrete values.
 //!
-//! A state alone does not tell: who voted for what is over once a value is chosen. So the run is read from its
-//! beginning.
+//! The last state is not enough, since votes are discarded once a value is chosen. So the whole run is read.
 
 use std::collections::{BTreeMap, HashSet};
 
@@ -13,7 +12,7 @@ use crate::step::{Event, Local, covered};
 use crate::system::{Action, System};
 use crate::tell::words::{self, the_servers};
 
-/// A run: states, each with the action that leads on.
+/// A run: states, each with the action taken from it.
 pub type Steps = [(State, Option<Action>)];
 
 /// Why the last state of a run breaks the property, in a sentence or two.
@@ -39,16 +38,17 @@ pub fn why(system: &System, property: &str, run: &Steps) -> String {
     known.unwrap_or_else(|| format!("'{property}' does not hold after the last step"))
 }
 
-/// The same of a counterexample.
+/// Like `why`, for a counterexample.
 pub fn reason(found: &Counterexample) -> String {
     why(&found.system, found.property, &found.path)
 }
 
-/// What is amiss in the end, and then how it came to that, a line each: the run itself ends where the schedule begins.
+/// Describes the failure to recover, then the schedule that led to it, one event per line. The schedule starts where the run
+/// ends.
 fn wedged(system: &System, last: &State) -> Option<String> {
     const LINES_MAX: usize = 16;
     let (amiss, story) = system.amiss(last)?;
-    // Each thing once, and not all of them.
+    // Deduplicate and truncate.
     let mut told = HashSet::new();
     let lines = story.into_iter().map(|it| (it.time, words::happened(it.server, it.input, it.local)));
     let lines = lines.filter(|(_, line)| told.insert(line.clone())).take(LINES_MAX);
@@ -66,7 +66,7 @@ fn refused(system: &System, run: &[(State, Option<Action>)]) -> Option<String> {
     Some(format!("step {broken_in} is no step of the abstract machine: {guard}"))
 }
 
-/// The steps at one server: number, state before, server, what came of it.
+/// The steps that happen at a server: number, previous state, server, result.
 fn steps<'a>(
     system: &'a System,
     run: &'a Steps,
@@ -79,7 +79,7 @@ fn steps<'a>(
     })
 }
 
-/// What was chosen, in which view and by whom, in the order of choosing; the rules' quorums decide.
+/// The chosen values with their views and voters, in the order chosen, by the variant's quorums.
 fn chosen(system: &System, run: &Steps) -> Vec<(Slot, View, Choice, ServerSet)> {
     let config = config(system);
     let mut votes: BTreeMap<(Slot, View, Choice), ServerSet> = BTreeMap::new();
@@ -242,7 +242,7 @@ fn uncovered(system: &System, run: &Steps) -> Option<String> {
             return None;
         }
         let durable = &local.node.durable;
-        // Among the effects are those that the server sent to itself.
+        // The effects include messages that the server sent to itself.
         let own = local.effects.iter().filter_map(|effect| match effect {
             Effect::Send { message, .. } => Some(message),
             _ => None,
@@ -270,7 +270,7 @@ fn led(state: &State, server: ServerId) -> Option<View> {
     }
 }
 
-/// Until when a server believes in its lease: of which view, and for how much longer.
+/// Describes the lease that a server believes it holds: its view and remaining time.
 fn belief(state: &State, server: ServerId) -> String {
     let replica = &state.nodes[usize::from(server.0)].replica;
     let rest = words::remaining(replica.lease_remaining(NOW).unwrap_or_default());

@@ -12,7 +12,7 @@ use crate::system::tick::ClockFault;
 use crate::system::{Action, System};
 use crate::tell::act::Act;
 
-/// A command as a person would call it: updates are letters.
+/// A command in readable form: updates are letters.
 pub fn command(command: &Command<Value>) -> String {
     format!("{:?}", Choice::from(command))
 }
@@ -86,7 +86,7 @@ pub fn action(action: Action) -> String {
     act(&Act::from(action))
 }
 
-/// The same of an action that stands on its own.
+/// Like `action`, for an `Act`.
 pub fn act(act: &Act) -> String {
     match act {
         Act::Deliver { from, to, message: sent, .. } => {
@@ -122,7 +122,7 @@ pub fn act(act: &Act) -> String {
     }
 }
 
-/// What happens at a server, where it is clear which one.
+/// Describes an action without naming its server.
 pub fn at_server(act: &Act) -> String {
     match act {
         Act::Deliver { message: sent, .. } => format!("receives {}", message(sent)),
@@ -165,7 +165,7 @@ pub fn the_servers(of: impl IntoIterator<Item = ServerId>) -> String {
     }
 }
 
-/// Their numbers alone.
+/// Like `the_servers`, with only the numbers.
 pub fn servers(of: impl IntoIterator<Item = ServerId>) -> String {
     let numbers: Vec<_> = of.into_iter().map(|server| server.to_string()).collect();
     match &numbers[..] {
@@ -175,7 +175,7 @@ pub fn servers(of: impl IntoIterator<Item = ServerId>) -> String {
     }
 }
 
-/// The steps of a counterexample, each with what came of it in lines of their own.
+/// The steps of a counterexample, each with its results on separate lines.
 pub fn steps(found: &Counterexample) -> Vec<String> {
     let pairs = found.path.windows(2);
     pairs
@@ -183,7 +183,7 @@ pub fn steps(found: &Counterexample) -> Vec<String> {
         .collect()
 }
 
-/// What a step does, a line each: what happened, then what came of it.
+/// Describes a step: the action, then its results, one per line.
 pub fn step(system: &System, before: &State, performed: Action, after: &State) -> Vec<String> {
     let mut lines = vec![action(performed)];
     if let Action::At(server, input) = performed {
@@ -222,7 +222,7 @@ pub fn remaining(rest: Span) -> String {
     format!("for {rest:?} more {units} by its own clock")
 }
 
-/// What happened at a server, and what came of it, in a line.
+/// Describes a server's input and its effects on one line.
 pub(crate) fn happened(server: ServerId, input: Input, local: &Local) -> String {
     let happened = action(Action::At(server, input));
     [happened].into_iter().chain(effects(&local.effects)).collect::<Vec<_>>().join(", ")

@@ -1,4 +1,4 @@
-//! Counts distinct projected states, and holds them against those that TLC has written down.
+//! Counts distinct projected states, and compares them with TLC's dump.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet, VecDeque};
 use std::io::BufRead;
@@ -9,12 +9,11 @@ use crate::state::State;
 use crate::system::System;
 use crate::system::memory::Memory;
 
-/// A projected state: places in the lists of projected servers, messages and ghosts.
+/// A projected state: indices into the lists of projected servers, messages and ghosts.
 type Key = (Vec<usize>, Vec<usize>, usize);
 
 /// The reachable states of a scope and their projections.
 pub struct Projected {
-    /// Different states.
     pub distinct: usize,
     projector: Projector,
     keys: HashSet<Key>,
@@ -30,7 +29,6 @@ pub struct Difference {
 }
 
 impl Difference {
-    /// Whether there is none.
     pub fn is_empty(&self) -> bool {
         self.only_tlc.is_empty() && self.only_model.is_empty()
     }
@@ -60,16 +58,16 @@ impl Projected {
         self.keys.len()
     }
 
-    /// The projected states in the form in which TLC writes states down.
+    /// The projected states in TLC's dump format.
     pub fn dump(&self) -> String {
         let states: BTreeSet<_> = self.keys.iter().map(|key| self.projector.text(key)).collect();
         (1..).zip(states).map(|(number, state)| format!("State {number}:\n{state}\n")).collect()
     }
 
-    /// Holds the projected states against the states of a dump of TLC (`-dump`).
+    /// Compares the projected states with a TLC dump (`-dump`).
     ///
     /// # Errors
-    /// If the dump cannot be read, with the number of its line.
+    /// If the dump cannot be read; the error gives the line number.
     pub fn against(&self, dump: impl BufRead) -> Result<Difference, String> {
         const STATE: &str = "State ";
         let mut difference = Difference::default();
@@ -152,7 +150,7 @@ impl Projector {
         (nodes, in_flight, ghost)
     }
 
-    /// The key of a state as TLC has it; none if a part of it occurs in no state of the model.
+    /// The key of a TLC state; none if a part of it occurs in no model state.
     fn known(&self, state: &BTreeMap<String, Value>) -> Option<Key> {
         let Value::Function(servers) = state.get("server")? else { return None };
         let nodes = servers.values().map(|server| self.nodes.known(server)).collect::<Option<_>>()?;
@@ -178,17 +176,17 @@ impl Projector {
     }
 }
 
-/// A state in the form of TLC, a variable a line.
+/// A state in TLC's format, one variable per line.
 fn lines<'a>(state: impl Iterator<Item = (&'a String, &'a Value)>) -> String {
     state.map(|(name, value)| format!("/\\ {name} = {value}\n")).collect()
 }
 
-/// Different projected values, each with its place.
+/// Distinct projected values and their indices.
 #[derive(Default)]
 struct List {
     values: Vec<Value>,
     places: BTreeMap<Value, usize>,
-    /// Places of what has been projected already, by its address: what is interned stays where it is.
+    /// Indices of values already projected, by address: interned values never move.
     by_address: HashMap<usize, usize>,
 }
 

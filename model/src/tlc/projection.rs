@@ -1,16 +1,16 @@
-//! The projection: what of a state of the model is a state of the module `spec/tla/Leasehold.tla`, value by value.
+//! Projects a model state onto a state of the module `spec/tla/Leasehold.tla`, value by value.
 //!
-//! Nothing that a handler reads is left out but what has one value in every scope that the module covers, or follows
-//! from what is there; each such thing is asserted here:
+//! State that a handler reads is omitted only if it is constant in every scope that the module covers, or can be derived from the
+//! rest. Each omission is asserted here:
 //!
 //! | left out | because |
 //! | --- | --- |
-//! | the configuration | it is constant, and the constants of the module say it |
+//! | the configuration | it is constant, and the constants of the module define it |
 //! | `backoff` | the back-off of elections is the environment's: the limit of doublings is 0 |
 //! | `pending` | the window is wider than any scope |
 //! | parked reads | only scopes without reads that wait are compared; lease reads are judged in each state |
 //! | the bytes of proposals | they follow from the proposals, and the window is wider |
-//! | sessions | the updates applied say them: each client has one session and one update |
+//! | sessions | they follow from the applied updates: each client has one session and one update |
 //! | slots up to the last session | they opened the sessions, and are committed everywhere |
 //! | the base of a history, and the sessions as of it | nothing is compacted |
 //! | `disk`, where records become durable at once | it is what the handlers have in memory |
@@ -29,7 +29,7 @@ use crate::scope::Scope;
 use crate::state::{Broken, Choice, Envelope, Ghost, Held, NOW, Node};
 use crate::variants::rules::Watched;
 
-/// Writes states of one scope as the module has them.
+/// Converts one scope's states to the module's representation.
 pub struct Projection {
     sessions: Slot,
     flush: bool,
@@ -37,7 +37,6 @@ pub struct Projection {
 }
 
 impl Projection {
-    /// For the states of a scope.
     pub fn new(scope: &Scope) -> Self {
         Self {
             sessions: Slot(scope.sessions()),
@@ -208,7 +207,7 @@ impl Projection {
         message(envelope.from, envelope.to, &envelope.message)
     }
 
-    /// What an observer has seen: the other variables, in the order of [`OBSERVED`].
+    /// The observer's variables, in the order of [`OBSERVED`].
     pub fn ghost(&self, ghost: &Ghost) -> [Value; OBSERVED.len()] {
         assert!(ghost.reading.is_none() && ghost.reads == 0, "no read waits");
         let submitted = (0..16).filter(|update| ghost.submitted & (1 << update) != 0).map(update_number);
@@ -240,14 +239,14 @@ impl Projection {
     }
 }
 
-/// The change of the members, where an update could be.
+/// The value that stands for the membership change, in place of an update number.
 const CHANGE: i64 = 99;
 
 /// The variables of the module that an observer keeps.
 pub const OBSERVED: [&str; 8] =
     ["submitted", "retries", "resigns", "votes", "chosen", "acknowledged", "visible", "broken"];
 
-/// Properties of steps that the module notes by their names too. The others are judged from the state there.
+/// Step properties that the module also records by name. It checks the others on the state.
 const BROKEN: [(Broken, &str); 3] = [
     (Broken::Uncovered, "covered by the disk"),
     (Broken::OldViewUnderLease, "old views under a lease"),
@@ -266,7 +265,7 @@ fn slot(slot: Slot) -> Value {
     Value::number(slot.0)
 }
 
-/// What is left until a moment, for every clock shows [`NOW`].
+/// The time remaining until `time`, since every clock reads [`NOW`].
 fn time(time: LocalTime) -> Value {
     Value::Number((time - NOW).0)
 }

@@ -3,24 +3,19 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-/// A value of TLA+. Two that TLC holds for equal are equal: a sequence is a function on 1, 2, …, a record one on its
-/// names.
+/// A TLA+ value. Equality matches TLC's: a sequence is a function on 1, 2, …, and a record is a function on its field names.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Value {
     /// `TRUE` or `FALSE`.
     Truth(bool),
-    /// A number.
     Number(i64),
-    /// A string.
     Text(String),
-    /// A set.
     Set(BTreeSet<Value>),
     /// A function, record or sequence.
     Function(BTreeMap<Value, Value>),
 }
 
 impl Value {
-    /// A string.
     pub fn text(text: &str) -> Self {
         Self::Text(text.into())
     }
@@ -33,7 +28,6 @@ impl Value {
         Self::Number(number.try_into().ok().expect("numbers in a scope are small"))
     }
 
-    /// A record.
     pub fn record<const N: usize>(fields: [(&str, Self); N]) -> Self {
         fields.into_iter().map(|(name, value)| (Self::text(name), value)).collect::<BTreeMap<_, _>>().into()
     }
@@ -43,12 +37,10 @@ impl Value {
         (1..).map(Self::Number).zip(values).collect::<BTreeMap<_, _>>().into()
     }
 
-    /// A set.
     pub fn set(values: impl IntoIterator<Item = Self>) -> Self {
         Self::Set(values.into_iter().collect())
     }
 
-    /// A function.
     pub fn function(pairs: impl IntoIterator<Item = (Self, Self)>) -> Self {
         pairs.into_iter().collect::<BTreeMap<_, _>>().into()
     }
@@ -115,7 +107,7 @@ fn list<T>(
 /// A state as TLC prints it: `/\ variable = value`, a line or more each.
 ///
 /// # Errors
-/// Says what was expected, and before what.
+/// On a syntax error; the message says what was expected, and where.
 pub fn read_state(text: &str) -> Result<BTreeMap<String, Value>, String> {
     let mut reader = Reader { rest: text };
     let mut state = BTreeMap::new();

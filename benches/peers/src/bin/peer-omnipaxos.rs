@@ -23,7 +23,7 @@ use peers::kv::{Put, Store};
 use peers::wire::{Answer, Frames, Operation, Request, Response};
 use serde::{Deserialize, Serialize};
 
-/// How often a peer that cannot be reached is tried again.
+/// Retry interval for an unreachable peer.
 const RECONNECT_EVERY: Duration = Duration::from_millis(20);
 const READ_BYTES: usize = 1 << 16;
 
@@ -57,7 +57,7 @@ enum Step {
     Get(#[serde(with = "serde_bytes")] Vec<u8>),
 }
 
-/// What the log holds: all that came in during a turn of one server.
+/// A log entry: all operations that one server received in one turn.
 #[derive(Clone, Debug, Serialize, Deserialize, Entry)]
 struct Batch {
     server: NodeId,
@@ -66,14 +66,14 @@ struct Batch {
 }
 
 enum Input {
-    /// Messages of a peer.
+    /// Messages from a peer.
     Messages(Vec<Message<Batch>>),
     /// A client has connected.
     Client(u64, TcpStream),
     Request(u64, Request),
-    /// Its connection is closed.
+    /// A client's connection has closed.
     Gone(u64),
-    /// Standard input is.
+    /// Standard input has closed.
     End,
 }
 
@@ -94,7 +94,7 @@ fn main() -> io::Result<()> {
     Ok(())
 }
 
-/// Accepts connections; each has a thread that hears it.
+/// Accepts connections and starts a reader thread for each.
 fn listen(
     at: SocketAddr,
     inputs: Sender<Input>,
@@ -110,7 +110,7 @@ fn listen(
     Ok(())
 }
 
-/// A frame of a peer is all that it had to say at once.
+/// Reads from a peer. Each frame is a batch of messages.
 fn hear_peer(stream: TcpStream, inputs: &Sender<Input>) {
     hear(stream, |frame| {
         let messages = bincode::deserialize(frame).ok()?;
@@ -126,7 +126,7 @@ fn hear_client(stream: TcpStream, inputs: &Sender<Input>, id: u64) {
     let _ = inputs.send(Input::Gone(id));
 }
 
-/// Hands on every frame until the stream ends or `on_frame` has enough.
+/// Passes each frame to `on_frame` until the stream ends or it returns `None`.
 fn hear(mut stream: TcpStream, mut on_frame: impl FnMut(&[u8]) -> Option<()>) {
     let mut frames = Frames::default();
     let mut buffer = vec![0; READ_BYTES];
@@ -142,7 +142,7 @@ fn hear(mut stream: TcpStream, mut on_frame: impl FnMut(&[u8]) -> Option<()>) {
     }
 }
 
-/// A connection to a peer, made when there is something to say.
+/// A connection to a peer, opened on demand.
 struct Peer {
     address: SocketAddr,
     stream: Option<TcpStream>,
@@ -154,11 +154,11 @@ struct Server {
     paxos: OmniPaxos<Batch, PersistentStorage<Batch>>,
     peers: HashMap<NodeId, Peer>,
     clients: HashMap<u64, (TcpStream, Vec<u8>)>,
-    /// Of this turn.
+    /// Operations received in this turn.
     steps: Vec<Step>,
-    /// Who asked for the steps of this turn: connection and number.
+    /// The connection and request number for each of `steps`.
     askers: Vec<(u64, u64)>,
-    /// The same of batches that are not decided yet.
+    /// Like `askers`, for each undecided batch.
     waiting: HashMap<u64, Vec<(u64, u64)>>,
     next_batch: u64,
     applied: usize,
@@ -247,7 +247,7 @@ impl Server {
         let step = match operation {
             _ if !self.leads() => return self.tell(client, number, Answer::NotHere),
             Operation::Leads => return self.tell(client, number, Answer::Done(Vec::new())),
-            // Other members would be another log, which is left to who uses the library.
+            // A membership change needs a new log, which the library leaves to its user.
             Operation::Replace { .. } => return self.tell(client, number, Answer::NotHere),
             Operation::Put(put) => Step::Put(put),
             Operation::Get(key) => Step::Get(key),
@@ -262,7 +262,7 @@ impl Server {
         }
     }
 
-    /// All that came in since the last turn, as one entry.
+    /// Proposes all operations received since the last turn as one entry.
     fn propose(&mut self) {
         if self.steps.is_empty() {
             return;
@@ -316,7 +316,7 @@ impl Server {
 
     fn answer(&mut self) {
         for (stream, out) in self.clients.values_mut().filter(|(_, out)| !out.is_empty()) {
-            // Who does not listen any more is told by the thread that hears it.
+            // The reader thread reports a closed connection.
             let _ = stream.write_all(out);
             out.clear();
         }
@@ -324,7 +324,7 @@ impl Server {
 }
 
 impl Peer {
-    /// Connects if it is not connected. Whether it is again, after it was not.
+    /// Connects if necessary. Returns true if it made a new connection.
     fn connect(&mut self) -> bool {
         if self.stream.is_some() || Instant::now() < self.retry_at {
             return false;

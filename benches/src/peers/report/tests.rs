@@ -91,7 +91,7 @@ fn the_table_says_where_leasehold_is_slower() {
     let etcd = text.lines().find(|line| line.contains("35.00 times as fast")).unwrap();
     assert!(etcd.contains("etcd"), "{etcd}");
     assert!(text.ends_with("Leasehold is slower than etcd (fail-over, 16 clients)."), "{text}");
-    // That keys cost something is no surprise, and is in the table.
+    // The cost of keys is expected, so it appears only in the table.
     assert!(text.contains("1.43 times as fast"), "{text}");
 }
 

@@ -18,14 +18,14 @@ use super::super::syncs::Counter;
 use super::super::work::{KEYS, Kind, Outcome, Work, fail};
 use super::{Place, SERVERS};
 
-/// How many servers there are at first.
+/// The initial number of servers.
 const FOUNDERS: usize = SERVERS as usize;
-/// The program of etcd.
+/// The etcd executable.
 pub(super) const ETCD: &str = "etcd";
-/// How long an operation may take while the leader fails, before it is tried elsewhere: short beside any election.
+/// Timeout before an operation is retried elsewhere during a fail-over. Much shorter than any election.
 const ATTEMPT_MS_OF_FAIL_OVER: u64 = 100;
 
-/// A system that is not this one.
+/// A system other than Leasehold.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Other {
     Etcd,
@@ -71,7 +71,7 @@ pub(super) fn build(target: &Path) -> Result<(), Failure> {
     }
 }
 
-/// Measures one work on three servers of their own.
+/// Measures one workload on three fresh servers.
 pub(super) fn measure(other: Other, work: &Work, place: &Place) -> Result<Outcome, Failure> {
     let mut servers = Processes::start(other, place)?;
     servers.measure(work, place).map_err(|failure| Failure {
@@ -80,13 +80,13 @@ pub(super) fn measure(other: Other, work: &Work, place: &Place) -> Result<Outcom
     })
 }
 
-/// Three server processes, and a fourth if one is replaced. Dropping them kills them; if this program itself is killed, they end, too.
+/// Three server processes, and a fourth if one is replaced. They are killed on drop, and also exit if this program is killed.
 struct Processes {
     other: Other,
     children: Vec<Child>,
-    /// Where they listen for clients, and where the fourth would.
+    /// Listen addresses for clients, including the fourth server's.
     clients: Vec<SocketAddr>,
-    /// And where for each other.
+    /// Listen addresses for peers.
     peers: Vec<SocketAddr>,
     directory: TempDir,
 }
@@ -125,7 +125,7 @@ impl Processes {
         self.directory.path().join(format!("{server}.err"))
     }
 
-    /// The end of what each server said on its standard error.
+    /// The last line of each server's standard error.
     fn last_words(&self) -> String {
         let last = |server| fs::read_to_string(self.words(server)).unwrap_or_default();
         let lines =
@@ -145,7 +145,7 @@ impl Processes {
         command
     }
 
-    /// etcd does not look at its standard input: `setpriv` has it killed with this program.
+    /// etcd ignores its standard input, so `setpriv` makes it die with this program.
     fn etcd(&self, server: usize) -> Command {
         let url = |address: SocketAddr| format!("http://{address}");
         let name = |server: usize| format!("s{server}");
@@ -221,7 +221,6 @@ impl Processes {
         Ok(Outcome { replaced_within: took, ..outcome }.with_syncs(counter.map(Counter::stop).transpose()?))
     }
 
-    /// Which server leads.
     fn leader(&self, place: &Place) -> Result<usize, Failure> {
         let said = ask(self.load(place).arg("--leader"))?;
         said.trim().parse().map_err(|_| Failure::runtime("none of its servers says that it leads"))
@@ -233,7 +232,7 @@ impl Processes {
             .map_err(|error| Failure::runtime(format!("its leader cannot fail: {error}")))
     }
 
-    /// Has a new server take a follower's place.
+    /// Replaces a follower with a new server.
     fn replace(&mut self, place: &Place) -> Result<(), Failure> {
         let old = (self.leader(place)? + 1) % FOUNDERS;
         if self.other == Other::Etcd {
@@ -247,14 +246,14 @@ impl Processes {
 impl Drop for Processes {
     fn drop(&mut self) {
         for mut child in self.children.drain(..) {
-            // One that has ended already cannot be killed, and need not be.
+            // Fails harmlessly if the process has already exited.
             let _ = child.kill();
             let _ = child.wait();
         }
     }
 }
 
-/// Runs a command of the load; what it prints.
+/// Runs a `peer-load` command and returns its output.
 fn ask(command: &mut Command) -> Result<String, Failure> {
     let asked = command.output().map_err(|error| Failure::runtime(format!("its load: {error}")))?;
     if !asked.status.success() {
@@ -263,7 +262,7 @@ fn ask(command: &mut Command) -> Result<String, Failure> {
     Ok(String::from_utf8_lossy(&asked.stdout).into_owned())
 }
 
-/// A load. Dropping it kills it.
+/// A load generator process. Killed on drop.
 struct Running(Child);
 
 impl Drop for Running {

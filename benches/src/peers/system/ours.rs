@@ -22,7 +22,7 @@ use crate::servers;
 const FIRST_ANSWER_TIMEOUT: Duration = Duration::from_secs(20);
 const STATUS_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// Measures one work on three servers of its own.
+/// Measures one workload on three fresh servers.
 pub(super) fn measure(work: &Work, keys: bool, place: &Place) -> Result<Outcome, Failure> {
     let mut servers = servers::start(SERVERS, keys, "", place.data())?;
     let destination = servers.destination()?;
@@ -54,7 +54,7 @@ pub(super) fn measure(work: &Work, keys: bool, place: &Place) -> Result<Outcome,
         .with_syncs(counter.map(Counter::stop).transpose()?))
 }
 
-/// Gives every key a value, so that reads have something to bring.
+/// Populates every key, so that reads return a value.
 fn fill(destination: &Destination) -> Result<(), ClientError> {
     let store = Client::connect(destination)?.with_timeout(FIRST_ANSWER_TIMEOUT).store();
     let put = |key| store.put(format!("key {key}"), [b'v'; benches::VALUE_BYTES]);
@@ -87,7 +87,7 @@ fn fail_leader(kind: Kind, servers: &mut LocalServers, destination: &Destination
     fail(process, kind).map_err(|error| Failure::runtime(format!("the leader cannot fail: {error}")))
 }
 
-/// Has a new server take a follower's place, as `leasehold members replace` does.
+/// Replaces a follower with a new server, as `leasehold members replace` does.
 fn replace(servers: &mut LocalServers) -> Result<(), Failure> {
     const LOOK_EVERY: Duration = Duration::from_millis(50);
     let address = free_addresses(1).map_err(Failure::runtime)?[0];
@@ -148,7 +148,7 @@ fn outcome(work: &Work, measured: &Measured) -> Outcome {
     }
 }
 
-/// The longest time without an operation that ended, from the end of the warm-up until `elapsed` later.
+/// The longest gap between completions, from the end of the warm-up until `elapsed` later.
 fn longest_pause(trace: &[Traced], elapsed: Duration) -> Duration {
     let mut ends: Vec<_> = trace.iter().map(|operation| operation.meant + operation.latency).collect();
     ends.push(elapsed);

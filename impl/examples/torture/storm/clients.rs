@@ -1,4 +1,4 @@
-//! Clients that write every call down.
+//! Clients that record every call.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -12,27 +12,27 @@ use leasehold::rng::Rng;
 
 use super::history::{Act, Call};
 
-/// Every other client waits for as long as clients do, the rest gives up early: more outcomes are unknown.
+/// Half the clients use the default timeout. The rest give up early, which yields more unknown outcomes.
 const TIMEOUTS: [Duration; 2] = [leasehold::client::TIMEOUT, Duration::from_millis(500)];
 /// How many keys are in use at a time.
 const KEYS: u64 = 4;
 /// How many calls are made before the next keys are used.
 const CALLS: u64 = 36;
-/// Every so many calls an older key is read.
+/// One call in this many reads an older key.
 const LOOKS_BACK: u64 = 9;
 /// The longest pause between two calls of a client.
 const PAUSE_MS_MAX: u64 = 20;
 /// How many keys are read at once at the end.
 const READS_AT_ONCE: usize = 64;
 
-/// What the clients have in common.
+/// State shared by the clients.
 pub(super) struct Clients<'a> {
     pub(super) destination: &'a Destination,
     pub(super) begun: Instant,
     seed: u64,
     /// How many calls were begun.
     calls: AtomicU64,
-    /// How many updates have certainly not happened, and reads have no answer. They are in no history.
+    /// Counts updates that definitely failed, and unanswered reads. Histories omit both.
     pub(super) void: AtomicU64,
     pub(super) is_over: AtomicBool,
 }
@@ -46,7 +46,7 @@ impl<'a> Clients<'a> {
         Self { destination, begun: Instant::now(), seed, calls, void, is_over }
     }
 
-    /// What one client does until all is over.
+    /// Runs one client until the storm ends.
     pub(super) fn run(&self, client: usize) -> Result<Histories, ClientError> {
         let mut rng = Rng::seeded(self.seed ^ (client as u64) << 32);
         let store = Client::connect(self.destination)?.with_timeout(TIMEOUTS[client % 2]).store();
@@ -56,7 +56,7 @@ impl<'a> Clients<'a> {
             let newest = number / (KEYS * CALLS) * KEYS + number % KEYS;
             let looks_back = number.is_multiple_of(LOOKS_BACK);
             let key = if looks_back { newest / 2 } else { newest };
-            // No two writes of a key are of the same value, nor within reach of what is added.
+            // Written values are unique, and too far apart for additions to turn one into another.
             let value = i64::try_from(number * 1_000).unwrap_or(i64::MAX);
             let act = match rng.below(20) {
                 _ if looks_back => Act::Get,
@@ -73,7 +73,7 @@ impl<'a> Clients<'a> {
                     Some((self.begun.elapsed(), told))
                 }
                 Err(ClientError::OutcomeUnknown(_) | ClientError::SessionLost) => None,
-                // It says that nothing was changed. If that is not so, the history makes no sense without it.
+                // This error promises that nothing changed. If that is false, the history is inconsistent without the call.
                 Err(ClientError::NoAnswer(_)) => {
                     self.void.fetch_add(1, Ordering::Relaxed);
                     continue;

@@ -1,5 +1,5 @@
-//! What can happen in a storm. To add a kind of fault, name it here, say what it takes from the servers, how it begins and ends, and
-//! how it is known to have taken effect.
+//! The faults of a storm. To add a kind, name it here and define its harm, how it starts and ends, and how to tell that it
+//! took effect.
 
 use std::error::Error;
 use std::fmt;
@@ -19,7 +19,7 @@ use crate::servers::Servers;
 
 type Outcome<T> = Result<T, Box<dyn Error>>;
 
-/// How long a server may take to notice that its disk is full: it has written room for some of its log ahead.
+/// How long a server may take to notice a full disk, since it preallocates log space.
 const UNNOTICED_MAX: Duration = Duration::from_secs(60);
 /// How long a leader is given to hand over.
 const TRANSFER: Duration = Duration::from_secs(2);
@@ -68,7 +68,7 @@ impl Kind {
         self.to_possible_value().map(|value| value.get_name().to_owned()).unwrap_or_default()
     }
 
-    /// Whether it takes the process or its disk, as only one fault at a time can.
+    /// Whether it takes over the process or its disk. A server can have only one such fault at a time.
     pub(super) fn takes_process(self) -> bool {
         matches!(
             self,
@@ -76,17 +76,17 @@ impl Kind {
         )
     }
 
-    /// Whether there is one of it at a time in the whole cluster. Two servers that lost their disks cannot help each other.
+    /// Whether the cluster may have only one at a time. Two servers that lost their disks cannot help each other.
     pub(super) fn is_single(self) -> bool {
         matches!(self, Self::DiskLost | Self::Replaced | Self::Loss | Self::Transfer)
     }
 
-    /// How long it lasts if others last so long.
+    /// This kind's duration, given that of other kinds.
     pub(super) fn lasts(self, others: Duration) -> Duration {
         if self == Self::Transfer { TRANSFER } else { others }
     }
 
-    /// What it takes from the servers.
+    /// The server or link that it impairs, if any.
     pub(super) fn harm(self, server: u8, other: u8) -> Option<Harm> {
         match self {
             Self::Loss | Self::Twice | Self::Transfer => None,
@@ -96,28 +96,28 @@ impl Kind {
     }
 }
 
-/// A fault that lasts.
+/// An active fault.
 pub(super) struct Fault {
     pub(super) kind: Kind,
     pub(super) server: u8,
     pub(super) other: u8,
     pub(super) begun: Duration,
     pub(super) lasts: Duration,
-    /// When it is to end.
+    /// The scheduled end.
     pub(super) ends: Duration,
     /// Whether it took effect; none before it is mended.
     pub(super) took: Option<bool>,
     rules: Vec<Rule>,
-    /// What makes a new server a member, and its process.
+    /// The process and command that make a new server a member.
     joining: Option<(Child, Command)>,
-    /// How much the server had said when it began.
+    /// The length of the server's log output when the fault started.
     said: u64,
-    /// What varies within a kind.
+    /// A random parameter whose meaning depends on the kind.
     amount: u64,
 }
 
 impl Fault {
-    /// Has it happen now.
+    /// Injects the fault.
     pub(super) fn begin(
         servers: &mut Servers,
         kind: Kind,
@@ -158,18 +158,18 @@ impl Fault {
             Kind::Late => fault.rules.push(Rule::delay_from(server)?),
             Kind::Transfer => {
                 let client = Client::connect(&servers.destination)?.with_timeout(TRANSFER);
-                let _ = client.transfer(ServerId(servers.id(server))).wait(); // Whether it leads is seen at the end.
+                let _ = client.transfer(ServerId(servers.id(server))).wait(); // `mend` checks whether it leads.
             }
         }
         Ok(fault)
     }
 
-    /// What it takes from the servers.
+    /// The server or link that it impairs, if any.
     pub(super) fn harm(&self) -> Option<Harm> {
         self.kind.harm(self.server, self.other)
     }
 
-    /// Keeps it as it is until it is to end.
+    /// Sustains the fault until its scheduled end.
     pub(super) fn keep(&mut self, servers: &Servers, now: Duration) -> Outcome<()> {
         if self.kind != Kind::DiskFull {
             return Ok(());
@@ -177,11 +177,11 @@ impl Fault {
         if now < self.begun + UNNOTICED_MAX && !servers.has_said(self.server, self.said, DISK_FULL)? {
             self.ends = now + self.lasts;
         }
-        // The server removes what it no longer needs, and would have room.
+        // Refill: the server frees space by deleting files that it no longer needs.
         servers.fill_disk(self.server)
     }
 
-    /// Mends what is broken, and notes whether it was.
+    /// Repairs the fault and records whether it took effect.
     pub(super) fn mend(&mut self, servers: &mut Servers, program: &Path) -> Outcome<()> {
         let server = self.server;
         let mut met = 0;
@@ -225,7 +225,7 @@ impl Fault {
         if let Some((process, command)) = &mut self.joining {
             let ended = process.try_wait()?;
             if ended.is_some_and(|status| !status.success()) {
-                // Another fault was in its way: an operator would try again, too.
+                // Another fault interfered. Retry, as an operator would.
                 *process = command.spawn()?;
             }
             return Ok(ended.is_some_and(|status| status.success()));

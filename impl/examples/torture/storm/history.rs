@@ -1,12 +1,12 @@
-//! What clients were told, and whether a single copy of each key could have told it: linearizability, key by key.
+//! Client histories, and a per-key linearizability check.
 
 use std::collections::HashSet;
 use std::time::Duration;
 
-/// The most calls of a key that can be judged.
+/// The maximum number of calls per key that can be checked.
 const CALLS_MAX: usize = 128;
 
-/// What is asked of a key, which holds a number or nothing.
+/// An operation on a key, which holds a number or nothing.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub(super) enum Act {
     Get,
@@ -17,7 +17,7 @@ pub(super) enum Act {
 }
 
 impl Act {
-    /// What the key holds afterwards, and what is told: what it held or holds, or whether anything happened.
+    /// Returns the key's new value and the response: a value, or whether the operation had an effect.
     fn on(self, held: Option<i64>) -> (Option<i64>, Option<i64>) {
         match self {
             Self::Get => (held, held),
@@ -39,12 +39,12 @@ pub(super) struct Call {
     pub(super) client: usize,
     pub(super) act: Act,
     pub(super) begun: Duration,
-    /// When it was told what. None if the outcome is unknown: it may take effect at any later time, or never.
+    /// The response's time and value. `None` if the outcome is unknown: the call may take effect at any later time, or never.
     pub(super) answer: Option<(Duration, Option<i64>)>,
 }
 
-/// Whether the calls of a key can be put in an order in which each takes effect between its begin and its end, and is told what it
-/// was. The search is that of Wing and Gong, which does not look twice at the same calls with the same outcome (Lowe).
+/// Whether a key's calls can be ordered so that each takes effect between its start and end, and gets its recorded response.
+/// Uses Wing and Gong's search, memoised on the set of calls and the resulting value (Lowe).
 pub(super) fn is_linearizable(calls: &[Call]) -> bool {
     assert!(calls.len() <= CALLS_MAX, "{} calls of one key", calls.len());
     let mut calls = calls.to_vec();
@@ -52,17 +52,17 @@ pub(super) fn is_linearizable(calls: &[Call]) -> bool {
     let answered = calls.iter().filter(|call| call.answer.is_some()).count();
     let (mut seen, mut open) = (HashSet::new(), vec![(0_u128, None)]);
     while let Some((done, held)) = open.pop() {
-        // Those with an answer are in the order in which they ended; the others are last.
+        // Answered calls are sorted by end time; the others come last.
         let Some(first) = (0..answered).find(|at| done >> at & 1 == 0) else { return true };
         if !seen.insert((done, held)) {
             continue;
         }
-        // What began after another call had ended comes after it.
+        // A call that started after another ended must follow it.
         let first_end = ended(&calls[first]);
         for at in (first..calls.len()).rev().filter(|at| done >> at & 1 == 0 && calls[*at].begun <= first_end)
         {
             let (holds, told) = calls[at].act.on(held);
-            // What has no answer matters only if it changes something.
+            // An unanswered call matters only if it changes the value.
             if calls[at].answer.map_or(holds != held, |(_, answer)| answer == told) {
                 open.push((done | 1 << at, holds));
             }
@@ -141,7 +141,7 @@ mod tests {
         }
     }
 
-    /// A few calls that overlap, as a key would answer them; in every other history one answer is made up.
+    /// A few overlapping calls with correct responses. In half the histories, one response is made up.
     fn random_history(seed: u64) -> Vec<Call> {
         let mut rng = Rng::seeded(seed);
         let mut small = |limit| i64::try_from(rng.below(limit)).unwrap();

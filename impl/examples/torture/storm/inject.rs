@@ -1,4 +1,4 @@
-//! Which fault comes next, whom it meets, and when it is over.
+//! Fault scheduling: the next fault, its target, and its end.
 
 use std::error::Error;
 use std::fmt;
@@ -14,30 +14,30 @@ use super::silence::{Harm, can_talk};
 use super::{AFTERMATH, LOOK_EVERY, Storm};
 use crate::servers::Servers;
 
-/// How long a fault lasts: from, and up to how much longer.
+/// A fault's minimum duration, and the maximum added to that.
 const LASTS_MS: (u64, u64) = (2_000, 10_000);
-/// The longest pause between two faults that begin.
+/// The longest pause between the starts of two faults.
 const PAUSE_MS_MAX: u64 = 3_000;
-/// How often a fault goes for the leader, and how often it may leave no majority that can talk, in percent.
+/// The percentage of faults that target the leader, and of those allowed to leave no connected majority.
 const AT_LEADER: u64 = 50;
 const MAY_SILENCE: u64 = 15;
-/// How long after its fault a server may be away.
+/// Timeout for a server to return after its fault.
 const AWAY_MAX: Duration = Duration::from_secs(120);
 
-/// The next fault, as the seed has it. Whom it meets depends on who leads and what else is the matter.
+/// The next fault, drawn from the seed. Its target depends on the leader and on the active faults.
 struct Next {
     kind: Kind,
-    /// After the one before.
+    /// The earliest start, a pause after the previous fault's.
     at: Duration,
     lasts: Duration,
     at_leader: bool,
     may_silence: bool,
-    /// Which server is the first that it may meet.
+    /// Selects the first candidate server.
     turn: usize,
     amount: u64,
 }
 
-/// Draws kinds as from a pack of cards: each comes before any comes again.
+/// Draws kinds as from a pack of cards: each occurs once before any repeats.
 struct Pack<'a> {
     rng: Rng,
     kinds: &'a [Kind],
@@ -65,7 +65,7 @@ impl Pack<'_> {
 }
 
 impl Storm {
-    /// Has one fault after another happen, and waits until all are over.
+    /// Injects one fault after another, and waits until all are over.
     pub(super) fn inject(&self, servers: &mut Servers, begun: Instant) -> Result<Vec<Past>, Box<dyn Error>> {
         let until = Duration::from_secs_f64(self.minutes * 60.0);
         let mut pack = Pack { rng: Rng::seeded(self.seed), kinds: &self.kinds, left: Vec::new() };
@@ -110,7 +110,7 @@ impl Storm {
         Ok(past)
     }
 
-    /// Which server the next fault meets, and which other one, if it can happen now.
+    /// Picks the next fault's target and a second server. Returns `None` if the fault cannot start now.
     fn whom(
         &self,
         next: &Next,
@@ -121,7 +121,7 @@ impl Storm {
         let mut all: Vec<_> = (0..self.servers).collect();
         all.rotate_left(next.turn % usize::from(self.servers));
         if next.kind == Kind::Replaced {
-            // One after the other, so that each is in the end.
+            // Oldest first, so that every server is eventually replaced.
             all.sort_by_key(|&server| servers.id(server));
         } else if next.at_leader {
             all.sort_by_key(|&server| Some(server) != leader);
@@ -158,7 +158,7 @@ pub(super) struct Past {
     pub(super) over: Duration,
 }
 
-/// What was harmed when.
+/// Each past harm and its time range.
 pub(super) fn harms(past: &[Past]) -> Vec<(Harm, Range<Duration>)> {
     past.iter().filter_map(|past| Some((past.fault.harm()?, past.when()))).collect()
 }

@@ -1,8 +1,8 @@
-//! Where several groups share the keys: money that goes from one to another while keys move between groups, too.
+//! A bank workload for several groups: payments across groups, while keys also move between groups.
 //!
-//! This judges linearizability over many keys together. Each payer counts its payments on a key of its own, in the same transaction. So an
-//! audit, which reads all keys at once, says which payments came before it: the accounts must be just what those made of them, and none
-//! may be missing that had ended before the audit began, or before one of the others did.
+//! This checks multi-key linearizability. Each payer counts its payments in its own key, in the same transaction, so an
+//! audit, which reads all keys atomically, sees which payments preceded it. The balances must match exactly those payments,
+//! which must include every payment that completed before the audit started, or before another included payment started.
 
 use std::error::Error;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -24,7 +24,7 @@ const PAUSE_MS_MAX: u64 = 50;
 /// How many partitions move at once, at most.
 const PARTITIONS_MAX: u64 = 200;
 
-/// What was done.
+/// Operation counts and the payment records.
 #[derive(Default)]
 pub(super) struct Money {
     pub(super) payments: AtomicU64,
@@ -53,7 +53,7 @@ struct Books {
 }
 
 impl Books {
-    /// Judges what an audit has read that began after so many payments.
+    /// Checks an audit's result. `after` counts the payments known when it started.
     fn judge(&mut self, after: Counts, counts: Counts, accounts: &[i64]) -> Result<(), String> {
         let lacks = |earlier: &Counts| earlier.iter().zip(&counts).any(|(earlier, seen)| seen < earlier);
         if lacks(&after) {
@@ -78,7 +78,7 @@ impl Books {
     }
 }
 
-/// What somebody does until all is over.
+/// A client's role in the workload.
 #[derive(Clone, Copy)]
 pub(super) enum Part {
     Payer(usize),
@@ -92,7 +92,7 @@ impl Part {
 }
 
 impl Money {
-    /// Plays a part until all is over.
+    /// Runs one role until the storm ends.
     pub(super) fn play(&self, part: Part, clients: &Clients<'_>, seed: u64) -> Result<(), String> {
         let store = Client::connect(clients.destination).map_err(|error| error.to_string())?.store();
         let mut rng = Rng::seeded(seed);
@@ -125,7 +125,7 @@ impl Money {
         self.books.lock().expect("nobody panics with them")
     }
 
-    /// Makes the next payment, or repeats one whose outcome is unknown: its guard lets it happen once.
+    /// Makes the next payment, or retries one whose outcome is unknown. The guard prevents duplicates.
     fn pay(&self, payer: usize, store: &StoreClient, rng: &mut Rng) -> Result<bool, Box<dyn Error>> {
         let mut books = self.books();
         let (after, number) = (books.known, books.known[payer]);
@@ -170,7 +170,7 @@ fn counter(payer: usize) -> String {
     format!("payer-{payer}")
 }
 
-/// Takes some partitions from one group to another. Whether it did.
+/// Moves some partitions from one group to another. Returns whether any moved.
 fn rearrange(store: &StoreClient, rng: &mut Rng) -> Result<bool, ClientError> {
     let owners = store.partitions().wait()?;
     let groups = store.shards().count() as u64;

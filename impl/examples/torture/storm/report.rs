@@ -1,4 +1,4 @@
-//! What came of a storm.
+//! The results of a storm.
 
 use std::io::{self, Write};
 use std::ops::Range;
@@ -24,25 +24,25 @@ pub(crate) struct Report {
     pub(super) answered: usize,
     /// Updates that may or may not have happened.
     pub(super) unknown: usize,
-    /// Calls of which the client was told that they changed nothing, and reads without an answer.
+    /// Calls reported as having changed nothing, and unanswered reads.
     pub(super) void: u64,
     /// Keys whose histories were judged.
     pub(super) keys: usize,
-    /// The longest time in which nobody was answered though a majority could talk; none if none ever could.
+    /// The longest time without a response while a majority was connected; `None` if no majority ever was.
     pub(super) silence: Option<Range<Duration>>,
     pub(super) kinds: Vec<Told>,
-    /// What must not be.
+    /// Violations found.
     pub(super) failures: Vec<String>,
 }
 
-/// What a kind of fault did.
+/// Statistics for one kind of fault.
 pub(super) struct Told {
     kind: Kind,
     /// How often it was tried.
     tried: usize,
     /// How often it took effect.
     took: usize,
-    /// The longest silence around each that took effect while a majority could talk, in order.
+    /// The longest silence with a connected majority around each effective fault, sorted.
     silences: Vec<Duration>,
 }
 
@@ -71,7 +71,7 @@ impl Report {
         self.failures().next().is_none()
     }
 
-    /// What is wrong, in words. A kind of fault that never struck shows nothing.
+    /// Failure messages, including one for each kind of fault that never took effect and so went untested.
     fn failures(&self) -> impl Iterator<Item = String> {
         let idle = self.kinds.iter().filter(|told| told.took == 0);
         let idle =

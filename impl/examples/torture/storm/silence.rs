@@ -1,18 +1,18 @@
-//! For how long nobody was answered though a majority could talk. `leasehold::sim` judges simulated clusters by the same rule.
+//! Silences: periods without a response while a majority was connected. `leasehold::sim` applies the same rule.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
 use std::time::Duration;
 
-/// Shorter silences are none.
+/// Shorter gaps are ignored.
 const SHORTEST: Duration = Duration::from_millis(10);
 
-/// What a fault takes from the servers.
+/// The server or link that a fault impairs.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Harm {
-    /// A server that nobody may count on.
+    /// An unreliable server.
     Server(u8),
-    /// Two servers of which one does not hear the other.
+    /// A link that is cut in at least one direction.
     Link(u8, u8),
 }
 
@@ -25,28 +25,27 @@ impl Harm {
     }
 }
 
-/// Every set of just more than half of the servers.
+/// Every minimal majority.
 fn majorities(servers: u8) -> impl Iterator<Item = BTreeSet<u8>> {
     let members =
         move |set: u32| (0..servers).filter(|server| set >> server & 1 == 1).collect::<BTreeSet<_>>();
     (0..1_u32 << servers).map(members).filter(move |set| set.len() == usize::from(servers / 2 + 1))
 }
 
-/// Whether a majority can talk in spite of all this.
+/// Whether a majority is connected despite these harms.
 pub(super) fn can_talk(servers: u8, harms: &[Harm]) -> bool {
     majorities(servers).any(|majority| !harms.iter().any(|harm| harm.touches(&majority)))
 }
 
-/// What is known of silence.
 pub(super) struct Silences {
-    /// When one and the same majority could talk.
+    /// Periods in which one fixed majority was connected.
     talks: Vec<Range<Duration>>,
-    /// When nobody was answered meanwhile.
+    /// The gaps between responses within those periods.
     silences: Vec<Range<Duration>>,
 }
 
 impl Silences {
-    /// From when answers came and when what was harmed.
+    /// Computes the silences from the times of responses and harms.
     pub(super) fn new(
         servers: u8,
         over: Range<Duration>,
@@ -80,7 +79,7 @@ impl Silences {
         Self { talks, silences }
     }
 
-    /// The longest silence that falls into this time, as a whole; none if no majority could talk.
+    /// The longest silence that overlaps `when`, unclipped; `None` if no majority was connected.
     pub(super) fn longest(&self, when: &Range<Duration>) -> Option<Range<Duration>> {
         let overlaps = |other: &&Range<Duration>| other.start < when.end && when.start < other.end;
         self.talks.iter().find(overlaps)?;
@@ -89,7 +88,6 @@ impl Silences {
     }
 }
 
-/// How long it is.
 pub(super) fn length(when: &Range<Duration>) -> Duration {
     when.end - when.start
 }

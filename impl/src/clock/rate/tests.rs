@@ -3,14 +3,14 @@ use proptest::prelude::*;
 
 const BEAT: i64 = 250_000_000;
 
-/// Two servers that tell each other their time every heartbeat, as an outsider with a true clock sees them.
+/// Two servers that exchange timestamps every heartbeat, seen by an observer with a true clock.
 struct Pair {
     meter: RateMeter,
     /// The true time.
     world: i64,
     ours: i64,
     theirs: i64,
-    /// What theirs gains on ours, in millionths.
+    /// How much faster their clock runs than ours, in parts per million.
     ppm: i64,
     reached: Option<Reached>,
 }
@@ -28,7 +28,7 @@ impl Pair {
         self.theirs += i64::try_from(theirs).unwrap();
     }
 
-    /// One heartbeat goes there, and one comes back that says so, each with its delay; then it is quiet.
+    /// Sends a heartbeat and receives its echo, with the given delays, then idles until the next beat.
     fn exchange(&mut self, there: i64, back: i64) {
         let left = LocalTime(self.ours);
         self.pass(there);
@@ -95,7 +95,7 @@ proptest! {
         excess in 2_000..500_000_i64, slower in any::<bool>(), jitter in proptest::collection::vec((delay(), delay()), 600),
     ) {
         const BOUND: i64 = 10_000;
-        // Every tenth heartbeat is as quick as can be, there and back: 0.8 ms.
+        // Every tenth heartbeat has the shortest round trip: 0.8 ms.
         const SHORTEST: i64 = 400_000;
         let mut pair = Pair::new(if slower { -BOUND - excess } else { BOUND + excess });
         let shown = |pair: &Pair| if slower { pair.most() < -BOUND } else { pair.least() > BOUND };

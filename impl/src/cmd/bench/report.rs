@@ -1,4 +1,4 @@
-//! What `leasehold bench` prints.
+//! The output of `leasehold bench`.
 
 use comfy_table::Table;
 use comfy_table::presets::NOTHING;
@@ -13,19 +13,19 @@ use super::usage::Memory;
 use super::{Arguments, Sample};
 use crate::cmd::JSON_SCHEMA;
 
-/// A process that uses this much of a CPU, or a machine of its CPUs, has none to spare.
+/// CPU utilisation at which a process or a machine counts as saturated.
 const BUSY: f64 = 0.85;
-/// The latencies that are told: name, and the part of all operations that took no longer.
+/// The reported latency quantiles, with their names.
 const QUANTILES: [(&str, f64); 5] =
     [("p50", 0.5), ("p90", 0.9), ("p99", 0.99), ("p999", 0.999), ("max", 1.0)];
 
-/// One server between two moments.
+/// One server's activity between two samples.
 struct Server {
     address: Address,
     leads: bool,
-    /// How much of one CPU it used; only of servers that are processes here.
+    /// The fraction of one CPU that it used; for local server processes only.
     cpus: Option<f64>,
-    /// Its memory while it was measured; likewise.
+    /// Its memory use during the run; for local server processes only.
     memory: Memory,
     syncs_per_s: f64,
     records_per_sync: f64,
@@ -86,7 +86,7 @@ impl Report {
         rate(self.operations, self.seconds)
     }
 
-    /// What kept it from being faster, as far as that can be seen from outside.
+    /// Describes the bottleneck, as far as it is visible from outside.
     fn bound_by(&self, arguments: &Arguments) -> String {
         if let Some(rate) = arguments.rate.filter(|rate| self.per_second() >= rate * 0.99) {
             return format!("the rate that was asked for, {rate} a second");
@@ -245,7 +245,7 @@ fn micros(histogram: &Histogram<u64>, part: f64) -> f64 {
     histogram.value_at_quantile(part) as f64 / 1000.0
 }
 
-/// As an object by name; null if nothing was measured.
+/// The quantiles as a JSON object; null if nothing was measured.
 fn latencies(histogram: &Histogram<u64>) -> Value {
     if histogram.is_empty() {
         return Value::Null;

@@ -1,4 +1,4 @@
-//! How much CPU and memory processes have used, as `/proc` tells it.
+//! CPU and memory usage of processes, read from `/proc`.
 
 use std::fs;
 use std::sync::mpsc::{self, RecvTimeoutError, Sender};
@@ -7,21 +7,21 @@ use std::time::{Duration, Instant};
 
 use leasehold::testbed::processor_time;
 
-/// How often memory is looked at.
+/// Memory sampling interval.
 const INTERVAL: Duration = Duration::from_millis(100);
 
-/// CPU time of processes up to a moment.
+/// Cumulative CPU time at one instant.
 #[derive(Clone, Debug)]
 pub(super) struct Usage {
     at: Instant,
-    /// Of this process.
+    /// CPU time of this process.
     pub(super) load: Option<Duration>,
-    /// Of each server that is a process here.
+    /// CPU time of each local server process.
     pub(super) servers: Vec<Option<Duration>>,
     machine: Option<Machine>,
 }
 
-/// What all CPUs of this machine have done up to a moment, in ticks.
+/// Cumulative time of all of this machine's CPUs, in ticks.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 struct Machine {
     idle: u64,
@@ -43,8 +43,8 @@ impl Usage {
         after.at.duration_since(self.at)
     }
 
-    /// The part of this machine's CPU time that was not idle, from 0 to 1, whoever used it. It counts what no process is
-    /// charged for: the kernel's work on datagrams, and what other guests of the host took.
+    /// The non-idle fraction of this machine's CPU time, from 0 to 1. Includes time charged to no process: the kernel's work on
+    /// datagrams, and time stolen by other guests of the host.
     pub(super) fn machine_busy(&self, after: &Self) -> Option<f64> {
         let (before, after) = (self.machine?, after.machine?);
         let total = after.total.saturating_sub(before.total);
@@ -52,7 +52,7 @@ impl Usage {
         (total > 0).then(|| 1.0 - after.idle.saturating_sub(before.idle) as f64 / total as f64)
     }
 
-    /// The part of one CPU's time between two moments that a process used.
+    /// The fraction of one CPU that a process used between two samples.
     pub(super) fn cpus(&self, after: &Self, used: [Option<Duration>; 2]) -> Option<f64> {
         let [before, later] = used;
         let used = later?.saturating_sub(before?);
@@ -62,23 +62,23 @@ impl Usage {
 }
 
 impl Machine {
-    /// From the first line of `/proc/stat`, whose fourth and fifth numbers are idle time and idle time with disks at work.
+    /// Parses the first line of `/proc/stat`, whose fourth and fifth numbers are idle and iowait time.
     fn parse(stat: &str) -> Option<Self> {
         let all = stat.lines().next()?.strip_prefix("cpu ")?;
         let ticks: Vec<u64> = all.split_whitespace().map_while(|field| field.parse().ok()).collect();
-        // Time of guests, after the eighth number, is in the first two already.
+        // Guest time, after the eighth number, is already included in the first two.
         Some(Self { idle: ticks.get(3)? + ticks.get(4)?, total: ticks.iter().take(8).sum() })
     }
 }
 
-/// Looks at the memory of processes until that is asked for.
+/// Samples the memory of processes until `end` is called.
 pub(super) struct MemoryWatch {
-    /// Nothing is sent; that it is gone ends the watch.
+    /// Never sent on; dropping it stops the sampling.
     going_on: Sender<()>,
     thread: JoinHandle<Vec<Memory>>,
 }
 
-/// What one process had of memory over a time: of each moment, how many bytes.
+/// Samples of one process's resident memory, in bytes.
 #[derive(Clone, Default, Debug)]
 pub(super) struct Memory(Vec<u64>);
 
@@ -98,7 +98,7 @@ impl MemoryWatch {
         Self { going_on, thread }
     }
 
-    /// Of each process, in the order in which they were given.
+    /// Stops, and returns the samples of each process in the order given.
     pub(super) fn end(self) -> Vec<Memory> {
         drop(self.going_on);
         self.thread.join().unwrap_or_default()
@@ -106,8 +106,7 @@ impl MemoryWatch {
 }
 
 impl Memory {
-    /// Medians of the first and of the last tenth of the time. What a single moment shows depends on whether a snapshot
-    /// is being taken in it.
+    /// Medians of the first and last tenth of the samples. A single sample would depend on whether a snapshot was in progress.
     pub(super) fn begun_and_ended(&self) -> Option<[u64; 2]> {
         let tenth = self.0.len().div_ceil(10);
         Some([median(self.0.get(..tenth)?)?, median(self.0.get(self.0.len() - tenth..)?)?])

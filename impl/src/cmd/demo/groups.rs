@@ -1,4 +1,4 @@
-//! `leasehold demo --groups`: money moves between keys of several groups, while keys move, too, a leader dies, and a group is added.
+//! `leasehold demo --groups`: payments across groups, while keys move, a leader dies, and a group is added.
 
 use std::fmt;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -17,12 +17,11 @@ use crate::cmd::{groups, kv};
 
 const ACCOUNTS: u64 = 100;
 const EACH: i64 = 10;
-/// Who pays at the same time.
+/// Number of concurrent payers.
 const PAYERS: u64 = 4;
-/// How long payments go on after each part of the story.
+/// How long payments continue after each stage.
 const WATCH: Duration = Duration::from_secs(1);
 
-/// What came of it.
 pub(super) struct Outcome {
     payments: u64,
     longest: Duration,
@@ -45,7 +44,7 @@ impl fmt::Display for Outcome {
     }
 }
 
-/// What the payers have done.
+/// Counters and a stop flag, shared by the payers.
 #[derive(Default)]
 struct Book {
     is_over: AtomicBool,
@@ -54,7 +53,7 @@ struct Book {
 }
 
 impl Demo {
-    /// Tells the story of several groups.
+    /// Runs the multi-group demo.
     pub(super) fn pay(&mut self, groups: u16) -> Result<Outcome, Failure> {
         eprintln!(
             "{groups} groups share the keys. Each has the same three servers, and a leader of its own."
@@ -125,7 +124,6 @@ impl Demo {
         watch(self)
     }
 
-    /// Who leads a group.
     fn leader_of(&self, group: u16) -> Result<u8, Failure> {
         let begun = Instant::now();
         while begun.elapsed() < STEP_TIMEOUT {
@@ -144,7 +142,7 @@ fn key(account: u64) -> String {
     format!("account {account}")
 }
 
-/// Pays until it is over. A payment of which nobody knows whether it was made is none the less made once at most.
+/// Makes payments until told to stop. A payment whose outcome is unknown is still applied at most once.
 fn pay(store: &StoreClient, seed: u64, book: &Book) -> Result<(), ClientError> {
     let mut rng = Rng::seeded(seed);
     while !book.is_over.load(Ordering::Relaxed) {
@@ -159,7 +157,7 @@ fn pay(store: &StoreClient, seed: u64, book: &Book) -> Result<(), ClientError> {
     Ok(())
 }
 
-/// Whether all accounts have the same together as at first, at one moment.
+/// Reads all accounts atomically and checks that their total is unchanged.
 fn check(store: &StoreClient, total: i64) -> Result<(), Failure> {
     let accounts = (0..ACCOUNTS).map(|account| Step::new(key(account), Action::Get)).collect();
     let found = store.read(accounts).wait().map_err(|error| kv::failure(&error))?;

@@ -1,5 +1,5 @@
-//! A follower loses its disk: it does not start before `leasehold recover`, then has the others tell it all that it must know,
-//! fetches a snapshot, and is needed for every update again.
+//! A follower loses its disk. It refuses to start until `leasehold recover` is run, then recovers its state from its peers and
+//! fetches a snapshot. Finally every update needs its vote.
 
 use std::fs;
 use std::time::{Duration, Instant};
@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 use super::{Demo, SERVERS};
 
-/// Updates that rest on the recovered server's vote.
+/// Number of updates that need the recovered server's vote.
 const UPDATES_AFTER: u32 = 20;
 
 /// How a server recovered.
@@ -35,7 +35,7 @@ impl Outcome {
 }
 
 impl Demo {
-    /// Wipes a follower's disk and recovers it, then kills the leader: what is acknowledged after that needs its vote.
+    /// Wipes a follower's disk and recovers it, then kills the leader, so that later updates need the follower's vote.
     pub(super) fn lose_a_disk(&mut self) -> Result<Outcome, Failure> {
         let leader = self.await_leader(None)?.server;
         let server = (leader + 1) % SERVERS;
@@ -79,7 +79,7 @@ impl Demo {
         })
     }
 
-    /// Runs one of this program's commands for a server that is down, and says how it ended.
+    /// Runs a subcommand for a stopped server and returns the exit code.
     fn run_command(&self, name: &str, server: u8) -> Result<Option<i32>, Failure> {
         let ended = self.servers.command(server, &[name])?.status();
         ended

@@ -1,4 +1,4 @@
-//! What is wrong with a data directory, in words: where, what it means, and what to do.
+//! Explains problems in a data directory: where they are, what they mean, and what to do.
 
 use leasehold::storage::wal::{DamagedRange, Examination, LogError, SegmentState, SnapshotSummary, TornTail};
 use serde_json::{Value, json};
@@ -7,15 +7,13 @@ use super::Arguments;
 
 /// Something that an operator should know.
 pub(super) struct Advice {
-    /// Its heading.
     pub(super) title: &'static str,
     /// File and offset, or the directory.
     pub(super) location: String,
-    /// What was found there.
+    /// The finding.
     pub(super) what: String,
     /// Why it matters.
     pub(super) means: String,
-    /// What to do.
     pub(super) action: String,
 }
 
@@ -31,7 +29,7 @@ impl Advice {
     }
 }
 
-/// Everything that an operator should know, what matters most first.
+/// All advice for the operator, most important first.
 pub(super) fn about(arguments: &Arguments, found: &Examination) -> Vec<Advice> {
     let problem = found.problem.as_ref().map(|problem| of_problem(problem, found));
     let torn = found.torn.as_ref().map(|torn| of_torn(torn, found.holder.is_some()));
@@ -48,7 +46,7 @@ pub(super) fn about(arguments: &Arguments, found: &Examination) -> Vec<Advice> {
     wrong.chain(problem).chain(damaged).chain(snapshots).chain(torn).chain(identity).collect()
 }
 
-/// The directory is not the one that was asked for.
+/// Advice for a directory that belongs to another cluster or server.
 fn wrong_ids(arguments: &Arguments, found: &Examination) -> Option<Advice> {
     let identity = found.identity?;
     let cluster = arguments.cluster.unwrap_or(identity.cluster);
@@ -118,7 +116,7 @@ fn of_problem(problem: &LogError, found: &Examination) -> Advice {
     }
 }
 
-/// What to look at where a disk did not keep what was written.
+/// Advice for when a disk has lost or corrupted data.
 const LOOK: &str = "Look at the disk (`dmesg`, `smartctl -a`), and at memory if the disk is well";
 
 fn of_gap(gap: &DamagedRange) -> Advice {

@@ -1,4 +1,4 @@
-//! A diagnosis for people: the verdict first, then what the directory holds, then what to do.
+//! A diagnosis as text: the verdict, the directory's contents, then advice.
 
 use std::fmt::Write as _;
 
@@ -10,7 +10,7 @@ use spec::{Slot, View};
 
 use super::{Diagnosis, advice::Advice, state_name};
 
-/// How wide a line of advice is.
+/// Line width for advice.
 const WIDTH: usize = 100;
 
 impl Diagnosis<'_> {

@@ -1,8 +1,8 @@
 //! `kv list` and `kv export`: many keys at once.
 //!
-//! An export is the store as it was at one slot, however long it takes and whatever is written meanwhile. Pages are read one after
-//! the other, each with the slot that it reflects, and what the log holds behind that is done to the copy. Some changes rest on what
-//! the copy does not know: other keys, revisions, the time. The keys of those are read again, until none is left.
+//! An export is the store as of one slot, however long it takes and whatever is written meanwhile. Pages are read in turn, each
+//! with the slot that it reflects, and later log entries are replayed on the copy. Some changes depend on state that the copy
+//! lacks: other keys, revisions, the time. Their keys are re-read until none is left.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::thread;
@@ -19,32 +19,32 @@ use leasehold::spec::shard::GroupId;
 use super::feed::{Done, Feed};
 use super::{failure, refused};
 
-/// How long a transaction over several groups takes, about.
+/// Approximate duration of a cross-group transaction.
 const LOCKED_FOR: Duration = Duration::from_millis(2);
-/// How often keys are read again before it is given up: each time there are only those that were changed since the last.
+/// Maximum rounds of re-reading. Each round reads only the keys changed since the previous one.
 const ROUNDS_MAX: u32 = 1000;
 
-/// What was read so far of one group.
+/// The copy of one group so far.
 struct Export<'a> {
     client: Client,
     prefix: &'a [u8],
     store: Store,
-    /// Up to which key each page goes, and the slot that it reflects.
+    /// Each page's last key, and the slot that it reflects.
     pages: Vec<(Option<Vec<u8>>, Slot)>,
-    /// The same of keys that were read again.
+    /// The slot that each re-read key reflects.
     again: BTreeMap<Vec<u8>, Slot>,
-    /// Keys that were changed in a way that cannot be followed.
+    /// Keys with a change that cannot be replayed.
     unsure: BTreeSet<Vec<u8>>,
-    /// What was changed since; none before all pages are read.
+    /// The changes since the first page; none until all pages are read.
     feed: Option<Feed>,
-    /// Whether there are other groups. Then a change may have been refused for their sake, and not every server knows.
+    /// Whether there are other groups. If so, a change may have been rejected because of them, and not every server knows.
     is_shared: bool,
 }
 
-/// The store's keys with a prefix as they were at one moment, which is later than when it began, and the slot of each group then.
+/// Copies the keys with a prefix as of one moment during the call. Also returns each group's slot at that moment.
 ///
-/// Where there are several groups, everything is frozen once the copies lack next to nothing, and they are completed. Who may only read
-/// cannot have that, and has each group at a moment of its own: whether that is so.
+/// With several groups, all are frozen once the copies have nearly caught up, and the copies are then completed. A read-only
+/// client cannot freeze, so it gets each group as of a different moment; the returned flag is then false.
 pub(super) fn export(store: &StoreClient, prefix: &[u8]) -> Result<(Vec<Slot>, bool, Store), Failure> {
     let failed = |error| failure(&error);
     store.partitions().wait().map_err(failed)?;
@@ -76,7 +76,7 @@ pub(super) fn export(store: &StoreClient, prefix: &[u8]) -> Result<(Vec<Slot>, b
     let mut all = Store::default();
     let slots = copies.iter().map(|(_, slot, _)| *slot).collect();
     for (group, _, copy) in copies {
-        all.merge(copy.store, |key| store.is_in(group, key)); // Others have left while they were copied.
+        all.merge(copy.store, |key| store.is_in(group, key)); // Skips keys that moved away during the copy.
     }
     Ok((slots, is_one_moment, all))
 }
@@ -100,7 +100,7 @@ impl<'a> Export<'a> {
         Err(too_much_is_written())
     }
 
-    /// The slot that the last page reflects.
+    /// Reads all pages. Returns the slot that the last one reflects.
     fn read_pages(&mut self, group: GroupId) -> Result<Slot, Failure> {
         let mut after = None;
         loop {
@@ -125,7 +125,7 @@ impl<'a> Export<'a> {
         self.store.change(as_of, &Change::steps(vec![Step::new(key, Action::Put { value, lifetime })]));
     }
 
-    /// Does to the copy what was applied up to slot `last`.
+    /// Replays changes on the copy up to slot `last`.
     fn follow(&mut self, last: Slot) -> Result<(), Failure> {
         let timeout = self.client.timeout();
         let Some(mut feed) = self.feed.take() else { return Ok(()) };
@@ -147,7 +147,7 @@ impl<'a> Export<'a> {
 
     fn apply(&mut self, slot: Slot, change: Change) {
         match change {
-            // Each step is for itself. Where values are read, the store may have refused all of them for the length of its answer.
+            // The steps are independent. If any reads a value, the store may have rejected them all for too long a reply.
             Change::Transaction { guards, steps }
                 if !self.is_shared
                     && guards.is_empty()
@@ -172,15 +172,15 @@ impl<'a> Export<'a> {
         }
     }
 
-    /// Whether what a slot did to a key is to be done to the copy.
+    /// Whether the copy still needs this slot's change to this key.
     fn lacks(&self, slot: Slot, key: &[u8]) -> bool {
-        // The first page that ends at or behind the key is the one that speaks for it.
+        // The key is covered by the first page that ends at or after it.
         let page = || self.pages.iter().find(|(end, _)| end.as_deref().is_none_or(|end| key <= end));
         let as_of = self.again.get(key).copied().or_else(|| page().map(|&(_, as_of)| as_of));
         key.starts_with(self.prefix) && as_of.is_some_and(|as_of| slot > as_of)
     }
 
-    /// Reads keys again; the latest slot that was reflected.
+    /// Re-reads keys. Returns the latest slot that the reads reflect.
     fn read_again(&mut self, keys: &[Vec<u8>]) -> Result<Slot, Failure> {
         let steps = keys.iter().map(|key| Step::new(key.clone(), Action::Get)).collect();
         let (as_of, reply) = ask(&self.client, &Question::Read(steps))?;
@@ -203,7 +203,8 @@ impl<'a> Export<'a> {
     }
 }
 
-/// What a group says, and as of which slot. Keys that a transaction has locked are waited for: if nobody else ends it, the servers do.
+/// Queries a group, and returns the reply with the slot that it reflects. Waits for keys locked by a transaction: the servers end
+/// it if nobody else does.
 pub(crate) fn ask(client: &Client, question: &Question) -> Result<(Slot, Reply), Failure> {
     let begun = Instant::now();
     loop {

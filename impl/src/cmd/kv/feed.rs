@@ -1,4 +1,4 @@
-//! What the log of a group tells of the store: its changes, also those that were made together with other groups.
+//! The store's changes as read from a group's log, including those of cross-group transactions.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -16,11 +16,11 @@ pub(super) struct Feed {
     prepared: BTreeMap<TransactionId, Vec<Prepare>>,
 }
 
-/// What was done in a slot.
+/// The change made in a slot.
 pub(super) struct Done {
     pub(super) slot: Slot,
     pub(super) change: Change,
-    /// Whether these are keys that have only come from another group.
+    /// Whether the keys merely moved here from another group.
     pub(super) is_move: bool,
 }
 
@@ -34,7 +34,7 @@ impl Feed {
         self.watch.next_slot()
     }
 
-    /// Goes on by one slot, if there is another within `wait`: whether there was, and what was done there.
+    /// Advances by one slot. Returns whether one arrived within `wait`, and its change, if any.
     pub(super) fn next_within(&mut self, wait: Duration) -> Result<(bool, Option<Done>), ClientError> {
         let Some(event) = self.watch.next_within(wait)? else { return Ok((false, None)) };
         let slot = event.slot;
@@ -74,7 +74,7 @@ impl Feed {
         Ok(Some(Done { slot, change: Change::steps(steps), is_move }))
     }
 
-    /// What was prepared before this feed began, and has not ended before `slot`.
+    /// Fetches the parts that were prepared before this feed started; empty if the transaction ended before `slot`.
     fn look_up(&self, id: TransactionId, since: Slot, slot: Slot) -> Result<Vec<Prepare>, ClientError> {
         let (mut watch, mut parts) = (self.client.watch(since), Vec::new());
         while watch.next_slot() < slot {
@@ -90,7 +90,7 @@ impl Feed {
     }
 }
 
-/// The change of an event, if it was applied and is one of the store.
+/// The event's change, if it is a store update and was applied.
 fn change(event: &Event) -> Option<Change> {
     match &event.command {
         Command::Update(update) if event.applied => Change::decode(&update.value.0),

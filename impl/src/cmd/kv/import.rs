@@ -10,14 +10,14 @@ use leasehold::spec::Slot;
 
 use super::{failure, text};
 
-/// Puts that are under way at once.
+/// Maximum puts in flight.
 const PUTS_MAX: usize = 32;
 const PROGRESS_EVERY: u64 = 1000;
 
-/// What has happened so far.
+/// An import in progress.
 struct Import<'a> {
     store: &'a StoreClient,
-    /// What is under way, in the order of the lines.
+    /// Puts in flight, in line order.
     under_way: VecDeque<Put>,
     keys: BTreeSet<Vec<u8>>,
     /// All lines up to this one were read.
@@ -33,7 +33,7 @@ struct Put {
     ended: Pending<(Slot, Vec<Outcome>)>,
 }
 
-/// Puts every pair behind the first `skip` lines; returns how many. A failure says how far it came.
+/// Puts every pair after the first `skip` lines and returns their count. A failure reports how far the import got.
 pub(super) fn import(store: &StoreClient, lines: impl BufRead, skip: u64) -> Result<u64, Failure> {
     let (under_way, keys) = (VecDeque::new(), BTreeSet::new());
     let mut import = Import { store, under_way, keys, read: 0, failed: None, imported: 0 };
@@ -59,7 +59,7 @@ impl Import<'_> {
 
     fn run(&mut self, lines: impl BufRead, skip: u64) -> Result<(), Failure> {
         let mut ended = self.begin_all(lines, skip);
-        // What is under way comes to its end also where a line is bad, so that what is said of it is so.
+        // Wait for puts in flight even after a bad line, so that the reported progress is accurate.
         while !self.under_way.is_empty() {
             let next = self.end_one();
             ended = ended.and(next);
@@ -87,7 +87,7 @@ impl Import<'_> {
         Ok(())
     }
 
-    /// Waits for the put that was begun first.
+    /// Waits for the oldest put in flight.
     fn end_one(&mut self) -> Result<(), Failure> {
         let Some(Put { line, key, ended }) = self.under_way.pop_front() else { return Ok(()) };
         self.keys.remove(&key);

@@ -1,4 +1,4 @@
-//! `kv get`, `put`, `delete`, `cas` and `add`: what is about one key.
+//! `kv get`, `put`, `delete`, `cas` and `add`: single-key operations.
 
 use std::io::{self, Write};
 use std::time::Duration;
@@ -13,7 +13,7 @@ use serde_json::{Map, Value};
 use super::{failure, refused, text};
 use crate::cmd::JSON_SCHEMA;
 
-/// What there is to print.
+/// A result to print.
 struct Told {
     word: &'static str,
     value: Option<Vec<u8>>,
@@ -67,14 +67,14 @@ pub(super) fn get(
     Ok(exit)
 }
 
-/// Changes a key and prints what became of it. `done` is the word for it where the key had a value.
+/// Changes a key and prints the outcome. `done` is the word to print if the key had a value.
 pub(super) fn change(
     store: &StoreClient,
     step: Step,
     done: &'static str,
     json: bool,
 ) -> Result<Exit, Failure> {
-    // The value that it has is wanted where it may be why nothing changes.
+    // Read the current value if it could explain a rejection.
     let may_refuse = step.condition != Condition::Always || matches!(step.action, Action::Add(_));
     let before = Step::new(step.key.clone(), if may_refuse { Action::Get } else { Action::Look });
     let unmet = match step.condition {
@@ -108,7 +108,7 @@ fn outcomes(bytes: &[u8]) -> Result<Vec<Outcome>, Failure> {
     }
 }
 
-/// A value is data and goes to standard output as it is; what is said about it goes to standard error.
+/// Writes a value verbatim to standard output, and a status message to standard error.
 fn print(told: &Told, json: bool) -> io::Result<()> {
     if json {
         return writeln!(io::stdout().lock(), "{}", object(told));
@@ -145,7 +145,7 @@ fn object(told: &Told) -> Value {
     object.into()
 }
 
-/// A length of time that an option gives in seconds.
+/// Parses a duration given in seconds.
 pub(super) fn seconds(text: &str) -> Result<Duration, String> {
     let seconds = text.parse().ok().and_then(|seconds| Duration::try_from_secs_f64(seconds).ok());
     seconds.filter(|time| time.as_millis() > 0).ok_or_else(|| "seconds, 0.001 or more, are expected".into())

@@ -4,7 +4,7 @@ use std::fmt::Write;
 
 use serde_json::{Map, Value};
 
-/// One line of text for any bytes: UTF-8 as it is, but for what would break the line or the terminal.
+/// Renders any bytes as one line: UTF-8 is kept, except for characters that would break the line or the terminal.
 pub(super) fn escaped(bytes: &[u8]) -> String {
     let mut text = String::new();
     for chunk in bytes.utf8_chunks() {
@@ -53,7 +53,7 @@ fn unhex(hex: &str) -> Option<Vec<u8>> {
     digits.chunks(2).map(byte).collect()
 }
 
-/// One pair as a line of an export, with how much longer it lives if it expires.
+/// Formats a pair as a line of an export, with its remaining lifetime if it expires.
 pub(super) fn pair(key: &[u8], value: &[u8], ttl_ms: Option<u64>) -> Value {
     let mut object = Map::new();
     add(&mut object, "key", key);
@@ -64,7 +64,7 @@ pub(super) fn pair(key: &[u8], value: &[u8], ttl_ms: Option<u64>) -> Value {
     object.into()
 }
 
-/// Key, value, and how many milliseconds it lives if it expires.
+/// Key, value, and lifetime in milliseconds if it expires.
 type Pair = (Vec<u8>, Vec<u8>, Option<u64>);
 
 /// Reads a line of an export.

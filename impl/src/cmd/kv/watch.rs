@@ -18,21 +18,21 @@ use super::feed::{Done, Feed};
 use super::{failure, text};
 use crate::cmd::{JSON_SCHEMA, on_interrupt};
 
-/// How often a watch looks whether it was interrupted.
+/// How often to check for an interrupt.
 const LOOK_EVERY: Duration = Duration::from_millis(100);
-/// How long it rests where none of several groups has anything new.
+/// How long to sleep when there are several groups and all are idle.
 const REST: Duration = Duration::from_millis(20);
 
-/// How often it looks for groups that were added.
+/// How often to check for new groups.
 const LOOK_FOR_GROUPS: Duration = Duration::from_secs(1);
 
-/// What is printed.
+/// The options of a watch.
 pub(super) struct Wanted {
     pub(super) prefix: Vec<u8>,
-    /// Where each group is to begin; from now on if none is given.
+    /// The starting slot of each group; empty to start from now.
     pub(super) from: Vec<Slot>,
     pub(super) count: Option<u64>,
-    /// How often all groups are to be told up to the same moment.
+    /// The interval between consistent cuts across all groups.
     pub(super) moments: Option<Duration>,
 }
 
@@ -41,12 +41,12 @@ struct Watcher<'a> {
     store: &'a StoreClient,
     wanted: &'a Wanted,
     feeds: BTreeMap<GroupId, Feed>,
-    /// The groups that were read to their ends.
+    /// Removed groups whose logs were read to the end.
     removed: BTreeSet<GroupId>,
     printed: u64,
 }
 
-/// Why no more is printed.
+/// Why a watch ends.
 enum End {
     Enough,
     Failed(Failure),
@@ -58,8 +58,8 @@ impl From<Failure> for End {
     }
 }
 
-/// Prints changes until Ctrl-C, or until there were so many. Those of several groups come as each group made them, and nothing says of two
-/// groups which came first; or up to one moment after the other, at which no transaction was half done.
+/// Prints changes until Ctrl-C or until `count` is reached. Changes are ordered within each group, but not across groups. With
+/// `moments`, output advances from one consistent cut to the next, at which no transaction is half done.
 pub(super) fn watch(store: &StoreClient, wanted: &Wanted) -> Result<Exit, Failure> {
     let interrupted = on_interrupt()?;
     let mut watcher = Watcher::begin(store, wanted)?;
@@ -109,7 +109,7 @@ impl<'a> Watcher<'a> {
         Ok(Self { store, wanted, feeds: feeds.collect(), removed: BTreeSet::new(), printed: 0 })
     }
 
-    /// A group that is new is told from its beginning: all that it has was given to it since. Its first slot brought its members.
+    /// Follows new groups from their start, since all their contents are new. Skips the first slot, which holds the membership.
     fn add_groups(&mut self) {
         for (group, client) in self.store.shards().filter(|(group, _)| !self.removed.contains(group)) {
             self.feeds.entry(group).or_insert_with(|| Feed::new(group, &client, Slot(2)));
@@ -121,7 +121,7 @@ impl<'a> Watcher<'a> {
         self.feeds.values().map(|feed| feed.next_slot().to_string()).collect::<Vec<_>>().join(",")
     }
 
-    /// Goes on by a slot in each group that has one.
+    /// Advances by one slot in each group that has a new one.
     fn print_what_is_there(&mut self) -> Result<(), End> {
         let groups: Vec<_> = self.feeds.keys().copied().collect();
         let wait = if groups.len() == 1 { LOOK_EVERY } else { Duration::ZERO };
@@ -135,14 +135,14 @@ impl<'a> Watcher<'a> {
         Ok(())
     }
 
-    /// Waits, stops everything for a moment, and prints what has happened up to there.
+    /// Sleeps, briefly freezes all groups, and prints the changes up to that cut.
     fn print_moment(&mut self, every: Duration) -> Result<(), End> {
         thread::sleep(every);
         let failed = |error| failure(&error);
         let frozen = self.store.freeze().wait().map_err(failed)?;
         let slots = frozen.slots().clone();
         if !self.store.thaw(frozen).wait().map_err(failed)? {
-            return Ok(()); // It took too long, and something may have changed: the next time.
+            return Ok(()); // The freeze timed out, so something may have changed. Retry next round.
         }
         self.add_groups();
         let before = self.printed;
@@ -170,7 +170,7 @@ impl<'a> Watcher<'a> {
         if is_enough { Err(End::Enough) } else { Ok(()) }
     }
 
-    /// Prints what was done in the next slot of a group. Whether there was one within `wait`.
+    /// Prints the changes in a group's next slot. Returns false if there was no slot within `wait`.
     fn print_next(&mut self, group: GroupId, wait: Duration) -> Result<bool, End> {
         if self.wanted.moments.is_none() {
             self.check_count()?;
@@ -210,18 +210,18 @@ impl<'a> Watcher<'a> {
 
 fn print(line: &Value) -> Result<(), End> {
     writeln!(io::stdout().lock(), "{line}").map_err(|error| match error.kind() {
-        ErrorKind::BrokenPipe => End::Enough, // Whoever read it has seen enough.
+        ErrorKind::BrokenPipe => End::Enough, // The reader has seen enough.
         _ => End::Failed(Failure::stdout(&error)),
     })
 }
 
-/// The slot of a group that comes next.
+/// A group's next slot.
 fn now(client: &Client) -> Result<Slot, Failure> {
     let now = client.read_as_of(Question::Get { key: Vec::new() }.encode()).wait();
     Ok(now.map_err(|error| failure(&error))?.0.next())
 }
 
-/// A line for each key with the prefix that a change is about.
+/// One line for each affected key that has the prefix.
 fn lines(slot: Slot, change: &Change, prefix: &[u8]) -> Vec<Value> {
     let line = |word: &str, key: &[u8], more: &[(&str, &[u8])]| {
         let mut object = Map::new();
@@ -255,7 +255,7 @@ fn lines(slot: Slot, change: &Change, prefix: &[u8]) -> Vec<Value> {
         | Change::Close(_)
         | Change::Remove { .. } => {
             return Vec::new();
-        } // A feed tells what they come to.
+        } // The feed reports the resulting changes.
         Change::Transaction { guards, steps } => {
             let steps = steps.iter().filter(|step| is_wanted(&step.key));
             return steps.filter_map(|step| of_step(step, guards.len(), line)).collect();
@@ -295,7 +295,7 @@ fn of_step(
         Condition::UnchangedSince(slot) => drop(object.insert("unchanged_since".into(), slot.0.into())),
     }
     if guards > 0 {
-        object.insert("guards".into(), guards.into()); // It may not have happened at all.
+        object.insert("guards".into(), guards.into()); // The step may not have been applied.
     }
     Some(object.into())
 }

@@ -1,5 +1,4 @@
-//! Clients, and groups that take requests at any time, answer late or never, while partitions move and clients die. Everything
-//! follows from a seed.
+//! A seeded simulation: groups process requests in any order and respond late or never, while partitions move and clients die.
 
 use std::pin::Pin;
 use std::sync::Mutex;
@@ -24,11 +23,11 @@ enum Failed {
     Removed,
 }
 
-/// A request that is on its way.
+/// A request in flight.
 struct Request {
     group: GroupId,
     bytes: Vec<u8>,
-    /// Who waits for the slot and the answer; a slot of none is that of a question.
+    /// Receives the slot and the reply; the slot is `Slot::NONE` for a question.
     done: oneshot::Sender<Result<(Slot, Vec<u8>), Failed>>,
     is_change: bool,
 }
@@ -65,7 +64,7 @@ impl Simulated {
         Pending::begin(async move { answer.await.unwrap_or(Err(Failed::Unknown)) })
     }
 
-    /// One thing that is under way happens, or is lost.
+    /// Delivers or drops one request in flight.
     fn step(&self, rng: &mut Rng, loses: bool) {
         self.world(|world| {
             if !world.pauses.is_empty() && rng.percent(30) {
@@ -159,13 +158,13 @@ fn run(seed: u64) -> (i64, u64, u64) {
         }
         let at = place(&mut rng, tasks.len());
         if rng.below(200) == 0 {
-            tasks[at] = begin(&mut rng); // It dies, and another one comes.
+            tasks[at] = begin(&mut rng); // The client dies and is replaced.
         }
         assert!(tasks[at].as_mut().poll(&mut Context::from_waker(Waker::noop())).is_pending());
         groups.step(&mut rng, true);
     }
     drop(tasks);
-    // Whatever is on its way arrives. Then the servers end what is left.
+    // Deliver everything in flight. Then the servers end the remaining transactions.
     while groups.world(|world| !world.under_way.is_empty()) {
         groups.step(&mut rng, false);
     }
@@ -186,7 +185,7 @@ fn run(seed: u64) -> (i64, u64, u64) {
     shared.with(|counts| (counts.paid(), counts.moves, counts.removed.min(1)))
 }
 
-/// Runs something to its end, without faults.
+/// Runs a future to completion, without faults.
 fn finish(groups: &Simulated, rng: &mut Rng, future: impl Future<Output = ()>) {
     let mut future = std::pin::pin!(future);
     while future.as_mut().poll(&mut Context::from_waker(Waker::noop())).is_pending() {
@@ -209,7 +208,7 @@ fn money_is_neither_made_nor_lost_while_clients_die_and_keys_move() {
     assert!(removed > 10, "{removed} groups removed");
 }
 
-/// Has group 1 commit a transaction whose client dies before group 2 hears of it. Returns the key that group 2 is to set to 1.
+/// Commits a transaction in group 1, as if the client died before telling group 2. Returns the key that group 2 must set to 1.
 async fn half_finished(router: &Router<Simulated>) -> Vec<u8> {
     let key = |group| (0..).map(|byte| vec![byte]).find(|key| router.group_of(key) == group).unwrap();
     let part =

@@ -1,9 +1,9 @@
-//! Clocks that do what leases do not allow for: they run beyond the bound, stand still, or jump. The world knows
-//! the truth, so it can say when a server should have known.
+//! Clock faults that violate the lease assumptions: drift beyond the bound, standstill, and jumps. The world knows the true time,
+//! so it can tell when a server should have detected one.
 //!
-//! A server cannot know that a peer's clock has just gone wrong, nor may it use what it knew before a restart. While
-//! some server that is up relies on a clock that is beyond the bound, two may hold the lease, and for [`EXCUSED_FOR`] after it has
-//! found that out, a read may be stale. Nothing else is ever excused, and neither is an alarm about clocks that keep the bound.
+//! A server cannot detect a peer's clock fault instantly, nor may it use what it knew before a restart. While a running server
+//! relies on a clock beyond the bound, two servers may hold the lease, and reads may be stale until [`EXCUSED_FOR`] after it
+//! detects the fault. Nothing else is excused, including false alarms about clocks within the bound.
 
 use std::collections::BTreeSet;
 
@@ -15,9 +15,9 @@ use crate::node::GROUP;
 use crate::sim::fault::Fault;
 use crate::sim::hardware::{DRIFT_PPM, STAND_STILL_PPM};
 
-/// How long an answer that was given before may still be on its way.
+/// How long an earlier response may still be in flight.
 pub(in crate::sim) const EXCUSED_FOR: Span = millis(10_000);
-/// How long a lease may last on a clock that was wrong and is right.
+/// How long a lease may last after a faulty clock is corrected.
 const LEASE_MAX: Span = millis(1_000);
 /// How long a clock stays wrong, at most.
 const WRONG_MAX: Span = millis(8_000);
@@ -25,21 +25,21 @@ const WRONG_MAX: Span = millis(8_000);
 const JUMP_MAX: Span = millis(3_000);
 const MILLION: i64 = 1_000_000;
 
-/// What the world knows of its clocks.
+/// Tracks clock faults and the violations that they excuse.
 #[derive(Default)]
 pub(in crate::sim) struct ClockWatch {
     /// Servers whose clocks have ever been wrong.
     wrong: BTreeSet<usize>,
-    /// Until when a clock is wrong.
+    /// The end time and server of each current clock fault.
     until: Vec<(i64, usize)>,
     /// Until when stale reads are excused.
     excused_until: i64,
-    /// Until when leases are that are held twice.
+    /// Until when overlapping leases are excused.
     leases_excused_until: i64,
 }
 
 impl ClockWatch {
-    /// Whether any clock ever was.
+    /// Whether any clock has ever been wrong.
     pub(in crate::sim) fn were_wrong(&self) -> bool {
         !self.wrong.is_empty()
     }
@@ -47,17 +47,17 @@ impl ClockWatch {
 
 #[cfg(test)]
 impl ClockWatch {
-    /// All there is to know is known.
+    /// Cancels all excuses: every fault counts as detected.
     pub(in crate::sim) fn excuse_nothing(&mut self) {
         (self.excused_until, self.leases_excused_until) = (0, 0);
     }
 }
 
 impl World {
-    /// A server's clock goes wrong.
+    /// Injects a clock fault at a server.
     pub(in crate::sim) fn derail(&mut self, index: usize, fault: Fault) {
         if self.servers[index].busy_until > self.now {
-            return; // A step that is under way has looked at its clock already.
+            return; // A step in progress has already read its clock.
         }
         let until = self.lasting(WRONG_MAX);
         let excess = i64::try_from(self.rng.below(500_000)).unwrap_or(0) + 2 * i64::from(DRIFT_PPM);
@@ -73,7 +73,7 @@ impl World {
         }
     }
 
-    /// From now on a server's clock is so many millionths too fast.
+    /// Makes a server's clock run `ppm` parts per million too fast.
     pub(in crate::sim) fn set_clock_rate(&mut self, index: usize, ppm: i64) {
         let server = &self.servers[index];
         let mut hardware = server.hardware.borrow_mut();
@@ -90,18 +90,18 @@ impl World {
         hardware.jump(by);
         drop(hardware);
         self.clocks.wrong.insert(index);
-        // Those that have its grants learn of it by the next heartbeat; itself when it next looks.
+        // Holders of its grants notice at the next heartbeat; the server itself when it next reads its clock.
         self.excuse(EXCUSED_FOR);
     }
 
-    /// What rests on leases is excused from now on, leases themselves for so long.
+    /// Starts excusing stale reads, and excuses overlapping leases for the span `leases`.
     fn excuse(&mut self, leases: Span) {
         let clocks = &mut self.clocks;
         clocks.excused_until = clocks.excused_until.max(self.now + EXCUSED_FOR.0);
         clocks.leases_excused_until = clocks.leases_excused_until.max(self.now + leases.0);
     }
 
-    /// All clocks are right from now on.
+    /// Ends all clock faults.
     pub(in crate::sim) fn set_clocks_right(&mut self) {
         self.clocks.until.clear();
         if self.relies_on_a_wrong_clock() {
@@ -114,7 +114,7 @@ impl World {
         }
     }
 
-    /// Sets clocks right whose time has come, and says of the others who should know.
+    /// Ends the clock faults that have expired, and tells the judge which violations are excused.
     pub(in crate::sim) fn check_clocks(&mut self) {
         while let Some(at) = self.clocks.until.iter().position(|&(until, _)| until <= self.now) {
             let (_, index) = self.clocks.until.swap_remove(at);
@@ -132,7 +132,7 @@ impl World {
         (judge.excuses_reads, judge.excuses_leases) = (reads, leases);
     }
 
-    /// A server that has taken a step accuses no clock that keeps the bound.
+    /// Checks, after a step, that the server has raised no alarm about a clock within the bound.
     pub(in crate::sim) fn check_clock_alarms(&self, index: usize) {
         let (Some(process), wrong) = (&self.servers[index].process, &self.clocks.wrong) else { return };
         let innocent = |&peer: &ServerId| !wrong.contains(&index) && !wrong.contains(&peer.0.into());
@@ -143,7 +143,7 @@ impl World {
         }
     }
 
-    /// Whether a server that is up may have a lease by grants of one whose clock runs too fast for it.
+    /// Whether a running server may hold a lease based on grants from a server whose clock is too fast relative to its own.
     pub(in crate::sim) fn relies_on_a_wrong_clock(&self) -> bool {
         if !self.clocks.were_wrong() {
             return false;

@@ -1,15 +1,14 @@
-//! For how long nobody is answered though servers enough could answer.
+//! Liveness check: how long clients go unanswered although enough servers are available.
 //!
 //! A majority *can talk* while more than half of the servers are well and any two of them are connected in both directions.
-//! A server is well while it is up with all that its disk should hold, its disk takes what is written and does not keep it
-//! waiting for a snapshot that it fetched, its network card takes what it sends, its process runs, and its clock keeps the bound.
-//! Two servers are connected while no link between them is cut, flaps or is clogged; that up to [`CONNECTED_LOSS_PERCENT`] of all
-//! datagrams are lost, and others late, bent or doubled, changes nothing.
-//! What the other servers do meanwhile, and what they hear, must not matter.
+//! A server is well while it is up with all the state its disk should hold, its disk accepts writes and is not keeping it waiting
+//! for a fetched snapshot, its network card accepts sends, its process runs, and its clock is within the bound. Two servers are
+//! connected while no link between them is cut, flapping or congested, even if up to [`CONNECTED_LOSS_PERCENT`] of all datagrams
+//! are lost and others are delayed, corrupted or duplicated. The check must hold whatever the other servers do or receive.
 //!
-//! While one and the same majority can talk, somebody must be answered every two seconds if anybody waits
-//! ([`SILENCE_MAX`]), and each client within six ([`WAIT_MAX`]). Every client reaches all of such a majority: of the links to
-//! clients only those of a server that is deaf or mute are cut, and that one is connected with nobody.
+//! While the same majority can talk and any client is waiting, some client must be answered every two seconds ([`SILENCE_MAX`]),
+//! and each client within six ([`WAIT_MAX`]). Every client can reach all of such a majority: client links are cut only at a deaf
+//! or mute server, which is not connected to any other.
 
 use spec::Span;
 
@@ -18,29 +17,29 @@ use crate::clock::{NANOS_PER_MILLI, millis, to_millis};
 use crate::node::GROUP;
 use crate::sim::client::Client;
 
-/// How long nobody may be answered.
+/// Maximum time without a response to any client.
 pub(in crate::sim) const SILENCE_MAX: Span = millis(2_000);
-/// How long one client may wait: it may ask the servers first that cannot answer, and each of them for longer.
+/// Maximum wait of a single client: it may try the unavailable servers first, with growing timeouts.
 pub(in crate::sim) const WAIT_MAX: Span = millis(6_000);
-/// So much more for each spare server, which cannot answer either.
+/// Extra wait allowed per spare server, which cannot answer either.
 const SPARE_WAIT: Span = millis(1_000);
-/// How many datagrams in a hundred may be lost where servers count as connected.
+/// Highest loss rate at which servers still count as connected.
 pub(in crate::sim) const CONNECTED_LOSS_PERCENT: u64 = 5;
-/// How long a server may be at one thing, or at one sync, and be well.
+/// Maximum duration of a step or sync for a server to count as well.
 const BUSY_MAX: Span = millis(100);
-/// How often it is looked who is well. What is over in less changes little.
+/// Interval between health checks. Shorter outages matter little.
 const LOOK_EVERY: Span = millis(10);
 
-/// What is known of silence.
+/// State of the liveness check.
 pub(in crate::sim) struct Silence {
     next_look: i64,
-    /// The epoch whose voters these are.
+    /// The epoch whose voters make up `majorities`.
     epoch: u64,
-    /// The smallest majorities, and since when each can talk.
+    /// The minimal majorities, and since when each has been able to talk.
     majorities: Vec<(Vec<usize>, Option<i64>)>,
-    /// How many answers there were at the last look.
+    /// Number of responses at the last check.
     answers: u64,
-    /// When somebody was last answered, or nobody waited.
+    /// The last time that a client was answered or none was waiting.
     since: i64,
 }
 
@@ -61,7 +60,7 @@ impl Silence {
 }
 
 impl World {
-    /// Complains if a majority could talk for too long without anybody being answered.
+    /// Reports a violation if clients go unanswered for too long while a majority can talk.
     pub(in crate::sim) fn check_silence(&mut self) {
         if self.now < self.silence.next_look {
             return;
@@ -94,7 +93,7 @@ impl World {
         self.judge.borrow_mut().complain(complaint);
     }
 
-    /// The majority that can talk for longest, and since when.
+    /// The majority that has been able to talk for longest, and since when.
     fn talking_majority(&mut self) -> Option<(i64, Vec<usize>)> {
         let connected = self.connections();
         for (majority, since) in &mut self.silence.majorities {
@@ -105,7 +104,7 @@ impl World {
         talking.min().map(|(since, majority)| (since, majority.clone()))
     }
 
-    /// Which servers are connected in both directions, and to itself each that is well.
+    /// The matrix of two-way connections. A server that is well is connected to itself.
     fn connections(&self) -> Vec<Vec<bool>> {
         let servers = 0..self.servers.len();
         let well: Vec<bool> = self.servers.iter().map(|server| server.is_well(self.now)).collect();
@@ -119,7 +118,7 @@ impl World {
 }
 
 impl Machine {
-    /// Whether a quorum may count on it.
+    /// Whether it can count towards a quorum.
     pub(in crate::sim) fn is_well(&self, now: i64) -> bool {
         let Some(process) = &self.process else { return false };
         let Some(replica) = process.replica(GROUP) else { return false };
@@ -137,7 +136,7 @@ mod tests {
     use crate::sim::fault::Fault;
     use crate::sim::tests::calm;
 
-    /// How a run ends in which this server, or each client, is heard by nobody from its third second on.
+    /// The result of a run in which the selected servers, or all clients, become mute after three seconds.
     fn with_mute(is_mute: impl Fn(usize) -> bool, are_clients_mute: bool) -> Result<i64, String> {
         let mut world = calm(20_000);
         while world.now < millis(3_000).0 {

@@ -1,7 +1,7 @@
-//! The first segment of a log, and what to do with a log that is lost.
+//! Creates a log's first segment, and moves a lost log aside.
 //!
-//! A log is begun by a command and never by a start. A server that finds no log cannot tell whether it never ran or lost
-//! its disk; if it took itself for new after it had promised or voted, it would break its word.
+//! A log is created by an explicit command, never at start-up. A server that finds no log cannot tell whether it never ran or
+//! lost its disk; if it acted as new after it had promised or voted, it would break those commitments.
 
 use std::path::{Path, PathBuf};
 
@@ -13,7 +13,7 @@ use super::snapshots::snapshots_in;
 use super::{file, lock, replay};
 use crate::storage::identity::Identity;
 
-/// Begins a log, as [`Log::create`](super::Log::create) says.
+/// Implements [`Log::create`](super::Log::create).
 pub(super) fn create(dir: &Path, identity: Identity, incarnation: u64) -> Result<(), LogError> {
     segment::create_directory(dir)?;
     let _lock = lock::take(dir)?;
@@ -28,13 +28,12 @@ pub(super) fn create(dir: &Path, identity: Identity, incarnation: u64) -> Result
     Segment::create(dir, &header).map(drop)
 }
 
-/// Whether nothing was ever written here but perhaps a part of the first segment's header.
+/// Whether at most a part of the first segment's header was ever written.
 pub(super) fn is_no_log(replay: &Replay) -> bool {
     replay.segment <= 1 && replay.end == 0
 }
 
-/// Moves a directory that holds anything of a log out of the way, whole and in one step, and says whereto. None if it
-/// holds nothing of a log or is not there.
+/// Atomically renames a directory that holds any log files, and returns its new path. None if it holds none or does not exist.
 ///
 /// # Errors
 /// If a process has it open, or the operating system refuses. Then nothing was moved.
@@ -57,7 +56,7 @@ pub fn set_aside(dir: &Path) -> Result<Option<PathBuf>, LogError> {
     Ok(Some(aside))
 }
 
-/// A file of a log or a snapshot.
+/// The first segment or snapshot file in `dir`, if any.
 fn first_file(dir: &Path) -> Result<Option<PathBuf>, LogError> {
     if let Some(&segment) = segments_in(dir)?.first() {
         return Ok(Some(path_of(dir, segment)));

@@ -1,7 +1,7 @@
-//! The log when a system call fails, and when power or process end between any two of them.
+//! Tests of failing system calls, and of a power failure or process crash between any two calls.
 //!
-//! The calls of a run are noted. For each of them the directory is built as it could be found if everything ended
-//! right after it: all that was written is there, or only what was synced, or part of what was not.
+//! The calls of a run are recorded. For each call, the directory is rebuilt as a crash right after it could leave it: with all,
+//! none or some of the unsynced writes.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -20,10 +20,10 @@ use crate::payload::Payload;
 use crate::rng::Rng;
 
 const IDENTITY: Identity = Identity { cluster: 0x1ea5e, server: 2 };
-/// Segments of a few frames, so that the run leaves some.
+/// Segments of a few frames, so that the run rolls over.
 const OPTIONS: LogOptions = LogOptions { segment_bytes: 1_500, zero_fill_bytes: 512 };
 const SECTOR_BYTES: usize = 512;
-/// How many ways in which sectors that were not synced survive are tried after each call.
+/// Number of random subsets of unsynced sectors tried after each call.
 const SURVIVALS: usize = 6;
 
 fn open(dir: &Path) -> Result<(Log, Opened), LogError> {
@@ -47,7 +47,7 @@ fn write(log: &mut Log, numbers: std::ops::Range<u64>) -> Result<(), (u64, LogEr
     Ok(())
 }
 
-/// A directory as the disk has it.
+/// A model of a directory's on-disk state.
 #[derive(Clone, Default)]
 pub(super) struct Disk {
     files: BTreeMap<OsString, File>,
@@ -62,14 +62,14 @@ pub(super) struct File {
     given_up: Vec<Call>,
     /// Whether its name survives a power failure.
     is_named: bool,
-    /// What has the name if it does not.
+    /// The file that has the name if this one's does not survive.
     former: Option<Box<File>>,
     /// Whether its name may be gone after a power failure.
     is_removed: bool,
 }
 
 impl File {
-    /// Applies a change; of a write, the sectors that are `kept`.
+    /// Applies a change; for a write, only the sectors that are `kept`.
     fn apply(&mut self, change: &Call, mut kept: impl FnMut() -> bool) {
         match change {
             Call::Cut(_, bytes) => self.bytes.resize(usize::try_from(*bytes).unwrap(), 0),
@@ -91,7 +91,7 @@ impl File {
     }
 }
 
-/// A file's name without its directory: what is left of one directory is put into others.
+/// A file's name without its directory, because crash states are rebuilt in other directories.
 fn name(path: &Path) -> OsString {
     path.file_name().unwrap().to_owned()
 }
@@ -165,7 +165,7 @@ impl Disk {
         dir
     }
 
-    /// Everything that can be left, in some of the ways in which it can.
+    /// A sample of the states that a power failure can leave.
     pub(super) fn survivals(&self, seed: u64) -> Vec<TempDir> {
         let mut rng = Rng::seeded(seed);
         let mut dirs = vec![self.after(|| true), self.after(|| false)];
@@ -183,7 +183,7 @@ fn assert_recovers(dir: &Path, acknowledged: u64, what: &str) {
     assert!(found.records == expected, "{what}: other records");
 }
 
-/// Starts twice from what a crash left, which writes and syncs.
+/// Opens the log twice after a crash; opening writes and syncs.
 fn assert_starts(dir: &Path, what: &str) {
     let found = replay::replay(dir, IDENTITY).unwrap();
     for _ in 0..2 {
@@ -217,7 +217,7 @@ fn power_may_fail_after_any_system_call_also_where_the_next_segment_was_made_ahe
     assert!(adopted > 3, "the run goes on with segments that were made ahead");
 }
 
-/// Lets power fail after each call of a run of so many records, in which something is done `after_each` one. The calls.
+/// Injects a power failure after each call of a run of `records` records, with `after_each` run after each. Returns the calls.
 fn power_may_fail(
     options: LogOptions,
     records: u64,
@@ -280,7 +280,7 @@ fn what_is_read_after_a_failed_sync_survives_a_power_failure() {
     }
 }
 
-/// A process starts from what is in the page cache, and then the power fails: what it read is still there.
+/// Checks that records read from the page cache at start-up survive a subsequent power failure.
 fn assert_read_is_durable(mut disk: Disk, what: &str) {
     let dir = disk.cached();
     faults::begin();
@@ -303,7 +303,7 @@ fn power_may_fail_after_any_system_call_of_a_recovery_and_again_in_the_next() {
     recovery_survives(home.path(), 2);
 }
 
-/// Lets power fail after each call of a recovery of `home`, and `depth` times in a row.
+/// Injects a power failure after each call of a recovery of `home`, nested `depth` times.
 fn recovery_survives(home: &Path, depth: u32) {
     let mut disk = Disk::of(home);
     faults::begin();
@@ -332,7 +332,7 @@ fn a_system_call_that_fails_acknowledges_nothing_and_is_not_tried_again() {
         let ended = open(home.path()).map_err(|error| (1, error)).and_then(|(mut log, _)| {
             let ended = write(&mut log, 1..9);
             match &ended {
-                // The disk is full, and nothing was written that counts: it may be tried again.
+                // The disk is full and no record was written, so the sync may be retried.
                 Err((failed, LogError::NoRoom { .. })) => {
                     faults::begin();
                     log.sync().unwrap();
@@ -396,7 +396,7 @@ fn a_segment_that_cannot_be_read_is_damage_and_left_as_it_is() {
     assert!(path.is_symlink());
 }
 
-/// Puts a file in a segment's place whose first byte cannot be read: an input/output error.
+/// Replaces a segment with a file whose first byte gives an I/O error.
 fn unreadable(dir: &Path, segment: u64) -> PathBuf {
     let path = segment::path_of(dir, segment);
     fs::remove_file(&path).unwrap();
@@ -412,7 +412,7 @@ fn a_directory_that_takes_no_files_is_refused_by_name() {
     assert!(error.path().starts_with(home), "{error}");
 }
 
-/// The blocks of a log that are swapped below.
+/// The size of the blocks that are swapped below.
 const BLOCK_BYTES: usize = 512;
 
 /// The bytes of the first segment of a log of grants: frames of 64 bytes, eight to a block.
@@ -428,7 +428,7 @@ fn many_small_frames(identity: Identity, salt: i64) -> Vec<u8> {
     fs::read(segment::path_of(dir.path(), 1)).unwrap()
 }
 
-/// Whether a record is of the stale log.
+/// Whether a record comes from the stale log.
 fn is_foreign(record: &Record<Payload>) -> bool {
     matches!(record, Record::GrantTerm(Span(1_000..)))
 }
@@ -466,7 +466,7 @@ fn a_block_from_anywhere_else_is_never_taken_for_ones_own() {
                     assert!(lost <= gap.records, "{what}: {lost}, {gap:?}");
                     assert!(found.records.iter().all(|(_, record)| !is_foreign(record)), "{what}");
                 }
-                // Nothing whole follows, or what is stale begins the log: everything else contradicts it.
+                // No intact frame follows, or the stale block is the first and all the rest contradicts it.
                 Err(LogError::Damaged { offset, damage, .. }) => {
                     let begins = to == 0 && damage == Damage::Chain;
                     assert!(

@@ -1,8 +1,8 @@
-//! Where a log is not what was written, and finding the way back to what is.
+//! Damaged ranges of a log, and resynchronisation after them.
 //!
-//! Behind a damaged stretch the frames are found again by their checksums, which cover the cluster, the server, the
-//! segment and the offset. The first ones that a summary follows, without a break, are where the log goes on: the
-//! summary stands for everything that the stretch held, except for values.
+//! After a damaged range, frames are found again by their checksums, which cover the cluster, server, segment and offset. Replay
+//! resumes at the first unbroken chain of frames that reaches a summary. The summary replaces everything that the range held,
+//! except for values.
 
 use std::fmt;
 use std::path::PathBuf;
@@ -14,30 +14,29 @@ use super::error::{Damage, LogError};
 use super::format::{FRAME_HEADER_BYTES, FrameHeader, FrameKind, Position};
 use super::summary::Summary;
 
-/// A stretch of the log that is not what was written. It is neither cut off nor written over.
+/// A corrupt range of the log. It is neither truncated nor overwritten.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct DamagedRange {
     /// The segment where it begins.
     pub path: PathBuf,
     /// Where in the segment, in bytes.
     pub offset: u64,
-    /// What is wrong there.
+    /// The kind of damage.
     pub damage: Damage,
-    /// The segment where what is whole goes on.
+    /// The segment where intact data resumes.
     pub end_path: PathBuf,
     /// Where in that segment, in bytes.
     pub end_offset: u64,
     /// The number of the first record that is lost, counted from 1 over the whole log.
     pub record: u64,
-    /// How many are lost.
+    /// Number of lost records.
     pub records: u64,
-    /// By group, the highest slot that a lost record may be about; none where nothing is lost that does not follow from
-    /// the rest.
+    /// For each group, the highest slot that a lost record may concern. Empty if the lost data can be derived from the rest.
     pub lacks: Vec<(u16, Slot)>,
 }
 
 impl DamagedRange {
-    /// Whether what it held follows from the rest of the log.
+    /// Whether its content can be derived from the rest of the log.
     #[must_use]
     pub fn is_harmless(&self) -> bool {
         self.lacks.is_empty()
@@ -67,7 +66,7 @@ impl fmt::Display for DamagedRange {
     }
 }
 
-/// Where what is whole ended.
+/// The point where intact data ends.
 #[derive(Clone, Debug)]
 pub(super) struct DamageStart {
     pub(super) path: PathBuf,
@@ -77,13 +76,13 @@ pub(super) struct DamageStart {
 }
 
 impl DamageStart {
-    /// Nothing whole follows.
+    /// The error for damage with no intact data after it.
     pub(super) fn refusal(self) -> LogError {
         let Self { path, offset, record, damage } = self;
         LogError::Damaged { path, offset, record, damage }
     }
 
-    /// What is whole goes on here, after so many records; `summary` stands for what is lost.
+    /// Ends the range where intact data resumes, after `records` records; `summary` replaces the lost ones.
     pub(super) fn up_to(
         self,
         (end_path, end_offset): (PathBuf, u64),
@@ -104,19 +103,18 @@ impl DamageStart {
     }
 }
 
-/// Where a log goes on behind damage.
+/// The point where replay resumes after damage.
 pub(super) struct ResyncPoint {
     pub(super) offset: usize,
     pub(super) first: FrameHeader,
-    /// What everything up to the end of its first write amounts to.
+    /// The summary at the end of the first write from here.
     pub(super) summary: Summary,
 }
 
-/// The first place from `offset` on where whole frames follow each other up to a summary, and that comes after `position`.
+/// Finds the first chain of intact frames, from `offset` on and not older than `position`, that reaches a summary.
 /// `seed` is the segment's.
 ///
-/// A stale block is passed over: it was written before the directory was opened again, or whole frames stand behind
-/// it that do not follow from it.
+/// Skips stale blocks: those written before the directory was reopened, or followed by intact frames that do not chain to them.
 pub(super) fn resync_point(
     segment: &[u8],
     offset: usize,
@@ -150,7 +148,7 @@ pub(super) fn end_of_chain(segment: &[u8], offset: usize, seed: u32) -> usize {
     frames.last().map_or(offset, |(offset, last)| offset + last.frame_bytes())
 }
 
-/// The frames that follow each other from one on, with where they stand.
+/// The chain of frames that starts with `first`, each with its offset.
 fn chain(
     segment: &[u8],
     offset: usize,
@@ -164,7 +162,7 @@ fn chain(
     })
 }
 
-/// The frame at `offset` of a segment, if its header and its body are whole.
+/// The frame at `offset` of a segment, if its header and body are intact.
 pub(super) fn whole_frame(segment: &[u8], offset: usize, seed: u32) -> Option<FrameHeader> {
     let header = FrameHeader::decode(segment, offset, seed)?;
     let padded = segment[offset..].get(FRAME_HEADER_BYTES..header.frame_bytes())?;

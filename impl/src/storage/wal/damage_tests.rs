@@ -1,4 +1,4 @@
-//! What a log makes of damage: where it begins and ends, what it takes away, and what nothing makes up for.
+//! Tests of damage handling: the extent of the damage, the records lost, and the unrecoverable cases.
 
 use std::fs::{self, OpenOptions};
 use std::os::unix::fs::FileExt;
@@ -14,7 +14,7 @@ use super::tests::{
 use super::{Damage, DamagedRange, LogOptions, replay};
 use crate::payload::Payload;
 
-/// What is read although bytes are damaged is what was written, and what is lacking is said.
+/// Checks that the records read from a damaged log are those written, and that the missing ones are reported.
 pub(super) fn assert_accounts(found: &Replay, written: &Records, what: &str) {
     let left = left_of(written, &found.records);
     let lost: u64 = found.damaged.iter().map(|gap| gap.records).sum();
@@ -32,7 +32,7 @@ pub(super) fn assert_accounts(found: &Replay, written: &Records, what: &str) {
     }
 }
 
-/// A damaged log is opened twice, finds the same each time, and neither cuts off nor writes over anything.
+/// Checks that opening a damaged log twice gives the same result, and neither truncates nor overwrites anything.
 fn assert_opens(bytes: &[u8], found: &Replay, options: LogOptions) {
     let dir = directory_with(bytes);
     for boots in 2..4 {
@@ -150,7 +150,7 @@ fn a_frame_that_was_lost_or_moved_is_damage() {
 
 #[test]
 fn a_stale_frame_of_the_same_place_is_damage() {
-    // The same log twice, apart from one value: each frame stands where the other's stood.
+    // Two logs that differ in one value only, so their frames have the same offsets.
     let [(old, ends), (new, _)] = [b'x', b'y'].map(|byte| {
         let dir = tempfile::tempdir().unwrap();
         let learnt = |slot, byte| {
@@ -162,12 +162,12 @@ fn a_stale_frame_of_the_same_place_is_damage() {
         (fs::read(first_segment(dir.path())).unwrap(), ends)
     });
     let second = usize::try_from(ends[1]).unwrap();
-    // What is stale might be all that follows, or what it should follow: nobody can tell what was promised last.
+    // Either side of the break might be the stale one, so the latest promise is unknown.
     let error = read(&[&new[..second], &old[second..]].concat()).unwrap_err();
     assert_eq!((error.exit_code(), damage(&error)), (22, Damage::Chain));
 }
 
-/// Writes that a disk acknowledged without having them.
+/// Writes that a disk acknowledged but did not persist.
 #[test]
 fn a_disk_that_lies_about_syncs_loses_its_last_writes_only_and_is_noticed_where_a_later_one_is_there() {
     const HONEST: usize = 3;

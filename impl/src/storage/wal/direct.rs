@@ -1,7 +1,6 @@
-//! Writing past the page cache, with the sync in the same call: `O_DIRECT` and `O_DSYNC`. It takes about half the CPU time of a
-//! write through the cache and an `fdatasync`, and less time, too. Such a write consists of whole pages, so it begins with
-//! what stands in its first page already and ends with zeros, which stand there already, too: it changes nothing
-//! but what is new.
+//! Direct I/O: `O_DIRECT` and `O_DSYNC` bypass the page cache and sync in the same call. This takes about half the CPU time of a
+//! cached write plus `fdatasync`, and has lower latency. A direct write consists of whole pages, so it rewrites the existing data
+//! in its first page and the existing zeros in its last: only the new bytes change.
 
 use std::fs::{File, OpenOptions};
 use std::io;
@@ -15,24 +14,23 @@ use rustix::io::Errno;
 #[cfg(test)]
 use super::faults::{self, Call};
 
-/// What is written begins at a multiple of so many bytes, in the file and in memory, and consists of them.
+/// Alignment of a write's file offset, memory address and length.
 pub(super) const PAGE_BYTES: usize = 4096;
-/// A file is filled in pieces of so many bytes, none so long that a sync of the log would wait for it for long.
+/// Chunk size for zero-filling; small enough not to delay a sync of the log for long.
 const FILL_BYTES: usize = 256 << 10;
 
-/// A file to be written this way, and where the next write goes.
+/// A file open for direct writes, and the position of the next one.
 #[derive(Debug)]
 pub(super) struct Direct {
     path: PathBuf,
     file: File,
     pages: Pages,
-    /// How much of the first page is written by now, in bytes.
+    /// Bytes already written in the first page.
     head: usize,
 }
 
 impl Direct {
-    /// For writes to the file of `path` behind `head`, which is what is written of a page. None where the file system
-    /// knows no such writes.
+    /// Opens `path` for writes after `head`, the written part of the current page. None if the file system lacks direct I/O.
     pub(super) fn open(path: &Path, head: &[u8]) -> Option<Self> {
         let file = open(path, OFlags::DIRECT | OFlags::DSYNC).ok()?;
         let mut pages = Pages::default();
@@ -40,8 +38,8 @@ impl Direct {
         Some(Self { path: path.to_owned(), file, pages, head: head.len() })
     }
 
-    /// Writes what comes at `offset`, which is where the write before ended, and makes it durable, if `is_room`: the file
-    /// has zeros up to the end of the last page. Whether it did; if not, it is to be written in another way.
+    /// Durably writes `bytes` at `offset`, where the previous write ended, provided that the file is zero-filled to the end of
+    /// the last page (`is_room`). Returns false if the caller must write them another way.
     pub(super) fn write(&mut self, bytes: &[u8], offset: u64, is_room: bool) -> io::Result<bool> {
         let end = self.head + bytes.len();
         let pages = self.pages.place(self.head, bytes);
@@ -52,7 +50,7 @@ impl Direct {
     }
 }
 
-/// Whether all of it was written. The kernel may take less, or refuse because a device wants longer pages.
+/// Returns whether everything was written. The kernel may write less, or refuse because the device needs larger pages.
 fn write_pages(path: &Path, file: &File, pages: &[u8], offset: u64) -> io::Result<bool> {
     #[cfg(not(test))]
     let (_, taken) = (path, pages);
@@ -75,12 +73,12 @@ fn write_pages(path: &Path, file: &File, pages: &[u8], offset: u64) -> io::Resul
     Ok(written == pages.len())
 }
 
-/// Memory that begins at a page.
+/// A page-aligned buffer.
 #[derive(Debug, Default)]
 struct Pages(Vec<u8>);
 
 impl Pages {
-    /// Puts `bytes` behind the first `head` ones, and zeros up to the end of the last page.
+    /// Copies `bytes` after the first `head` bytes, and pads the last page with zeros.
     fn place(&mut self, head: usize, bytes: &[u8]) -> &[u8] {
         let end = head + bytes.len();
         let whole = end.next_multiple_of(PAGE_BYTES);
@@ -97,7 +95,7 @@ impl Pages {
         pages
     }
 
-    /// Moves what stands there to the beginning.
+    /// Moves the range `from..to` to the start of the buffer.
     fn keep(&mut self, from: usize, to: usize) {
         let start = start(&self.0);
         self.0.copy_within(start + from..start + to, start);
@@ -114,8 +112,8 @@ fn open(path: &Path, flags: OFlags) -> io::Result<File> {
     OpenOptions::new().write(true).custom_flags(flags).open(path)
 }
 
-/// Fills a file with zeros from one place to another, as far as can be past the page cache, for nobody will read them; ends
-/// early if it does not go on. They are not durable.
+/// Zero-fills `from..to` without syncing. Bypasses the page cache where possible, since the zeros will not be read. Stops early
+/// if `goes_on` returns false.
 pub(super) fn fill(
     path: &Path,
     file: &File,
@@ -133,7 +131,7 @@ pub(super) fn fill(
         if !goes_on() {
             return Err(io::ErrorKind::Interrupted.into());
         }
-        // Up to the first whole page, and what is left behind the last one, takes the cache.
+        // Partial pages at either end go through the cache.
         let head = offset.next_multiple_of(PAGE_BYTES as u64) - offset;
         let left = usize::try_from(to - offset).unwrap_or(FILL_BYTES).min(FILL_BYTES);
         let bytes = match usize::try_from(head).unwrap_or(0) {

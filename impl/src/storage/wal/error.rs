@@ -6,27 +6,27 @@ use std::path::{Path, PathBuf};
 
 use crate::storage::identity::Identity;
 
-/// What is wrong where a part of the log is not what was durable once.
+/// The kind of damage to a part of the log that was once durable.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Damage {
-    /// The frame or header fails its checksum and something whole follows it.
+    /// The frame or header fails its checksum, and intact data follows it.
     BeforeWholeRecords,
-    /// The frame fails its checksum, is the last one, and shows no sign of a write that was cut short.
+    /// The frame fails its checksum, is the last one, and shows no sign of a torn write.
     MayBeAcknowledged,
     /// The frame fails its checksum, and a later segment exists.
     BeforeLaterSegment,
     /// The segment's header fails its checksum or is missing.
     Header,
-    /// Whole, but not the continuation of what comes before it.
+    /// Intact, but does not chain to its predecessor.
     Chain,
-    /// Whole, but no record of this format.
+    /// Intact, but not a record of this format.
     Undecodable,
-    /// The segment's file is not there, and a later one is.
+    /// The segment's file is missing, and a later one exists.
     SegmentMissing,
 }
 
 impl Damage {
-    /// A short name that does not change, for programs.
+    /// A stable, machine-readable name.
     #[must_use]
     pub fn name(self) -> &'static str {
         match self {
@@ -70,7 +70,7 @@ impl fmt::Display for Damage {
 /// Why the log could not be opened or written. Nothing was changed, except where a write failed.
 #[derive(Debug, thiserror::Error)]
 pub enum LogError {
-    /// What was durable once is no longer what was written.
+    /// Data that was once durable is corrupt.
     #[error(
         "log segment {}, offset {}: record {} {damage}. Nothing whole behind it says what was promised there, so this \
          server must not vote, and nothing was changed. If the other servers are well, run `leasehold recover`: it asks all \
@@ -84,7 +84,7 @@ pub enum LogError {
         offset: u64,
         /// The number of the first record that cannot be read, counted from 1 over the whole log.
         record: u64,
-        /// What is wrong.
+        /// The kind of damage.
         damage: Damage,
     },
     /// There is no log.
@@ -98,7 +98,7 @@ pub enum LogError {
         /// The directory.
         path: PathBuf,
     },
-    /// There is a log where one should be begun.
+    /// A log already exists where one was to be created.
     #[error(
         "data directory {}: holds a log already, or what belongs to one ({}). Nothing was changed. Start the server; a new \
          one gets a directory of its own", path.display(), found.display()
@@ -106,7 +106,7 @@ pub enum LogError {
     Begun {
         /// The directory.
         path: PathBuf,
-        /// What is there.
+        /// The existing file.
         found: PathBuf,
     },
     /// Another release wrote this log.
@@ -132,9 +132,9 @@ pub enum LogError {
     WrongIdentity {
         /// The segment.
         path: PathBuf,
-        /// Who wrote it.
+        /// The server that wrote it.
         found: Identity,
-        /// Who opened it.
+        /// The server that opened it.
         expected: Identity,
     },
     /// Another process has the directory open.
@@ -146,29 +146,29 @@ pub enum LogError {
     Locked {
         /// The directory.
         path: PathBuf,
-        /// The process, where the lock file names it.
+        /// The process id, if the lock file has one.
         pid: Option<u32>,
     },
-    /// The operating system refused.
+    /// A system call failed.
     #[error("{}{}: cannot {operation}: {source}", path.display(), behind(*offset))]
     Disk {
         /// The file or directory.
         path: PathBuf,
         /// Where in the file, in bytes.
         offset: u64,
-        /// What was tried.
+        /// The operation that failed.
         operation: &'static str,
-        /// What the operating system said.
+        /// The operating system's error.
         source: io::Error,
     },
-    /// The disk is full. Nothing was written that counts, and it may be tried again.
+    /// The disk is full. No record was written, and the call may be retried.
     #[error("{}, offset {}: the disk is full ({source}). Nothing is lost; make room", path.display(), grouped(*offset))]
     NoRoom {
         /// The file that was to grow.
         path: PathBuf,
         /// How long it is, in bytes.
         offset: u64,
-        /// What the operating system said.
+        /// The operating system's error.
         source: io::Error,
     },
     /// A write or sync failed before.
@@ -198,7 +198,7 @@ impl LogError {
         }
     }
 
-    /// The file or directory that it is about.
+    /// The file or directory concerned.
     #[must_use]
     pub fn path(&self) -> &Path {
         match self {
@@ -223,7 +223,7 @@ impl LogError {
         move |source| Self::Disk { path: path.to_owned(), offset, operation, source: source.into() }
     }
 
-    /// For `map_err`: the operating system refused to make a file longer before anything was written that counts.
+    /// For `map_err`: extending a file failed before any record was written.
     pub(super) fn room(path: &Path, offset: u64, operation: &'static str) -> impl FnOnce(io::Error) -> Self {
         move |source| match source.kind() {
             io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded | io::ErrorKind::FileTooLarge => {
@@ -238,12 +238,12 @@ fn holder(pid: Option<u32>) -> String {
     pid.map_or_else(|| "another process".to_owned(), |pid| format!("process {pid}"))
 }
 
-/// Where in a file; nothing at its beginning, which is also where a whole file or directory is.
+/// Formats an offset. Empty for 0, which is also used for a whole file or directory.
 fn behind(offset: u64) -> String {
     if offset == 0 { String::new() } else { format!(", offset {}", grouped(offset)) }
 }
 
-/// A number with its thousands apart: `81,920`.
+/// Formats a number with thousands separators: `81,920`.
 pub(super) fn grouped(number: u64) -> String {
     let digits = number.to_string();
     let mut text = String::new();

@@ -1,4 +1,4 @@
-//! What a test sees of the system calls that this thread makes on a log, and how it makes one fail.
+//! Records this thread's system calls on a log, and injects failures into them, for tests.
 
 use std::cell::RefCell;
 use std::io;
@@ -9,10 +9,10 @@ use std::path::{Path, PathBuf};
 pub(super) enum Call {
     Create(PathBuf),
     Cut(PathBuf, u64),
-    /// What was written where; the bytes that the call took.
+    /// The file, the offset, and the bytes that the call accepted.
     Write(PathBuf, u64, Vec<u8>),
     Sync(PathBuf),
-    /// From one name to another.
+    /// The old and the new name.
     Rename(PathBuf, PathBuf),
     Remove(PathBuf),
     SyncDirectory,
@@ -21,7 +21,7 @@ pub(super) enum Call {
 #[derive(Default)]
 struct State {
     calls: Vec<Call>,
-    /// The call that fails, counted from 0, and what the operating system says.
+    /// The index of the call that fails, from 0, and its error number.
     fails: Option<(usize, i32)>,
     /// Whether writes are short, and every other one is interrupted.
     writes_are_short: bool,
@@ -32,27 +32,27 @@ thread_local! {
     static STATE: RefCell<State> = RefCell::default();
 }
 
-/// Forgets what was seen. From now on every call is seen.
+/// Resets the state and starts a new recording.
 pub(super) fn begin() {
     STATE.with_borrow_mut(|state| *state = State::default());
 }
 
-/// The call of this number after [`begin`] fails with an error number.
+/// Makes the call with this index, counted from [`begin`], fail with `errno`.
 pub(super) fn fail(call: usize, errno: i32) {
     STATE.with_borrow_mut(|state| state.fails = Some((call, errno)));
 }
 
-/// From now on no call fails any more.
+/// Stops injecting failures.
 pub(super) fn heal() {
     STATE.with_borrow_mut(|state| state.fails = None);
 }
 
-/// From now on a write takes a few bytes only, or is interrupted before it takes any.
+/// Makes each later write accept only a few bytes, or be interrupted before it accepts any.
 pub(super) fn shorten_writes() {
     STATE.with_borrow_mut(|state| state.writes_are_short = true);
 }
 
-/// What was called since [`begin`].
+/// The calls made since [`begin`].
 pub(super) fn calls() -> Vec<Call> {
     STATE.with_borrow(|state| state.calls.clone())
 }
@@ -68,7 +68,7 @@ pub(super) fn call(call: Call) -> io::Result<()> {
     })
 }
 
-/// Notes a write. Returns what it takes of `bytes`.
+/// Records a write. Returns the accepted prefix of `bytes`.
 pub(super) fn write<'a>(path: &Path, bytes: &'a [u8], offset: u64) -> io::Result<&'a [u8]> {
     const SHORT_BYTES: usize = 7;
     let taken = STATE.with_borrow_mut(|state| {

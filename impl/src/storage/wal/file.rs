@@ -1,4 +1,4 @@
-//! The system calls that change a log, in one place: tests see each of them, and make it fail.
+//! The system calls that change a log, in one place so that tests can observe them and inject failures.
 
 use std::fs::{self, File, OpenOptions};
 use std::io;
@@ -19,7 +19,7 @@ pub(super) struct DataFile {
 }
 
 impl DataFile {
-    /// Creates it empty, whatever was there.
+    /// Creates the file, truncating any existing one.
     pub(super) fn create(path: PathBuf) -> io::Result<Self> {
         #[cfg(test)]
         faults::call(Call::Create(path.clone()))?;
@@ -32,8 +32,8 @@ impl DataFile {
         Ok(Self { path, file })
     }
 
-    /// Creates it with so many bytes of zeros, whatever was there, and makes them durable. Its name is not. Ends early if it
-    /// does not go on.
+    /// Creates or replaces the file with `bytes` zeros and syncs it, but not its directory. Stops early if `goes_on` returns
+    /// false.
     pub(super) fn create_filled(path: PathBuf, bytes: u64, goes_on: impl Fn() -> bool) -> io::Result<Self> {
         let made = Self::create(path)?;
         direct::fill(&made.path, &made.file, 0, bytes, goes_on)?;
@@ -41,7 +41,7 @@ impl DataFile {
         Ok(made)
     }
 
-    /// Fills it with zeros from one place to another, which is its end from then on. They are not durable.
+    /// Zero-fills `from..to` without syncing; `to` becomes the end of the file.
     pub(super) fn fill(&self, from: u64, to: u64) -> io::Result<()> {
         direct::fill(&self.path, &self.file, from, to, || true)
     }
@@ -51,14 +51,14 @@ impl DataFile {
         Ok(self.file.metadata()?.len())
     }
 
-    /// Cuts it off.
+    /// Truncates the file.
     pub(super) fn cut(&self, bytes: u64) -> io::Result<()> {
         #[cfg(test)]
         faults::call(Call::Cut(self.path.clone(), bytes))?;
         self.file.set_len(bytes)
     }
 
-    /// Makes what was written durable.
+    /// Makes earlier writes durable.
     pub(super) fn sync(&self) -> io::Result<()> {
         #[cfg(test)]
         faults::call(Call::Sync(self.path.clone()))?;
@@ -79,14 +79,13 @@ impl FileExt for DataFile {
     }
 }
 
-/// Gives a file another name, in the place of what had it.
+/// Renames a file, replacing any existing one.
 pub(super) fn rename(from: &Path, to: &Path) -> io::Result<()> {
     #[cfg(test)]
     faults::call(Call::Rename(from.to_owned(), to.to_owned()))?;
     fs::rename(from, to)
 }
 
-/// Removes a file.
 pub(super) fn remove(path: &Path) -> io::Result<()> {
     #[cfg(test)]
     faults::call(Call::Remove(path.to_owned()))?;

@@ -1,44 +1,41 @@
 //! The bytes of a segment: a header of 64 bytes, then frames, then nothing or zeros. All numbers are
 //! little endian.
 //!
-//! What one sync made durable is a *write*: a frame of records and a frame that sums up, or, each time that the log is
-//! opened, the latter alone. A *frame* is a header of 32 bytes, the body, and 1 to 32 bytes of padding up to a multiple
-//! of 32. So every frame header lies within one disk sector and is written whole or not at all, a search for headers
-//! need look at every 32nd byte only, and the padding, which is not zero, shows whether the end of a frame was ever
-//! written.
+//! The data of one sync is a *write*: a frame of records and a summary frame, or, each time the log is opened, a summary frame
+//! alone. A *frame* is a 32-byte header, the body, and 1 to 32 bytes of padding up to a multiple of 32. So every frame header
+//! lies within one disk sector and is written atomically, a search for headers need only check every 32nd byte, and the non-zero
+//! padding shows whether the end of a frame was ever written.
 
 use crate::storage::identity::Identity;
 
-/// The version of everything in this file. A program reads its own and refuses others. Version 1 had no summaries.
+/// The format version. Other versions are rejected. Version 1 had no summaries.
 pub(super) const VERSION: u32 = 2;
 
-/// Opens every segment.
+/// Starts every segment.
 const SEGMENT_MAGIC: [u8; 8] = *b"LEASELOG";
 /// The length of a segment's header in bytes.
 pub(super) const SEGMENT_HEADER_BYTES: usize = 64;
-/// Opens every frame. Not zero, so that a header is told apart from space never written.
+/// Starts every frame. Non-zero, to distinguish a header from unwritten space.
 const FRAME_MAGIC: u16 = 0xF2A3;
-/// The length of a frame's header in bytes, and what frames are aligned to.
+/// The length of a frame's header in bytes, and the alignment of frames.
 pub(super) const FRAME_HEADER_BYTES: usize = 32;
-/// Fills a frame up. Not zero, for the same reason.
+/// Pads a frame. Non-zero, to distinguish it from unwritten space.
 const PADDING: u8 = 0xFF;
-/// The least that a disk writes at once, in bytes.
+/// The smallest unit that a disk writes, in bytes.
 pub(super) const SECTOR_BYTES: usize = 512;
 
-/// What every segment says about itself.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) struct SegmentHeader {
     pub(super) identity: Identity,
     /// Which of the server's disks it is on.
     pub(super) incarnation: u64,
-    /// Counts the segments, from 1; the file is named after it.
+    /// The segment's number, from 1; the file is named after it.
     pub(super) segment: u64,
-    /// Where the log stands at the segment's beginning.
+    /// The log's position at the start of the segment.
     pub(super) start: Position,
 }
 
-/// How far a log has come. Each frame and segment says after which one it comes, so what is lost or stale
-/// in between is noticed.
+/// A position in the log. Each frame and segment stores the position that it follows, so lost or stale data is detected.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
 pub(super) struct Position {
     /// How many records there are.
@@ -52,11 +49,10 @@ pub(super) struct Position {
 /// Why a segment's header cannot be used.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum HeaderError {
-    /// Too short, or zeros: its write was cut short.
+    /// Too short, or all zeros: a torn write.
     Unwritten,
-    /// Another program wrote it.
+    /// It has another format version.
     Version(u32),
-    /// Not what was written.
     Damaged,
 }
 
@@ -77,7 +73,7 @@ impl SegmentHeader {
         bytes
     }
 
-    /// Whose segment a header says it is, whole or not.
+    /// The identity in a header, without checking that the header is intact.
     pub(super) fn identity_claimed(bytes: &[u8; SEGMENT_HEADER_BYTES]) -> Identity {
         Identity { cluster: u64_at(bytes, 16), server: bytes[12] }
     }
@@ -104,21 +100,19 @@ impl SegmentHeader {
                 previous: u32_at(bytes, 48),
             },
         };
-        // Encoding again checks magic, version, checksum and the bytes that mean nothing, all at once.
+        // Re-encoding checks the magic, version, checksum and unused bytes all at once.
         if header.encode() == *bytes { Ok(header) } else { Err(HeaderError::Damaged) }
     }
 }
 
-/// What a frame holds.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum FrameKind {
-    /// Records, each after its group.
+    /// Records, each preceded by its group.
     Records = 1,
-    /// What everything so far amounts to: a [`Summary`](super::summary::Summary).
+    /// A [`Summary`](super::summary::Summary) of the log so far.
     Summary = 2,
 }
 
-/// What every frame says about itself.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) struct FrameHeader {
     pub(super) kind: FrameKind,
@@ -132,13 +126,12 @@ pub(super) struct FrameHeader {
     pub(super) records: u64,
     /// Covers the body and the padding.
     pub(super) body_checksum: u32,
-    /// Covers the header, and where it stands.
+    /// Covers the header and its location.
     pub(super) checksum: u32,
 }
 
 impl FrameHeader {
-    /// Reads the frame header at `offset` of the segment; none if there is no whole one. `seed` is the
-    /// segment's [`seed`].
+    /// Reads the frame header at `offset` of the segment, if it is intact. `seed` is the segment's [`seed`].
     pub(super) fn decode(segment: &[u8], offset: usize, seed: u32) -> Option<Self> {
         let bytes = segment.get(offset..)?.first_chunk::<FRAME_HEADER_BYTES>()?;
         if u16_at(bytes, 0) != FRAME_MAGIC || u32_at(bytes, 28) != header_checksum(bytes, offset as u64, seed)
@@ -167,26 +160,25 @@ impl FrameHeader {
     }
 }
 
-/// The length of a whole frame with a body of so many bytes.
+/// The total length of a frame with a body of `body_bytes`.
 pub(super) fn frame_bytes(body_bytes: usize) -> usize {
     (FRAME_HEADER_BYTES + body_bytes + 1).next_multiple_of(FRAME_HEADER_BYTES)
 }
 
-/// Pads a frame that has room for its header and its whole body and begins at `start`, so that only the header is
-/// missing. Returns the length of the body in bytes.
+/// Pads the frame at `start`, which consists of space for the header and a complete body. Returns the body's length in bytes.
 pub(super) fn pad(bytes: &mut Vec<u8>, start: usize) -> u32 {
     let body_bytes = bytes.len() - start - FRAME_HEADER_BYTES;
     bytes.resize(start + frame_bytes(body_bytes), PADDING);
     u32::try_from(body_bytes).expect("what waits for one sync is far less than 4 GiB")
 }
 
-/// What a frame's header is to say that its bytes do not show.
+/// The inputs to a frame's header that cannot be derived from the frame's bytes.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Label {
     pub(super) kind: FrameKind,
     pub(super) body_bytes: u32,
     pub(super) back: usize,
-    /// Where the frame stands, in bytes.
+    /// The frame's offset in the segment, in bytes.
     pub(super) offset: u64,
     /// The segment's [`seed`].
     pub(super) seed: u32,
@@ -208,20 +200,18 @@ pub(super) fn seal(frame: &mut [u8], label: &Label, position: Position) -> u32 {
     checksum
 }
 
-/// What the checksums of one segment's frames begin with: a frame of another cluster, server or segment
-/// fails them.
+/// The checksum seed for a segment's frames, so that a frame from another cluster, server or segment fails its checksum.
 pub(super) fn seed(identity: Identity, segment: u64) -> u32 {
     let seed = crc32c::crc32c(&identity.cluster.to_le_bytes());
     let seed = crc32c::crc32c_append(seed, &[identity.server]);
     crc32c::crc32c_append(seed, &segment.to_le_bytes())
 }
 
-/// Covers where the header stands and, through the body's checksum, the body.
+/// Covers the header's location and, through the body's checksum, the body.
 fn header_checksum(header: &[u8], offset: u64, seed: u32) -> u32 {
     crc32c::crc32c_append(crc32c::crc32c_append(seed, &offset.to_le_bytes()), &header[..28])
 }
 
-/// Whether there is nothing but zeros.
 pub(super) fn is_zero(bytes: &[u8]) -> bool {
     bytes.iter().all(|&byte| byte == 0)
 }

@@ -1,5 +1,4 @@
-//! Segments whose checksums are right whatever is in them, for the fuzz target of the log: without them it would
-//! never get past the first one.
+//! Gives arbitrary segments valid checksums. Without this, the log's fuzz target would never get past the first checksum.
 
 use super::format::{
     self, FRAME_HEADER_BYTES, FrameKind, Label, Position, SEGMENT_HEADER_BYTES, SegmentHeader, seed,
@@ -7,11 +6,11 @@ use super::format::{
 use crate::payload::Payload;
 use crate::storage::identity::Identity;
 
-/// Where the length of a frame's body stands in its header.
+/// The offset of the body length in a frame's header.
 const BODY_BYTES_AT: usize = 8;
 
-/// Makes a first segment of any bytes: with a header that is right, and frames after it as long as they say they are,
-/// or as there is room for, that follow one another with the right checksums and numbers of records.
+/// Turns arbitrary bytes into a first segment: a valid header, then chained frames with valid checksums and record counts. Each
+/// frame keeps its stated length, capped at the space left.
 pub fn reseal_segment(segment: &mut Vec<u8>, identity: Identity) {
     segment.resize(segment.len().max(SEGMENT_HEADER_BYTES), 0);
     let header = SegmentHeader { identity, incarnation: 0, segment: 1, start: Position::default() };
@@ -36,7 +35,7 @@ pub fn reseal_segment(segment: &mut Vec<u8>, identity: Identity) {
     }
 }
 
-/// How many records a body holds; what is none ends them.
+/// Counts the records in a body, stopping at the first that does not decode.
 fn count_records(mut body: &[u8]) -> u64 {
     let mut count = 0;
     while let Ok((_, rest)) = postcard::take_from_bytes::<(u16, spec::Record<Payload>)>(body) {

@@ -1,5 +1,4 @@
-//! What a log holds and in what state it is, for people. Nothing is changed, and no lock is kept, so it may be
-//! asked beside a running server.
+//! Inspects a log's content and condition, for operators. Changes nothing and keeps no lock, so it works beside a running server.
 
 use std::fs;
 use std::io::Read;
@@ -18,16 +17,15 @@ use super::snapshots::{self, SnapshotSummary};
 use crate::payload::Payload;
 use crate::storage::identity::Identity;
 
-/// How often a log is read that a running server is writing to: what it is in the middle of writing looks like
-/// a torn write, or like damage.
+/// Maximum attempts to read a running server's log: a write in progress looks like a torn write or damage.
 const READS_MAX: usize = 5;
 
-/// What [`examine`] found.
+/// The result of [`examine`].
 #[derive(Debug)]
 pub struct Examination {
-    /// Who has the directory open.
+    /// The process that has the directory open.
     pub holder: Option<Holder>,
-    /// Whose log it is; none if no segment's header is whole.
+    /// The log's owner; none if no segment header is intact.
     pub identity: Option<Identity>,
     /// How often the directory was opened.
     pub boots: u64,
@@ -35,27 +33,27 @@ pub struct Examination {
     pub incarnation: u64,
     /// Every segment, in order.
     pub segments: Vec<SegmentSummary>,
-    /// Every record with its group, oldest first, and those that stand for what is lost in their place.
+    /// Every record with its group, oldest first, with stand-ins in place of lost records.
     pub records: Vec<(u16, Record<Payload>)>,
-    /// A write that a crash cut short, or that the holder is in the middle of.
+    /// A torn write, or one that the holder still has in progress.
     pub torn: Option<TornTail>,
-    /// What is damaged, and the log goes on behind it.
+    /// Damaged ranges after which the log continues.
     pub damaged: Vec<DamagedRange>,
-    /// Why [`super::Log::open`] would refuse it, its lock apart.
+    /// Why [`super::Log::open`] would reject the log, ignoring the lock.
     pub problem: Option<LogError>,
-    /// Every snapshot, oldest first, and what is wrong with it.
+    /// Every snapshot, oldest first, with any damage.
     pub snapshots: Vec<SnapshotSummary>,
 }
 
 impl Examination {
-    /// Whether anything is not as it was written, although a server starts from it.
+    /// Whether there is damage that does not prevent a server from starting.
     #[must_use]
     pub fn is_damaged(&self) -> bool {
         !self.damaged.is_empty() || self.snapshots.iter().any(|snapshot| snapshot.damage.is_some())
     }
 }
 
-/// Reads the log in `dir`, whoever's it is, as far as it can be read.
+/// Reads as much as possible of the log in `dir`, whichever server owns it.
 ///
 /// # Errors
 /// If the directory cannot be read.
@@ -77,7 +75,7 @@ fn examine_once(dir: &Path) -> Result<Examination, LogError> {
     let present = segments_in(dir)?;
     let identity = present.iter().find_map(|&segment| identity_in(dir, segment));
     let mut replay = Replay::default();
-    // Without a whole header nothing is read that depends on whose log it is.
+    // Without an intact header, nothing that depends on the identity is read.
     let assumed = identity.unwrap_or(Identity { cluster: 0, server: 0 });
     let read = replay::replay_into(&mut replay, dir, assumed);
     let no_log = || is_no_log(&replay).then(|| LogError::NotBegun { path: dir.to_owned() });
@@ -102,7 +100,7 @@ fn examine_once(dir: &Path) -> Result<Examination, LogError> {
     })
 }
 
-/// Whose segment it is, if its header is whole, or what is left of it agrees with the first frame.
+/// The segment's owner, if its header is intact or the identity in it matches the first frame.
 fn identity_in(dir: &Path, segment: u64) -> Option<Identity> {
     let mut bytes = [0; SEGMENT_HEADER_BYTES];
     let path = path_of(dir, segment);

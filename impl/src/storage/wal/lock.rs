@@ -1,4 +1,4 @@
-//! One process a directory: a lock that the operating system lets go of when its holder ends.
+//! One process per directory: a lock that the operating system releases when its holder exits.
 
 use std::fs::{File, OpenOptions};
 use std::io::{self, Read, Write};
@@ -13,24 +13,24 @@ use super::error::LogError;
 
 /// The lock file's name. The file stays when the lock is released; its presence means nothing.
 const NAME: &str = "lock";
-/// How often the lock is tried for: whoever only [looks](look) holds it for a moment, and so does a child of its last holder
-/// that has not begun its own program yet.
+/// Attempts to take the lock. A process that only [looks](look) holds it briefly, as does a child of the last holder that has not
+/// yet called `exec`.
 const TRIES: u32 = 5;
 const TRY_EVERY: Duration = Duration::from_millis(20);
 
 /// The process that has a directory open.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Holder {
-    /// Its number, where the lock file names it.
+    /// The process id, if the lock file has one.
     pub pid: Option<u32>,
 }
 
-/// Takes the directory's lock for as long as the returned file is open, and notes this process in it.
+/// Holds the directory's lock while the returned file is open, and writes this process's id to it.
 pub(super) fn take(dir: &Path) -> Result<File, LogError> {
     let path = dir.join(NAME);
     let mut file = OpenOptions::new()
         .create(true)
-        .truncate(false) // the holder's number is in there
+        .truncate(false) // it contains the holder's pid
         .read(true)
         .write(true)
         .open(&path)
@@ -50,7 +50,7 @@ pub(super) fn take(dir: &Path) -> Result<File, LogError> {
     Ok(file)
 }
 
-/// Who has the directory open, if anybody. Changes nothing, and holds the lock, shared, for a moment only.
+/// The process that has the directory open, if any. Changes nothing, and takes a shared lock only briefly.
 pub(super) fn look(dir: &Path) -> Result<Option<Holder>, LogError> {
     let path = dir.join(NAME);
     let mut file = match File::open(&path) {
@@ -59,13 +59,13 @@ pub(super) fn look(dir: &Path) -> Result<Option<Holder>, LogError> {
         Err(error) => return Err(LogError::disk(&path, 0, "open the lock file")(error)),
     };
     match lock(&file, FlockOperation::NonBlockingLockShared) {
-        Ok(()) => Ok(None), // let go of with the file
+        Ok(()) => Ok(None), // released when the file closes
         Err(Errno::WOULDBLOCK) => Ok(Some(Holder { pid: holder(&mut file) })),
         Err(error) => Err(LogError::disk(&path, 0, "look at the lock")(error)),
     }
 }
 
-/// Takes the lock, if nobody holds it for longer than a moment.
+/// Takes the lock, retrying briefly if it is held.
 fn lock(file: &File, how: FlockOperation) -> Result<(), Errno> {
     for _ in 1..TRIES {
         match flock(file, how) {
@@ -76,7 +76,7 @@ fn lock(file: &File, how: FlockOperation) -> Result<(), Errno> {
     flock(file, how)
 }
 
-/// The process that holds the lock. It may be gone by now, or about to write its number.
+/// The pid of the lock's holder, which may have exited, or not have written its pid yet.
 fn holder(file: &mut File) -> Option<u32> {
     let mut text = String::new();
     file.read_to_string(&mut text).ok()?;

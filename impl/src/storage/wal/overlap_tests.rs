@@ -1,4 +1,4 @@
-//! Syncs that overlap with what the log's owner does, and segments that are made ahead.
+//! Tests of background syncs and preallocated segments.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -11,10 +11,10 @@ use super::segment::path_of;
 use super::tests::{FILLED, PLAIN, Records, open, vote};
 use super::{Log, LogError, LogOptions, format};
 
-/// How long the log's thread may take, on a machine with much else to do.
+/// Timeout for the log's thread, allowing for a busy machine.
 const TIMEOUT: Duration = Duration::from_secs(60);
 
-/// From now on a thread works for the log. What it tells when a write has ended.
+/// Enables background writes. The returned channel signals each completion.
 fn overlapping(log: &mut Log) -> Receiver<()> {
     let (wake, woken) = mpsc::channel();
     log.write_behind(move || _ = wake.send(())).unwrap();
@@ -72,7 +72,7 @@ fn a_write_that_fails_on_the_thread_is_told_once_and_the_log_takes_nothing_more(
     assert!(matches!(log.sync(), Err(LogError::Poisoned { .. })));
 }
 
-/// Segments of two pages, so that a few records leave one.
+/// Segments of two pages, so that a few records fill one.
 const SMALL: LogOptions = LogOptions { segment_bytes: 8192, zero_fill_bytes: 1024 };
 
 fn append_and_sync(log: &mut Log, records: &Records) {

@@ -1,5 +1,5 @@
-//! The next segment's file, made ahead: a thread fills it with zeros while the segment before it is written, so that no
-//! sync waits until there is room. It has another name until it becomes a segment, and a start removes what is left of one.
+//! Preallocates the next segment: a thread zero-fills it while the current one is written, so that no sync waits for space. The
+//! file has a temporary name until it becomes a segment, and any leftover is removed at start-up.
 
 use std::io;
 use std::mem;
@@ -10,7 +10,7 @@ use std::thread::{self, JoinHandle};
 
 use super::file::{self, DataFile};
 
-/// A file made ahead, or on its way.
+/// A preallocated file, ready or in progress.
 #[derive(Debug, Default)]
 pub(super) enum Preallocated {
     #[default]
@@ -18,11 +18,11 @@ pub(super) enum Preallocated {
     Making(Preallocator),
     #[cfg(test)]
     Made(DataFile),
-    /// There was no room, or the disk failed: the next segment is made when it is needed, which tells why.
+    /// The disk was full or failed. The next segment is created on demand, which reports the error.
     Failed,
 }
 
-/// The thread that makes one. Dropping this ends it.
+/// The preallocating thread. Dropping this stops it.
 #[derive(Debug)]
 pub(super) struct Preallocator {
     stops: Arc<AtomicBool>,
@@ -30,14 +30,14 @@ pub(super) struct Preallocator {
 }
 
 impl Preallocated {
-    /// Begins to make a file of so many bytes, unless there is one, or none can be had.
+    /// Starts preallocating a file of `bytes` bytes, unless that has already started or failed.
     pub(super) fn begin(&mut self, dir: &Path, bytes: u64) {
         if matches!(self, Self::None) {
             *self = Preallocator::start(path_in(dir), bytes).map_or(Self::Failed, Self::Making);
         }
     }
 
-    /// Takes the file, if it is there. Afterwards another one may be begun.
+    /// Takes the file if it is ready. Another may then be started.
     pub(super) fn take(&mut self) -> Option<DataFile> {
         match mem::take(self) {
             Self::None | Self::Failed => None,
@@ -45,19 +45,19 @@ impl Preallocated {
             Self::Made(file) => Some(file),
             Self::Making(preallocator) if preallocator.is_done() => preallocator.finish().ok(),
             Self::Making(preallocator) => {
-                *self = Self::Making(preallocator); // The segment that comes instead will be half full one day, too.
+                *self = Self::Making(preallocator); // Keep it for the next rollover.
                 None
             }
         }
     }
 
-    /// Whether one is there to be taken.
+    /// Whether a file is ready.
     #[cfg(test)]
     pub(super) fn is_there(&self) -> bool {
         matches!(self, Self::Made(_)) || matches!(self, Self::Making(preallocator) if preallocator.is_done())
     }
 
-    /// Makes one here and now.
+    /// Preallocates synchronously.
     #[cfg(test)]
     pub(super) fn make(&mut self, dir: &Path, bytes: u64) -> io::Result<()> {
         *self = Self::Made(make(&path_in(dir), bytes, &AtomicBool::new(false))?);
@@ -88,22 +88,22 @@ impl Drop for Preallocator {
     fn drop(&mut self) {
         self.stops.store(true, Ordering::Relaxed);
         if let Some(thread) = self.thread.take() {
-            // What it has made is of no use any more; the next start removes it.
+            // Its file is no longer needed; the next start removes it.
             let _ = thread.join();
         }
     }
 }
 
-/// Makes the file; removes it again if that fails, for what it takes may be the last room there is.
+/// Creates the file. Removes it on failure, because it may occupy the last free space.
 fn make(path: &Path, bytes: u64, stops: &AtomicBool) -> io::Result<DataFile> {
     let made = DataFile::create_filled(path.to_owned(), bytes, || !stops.load(Ordering::Relaxed));
     if made.is_err() {
-        let _ = file::remove(path); // The next start does if this cannot.
+        let _ = file::remove(path); // If this fails, the next start removes it.
     }
     made
 }
 
-/// Removes what an earlier process has left of one.
+/// Removes a preallocated file left by an earlier process.
 pub(super) fn remove_left(dir: &Path) -> io::Result<()> {
     let path = path_in(dir);
     if path.try_exists()? { file::remove(&path) } else { Ok(()) }

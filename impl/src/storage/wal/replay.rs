@@ -1,15 +1,15 @@
-//! Reading a log back, and telling a write that a crash cut short from damage.
+//! Replays a log, and distinguishes a torn write from damage.
 //!
 //! A write begins only after the one before it was synced. So a bad frame is:
 //!
-//! - **damage**, if anything whole comes after it, the summary of its own write apart, for then it was durable once;
-//! - **torn**, if it is of the last write and visibly unfinished: the file ends within it, or a sector of it still
-//!   holds the zeros of space never written. The sync never returned, so nobody was told of its records;
-//! - **damage** otherwise: all of it was written, so its records may have been acknowledged, and a server
-//!   that forgot them could break its word.
+//! - **damage**, if anything intact follows it other than its own write's summary, because it was then durable once;
+//! - **torn**, if it belongs to the last write and is visibly unfinished: the file ends within it, or one of its sectors still
+//!   holds the zeros of unwritten space. The sync never returned, so its records were never acknowledged;
+//! - **damage** otherwise: it was fully written, so its records may have been acknowledged, and a server that forgot them could
+//!   break its commitments.
 //!
-//! Only a torn frame may be removed. Where damage ends and what it took away is in [`damage`](super::damage). Nothing here
-//! changes a file, so [`super::examine`] reads by the same code as [`super::Log::open`].
+//! Only a torn frame may be removed. [`damage`](super::damage) finds the extent of damage and the records lost. Nothing here
+//! changes a file, so [`super::examine`] and [`super::Log::open`] share this code.
 
 use std::path::{Path, PathBuf};
 
@@ -29,7 +29,7 @@ use super::summary::{Summary, Totals};
 use crate::payload::Payload;
 use crate::storage::identity::Identity;
 
-/// The remains of a write that a crash cut short. It was never synced, so nothing waited for it that left.
+/// The remains of a write interrupted by a crash. It was never synced, so no message that depends on it was sent.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct TornTail {
     /// The segment.
@@ -40,7 +40,7 @@ pub struct TornTail {
     pub bytes: u64,
 }
 
-/// What was read of a segment.
+/// The result of reading a segment.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct SegmentSummary {
     /// The file.
@@ -49,62 +49,59 @@ pub struct SegmentSummary {
     pub bytes: u64,
     /// How many records come before it.
     pub start: u64,
-    /// How many frames are whole and in their place.
+    /// Number of intact, correctly placed frames.
     pub frames: u64,
     /// How many records they hold.
     pub records: u64,
     /// Where they end, in bytes.
     pub end: u64,
-    /// How many zeros the file ends with, beyond that.
+    /// Number of trailing zeros after `end`.
     pub zeros: u64,
-    /// In what state it is.
+    /// Its condition.
     pub state: SegmentState,
 }
 
-/// In what state a segment is.
+/// The condition of a segment.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum SegmentState {
-    /// As it was written.
+    /// Intact.
     Whole,
-    /// It ends with a write that was cut short.
+    /// It ends with a torn write.
     Torn,
-    /// Something in it is not what was written.
+    /// Part of it is corrupt.
     Damaged,
-    /// Not read, because of what is wrong before it.
+    /// Not read, because of an earlier error.
     Unread,
 }
 
-/// What a directory holds.
+/// The result of reading a log directory.
 #[derive(Debug, Default)]
 pub(super) struct Replay {
-    /// Every record with its group, oldest first, and those that stand for what is lost in their place.
+    /// Every record with its group, oldest first, with stand-ins in place of lost records.
     pub(super) records: Vec<(u16, Record<Payload>)>,
-    /// What was read of each segment.
     pub(super) segments: Vec<SegmentSummary>,
-    /// Which of the server's disks it is on, as the first segment says, and the summaries.
+    /// The disk's incarnation, according to the first segment and the summaries.
     pub(super) incarnation: u64,
-    /// How far the log has come.
+    /// The position reached so far.
     pub(super) position: Position,
-    /// What all records amount to.
+    /// Running totals of all records.
     pub(super) totals: Totals,
     /// The number of the last segment; 0 if there is none.
     pub(super) segment: u64,
     /// Where its next write goes, in bytes; 0 if not even its header was written.
     pub(super) end: usize,
-    /// The last thing written before `end`, a write or the header: the only one that may not be on the disk
-    /// yet.
+    /// The last write, or the header, before `end`: the only data that may not be durable yet.
     pub(super) last_write: Vec<u8>,
     /// The length of the frame of records whose summary comes next; 0 if none does.
     unsummed: usize,
-    /// What comes after `end` and must go.
+    /// A torn write after `end`, which must be removed.
     pub(super) torn: Option<TornTail>,
-    /// Where each group's snapshots stand.
+    /// Locations of each group's snapshot records.
     pub(super) marks: Marks,
-    /// What is damaged.
     pub(super) damaged: Vec<DamagedRange>,
-    /// Damage behind which nothing whole was found so far.
+    /// Damage after which no intact data has been found yet.
     lost: Option<DamageStart>,
-    /// The first summary, and whether it stands for what came before it.
+    /// The first summary, and whether it stands in for the records before it.
     first_summary: Option<Summary>,
     begins_with_summary: bool,
 }
@@ -140,14 +137,14 @@ pub(super) fn replay_into(replay: &mut Replay, dir: &Path, identity: Identity) -
 }
 
 impl Replay {
-    /// Something is wrong from here on.
+    /// Starts a damaged range here, unless one is already open.
     fn lose(&mut self, path: PathBuf, offset: u64, damage: Damage) {
         let record = self.position.records + 1;
         self.lost.get_or_insert(DamageStart { path, offset, record, damage });
     }
 
-    /// Only what a snapshot stands for is ever removed. Where no snapshot explains that the log does not begin with the
-    /// first segment, the first summary does.
+    /// Only records covered by a snapshot are ever trimmed. If the first segments are missing and no snapshot accounts for that,
+    /// the first summary stands in for them.
     fn explain_beginning(&mut self, dir: &Path, first: u64) -> Result<(), LogError> {
         if first <= 1 || self.begins_with_summary || (self.marks.are_complete() && !self.records.is_empty()) {
             return Ok(());
@@ -163,7 +160,7 @@ impl Replay {
         Ok(())
     }
 
-    /// Adds what stands for the records that are lost.
+    /// Adds stand-ins for the lost records.
     fn add_lost(&mut self, summary: &Summary) {
         self.totals.add_summary(summary);
         summary.groups.iter().for_each(|group| self.marks.note_group(group.group));
@@ -182,16 +179,16 @@ struct Reader<'a> {
     replay: &'a mut Replay,
 }
 
-/// What stands where a frame is expected.
+/// The result of looking for a frame.
 enum Found {
     Frame(FrameHeader),
-    /// Nothing, or zeros written ahead.
+    /// End of file, or preallocated zeros.
     End,
     Torn,
     Damaged(Damage),
 }
 
-/// What was read of a segment so far.
+/// Running counts for one segment.
 #[derive(Default)]
 struct Count {
     frames: u64,
@@ -223,7 +220,7 @@ impl Reader<'_> {
         read
     }
 
-    /// Reads the segment's header, and its frames as far as any are whole.
+    /// Reads the segment's header and its intact frames.
     fn read_segment(&mut self, count: &mut Count) -> Result<(), LogError> {
         let seed = seed(self.identity, self.replay.segment);
         match self.read_header()? {
@@ -257,7 +254,7 @@ impl Reader<'_> {
                 Found::Damaged(damage) => {
                     count.is_damaged = true;
                     if !self.skip_summary(damage, seed) {
-                        // A whole frame that does not follow is stale, or what it should follow is: it is no way on.
+                        // An intact frame that breaks the chain is stale, or its predecessor is: do not resume there.
                         from = end_of_chain(self.bytes, self.offset, seed);
                         self.lose(damage);
                     }
@@ -266,7 +263,7 @@ impl Reader<'_> {
         }
     }
 
-    /// Reads the segment's header, and moves to where the log stands there, if that is not known.
+    /// Reads the segment's header, and takes the log position from it if that is not yet known.
     fn read_header(&mut self) -> Result<Header, LogError> {
         match SegmentHeader::decode(self.bytes) {
             Ok(header) if header.identity != self.identity => Err(LogError::WrongIdentity {
@@ -275,7 +272,7 @@ impl Reader<'_> {
                 expected: self.identity,
             }),
             Ok(header) if header.segment != self.replay.segment => Ok(Header::Damaged(Damage::Chain)),
-            // What the first one comes after was removed, or is nothing.
+            // The first segment's predecessors were trimmed, or never existed.
             Ok(header) if self.is_first => {
                 let position = if header.segment == 1 { Position::default() } else { header.start };
                 (self.replay.position, self.replay.incarnation) = (position, header.incarnation);
@@ -286,7 +283,7 @@ impl Reader<'_> {
                 Ok(Header::Whole)
             }
             Ok(_) => Ok(Header::Damaged(Damage::Chain)),
-            // Anything follows a header only once it is durable.
+            // Nothing is written after a header until it is durable.
             Err(HeaderError::Unwritten) if self.is_last && self.holds_no_more_than_a_header() => {
                 Ok(Header::Unwritten)
             }
@@ -301,7 +298,7 @@ impl Reader<'_> {
         self.bytes.get(SEGMENT_HEADER_BYTES..).is_none_or(is_zero)
     }
 
-    /// The header says nothing. What it should have said follows from the first frame, if that is the next one.
+    /// Handles an unusable header. Its content can be derived from the first frame, if that continues the chain.
     fn lose_header(&mut self, damage: Damage, count: &mut Count, seed: u32) {
         count.is_damaged = true;
         let next = whole_frame(self.bytes, SEGMENT_HEADER_BYTES, seed);
@@ -322,7 +319,7 @@ impl Reader<'_> {
         self.replay.lose(self.path.clone(), self.offset as u64, damage);
     }
 
-    /// Notes damage from here up to `end` of which nothing is lost.
+    /// Notes damage from here to `end` that loses no data.
     fn note_harmless(&mut self, damage: Damage, end: usize) {
         let records = self.replay.position.records;
         let lost =
@@ -330,12 +327,12 @@ impl Reader<'_> {
         self.replay.damaged.push(lost.up_to((self.path.clone(), end as u64), records, None));
     }
 
-    /// The log goes on behind damage: the summary there stands for what is lost.
+    /// Resumes after damage; the summary there stands in for the lost records.
     fn go_on(&mut self, point: &ResyncPoint) {
         let Some(lost) = self.replay.lost.take() else { return };
         let ResyncPoint { offset, first, summary } = point;
         let position = self.replay.position;
-        // Only summaries are damaged if no record is missing, unless a block is stale.
+        // If no record is missing and no block is stale, only summaries are damaged.
         let is_harmless = first.records == position.records && lost.damage != Damage::Chain;
         let summary = Some(summary).filter(|_| !is_harmless);
         let end = (self.path.clone(), *offset as u64);
@@ -350,11 +347,11 @@ impl Reader<'_> {
         self.replay.last_write.clear(); // it ended before the damage, and is durable
     }
 
-    /// Moves past a summary that is damaged, if it is certain that nothing else stood here: what it said follows from the
-    /// records before it. Whether it did.
+    /// Skips a damaged summary, if it is certain that nothing else was here: its content can be derived from the earlier records.
+    /// Returns whether it was skipped.
     fn skip_summary(&mut self, damage: Damage, seed: u32) -> bool {
         let position = self.replay.position;
-        // Behind records stands their summary, and behind a summary another one if the log was opened then.
+        // A summary follows either its records or, if the log was reopened, another summary.
         let back = self.replay.unsummed;
         let boots = if back > 0 { position.boots } else { position.boots + 1 };
         let due = self.replay.totals.summary(boots, self.replay.incarnation);
@@ -384,7 +381,7 @@ impl Reader<'_> {
             Some(_) => return Found::Damaged(Damage::Chain),
             None => {}
         }
-        // Where the bad frame ends is known only if its header is whole.
+        // The bad frame's end is known only if its header is intact.
         let header = FrameHeader::decode(self.bytes, self.offset, seed);
         let frame_bytes = header.map_or(FRAME_HEADER_BYTES, |header| header.frame_bytes());
         let after = self.offset.saturating_add(frame_bytes);
@@ -399,8 +396,8 @@ impl Reader<'_> {
         }
     }
 
-    /// Whether another write was begun anywhere from `from` on. A header is proof enough: a write is begun only
-    /// once all before it is durable.
+    /// Whether another write starts at or after `from`. A header is proof enough: a write starts only once all earlier ones are
+    /// durable.
     fn header_follows(&self, from: usize, seed: u32) -> bool {
         (from..self.bytes.len()).step_by(FRAME_HEADER_BYTES).any(|offset| {
             FrameHeader::decode(self.bytes, offset, seed).is_some_and(|header| {
@@ -410,7 +407,7 @@ impl Reader<'_> {
         })
     }
 
-    /// Whether part of what should stand before `end` was never written. A frame's header (within one sector)
+    /// Whether part of the frame that ends at `end` was never written. A frame's header (within one sector)
     /// and its padding are not zero, so its first and last sector cannot be zero once written; a sector
     /// between them can only if a value has 512 zeros in the right place.
     fn is_unfinished(&self, end: usize) -> bool {
@@ -475,7 +472,7 @@ impl Reader<'_> {
         self.offset = end;
     }
 
-    /// Marks what is left as torn; zeros written ahead do not count.
+    /// Marks the rest of the segment as torn, not counting preallocated zeros.
     fn cut_off(&mut self) {
         let rest = &self.bytes[self.offset..];
         let bytes = rest.iter().rposition(|&byte| byte != 0).map_or(0, |last| last as u64 + 1);
@@ -493,10 +490,10 @@ impl Reader<'_> {
     }
 }
 
-/// What stands at the beginning of a segment.
+/// The condition of a segment's header.
 enum Header {
     Whole,
-    /// Its write was cut short.
+    /// Its write was torn.
     Unwritten,
     Damaged(Damage),
 }

@@ -15,15 +15,15 @@ use super::file::{self, DataFile};
 use super::format::{SEGMENT_HEADER_BYTES, SegmentHeader, seed};
 use crate::storage::identity::Identity;
 
-/// What stands for bytes that cannot be read.
+/// Placeholder for unreadable bytes.
 const UNREADABLE: u8 = 0xEE;
-/// What is given up at once where the disk refuses to read, in bytes.
+/// Size of the block that is skipped on a read error.
 const BLOCK_BYTES: usize = 4096;
 
 /// Sizes of a log's files.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct LogOptions {
-    /// A segment is left for the next one before it grows beyond this, in bytes.
+    /// The log rolls over before a segment grows beyond this size, in bytes.
     pub segment_bytes: u64,
     /// Zeros are written ahead up to the next multiple of this, in bytes; 0 writes none.
     pub zero_fill_bytes: u64,
@@ -40,13 +40,13 @@ impl Default for LogOptions {
 pub(super) struct Segment {
     pub(super) file: Arc<DataFile>,
     pub(super) number: u64,
-    /// What the checksums of its frames begin with.
+    /// The checksum seed for its frames.
     pub(super) seed: u32,
     /// Where the next frame goes, in bytes.
     pub(super) offset: u64,
     /// How long the file is, zeros written ahead included.
     file_bytes: u64,
-    /// The quicker way to write it, if there is one; with the [`Place`] while something is being written.
+    /// The direct I/O handle, if supported. The [`Place`] holds it during a write.
     direct: Option<Direct>,
 }
 
@@ -61,7 +61,7 @@ pub(super) struct Place {
 }
 
 impl Place {
-    /// One write and one sync, or both in one; neither is tried again. After a failed sync the operating system may have
+    /// Writes and syncs, in one call or two, and never retries. After a failed sync the operating system may have
     /// dropped what it could not write, so a second sync that succeeds proves nothing.
     pub(super) fn write(&mut self, frames: &[u8]) -> Result<(), LogError> {
         let path = &self.file.path;
@@ -79,7 +79,7 @@ impl Place {
 }
 
 impl Segment {
-    /// Creates the segment of `header`, over what a crash may have left of an earlier try.
+    /// Creates the segment for `header`, overwriting any remains of an interrupted attempt.
     pub(super) fn create(dir: &Path, header: &SegmentHeader) -> Result<Self, LogError> {
         let path = path_of(dir, header.segment);
         let file = DataFile::create(path.clone()).map_err(LogError::room(&path, 0, "create the segment"))?;
@@ -99,7 +99,7 @@ impl Segment {
         Ok(segment)
     }
 
-    /// Makes the segment of `header` of a file that is filled with zeros.
+    /// Turns a zero-filled file into the segment for `header`.
     pub(super) fn adopt(dir: &Path, header: &SegmentHeader, spare: DataFile) -> Result<Self, LogError> {
         let file_bytes = spare.bytes().map_err(LogError::disk(&spare.path, 0, "read the file's length"))?;
         let header_bytes = header.encode();
@@ -122,7 +122,7 @@ impl Segment {
         })
     }
 
-    /// Opens the segment whose next frame goes to `offset`, and cuts off what comes after if it is `torn`.
+    /// Opens the segment to append at `offset`, truncating it there if it is `torn`.
     ///
     /// The last write before `offset` was read, but perhaps from the page cache only: the process may have
     /// ended before its sync, or after a sync that failed and left the pages marked clean. So it is written
@@ -149,20 +149,18 @@ impl Segment {
         Ok(Self { file, number, seed: seed(identity, number), offset, file_bytes, direct })
     }
 
-    /// Whether the segment is to be left before a frame of `frame_bytes` is written. A frame that is longer
-    /// than a segment has one to itself.
+    /// Whether to roll over before writing a frame of `frame_bytes`. A frame longer than a segment gets one to itself.
     pub(super) fn is_full(&self, frame_bytes: usize, options: &LogOptions) -> bool {
         self.offset > SEGMENT_HEADER_BYTES as u64 && self.offset + frame_bytes as u64 > options.segment_bytes
     }
 
-    /// Whether so much is written that the next segment may be made ready.
+    /// Whether it is time to preallocate the next segment.
     pub(super) fn is_half_full(&self, options: &LogOptions) -> bool {
         self.offset > options.segment_bytes / 2
     }
 
-    /// Appends zeros to the file if a write of `bytes` bytes would reach beyond its end: overwriting what the file has
-    /// already spares most syncs the change of its length, and if the disk is full, that is known before anything is
-    /// written that counts.
+    /// Extends the file with zeros if a write of `bytes` bytes would pass its end. Most syncs then need not update the file's
+    /// length, and a full disk is detected before any record is written.
     pub(super) fn fill_ahead(&mut self, bytes: usize, options: &LogOptions) -> Result<(), LogError> {
         let end = self.offset + bytes as u64;
         if end > self.file_bytes && options.zero_fill_bytes > 0 {
@@ -174,7 +172,7 @@ impl Segment {
         Ok(())
     }
 
-    /// Where the next so many bytes go. [`Self::go_on_behind`] must follow when they are written.
+    /// Reserves the next `bytes` bytes. Call [`Self::go_on_behind`] once they are written.
     pub(super) fn place(&mut self, bytes: usize) -> Place {
         let offset = self.offset;
         self.offset += bytes as u64;
@@ -183,7 +181,7 @@ impl Segment {
         Place { file: Arc::clone(&self.file), direct: self.direct.take(), offset, is_room }
     }
 
-    /// What was to be written is.
+    /// Takes the direct I/O handle back after a completed write.
     pub(super) fn go_on_behind(&mut self, place: Place) {
         self.direct = place.direct;
     }
@@ -195,20 +193,20 @@ fn write_durably(file: &DataFile, bytes: &[u8], offset: u64) -> Result<(), LogEr
     file.sync().map_err(LogError::disk(path, offset, "sync what was written"))
 }
 
-/// What is written of the page in which `offset` lies, before it.
+/// Reads from the start of the page that contains `offset` up to `offset`.
 fn last_page(path: &Path, offset: u64) -> io::Result<Vec<u8>> {
     let written = offset % PAGE_BYTES as u64;
     let mut page = vec![0; usize::try_from(written).unwrap_or(0)];
     fs::File::open(path)?.read_exact_at(&mut page, offset - written)?;
     Ok(page)
 }
-/// Up to where a file is filled with zeros when a write that ends at `end` does not fit into it.
+/// The length to zero-fill a file to when a write that ends at `end` does not fit.
 fn filled_end(end: u64, options: &LogOptions) -> u64 {
     end.next_multiple_of(options.zero_fill_bytes).min(options.segment_bytes).max(end)
 }
 
-/// Reads a segment. What cannot be read of it is filled with a byte that is neither a frame nor space never written, so
-/// that it counts as damage.
+/// Reads a segment. Unreadable blocks are filled with a byte that looks like neither a frame nor unwritten space, so that they
+/// count as damage.
 pub(super) fn read(path: &Path) -> Result<Vec<u8>, LogError> {
     let refused = |error| LogError::disk(path, 0, "read the segment")(error);
     match fs::read(path) {
@@ -229,7 +227,7 @@ pub(super) fn read(path: &Path) -> Result<Vec<u8>, LogError> {
     Ok(segment)
 }
 
-/// Whether what is stored is bad, and not the way to it.
+/// Whether the error means bad stored data, rather than a failure to access it.
 fn is_of_the_medium(error: &io::Error) -> bool {
     let errno = error.raw_os_error().map(Errno::from_raw_os_error);
     errno.is_some_and(|errno| [Errno::IO, Errno::NODATA, Errno::UCLEAN, Errno::BADMSG].contains(&errno))
@@ -240,7 +238,7 @@ pub(super) fn path_of(dir: &Path, segment: u64) -> PathBuf {
     dir.join(format!("{segment:08}.log"))
 }
 
-/// The numbers of the segments in `dir`, in order. Files of other names are nobody's business.
+/// The numbers of the segments in `dir`, in order. Other files are ignored.
 pub(super) fn segments_in(dir: &Path) -> Result<Vec<u64>, LogError> {
     let mut segments = Vec::new();
     for entry in fs::read_dir(dir).map_err(LogError::disk(dir, 0, "list the directory"))? {
@@ -252,7 +250,7 @@ pub(super) fn segments_in(dir: &Path) -> Result<Vec<u64>, LogError> {
     Ok(segments)
 }
 
-/// Creates a directory and what is missing above it, so that it is still there after a crash.
+/// Durably creates a directory and any missing parents.
 pub(super) fn create_directory(dir: &Path) -> Result<(), LogError> {
     if dir.is_dir() {
         return Ok(());
@@ -267,22 +265,22 @@ pub(super) fn sync_directory(dir: &Path) -> Result<(), LogError> {
     file::sync_directory(dir).map_err(LogError::disk(dir, 0, "sync the directory"))
 }
 
-/// What is called on a thread of the log's when a write has ended.
+/// A callback run on one of the log's threads when a write completes.
 pub(super) type Wake = Box<dyn Fn() + Send>;
 
-/// A write on its way: sealed frames, and where they go.
+/// A write in flight: sealed frames and their destination.
 #[derive(Debug)]
 pub(super) struct Write {
     pub(super) place: Place,
     pub(super) frames: Vec<u8>,
 }
 
-/// A write that is over, and what came of it.
+/// A completed write and its result.
 pub(super) type Written = (Write, Result<(), LogError>);
 
-/// A thread that writes and syncs while the log's owner goes on. Dropping this waits for the write that is under way.
+/// A thread that writes and syncs in the background. Dropping this waits for the write in flight.
 pub(super) struct Writer {
-    /// None only while it is dropped: the thread ends when nobody can send any more.
+    /// None only during drop: closing the channel ends the thread.
     writes: Option<Sender<Write>>,
     written: Receiver<Written>,
     thread: Option<JoinHandle<()>>,
@@ -296,7 +294,7 @@ impl Writer {
             for mut write in to_write {
                 let result = write.place.write(&write.frames);
                 if tell.send((write, result)).is_err() {
-                    return; // Nobody wants to know any more.
+                    return; // The receiver is gone.
                 }
                 wake();
             }
@@ -305,18 +303,18 @@ impl Writer {
         Ok(Self { writes: Some(writes), written, thread: Some(thread) })
     }
 
-    /// Hands over a write. The one before must have ended.
+    /// Submits a write. The previous one must have completed.
     pub(super) fn begin(&self, write: Write) {
         if let Some(writes) = &self.writes {
-            // It fails only if the thread has panicked, which `end` tells.
+            // Fails only if the thread has panicked, which `end` reports.
             let _ = writes.send(write);
         }
     }
 
-    /// What came of the write that was handed over; none if it has not ended and `wait` is not asked for.
+    /// The result of the submitted write; none if it is still in flight and `wait` is false.
     ///
     /// # Panics
-    /// If the thread has.
+    /// If the thread has panicked.
     pub(super) fn end(&self, wait: bool) -> Option<Written> {
         if wait {
             return Some(self.written.recv().expect("the log's thread does not panic"));
@@ -333,7 +331,7 @@ impl Drop for Writer {
     fn drop(&mut self) {
         self.writes = None;
         if let Some(thread) = self.thread.take() {
-            // A panic of its own is told by whoever waits for the write.
+            // A panic in the thread is reported by the caller that waits for the write.
             let _ = thread.join();
         }
     }

@@ -1,10 +1,10 @@
-//! With which settings a log's data was made, in a file beside it, to which every later start is held.
+//! A file that stores the settings a log's data was written with. Every later start is checked against it.
 //!
-//! While servers run they [compare](Settings) theirs with each other. Nothing of that is left when all are stopped, configured
-//! anew and started: they agree, and a quorum of now need not meet those of before.
+//! Running servers [compare](Settings) their settings. That does not help if all are stopped, reconfigured and restarted: they
+//! then agree, but new quorums need not intersect the old ones.
 //!
-//! The file is written before the first record that [rests on settings](Settings::bear), and so before a vote leaves. A server
-//! that was configured by mistake has none until then, and may be corrected.
+//! The file is written before the first record that [depends on settings](Settings::bear), and so before any vote is sent. Until
+//! then, a misconfigured server can still be corrected.
 
 use std::fs;
 use std::io::ErrorKind;
@@ -21,20 +21,20 @@ use crate::payload::Payload;
 use crate::settings::Settings;
 
 const FILE: &str = "settings";
-/// In directories of before there was that file: the number of groups, unless it was 1.
+/// In directories that predate the settings file: the number of groups, unless it was 1.
 const GROUPS_FILE: &str = "groups";
 
 /// Why a server must not be started with these settings on this data. Nothing was changed.
 #[derive(Debug, Error)]
 pub enum SettingsError {
-    /// The data was made with others.
+    /// The data was written with other settings.
     #[error("{}: {}", path.display(), made_with.refusal(*wanted))]
     Changed {
         /// The data directory.
         path: PathBuf,
-        /// What the data was made with.
+        /// The settings that the data was written with.
         made_with: Settings,
-        /// What is configured.
+        /// The configured settings.
         wanted: Settings,
     },
     /// The file does not hold settings.
@@ -49,11 +49,11 @@ pub enum SettingsError {
     Disk(#[from] LogError),
 }
 
-/// Holds the data in `dir`, which has these `records`, to the settings with which it was made. Where that was not noted yet, it
-/// was with those that are wanted.
+/// Checks `wanted` against the settings that the data in `dir`, with these `records`, was written with. If none are stored yet,
+/// assumes that they were `wanted`.
 ///
 /// # Errors
-/// If it was made with others, or the disk fails.
+/// If the settings differ, or the disk fails.
 pub(crate) fn check_settings(
     dir: &Path,
     wanted: Settings,
@@ -74,7 +74,7 @@ pub(crate) fn check_settings(
     Ok(note(dir, wanted)?)
 }
 
-/// The settings with which the data in `dir` was made; none if that was not noted.
+/// The settings stored in `dir`, if any.
 ///
 /// # Errors
 /// If the file is damaged, or the disk fails.
@@ -82,7 +82,7 @@ pub(crate) fn noted(dir: &Path) -> Result<Option<Settings>, SettingsError> {
     read(&dir.join(FILE), |text| toml::from_str(text).ok())
 }
 
-/// What a file says; none if there is no file.
+/// Reads and parses a file; none if it does not exist.
 fn read<T>(path: &Path, parse: impl Fn(&str) -> Option<T>) -> Result<Option<T>, SettingsError> {
     match fs::read(path) {
         Ok(bytes) => {
@@ -94,12 +94,12 @@ fn read<T>(path: &Path, parse: impl Fn(&str) -> Option<T>) -> Result<Option<T>, 
     }
 }
 
-/// Notes durably with which settings the data in `dir` is made. Written beside its place first: a crash leaves all or nothing.
+/// Durably stores the settings for `dir`. Uses a temporary file, so that a crash leaves all or nothing.
 pub(super) fn note(dir: &Path, settings: Settings) -> Result<(), LogError> {
     let (path, beside) = (dir.join(FILE), dir.join("settings.new"));
     let text = toml::to_string(&settings).expect("settings are a table of numbers");
     if fs::read(&path).is_ok_and(|there| there == text.as_bytes()) {
-        return sync_directory(dir); // The process that wrote it may have ended before it came to that.
+        return sync_directory(dir); // Its writer may have died before syncing the directory.
     }
     let file = DataFile::create(beside.clone()).map_err(LogError::room(&beside, 0, "create the file"))?;
     file.write_all_at(text.as_bytes(), 0).map_err(LogError::room(&beside, 0, "write"))?;

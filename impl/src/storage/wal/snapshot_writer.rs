@@ -1,5 +1,5 @@
-//! A thread that writes snapshots, and removes what they let go, beside the one that writes the log: what takes long and
-//! holds nobody up. Without the thread the same is done at once.
+//! A thread, separate from the log writer, for slow work that should block nothing: writing snapshots and removing the files that
+//! they make obsolete. Without the thread, the work is done synchronously.
 
 use std::collections::VecDeque;
 use std::sync::mpsc::{self, Receiver, Sender, TryRecvError};
@@ -12,14 +12,13 @@ use super::snapshots::{self, DataDir, Marks};
 use crate::storage::WrittenSnapshot;
 use crate::storage::snapshot::Content;
 
-/// What there is to do.
 enum Job {
     Write(u16, Content),
-    /// Remove what comes before these marks.
+    /// Remove the segments and snapshots before these marks.
     Trim(Marks),
 }
 
-/// What was done.
+/// The result of a job.
 enum Done {
     Written(WrittenSnapshot),
     Trimmed(Result<(), LogError>),
@@ -39,27 +38,27 @@ impl DataDir {
     }
 }
 
-/// The thread, or what does its work at once. It does one thing at a time, in order.
+/// Runs jobs one at a time, in order, either on the thread or synchronously.
 pub(super) struct SnapshotWriter {
     directory: DataDir,
-    /// What was written at once.
+    /// Results of synchronous writes.
     written: VecDeque<WrittenSnapshot>,
     worker: Option<Worker>,
 }
 
 impl SnapshotWriter {
-    /// One that does everything at once.
+    /// Creates a synchronous writer.
     pub(super) fn new(directory: DataDir) -> Self {
         Self { directory, written: VecDeque::new(), worker: None }
     }
 
-    /// From now on a thread does the work, and calls `wake` when some of it is done.
+    /// Starts the background thread, which calls `wake` after each job.
     pub(super) fn start(&mut self, wake: Wake) -> io::Result<()> {
         self.worker = Some(Worker::start(self.directory.clone(), wake)?);
         Ok(())
     }
 
-    /// Has a snapshot written.
+    /// Submits a snapshot write.
     pub(super) fn write(&mut self, group: u16, content: Content) {
         match &self.worker {
             Some(worker) => worker.submit(Job::Write(group, content)),
@@ -67,7 +66,7 @@ impl SnapshotWriter {
         }
     }
 
-    /// Has removed what comes before these marks. An error of the thread's is told by [`Self::next`].
+    /// Submits a trim up to these marks. Errors on the thread are reported by [`Self::next`].
     pub(super) fn trim(&mut self, marks: Marks) -> Result<(), LogError> {
         match &self.worker {
             Some(worker) => worker.submit(Job::Trim(marks)),
@@ -76,7 +75,7 @@ impl SnapshotWriter {
         Ok(())
     }
 
-    /// The next snapshot whose writing is over.
+    /// The next completed snapshot write.
     ///
     /// # Errors
     /// If something could not be removed.
@@ -94,12 +93,11 @@ impl SnapshotWriter {
     }
 }
 
-/// What goes to the thread and comes from it. Dropping this waits for what the thread is at; what waits for its turn is not
-/// done any more.
+/// The thread and its channels. Dropping this waits for the current job and discards the queued ones.
 struct Worker {
-    /// None only while it is dropped: the thread ends when nobody can send any more.
+    /// None only during drop: closing the channel ends the thread.
     jobs: Option<Sender<Job>>,
-    /// None only while it is dropped: the thread ends as well when nobody wants to know.
+    /// None only during drop: closing this channel also ends the thread.
     done: Option<Receiver<Done>>,
     thread: Option<JoinHandle<()>>,
 }
@@ -122,15 +120,15 @@ impl Worker {
 
     fn submit(&self, job: Job) {
         if let Some(jobs) = &self.jobs {
-            // It fails only if the thread has panicked, which `look` tells.
+            // Fails only if the thread has panicked, which `look` reports.
             let _ = jobs.send(job);
         }
     }
 
-    /// What was done next; none if nothing was yet.
+    /// The next job result, if one is ready.
     ///
     /// # Panics
-    /// If the thread has.
+    /// If the thread has panicked.
     fn look(&self) -> Option<Done> {
         match self.done.as_ref()?.try_recv() {
             Ok(done) => Some(done),
@@ -144,7 +142,7 @@ impl Drop for Worker {
     fn drop(&mut self) {
         (self.jobs, self.done) = (None, None);
         if let Some(thread) = self.thread.take() {
-            // A panic of its own is of no consequence any more: what it wrote has another name until it is whole.
+            // A panic in the thread no longer matters: an incomplete snapshot still has its temporary name.
             let _ = thread.join();
         }
     }

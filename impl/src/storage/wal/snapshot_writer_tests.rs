@@ -1,4 +1,4 @@
-//! Snapshots that are written, and segments that are removed, while the log's owner goes on.
+//! Tests of writing snapshots and removing segments in the background.
 
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
@@ -16,13 +16,13 @@ use super::{Log, LogError, LogOptions};
 use crate::storage::WrittenSnapshot;
 use crate::storage::snapshot::Content;
 
-/// How long the log's threads may take, on a machine with much else to do.
+/// Timeout for the log's threads, allowing for a busy machine.
 const TIMEOUT: Duration = Duration::from_secs(60);
 /// Segments of a few frames.
 const SMALL: LogOptions = LogOptions { segment_bytes: 2_000, zero_fill_bytes: 0 };
 const GROUP: u16 = 3;
 
-/// From now on threads work for the log. What they tell when they have done something.
+/// Starts the background threads. The returned channel signals each completion.
 fn overlapping(log: &mut Log) -> Receiver<()> {
     let (wake, woken) = mpsc::channel();
     log.write_behind(move || _ = wake.send(())).unwrap();
@@ -34,7 +34,7 @@ fn content(slot: u64, bytes: usize) -> Content {
     Content { protocol, state: vec![7; bytes].into(), ..Content::default() }
 }
 
-/// Waits for the next snapshot that is over.
+/// Waits for the next snapshot write to complete.
 fn ended(log: &mut Log, woken: &Receiver<()>) -> Result<WrittenSnapshot, LogError> {
     loop {
         if let Some(written) = log.end_snapshot()? {
@@ -44,8 +44,8 @@ fn ended(log: &mut Log, woken: &Receiver<()>) -> Result<WrittenSnapshot, LogErro
     }
 }
 
-/// Holds the thread up: whoever creates the snapshot waits until the pipe that stands in its place is read from, and cannot
-/// write it then.
+/// Stalls the thread with a pipe in place of the snapshot file: creating it blocks until there is a reader, and the write then
+/// fails.
 fn stand_in_the_way(dir: &Path) -> PathBuf {
     let path = dir.join(format!("{GROUP}.unfinished"));
     mknodat(CWD, &path, FileType::Fifo, Mode::from_raw_mode(0o600), 0).unwrap();
@@ -104,7 +104,7 @@ fn a_log_that_is_dropped_waits_for_the_snapshot_that_is_being_written() {
     assert_eq!(log.read_snapshot(GROUP, Slot(2)).unwrap(), content(2, 8 << 20));
 }
 
-/// Some values and a snapshot, whose record is synced. Waits for the snapshot.
+/// Logs some values, writes a snapshot, waits for it, and syncs its record.
 fn live(log: &mut Log, woken: &Receiver<()>, number: u64) -> Result<(), LogError> {
     for slot in number * 10..number * 10 + 10 {
         log.append(GROUP, &vote(slot, 300).1);
@@ -123,8 +123,8 @@ fn the_owners_thread_neither_writes_a_snapshot_nor_removes_what_it_lets_go() {
     let woken = overlapping(&mut log);
     faults::begin();
     (1..=5).for_each(|number| live(&mut log, &woken, number).unwrap());
-    let calls = faults::calls(); // Of this thread.
-    // What comes after the removals is over, so they are.
+    let calls = faults::calls(); // This thread's calls only.
+    // Jobs run in order, so once this snapshot is written, the removals are done.
     log.begin_snapshot(GROUP, content(100, 100));
     ended(&mut log, &woken).unwrap();
     assert_eq!(log.snapshots(GROUP), [100, 59, 49].map(Slot), "it keeps two, and one that has no record yet");

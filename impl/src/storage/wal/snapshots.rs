@@ -1,9 +1,8 @@
-//! The snapshots beside the log, `0-00000000000000000042.snapshot` for group 0 and slot 42, and what may go once there are
-//! newer ones.
+//! Snapshot files (`0-00000000000000000042.snapshot` for group 0 and slot 42), and trimming of obsolete files.
 //!
-//! A snapshot is written under another name, synced, and renamed; then the directory is synced. So a file of this
-//! name is whole unless the disk damaged it. Of each group two snapshots are kept, and of the log what comes after the
-//! older one's record: if the newer one is damaged, the older one and the log make up for it.
+//! A snapshot is written under a temporary name, synced, and renamed; then the directory is synced. So a file with its final name
+//! is intact unless the disk damaged it. Two snapshots per group are kept, plus the log from the older one's record on: if the
+//! newer one is damaged, the older one and the log make up for it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -19,18 +18,18 @@ use crate::payload::Payload;
 use crate::storage::identity::Identity;
 use crate::storage::snapshot::{self, Content};
 
-/// The group's snapshots that are kept.
+/// Number of snapshots kept per group.
 const KEPT: usize = 2;
 
-/// A data directory, and whose it is.
+/// A data directory and its owner.
 #[derive(Clone, Debug)]
 pub(super) struct DataDir {
     pub(super) dir: PathBuf,
     pub(super) identity: Identity,
 }
 
-/// Where the records of each group's latest snapshots stand: slot and segment, oldest first. A group without is
-/// there too, and keeps all of the log.
+/// The slot and segment of each group's latest snapshot records, oldest first. A group without snapshots has an empty entry,
+/// which prevents trimming the log.
 #[derive(Clone, Default, Debug)]
 pub(super) struct Marks(BTreeMap<u16, Vec<(Slot, u64)>>);
 
@@ -63,36 +62,36 @@ impl Marks {
         self.0.values().map(oldest).min().unwrap_or(0)
     }
 
-    /// The first slot of a group whose snapshot may be needed.
+    /// The slot of a group's oldest snapshot that may still be needed.
     fn first_slot(&self, group: u16) -> Slot {
         self.0.get(&group).and_then(|marks| marks.first()).map_or(Slot::NONE, |&(slot, _)| slot)
     }
 
-    /// Whether every group has a snapshot, so that the log may begin where it does.
+    /// Whether every group has a snapshot, so that the start of the log may have been trimmed.
     pub(super) fn are_complete(&self) -> bool {
         self.0.values().all(|marks| !marks.is_empty())
     }
 }
 
-/// What a snapshot's file is.
+/// A description of a snapshot file.
 #[derive(Debug)]
 pub struct SnapshotSummary {
     /// Its group.
     pub group: u16,
-    /// The last slot that it stands for.
+    /// The last slot that it covers.
     pub slot: Slot,
     /// The file.
     pub path: PathBuf,
     /// Its length.
     pub bytes: u64,
-    /// What is wrong with it, if anything is.
+    /// A description of the damage, if any.
     pub damage: Option<String>,
 }
 
 /// Makes a group's snapshot durable. `body` is its [`Content`].
 ///
 /// # Errors
-/// If the operating system refuses. What is left of it has another name, and the next try overwrites it.
+/// If a system call fails. A partial file keeps its temporary name, and the next attempt overwrites it.
 pub(super) fn write(directory: &DataDir, group: u16, slot: Slot, body: &[u8]) -> Result<(), LogError> {
     let path = snapshot_path(&directory.dir, group, slot);
     let unfinished = directory.dir.join(format!("{group}.unfinished"));
@@ -101,7 +100,7 @@ pub(super) fn write(directory: &DataDir, group: u16, slot: Slot, body: &[u8]) ->
         file::rename(&unfinished, &path).map_err(LogError::disk(&path, 0, "rename the snapshot to its name"))
     });
     if let Err(error) = written {
-        // Gives the room back; if that fails as well, the next try overwrites it.
+        // Frees the space; if that fails too, the next attempt overwrites the file.
         let _ = file::remove(&unfinished);
         return Err(error);
     }
@@ -116,8 +115,8 @@ fn write_unfinished(path: &Path, header: &[u8], body: &[u8]) -> Result<(), LogEr
     file.sync().map_err(LogError::disk(path, 0, "sync the snapshot"))
 }
 
-/// Removes what no restart needs, which is what comes before these marks: whole segments at the log's beginning, one by
-/// one, so that what is left after a crash has no gap; and old snapshots.
+/// Removes the segments and snapshots before these marks, which no restart needs. Segments are removed one by one, oldest first,
+/// so that a crash leaves no gap.
 pub(super) fn trim(dir: &Path, marks: &Marks) -> Result<(), LogError> {
     for segment in segments_in(dir)?.into_iter().take_while(|&at| at < marks.first_segment()) {
         remove(dir, &path_of(dir, segment))?;
@@ -140,7 +139,7 @@ pub(super) fn read(path: &Path, identity: Identity, group: u16, slot: Slot) -> R
     snapshot::read(identity, group, slot, &file).map_err(|error| error.to_string())
 }
 
-/// What the snapshots in `dir` are, and which of them `identity` could use.
+/// Describes the snapshots in `dir`, and whether `identity` could use each.
 pub(super) fn summaries(dir: &Path, identity: Identity) -> Result<Vec<SnapshotSummary>, LogError> {
     let found = snapshots_in(dir)?.into_iter();
     let summary = found.map(|(group, slot)| {
@@ -160,7 +159,7 @@ pub(super) fn snapshot_path(dir: &Path, group: u16, slot: Slot) -> PathBuf {
     dir.join(format!("{group}-{:020}.snapshot", slot.0))
 }
 
-/// The snapshots in `dir` by group and slot. Files of other names are nobody's business.
+/// The snapshots in `dir` by group and slot. Other files are ignored.
 pub(super) fn snapshots_in(dir: &Path) -> Result<BTreeSet<(u16, Slot)>, LogError> {
     let mut snapshots = BTreeSet::new();
     for entry in fs::read_dir(dir).map_err(LogError::disk(dir, 0, "list the directory"))? {

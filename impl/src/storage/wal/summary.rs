@@ -1,8 +1,8 @@
-//! What a log amounts to apart from its values: the second copy of what a server must not forget.
+//! Summaries of a log, without its values: a second copy of the state that a server must not forget.
 //!
-//! Every write ends with a summary of all records so far. Whatever is damaged before it, the summary says which views and
-//! terms were promised there, and up to which slot the damage may have taken a vote. And as it follows from the records,
-//! a summary that is damaged itself takes nothing away.
+//! Every write ends with a summary of all records so far. If earlier data is damaged, the summary gives the views and terms
+//! promised there, and the highest slot whose vote may be lost. A summary is derived from the records, so damage to the summary
+//! itself loses nothing.
 
 use std::collections::BTreeMap;
 
@@ -13,12 +13,12 @@ use super::format::{self, FRAME_HEADER_BYTES, FrameKind, Label, Position};
 use crate::payload::Payload;
 use crate::storage::checkpoint::checkpoint;
 
-/// What the records of one group amount to.
+/// Running totals of one group's records.
 #[derive(Clone, Default, Debug)]
 struct GroupTotals {
     /// Views and terms; no values.
     durable: Durable<Payload>,
-    /// The highest slot that any record is about.
+    /// The highest slot in any record.
     highest: Slot,
 }
 
@@ -37,7 +37,7 @@ impl GroupTotals {
     }
 }
 
-/// What the records of every group amount to.
+/// Running totals for all groups.
 #[derive(Clone, Default, Debug)]
 pub(super) struct Totals(BTreeMap<u16, GroupTotals>);
 
@@ -46,7 +46,7 @@ impl Totals {
         self.0.entry(group).or_default().add(record);
     }
 
-    /// Takes over what a summary says.
+    /// Merges a summary into the totals.
     pub(super) fn add_summary(&mut self, summary: &Summary) {
         for GroupSummary { group, highest, records } in &summary.groups {
             let totals = self.0.entry(*group).or_default();
@@ -66,7 +66,7 @@ impl Totals {
     }
 }
 
-/// What stands for records that are lost, those being all up to there.
+/// Stand-ins for lost `records`, which must be all the records up to some point.
 pub(crate) fn stand_in<'a>(
     records: impl IntoIterator<Item = &'a (u16, Record<Payload>)>,
 ) -> Vec<(u16, Record<Payload>)> {
@@ -75,7 +75,7 @@ pub(crate) fn stand_in<'a>(
     totals.summary(0, 0).stand_in().collect()
 }
 
-/// What a frame holds that sums up.
+/// The body of a summary frame.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(super) struct Summary {
     /// How often the directory was opened.
@@ -90,14 +90,14 @@ pub(super) struct Summary {
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(super) struct GroupSummary {
     pub(super) group: u16,
-    /// The highest slot that any record is about.
+    /// The highest slot in any record.
     pub(super) highest: Slot,
-    /// What stands for all records about views and terms.
+    /// A condensed equivalent of all records about views and terms.
     pub(super) records: Vec<Record<Payload>>,
 }
 
 impl Summary {
-    /// What stands for all records before it: views and terms, and up to which slot votes are lacking.
+    /// Stand-ins for all earlier records: views, terms, and the slot up to which votes are missing.
     pub(super) fn stand_in(&self) -> impl Iterator<Item = (u16, Record<Payload>)> {
         self.groups.iter().flat_map(|GroupSummary { group, highest, records }| {
             let lacks = Record::Lacks { up_to: *highest, snapshot: false };
@@ -121,7 +121,7 @@ impl Summary {
         format::pad(bytes, start)
     }
 
-    /// The whole frame as it stands at `offset`, `back` bytes behind the beginning of its write, and its checksum.
+    /// The sealed frame for `offset`, `back` bytes after the start of its write, and its checksum.
     pub(super) fn frame(&self, position: Position, back: usize, offset: u64, seed: u32) -> (Vec<u8>, u32) {
         let mut frame = Vec::new();
         let body_bytes = self.write(&mut frame);

@@ -1,4 +1,4 @@
-//! The log as a whole: what comes back after a cut, a flipped bit, a move or a failure at any place.
+//! Tests of the whole log: recovery after a truncation, bit flip, moved block or failure at any point.
 
 use std::fs::{self, OpenOptions};
 use std::path::{Path, PathBuf};
@@ -23,11 +23,11 @@ use crate::payload::Payload;
 pub(super) type Records = Vec<(u16, Record<Payload>)>;
 
 pub(super) const IDENTITY: Identity = Identity { cluster: 0x1ea5e, server: 2 };
-/// No zeros ahead, so that a file ends where its last frame ends.
+/// No zero-filling, so that a file ends with its last frame.
 pub(super) const PLAIN: LogOptions = LogOptions { segment_bytes: 1 << 20, zero_fill_bytes: 0 };
-/// Zeros ahead, as in production.
+/// Zero-filling, as in production.
 pub(super) const FILLED: LogOptions = LogOptions { segment_bytes: 1 << 20, zero_fill_bytes: 4096 };
-/// Tests that read a log after a change of every byte also open it, which syncs, after one in so many.
+/// Tests that change each byte in turn always read the log, but open it (which syncs) only at this interval.
 pub(super) const SLOW_STEP: usize = 37;
 
 /// The `number`th record of a test: a vote for a value of `bytes` bytes.
@@ -46,7 +46,7 @@ pub(super) fn open(dir: &Path, options: LogOptions) -> Result<(Log, Opened), Log
     Log::open_with(dir, IDENTITY, options)
 }
 
-/// Begins a log where there is none.
+/// Creates a log unless one exists.
 pub(super) fn begun(dir: &Path, identity: Identity) -> Result<(), LogError> {
     match Log::create(dir, identity, 0) {
         Err(LogError::Begun { .. }) => Ok(()),
@@ -54,7 +54,7 @@ pub(super) fn begun(dir: &Path, identity: Identity) -> Result<(), LogError> {
     }
 }
 
-/// A log of these records, each synced by itself. Also where each write ended.
+/// Writes these records, with one sync each. Returns the end offset of each write.
 pub(super) fn write(dir: &Path, options: LogOptions, records: &[(u16, Record<Payload>)]) -> Vec<u64> {
     let (mut log, _) = open(dir, options).unwrap();
     let mut ends = vec![log.segment.offset];
@@ -100,12 +100,12 @@ fn frame_ends(bytes: &[u8]) -> Vec<(usize, bool)> {
     ends
 }
 
-/// What is read of a log whose only segment holds `bytes`.
+/// Replays a log whose only segment holds `bytes`.
 pub(super) fn read(bytes: &[u8]) -> Result<Replay, LogError> {
     replay::replay(directory_with(bytes).path(), IDENTITY)
 }
 
-/// What is wrong with a log that can be read, and nowhere else than in one place.
+/// The damaged range of a log that must have exactly one.
 pub(super) fn gap(found: &Replay) -> &DamagedRange {
     let [gap] = &found.damaged[..] else { panic!("{:?}", found.damaged) };
     gap
@@ -118,7 +118,7 @@ pub(super) fn damage(error: &LogError) -> Damage {
     }
 }
 
-/// The records that were written and are among those that were found, which must be in order.
+/// The written records that were found again. Asserts that they are in order.
 pub(super) fn left_of<'a>(written: &'a Records, found: &Records) -> Vec<&'a (u16, Record<Payload>)> {
     let left: Vec<_> = written.iter().filter(|record| found.contains(record)).collect();
     let in_order: Vec<_> = found.iter().filter(|record| written.contains(record)).collect();
@@ -350,7 +350,7 @@ fn a_segment_of_another_server_among_ones_own_is_refused() {
     let header = SegmentHeader { identity, incarnation: 0, segment: 1, start: super::Position::default() };
     bytes[..SEGMENT_HEADER_BYTES].copy_from_slice(&header.encode());
     let dir = directory_with(&bytes);
-    // A header that was swapped alone does not help either.
+    // Swapping only the header does not help either.
     assert_eq!(Log::open(dir.path(), identity).map(drop).unwrap_err().exit_code(), 22);
 }
 

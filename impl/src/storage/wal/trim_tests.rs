@@ -40,8 +40,7 @@ fn content(slot: u64) -> Content {
     Content { protocol, state: slot.to_le_bytes().to_vec().into(), ..Content::default() }
 }
 
-/// How long a workload is, and how many slots after its content was taken a snapshot is written, and how many after that its
-/// record.
+/// A workload's length, the delay from taking a snapshot to writing its file, and from there to its record; all in slots.
 #[derive(Clone, Copy, Debug)]
 struct Workload {
     slots: u64,
@@ -50,11 +49,11 @@ struct Workload {
 }
 
 const AT_ONCE: Workload = Workload { slots: SLOTS, file: 0, record: 0 };
-/// As when a thread writes it. Long enough for three snapshots, so that something is removed.
+/// Mimics a background writer. Long enough for three snapshots, so that something is trimmed.
 const LATER: Workload = Workload { slots: 3 * EVERY + 4, file: 2, record: 1 };
 
-/// A server's workload: a promise and a grant once, then values and now and then a snapshot. `done` is told the last slot
-/// that is durable. A snapshot that could not be written is left out, and from then on no call fails. How many were.
+/// Runs a workload: one promise and one grant, then values with periodic snapshots. `done` receives the last durable slot. A
+/// failed snapshot is skipped and ends fault injection. Returns the number of failed snapshots.
 fn work(dir: &Path, workload: Workload, mut done: impl FnMut(u64)) -> Result<u64, LogError> {
     let (mut log, _) = open(dir)?;
     let mut durable = Durable::default();
@@ -95,7 +94,7 @@ fn work(dir: &Path, workload: Workload, mut done: impl FnMut(u64)) -> Result<u64
     Ok(failed)
 }
 
-/// What a start makes of a directory: everything up to `least` is there, and so are the promise and the grant.
+/// Checks that a start from `dir` recovers all slots up to `least`, the promise and the grant.
 fn assert_starts(dir: &Path, least: u64, what: &str) {
     let (log, recovery) = open(dir).unwrap_or_else(|error| panic!("{what}: {error}"));
     let records: Vec<_> = recovery.records.into_iter().map(|(_, record)| record).collect();
@@ -116,7 +115,7 @@ fn assert_starts(dir: &Path, least: u64, what: &str) {
     }
 }
 
-/// Lets power fail after any system call of a workload. How often the newest whole snapshot was found without its record.
+/// Injects a power failure after each system call. Returns how often the newest intact snapshot was found without its record.
 fn fail_power_anywhere(workload: Workload) -> usize {
     let home = tempfile::tempdir().unwrap();
     faults::begin();

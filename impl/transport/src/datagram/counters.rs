@@ -1,4 +1,4 @@
-//! Counts datagrams and messages, and why those were dropped that were.
+//! Counts datagrams, messages, and drops by reason.
 
 use std::fmt;
 
@@ -11,24 +11,23 @@ pub enum DropReason {
     TooLong,
     /// Not a datagram of this program.
     Magic,
-    /// Of another format version: not all programs of the cluster are of the same release.
+    /// A different format version: the cluster runs mixed releases.
     Version,
-    /// Bent or cut on its way.
+    /// Corrupted or truncated in transit.
     Checksum,
-    /// Of another cluster.
+    /// From another cluster.
     Cluster,
-    /// From nobody who can be a sender, or from somebody else than was proved.
+    /// The sender is invalid, or differs from the authenticated peer.
     Sender,
-    /// Whole, but its frames make no sense.
+    /// Intact, but its frames are malformed.
     Frame,
-    /// Whole, but a piece in it makes no sense or is of a message that is too long.
+    /// Intact, but a piece is malformed or belongs to an oversized message.
     Piece,
-    /// Not sealed by anybody who has the keys: found before any of the above is looked at.
+    /// Failed authentication, which is checked before all of the above.
     NotAuthentic,
-    /// Of a session or handshake that is not known. Whoever speaks to a server that was restarted sends such ones, until it
-    /// has new keys.
+    /// The session or handshake is unknown. Peers of a restarted server send these until they have new keys.
     NoSession,
-    /// Sealed with a number that was taken before, or is too old to tell: networks copy datagrams.
+    /// The sequence number was seen before, or is too old to tell. Networks duplicate datagrams.
     Repeated,
 }
 
@@ -49,7 +48,7 @@ impl DropReason {
         Self::Repeated,
     ];
 
-    /// Whether it happens to honest senders on a sound network, too.
+    /// Whether this also happens to honest senders on a healthy network.
     #[must_use]
     pub fn is_harmless(self) -> bool {
         matches!(self, Self::NoSession | Self::Repeated)
@@ -75,20 +74,20 @@ impl fmt::Display for DropReason {
     }
 }
 
-/// How many datagrams and messages came and left, and what became of them.
+/// Counts of datagrams and messages received, sent and dropped.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
 pub struct Counters {
-    /// Datagrams whose messages were taken.
+    /// Datagrams accepted.
     pub received: u64,
-    /// Datagrams that left.
+    /// Datagrams sent.
     pub sent: u64,
-    /// Datagrams that the operating system did not take.
+    /// Datagrams that the operating system rejected.
     pub unsent: u64,
-    /// Bytes of the datagrams that left, without what keys add to each.
+    /// Bytes sent, excluding encryption overhead.
     pub bytes_sent: u64,
-    /// Messages that left, or wait for their datagram to be full.
+    /// Messages sent, or buffered until their datagram is full.
     pub messages_sent: u64,
-    /// Messages that were dropped because they are longer than any receiver takes.
+    /// Messages dropped for exceeding the size limit.
     pub messages_too_long: u64,
     dropped: [u64; DropReason::ALL.len()],
 }
@@ -104,13 +103,13 @@ impl Counters {
         self.dropped.iter().sum()
     }
 
-    /// Adds what another part has received and dropped.
+    /// Adds the receive and drop counts of `other`.
     pub(crate) fn add_received(&mut self, other: &Self) {
         self.received += other.received;
         self.dropped.iter_mut().zip(other.dropped).for_each(|(all, more)| *all += more);
     }
 
-    /// Counts one more.
+    /// Counts a dropped datagram.
     pub fn count_drop(&mut self, reason: DropReason) {
         self.dropped[reason as usize] += 1;
     }

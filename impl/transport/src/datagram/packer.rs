@@ -1,4 +1,4 @@
-//! Messages into datagrams.
+//! Packs messages into datagrams.
 
 use std::hash::{BuildHasher, DefaultHasher, Hasher, RandomState};
 
@@ -9,7 +9,7 @@ use super::{
     MESSAGE_BYTES_MAX, Origin, PIECE_HEADER_BYTES, checksum,
 };
 
-/// A message is longer than any receiver takes.
+/// A message exceeds the size limit.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 #[error(
     "a message of channel {channel} takes {bytes} bytes, and no receiver takes more than {MESSAGE_BYTES_MAX}; it \
@@ -22,19 +22,19 @@ pub struct TooLong {
     pub bytes: usize,
 }
 
-/// The key by which messages that travel in pieces are numbered.
+/// The hash key for numbering messages that are split into pieces.
 #[derive(Clone, Copy, Debug)]
 pub struct NumbersKey([u64; 2]);
 
 impl NumbersKey {
-    /// One that nobody can guess.
+    /// An unpredictable key.
     #[must_use]
     pub fn random() -> Self {
         let random = RandomState::new();
         Self([0, 1].map(|half: u64| random.hash_one(half)))
     }
 
-    /// One that is the same in each run, for simulations.
+    /// A fixed key, for reproducible simulations.
     #[must_use]
     pub fn fixed(key: [u64; 2]) -> Self {
         Self(key)
@@ -53,18 +53,18 @@ impl NumbersKey {
 pub struct Packer {
     /// The datagram that is being filled; its header has no checksum yet.
     datagram: Vec<u8>,
-    /// A message's body, before it is known how it will travel.
+    /// Buffer for a message's body, before it is known whether it must be split.
     body: Vec<u8>,
     datagram_bytes: usize,
-    /// Numbers a message that travels in pieces by a hash of its body: pieces of the same message fill each other's
-    /// gaps, however often it is sent, and no others do. The hash has a random key, for a client could make two values
-    /// with the same number if it knew how they are numbered, and a mixture of them would be taken for either.
+    /// A split message is numbered by a hash of its body, so only retransmissions of the same message fill each other's gaps. The
+    /// key is random: otherwise a client could craft two values with the same number, and a mix of their pieces would be
+    /// accepted.
     key: NumbersKey,
 }
 
 impl Packer {
-    /// A packer for one destination. Datagrams take at most `datagram_bytes`; a limit that is not between
-    /// [`DATAGRAM_BYTES_MIN`] and [`DATAGRAM_BYTES_MAX`] is replaced by the nearer of them.
+    /// A packer for one destination. Datagrams are limited to `datagram_bytes`, which is clamped between [`DATAGRAM_BYTES_MIN`]
+    /// and [`DATAGRAM_BYTES_MAX`].
     pub fn new(origin: Origin, datagram_bytes: usize) -> Self {
         Self {
             datagram: origin.encode().to_vec(),
@@ -80,8 +80,7 @@ impl Packer {
         Self { key, ..self }
     }
 
-    /// Adds a message. Gives each datagram that is full to `emit`; the last one stays until more comes or
-    /// [`Packer::flush`].
+    /// Adds a message and passes each full datagram to `emit`. The last is buffered until it fills or until [`Packer::flush`].
     ///
     /// # Errors
     /// If the message is longer than [`MESSAGE_BYTES_MAX`]; nothing is added then.
@@ -121,7 +120,7 @@ impl Packer {
         Ok(())
     }
 
-    /// Gives the datagram that is being filled to `emit`, unless there is nothing in it.
+    /// Passes the current datagram to `emit`, unless it is empty.
     pub fn flush(&mut self, mut emit: impl FnMut(&[u8])) {
         if self.datagram.len() > HEADER_BYTES {
             let checksum = checksum(&self.datagram);

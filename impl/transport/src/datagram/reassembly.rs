@@ -1,19 +1,17 @@
-//! Pieces into messages, in bounded memory whatever arrives.
+//! Reassembles pieces into messages, in bounded memory for any input.
 //!
-//! A message that is sent again has the number that it had before, so its pieces fill the gaps that losses have left.
-//! One that is done is forgotten: when it comes again it is delivered again, as a message is that fits into a
-//! datagram, because the answer may have been lost.
+//! A retransmitted message keeps its number, so its pieces fill the gaps left by losses. A completed message is forgotten. Like
+//! an unsplit message, it is delivered again if it arrives again, because the response may have been lost.
 
 use std::collections::HashMap;
 
 use super::packer::piece_bytes;
 use super::{DATAGRAM_BYTES_MIN, DropReason, MESSAGE_BYTES_MAX, PIECE_HEADER_BYTES, Sender};
 
-/// How many bytes the unfinished messages of all servers may take, and as many those of all clients: two limits, so
-/// that no crowd of clients can push out what a server sends.
+/// Memory limit for unfinished messages. It applies to servers and clients separately, so clients cannot evict a server's
+/// messages.
 pub(super) const UNFINISHED_BYTES_MAX: usize = 16 << 20;
-/// The shortest piece but the last of its message, in bytes: what the shortest datagrams hold. Bounds the
-/// number of pieces.
+/// Minimum size of any piece but the last: the capacity of the smallest datagram. Bounds the number of pieces.
 const PIECE_BYTES_MIN: usize = piece_bytes(DATAGRAM_BYTES_MIN);
 
 /// One piece of a message, as a frame carries it.
@@ -30,8 +28,7 @@ pub(super) struct Piece<'a> {
 }
 
 impl<'a> Piece<'a> {
-    /// Reads a piece from what follows its frame's header. Whatever it claims is checked here, before
-    /// anything is allocated for it.
+    /// Decodes a piece from a frame's body. Validates its header before anything is allocated for it.
     pub(super) fn decode(channel: u16, frame: &'a [u8]) -> Option<Self> {
         let (header, bytes) = frame.split_first_chunk::<PIECE_HEADER_BYTES>()?;
         let number = |at: usize, length: usize| {
@@ -48,14 +45,14 @@ impl<'a> Piece<'a> {
     }
 }
 
-/// Which message a piece is of: its sender, the sender's incarnation, its channel and its number.
+/// Identifies a message: sender, sender's incarnation, channel and message number.
 type Id = (Sender, u64, u16, u64);
 
 /// A message of which pieces are missing.
 #[derive(Debug)]
 struct Message {
     piece_bytes: usize,
-    /// The pieces that are here, in their places.
+    /// The pieces received so far, at their offsets.
     body: Vec<u8>,
     is_here: Vec<bool>,
     missing: usize,
@@ -105,13 +102,13 @@ impl Generation {
     }
 }
 
-/// The unfinished messages of all servers, or of all clients. Those make room that have waited longest for a piece:
-/// what is still repeated stays.
+/// The unfinished messages of all servers, or of all clients. Evicts those that have waited longest for a piece, so messages
+/// still being retransmitted stay.
 #[derive(Debug, Default)]
 struct Unfinished {
-    /// A message comes here with each of its pieces.
+    /// A message moves here whenever one of its pieces arrives.
     young: Generation,
-    /// What was young when that was last full, and got no piece since. It goes when that is full again.
+    /// Messages that were in `young` when it last filled up and have had no piece since. Dropped when it fills up again.
     old: Generation,
 }
 
@@ -131,7 +128,6 @@ impl Unfinished {
     }
 }
 
-/// The messages that are being put together.
 #[derive(Debug, Default)]
 pub(super) struct Reassembly {
     of_servers: Unfinished,
@@ -139,7 +135,7 @@ pub(super) struct Reassembly {
 }
 
 impl Reassembly {
-    /// Adds a piece. The body of its message, if it was the last one missing.
+    /// Adds a piece. Returns the message's body if it is now complete.
     pub(super) fn add(
         &mut self,
         sender: Sender,

@@ -1,32 +1,32 @@
-//! A datagram that has come, and its messages.
+//! A received datagram and its messages.
 
 use std::net::{Ipv4Addr, SocketAddr};
 use std::ops::Range;
 
 use super::{DATAGRAM_BYTES_MAX, Peer, Sender};
 
-/// The messages that one datagram brought. The next one is received into the same memory.
+/// The messages of one datagram. The buffers are reused for the next.
 #[derive(Debug)]
 pub struct Received {
-    /// Where it came from.
+    /// The source address.
     pub from: SocketAddr,
-    /// Who was proved to have sent it.
+    /// The authenticated peer.
     pub peer: Peer,
-    /// Who it says has sent it, which agrees with what was proved.
+    /// The sender named in the header, checked against `peer`.
     pub sender: Sender,
     /// The sender's incarnation.
     pub incarnation: u64,
-    /// The datagram, in as many of the first bytes as `length` says.
+    /// The first `length` bytes hold the datagram.
     pub(super) datagram: Vec<u8>,
     pub(crate) length: usize,
-    /// The messages that are whole in it.
+    /// The unsplit messages in this datagram.
     pub(super) whole: Vec<(u16, Range<usize>)>,
-    /// The messages of which it brought the last missing piece.
+    /// The split messages that this datagram completed.
     pub(super) completed: Vec<(u16, Vec<u8>)>,
 }
 
 impl Default for Received {
-    /// Nothing yet. Takes no memory before something is received.
+    /// An empty value. Does not allocate until something is received.
     fn default() -> Self {
         Self {
             from: (Ipv4Addr::UNSPECIFIED, 0).into(),
@@ -42,7 +42,7 @@ impl Default for Received {
 }
 
 impl From<Vec<u8>> for Received {
-    /// A datagram that came by itself, for [`Unpacker::take_apart`](super::Unpacker::take_apart).
+    /// Wraps a raw datagram for [`Unpacker::take_apart`](super::Unpacker::take_apart).
     fn from(datagram: Vec<u8>) -> Self {
         Self { length: datagram.len(), datagram, ..Self::default() }
     }
@@ -55,7 +55,7 @@ impl Received {
         whole.chain(self.completed.iter().map(|(channel, body)| (*channel, body.as_slice())))
     }
 
-    /// Room for any datagram.
+    /// A buffer large enough for any datagram.
     pub(crate) fn room(&mut self) -> &mut [u8] {
         if self.datagram.len() < DATAGRAM_BYTES_MAX {
             self.datagram.resize(DATAGRAM_BYTES_MAX, 0);

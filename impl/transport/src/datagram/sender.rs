@@ -1,8 +1,8 @@
-//! Who sent a datagram: who it says it was, and who was proved.
+//! The claimed and the authenticated sender of a datagram.
 
 use serde::Deserialize;
 
-/// Who sent a datagram, by its header.
+/// The sender that a datagram's header claims.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum Sender {
     /// A server, by its id.
@@ -11,24 +11,24 @@ pub enum Sender {
     Client(u64),
 }
 
-/// What a client may do.
+/// A client's permissions.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Role {
-    /// Ask.
+    /// May read.
     ReadOnly,
-    /// Change something, too.
+    /// May also write.
     ReadWrite,
-    /// Change who the servers are, too.
+    /// May also change the membership.
     Operator,
 }
 
-/// Who sent a datagram, as far as it was proved.
+/// The authenticated sender of a datagram.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Peer {
-    /// Anybody: the network is an open one.
+    /// Unauthenticated: the network is open.
     Anybody,
-    /// The server with this id, as it lives since its `boots`-th start.
+    /// The server with this id, in its `boots`-th start.
     Server {
         /// Its id.
         id: u8,
@@ -40,7 +40,7 @@ pub enum Peer {
 }
 
 impl Peer {
-    /// Whether it may say that it is `sender` in this incarnation.
+    /// Whether this peer may claim to be `sender` in this incarnation.
     #[must_use]
     pub fn may_be(self, sender: Sender, incarnation: u64) -> bool {
         match (self, sender) {
@@ -50,13 +50,13 @@ impl Peer {
         }
     }
 
-    /// Whether it may change something.
+    /// Whether this peer may write.
     #[must_use]
     pub fn may_write(self) -> bool {
         self != Self::Client(Role::ReadOnly)
     }
 
-    /// Whether it may change who the servers are.
+    /// Whether this peer may change the membership.
     #[must_use]
     pub fn may_operate(self) -> bool {
         self.may_write() && self != Self::Client(Role::ReadWrite)

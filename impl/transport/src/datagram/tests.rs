@@ -1,4 +1,4 @@
-//! Datagrams there and back: whole, in pieces, in any order, twice, cut, bent and made up.
+//! Datagram round trips: whole, split, reordered, duplicated, truncated, corrupted and forged.
 
 use std::collections::BTreeSet;
 
@@ -40,7 +40,7 @@ fn unpack<'a>(unpacker: &mut Unpacker, datagrams: impl IntoIterator<Item = &'a V
     messages
 }
 
-/// Gives a datagram that was changed the checksum that it should have.
+/// Recomputes the checksum of a modified datagram.
 fn seal(datagram: &mut [u8]) {
     let checksum = checksum(datagram);
     datagram[4..8].copy_from_slice(&checksum.to_le_bytes());
@@ -51,7 +51,7 @@ fn sorted(mut messages: Messages) -> Messages {
     messages
 }
 
-/// Bytes that differ from place to place, so that a piece in the wrong place shows.
+/// Bytes that vary with their offset, so that a misplaced piece is detected.
 fn long_body(bytes: usize) -> Vec<u8> {
     (0_u32..).flat_map(u32::to_le_bytes).take(bytes).collect()
 }
@@ -176,7 +176,7 @@ fn pieces_that_contradict_each_other_are_dropped() {
     assert_eq!(unpack(&mut unpacker, &datagrams[1..]), messages);
 }
 
-/// Sends the message again until it arrives, and loses some datagrams. How often it was sent.
+/// Retransmits a message over a lossy link until it arrives. Returns the number of attempts.
 fn sendings_until_it_arrives(body: &[u8], loss_percent: u32, chance: &mut Entropy) -> usize {
     let mut packer = Packer::new(from(Sender::Server(1)), DATAGRAM_BYTES_DEFAULT);
     let mut unpacker = Unpacker::new(CLUSTER);
@@ -198,7 +198,7 @@ fn a_long_message_arrives_after_few_repetitions_although_datagrams_are_lost() {
     }
 }
 
-/// The first datagram of a message as long as any may be, and the others.
+/// Packs a maximum-size message. Returns its first datagram and the rest.
 fn longest(sender: Sender) -> (Vec<Vec<u8>>, Vec<Vec<u8>>) {
     let mut first = pack(from(sender), DATAGRAM_BYTES_MAX, &vec![(1, long_body(MESSAGE_BYTES_MAX))]);
     let others = first.split_off(1);
@@ -264,14 +264,14 @@ proptest! {
         let (short, mut long): (Messages, Messages) = sorted(unpacked).into_iter().partition(is_short);
         let (sent_short, sent_long): (Messages, Messages) = messages.into_iter().partition(is_short);
         prop_assert_eq!(short, sorted(vec![sent_short; 3].concat()));
-        // Once at least, and as often as all of its pieces came since the last time.
+        // A long message is delivered at least once, and again whenever all its pieces have arrived again.
         prop_assert!(long.len() <= 3 * sent_long.len());
         long.dedup();
         prop_assert_eq!(long, sorted(sent_long));
     }
 
-    /// Against a list of the pieces that came: whatever is lost, repeated or overtaken, and however alike the messages
-    /// are, each is there with the last of its pieces, unmixed, and then begins anew.
+    /// Compares with a set of the pieces received. Despite loss, duplication, reordering and near-identical messages, each
+    /// message is delivered unmixed with its last piece, and its reassembly then restarts.
     #[test]
     fn a_message_is_there_once_each_of_its_pieces_came_in_whichever_repetition(
         bytes in 500_usize..3_000,
@@ -303,7 +303,7 @@ proptest! {
         is_sealed in any::<bool>(),
         header in prop::sample::select(vec![0, 4, 16, 32, 37]),
     ) {
-        // Made up from the start, or behind a header that is right as far as it goes.
+        // Random bytes, either from the start or after a valid header prefix.
         let valid = pack(from(Sender::Server(1)), 1_400, &vec![(1, long_body(2_000))]).remove(0);
         let mut datagram = [&valid[..header], &bytes].concat();
         if is_sealed && datagram.len() >= HEADER_BYTES {

@@ -1,4 +1,4 @@
-//! Datagrams into messages.
+//! Unpacks datagrams into messages.
 
 use std::ops::Range;
 
@@ -6,14 +6,14 @@ use super::reassembly::{Piece, Reassembly};
 use super::received::Received;
 use super::{Counters, DropReason, FRAME_HEADER_BYTES, HEADER_BYTES, KIND_PIECE, KIND_WHOLE, Origin};
 
-/// Takes datagrams of one cluster apart, and puts messages together that came in pieces. Holds at most 16 MiB of
-/// unfinished messages of servers, and as much of clients; what has waited longest for a piece makes room.
+/// Unpacks one cluster's datagrams and reassembles split messages. Holds at most 16 MiB of unfinished messages from servers, and
+/// as much from clients; evicts those that have waited longest for a piece.
 #[derive(Debug)]
 pub struct Unpacker {
     cluster: u64,
     reassembly: Reassembly,
     counters: Counters,
-    /// What [`Self::receive`] gave last.
+    /// The last result of [`Self::receive`].
     latest: Received,
 }
 
@@ -28,7 +28,7 @@ impl Unpacker {
         }
     }
 
-    /// Takes one datagram of a network on which anybody may be anybody.
+    /// Unpacks a datagram from an unauthenticated network.
     ///
     /// # Errors
     /// If it is dropped, which is counted.
@@ -42,7 +42,7 @@ impl Unpacker {
         taken.map(|()| &self.latest)
     }
 
-    /// Takes a datagram apart where it stands. Nothing of it is kept if it says that it is somebody else's than was proved.
+    /// Unpacks a datagram in place. Drops all of it if the claimed sender is not the authenticated peer.
     ///
     /// # Errors
     /// If it is dropped, which is counted.
@@ -55,7 +55,7 @@ impl Unpacker {
         taken
     }
 
-    /// What became of the datagrams so far.
+    /// Counts of datagrams accepted and dropped.
     pub fn counters(&self) -> &Counters {
         &self.counters
     }
@@ -70,7 +70,7 @@ impl Unpacker {
             return Err(DropReason::Sender);
         }
         (*sender, *incarnation) = (origin.sender, origin.incarnation);
-        // Frames first, pieces after: nothing of a datagram is kept whose frames make no sense.
+        // Validate all frames before adding pieces, so that nothing is kept from a datagram with malformed frames.
         for frame in Frames::of(datagram) {
             let frame = frame?;
             if frame.kind == KIND_WHOLE {
@@ -86,14 +86,14 @@ impl Unpacker {
     }
 }
 
-/// A frame and where its body stands in the datagram.
+/// A frame and the position of its body in the datagram.
 struct Frame {
     kind: u8,
     channel: u16,
     body: Range<usize>,
 }
 
-/// The frames of a datagram, up to the first that makes no sense.
+/// The frames of a datagram, up to the first malformed one.
 struct Frames<'a> {
     datagram: &'a [u8],
     at: usize,

@@ -1,5 +1,5 @@
-//! What the kernel dropped because a socket's buffer was full: the last column of `/proc/net/udp`. (The counter also comes
-//! with each datagram, `SO_RXQ_OVFL`, but then a server that receives nothing more would not be told.)
+//! Kernel drops due to a full socket buffer, from the last column of `/proc/net/udp`. (`SO_RXQ_OVFL` attaches the counter to each
+//! datagram, but a server that receives nothing more would never see it.)
 
 use std::fs;
 use std::net::UdpSocket;
@@ -11,7 +11,7 @@ const TABLES: [&str; 2] = ["/proc/self/net/udp", "/proc/self/net/udp6"];
 const INODE_COLUMN: usize = 9;
 const DROPS_COLUMN: usize = 12;
 
-/// How many datagrams were dropped at this socket; none if the system does not say.
+/// The number of datagrams dropped at this socket; `None` if unavailable.
 pub(super) fn of(socket: &UdpSocket) -> Option<u64> {
     let inode = fstat(socket).ok()?.st_ino;
     TABLES.iter().find_map(|table| in_table(&fs::read_to_string(table).ok()?, inode))
@@ -34,7 +34,7 @@ mod tests {
         for address in ["127.0.0.1:0", "[::1]:0"] {
             let Ok(socket) = UdpSocket::bind(address) else { continue }; // a machine without IPv6
             let [other, sender] = [(); 2].map(|()| UdpSocket::bind(address).unwrap());
-            sockopt::set_socket_recv_buffer_size(&socket, 0).unwrap(); // as small as there is
+            sockopt::set_socket_recv_buffer_size(&socket, 0).unwrap(); // the minimum size
             assert_eq!(of(&socket), Some(0));
             let sent = 64;
             for _ in 0..sent {

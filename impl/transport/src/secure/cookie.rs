@@ -1,6 +1,5 @@
-//! Proof of an address before any expensive work: a responder under a flood of handshakes answers with a cookie,
-//! which it makes from the sender's address and does not store, and goes on only with who repeats it (as WireGuard
-//! does, section 5.4.7 of its paper).
+//! Address validation before any expensive work. Under a flood of handshakes, a responder replies with a stateless cookie derived
+//! from the sender's address, and proceeds only with senders that present it (as WireGuard does, section 5.4.7 of its paper).
 
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
@@ -9,11 +8,11 @@ use super::entropy::Entropy;
 use super::noise::{self, MAC_BYTES};
 use super::rate::Rate;
 
-/// Handshakes in a second from which on cookies are asked for.
+/// Handshakes per second above which cookies are required.
 pub(super) const LOADED_AT: u32 = 64;
-/// How long they are asked for after that.
+/// How long cookies remain required after that.
 const LOADED_FOR: Duration = Duration::from_millis(2_000);
-/// How long one secret makes cookies; they are good for one to two of these.
+/// The cookie rotation period. A cookie is valid for one to two periods.
 pub(super) const COOKIE_TERM: Duration = Duration::from_millis(60_000);
 
 pub(super) type Cookie = [u8; MAC_BYTES];
@@ -31,7 +30,7 @@ impl Cookies {
         Self { key: entropy.bytes(), handshakes: Rate::default(), loaded_until: Duration::ZERO }
     }
 
-    /// Counts a handshake. Whether there are so many that its sender must show a cookie.
+    /// Counts a handshake. Returns true if the load is so high that its sender must present a cookie.
     pub(super) fn count(&mut self, now: Duration) -> bool {
         if self.handshakes.count(now) > LOADED_AT {
             self.loaded_until = now + LOADED_FOR;
@@ -44,7 +43,7 @@ impl Cookies {
         self.of_term(from, term(now))
     }
 
-    /// Whether a message ends with the code that only who has the cookie of this address can make.
+    /// Whether a message ends with a MAC made with this address's cookie.
     pub(super) fn is_proved(&self, from: SocketAddr, now: Duration, message: &[u8]) -> bool {
         let Some((message, code)) = message.split_last_chunk::<MAC_BYTES>() else { return false };
         let term = term(now);
@@ -61,12 +60,12 @@ impl Cookies {
     }
 }
 
-/// Which secret makes cookies now.
+/// The number of the current rotation period.
 fn term(now: Duration) -> u64 {
     now.as_secs() / COOKIE_TERM.as_secs()
 }
 
-/// The code that proves that one has a cookie.
+/// The MAC that proves possession of a cookie.
 pub(super) fn prove(cookie: &Cookie, message: &[u8]) -> [u8; MAC_BYTES] {
     let mut key = [0; 32];
     key[..MAC_BYTES].copy_from_slice(cookie);

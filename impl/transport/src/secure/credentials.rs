@@ -1,4 +1,4 @@
-//! Who one is, and whose keys are known.
+//! The local identity and the known keys of peers.
 
 use std::net::SocketAddr;
 
@@ -7,30 +7,28 @@ use serde::Deserialize;
 use super::keys::{PrivateKey, PublicKey, Secret};
 use crate::datagram::{Origin, Peer, Role, Sender};
 
-/// A client's keys, as the servers know it.
+/// A client's entry in the servers' configuration.
 #[derive(Clone, PartialEq, Eq, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ClientKeys {
-    /// What it is called in messages.
+    /// The client's name in diagnostics.
     pub name: String,
-    /// Its public key; two while it changes them.
+    /// Its public key; two during rotation.
     #[serde(deserialize_with = "super::keys::one_or_more")]
     pub key: Vec<PublicKey>,
-    /// What it may do.
+    /// Its permissions.
     pub role: Role,
 }
 
-/// What one says one is, in a handshake.
+/// The identity claimed in a handshake.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Claim {
-    /// A server, and how often it was started.
+    /// A server and its start count.
     Server {
-        /// Its id.
         id: u8,
         /// Its incarnation.
         boots: u64,
     },
-    /// A client.
     Client,
 }
 
@@ -38,7 +36,6 @@ pub(super) enum Claim {
 pub(super) const CLAIM_BYTES: usize = 10;
 
 impl Claim {
-    /// What the sender of such datagrams says.
     pub(super) fn of(origin: Origin) -> Self {
         match origin.sender {
             Sender::Server(id) => Self::Server { id, boots: origin.incarnation },
@@ -70,17 +67,17 @@ impl Claim {
 /// The keys that a handshake needs to know.
 #[derive(Clone, Debug)]
 pub struct Credentials {
-    /// One's own key.
+    /// The local private key.
     pub key: PrivateKey,
     /// The cluster's secrets, at least one. Handshakes begin with the first; all are accepted.
     pub secrets: Vec<Secret>,
-    /// The servers by id: where each is, if it is known, and which keys it may have, at least one.
+    /// The servers by id: each one's address, if known, and its accepted keys (at least one).
     pub servers: Vec<(Option<SocketAddr>, Vec<PublicKey>)>,
-    /// The clients that are let in.
+    /// The authorised clients.
     pub clients: Vec<ClientKeys>,
 }
 
-/// Whose key it is.
+/// The owner of a key.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Owner {
     Server(u8),
@@ -88,7 +85,7 @@ pub(super) enum Owner {
 }
 
 impl Credentials {
-    /// Whose key begins like this, other than one's own.
+    /// Finds the listed key with this id, and its owner.
     pub(super) fn owner_of(&self, id: u64) -> Option<(Owner, PublicKey)> {
         let servers = self.servers.iter().enumerate().flat_map(|(server, (_, keys))| {
             keys.iter().map(move |key| (u8::try_from(server).map(Owner::Server), key))
@@ -99,7 +96,7 @@ impl Credentials {
         servers.chain(clients).find_map(|(owner, key)| Some((owner.ok()?, *key)).filter(|_| key.id() == id))
     }
 
-    /// Who has proved to own a key, and says that it is somebody: none if it is somebody else.
+    /// The peer for a proven key owner and its claim; `None` if they do not match.
     pub(super) fn peer(&self, owner: Owner, claim: Claim) -> Option<Peer> {
         match (owner, claim) {
             (Owner::Server(owned), Claim::Server { id, boots }) if owned == id => {

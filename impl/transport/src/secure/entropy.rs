@@ -1,4 +1,4 @@
-//! Where random bytes for keys come from: the operating system, or a seed in tests and simulations.
+//! Randomness for keys: from the operating system, or from a seed in tests and simulations.
 
 use super::noise::{self, HASH_BYTES};
 use crate::datagram::NumbersKey;
@@ -14,13 +14,13 @@ enum Source {
 }
 
 impl Entropy {
-    /// The operating system's.
+    /// The operating system's random source.
     #[must_use]
     pub fn system() -> Self {
         Self(Source::System)
     }
 
-    /// One that repeats itself for the same seed. For simulations only: such keys are no secret.
+    /// A deterministic source. For simulations only: its keys are not secret.
     #[must_use]
     pub fn seeded(seed: u64) -> Self {
         Self(Source::Seeded { seed, given: 0 })
@@ -29,7 +29,7 @@ impl Entropy {
     /// Random bytes.
     ///
     /// # Panics
-    /// If the operating system has none to give: no key could be made safely.
+    /// If the operating system cannot supply any, since no key could be generated safely.
     pub(super) fn bytes(&mut self) -> [u8; HASH_BYTES] {
         match &mut self.0 {
             Source::System => from_system(),
@@ -46,7 +46,7 @@ impl Entropy {
         u32::from_le_bytes([a, b, c, d])
     }
 
-    /// A key for numbers that nobody can guess.
+    /// An unpredictable key for message numbers.
     pub(crate) fn numbers_key(&mut self) -> NumbersKey {
         let bytes = self.bytes();
         let half = |half: usize| u64::from_le_bytes(std::array::from_fn(|index| bytes[8 * half + index]));

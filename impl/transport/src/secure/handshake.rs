@@ -1,4 +1,4 @@
-//! The handshakes of [`Secure`]: begin one, answer one, and be told to prove one's address first.
+//! The handshakes of [`Secure`]: initiations, responses and cookie challenges.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -18,17 +18,17 @@ use super::{ANSWERED_MAX, Secure};
 use crate::datagram::DropReason;
 use crate::network::Network;
 
-/// What an initiation or a cookie is authenticated with, without any computation on the curve.
+/// The MAC key for an initiation or a cookie. Needs no curve operation.
 pub(super) fn code_key(what: &[u8], secret: &Secret, responder: &PublicKey) -> [u8; HASH_BYTES] {
     noise::hmac(&secret.0, &[what, &responder.0])
 }
 
-/// What an initiation to `responder` is authenticated with.
+/// The MAC key for initiations to `responder`.
 pub(super) fn initiation_key(secret: &Secret, responder: &PublicKey) -> [u8; HASH_BYTES] {
     code_key(b"initiation", secret, responder)
 }
 
-/// The code of a cookie.
+/// The MAC of a cookie reply.
 fn cookie_code(
     text: &[u8],
     initiation: &[u8; INITIATION_BYTES],
@@ -38,20 +38,20 @@ fn cookie_code(
     noise::mac(&code_key(b"cookie", secret, responder), &[text, &initiation[CODE_AT..COOKIE_CODE_AT]])
 }
 
-/// A handshake that was answered. Copies of its initiation may come long after it is done, and cost nothing more.
+/// A cached handshake response. Duplicate initiations may arrive long afterwards, and cost no further computation.
 #[derive(Debug)]
 pub(super) struct Answered {
-    /// Of its session.
+    /// The session's index.
     pub(super) index: u32,
     from: SocketAddr,
-    /// The code of the initiation: the same one has the same answer.
+    /// The initiation's MAC, by which duplicates get the same response.
     code: [u8; MAC_BYTES],
     response: [u8; RESPONSE_BYTES],
 }
 
 impl<N: Network> Secure<N> {
-    /// Tries to shake hands with the server there, unless that was tried just now. Each try takes the next of the keys
-    /// that it may have and of the secrets.
+    /// Attempts a handshake with the server at `to`, unless the last attempt is too recent. Each attempt uses the next pair of
+    /// server key and secret.
     pub(super) fn shake_hands(&mut self, to: SocketAddr, now: Duration) {
         let Some(route) = self.routes.get_mut(&to) else { return };
         let pairs = keys_at(&self.credentials.servers, to).count() * self.credentials.secrets.len();
@@ -72,7 +72,7 @@ impl<N: Network> Secure<N> {
         self.send_initiation(to, pair, now);
     }
 
-    /// Computes the beginning of a handshake.
+    /// Computes a handshake initiation.
     fn begin(&mut self, to: SocketAddr, pair: usize, now: Duration) -> Option<Pending> {
         let keys: Vec<_> = keys_at(&self.credentials.servers, to).collect();
         let ((server, key), secret) =
@@ -108,7 +108,7 @@ impl<N: Network> Secure<N> {
         })
     }
 
-    /// Sends the initiation of this pair of keys and secrets, with the cookie if there is one.
+    /// Sends the initiation for this pair of key and secret, with the cookie if there is one.
     fn send_initiation(&mut self, to: SocketAddr, pair: usize, now: Duration) {
         let Some(route) = self.routes.get_mut(&to) else { return };
         let Some(pending) = route.pending.iter_mut().rfind(|pending| pending.pair == pair) else { return };
@@ -186,7 +186,7 @@ impl<N: Network> Secure<N> {
         Ok(())
     }
 
-    /// Ends a handshake that one has begun.
+    /// Completes a locally initiated handshake.
     pub(super) fn on_response(
         &mut self,
         message: &[u8; RESPONSE_BYTES],
@@ -197,7 +197,7 @@ impl<N: Network> Secure<N> {
         let route = self.routes.get_mut(&from).ok_or(DropReason::NoSession)?;
         let at = route.pending.iter().position(|pending| pending.index == index);
         let at = at.ok_or(DropReason::NoSession)?;
-        // What is not authentic does not end the handshake: the right answer may yet come.
+        // A response that fails authentication does not abort the handshake: the real one may still arrive.
         let pending = &mut route.pending[at];
         let mut claim = [0; CLAIM_BYTES];
         let opened = pending.handshake.read_message(&message[12..], &mut claim);
@@ -211,7 +211,7 @@ impl<N: Network> Secure<N> {
         };
         let pending = route.pending.swap_remove(at);
         route.note_answer(pending.begun, now);
-        // The next handshake begins with what has just worked.
+        // The next handshake starts with the pair that just worked.
         route.next_pair = pending.pair;
         let transport = pending.handshake.into_stateless_transport_mode();
         let transport = transport.map_err(|_| DropReason::NotAuthentic)?;
@@ -220,13 +220,13 @@ impl<N: Network> Secure<N> {
             return Err(DropReason::NoSession);
         }
         self.sessions.insert(index, session);
-        // The other side may use the keys once it has heard of them, so something goes out in any case.
+        // The responder uses the keys only after receiving a datagram under them, so always send one.
         self.adopt(index, from, now);
         self.seal_and_send(index, from, &[]);
         Ok(())
     }
 
-    /// Answers with a cookie, without remembering anything. Its code is over the initiation's, too, so it answers no other.
+    /// Replies with a cookie, keeping no state. The reply's MAC covers the initiation's, which binds it to that initiation.
     fn send_cookie(
         &mut self,
         message: &[u8; INITIATION_BYTES],
@@ -259,7 +259,7 @@ impl<N: Network> Secure<N> {
         }
         let pair = *pair;
         let cookie = std::array::from_fn(|at| message[8 + at]);
-        // The same keys again, and at once: a cookie that is new is not asked for twice.
+        // Retry with the same keys, immediately if the cookie is new: it will not be challenged again.
         let is_first = route.cookie.is_none_or(|(known, _)| known != cookie);
         (route.cookie, route.next_pair) = (Some((cookie, now)), pair);
         if is_first {
@@ -278,7 +278,7 @@ impl<N: Network> Secure<N> {
         }
     }
 
-    /// Says who was turned away and why.
+    /// Logs a rejected peer and the reason.
     pub(super) fn complain(
         &mut self,
         message: &[u8; INITIATION_BYTES],

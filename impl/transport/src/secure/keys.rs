@@ -1,7 +1,7 @@
 //! Keys and the cluster's secret: X25519 keys and a pre-shared secret, as text and in files.
 //!
-//! Each is one line: what it is, a colon, and 32 bytes in hexadecimal, as in `public:5f…`. Files with private keys
-//! and secrets are for their owner only; others are refused.
+//! Each is one line: its kind, a colon, and 32 bytes in hexadecimal, as in `public:5f…`. A private key or secret file is rejected
+//! if anyone but its owner has access.
 
 use std::fmt;
 use std::fs::{self, OpenOptions};
@@ -18,15 +18,15 @@ use thiserror::Error;
 use super::entropy::Entropy;
 use super::noise::{self, KEY_BYTES};
 
-/// Mode bits that let others than the owner read or write.
+/// The group and other permission bits.
 const OTHERS: u32 = 0o077;
 
-/// Text that is no key.
+/// Text that is not a valid key.
 #[derive(Clone, PartialEq, Eq, Debug, Error)]
 #[error("a {} is `{wanted}:` and {} hexadecimal digits; this {found}{}", name_of(wanted), KEY_BYTES * 2, hint(wanted))]
 pub struct NotAKey {
     wanted: &'static str,
-    /// Says nothing of the digits: they may be those of a secret.
+    /// Never includes the digits, which may be secret.
     found: String,
 }
 
@@ -38,7 +38,7 @@ fn name_of(kind: &str) -> &'static str {
     }
 }
 
-/// Where the right text comes from.
+/// A hint on how to get the right text.
 fn hint(wanted: &str) -> &'static str {
     match wanted {
         PUBLIC => ". `leasehold keygen --public FILE` prints the public key of the private key in FILE",
@@ -52,20 +52,20 @@ pub enum KeyFileError {
     /// The file cannot be read.
     #[error("{what} {}: {source}. `leasehold keygen --help` tells how to make one", .path.display())]
     Read {
-        /// What it should hold.
+        /// The kind of key expected.
         what: &'static str,
         /// The file.
         path: PathBuf,
-        /// Why.
+        /// The underlying error.
         source: io::Error,
     },
-    /// Others than its owner may read or change the file.
+    /// Users other than the owner can read or change the file.
     #[error(
         "{what} {}: mode {mode:03o} lets others than its owner at it, and whoever has it can pose as its owner. \
          Run: chmod 600 {}", .path.display(), .path.display()
     )]
     Exposed {
-        /// What it holds.
+        /// The kind of key.
         what: &'static str,
         /// The file.
         path: PathBuf,
@@ -77,7 +77,7 @@ pub enum KeyFileError {
     Content {
         /// The file.
         path: PathBuf,
-        /// What is wrong.
+        /// The parse error.
         source: NotAKey,
     },
     /// The file cannot be written.
@@ -85,20 +85,20 @@ pub enum KeyFileError {
     Write {
         /// The file.
         path: PathBuf,
-        /// Why.
+        /// The underlying error.
         source: io::Error,
     },
 }
 
-/// A public key: who somebody is.
+/// A public key, which identifies a peer.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct PublicKey(pub(super) [u8; KEY_BYTES]);
 
-/// A private key. Whoever has it is its owner to everybody.
+/// A private key. Anyone who has it can impersonate its owner.
 #[derive(Clone, PartialEq, Eq)]
 pub struct PrivateKey(pub(super) [u8; KEY_BYTES]);
 
-/// What everybody of a cluster shares: the pre-shared key of every handshake.
+/// The cluster-wide pre-shared key, used in every handshake.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Secret(pub(super) [u8; KEY_BYTES]);
 
@@ -107,7 +107,7 @@ const PRIVATE: &str = "private";
 const SECRET: &str = "secret";
 
 impl PublicKey {
-    /// The beginning of it, by which a handshake says whose it is.
+    /// The key's first bytes, which identify it in a handshake.
     #[must_use]
     pub fn id(&self) -> u64 {
         u64::from_le_bytes(std::array::from_fn(|index| self.0[index]))
@@ -115,7 +115,7 @@ impl PublicKey {
 }
 
 impl PrivateKey {
-    /// A new one.
+    /// Generates a new key.
     ///
     /// # Panics
     /// If the operating system has no random bytes.
@@ -124,7 +124,7 @@ impl PrivateKey {
         Self(entropy.bytes())
     }
 
-    /// The public key that belongs to it.
+    /// The matching public key.
     #[must_use]
     pub fn public(&self) -> PublicKey {
         PublicKey(noise::public_of(&self.0))
@@ -148,7 +148,7 @@ impl PrivateKey {
 }
 
 impl Secret {
-    /// A new one.
+    /// Generates a new secret.
     ///
     /// # Panics
     /// If the operating system has no random bytes.
@@ -252,7 +252,7 @@ impl fmt::Debug for PublicKey {
     }
 }
 
-// What is secret must not get into a log by way of `{:?}`.
+// Secrets must not leak into logs through `{:?}`.
 impl fmt::Debug for PrivateKey {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("PrivateKey(…)")
@@ -277,10 +277,10 @@ impl<'de> Deserialize<'de> for PublicKey {
     }
 }
 
-/// Reads a value of a configuration that may be several, such as the keys of somebody who changes them: text, or a list of texts.
+/// Deserialises a setting that is a string or a list of strings, such as a peer's keys during rotation.
 ///
 /// # Errors
-/// If it is neither, or what is wrong with the value.
+/// If it is neither, or a value is invalid.
 pub fn one_or_more<'de, D, T>(deserializer: D) -> Result<Vec<T>, D::Error>
 where
     D: Deserializer<'de>,

@@ -1,13 +1,13 @@
-//! What is said about who was turned away: one line for each peer and a while, however often it tries.
+//! Warnings about rejected peers, limited to one line per peer and interval.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
-/// How long nothing more is said about the same peer.
+/// Minimum interval between warnings about the same peer.
 pub(super) const QUIET: Duration = Duration::from_millis(60_000);
-/// Peers that are remembered; while so many are, nothing is said of others.
+/// Maximum peers tracked. At the limit, warnings about others are dropped.
 const PEERS_MAX: usize = 64;
-/// Lines that wait to be read.
+/// Maximum unread lines.
 const LINES_MAX: usize = 64;
 
 #[derive(Debug, Default)]
@@ -17,7 +17,7 @@ pub(super) struct RateLimitedLog {
 }
 
 impl RateLimitedLog {
-    /// Says it about `whom`, unless something was said about them of late.
+    /// Logs a line about `whom`, unless one was logged recently.
     pub(super) fn say(&mut self, whom: &str, now: Duration, line: impl FnOnce() -> String) {
         if self.said.get(whom).is_some_and(|&at| now.saturating_sub(at) < QUIET) {
             return;

@@ -1,5 +1,4 @@
-//! The one place that names the cryptography: the Noise handshake (revision 34, through `snow`) and the message
-//! authentication code that guards it.
+//! All cryptographic primitives are chosen here: the Noise handshake (revision 34, through `snow`) and the MAC that guards it.
 
 use snow::params::{CipherChoice, DHChoice, HashChoice};
 use snow::resolvers::{CryptoResolver, DefaultResolver, RingResolver};
@@ -9,22 +8,20 @@ use snow::{Builder, HandshakeState};
 /// Both sides know each other's static key beforehand (KK), and mix in the cluster's secret first (psk0).
 const SUITE: &str = "Noise_KKpsk0_25519_AESGCM_BLAKE2s";
 const PROLOGUE: &[u8; 12] = b"leasehold 1 ";
-/// Bytes of a key.
 pub(super) const KEY_BYTES: usize = 32;
 pub(super) const HASH_BYTES: usize = 32;
-/// Bytes of a message authentication code.
 pub(super) const MAC_BYTES: usize = 16;
-/// What encryption adds, in bytes.
+/// Encryption overhead in bytes.
 pub(super) const TAG_BYTES: usize = 16;
 /// Bytes of a public key at the beginning of each handshake message.
 pub(super) const EPHEMERAL_BYTES: usize = 32;
 
-/// Who shakes hands with whom.
+/// The inputs to a handshake.
 pub(super) struct Hands<'a> {
     pub(super) cluster: u64,
-    /// The private key of one's own.
+    /// The local private key.
     pub(super) own: &'a [u8; KEY_BYTES],
-    /// The public key of the other.
+    /// The peer's public key.
     pub(super) other: &'a [u8; KEY_BYTES],
     pub(super) secret: &'a [u8; KEY_BYTES],
     /// Random bytes for the ephemeral key.
@@ -32,7 +29,7 @@ pub(super) struct Hands<'a> {
 }
 
 impl Hands<'_> {
-    /// A handshake that has not begun.
+    /// Builds the initial handshake state.
     pub(super) fn begin(&self, initiator: bool) -> Result<HandshakeState, snow::Error> {
         let prologue = [&PROLOGUE[..], &self.cluster.to_le_bytes()].concat();
         let builder = Builder::with_resolver(SUITE.parse()?, Box::new(Resolver(self.random)))
@@ -44,7 +41,7 @@ impl Hands<'_> {
     }
 }
 
-/// Ciphers by `ring`, which uses what the processor has for them; the rest in Rust, with random bytes from outside.
+/// Takes ciphers from `ring`, for hardware acceleration, and the rest from pure Rust. The caller supplies the random bytes.
 struct Resolver([u8; KEY_BYTES]);
 
 impl CryptoResolver for Resolver {
@@ -62,7 +59,7 @@ impl CryptoResolver for Resolver {
     }
 }
 
-/// Random bytes for the one key of a handshake, never given out twice.
+/// Single-use random bytes for a handshake's ephemeral key.
 struct Once(Option<[u8; KEY_BYTES]>);
 
 impl Random for Once {
@@ -75,11 +72,11 @@ impl Random for Once {
 
 #[cfg(test)]
 thread_local! {
-    /// How often this thread has prepared to multiply on the curve.
+    /// The number of Diffie-Hellman contexts that this thread has created.
     pub(super) static CURVES: std::cell::Cell<usize> = const { std::cell::Cell::new(0) };
 }
 
-/// What multiplies on the curve, which is by far the most expensive thing here.
+/// Creates a Diffie-Hellman context. Curve multiplication is by far the most expensive operation here.
 fn curve(choice: &DHChoice) -> Option<Box<dyn Dh>> {
     #[cfg(test)]
     CURVES.set(CURVES.get() + 1);
@@ -95,7 +92,7 @@ pub(super) fn public_of(private: &[u8; KEY_BYTES]) -> [u8; KEY_BYTES] {
     public
 }
 
-/// HMAC-BLAKE2s of the parts, one after the other.
+/// HMAC-BLAKE2s of the concatenated parts.
 pub(super) fn hmac(key: &[u8; HASH_BYTES], parts: &[&[u8]]) -> [u8; HASH_BYTES] {
     let mut hash = DefaultResolver.resolve_hash(&HashChoice::Blake2s).expect("BLAKE2s is compiled in");
     let mut out = [0; HASH_BYTES];
@@ -103,13 +100,13 @@ pub(super) fn hmac(key: &[u8; HASH_BYTES], parts: &[&[u8]]) -> [u8; HASH_BYTES] 
     out
 }
 
-/// The beginning of [`hmac`].
+/// Truncated [`hmac`].
 pub(super) fn mac(key: &[u8; HASH_BYTES], parts: &[&[u8]]) -> [u8; MAC_BYTES] {
     let long = hmac(key, parts);
     std::array::from_fn(|index| long[index])
 }
 
-/// Whether two codes are equal, in a time that does not depend on where they differ.
+/// Compares two MACs in constant time.
 pub(super) fn is_equal(one: &[u8], other: &[u8]) -> bool {
     one.len() == other.len()
         && std::hint::black_box(one.iter().zip(other).fold(0, |differ, (one, other)| differ | (one ^ other)))

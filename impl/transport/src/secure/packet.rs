@@ -1,6 +1,6 @@
-//! The kinds of datagrams on a guarded network. The package's README has every byte.
+//! The kinds of datagram on a secure network. The package's README gives the byte layout.
 //!
-//! No answer is longer than what it answers, as long as that is not authentic: nobody can be made to amplify.
+//! An unauthenticated datagram never gets a longer response, which prevents amplification attacks.
 
 use super::credentials::CLAIM_BYTES;
 use super::noise::{EPHEMERAL_BYTES, MAC_BYTES, TAG_BYTES};
@@ -19,16 +19,16 @@ pub(super) const RESPONSE_BYTES: usize = 12 + NOISE_BYTES;
 pub(super) const COOKIE_BYTES: usize = 8 + 2 * MAC_BYTES;
 pub(super) const REFUSAL_BYTES: usize = 8 + MAC_BYTES;
 pub(super) const RESET_BYTES: usize = 16 + MAC_BYTES;
-/// Where the code of an initiation begins; the cookie's code follows.
+/// Offset of an initiation's MAC. The cookie MAC follows.
 pub(super) const CODE_AT: usize = 24 + NOISE_BYTES;
 pub(super) const COOKIE_CODE_AT: usize = CODE_AT + MAC_BYTES;
 pub(super) const DATA_HEADER_BYTES: usize = 16;
-/// How much longer a datagram gets by being guarded.
+/// Bytes that the secure layer adds to a datagram.
 pub const OVERHEAD: usize = DATA_HEADER_BYTES + TAG_BYTES;
 const _: () = assert!(RESPONSE_BYTES < INITIATION_BYTES && COOKIE_BYTES < INITIATION_BYTES);
 const _: () = assert!(REFUSAL_BYTES < INITIATION_BYTES && RESET_BYTES <= OVERHEAD);
 
-/// A datagram, as far as its length and its first bytes say.
+/// A datagram, classified by its length and first bytes.
 pub(super) enum Packet<'a> {
     Initiation(&'a [u8; INITIATION_BYTES]),
     Response(&'a [u8; RESPONSE_BYTES]),
@@ -60,7 +60,7 @@ impl<'a> Packet<'a> {
     }
 }
 
-/// The first four bytes of a kind.
+/// The first four bytes of a packet of this kind.
 pub(super) fn head(kind: u8) -> [u8; 4] {
     [kind, VERSION, 0, 0]
 }

@@ -1,4 +1,4 @@
-//! How often something happens in a second.
+//! Counts events per second.
 
 use std::time::Duration;
 
@@ -11,7 +11,7 @@ pub(super) struct Rate {
 }
 
 impl Rate {
-    /// Counts one more. How many there were in this second.
+    /// Counts an event and returns the total for the current second.
     pub(super) fn count(&mut self, now: Duration) -> u32 {
         if now.abs_diff(self.second) >= SECOND {
             (self.second, self.count) = (now, 0);

@@ -1,7 +1,7 @@
-//! Whoever is not let in is told why, if it knows the cluster's secret: nobody else would have a reason to believe it.
+//! A rejected peer is told why, if it knows the cluster's secret. Without the secret it could not trust the refusal.
 //!
-//! A refusal names the server that says it and answers one initiation, so that what another server says, or what was said to
-//! somebody else, is not taken for it. It ends nothing: tries go on, for a server may get to know a key.
+//! A refusal is bound to one server and one initiation, so it cannot be confused with one from another server or to another peer.
+//! It is not final: retries continue, because the server may learn the key later.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -15,19 +15,19 @@ use super::{ANSWERS_MAX, Secure};
 use crate::datagram::DropReason;
 use crate::network::Network;
 
-/// Why somebody is not let in.
+/// The reason a peer is rejected.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum Refusal {
     /// Its key is unknown.
     #[error("uses a key that is in no list of the server")]
     UnknownKey,
-    /// Its key is known, and somebody else's.
+    /// Its key is known, but belongs to a different identity than it claims.
     #[error("says that it is somebody else than its key's owner")]
     NotItsKey,
     /// It expects a server with another key.
     #[error("was told another public key of the server")]
     OtherServerKey,
-    /// It could not use the private key of the public one that it names.
+    /// It did not prove possession of the private key for the public key it names.
     #[error("does not have the private key that belongs to its name, or is of another cluster")]
     Unproved,
 }
@@ -36,11 +36,11 @@ impl Refusal {
     const ALL: [Self; 4] = [Self::UnknownKey, Self::NotItsKey, Self::OtherServerKey, Self::Unproved];
 }
 
-/// Where a refusal says why.
+/// Offset of the reason in a refusal.
 const WHY_AT: usize = 2;
 const REFUSAL_CODE_AT: usize = REFUSAL_BYTES - MAC_BYTES;
 
-/// What only who knows the secret can say of an initiation, and only as this server.
+/// A refusal's MAC. It requires the secret, and is bound to this server and initiation.
 fn refusal_code(
     server: u8,
     text: &[u8],
@@ -52,7 +52,7 @@ fn refusal_code(
 }
 
 impl<N: Network> Secure<N> {
-    /// Tells somebody, and whoever reads the log here, why it is not let in.
+    /// Sends a refusal to the peer and logs the reason.
     pub(super) fn refuse(
         &mut self,
         initiation: &[u8; INITIATION_BYTES],
@@ -75,7 +75,7 @@ impl<N: Network> Secure<N> {
         self.complain(initiation, from, now, &why.to_string())
     }
 
-    /// Remembers why one is not let in, to say it to whoever waits.
+    /// Records why this endpoint was rejected, for reporting to waiting callers.
     pub(super) fn on_refusal(
         &mut self,
         refusal: &[u8; REFUSAL_BYTES],
@@ -91,19 +91,19 @@ impl<N: Network> Secure<N> {
                 |secret| noise::is_equal(code, &refusal_code(server, text, &pending.initiation, secret));
             self.credentials.secrets.iter().any(is_code)
         };
-        // Whoever is there says it, also if another server was expected.
+        // Accept a refusal from any server at that address, even if another was expected.
         let server =
             keys_at(&self.credentials.servers, from).map(|(server, _)| server).find(|&server| is_by(server));
         let server = server.ok_or(DropReason::NotAuthentic)?;
         let why = Refusal::ALL.get(usize::from(refusal[WHY_AT])).copied().ok_or(DropReason::NotAuthentic)?;
         if std::mem::replace(&mut pending.is_refused, true) {
-            return Ok(()); // A copy.
+            return Ok(()); // A duplicate.
         }
         let is_refused =
             |key: PublicKey| route.pending.iter().any(|pending| pending.key == key && pending.is_refused);
         let are_all_refused = keys_at(&self.credentials.servers, from).all(|(_, key)| is_refused(key));
         if why == Refusal::OtherServerKey && !are_all_refused {
-            // It has another of the keys: the next one is tried at once.
+            // The server has a different key: try the next one immediately.
             route.tried_at = None;
             self.shake_hands(from, now);
             return Ok(());

@@ -1,9 +1,8 @@
-//! What happens when one side has forgotten the keys, because it was restarted: it says so, and the other shakes hands
-//! again at once, instead of waiting for an answer in vain.
+//! Resets: a side that lost its keys in a restart tells its peer, which starts a new handshake at once instead of timing out.
 //!
-//! Only who knows the cluster's secret can say it, of a datagram that was really sent. Whoever is told so loses nothing: the
-//! keys stay in use until there are new ones. The notice is no longer than the shortest datagram that it answers, and
-//! there are few a second, so nobody can be made to amplify or to work.
+//! A reset requires the cluster's secret and must refer to a datagram that was really sent. Its receiver loses nothing: the keys
+//! stay in use until replaced. Resets are rate-limited and no longer than the shortest datagram they answer, so they cannot be
+//! abused for amplification or load.
 
 use std::net::SocketAddr;
 
@@ -15,7 +14,7 @@ use super::{ANSWERS_MAX, Secure};
 use crate::datagram::DropReason;
 use crate::network::Network;
 
-/// Where the code begins.
+/// Offset of the MAC.
 const CODE_AT: usize = RESET_BYTES - MAC_BYTES;
 
 impl<N: Network> Secure<N> {
@@ -35,7 +34,7 @@ impl<N: Network> Secure<N> {
         self.network.send(to, &notice);
     }
 
-    /// Shakes hands again with a server that has forgotten the keys, and says again what it did not understand.
+    /// Starts a new handshake with a server that lost the keys, and queues the unanswered datagram for retransmission.
     pub(super) fn on_reset(
         &mut self,
         notice: &[u8; RESET_BYTES],
@@ -57,7 +56,7 @@ impl<N: Network> Secure<N> {
             return Err(DropReason::NotAuthentic);
         }
         route.repeat_unheard();
-        // At once, however shortly ago one has tried: whoever was down is there now. But copies of a reset cause nothing more.
+        // Skip the backoff, since the server is up again. Duplicate resets do not skip it.
         let session = self.sessions.get_mut(&own).ok_or(DropReason::NoSession)?;
         if !std::mem::replace(&mut session.is_forgotten, true) {
             route.tried_at = None;

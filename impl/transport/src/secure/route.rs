@@ -1,4 +1,4 @@
-//! What is known of an address that one talks to: the keys in use, a handshake under way, and what waits for it.
+//! Per-address state: active sessions, pending handshakes and the datagrams queued for them.
 
 use std::collections::VecDeque;
 use std::net::SocketAddr;
@@ -11,26 +11,25 @@ use super::credentials::Owner;
 use super::keys::{PublicKey, Secret};
 use super::packet::INITIATION_BYTES;
 
-/// Datagrams that wait for a handshake at most; the oldest make room.
+/// Maximum datagrams queued for a handshake. The oldest are dropped.
 const QUEUE_MAX: usize = 64;
-/// How long they wait at most: whoever still wants an answer has asked again by then, and whoever gave up must not be heard.
+/// Maximum time in the queue. By then the caller has retried, or has given up and its request must not be delivered.
 const QUEUE_TERM: Duration = Duration::from_secs(1);
-/// Keys of one address that may be in use at once: two sides that began at the same time both come through.
+/// Maximum concurrent sessions per address. If both sides initiate at once, both handshakes complete.
 pub(super) const SESSIONS_MAX: usize = 4;
-/// How soon the next try follows a handshake that was not answered. The same one again doubles it.
+/// Initial handshake retransmission timeout. It doubles with each retransmission.
 pub(super) const RETRY: Duration = Duration::from_millis(100);
-/// The longest of these waits.
+/// Maximum retransmission timeout.
 pub(super) const RETRY_MAX: Duration = Duration::from_millis(400);
 /// How long the same handshake is tried before a new one is computed.
 pub(super) const PENDING_TERM: Duration = Duration::from_millis(10_000);
-/// How long the other side may be silent at least while it is spoken to before new keys are tried: it may have restarted.
+/// Minimum time without a response before a new handshake is tried, in case the peer has restarted.
 pub(super) const SILENCE: Duration = Duration::from_millis(400);
-/// The longest that an answer is taken to need. A handshake with a server that was down takes longer, but says nothing about
-/// the way.
+/// Cap on the round-trip estimate. A handshake with a server that was down takes longer, but does not reflect the link's latency.
 const ANSWER_MAX: Duration = Duration::from_secs(4);
 
-/// A handshake that one has begun. It is sent again as it was: the answer may take longer than the next try, and a new one
-/// would cost both sides as much as the first.
+/// A locally initiated handshake. It is retransmitted unchanged: the response may arrive after the next retry, and a new
+/// handshake would repeat the work on both sides.
 pub(super) struct Pending {
     pub(super) index: u32,
     pub(super) handshake: HandshakeState,
@@ -41,12 +40,12 @@ pub(super) struct Pending {
     pub(super) pair: usize,
     pub(super) begun: Duration,
     pub(super) initiation: [u8; INITIATION_BYTES],
-    /// Whether the server has said that it does not let one in.
+    /// Whether the server has sent a refusal.
     pub(super) is_refused: bool,
 }
 
 impl Pending {
-    /// Whether it is still tried. An answer to it counts for as long again: it may be on its way.
+    /// Whether it is still retransmitted. A response is accepted for one more term, as it may be in flight.
     pub(super) fn is_tried(&self, now: Duration) -> bool {
         now.saturating_sub(self.begun) < PENDING_TERM
     }
@@ -58,27 +57,27 @@ impl std::fmt::Debug for Pending {
     }
 }
 
-/// A datagram, and when it was said.
+/// A datagram and its send time.
 type Said = (Duration, Vec<u8>);
 
 #[derive(Debug)]
 pub(super) struct Route {
-    /// Confirmed sessions, the newest first. The first is the one to send by.
+    /// Confirmed sessions, newest first. The first is used for sending.
     pub(super) sessions: VecDeque<u32>,
     /// At most two for each pair of the server's keys and the secrets, the newest last.
     pub(super) pending: Vec<Pending>,
     pub(super) tried_at: Option<Duration>,
-    /// How long after the last try the next one may follow.
+    /// The current retransmission timeout.
     pub(super) pause: Duration,
     /// The pair of keys and secrets to try next.
     pub(super) next_pair: usize,
     pub(super) cookie: Option<(Cookie, Duration)>,
-    /// Since when the other side is spoken to and says nothing.
+    /// The time of the first send since the peer was last heard from.
     pub(super) silent_since: Option<Duration>,
     pub(super) heard: Duration,
-    /// How long the handshake took, which is as long as an answer takes at least.
+    /// The handshake's duration, a lower bound on the response time.
     answer_takes: Duration,
-    /// The last datagram of a client since then.
+    /// On a client, the last datagram sent since `silent_since`.
     unheard: Said,
     queue: VecDeque<Said>,
 }
@@ -100,7 +99,7 @@ impl Route {
         }
     }
 
-    /// The other side has answered what was sent at `asked`, or later.
+    /// Updates the round-trip estimate from a response to a datagram sent at `asked` or later.
     pub(super) fn note_answer(&mut self, asked: Duration, now: Duration) {
         self.answer_takes = now.saturating_sub(asked).min(ANSWER_MAX);
     }
@@ -112,8 +111,8 @@ impl Route {
         self.queue.push_back(said);
     }
 
-    /// The other side is spoken to. A client keeps what it has said last until it hears something: the next time it may ask
-    /// somebody else.
+    /// Notes a send to the peer. A client keeps its last datagram until it gets a response, as its retry may go to another
+    /// server.
     pub(super) fn speak(&mut self, datagram: &[u8], is_client: bool, now: Duration) {
         if is_client {
             self.unheard.0 = now;
@@ -123,7 +122,7 @@ impl Route {
         self.silent_since.get_or_insert(now);
     }
 
-    /// What was said last waits for new keys, unless something was heard since.
+    /// Queues the last datagram for retransmission under new keys, unless the peer has been heard from since.
     pub(super) fn repeat_unheard(&mut self) {
         if self.silent_since.is_some() && !self.unheard.1.is_empty() {
             let unheard = std::mem::take(&mut self.unheard);
@@ -131,20 +130,20 @@ impl Route {
         }
     }
 
-    /// What waits and is not too old.
+    /// Drains the queue, skipping expired datagrams.
     pub(super) fn take_queue(&mut self, now: Duration) -> impl Iterator<Item = Vec<u8>> + use<> {
         let is_wanted = move |(at, _): &Said| now.saturating_sub(*at) <= QUEUE_TERM;
         std::mem::take(&mut self.queue).into_iter().filter(is_wanted).map(|(_, datagram)| datagram)
     }
 
-    /// Whether an answer is overdue: after three times what the first one took, as TCP has it (RFC 6298).
+    /// Whether a response is overdue: after three times the first round trip, as in TCP (RFC 6298).
     pub(super) fn is_silent(&self, now: Duration) -> bool {
         self.silent_since.is_some_and(|since| now.saturating_sub(since) >= SILENCE.max(3 * self.answer_takes))
     }
 }
 
-/// The servers that may be at an address, each with each of its keys. There are several while one has taken another's place, and
-/// where that one went is not known yet.
+/// Every pair of server and key that may be at an address. There are several servers if one has taken over the address of another
+/// whose new address is not yet known.
 pub(super) fn keys_at(
     servers: &[(Option<SocketAddr>, Vec<PublicKey>)],
     at: SocketAddr,

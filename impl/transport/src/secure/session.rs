@@ -1,4 +1,4 @@
-//! The keys that two sides agreed on, and when they are worn out.
+//! Session keys and their expiry.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -16,13 +16,13 @@ const DATAGRAMS_MAX: u64 = 1 << 22;
 /// When keys are renewed and thrown away.
 #[derive(Clone, Copy, Debug)]
 pub struct RekeyPolicy {
-    /// Datagrams after which the side that sends asks for new keys.
+    /// The number of datagrams after which the sender rekeys.
     pub datagrams: u64,
-    /// Time after which it does.
+    /// The session age at which the sender rekeys.
     pub renew_after: Duration,
     /// Time after which old keys are never used again.
     pub reject_after: Duration,
-    /// How long old keys still open what is under way, after the other side has sent by them last.
+    /// How long old keys still decrypt datagrams in flight after the peer last used them.
     pub grace: Duration,
 }
 
@@ -41,7 +41,7 @@ impl Default for RekeyPolicy {
 #[derive(Debug)]
 pub(super) struct Session {
     pub(super) peer: Peer,
-    /// The only address that it is heard from and spoken to.
+    /// The only address that this session sends to and receives from.
     pub(super) address: SocketAddr,
     /// Whether the other side has proved that it has the keys, too.
     pub(super) confirmed: bool,
@@ -51,7 +51,7 @@ pub(super) struct Session {
     noise: StatelessTransportState,
     window: Window,
     sent: u64,
-    /// Whether the other side has said that it has forgotten these keys.
+    /// Whether the peer has sent a reset for this session.
     pub(super) is_forgotten: bool,
 }
 
@@ -101,7 +101,7 @@ impl Session {
         Some(out)
     }
 
-    /// Decrypts what was never opened before; its length in `out`.
+    /// Decrypts into `out` and returns the length. Rejects replays.
     pub(super) fn open(&mut self, number: u64, sealed: &[u8], out: &mut [u8]) -> Result<usize, DropReason> {
         if !self.window.is_new(number) {
             return Err(DropReason::Repeated);

@@ -1,4 +1,4 @@
-//! Three servers and their clients on a network in memory, on which an enemy reads, repeats and writes everything.
+//! Three servers and their clients on an in-memory network, where an attacker can read, replay and inject any datagram.
 
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, VecDeque};
@@ -11,14 +11,14 @@ use super::packet::{COOKIE_BYTES, DATA, INITIATION, INITIATION_BYTES, REFUSAL, R
 use super::*;
 use crate::datagram::{Role, Sender};
 
-/// When it arrives, from whom, and what.
+/// Arrival time, source and bytes.
 type Letter = (Duration, SocketAddr, Vec<u8>);
 type Post = Rc<RefCell<BTreeMap<SocketAddr, VecDeque<Letter>>>>;
 
-/// From, to, and what.
+/// Source, destination and bytes.
 type Sent = (SocketAddr, SocketAddr, Vec<u8>);
 
-/// The network: what waits at each address, everything that was ever sent, the time, and how long a datagram travels.
+/// The network: a queue per address, every datagram ever sent, the time, and the one-way delay.
 #[derive(Clone, Debug, Default)]
 struct World {
     post: Post,
@@ -28,7 +28,7 @@ struct World {
     weather: Rc<RefCell<Option<Weather>>>,
 }
 
-/// What a bad link does to datagrams: loses some, and lets others overtake each other.
+/// Loss and reordering on a bad link.
 #[derive(Debug)]
 struct Weather {
     loss_percent: u32,
@@ -87,7 +87,7 @@ impl World {
     fn sent(&self) -> usize {
         self.sent.borrow().len()
     }
-    /// How many datagrams were sent that are more than notices.
+    /// The number of datagrams sent, excluding resets and refusals.
     fn answers(&self) -> usize {
         self.sent.borrow().iter().filter(|(_, _, bytes)| ![RESET, REFUSAL].contains(&bytes[0])).count()
     }
@@ -110,7 +110,7 @@ fn client_address(client: u8) -> SocketAddr {
     ([10, 0, 1, client], 2000).into()
 }
 
-/// Who somebody is, and the keys that it has.
+/// An identity and its keys.
 type Papers = (Origin, Credentials);
 
 fn papers(me: Claim, key: PrivateKey) -> Papers {
@@ -144,7 +144,7 @@ fn client(world: &World, number: u8) -> Side {
     side(world, client_address(number), u64::from(number), papers(Claim::Client, key(number)))
 }
 
-/// Everything that is there for it.
+/// Receives all pending datagrams.
 fn heard(side: &mut Side) -> Vec<(Vec<u8>, Peer)> {
     thread_local!(static BUFFER: RefCell<Vec<u8>> = RefCell::new(vec![0; DATAGRAM_BYTES_MAX]));
     BUFFER.with_borrow_mut(|buffer| {
@@ -156,7 +156,7 @@ fn heard(side: &mut Side) -> Vec<(Vec<u8>, Peer)> {
     })
 }
 
-/// Sends, and lets both sides do what comes of it. What the other side heard.
+/// Sends `text` and lets both sides run. Returns the datagrams that `other` received.
 fn say(one: &mut Side, other: &mut Side, to: SocketAddr, text: &[u8]) -> Vec<(Vec<u8>, Peer)> {
     one.send(to, text);
     let mut all = Vec::new();
@@ -167,7 +167,7 @@ fn say(one: &mut Side, other: &mut Side, to: SocketAddr, text: &[u8]) -> Vec<(Ve
     all
 }
 
-/// How often anybody has prepared to multiply on the curve since `begun`; twice for a side of a handshake.
+/// The number of Diffie-Hellman contexts created since `begun`: two per side of a handshake.
 fn curves_since(begun: usize) -> usize {
     noise::CURVES.get() - begun
 }
@@ -202,7 +202,7 @@ fn garbage_is_dropped_without_computation_and_answered_by_a_few_notices_at_most(
     for round in 0..3000_usize {
         let mut bytes: Vec<u8> = (0..chance.number() % 200).map(|_| chance.bytes()[0]).collect();
         if round % 2 == 0 {
-            // What looks like each kind from outside.
+            // Mimic the header and length of each packet kind.
             let kind = u8::try_from(round % 5).unwrap();
             bytes.resize([INITIATION_BYTES, INITIATION_BYTES, 70, COOKIE_BYTES, 90][round % 5], 3);
             bytes[..4].copy_from_slice(&packet::head(kind));
@@ -238,8 +238,7 @@ fn a_datagram_altered_anywhere_is_dropped() {
     for _ in 0..4 {
         assert_eq!((heard(&mut zero), heard(&mut one)), (vec![], vec![]));
     }
-    // Of an initiation the cookie's code means nothing while there is no flood, and the index to answer to is
-    // covered by the code.
+    // An initiation's cookie MAC is ignored unless there is a flood, and its index is covered by the main MAC.
     let is_other = |(_, _, bytes): &&Sent| ![RESPONSE, RESET, REFUSAL].contains(&bytes[0]);
     assert_eq!(world.sent.borrow()[before..].iter().filter(is_other).count(), 0);
     assert_eq!(texts(say(&mut zero, &mut one, address(1), b"still there")), [b"still there"]);
@@ -275,7 +274,7 @@ fn nothing_of_an_earlier_life_is_heard_after_a_restart_of_either_side() {
             recorded.iter().for_each(|(from, to, bytes)| world.deliver(*from, *to, bytes));
             assert_eq!((heard(&mut zero), heard(&mut one)), (vec![], vec![]));
         }
-        // The one that did not restart finds out by the other's silence.
+        // The side that did not restart detects the restart by its peer's silence.
         zero.send(address(1), b"lost");
         heard(&mut one);
         world.pass(route::SILENCE);
@@ -296,7 +295,7 @@ fn a_request_reaches_a_server_that_was_restarted_without_waiting_for_its_silence
     zero = server(&world, 0, 2);
     let heard = say(&mut ann, &mut zero, address(0), b"after");
     assert_eq!(texts(heard), [b"after"]);
-    // Nor is it lost if it was spoken to while it was down.
+    // The request also arrives if the client sent to the server while it was down.
     world.pass(Duration::from_millis(1_000));
     ann.send(address(0), b"lost");
     world.post.borrow_mut().clear();
@@ -356,7 +355,7 @@ fn nobody_can_be_another_server_or_a_server_at_all() {
         assert!(one.take_warning().unwrap().contains("somebody else than its key's owner"));
     }
     let mut one = server(&world, 1, 1);
-    // With a name on the packet and not the key: as if it were server 0.
+    // Impersonate server 0 with its key id but without its key.
     let mut enemy = server(&world, 0, 1);
     enemy.credentials.key = key(50);
     enemy.send(address(1), b"I am server 0");
@@ -403,7 +402,7 @@ fn no_answer_to_whoever_is_not_authentic_is_longer_than_the_question() {
     let (mut zero, mut one) = (server(&world, 0, 1), server(&world, 1, 1));
     zero.send(address(1), b"hello");
     let (from, to, bytes) = world.last_of(INITIATION);
-    // Replayed so often that cookies are asked for: every kind of answer is among them.
+    // Replay often enough to trigger cookies, so that every kind of response occurs.
     for port in 0..500 {
         world.deliver(SocketAddr::new(from.ip(), port), to, &bytes);
     }
@@ -459,7 +458,7 @@ fn keys_are_renewed_while_datagrams_are_under_way_and_old_ones_end() {
         zero.send(address(1), &number.to_le_bytes());
         world.pass(Duration::from_millis(20));
         if chance.percent(30) {
-            // Late, and in another order.
+            // Deliver late and out of order.
             if let Some(queue) = world.post.borrow_mut().get_mut(&address(1)) {
                 queue.make_contiguous().reverse();
             }
@@ -507,7 +506,7 @@ fn both_sides_may_begin_at_once() {
     }
 }
 
-/// How often a handshake is tried at most in so many milliseconds: a few times soon, and then seldom.
+/// Maximum handshake attempts in `time` milliseconds, allowing for backoff.
 fn tries_within(time: u64) -> usize {
     let times = |term: Duration| usize::try_from(u128::from(time) / term.as_millis()).unwrap();
     times(route::RETRY_MAX) + 4 * (times(route::PENDING_TERM) + 1)
@@ -535,8 +534,8 @@ fn however_long_the_way_each_side_of_a_handshake_computes_it_once() {
     }
 }
 
-/// How long it takes on a bad link until a client that says something every 50 ms has an answer, how many datagrams were lost
-/// until then, and how often anybody multiplied on the curve until a minute later.
+/// A client sends every 50 ms over a bad link. Returns the time to the first response, the datagrams lost until then, and the
+/// number of curve operations up to a minute later.
 fn time_to_answer(seed: u64, round_trip: Duration, loss_percent: u32) -> (Duration, u32, usize) {
     let world = World::default();
     world.way.set(round_trip / 2);
@@ -571,11 +570,11 @@ fn a_link_comes_up_within_three_round_trips_and_what_was_lost_and_stays_up() {
     for round_trip in [20, 300, 2_000].map(Duration::from_millis) {
         for (seed, loss_percent) in (0..20).flat_map(|seed| [0, 10, 30].map(|loss| (seed, loss))) {
             let (took, lost, curves) = time_to_answer(seed, round_trip, loss_percent);
-            // Whatever is lost is sent again after the longest pause between two tries at the latest.
+            // A lost datagram is resent within the maximum retransmission timeout.
             let bound = 3 * round_trip + lost * route::RETRY_MAX + SPEAKS_EVERY + 4 * STEP;
             let what = format!("seed {seed}, {round_trip:?} there and back, {loss_percent} % lost");
             assert!(took <= bound, "{what}: an answer after {took:?}, {lost} lost");
-            // With more lost, the other side is taken for silent now and then.
+            // At higher loss rates, the peer is occasionally considered silent.
             assert!(loss_percent > 10 || curves == 4, "{what}: {curves} computations in a minute");
         }
     }
@@ -653,7 +652,7 @@ fn whoever_is_refused_is_told_why_by_whoever_knows_the_secret_and_nobody_else() 
         let (from, to, initiation) = world.last_of(INITIATION);
         heard(&mut one);
         let (_, _, refusal) = world.last_of(REFUSAL);
-        // What another server answers to the same is not taken for this one's word.
+        // Another server's refusal of the same initiation is not attributed to this server.
         world.deliver(from, address(2), &initiation);
         heard(&mut two);
         let (_, _, by_other) = world.last_of(REFUSAL);
@@ -672,7 +671,7 @@ fn whoever_is_refused_is_told_why_by_whoever_knows_the_secret_and_nobody_else() 
         assert!(mallory.take_warning().unwrap().contains(&why.to_string()));
     }
 
-    // Ann was let in by one server. Another that does not know her key changes nothing about that.
+    // Once one server has accepted Ann, a refusal from another that lacks her key does not count.
     let world = World::default();
     let (mut ann, mut zero, mut one) = (client(&world, 10), server(&world, 0, 1), server(&world, 1, 1));
     say(&mut ann, &mut one, address(1), b"hello");
@@ -687,7 +686,7 @@ fn a_server_that_was_restarted_hears_a_client_one_round_trip_after_its_notice() 
     let way = Duration::from_millis(10);
     let (mut ann, mut zero) = (client(&world, 10), server(&world, 0, 1));
     say(&mut ann, &mut zero, address(0), b"before");
-    // Ann has just tried new keys in vain when the server is back, and says one thing more.
+    // The server comes back just after Ann's failed handshake attempt, and she sends one more datagram.
     ann.send(address(0), b"lost");
     world.pass(route::SILENCE);
     ann.send(address(0), b"lost, too");
@@ -702,11 +701,11 @@ fn a_server_that_was_restarted_hears_a_client_one_round_trip_after_its_notice() 
         heard(&mut ann);
     }
     assert!(all.contains(&b"after".to_vec()), "{all:?}");
-    // There, the notice back, a round trip for the keys, and there again.
+    // The datagram, the reset, a handshake round trip, and the retransmission.
     assert_eq!(world.now() - begun, 5 * way);
 }
 
-/// The lines of the README's example: what both sides start from, and what is sent.
+/// The README's test vectors: both sides' inputs and the datagrams sent.
 fn vectors() -> String {
     let world = World::default();
     let (client_seed, server_seed, name) = (10, 101, super::keys::hex);
@@ -740,7 +739,7 @@ fn vectors() -> String {
     let mut restarted = server(&world, 1, 2);
     world.deliver(sent.0, sent.1, &sent.2);
     heard(&mut restarted);
-    // Of a side's random bytes the first are for its cookies, and the next for the handshake.
+    // Each side uses its first random bytes for cookies and the next for the handshake.
     let ephemeral = |seed| {
         let mut entropy = Entropy::seeded(seed);
         entropy.bytes();
@@ -857,7 +856,7 @@ fn a_secret_and_a_servers_key_change_one_server_at_a_time_and_all_are_heard_thro
     let world = World::default();
     let (old, new) = (Secret([9; KEY_BYTES]), Secret([10; KEY_BYTES]));
     let both = vec![key(1).public(), key(41).public()];
-    // What server 1 and server 0 are told in each stage: secrets, keys of server 1, server 1's own key.
+    // Both servers' configuration at each stage: secrets, server 1's public keys, server 1's private key.
     let stages: [(Vec<Secret>, Vec<PublicKey>, PrivateKey); 5] = [
         (vec![old.clone()], vec![key(1).public()], key(1)),
         (vec![old.clone(), new.clone()], both.clone(), key(1)),
@@ -883,7 +882,7 @@ fn a_secret_and_a_servers_key_change_one_server_at_a_time_and_all_are_heard_thro
                 one = make(1, stage);
             }
             world.post.borrow_mut().clear();
-            // Both are spoken to all the time; within a second each hears the other again.
+            // Both keep sending, and must hear from each other again within a second.
             let (mut by_zero, mut by_one) = (0, 0);
             for _ in 0..20 {
                 zero.send(address(1), b"0");
@@ -903,7 +902,7 @@ fn a_secret_and_a_servers_key_change_one_server_at_a_time_and_all_are_heard_thro
 fn clients_that_come_and_go_take_bounded_memory() {
     let world = World::default();
     let mut zero = server(&world, 0, 1);
-    let clients = 300_u16; // as many as half-open handshakes, and more
+    let clients = 300_u16; // more than the limit on half-open handshakes
     for port in 1..=clients {
         let mut ann =
             side(&world, ([10, 0, 1, 10], port).into(), port.into(), papers(Claim::Client, key(10)));

@@ -1,12 +1,12 @@
-//! Which numbers of a session's datagrams were seen: a sliding window (RFC 6479), because datagrams overtake each
-//! other and each must be taken once.
+//! Replay protection: a sliding window (RFC 6479) over a session's sequence numbers, because datagrams may be reordered and each
+//! must be accepted only once.
 
 /// How far behind the highest number a datagram may be.
 pub(super) const WINDOW: u64 = 2048;
 const WORDS: usize = 32;
 const _: () = assert!(WORDS as u64 * 64 == WINDOW);
 
-/// The numbers seen, of which those more than [`WINDOW`] below the highest count as seen.
+/// The sequence numbers seen. Any more than [`WINDOW`] below the highest count as seen.
 #[derive(Debug)]
 pub(super) struct Window {
     /// One more than the highest number seen.
@@ -29,10 +29,10 @@ impl Window {
         self.next - number <= WINDOW && self.seen[word(number)] & bit(number) == 0
     }
 
-    /// Remembers a number. Only of datagrams that are authentic: others would move the window.
+    /// Marks a number as seen. Call it only for authenticated datagrams, or forgeries could move the window.
     pub(super) fn mark(&mut self, number: u64) {
         if number >= self.next {
-            // Clears what the window moves over, at most all of it.
+            // Clear the bits that the window slides over, at most one full window.
             let first = self.next.max(number.saturating_sub(WINDOW - 1));
             for skipped in first..=number {
                 self.seen[word(skipped)] &= !bit(skipped);
@@ -60,8 +60,7 @@ mod tests {
     use super::*;
 
     proptest! {
-        /// Against a set that remembers everything: no number is taken twice, and none is refused that is new and
-        /// within the window.
+        /// Compares with a set of all numbers seen: none is accepted twice, and no new number within the window is rejected.
         #[test]
         fn every_number_is_taken_once_in_any_order(
             steps in prop::collection::vec((0_u64..64, 0_u64..5000, any::<bool>()), 1..400),

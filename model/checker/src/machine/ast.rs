@@ -1,100 +1,86 @@
-//! A machine, read and checked: every name resolved, every term with its sort.
+//! A parsed and checked machine: every name is resolved and every term has a sort.
 
 use super::sexpr::Position;
 
-/// What a term stands for.
+/// The type of a term.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum Sort {
-    /// True or false.
     Bool,
-    /// A whole number.
     Int,
-    /// A real number.
     Real,
-    /// One of [`Machine::sorts`]: any number of things that are only equal or not.
+    /// One of [`Machine::sorts`]: an uninterpreted sort of any size, with equality only.
     Declared(usize),
 }
 
-/// A declared sort.
 #[derive(Clone, Debug)]
 pub struct Declared {
-    /// How the file calls it.
     pub name: String,
-    /// What it is.
     pub doc: String,
 }
 
 /// A function of the machine.
 #[derive(Clone, Debug)]
 pub struct Symbol {
-    /// How the file calls it.
     pub name: String,
     /// The sorts of its arguments. One without arguments is a constant, or a variable of the state.
     pub arguments: Vec<Sort>,
     /// The sort of its values.
     pub result: Sort,
-    /// What it says.
     pub doc: String,
-    /// Whether actions change it (`state`), or it is the same for ever (`function`).
+    /// Whether actions change it (`state`) or it is rigid (`function`).
     pub state: bool,
 }
 
-/// A name that stands for a value: of a quantifier, of an action, of a definition or of a `set`.
+/// A variable bound by a quantifier, an action, a definition or a `set`.
 #[derive(Clone, Debug)]
 pub struct Variable {
-    /// How the file calls it. No variable hides another one, nor a symbol.
+    /// Never shadows another variable or a symbol.
     pub name: String,
-    /// Its sort.
     pub sort: Sort,
 }
 
 /// A macro.
 #[derive(Clone, Debug)]
 pub struct Definition {
-    /// How the file calls it.
     pub name: String,
-    /// Its arguments; the environment of [`body`](Self::body) is these and no more.
+    /// The entire environment of [`body`](Self::body).
     pub parameters: Vec<Variable>,
-    /// What it says.
     pub doc: String,
-    /// What it stands for.
+    /// The macro's expansion.
     pub body: Term,
-    /// The state that it mentions, by itself or by other definitions: indices of [`Machine::symbols`].
+    /// The state that it mentions, directly or through other definitions: indices of [`Machine::symbols`].
     pub mentions: Vec<usize>,
 }
 
 /// A term with its sort.
 #[derive(Clone, Debug)]
 pub struct Term {
-    /// What it is made of.
     pub node: Node,
-    /// The sort of its value.
     pub sort: Sort,
-    /// Where it stands.
+    /// The source position.
     pub at: Position,
 }
 
-/// What a term is made of.
+/// The structure of a term.
 #[derive(Clone, Debug)]
 pub enum Node {
     /// `true` or `false`.
     Truth(bool),
-    /// A number: the first over the second, which is a power of ten.
+    /// A numerator and a denominator, which is a power of ten.
     Number(i64, i64),
     /// A variable: its place in the environment, outermost first. An action's parameters come first, then the variables
     /// of a `set`, then those of each quantifier on the way in.
     Variable(usize),
-    /// A function of the machine, an index of [`Machine::symbols`], of its arguments.
+    /// A function (an index of [`Machine::symbols`]) applied to arguments.
     Apply(usize, Vec<Term>),
-    /// A macro, an index of [`Machine::definitions`], of its arguments.
+    /// A macro (an index of [`Machine::definitions`]) applied to arguments.
     Call(usize, Vec<Term>),
     /// An operator.
     Operation(Operator, Vec<Term>),
-    /// For all, or for some, values of the variables, which the environment of the body ends with.
+    /// A quantified term. Its variables are appended to the body's environment.
     Quantified(Quantifier, Vec<Variable>, Box<Term>),
 }
 
-/// For all, or for some.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Quantifier {
     /// `forall`
@@ -104,7 +90,7 @@ pub enum Quantifier {
 }
 
 impl Quantifier {
-    /// As SMT-LIB writes it.
+    /// The SMT-LIB name.
     pub fn name(self) -> &'static str {
         match self {
             Self::All => "forall",
@@ -118,19 +104,19 @@ impl Quantifier {
 pub enum Operator {
     /// `not`
     Not,
-    /// `and`, of any number
+    /// `and`, with any number of operands
     And,
-    /// `or`, of any number
+    /// `or`, with any number of operands
     Or,
-    /// `=>`, to the right: `(=> a b c)` is `(=> a (=> b c))`
+    /// `=>`, right-associative: `(=> a b c)` is `(=> a (=> b c))`
     Implies,
-    /// `=`, of two or more, all equal
+    /// `=`: two or more operands, all equal
     Equal,
-    /// `distinct`, of two or more, no two equal
+    /// `distinct`: two or more operands, no two equal
     Distinct,
     /// `ite`: if the first then the second, else the third
     If,
-    /// `<`, of two or more, each below the next
+    /// `<`: two or more operands, strictly increasing
     Less,
     /// `<=`
     AtMost,
@@ -140,16 +126,16 @@ pub enum Operator {
     AtLeast,
     /// `+`
     Plus,
-    /// `-`; of one, its negation
+    /// `-`; negation if unary
     Minus,
     /// `*`
     Times,
-    /// `/`, of real numbers
+    /// `/`, on real numbers
     Over,
 }
 
 impl Operator {
-    /// All of them, by the names of SMT-LIB.
+    /// All operators with their SMT-LIB names.
     pub const ALL: &'static [(&'static str, Self)] = &[
         ("not", Self::Not),
         ("and", Self::And),
@@ -168,7 +154,7 @@ impl Operator {
         ("/", Self::Over),
     ];
 
-    /// As SMT-LIB writes it.
+    /// The SMT-LIB name.
     pub fn name(self) -> &'static str {
         Self::ALL.iter().find(|(_, operator)| *operator == self).map_or("", |(name, _)| name)
     }
@@ -177,77 +163,70 @@ impl Operator {
 /// A named statement: an axiom, an invariant, a guard and so on.
 #[derive(Clone, Debug)]
 pub struct Statement {
-    /// How the file calls it.
     pub name: String,
-    /// What it says; of a guard, the rule or handler that it stands for.
+    /// The description; for a guard, the rule or handler that it models.
     pub doc: String,
-    /// What is stated, of sort Bool. Its environment is empty; that of a guard is the action's parameters.
+    /// The formula, of sort Bool. Its environment is empty, or for a guard the action's parameters.
     pub term: Term,
-    /// Of an invariant or a property: the other invariants that its proof takes for granted, indices of
-    /// [`Machine::invariants`].
+    /// For an invariant or property: the other invariants that its proof assumes, as indices of [`Machine::invariants`].
     pub by: Vec<usize>,
 }
 
-/// `(set STATE (VARIABLES) TERM)`: for all values of the variables, what the state is afterwards.
+/// `(set STATE (VARIABLES) TERM)`: the state's next value, for all values of the variables.
 #[derive(Clone, Debug)]
 pub struct Set {
     /// The state: an index of [`Machine::symbols`].
     pub symbol: usize,
     /// Its arguments.
     pub variables: Vec<Variable>,
-    /// Its value, over the state before. The environment is the action's parameters, then the variables.
+    /// The new value, in terms of the previous state. The environment is the action's parameters, then the variables.
     pub term: Term,
 }
 
-/// An action: from every state in which its guards hold, for some values of its parameters, to the state that its sets
-/// make. What no set names stays as it is.
+/// A transition, enabled when its guards hold for some values of its parameters. Its sets define the next state; all other state
+/// is unchanged.
 #[derive(Clone, Debug)]
 pub struct Action {
-    /// How the file calls it.
     pub name: String,
-    /// Its parameters: the first of the environment of guards and sets.
+    /// These come first in the environment of guards and sets.
     pub parameters: Vec<Variable>,
-    /// Which handler does it.
+    /// The handler that implements it.
     pub doc: String,
-    /// What must hold.
+    /// Preconditions.
     pub guards: Vec<Statement>,
-    /// What it changes.
+    /// State changes.
     pub sets: Vec<Set>,
 }
 
-/// A machine.
 #[derive(Clone, Debug, Default)]
 pub struct Machine {
-    /// The file that it was read from, as a person calls it.
+    /// The source file's display name.
     pub file: String,
-    /// What stands in the file.
+    /// The source text.
     pub text: String,
-    /// Its name.
     pub name: String,
-    /// What it is, in a sentence.
+    /// A one-sentence description.
     pub doc: String,
-    /// Declared sorts.
     pub sorts: Vec<Declared>,
     /// Functions, rigid ones and state.
     pub symbols: Vec<Symbol>,
     /// Macros; each calls only those before it.
     pub definitions: Vec<Definition>,
-    /// What holds of the rigid functions.
+    /// Assumptions about the rigid functions.
     pub axioms: Vec<Statement>,
-    /// What holds in the first states.
+    /// Constraints on the initial states.
     pub initially: Vec<Statement>,
-    /// What can happen.
+    /// The transitions.
     pub actions: Vec<Action>,
-    /// What holds in every state, by induction.
+    /// Statements that hold in every state, by induction.
     pub invariants: Vec<Statement>,
-    /// What the invariants imply.
+    /// Consequences of the invariants.
     pub properties: Vec<Statement>,
-    /// What the axioms imply.
+    /// Consequences of the axioms.
     pub lemmas: Vec<Statement>,
 }
 
 impl Machine {
-    /// The name of a sort.
     pub fn sort_name(&self, sort: Sort) -> &str {
         match sort {
             Sort::Bool => "Bool",
@@ -267,7 +246,7 @@ impl Machine {
         self.actions.iter().find(|action| action.name == name)
     }
 
-    /// The state that a term mentions, by itself or by definitions: indices of [`symbols`](Self::symbols).
+    /// The state that a term mentions, directly or through definitions: indices of [`symbols`](Self::symbols).
     pub fn mentions(&self, term: &Term) -> Vec<usize> {
         let mut all = Vec::new();
         term.each(&mut |term| match &term.node {
@@ -282,7 +261,7 @@ impl Machine {
 }
 
 impl Term {
-    /// Calls `visit` on this term and all within it.
+    /// Calls `visit` on this term and all its subterms.
     pub fn each<'a>(&'a self, visit: &mut impl FnMut(&'a Self)) {
         visit(self);
         match &self.node {

@@ -1,4 +1,4 @@
-//! A machine's file, read and checked: the forms of `spec/proof/*.machine`.
+//! Parses and checks a machine file. The forms of `spec/proof/*.machine` are:
 //!
 //! ```text
 //! (machine NAME "one sentence")                       ; first form, once
@@ -16,14 +16,13 @@
 //! (lemma NAME "doc" TERM)                             ; follows from axioms
 //! ```
 //!
-//! Terms are those of SMT-LIB. What is used is declared above, except after `by`, which can be left out if it names
-//! nothing.
+//! Terms use SMT-LIB syntax. Names must be declared before use, except after `by`. An empty `by` can be omitted.
 
 use super::ast::{Action, Declared, Definition, Machine, Set, Sort, Statement, Symbol};
 use super::sexpr::{self, Form, Position, Unread, Wrong};
 use super::terms::{Names, identifier, sort_named};
 
-/// Reads a machine. `file` is how a person calls the file.
+/// Parses a machine. `file` is the file's display name.
 pub fn read(file: &str, text: &str) -> Result<Machine, Wrong> {
     match machine(text) {
         Ok(machine) => Ok(Machine { file: file.into(), text: text.into(), ..machine }),
@@ -51,7 +50,7 @@ fn words(form: &Form) -> Result<String, Unread> {
     form.text().map(Into::into).ok_or_else(|| (form.at, "words are wanted here, between quotes".into()))
 }
 
-/// A name for people only.
+/// Parses a name that is only a label.
 fn title(form: &Form) -> Result<String, Unread> {
     form.atom().map(Into::into).ok_or_else(|| (form.at, "a name is wanted here".into()))
 }
@@ -127,13 +126,13 @@ impl Machine {
         Ok(())
     }
 
-    /// A statement without variables around it.
+    /// Parses a statement without free variables.
     fn statement(&self, name: &Form, doc: String, term: &Form) -> Result<Statement, Unread> {
         let term = Names { machine: self, variables: Vec::new() }.term_of(term, Sort::Bool)?;
         Ok(Statement { name: title(name)?, doc, term, by: Vec::new() })
     }
 
-    /// The same, about what is the same for ever.
+    /// Like `statement`, but rejects one that mentions state.
     fn rigid(&self, name: &Form, doc: &Form, term: &Form) -> Result<Statement, Unread> {
         let statement = self.statement(name, words(doc)?, term)?;
         match self.mentions(&statement.term).first() {
@@ -213,7 +212,7 @@ impl Machine {
         Ok(())
     }
 
-    /// Notes what an invariant or a property is proved by, once all invariants are known.
+    /// Resolves the `by` list of an invariant or property, once all invariants are known.
     fn form_by(&mut self, form: &Form) -> Result<(), Unread> {
         let Some([kind, name, _, by, _]) = form.list() else { return Ok(()) };
         if !matches!(kind.atom(), Some("invariant" | "property")) {
@@ -235,7 +234,7 @@ impl Machine {
         Ok(())
     }
 
-    /// A name for a sort, a function or a definition.
+    /// Parses an unused name for a sort, function or definition.
     fn new_name(&self, form: &Form) -> Result<String, Unread> {
         let name = identifier(form)?;
         if self.names_a_term(&name) || self.sorts.iter().any(|sort| sort.name == name) {
@@ -244,12 +243,12 @@ impl Machine {
         Ok(name)
     }
 
-    /// Whether a function or a definition is called so.
+    /// Whether a function or definition has this name.
     pub(super) fn names_a_term(&self, name: &str) -> bool {
         self.symbol(name).is_some() || self.definitions.iter().any(|definition| definition.name == name)
     }
 
-    /// A name for an action, or for what is to be proved.
+    /// Checks that the name of an action or proof goal is unused.
     fn new_title(&self, form: &Form) -> Result<(), Unread> {
         let name = title(form)?;
         if self.actions.iter().any(|action| action.name == name) {
@@ -287,7 +286,7 @@ fn fresh(name: &Form, others: &[Statement]) -> Result<(), Unread> {
     }
 }
 
-/// How a form of this kind is written.
+/// An error message showing the syntax of this kind of form.
 fn shape(kind: &str) -> String {
     let wanted = match kind {
         "machine" => "(machine NAME \"one sentence\")",

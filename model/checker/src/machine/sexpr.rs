@@ -1,24 +1,22 @@
-//! S-expressions as they stand in a file: what every form is, and where.
+//! S-expressions with source positions.
 
 use std::fmt;
 
-/// A place in a file, both counted from 1.
+/// A line and column, both counted from 1.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Position {
-    /// The line.
     pub line: usize,
     /// The column, in characters.
     pub column: usize,
 }
 
-/// What is wrong with a machine, and where.
+/// An error in a machine file.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Wrong {
-    /// The file, as a person calls it.
+    /// The file's display name.
     pub file: String,
-    /// The place in it.
     pub at: Position,
-    /// What is wrong, and what to do.
+    /// The problem and how to fix it.
     pub message: String,
 }
 
@@ -30,44 +28,37 @@ impl fmt::Display for Wrong {
 
 impl std::error::Error for Wrong {}
 
-/// One form.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Form {
-    /// Where it begins.
     pub at: Position,
-    /// What it is.
     pub content: Content,
 }
 
-/// What a form is.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Content {
     /// A name or a number.
     Atom(String),
-    /// Words between quotes.
+    /// A quoted string.
     Text(String),
     /// Forms between parentheses.
     List(Vec<Form>),
 }
 
 impl Form {
-    /// The name or number that it is.
     pub fn atom(&self) -> Option<&str> {
         if let Content::Atom(atom) = &self.content { Some(atom) } else { None }
     }
 
-    /// The words that it is.
     pub fn text(&self) -> Option<&str> {
         if let Content::Text(text) = &self.content { Some(text) } else { None }
     }
 
-    /// The forms that it holds.
     pub fn list(&self) -> Option<&[Form]> {
         if let Content::List(forms) = &self.content { Some(forms) } else { None }
     }
 }
 
-/// What is wrong, before it is known in which file.
+/// An error without its file name.
 pub type Unread = (Position, String);
 
 /// Reads all forms of a text.
@@ -113,7 +104,7 @@ impl Reader<'_> {
         }
     }
 
-    /// The next form; nothing at the end, or before a ')'.
+    /// The next form; `None` at the end of input or before a ')'.
     fn form(&mut self) -> Result<Option<Form>, Unread> {
         self.skip_blanks_and_comments();
         let at = self.at;
@@ -142,7 +133,7 @@ impl Reader<'_> {
         self.next();
         let mut text = String::new();
         while let Some(letter) = self.next() {
-            // A quote within the words is written twice.
+            // A quote within a string is escaped by doubling it.
             if letter == '"' && self.next_if(|letter| letter == '"').is_none() {
                 return Ok(Content::Text(text));
             }

@@ -1,21 +1,21 @@
-//! Terms, read and checked: names resolved, sorts and numbers of arguments as they should be.
+//! Parses terms: resolves names, and checks sorts and arities.
 
 use super::ast::{Machine, Node, Operator, Quantifier, Sort, Term, Variable};
 use super::sexpr::{Content, Form, Unread};
 
-/// Words that mean something to a solver.
+/// Words reserved by solvers.
 const RESERVED: &[&str] = &[
     "forall", "exists", "let", "match", "par", "as", "_", "!", "true", "false", "xor", "div", "mod", "abs",
     "select", "store", "to_real", "to_int", "is_int", "Bool", "Int", "Real", "Array", "String", "assert",
 ];
 
-/// What follows the name of something in the state after an action.
+/// Suffix for symbols in the state after an action.
 const NEXT: &str = "_next";
 
-/// What precedes the name of an element that an invariant is broken for.
+/// Prefix for the elements that witness an invariant's violation.
 const SOME: &str = "some_";
 
-/// A name as a solver takes it, too.
+/// Parses a name that is also valid for a solver.
 pub(super) fn identifier(form: &Form) -> Result<String, Unread> {
     let wrong = |why: &str| Err((form.at, why.to_string()));
     let Some(name) = form.atom() else { return wrong("a name is wanted here") };
@@ -35,7 +35,7 @@ pub(super) fn identifier(form: &Form) -> Result<String, Unread> {
     Ok(name.into())
 }
 
-/// What the names within a term can stand for.
+/// The context for resolving names in a term.
 pub(super) struct Names<'a> {
     pub(super) machine: &'a Machine,
     /// The environment, outermost first.
@@ -97,7 +97,7 @@ impl Names<'_> {
         }
     }
 
-    /// A function or a definition of its arguments.
+    /// Applies a function or definition to its arguments.
     fn applied(&self, head: &Form, name: &str, mut arguments: Vec<Term>) -> Result<Term, Unread> {
         let machine = self.machine;
         let definition = || machine.definitions.iter().position(|definition| definition.name == name);
@@ -207,7 +207,7 @@ impl Names<'_> {
         Ok(sort)
     }
 
-    /// All of one sort: that of the first, or Real if one is.
+    /// Requires one sort for all terms: Real if any is Real, otherwise the first term's.
     fn all_alike(&self, terms: &mut [Term]) -> Result<Sort, Unread> {
         let real = terms.iter().any(|term| term.sort == Sort::Real);
         let sort = if real { Sort::Real } else { terms[0].sort };
@@ -223,7 +223,7 @@ impl Names<'_> {
         Err((terms[0].at, format!("a number is wanted here, and this is of sort {name}")))
     }
 
-    /// The term must be of this sort; a whole number is a real one where that is wanted.
+    /// Requires the term to have this sort, coercing integer literals to Real where needed.
     fn expect(&self, term: &mut Term, sort: Sort) -> Result<(), Unread> {
         if term.sort == sort || (sort == Sort::Real && to_real(term)) {
             return Ok(());
@@ -233,7 +233,6 @@ impl Names<'_> {
     }
 }
 
-/// The sort of that name.
 pub(super) fn sort_named(machine: &Machine, form: &Form) -> Result<Sort, Unread> {
     let sort = form.atom().and_then(|name| match name {
         "Bool" => Some(Sort::Bool),
@@ -254,7 +253,7 @@ fn number(text: &str) -> Option<(Node, Sort)> {
     (digits(whole) && digits(fraction)).then_some((Node::Number(number, power), Sort::Real))
 }
 
-/// Makes a term of whole numbers, written as such, one of real numbers; whether it could.
+/// Coerces a term built from integer literals to Real. Returns false if it cannot.
 fn to_real(term: &mut Term) -> bool {
     let can = match &mut term.node {
         Node::Number(..) => true,

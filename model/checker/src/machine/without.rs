@@ -1,20 +1,19 @@
-//! A machine without one of its parts, to see what goes wrong without it.
+//! Removes one part of a machine, to see what breaks.
 
 use super::ast::Machine;
 
-/// What can be left out. The numbers are indices of the machine's tables.
+/// A removable part. The numbers are indices into the machine's tables.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Part {
     /// A guard: the action, and which of its guards.
     Guard(usize, usize),
     /// An invariant, as a hypothesis and as a goal.
     Invariant(usize),
-    /// What is assumed of the rigid functions.
+    /// An assumption about the rigid functions.
     Axiom(usize),
 }
 
 impl Part {
-    /// All guards of a machine.
     pub fn guards(machine: &Machine) -> Vec<Self> {
         let actions = machine.actions.iter().enumerate();
         actions
@@ -22,12 +21,10 @@ impl Part {
             .collect()
     }
 
-    /// All invariants of a machine.
     pub fn invariants(machine: &Machine) -> Vec<Self> {
         (0..machine.invariants.len()).map(Self::Invariant).collect()
     }
 
-    /// All axioms of a machine.
     pub fn axioms(machine: &Machine) -> Vec<Self> {
         (0..machine.axioms.len()).map(Self::Axiom).collect()
     }
@@ -37,7 +34,7 @@ impl Part {
         [Self::guards(machine), Self::invariants(machine), Self::axioms(machine)].concat()
     }
 
-    /// How it is called: `action:guard`, or as the invariant or axiom.
+    /// `action:guard`, or the name of the invariant or axiom.
     pub fn name(self, machine: &Machine) -> String {
         match self {
             Self::Guard(action, guard) => {
@@ -51,7 +48,7 @@ impl Part {
 }
 
 impl Machine {
-    /// The same machine without a part of it.
+    /// A copy of the machine with one part removed.
     pub fn without(&self, part: Part) -> Self {
         let mut machine = self.clone();
         match part {

@@ -1,10 +1,10 @@
-//! The scopes of `check`: all together take some minutes, and those that are not large one.
+//! The scopes of `check`. Together they take a few minutes, or one minute without the large ones.
 
 use spec::ServerId;
 
 use super::{Clocks, ONE_PACE, OutOfBound, RESTART_CLOCKS, SHORT_CLOCKS, Scope};
 
-/// Five servers of which some never hear of each other, with as little else as shows what comes of it.
+/// Five servers with some links cut, and the smallest bounds that show the consequences.
 pub(super) const FIVE: Scope = Scope {
     servers: 5,
     slots: 1,
@@ -35,8 +35,8 @@ pub(super) const OUT_OF_BOUND: Scope = Scope {
     ..Scope::BASE
 };
 
-/// The table of scopes. `check` explores them in this order, so that much is told soon: small ones first, then the longest, so that
-/// no thread is left alone with it, and the large ones only if it is asked for all.
+/// The scopes in the order `check` explores them: small ones first, for early results; then the longest, so that no thread is
+/// left finishing it alone; and the large ones only with `--all`.
 pub const SCOPES: &[Scope] = &[
     Scope {
         name: "evicted",

@@ -1,8 +1,7 @@
-//! Scopes of a size for TLC, which are not part of the default check.
+//! Scopes small enough for TLC. They are not part of the default check.
 
 use crate::scope::{SHORT_CLOCKS, Scope};
 
-/// All of them.
 pub const TLC_SCOPES: &[Scope] = &[
     Scope {
         name: "tlc-agreement",

@@ -1,15 +1,14 @@
-//! Scopes for variants that no default scope shows, or shows only after a long search. As small as they can be: the
-//! rules as they are meant hold in each of them, and each is exhausted.
+//! Minimal scopes for variants that the default scopes miss, or catch only after a long search. The correct rules pass an
+//! exhaustive search of each.
 
 use crate::scope::{ONE_PACE, SHORT_CLOCKS, Scope};
 
-/// One slot, two views, two updates: the least in which two leaders disagree.
+/// One slot, two views, two updates: the smallest scope in which two leaders disagree.
 const DUEL: Scope = Scope { slots: 1, ..Scope::BASE };
 
 /// Two views, each with one lease request.
 const LEASE: Scope = Scope { slots: 0, updates: 0, rounds: 1, lease: Some(SHORT_CLOCKS), ..Scope::BASE };
 
-/// All of them.
 pub const VARIANT_SCOPES: &[Scope] = &[
     Scope {
         name: "taken-in",

@@ -1,12 +1,11 @@
 //! A breadth-first search of our own, level by level, for spaces too large or too slow for stateright's.
 //!
-//! A state is kept twice only while it matters: as a 64-bit fingerprint in one open-addressing [`table`] for good,
-//! and packed into the arrays of its [`level`] until the next level is complete. Six bytes more say how it was first
-//! reached. So a counterexample is a shortest one by construction, whatever the number of threads, and a search that
-//! ends early can say nothing but that it did.
+//! A state is stored permanently as a 64-bit fingerprint in one open-addressing [`table`], and packed into the arrays of its
+//! [`level`] only until the next level is complete. Six more bytes record how it was first reached. A counterexample is
+//! therefore a shortest one, for any number of threads. A search that ends early is inconclusive.
 //!
-//! Threads take chunks of a level from a counter, insert fingerprints without locks, and meet at the end of the level or
-//! when the table must grow.
+//! Threads claim chunks of a level through a counter, insert fingerprints without locks, and synchronise at the end of the
+//! level or when the table must grow.
 
 pub mod level;
 pub mod profile;
@@ -18,26 +17,24 @@ use std::time::Instant;
 use level::{CHUNK, Chunk, Filling, Level, Link, Links};
 use table::Table;
 
-/// New states that a state of a chunk leads to, at most, on the average: so much room the table keeps for the chunks
-/// in hand.
+/// An upper bound on new successors per state, averaged over a chunk. The table reserves this much for chunks in progress.
 const ROOM_PER_STATE: usize = 16;
 
-/// Places of the table for each thread before it first grows. The quarter that is spare has room for many more
-/// successors of a chunk than there ever are.
+/// Initial table buckets per thread. The spare quarter holds far more successors than a chunk ever has.
 const PLACES_PER_THREAD: usize = CHUNK * ROOM_PER_STATE * 32;
 
-/// What a search needs of a model.
+/// The interface between the search and a model.
 pub trait Space: Sync {
     /// A state of the whole system.
     type State: Copy + Send + Sync;
-    /// What leads from one to the next.
+    /// A transition label.
     type Action: Copy + Send + Sync;
-    /// What one thread remembers.
+    /// Per-thread state.
     type Worker: Send;
 
-    /// A thread begins.
+    /// Creates a thread's state.
     fn worker(&self) -> Self::Worker;
-    /// Where everything begins.
+    /// The initial states.
     fn initial(&self) -> Vec<Self::State>;
     /// Calls `found` with each successor, always in the same order.
     fn expand(
@@ -46,38 +43,35 @@ pub trait Space: Sync {
         state: &Self::State,
         found: &mut impl FnMut(Self::Action, &Self::State),
     );
-    /// A number that tells states apart, up to chance.
+    /// A hash that identifies a state, barring collisions.
     fn fingerprint(&self, state: &Self::State) -> u64;
     /// The properties that the state breaks, as bits.
     fn judge(&self, worker: &mut Self::Worker, state: &Self::State) -> u64;
-    /// How many words the packed state takes at least.
+    /// The minimum number of words in the packed state.
     fn width(&self, state: &Self::State) -> usize;
-    /// Packs a state into at least so many words; the rest is zero.
+    /// Packs a state into at least `width` words; the rest stay zero.
     fn pack(&self, state: &Self::State, words: &mut [u64]);
-    /// The state that was packed.
+    /// The inverse of `pack`.
     fn unpack(&self, worker: &mut Self::Worker, words: &[u64]) -> Self::State;
 }
 
-/// How far a search may go.
 pub struct Limits<'a> {
-    /// Threads.
     pub threads: usize,
     /// Peak memory of the table and the levels, in bytes.
     pub memory_bytes: Option<usize>,
-    /// When to end.
     pub deadline: Option<Instant>,
-    /// Set by whoever interrupts it.
+    /// Set to interrupt the search.
     pub stop: &'a AtomicBool,
-    /// The properties to look for; the search ends after the level in which the last of them fell.
+    /// The properties to check; the search ends after the level in which the last of them is violated.
     pub until_broken: u64,
 }
 
-/// Where a search stands, for whoever watches.
+/// Counters for progress reports.
 #[derive(Default)]
 pub struct Progress {
     /// Transitions, and the initial states.
     pub states: AtomicUsize,
-    /// Different states.
+    /// Distinct states.
     pub distinct: AtomicUsize,
 }
 
@@ -86,30 +80,29 @@ pub struct Progress {
 pub enum End {
     /// Every reachable state was expanded.
     Exhausted,
-    /// All that was looked for fell.
+    /// All target properties were violated.
     Broken,
-    /// Somebody stopped it.
+    /// The stop flag was set.
     Interrupted,
-    /// The next step would take more memory than it may.
+    /// The next step would exceed the memory limit.
     Memory,
-    /// The time was up.
+    /// The deadline passed.
     Time,
 }
 
-/// A path: each state with the action that leads on.
+/// A path: each state with the action taken from it.
 pub type Path<S> = Vec<(<S as Space>::State, Option<<S as Space>::Action>)>;
 
-/// What a search found.
+/// The result of a search.
 pub struct Found<S: Space> {
-    /// Why it ended.
     pub end: End,
     /// Transitions, and the initial states.
     pub states: usize,
-    /// Different states.
+    /// Distinct states.
     pub distinct: usize,
     /// Levels: the length of the longest of the shortest paths, in states.
     pub depth: usize,
-    /// The most that table and levels ever took, in bytes.
+    /// Peak memory of the table and the levels.
     pub peak_bytes: usize,
     /// A shortest path to a state that breaks a property, by the property's bit.
     pub broken: Vec<(u32, Path<S>)>,
@@ -122,7 +115,7 @@ struct Broken {
     place: usize,
 }
 
-/// What one thread does in one level.
+/// One thread's share of the work on a level.
 struct Share<W> {
     worker: W,
     filling: Filling,
@@ -131,7 +124,6 @@ struct Share<W> {
     distinct: usize,
 }
 
-/// Searches the space.
 pub fn search<S: Space>(space: &S, limits: &Limits<'_>, progress: &Progress) -> Found<S> {
     let mut search = Search::new(space, limits, progress);
     search.run();
@@ -146,7 +138,7 @@ struct Search<'a, S: Space> {
     /// How the states of each level before the current one were reached.
     links: Vec<Links>,
     shares: Vec<Share<S::Worker>>,
-    /// The properties that fell so far.
+    /// The properties violated so far.
     fallen: u64,
     found: Found<S>,
 }
@@ -189,7 +181,7 @@ impl<'a, S: Space> Search<'a, S> {
             }
             let end = self.expand(&level);
             self.links.push(level.into_links());
-            // Also where the search ends in the middle of a level: what fell by then has fallen.
+            // Gather even if the search ends mid-level: violations found so far still count.
             level = self.gather();
             if let Some(end) = end {
                 self.found.end = if self.all_fell() { End::Broken } else { end };
@@ -198,7 +190,7 @@ impl<'a, S: Space> Search<'a, S> {
         }
     }
 
-    /// Whether everything that was looked for fell.
+    /// Whether all target properties have been violated.
     fn all_fell(&self) -> bool {
         let wanted = self.limits.until_broken;
         wanted != 0 && self.fallen & wanted == wanted
@@ -215,7 +207,7 @@ impl<'a, S: Space> Search<'a, S> {
         self.gather()
     }
 
-    /// Expands every state of the level, in as many rounds as the table has to grow; why not, if not.
+    /// Expands every state of the level, starting a new round each time the table grows. Returns the reason if it stops early.
     fn expand(&mut self, level: &Level) -> Option<End> {
         let next = AtomicUsize::new(0);
         while next.load(Ordering::Relaxed) < level.chunks.len() {
@@ -243,7 +235,7 @@ impl<'a, S: Space> Search<'a, S> {
         None
     }
 
-    /// Takes down how far the search has come.
+    /// Updates the statistics.
     fn note(&mut self, level: &Level) {
         let bytes = self.bytes(level);
         self.found.peak_bytes = self.found.peak_bytes.max(bytes);
@@ -251,7 +243,7 @@ impl<'a, S: Space> Search<'a, S> {
         self.found.distinct = self.distinct();
     }
 
-    /// Why the search must end with states of the level unexpanded, if it must.
+    /// The reason to stop before the level is fully expanded, if any.
     fn over(&mut self, level: &Level) -> Option<End> {
         self.note(level);
         if self.limits.stop.load(Ordering::Relaxed) {
@@ -263,7 +255,7 @@ impl<'a, S: Space> Search<'a, S> {
         self.limits.memory_bytes.is_some_and(|limit| self.found.peak_bytes > limit).then_some(End::Memory)
     }
 
-    /// Makes room in the table, if it asks for it and there may be a larger one.
+    /// Grows the table if needed and if the memory limit allows.
     fn grow(&mut self, level: &Level) -> Option<End> {
         while self.distinct() + CHUNK * ROOM_PER_STATE * self.limits.threads >= self.table.limit() {
             // The old array is there until the new one is filled.
@@ -287,7 +279,7 @@ impl<'a, S: Space> Search<'a, S> {
         self.table.bytes() + level.bytes() + links + filling
     }
 
-    /// The next level, from what the threads filled; notes what fell in it.
+    /// Assembles the next level from the threads' output, and records its violations.
     fn gather(&mut self) -> Level {
         let filled = self.shares.iter_mut().map(|share| std::mem::take(&mut share.filling));
         let (level, firsts) = Level::gather(filled);
@@ -310,7 +302,7 @@ impl<'a, S: Space> Search<'a, S> {
         level
     }
 
-    /// The way to a state of the newest level.
+    /// The path to a state of the newest level.
     fn path(&self, last: Link) -> Path<S> {
         let mut ordinals = vec![last.ordinal()];
         let mut place = last.parent();
@@ -341,27 +333,27 @@ impl<'a, S: Space> Search<'a, S> {
     }
 }
 
-/// What threads share while they expand a level.
+/// Data shared by the threads that expand a level.
 struct Round<'a, S: Space> {
     space: &'a S,
     table: &'a Table,
     limits: &'a Limits<'a>,
     progress: &'a Progress,
     level: &'a Level,
-    /// The first chunk that nobody has taken.
+    /// The first unclaimed chunk.
     next: &'a AtomicUsize,
-    /// Different states before the round.
+    /// Distinct states before the round.
     before: usize,
     fallen: u64,
 }
 
 impl<S: Space> Round<'_, S> {
-    /// Expands chunks until there are none, or the table is to grow, or the search is to end.
+    /// Expands chunks until none is left, the table must grow or the search must end.
     fn run(&self, share: &mut Share<S::Worker>) {
         let begun = share.distinct;
         let mut batch = Batch::default();
         loop {
-            // Each thread judges by its own share of the room: it needs no more talk than that.
+            // Each thread checks only its own share of the free space, which needs no coordination.
             let room = self.table.limit().saturating_sub(self.before) / self.limits.threads;
             let late = self.limits.deadline.is_some_and(|deadline| Instant::now() >= deadline);
             if share.distinct - begun > room || late || self.limits.stop.load(Ordering::Relaxed) {
@@ -382,7 +374,7 @@ impl<S: Space> Round<'_, S> {
                 batch.push((self.space.fingerprint(next), *next));
             });
             share.states += batch.len();
-            // Most successors are known. Asked for all at once, memory answers for all at once.
+            // Most successors are known. Batching the lookups lets their memory accesses overlap.
             let known: u128 = batch.iter().take(u128::BITS as usize).enumerate().fold(
                 0,
                 |known, (at, &(fingerprint, _))| {
@@ -405,7 +397,7 @@ impl<S: Space> Round<'_, S> {
 type Batch<T> = Vec<(u64, T)>;
 
 impl<W> Share<W> {
-    /// Takes a new state into the next level.
+    /// Adds a new state to the next level.
     fn reached<S: Space<Worker = W>>(
         &mut self,
         space: &S,

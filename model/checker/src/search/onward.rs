@@ -1,4 +1,4 @@
-//! A search that begins in the middle: the shortest way from a state to one that breaks a property.
+//! Searches from a given state for the shortest path to a property violation.
 
 use std::sync::atomic::AtomicBool;
 use std::time::{Duration, Instant};
@@ -7,24 +7,24 @@ use crate::search::engine::{self, End, Limits, Path, Progress, Space};
 use crate::state::State;
 use crate::system::{Action, System};
 
-/// How long somebody waits for an answer.
+/// The longest that a user waits for a result.
 const TIMEOUT: Duration = Duration::from_secs(20);
-/// What table and levels may take meanwhile.
+/// The memory limit for the table and the levels.
 const MEMORY_BYTES_MAX: usize = 1 << 30;
 
-/// What became of the search.
+/// The result of the search.
 pub struct Onward {
     /// A shortest run that ends in a state that breaks the property.
     pub path: Option<Path<System>>,
-    /// Different states that were looked at.
+    /// Distinct states visited.
     pub distinct: usize,
-    /// The steps within which nothing else can break it, if there is no such run.
+    /// If no run was found, the number of steps within which the property cannot be violated.
     pub steps: usize,
-    /// Whether every state was looked at that can be reached from there.
+    /// Whether every reachable state was visited.
     pub complete: bool,
 }
 
-/// Looks from `state` on for a state that breaks a property, by its place in
+/// Searches from `state` for a violation of a property, given by its index in
 /// [`PROPERTIES`](crate::system::properties::PROPERTIES).
 pub fn onward(system: &System, state: &State, property: usize) -> Onward {
     let limits = Limits {
@@ -44,13 +44,12 @@ pub fn onward(system: &System, state: &State, property: usize) -> Onward {
     Onward { path, distinct: found.distinct, steps: found.depth.saturating_sub(1), complete }
 }
 
-/// A system that begins in another state than its own, and whose steps somebody watches.
+/// A system with a different initial state and a callback that observes its steps.
 pub struct Begun<'a, W> {
-    /// The system.
     pub system: &'a System,
-    /// Where it begins.
+    /// The initial state.
     pub state: State,
-    /// Told of each state that is expanded, and then of each step that leads on from it.
+    /// Called for each expanded state, and then for each step from it.
     pub watch: W,
 }
 

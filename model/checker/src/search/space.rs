@@ -1,5 +1,5 @@
-//! A system as the search sees it: states in a few words, and properties that are judged once for all states that look
-//! the same to them.
+//! Adapts a system to the search: states are packed into a few words, and properties are evaluated once for all states that
+//! they cannot distinguish.
 
 use foldhash::HashMap;
 
@@ -9,11 +9,11 @@ use crate::state::{State, WORDS};
 use crate::system::memory::Memory;
 use crate::system::{Action, System};
 
-/// What one thread of the search remembers.
+/// Per-thread caches.
 #[derive(Default)]
 pub struct Worker {
     memory: Memory,
-    /// The properties that are broken, by what they look at.
+    /// Violated properties, keyed by the facts and ghost that they depend on.
     verdicts: HashMap<[u32; SERVERS_MAX + 1], u64>,
 }
 
@@ -35,7 +35,7 @@ impl Space for System {
     }
 
     fn fingerprint(&self, state: &State) -> u64 {
-        // The parts are good hashes already; odd factors keep their places apart, and the end mixes all bits
+        // The parts are good hashes already; odd factors distinguish their positions, and the last step mixes all bits
         // (the finaliser of MurmurHash3).
         const FACTOR: u64 = 0x9e37_79b9_7f4a_7c15;
         let parts = [state.messages.hash(), state.ghost.0.hash];
@@ -87,7 +87,7 @@ impl Space for System {
 }
 
 impl System {
-    /// Words of a packed state that name servers and ghost.
+    /// The number of words in a packed state that hold the server and ghost indices.
     fn index_words(&self) -> usize {
         (usize::from(self.scope.servers) + 1).div_ceil(2)
     }

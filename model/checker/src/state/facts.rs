@@ -1,16 +1,16 @@
-//! What the properties look at in one server. Few servers differ in it, so a search need judge each combination once.
+//! Per-server input to the properties. It has few distinct values, and a search evaluates each combination once.
 
 use spec::{History, Incarnation, Slot};
 
 use crate::scope::Value;
 use crate::state::{Choice, Kept};
 
-/// What the properties look at in one server.
+/// The part of a server's state that properties depend on.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Facts {
-    /// What it takes for committed.
+    /// The values that it considers committed.
     pub committed: Vec<(Slot, Choice)>,
-    /// What its disk holds, committed or voted for.
+    /// The values on its disk, committed or voted for.
     pub disk: Vec<(Slot, Choice)>,
     /// The updates that it applied, in order.
     pub applied: Vec<(Slot, Value)>,
@@ -20,16 +20,16 @@ pub struct Facts {
     pub holder: bool,
     /// The slots that a lease read would see now, if it would be served at once.
     pub readable: Option<Slot>,
-    /// Which of its disks it has.
+    /// Identifies its current disk.
     pub incarnation: Incarnation,
-    /// The latest epoch in which that disk has recovered what the one before held, if there was one.
+    /// The latest epoch in which that disk has recovered the contents of its predecessor, if it had one.
     pub recovered: Option<Slot>,
     /// Whether its disk was damaged, and may lack a vote.
     pub lacks: bool,
 }
 
 impl Facts {
-    /// The values of a history, by slot; the updates of compacted slots are in the snapshot that stands for them.
+    /// The values of a history, by slot; updates in compacted slots come from the snapshot that covers them.
     pub fn values(history: &History<Value>, snapshots: &[Kept], committed_only: bool) -> Vec<(Slot, Choice)> {
         let base = snapshots.iter().find(|kept| kept.snapshot.slot == history.base());
         let compacted = base.into_iter().flat_map(|kept| &kept.applied);

@@ -1,8 +1,7 @@
 //! Interning: each different node, message and ghost is kept once and passed around as a `Copy` reference,
 //! compared by address and hashed by its content, so that a global state is a few words.
 //!
-//! What is interned is never freed: it lives as long as the exploration that made it, which is as long as the
-//! process.
+//! Interned values are never freed: they live as long as their exploration, which lasts as long as the process.
 
 use std::collections::HashMap;
 use std::fmt;
@@ -42,7 +41,7 @@ pub fn content_hash(value: &impl Hash) -> u64 {
     hasher.finish()
 }
 
-/// The standard hasher, given all bytes at once: number by number it takes several times as long.
+/// Feeds the standard hasher all bytes at once; feeding it number by number is several times slower.
 struct Buffered(Vec<u8>);
 
 impl Hasher for Buffered {
@@ -59,11 +58,10 @@ impl Hasher for Buffered {
 
 /// One interned value.
 pub struct Entry<T> {
-    /// The value.
     pub value: T,
     /// Hash of its content.
     pub hash: u64,
-    /// Counts the values of the interner, from 0.
+    /// Its index in the interner, from 0.
     pub index: usize,
 }
 
@@ -119,7 +117,7 @@ impl<R> Default for Memo<R> {
 impl<R> Memo<R> {
     /// The result of the step `code` from this value, computed the first time.
     pub fn get<T>(&self, from: Interned<T>, code: u64, compute: impl FnOnce() -> R) -> &'static R {
-        // By its address, for two interners may each have a value of this index.
+        // Keyed by address, because two interners may use the same index.
         let key = (std::ptr::from_ref(from.0) as usize, code);
         let shard = &self.shards[from.0.index % self.shards.len()];
         if let Some(&known) = shard.read().expect("no panics while held").get(&key) {
@@ -134,7 +132,7 @@ impl<R> Memo<R> {
     }
 }
 
-/// Keeps each different value once.
+/// Stores each distinct value once.
 pub struct Interner<T: 'static> {
     by_hash: Mutex<FastMap<u64, Vec<Interned<T>>>>,
     by_index: RwLock<Vec<Interned<T>>>,
@@ -163,13 +161,13 @@ impl<T: Hash + Eq> Interner<T> {
         interned
     }
 
-    /// The values of these indices.
+    /// The values at these indices.
     pub fn select(&self, indices: impl Iterator<Item = usize>) -> Vec<Interned<T>> {
         let list = self.by_index.read().expect("no panics while held");
         indices.map(|index| list[index]).collect()
     }
 
-    /// Brings a copy of the list of values, by index, up to date.
+    /// Appends newly interned values to a copy of the list.
     pub fn update(&self, copy: &mut Vec<Interned<T>>) {
         let list = self.by_index.read().expect("no panics while held");
         copy.extend_from_slice(&list[copy.len()..]);

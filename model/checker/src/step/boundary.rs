@@ -1,5 +1,5 @@
-//! Variants at the boundary of the handlers, as far as only the model's servers have them: clocks that tick, and what a state is
-//! after an input. The rest is in [`crate::variants::boundary`].
+//! Boundary variants specific to the model's servers: those that alter clock ticks or the state after an input. The rest are
+//! in [`crate::variants::boundary`].
 
 use spec::{Config, Durable, Effects, LocalTime, Message, Record, Replica, Span};
 
@@ -10,7 +10,7 @@ use crate::step::Input;
 use crate::variants::rules::Watched;
 
 impl Variant {
-    /// The bounds of the scope, as the variant would have them.
+    /// The scope, as adjusted by the variant.
     pub fn scope(self, scope: &Scope) -> Scope {
         let mut scope = scope.clone();
         if self == Self::TermOverBound {
@@ -25,7 +25,7 @@ impl Variant {
         self.time(config, &spec::Input::<()>::Read(0), NOW)
     }
 
-    /// How far a clock moves that should advance by `step`.
+    /// How far a clock actually moves when it should advance by `step`.
     pub fn clock(self, scope: &Scope, step: u8) -> Span {
         let slow = scope.lease.is_some_and(|clocks| clocks.slow == step);
         match self {
@@ -35,10 +35,10 @@ impl Variant {
         }
     }
 
-    /// What a server is after an input that was handled otherwise than it should be.
+    /// Injects the variant's fault into a server's state after an input.
     pub fn afterwards(self, input: Input, before: &Node, node: &mut Node) {
         match (self, input) {
-            // It finds its lease on disk, with a whole term before it.
+            // The server restores its lease from disk, with a full term remaining.
             (Self::LeaseResumed, Input::Crash(_)) => {
                 if let Some(rest) = before.replica.lease_remaining(NOW) {
                     node.replica = before.replica.clone();
@@ -49,7 +49,7 @@ impl Variant {
                 let late = envelope.snapshot.as_ref();
                 late.into_iter().for_each(|late| truncate(late, before, node));
             }
-            // Its state and its disk are set back, too.
+            // The state machine and the disk are rolled back too.
             (Self::RejectionRollsBack, Input::Deliver(envelope))
                 if matches!(envelope.message, Message::Reject { .. }) =>
             {
@@ -62,7 +62,7 @@ impl Variant {
     }
 }
 
-/// A snapshot that comes late takes the place of the state and of the log, and the server starts again from it.
+/// Replaces the state and the log with a stale snapshot, and restarts the server from it.
 fn truncate(late: &Kept, before: &Node, node: &mut Node) {
     if late.snapshot.slot >= before.replica.applied() {
         return;

@@ -1,4 +1,4 @@
-//! One input being carried out: what a caller of the handlers does with their effects, in their order.
+//! Executes the effects of one input in order, as a caller of the handlers would.
 
 use spec::{
     Delivery, Durable, Effect, Effects, History, Input as Core, Message, Outcome, Record, Replica, Role,
@@ -28,7 +28,7 @@ impl<'a> Run<'a> {
         Self { stepper, node, input, sent, events, effects, armed }
     }
 
-    /// Carries out effects in their order, and those of own messages that are handled at once.
+    /// Executes effects in order, including those of self-addressed messages that are handled at once.
     pub(super) fn carry_out(&mut self, effects: &mut Effects<Value>) {
         let me = self.node.replica.config().me;
         let variant = self.stepper.variant;
@@ -62,7 +62,7 @@ impl<'a> Run<'a> {
                 }
                 Effect::Deliver(Delivery::Refuse { .. }) => self.events.push(Event::Refused),
                 Effect::Deliver(Delivery::Restore(slot)) => self.restore(slot),
-                // What the offer offers came with it.
+                // The snapshot arrived with its offer, so there is nothing to fetch.
                 Effect::Fetch { .. } | Effect::Deliver(_) | Effect::Arm { .. } => {}
             }
         }
@@ -75,7 +75,7 @@ impl<'a> Run<'a> {
         self.armed.push((timer, after, spread));
     }
 
-    /// A timer that has run out is armed no more.
+    /// Disarms a timer that has fired.
     pub(super) fn disarm(&mut self, timer: Timer) {
         self.node.armed &= !timer_bit(timer);
     }
@@ -90,7 +90,7 @@ impl<'a> Run<'a> {
         self.node.replica.step(Core::Install(snapshot), NOW, effects);
     }
 
-    /// Puts a snapshot in the state machine's place.
+    /// Restores the state machine from a snapshot.
     pub(super) fn restore(&mut self, slot: Slot) {
         let held = self.node.snapshots.iter().find(|kept| kept.snapshot.slot == slot);
         let kept = held.unwrap_or_else(|| panic!("there is no snapshot up to slot {slot}"));
@@ -99,7 +99,7 @@ impl<'a> Run<'a> {
 
     fn write(&mut self, record: Record<Value>) {
         match &record {
-            // On a disk that takes a lost one's place this may be what others report; there an Accept tells.
+            // On a replacement disk this record may come from peers' reports, so votes there are observed through Accepts.
             Record::Vote { view, slot, command } if self.node.durable.incarnation == 0 => {
                 self.events.push(Event::Voted(*slot, *view, command.into()));
             }
@@ -117,12 +117,12 @@ impl<'a> Run<'a> {
                 self.node.held.push(Held { to, message });
             }
         } else {
-            // What waits for nothing may be handled at once even where the disk is separate.
+            // A message that need not wait may be handled at once, even if flushing is a separate step.
             self.release(to, message, self.stepper.own_at_once);
         }
     }
 
-    /// A message leaves.
+    /// Sends a message now.
     fn release(&mut self, to: ServerId, message: Message<Value>, own_at_once: bool) {
         if !covered(&self.node.durable, &message) {
             self.events.push(Event::Uncovered);
@@ -142,7 +142,7 @@ impl<'a> Run<'a> {
         }
     }
 
-    /// The vote in an Accept, on a disk that took a lost one's place.
+    /// The vote in an Accept sent by a server with a replacement disk.
     fn vote_of_later_disk(&self, message: &Message<Value>) -> Option<Event> {
         let &Message::Accept { view, slot } = message else { return None };
         let Durable { history, incarnation, .. } = &self.node.durable;
@@ -161,12 +161,12 @@ impl<'a> Run<'a> {
             self.write(record);
         }
         for held in std::mem::take(&mut self.node.held) {
-            // Not even the server's own: they come back some time after the disk is done.
+            // Even self-addressed messages are not handled at once: they arrive some time after the flush.
             self.release(held.to, held.message, false);
         }
     }
 
-    /// Loses what is volatile; `kept` of the unwritten records had reached the disk all the same.
+    /// Drops volatile state. The first `kept` unwritten records still reach the disk.
     pub(super) fn crash(&mut self, kept: usize) -> Durable<Value> {
         let mut unwritten = std::mem::take(&mut self.node.unwritten);
         unwritten.truncate(kept);
@@ -181,7 +181,7 @@ impl<'a> Run<'a> {
         self.node.durable.clone()
     }
 
-    /// Loses what the disk held for slots, as far as the kind of damage goes; the disk says so.
+    /// Drops slots from the disk according to the kind of damage, and records the loss there.
     pub(super) fn damage(&mut self, snapshot: bool) -> Durable<Value> {
         self.node.damages += 1;
         self.node.unwritten.clear();
@@ -201,7 +201,7 @@ impl<'a> Run<'a> {
         self.node.durable.clone()
     }
 
-    /// Loses everything; the disk that takes the old one's place says so.
+    /// Replaces the disk with an empty one marked as recovering.
     pub(super) fn wipe(&mut self) -> Durable<Value> {
         self.node.wipes += 1;
         self.events.push(Event::Wiped);
@@ -238,7 +238,6 @@ impl<'a> Run<'a> {
     }
 }
 
-/// What the effects of an input follow from.
 fn cause(input: Input) -> Cause {
     match input {
         Input::Crash(_) => Cause::Restart,

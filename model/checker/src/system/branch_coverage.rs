@@ -1,8 +1,8 @@
-//! Branch coverage: which branches of the handlers, and which outcomes of the rules, an exploration exercised. One that is
-//! exercised in no default scope fails the check: whatever it does wrong, nobody would see.
+//! Branch coverage: the handler branches and rule outcomes that an exploration exercised. A branch that no default scope
+//! exercises fails the check, because a bug in it would go unnoticed.
 //!
-//! Every delivery of a message takes one branch of its kind, told by what came of it. What the rules answered is noted
-//! by [`rules`] while the handlers run.
+//! Each delivery is assigned to one branch of its message kind, based on its result. [`rules`] records the rule outcomes
+//! while the handlers run.
 
 use std::collections::BTreeSet;
 use std::sync::Mutex;
@@ -16,10 +16,10 @@ use crate::system::observer::Judged;
 use crate::system::refinement;
 use crate::variants::rules::{self, Branch};
 
-/// A kind of message, what its delivery came to, and whether it did.
+/// A message kind, a delivery outcome, and the predicate that detects it.
 type Outcome = (&'static str, &'static str, fn(&Delivered<'_>) -> bool);
 
-/// What the delivery of a message can come to, by kind of message: the first that is so.
+/// Delivery outcomes by message kind. The first match wins.
 const DELIVERIES: &[Outcome] = &[
     ("Forward", "redirected", |it| it.sends(|sent| matches!(sent, Message::Redirect { .. }))),
     ("Forward", "proposed, or in hand already", |it| leads(it.is)),
@@ -89,7 +89,7 @@ const DELIVERIES: &[Outcome] = &[
     ("Lack", "ignored", |_| true),
 ];
 
-/// A message that was delivered, and what came of it.
+/// A delivered message and its result.
 struct Delivered<'a> {
     message: &'a Message<Value>,
     was: &'a Node,
@@ -165,12 +165,12 @@ pub fn branches() -> impl Iterator<Item = Branch> {
     DELIVERIES.iter().map(|&(of, what, _)| (of, what)).chain(rules::OUTCOMES.iter().copied())
 }
 
-/// Every action of the machine that is proved.
+/// Every action of the proved machine.
 pub fn actions() -> impl Iterator<Item = Branch> {
     refinement::actions().map(|action| ("machine", action))
 }
 
-/// What an input to a server that was so exercised, besides the rules.
+/// The branches that `input` exercised from state `was`, excluding rule outcomes.
 pub fn taken(was: &Node, input: Input, step: &Judged) -> impl Iterator<Item = Branch> {
     let delivery = match &input {
         Input::Deliver(envelope) => {
@@ -181,12 +181,12 @@ pub fn taken(was: &Node, input: Input, step: &Judged) -> impl Iterator<Item = Br
     delivery.into_iter().chain(step.meaning.acts.iter().map(|(_, act)| ("machine", act.name())))
 }
 
-/// Collects what the threads of one exploration exercise.
+/// Collects the branches exercised by all threads of one exploration.
 #[derive(Default)]
 pub struct Coverage(Mutex<BTreeSet<Branch>>);
 
 impl Coverage {
-    /// Adds what a step exercised.
+    /// Adds the branches that a step exercised.
     ///
     /// # Panics
     /// If a branch is not listed.
@@ -198,7 +198,7 @@ impl Coverage {
         }
     }
 
-    /// What was exercised so far.
+    /// The branches exercised so far.
     pub fn so_far(&self) -> BTreeSet<Branch> {
         self.0.lock().expect("no panics while held").clone()
     }

@@ -1,18 +1,17 @@
-//! Recoverability: whether a state gets going again once everything that can go wrong has stopped.
+//! Recoverability: whether the system makes progress from a state once all faults stop.
 //!
-//! From a reachable state, what is in flight is dropped, disks have written what they were asked to, nothing crashes or is
-//! lost any more, and the bounds of the scope no longer count. Then one fixed fair schedule of the same handlers runs:
-//! every clock at the same rate, every message one unit of time on its way and in order, every timer that is armed runs out
-//! after its least delay and a share of its spread that differs from server to server. Clients do not ask again. Before a
-//! time is up one server must lead with nothing left to finish (and with the lease, where there are leases), all must have
-//! applied what is chosen, and no client may wait; and after that a new request must be served as well.
+//! Starting from a reachable state, messages in flight are dropped, pending writes complete, crashes and losses stop, and the
+//! scope's bounds are lifted. The same handlers then run under one fixed fair schedule: all clocks run at the same rate,
+//! messages arrive in order after one time unit, and each armed timer fires after its minimum delay plus a per-server share
+//! of its spread. Clients do not retry. By a deadline, one server must lead with no pending work (and hold the lease, if
+//! leases are on), all must have applied the chosen values, and no client may be waiting. A new request must then be served
+//! too.
 //!
-//! Where a scope says so, the same must come true while one thing is amiss with the [`Network`] from the beginning to the end: a
-//! server is gone, or hears nobody, or is heard by nobody, or a link is cut one way. For each such fault there is a schedule of
-//! its own. Nothing is asked of the server that it hits, nor of its clients; the others are a quorum that is connected both ways,
-//! and must get everything done.
+//! A scope may also require this under one permanent [`Network`] fault: a server is gone, cannot receive or cannot send, or a
+//! link is cut one way. Each fault has its own schedule. The affected server and its clients are exempt; the others form a
+//! quorum connected in both directions, and must meet all requirements.
 //!
-//! It is one schedule, not all: it shows that no reachable state is wedged, and is no proof of liveness.
+//! Checking one schedule shows that no reachable state is wedged; it does not prove liveness.
 
 mod network;
 
@@ -30,14 +29,14 @@ use crate::variants::Variant;
 
 pub use network::Network;
 
-/// How long it may take, in units of the clocks: several elections and renewals, but fewer renewals than a leader
-/// without progress waits before it tries something else.
+/// The deadline, in clock units: several elections and renewals, but fewer renewals than a stalled leader waits before it
+/// tries something else.
 const TIME_MAX: i64 = 200;
 
-/// How long a message is on its way.
+/// The delay of every message.
 const LATENCY: i64 = 1;
 
-/// The timers, each in its place, and what happens when one runs out.
+/// Each timer, with the input that it fires.
 const TIMERS: [(Timer, Input); 5] = [
     (Timer::Election, Input::Elect),
     (Timer::Renew, Input::Renew),
@@ -46,20 +45,20 @@ const TIMERS: [(Timer, Input); 5] = [
     (Timer::CatchUp, Input::CatchUp),
 ];
 
-/// What is still amiss when the time is up.
+/// The requirement that is still unmet at the deadline.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum Stuck {
-    /// Nobody leads with nothing left to finish (and with the lease, where there are leases).
+    /// There is no leader that has finished its work (and holds the lease, if leases are on).
     NoLeader,
     /// A client waits for its answer.
     Waiting(ServerId),
     /// A server has not applied what another has.
     Behind(ServerId),
-    /// A server's disk was damaged, and it takes no part again.
+    /// A server with a damaged disk has not rejoined.
     MayNotVote(ServerId),
     /// A chosen value was lost, or never applied.
     Lost(Slot),
-    /// All was well, but a new request was not served.
+    /// The servers settled, but a new request was not served.
     NoProgress,
 }
 
@@ -76,12 +75,10 @@ impl std::fmt::Display for Stuck {
     }
 }
 
-/// What is still amiss, and how the network was.
+/// A failure to recover, and the network condition under which it occurred.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Amiss {
-    /// What is amiss.
     pub stuck: Stuck,
-    /// How the network was.
     pub network: Network,
 }
 
@@ -94,52 +91,51 @@ impl std::fmt::Display for Amiss {
     }
 }
 
-/// What is settled at the end of a run.
+/// The committed state at the end of a run.
 #[derive(Clone, PartialEq, Eq, Hash)]
 struct Settled {
-    /// The slots up to here are in a snapshot, which knows the updates in them and nothing else.
+    /// Slots up to here are in a snapshot, which retains only their updates.
     base: Slot,
     /// The values by slot.
     values: BTreeMap<Slot, Choice>,
 }
 
 impl Settled {
-    /// Whether a value that was chosen is there.
+    /// Whether a chosen value is present.
     fn holds(&self, slot: Slot, value: Choice) -> bool {
         let forgotten = slot <= self.base && !matches!(value, Choice::Update(_));
-        // An update that was decided again is in the snapshot once.
+        // An update decided more than once appears only once in the snapshot.
         let mut snapshot = self.values.range(..=slot.min(self.base));
         forgotten || self.values.get(&slot) == Some(&value) || snapshot.any(|(_, held)| *held == value)
     }
 }
 
-/// The servers of whom everything is asked: all, but maybe for one that a fault excuses.
+/// The servers required to recover: all except the one, if any, that a fault exempts.
 #[derive(Clone, Copy)]
 struct Asked {
     but: Option<ServerId>,
 }
 
-/// The histories that a run ended with, or why it did not end.
+/// A run's final history, or why it did not settle.
 type End = Result<Settled, Stuck>;
 
 /// The servers of a state, by their indices in the exploration.
 type Key = [usize; SERVERS_MAX];
 
-/// Tries states of one scope.
+/// Checks recoverability for the states of one scope.
 pub struct Liveness {
     scope: Scope,
     stepper: Stepper,
     steps: Memo<Local>,
-    /// How the network is in each of the schedules.
+    /// The network condition of each schedule.
     networks: Vec<Network>,
-    /// What became of the servers of a state in each schedule, up to the first that did not end.
+    /// Cached results for a state's servers: one per schedule, up to the first failure.
     known: Mutex<HashMap<Key, &'static [End]>>,
-    /// The few different ends.
+    /// The few distinct results, interned.
     ends: Mutex<HashSet<&'static [End]>>,
 }
 
 impl Liveness {
-    /// For states of a scope.
     pub fn new(scope: &Scope, variant: Variant) -> Self {
         // The disk keeps up from here on, so a record is durable at once.
         let scope = Scope { flush: false, pre_votes: true, ..scope.clone() };
@@ -158,10 +154,10 @@ impl Liveness {
         self.steps.get(node, input.code(), || self.stepper.step(node, input).0)
     }
 
-    /// Whether the servers recover, and what was chosen before is what they apply.
+    /// Checks that the servers recover and apply the previously chosen values.
     ///
     /// # Errors
-    /// What is amiss when the time is up.
+    /// The requirement that is unmet at the deadline.
     pub fn attempt(&self, servers: &[NodeRef], chosen: &BTreeMap<Slot, Choice>) -> Result<(), Amiss> {
         for (ended, &network) in self.ends(servers).iter().zip(&self.networks) {
             let lost = |settled: &Settled| chosen.iter().find(|&(&slot, &value)| !settled.holds(slot, value));
@@ -174,7 +170,7 @@ impl Liveness {
         Ok(())
     }
 
-    /// What becomes of these servers in each schedule, up to the first that does not end.
+    /// The result of each schedule for these servers, up to the first failure.
     fn ends(&self, servers: &[NodeRef]) -> &'static [End] {
         let mut key = [0; SERVERS_MAX];
         for (place, server) in key.iter_mut().zip(servers) {
@@ -195,7 +191,7 @@ impl Liveness {
         })
     }
 
-    /// What happens in the schedule in which something is amiss when the time is up.
+    /// A trace of the failing schedule.
     pub fn story(&self, servers: &[NodeRef], amiss: Amiss) -> Vec<Happened> {
         let mut run = Run { story: Some(Vec::new()), ..Run::new(self, servers, amiss.network) };
         _ = run.run();
@@ -213,15 +209,12 @@ impl Liveness {
     }
 }
 
-/// Something that happened in a schedule.
+/// One step in a schedule's trace.
 pub struct Happened {
-    /// When.
     pub time: i64,
-    /// To whom.
     pub server: ServerId,
-    /// What.
     pub input: Input,
-    /// What came of it.
+    /// The step's result.
     pub local: &'static Local,
 }
 
@@ -231,10 +224,10 @@ struct Run<'a> {
     now: i64,
     network: Network,
     servers: Vec<NodeRef>,
-    /// When each timer runs out, if it is armed.
+    /// When each timer fires, if it is armed.
     timers: Vec<[Option<i64>; TIMERS.len()]>,
     mail: VecDeque<(i64, MessageRef)>,
-    /// What happened and when, if somebody wants to know.
+    /// The trace, if requested.
     story: Option<Vec<Happened>>,
 }
 
@@ -268,10 +261,10 @@ impl<'a> Run<'a> {
         let asked = self.until_settled(None)?;
         let settled = self.values(asked);
         let past = self.least(asked).replica.applied();
-        // One more than the scope's: its session was never opened, so it is answered and not applied.
+        // An update beyond the scope's: its session was never opened, so it is answered but not applied.
         let request: Value = self.liveness.scope.updates;
         self.story.iter_mut().for_each(Vec::clear);
-        // The client asks everywhere: a server that knows of no leader sends it away, and who leads may change meanwhile.
+        // Submit at every server: one that knows no leader turns the client away, and the leader may change meanwhile.
         let network = self.network;
         for at in (0..self.servers.len()).filter(|&at| network.asks_something_of(id(at))) {
             self.happens(at, Input::Submit(request));
@@ -280,7 +273,7 @@ impl<'a> Run<'a> {
         Ok(settled)
     }
 
-    /// Runs until everything is done and more than `past` is applied by those of whom it is asked; who they are.
+    /// Runs until the required servers have settled and applied beyond `past`. Returns those servers.
     fn until_settled(&mut self, past: Option<Slot>) -> Result<Asked, Stuck> {
         let end = self.now + TIME_MAX;
         loop {
@@ -299,7 +292,7 @@ impl<'a> Run<'a> {
         }
     }
 
-    /// Goes to a time, and does what is due then.
+    /// Advances to `time` and handles the messages and timers that are due.
     fn advance(&mut self, time: i64) {
         while self.now < time {
             const STEP_MAX: i64 = 60;
@@ -353,24 +346,24 @@ impl<'a> Run<'a> {
         let place = TIMERS.iter().position(|&(known, _)| known == timer).expect("all are listed");
         let (server_share, servers) =
             (i64::try_from(server).expect("few"), i64::try_from(self.servers.len()).expect("few"));
-        // What runs out now runs out in the next step: the schedule must go on.
+        // A timer due now fires in the next step, so that time advances.
         let due = self.now + (after.0 + spread.0 * server_share / servers).max(LATENCY);
         let runs = self.timers[server][place].filter(|_| timer == Timer::CatchUp);
         self.timers[server][place] = Some(runs.unwrap_or(due));
     }
 
-    /// The servers of whom everything is asked, each with its place.
+    /// The required servers, with their indices.
     fn asked(&self, Asked { but }: Asked) -> impl Iterator<Item = (usize, &NodeRef)> {
         self.servers.iter().enumerate().filter(move |&(at, _)| but != Some(id(at)))
     }
 
-    /// The one of them that has applied least.
+    /// The required server that has applied the fewest slots.
     fn least(&self, asked: Asked) -> &NodeRef {
         let least = self.asked(asked).map(|(_, server)| server).min_by_key(|server| server.replica.applied());
         least.expect("there is a server")
     }
 
-    /// The one of them that leads the highest view that anybody of them leads.
+    /// The leader with the highest view among the required servers.
     fn leader(&self, asked: Asked) -> Option<usize> {
         let view = |server: &NodeRef| match server.replica.role() {
             Role::Leading(leading) => Some(leading.view),
@@ -380,7 +373,7 @@ impl<'a> Run<'a> {
         leaders.max().map(|(_, at)| at)
     }
 
-    /// Whether a leader is obeyed and has nothing left to finish, and the lease where there are leases.
+    /// Whether no required server promised a higher view, and the leader has no pending work and, with leases on, holds one.
     fn finished(&self, asked: Asked, leader: &NodeRef) -> bool {
         let Role::Leading(leading) = leader.replica.role() else { return false };
         let obeyed = self.asked(asked).all(|(_, server)| server.durable.promised <= leading.view);
@@ -391,7 +384,7 @@ impl<'a> Run<'a> {
             && (self.liveness.scope.lease.is_none() || leader.holder)
     }
 
-    /// Of whom all that is asked is done; or what is not.
+    /// A set of required servers that has settled, or else an unmet requirement.
     fn settled(&self) -> Result<Asked, Stuck> {
         let mut groups = self.network.excused().map(|but| {
             let asked = Asked { but };
@@ -401,7 +394,7 @@ impl<'a> Run<'a> {
         first.or_else(|stuck| groups.find(Result::is_ok).unwrap_or(Err(stuck)))
     }
 
-    /// What these servers have not settled yet.
+    /// The first requirement that these servers do not meet yet.
     fn amiss(&self, asked: Asked) -> Option<Stuck> {
         let mut servers = self.asked(asked);
         if let Some((at, _)) = servers.find(|(_, server)| server.replica.waiting().next().is_some()) {
@@ -421,7 +414,7 @@ impl<'a> Run<'a> {
         behind.map(|(at, _)| Stuck::Behind(id(at)))
     }
 
-    /// What is committed at the one of them that has applied least.
+    /// The committed values of the required server that has applied the fewest slots.
     fn values(&self, asked: Asked) -> Settled {
         let least = self.least(asked);
         let values = least.facts.committed.iter().copied().collect();
@@ -429,7 +422,7 @@ impl<'a> Run<'a> {
     }
 }
 
-/// The server at a place.
+/// The server at an index.
 fn id(at: usize) -> ServerId {
     ServerId(u8::try_from(at).expect("there are few servers"))
 }

@@ -1,8 +1,8 @@
-//! What one thread remembers of the steps of a system, so that nobody is asked twice.
+//! A per-thread cache of a system's steps.
 //!
-//! There are a few thousand different servers and a few hundred different messages where there are millions of states.
-//! So for each server there is a row with the outcome of each input, with the deliveries that change nothing, and with
-//! what the server says about messages being dead. The successors of a state are read off the rows of its servers.
+//! Millions of states share a few thousand distinct server states and a few hundred messages. Each server state therefore has
+//! a row with the outcome of each input, the deliveries that change nothing, and the messages that it considers dead. A
+//! state's successors are read off its servers' rows.
 
 use spec::ServerId;
 
@@ -12,10 +12,10 @@ use crate::step::Input;
 use crate::system::observer::Judged;
 use crate::system::{System, reduction};
 
-/// Messages by their indices.
+/// A bitmap of message indices.
 type Bits = [u64; WORDS];
 
-/// What one thread remembers.
+/// One thread's cache.
 #[derive(Default)]
 pub struct Memory {
     nodes: Vec<NodeRef>,
@@ -24,29 +24,29 @@ pub struct Memory {
     rows: Vec<Option<Box<Row>>>,
     /// The messages to each server.
     addressed: [Bits; SERVERS_MAX],
-    /// What the others said at the last step.
+    /// The last result of `others_say`.
     others: Option<Others>,
 }
 
-/// What is known of one server in one state.
+/// Cached results for one server state.
 struct Row {
     delivered: Vec<Option<&'static Judged>>,
     /// Deliveries that change nothing, or lead out of the scope.
     idle: Bits,
     others: Vec<(Input, &'static Judged)>,
     says: Says,
-    /// So many messages have been asked about.
+    /// The number of messages that `says` covers.
     asked: usize,
 }
 
-/// The messages that a server, or several, say are dead, by reason (see [`reduction`]).
+/// The messages that one or more servers consider dead, by reason (see [`reduction`]).
 #[derive(Clone, Copy, Default)]
 struct Says {
     sender: [Bits; 2],
     receiver: [Bits; 2],
 }
 
-/// What all servers but one say, of so many messages.
+/// The combined verdicts of all servers but one on the first `messages` messages.
 struct Others {
     but: ServerId,
     nodes: [NodeRef; SERVERS_MAX],
@@ -64,7 +64,7 @@ impl Says {
         }
     }
 
-    /// The messages of a word that both ends call dead, if `self` and `other` have all servers between them.
+    /// The messages in a word that both ends consider dead. `self` and `other` together must cover all servers.
     fn dead(&self, other: &Self, word: usize) -> u64 {
         let reason = |reason: usize| {
             (self.sender[reason][word] | other.sender[reason][word])
@@ -79,7 +79,7 @@ impl Row {
         Self { delivered: Vec::new(), idle: [0; WORDS], others: Vec::new(), says: Says::default(), asked: 0 }
     }
 
-    /// Asks the server about messages that are new since it was last asked.
+    /// Extends `says` to messages interned since the last call.
     fn ask(&mut self, system: &System, node: NodeRef, messages: &[MessageRef]) {
         let me = node.replica.config().me;
         for message in &messages[self.asked..] {
@@ -98,7 +98,7 @@ impl Row {
 }
 
 impl Memory {
-    /// Learns of servers, messages and ghosts that are new.
+    /// Fetches newly interned servers, messages and ghosts.
     fn update(&mut self, system: &System) {
         let known = self.messages.len();
         system.update(&mut self.nodes, &mut self.messages, &mut self.ghosts);
@@ -112,12 +112,12 @@ impl Memory {
         self.rows.resize_with(self.nodes.len(), || None);
     }
 
-    /// Learns of the messages of a set, if any is new.
+    /// Updates the cache if the set contains an unknown message.
     fn learn(&mut self, system: &System, messages: &Bits) {
         let highest = messages.iter().rposition(|&word| word != 0);
         let needed = highest.map_or(0, |word| word * 64 + messages[word].ilog2() as usize + 1);
         if needed > self.messages.len() {
-            self.update(system); // Another thread was the first to meet it.
+            self.update(system); // Another thread interned it.
         }
     }
 
@@ -137,7 +137,7 @@ impl Memory {
         row
     }
 
-    /// What an input does to a server.
+    /// The result of an input at a server.
     pub(super) fn step(&mut self, system: &System, node: NodeRef, input: Input) -> &'static Judged {
         let row = self.row(system, node);
         let Input::Deliver(message) = input else {
@@ -156,14 +156,14 @@ impl Memory {
             let local = system.step(node, input);
             let changes = local.node != node || !local.sent.is_empty() || !local.events.is_empty();
             if local.outside || !changes {
-                row.idle[index / 64] |= 1 << (index % 64); // But now it is carried out once, for the probes.
+                row.idle[index / 64] |= 1 << (index % 64); // It still runs this once, for the probes.
             }
             row.delivered[index] = Some(local);
             local
         })
     }
 
-    /// The messages that can be delivered to a server, but for those that are known to change nothing.
+    /// The messages that can be delivered to a server, except those known to change nothing.
     pub(super) fn deliveries(
         &mut self,
         system: &System,
@@ -193,7 +193,7 @@ impl Memory {
         }
     }
 
-    /// What all servers but one say about dead messages. It is asked for one step at a server after the other.
+    /// The dead-message verdicts of all other servers. Cached, because consecutive calls are for steps at the same server.
     fn others_say(&mut self, system: &System, state: &State, server: ServerId) -> Says {
         let others =
             || system.servers().filter(move |&other| other != server).map(|other| usize::from(other.0));
@@ -213,13 +213,13 @@ impl Memory {
         says
     }
 
-    /// The state of these servers, messages and ghost, by their indices.
+    /// Builds a state from server, message and ghost indices.
     pub(crate) fn state(&mut self, system: &System, nodes: &[usize], messages: Bits, ghost: usize) -> State {
         self.learn(system, &messages);
         if nodes.iter().any(|&node| node >= self.nodes.len()) || ghost >= self.ghosts.len() {
             self.update(system);
         }
-        // The first server that there ever was fills the places beyond the scope's number, as in the initial state.
+        // The first interned server fills the unused entries, as in the initial state.
         let mut all = [self.nodes[0]; SERVERS_MAX];
         all.iter_mut().zip(nodes).for_each(|(place, &node)| *place = self.nodes[node]);
         State { nodes: all, messages: MessageSet::of(messages, &self.messages), ghost: self.ghosts[ghost] }

@@ -1,4 +1,4 @@
-//! The observer: turns what happened at one server into what is chosen, acknowledged, read and broken.
+//! The observer: derives chosen values, acknowledgements, reads and violations from a server's steps.
 
 use std::borrow::Cow;
 use std::ops::Deref;
@@ -12,26 +12,25 @@ use crate::step::{Event, Input, Local};
 use crate::system::refinement::{Machine, Meaning, Refused, Whole};
 use crate::variants::Variant;
 
-/// What an observer has seen after a step.
+/// The result of observing a step.
 struct Observed {
     /// The ghost afterwards.
     ghost: GhostRef,
-    /// What became chosen in the step: slot, view and value.
+    /// The values chosen in the step, with slot and view.
     chosen: Vec<(Slot, View, Choice)>,
 }
 
-/// A local transition, and what is made of it: computed once for each.
+/// A local transition and its analysis, computed once.
 pub struct Judged {
-    /// The transition.
     pub local: Local,
-    /// What it is in the machine that is proved.
+    /// Its meaning in the proved machine.
     pub meaning: Meaning,
-    /// Whether no observer can notice anything but a read that can be served.
+    /// Whether the step is invisible to the observer, except that a read may become servable.
     pub quiet: bool,
 }
 
 impl Judged {
-    /// What became of an input to a server that was so.
+    /// Analyses the result of `input` at a server in state `was`.
     pub fn new(machine: &Machine, was: &Node, input: Input, local: Local) -> Self {
         let meaning = machine.local(was, input, &local);
         let quiet = local.events.is_empty()
@@ -53,7 +52,7 @@ impl Deref for Judged {
 /// Updates ghost state.
 pub struct Observer {
     scope: Scope,
-    /// What makes a quorum is the rules' word, right or wrong.
+    /// Defines quorums, even if its rules are wrong.
     variant: Variant,
     founded: Epoch,
     ghosts: Interner<Ghost>,
@@ -61,7 +60,6 @@ pub struct Observer {
 }
 
 impl Observer {
-    /// An observer of one scope.
     pub fn new(scope: Scope, variant: Variant) -> Self {
         let membership = variant.config(scope.config(ServerId(0))).founders();
         let (contacts, removed) = (Vec::new(), ServerSet::EMPTY);
@@ -69,12 +67,12 @@ impl Observer {
         Self { scope, variant, founded, ghosts: Interner::default(), observed: Memo::default() }
     }
 
-    /// The ghost before anything happened.
+    /// Interns the initial ghost.
     pub fn first(&self, ghost: Ghost) -> GhostRef {
         self.ghosts.intern(ghost)
     }
 
-    /// What is known after a step at `server`; `after` still has the old ghost.
+    /// The ghost after a step at `server`; `after` still has the old ghost.
     pub fn observe(
         &self,
         before: &State,
@@ -108,7 +106,7 @@ impl Observer {
         }
         let mut next = Ghost::clone(&ghost);
         broken.into_iter().for_each(|what| next.break_it(what));
-        // A lease read could be served in this very state; whatever it shows, later reads must show.
+        // A lease read could be served in this state, so later reads must see everything that it would.
         let stale = after.nodes.iter().any(|node| node.readable.is_some_and(|slot| slot < ghost.visible));
         if !stale {
             next.visible = next.visible.max(exposed);
@@ -116,7 +114,7 @@ impl Observer {
         self.ghosts.intern(next)
     }
 
-    /// What is known after time has passed, as these servers took it.
+    /// The ghost after a tick, given each server's transition.
     pub fn after_tick(&self, ghost: GhostRef, mut clocks: impl Iterator<Item = &'static Judged>) -> GhostRef {
         if clocks.all(|local| local.meaning.refused.is_none()) || !ghost.stands(Broken::NotRefined) {
             return ghost;
@@ -126,12 +124,12 @@ impl Observer {
         self.ghosts.intern(next)
     }
 
-    /// Brings a copy of the list of ghosts, by index, up to date.
+    /// Appends newly interned ghosts to a copy of the list.
     pub fn update(&self, ghosts: &mut Vec<GhostRef>) {
         self.ghosts.update(ghosts);
     }
 
-    /// What follows from the events alone.
+    /// Applies only the step's events to the ghost.
     fn events(&self, ghost: GhostRef, server: ServerId, local: &'static Judged) -> &'static Observed {
         let code = std::ptr::from_ref(local) as usize as u64;
         self.observed.get(ghost, code, || {
@@ -141,7 +139,7 @@ impl Observer {
         })
     }
 
-    /// Notes one event; the values that it makes chosen are returned.
+    /// Records one event. Returns the values chosen as a result.
     fn event(&self, ghost: &mut Ghost, server: ServerId, event: &Event) -> Vec<(Slot, View, Choice)> {
         match *event {
             Event::Submitted(value) => {
@@ -168,9 +166,9 @@ impl Observer {
                 ghost.visible = ghost.visible.max(slot);
             }
             Event::Uncovered => ghost.break_it(Broken::Uncovered),
-            // Its own votes in its own views are on no disk, and nobody counts them any more.
+            // The server's votes in its own views are on no disk, and are no longer counted.
             Event::Wiped => self.forget_votes(ghost, server, server),
-            // Nor those in the views of the server that has noted.
+            // The old incarnation's votes no longer count in the views of the server that noted the new one.
             Event::Noted(other) => self.forget_votes(ghost, server, other),
             Event::Voted(slot, view, choice) => return self.voted(ghost, server, slot, view, choice),
         }
@@ -198,8 +196,8 @@ impl Observer {
         chosen
     }
 
-    /// What is chosen now that somebody has voted for `latest`, if anything. A change of the members may be what decides of votes
-    /// behind it.
+    /// A value that is newly chosen after a vote for `latest`, if any. A membership change may determine whether votes in
+    /// later slots count.
     fn newly_chosen(&self, ghost: &Ghost, latest: (Slot, View, Choice)) -> Option<(Slot, View, Choice)> {
         if self.scope.changes().next().is_none() {
             let votes = ghost.votes.get(&latest)?;
@@ -229,7 +227,7 @@ impl Observer {
         }
     }
 
-    /// Of which epoch a slot is; none as long as something before it is not chosen.
+    /// A slot's epoch; `None` until all earlier slots are chosen.
     fn epoch(&self, ghost: &Ghost, slot: Slot) -> Option<Epoch> {
         let mut epoch = self.founded.clone();
         for before in (self.scope.sessions() + 1..slot.0).map(Slot) {
@@ -243,8 +241,8 @@ impl Observer {
         Some(epoch)
     }
 
-    /// Forgets the votes of a server in the views of a leader, but for those of a quorum: what is chosen with a slot before it
-    /// open, is.
+    /// Forgets a server's votes in a leader's views, unless they are part of a quorum: such a value counts as chosen even
+    /// while an earlier slot is open.
     fn forget_votes(&self, ghost: &mut Ghost, leader: ServerId, voter: ServerId) {
         let mut votes = std::mem::take(&mut ghost.votes);
         let in_doubt = votes.iter_mut().filter(|((_, view, _), votes)| {
@@ -257,24 +255,24 @@ impl Observer {
         ghost.votes = votes;
     }
 
-    /// Of which epoch is what was chosen last.
+    /// The epoch of the highest chosen slot.
     pub fn last_epoch(&self, ghost: &Ghost) -> Cow<'_, Epoch> {
         let last = ghost.chosen.keys().next_back().filter(|_| !ghost.changes.is_empty());
         let epoch = last.and_then(|&last| self.epoch(ghost, last));
         epoch.map_or(Cow::Borrowed(&self.founded), Cow::Owned)
     }
 
-    /// What the servers go by, right or wrong.
+    /// The rules that the servers follow, correct or not.
     pub fn rules(&self) -> &Variant {
         &self.variant
     }
 }
 
-/// Whether `view` completing a value is news to a server that holds the lease of a higher view: the slot must hold
-/// what the rule *value to propose* yielded for it from the holder's promises.
+/// Whether a value completed by `view` is unknown to the lease holder of a higher view. The slot must hold the value that the
+/// rule *value to propose* yielded from the holder's promises.
 fn surprises_holder(state: &State, (slot, view, choice): (Slot, View, Choice)) -> bool {
     state.nodes.iter().filter(|node| node.holder).any(|holder| match holder.replica.role() {
-        // It knows what it has forgotten to be chosen, so only a slot above can be news to it.
+        // The holder knows that compacted slots are chosen, so only a higher slot can be unknown to it.
         Role::Leading(leading) if leading.view > view && slot > holder.replica.history().base() => {
             let known = holder.replica.history().committed_command(slot);
             let recovered = leading.proposals.get(&slot).filter(|_| slot <= leading.reported);
@@ -284,25 +282,24 @@ fn surprises_holder(state: &State, (slot, view, choice): (Slot, View, Choice)) -
     })
 }
 
-/// Whether a lease read can be served in this state that shows more than its ghost has seen.
+/// Whether a lease read in this state could see beyond the ghost's visible slot.
 pub fn shows(state: &State) -> bool {
     state.nodes.iter().any(|node| node.readable.is_some_and(|slot| slot > state.ghost.visible))
 }
 
-/// Why a step is none of the machine that is proved.
+/// Why the proved machine rejects a step, if it does.
 pub fn refused(machine: &Machine, whole: &Whole<'_>, local: &Judged) -> Option<Refused> {
     local.meaning.refused.or_else(|| machine.global(whole, &local.meaning.asks))
 }
 
-/// Whether a leader with a lease is no longer on its way as a leader of this or a higher view, and not by its own will or because
-/// it has no vote any more.
+/// Whether a lease holder became a follower, other than voluntarily or by ceasing to be a voter.
 fn unseats(was: &Node, input: Input, is: &Node) -> bool {
     let votes = is.replica.epoch().membership.voters.contains(is.replica.config().me);
     was.holder && !by_its_own_will(was, input) && matches!(is.replica.role(), Role::Follower) && votes
 }
 
-/// Whether a leader that leaves at this input may: it crashed, was told to, or gets nothing done in a view that it
-/// prepared because it got nothing done in the one before.
+/// Whether a leader may step down on this input: it crashed, was told to resign, or has stalled in a view that it prepared
+/// because the previous one stalled.
 fn by_its_own_will(was: &Node, input: Input) -> bool {
     let stalled = matches!(was.replica.role(), Role::Leading(leading) if leading.stalled);
     matches!(input, Input::Crash(_) | Input::Wipe | Input::Damage(_) | Input::Resign)
@@ -325,7 +322,7 @@ fn proposes_twice(local: &Local) -> bool {
     })
 }
 
-/// Whether a step proposes another value in a view and slot than some acceptor has voted for in that view.
+/// Whether a step proposes a value that conflicts with an acceptor's vote in the same view and slot.
 fn proposes_otherwise(before: &State, local: &Local) -> bool {
     proposals(local).any(|(view, slot, command)| {
         before

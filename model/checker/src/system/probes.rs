@@ -1,5 +1,5 @@
-//! Probes: interesting things that must really happen somewhere in a scope, so that no property holds for want of
-//! an occasion. A probe that is never reached fails the check.
+//! Probes: situations that must occur somewhere in a scope, so that no property holds vacuously. A probe that is never
+//! reached fails the check.
 
 use spec::{Command, Delivery, DiskLoss, Effect, Message, Record, Role, ServerId, Slot, View};
 
@@ -12,23 +12,20 @@ pub struct Witness<'a> {
     pub before: &'a State,
     /// The system after, before dead messages are dropped.
     pub after: &'a State,
-    /// Where it happened.
     pub server: ServerId,
-    /// What happened.
     pub input: Input,
-    /// What came of it.
+    /// The step's result.
     pub local: &'a Local,
 }
 
-/// Something that must happen.
+/// A situation that must occur.
 pub struct Probe {
-    /// What happens.
     pub name: &'static str,
     /// Whether a step shows it.
     pub witnessed: fn(&Witness<'_>) -> bool,
 }
 
-/// All of them; a scope names those that it must reach.
+/// All probes; a scope names those that it must reach.
 pub const PROBES: &[Probe] = &[
     Probe {
         name: "a server that lost its disk takes part again",
@@ -338,10 +335,10 @@ pub const PROBES: &[Probe] = &[
     },
 ];
 
-/// The bits of the probes of these names.
+/// The bitmask of the named probes.
 ///
 /// # Panics
-/// If a name is none of a probe.
+/// If a name is unknown.
 pub fn mask(names: &[&str]) -> u64 {
     let bit = |name: &&str| {
         let index = PROBES.iter().position(|probe| probe.name == *name);
@@ -421,13 +418,13 @@ impl Witness<'_> {
         !leads(self.was()) && leads(self.is())
     }
 
-    /// What a new leader proposes for the slots that its promises reported.
+    /// A new leader's proposals for the slots that its promises reported.
     fn recovered(&self) -> impl Iterator<Item = &Command<u8>> {
         let Role::Leading(leading) = self.is().replica.role() else { unreachable!("only asked of a leader") };
         leading.proposals.range(..=leading.reported).map(|(_, proposal)| &proposal.command)
     }
 
-    /// If a Prepare that would be promised but for a grant is ignored: the round of that grant.
+    /// The round of the grant that blocks an otherwise acceptable Prepare, if any.
     fn keeps_out(&self) -> Option<u64> {
         let Some(Message::Prepare { view, .. }) = self.message() else { return None };
         let replica = &self.was().replica;

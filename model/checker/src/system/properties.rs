@@ -1,7 +1,6 @@
 //! The properties: what must hold in every reachable state.
 //!
-//! A property sees [`Facts`](crate::state::Facts) about each server and the ghost, and nothing else, so that a search need judge each
-//! combination of them once.
+//! A property sees only each server's [`Facts`](crate::state::Facts) and the ghost, so a search evaluates each combination once.
 
 use spec::{Epoch, Membership, Rules, ServerId};
 
@@ -9,31 +8,27 @@ use crate::state::{Broken, Choice, FactsRef, Ghost, NodeRef};
 use crate::system::liveness::Liveness;
 use crate::variants::Variant;
 
-/// What a property sees of a state.
+/// The part of a state that is visible to properties.
 pub struct Seen<'a> {
-    /// Of which epoch is what was chosen last.
+    /// The epoch of the highest chosen slot.
     pub epoch: &'a Epoch,
-    /// What the servers go by, right or wrong.
+    /// The rules that the servers follow, correct or not.
     pub rules: &'a Variant,
-    /// The servers.
     pub servers: &'a [FactsRef],
-    /// The ghost.
     pub ghost: &'a Ghost,
-    /// The same servers in full, and what tries whether they recover; for the one property that asks.
+    /// The full server states and the recoverability checker, for that property only.
     pub liveness: Option<(&'a [NodeRef], &'a Liveness)>,
 }
 
-/// Something that must hold in every reachable state.
+/// A property that must hold in every reachable state.
 pub struct Rule {
-    /// Its name.
     pub name: &'static str,
-    /// What it says, in a sentence; the letters name the invariant that it is.
+    /// A one-sentence statement; the label in parentheses names the corresponding invariant.
     pub says: &'static str,
-    /// Whether it holds.
     pub holds: fn(&Seen<'_>) -> bool,
 }
 
-/// All of them, in the order of the table that `check` prints.
+/// All properties, in the order that `check` prints them.
 pub const PROPERTIES: &[Rule] = &[
     Rule {
         name: "agreement",
@@ -103,13 +98,13 @@ pub const PROPERTIES: &[Rule] = &[
     },
 ];
 
-/// The property that holds the handlers to the machine.
+/// The property that the handlers refine the machine.
 pub const REFINEMENT: &str = "refinement";
 
 /// The one property that looks at more than facts.
 pub const RECOVERABILITY: &str = "recoverability";
 
-/// The place of the property of that name.
+/// The index of the named property.
 pub fn place(name: &str) -> Option<usize> {
     PROPERTIES.iter().position(|property| property.name == name)
 }
@@ -142,7 +137,7 @@ fn at_most_once(seen: &Seen<'_>) -> bool {
 
 fn acknowledged_survives(seen: &Seen<'_>) -> bool {
     let Membership { voters, phase1_quorum, .. } = &seen.epoch.membership;
-    // As many disks as meet every phase-1 quorum.
+    // Enough disks to intersect every phase-1 quorum.
     let needed = usize::from(voters.len() - phase1_quorum) + 1;
     seen.ghost.acknowledged.iter().all(|(&slot, &value)| {
         let held = (slot, Choice::Update(value));
@@ -153,8 +148,8 @@ fn acknowledged_survives(seen: &Seen<'_>) -> bool {
     })
 }
 
-/// Whether a voter of the epoch promises nothing there before it has from the others what its disk lacks. It may not have heard
-/// of the epoch yet, and take part in an earlier one.
+/// Whether a voter must recover its missing data from peers before it promises in this epoch. It may not know of the epoch
+/// yet, and still take part in an earlier one.
 fn recovers_first(seen: &Seen<'_>, voter: ServerId) -> bool {
     let server = seen.servers[usize::from(voter.0)];
     let is_named = |named| seen.rules.is_named(named, server.incarnation);

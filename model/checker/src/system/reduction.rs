@@ -1,36 +1,36 @@
-//! Reductions: which messages in flight are *dead*, so that the set can do without them.
+//! Reductions: identifies *dead* messages in flight, which can be dropped.
 //!
 //! A message is dead if its delivery changes nothing at any server, now and in every future within the scope.
 //! Dropping it merges states that have the same future. Each kind has its argument below; all rest on facts that
-//! never go back, also across a crash:
+//! are monotonic, even across a crash:
 //!
 //! - **F1** A server that has left a view as its leader never leads or prepares it again: its attempt was durable
-//!   before Prepare left, and the next view is above every attempted one. So nothing that only the leader of that
-//!   view would heed matters any more.
-//! - **F2** The *durable* promise of an acceptor never falls.
-//! - **F3** What is durably committed at a server stays committed there, with its value or in a snapshot, and the slot up
-//!   to which a snapshot stands for it never falls.
+//!   before Prepare was sent, and the next view is above every attempted one. So messages that only the leader of that
+//!   view would act on no longer matter.
+//! - **F2** The *durable* promise of an acceptor never decreases.
+//! - **F3** A slot durably committed at a server stays committed there, with its value or in a snapshot, and the
+//!   snapshot's slot never decreases.
 //!
-//! That an answer concerns its own view only is a decision of the rules, and so they are asked: with rules that count
-//! answers of older views none is dead. A variant that lets durable state go back, or reuses views, breaks the facts
-//! and must run without.
+//! The rules decide whether a response counts only in its own view, so they are consulted: if they count responses from older
+//! views, no response is dead. A variant that rolls back durable state or reuses views breaks these facts, and must run
+//! without this reduction.
 
 use spec::{Message, Role, Rules, ServerId, Slot, View};
 
 use crate::state::{Envelope, MessageRef, Node, State};
 
-/// What one end of a message says about its being dead, for two reasons: a message is dead for a reason if both ends
-/// say so. So whether it is can be remembered for each server alone.
+/// One end's verdict on whether a message is dead, for each of two reasons. It is dead if both ends agree on a reason, so
+/// verdicts can be cached per server.
 pub type Says = [bool; 2];
 
-/// Whether `message` can be dropped from `state`. `compacts`: servers may forget their logs.
+/// Whether `message` can be dropped from `state`. `compacts`: servers may compact their logs.
 pub fn dead(state: &State, message: MessageRef, compacts: bool) -> bool {
     let sender = sender_says(&state.nodes[usize::from(message.from.0)], &message, compacts);
     let receiver = receiver_says(&state.nodes[usize::from(message.to.0)], &message);
     (sender[0] && receiver[0]) || (sender[1] && receiver[1])
 }
 
-/// What the sender has to say.
+/// The sender's verdict.
 pub fn sender_says(sender: &Node, envelope: &Envelope, compacts: bool) -> Says {
     match &envelope.message {
         Message::Prepare { view, .. } => {
@@ -38,7 +38,7 @@ pub fn sender_says(sender: &Node, envelope: &Envelope, compacts: bool) -> Says {
         }
         Message::Propose { view, slot, .. } => {
             let gone = !in_view(sender, *view);
-            // Where the value may be forgotten, the answer may be a snapshot that the sender can use.
+            // With compaction, the response may be a snapshot that the sender can use.
             [gone, gone && committed(sender, *slot) && !compacts]
         }
         Message::Renew { view, .. } => [!in_view(sender, *view), false],
@@ -46,26 +46,26 @@ pub fn sender_says(sender: &Node, envelope: &Envelope, compacts: bool) -> Says {
     }
 }
 
-/// What the receiver has to say.
+/// The receiver's verdict.
 pub fn receiver_says(receiver: &Node, envelope: &Envelope) -> Says {
     let promised = receiver.durable.promised;
     let rules = receiver.replica.rules();
     let later = |view: &View| View { number: view.number + 1, ..*view };
     match &envelope.message {
-        // Below the durable promise it can only be refused (F2), and the refusal meets nobody (F1); or a leader that was
-        // promised: a repeated Promise goes to a server that counted it or has left.
+        // Below the durable promise it can only be rejected (F2), and the rejection is ignored (F1). Or the view is already
+        // promised, and the repeated Promise goes to a server that has counted it or left the view.
         Message::Prepare { view, .. } => [promised > *view, promised == *view],
-        // F1: only a candidate that still counts this sender's promise heeds it.
+        // F1: only a candidate still waiting for this sender's promise acts on it.
         Message::Promise { view, .. } => {
             one(!awaits_promise(receiver, envelope.from, *view) && !rules.counts_promise(later(view), *view))
         }
-        // F1, and what it says is known already.
+        // F1, or the candidate already knows of the promised view.
         Message::Reject { view, promised } => {
             one(!in_view(receiver, *view)
                 || (preparing(receiver, *view) && receiver.replica.seen() >= *promised))
         }
-        // Below the durable promise it can only be refused (F2), and the refusal meets nobody (F1); or it is answered with
-        // what its sender knows (F3).
+        // Below the durable promise it can only be rejected (F2), and the rejection is ignored (F1). Or the response is a
+        // value that the sender already knows (F3).
         Message::Propose { view, slot, .. } => [promised > *view, committed(receiver, *slot)],
         // F1, and a slot that is chosen there needs no more votes.
         Message::Accept { view, slot } => {
@@ -78,31 +78,31 @@ pub fn receiver_says(receiver: &Node, envelope: &Envelope) -> Says {
         }
         // F3.
         Message::Committed { up_to, .. } => one(receiver.durable.history.committed() >= *up_to),
-        // F1 and F2: it can be neither promised nor granted, the refusal meets nobody, and the mark says nothing new (F3).
+        // F1 and F2: it can be neither promised nor granted, the rejection is ignored, and the mark adds nothing (F3).
         Message::Renew { view, committed, .. } => {
             one(promised > *view && receiver.durable.history.committed() >= *committed)
         }
-        // F1; a round that is not counted any more never is again; and there is nothing to catch up on (F3).
+        // F1; a round that has stopped counting never counts again; and there is nothing to catch up on (F3).
         Message::Grant { view, round, committed } => {
             let behind = leads(receiver, *view) && receiver.durable.history.committed() < *committed;
             let stale = rules.counts_grant((later(view), *round), (*view, *round));
             one(!counts_grant(receiver, envelope.from, *view, *round) && !behind && !stale)
         }
-        // F2: the view is granted no more, and is not granted now.
+        // F2: the view has no grant now, and will never get another.
         Message::Release { view } => {
             let stale = rules.may_end_grant(later(view), *view);
             one(promised > *view
                 && receiver.replica.grant().is_none_or(|grant| grant.view != *view)
                 && !stale)
         }
-        // F3: neither what it offers nor the snapshot that comes with it is of use.
+        // F3: the offer and its snapshot are both obsolete.
         Message::SnapshotOffer { slot } => one(receiver.durable.history.base() >= *slot),
-        // To keep a message is always sound.
+        // Keeping a message is always sound.
         _ => [false; 2],
     }
 }
 
-/// Dead for one reason or none.
+/// A verdict that uses only the first reason.
 fn one(dead: bool) -> Says {
     [dead, false]
 }
@@ -111,7 +111,7 @@ fn committed(node: &Node, slot: Slot) -> bool {
     node.durable.history.is_committed(slot)
 }
 
-/// Whether a grant of `from` for this round would be counted.
+/// Whether a grant by `from` for this round would be counted.
 fn counts_grant(node: &Node, from: ServerId, view: View, round: u64) -> bool {
     match node.replica.role() {
         Role::Leading(leading) if leading.view == view => {
@@ -135,7 +135,7 @@ fn in_view(node: &Node, view: View) -> bool {
     preparing(node, view) || leads(node, view)
 }
 
-/// Whether `candidate` still counts promises of `view` and has none of `acceptor`.
+/// Whether `candidate` still counts promises for `view` and has none from `acceptor`.
 fn awaits_promise(candidate: &Node, acceptor: ServerId, view: View) -> bool {
     match candidate.replica.role() {
         Role::Preparing(preparing) => preparing.view == view && !preparing.promises.contains_key(&acceptor),

@@ -1,23 +1,22 @@
-//! Refinement: every step of the handlers is a step of the machine that is proved, or several, or none.
+//! Refinement: every step of the handlers corresponds to zero or more steps of the proved machine.
 //!
-//! The machine is `spec/proof/leasehold.machine`: it knows no messages, no timers and no code, and its invariants are proved
-//! for any number of servers, views, slots, rounds and quorums. Every step of a search is judged by the guards of that very
-//! file.
+//! The machine is `spec/proof/leasehold.machine`. It has no messages, timers or code, and its invariants are proved for any
+//! number of servers, views, slots, rounds and quorums. Every step of a search is checked against the guards in that file.
 //!
-//! - [`abstraction`] says which actions of the machine ([`act`]) a step of the handlers is.
-//! - `judge` and [`global`] say what is known of the machine's state then: what one server can tell, by what it did, knew and
-//!   heard, once for each local transition; and what takes the others, at each transition that has such an action.
-//! - `evidence` evaluates the guards of the file over that, once for each case that is different.
-//! - [`guards`] names the guards, and what else can be amiss: an action that does not do what it does in the machine, and
-//!   what the machine takes for granted, of disks and clocks.
-//! - [`exercise`] has each guard refuse something, so that none can be lost unnoticed.
-//! - [`interpret`] evaluates the terms of the file over finite structures, and [`history`] carries the whole state of the machine
-//!   along a run. So a test (`model/tests/refinement.rs`) sees that what is allowed by what is known is allowed by the whole
-//!   state, that the state that the file's `set`s make is the one that the servers show, and that what is refused here is refused
-//!   there, by the same guard.
+//! - [`abstraction`] maps a step of the handlers to actions of the machine ([`act`]).
+//! - `judge` and [`global`] collect facts about the machine's state: the first from one server's actions, state and messages,
+//!   once per local transition; the second from the other servers, at each transition with an action that needs them.
+//! - `evidence` evaluates the file's guards over those facts, once per distinct case.
+//! - [`guards`] names the guards and the other failures: an action that changes the state differently than in the machine,
+//!   and a violated assumption about disks or clocks.
+//! - [`exercise`] makes each guard reject something, so that none can be lost unnoticed.
+//! - [`interpret`] evaluates the file's terms over finite structures, and [`history`] tracks the machine's full state along a
+//!   run. With these, a test (`model/tests/refinement.rs`) checks that steps allowed by the collected facts are allowed by
+//!   the full state, that the file's `set`s produce the state that the servers show, and that steps rejected here are
+//!   rejected there by the same guard.
 //!
-//! It is not asked where disks fail (`wipes` and `damages` of a scope), for which the machine is
-//! `spec/proof/recover.machine`, and the handlers are not refined to it; nor where a clock goes beyond the bound (`out-of-bound`).
+//! Refinement is not checked when a clock exceeds the bound (`out-of-bound`) or disks fail (a scope's `wipes` and `damages`).
+//! The machine for disk failures is `spec/proof/recover.machine`, and the handlers are not checked against it.
 
 pub mod abstraction;
 pub mod act;
@@ -44,10 +43,10 @@ pub use global::Whole;
 pub use guards::{Guard, Outside, Refused};
 use judge::Judge;
 
-/// The machine that is proved, as its file has it.
+/// The proved machine, parsed from its file.
 ///
 /// # Panics
-/// If the file is not well-formed, which the tests see.
+/// If the file is malformed, which the tests would catch.
 pub fn file() -> &'static machine::ast::Machine {
     static FILE: OnceLock<machine::ast::Machine> = OnceLock::new();
     FILE.get_or_init(|| {
@@ -56,7 +55,7 @@ pub fn file() -> &'static machine::ast::Machine {
     })
 }
 
-/// What the machine has about lost disks is proved and not judged: where disks fail nothing is.
+/// The action and guard for lost disks. They are proved but not checked here, since refinement is off when disks fail.
 const LOST_DISKS: (&str, &str) = ("lose", "named");
 
 /// The actions that the handlers can take.
@@ -68,25 +67,24 @@ pub fn actions() -> impl Iterator<Item = &'static str> {
 /// Whether the machine allows something, and if not, why.
 pub type Verdict = Result<(), Refused>;
 
-/// The machine, as it judges the steps in one scope.
+/// The refinement checker for one scope.
 pub struct Machine {
     clocks: Option<Clocks>,
     sessions: u64,
     flush: bool,
-    /// Whether it judges anything: it knows of no disks that fail and no clocks beyond the bound.
+    /// Whether checking is on. It is off with failing disks or out-of-bound clocks.
     judges: bool,
     guards: Guards,
     /// Whether the members can change.
     changes: bool,
 }
 
-/// What a local transition means.
+/// A local transition in terms of the machine.
 pub struct Meaning {
-    /// The actions.
     pub acts: Vec<Taken>,
-    /// Those that must be judged with the others in sight.
+    /// The actions that must also be checked against the other servers.
     pub asks: Vec<Act>,
-    /// Why it is none of the machine, as far as the server alone can tell.
+    /// Why the machine rejects the transition, based on this server alone.
     pub refused: Option<Refused>,
 }
 
@@ -103,7 +101,7 @@ impl Machine {
         }
     }
 
-    /// The same without one of its guards.
+    /// Disables one guard.
     #[must_use]
     pub fn without(mut self, guard: Option<Guard>) -> Self {
         self.guards.off = guard;
@@ -119,7 +117,7 @@ impl Machine {
         Step { was, is: &local.node, input, local, flush: self.flush, sessions: self.sessions }
     }
 
-    /// What a step at one server means, and whether the machine allows it, as far as that server alone can tell.
+    /// Maps a step at one server to actions of the machine, and checks them against that server's knowledge.
     pub fn local(&self, was: &Node, input: Input, local: &Local) -> Meaning {
         if !self.judges {
             return Meaning { acts: Vec::new(), asks: Vec::new(), refused: None };
@@ -132,7 +130,7 @@ impl Machine {
         Meaning { acts, asks, refused }
     }
 
-    /// Why a step is none of the machine, as far as the other servers have to do with it.
+    /// Why the machine rejects a step given the other servers' state, if it does.
     pub fn global(&self, whole: &Whole<'_>, asks: &[Act]) -> Option<Refused> {
         asks.iter().find_map(|act| self.with_others(whole, act).err())
     }

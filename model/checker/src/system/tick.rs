@@ -1,5 +1,5 @@
-//! How time passes: a tick moves each clock on by a slow or a fast step, as it likes; one that goes out of bound stands still or
-//! leaps instead, as long as every leader doubts it.
+//! The time model: a tick advances each clock by a slow or a fast step, nondeterministically. An out-of-bound clock may
+//! instead stand still or leap, while every leader doubts it.
 
 use serde::{Deserialize, Serialize};
 use spec::{Role, ServerId};
@@ -15,22 +15,22 @@ use crate::system::memory::Memory;
 pub struct Tick {
     /// The servers whose clocks are fast, as bits; the others are slow.
     pub fast: u8,
-    /// What the clock does that goes out of bound, if it does.
+    /// The fault of the out-of-bound clock in this tick, if any.
     pub fault: Option<ClockFault>,
 }
 
-/// A step that no bound allows.
+/// A clock step outside the drift bound.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum ClockFault {
     /// The clock stands still.
     Still,
-    /// It goes on by a whole grant term.
+    /// The clock advances by a whole grant term.
     Leap,
 }
 
 impl Tick {
-    /// How far the clock of a server goes.
+    /// How far a server's clock advances.
     pub fn step(self, server: ServerId, clocks: Clocks, out_of_bound: Option<OutOfBound>) -> u8 {
         let fault = self.fault.filter(|_| out_of_bound.is_some_and(|clock| clock.server == server));
         match fault {
@@ -43,9 +43,9 @@ impl Tick {
 }
 
 impl System {
-    /// The ways in which time can pass.
+    /// The enabled ticks.
     pub(super) fn ticks(&self, state: &State) -> impl Iterator<Item = Tick> + use<> {
-        // A clock that nothing waits for makes no difference, so it may as well be slow.
+        // A clock with no pending deadline has no effect, so treat it as slow.
         let timed = self.servers().filter(|server| timed(&state.nodes[usize::from(server.0)]));
         let clocks: u8 = timed.map(|server| 1 << server.0).sum();
         let one_pace = self.scope.lease.is_some_and(|pace| pace.slow == pace.fast);
@@ -62,7 +62,7 @@ impl System {
         })
     }
 
-    /// Whether every leader doubts that clock, or all others if it is its own: then no lease may rest on the bound.
+    /// Whether every leader doubts that clock (or all others, if it is its own), so that no lease may rely on its bound.
     fn may_leave_bound(&self, state: &State, clock: OutOfBound) -> bool {
         self.servers().all(|server| {
             let replica = &state.nodes[usize::from(server.0)].replica;

@@ -1,5 +1,5 @@
-//! Variants at the boundary of the handlers: what a caller of theirs does wrong with inputs, effects, configuration and disk. Here is what
-//! holds for a server of any kind: the model's go through it, and so do real ones that are built to be found out.
+//! Variants at the handlers' boundary: a caller's mistakes with inputs, effects, configuration and disk. This code is shared by
+//! the model's servers and by real servers built with an injected bug.
 
 use spec::{
     Command, Config, ConfigError, Delivery, Durable, Effect, Effects, Epoch, Input, LocalTime, Message,
@@ -9,10 +9,10 @@ use spec::{
 
 use super::Variant;
 
-/// What effects follow from, as far as variants look at it.
+/// The cause of a list of effects, as far as variants distinguish causes.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Cause {
-    /// The server started again.
+    /// The server restarted.
     Restart,
     /// A Propose came in.
     Propose,
@@ -21,7 +21,6 @@ pub enum Cause {
 }
 
 impl Cause {
-    /// What follows from this input.
     pub fn of<V>(input: &Input<V>) -> Self {
         match input {
             Input::Receive { message: Message::Propose { .. }, .. } => Self::Propose,
@@ -32,7 +31,7 @@ impl Cause {
 
 /// Inputs.
 impl Variant {
-    /// Gives a server an input, as the variant would have it.
+    /// Passes an input to a server, with the variant's deviation.
     pub fn give<V: Value, R: Rules + Clone>(
         self,
         replica: &mut Replica<V, R>,
@@ -75,7 +74,7 @@ impl Variant {
         }
     }
 
-    /// What a server takes for said of a change of the members that it has voted for.
+    /// Forged messages that commit a membership change which the server has only voted for.
     fn taken_for_granted<V: Value, R>(self, replica: &Replica<V, R>) -> Vec<(ServerId, Message<V>)> {
         let voted = replica.history().above(replica.history().committed());
         let mut voted = voted.filter(|(_, entry)| matches!(entry.command, Command::Change(_)));
@@ -105,7 +104,7 @@ impl Variant {
         }
     }
 
-    /// What is taken for received: from whom, and what it says.
+    /// The sender and message as the variant misreads them.
     fn received<V: Value, R>(
         self,
         replica: &Replica<V, R>,
@@ -126,8 +125,8 @@ impl Variant {
         }
     }
 
-    /// What a leader takes for said before it asks for its lease again: its oldest request that is still counted was granted,
-    /// so long ago that no lease comes of it.
+    /// Forged grants, injected before a leader renews its lease. They answer its oldest pending request, which is too old to
+    /// yield a lease.
     fn taken_for_said<V, R>(self, replica: &Replica<V, R>, now: LocalTime) -> Vec<(ServerId, Message<V>)> {
         let Role::Leading(leading) = replica.role() else { return Vec::new() };
         let oldest =
@@ -142,10 +141,10 @@ impl Variant {
             .collect()
     }
 
-    /// What the handlers are told of a snapshot that is put in place.
+    /// The snapshot that the handlers see when `snapshot` is installed.
     pub fn installed<V, R>(self, replica: &Replica<V, R>, snapshot: Snapshot) -> Snapshot {
         match self {
-            // The state is taken over, and the sessions stay as they were.
+            // Installs the state but keeps the old sessions.
             Self::SnapshotWithoutSessions if snapshot.slot > replica.applied() => {
                 Snapshot { sessions: replica.sessions().clone(), ..snapshot }
             }
@@ -154,7 +153,7 @@ impl Variant {
     }
 }
 
-/// A Promise whose sender is taken to have committed what it reports, and nothing that it has forgotten.
+/// A Promise whose committed slot is inferred from its reports alone, ignoring slots that the sender has forgotten.
 fn as_far_as_reported<V>(view: View, reports: Vec<Report<V>>) -> Message<V> {
     let committed = reports.iter().filter(|report| report.committed).map(|report| report.slot).max();
     whole_promise(view, committed.unwrap_or(Slot::NONE), reports)
@@ -165,7 +164,7 @@ fn whole_promise<V>(view: View, committed: Slot, reports: Vec<Report<V>>) -> Mes
     Message::Promise { view, committed, reports, above: Slot::NONE, up_to: Slot::LAST, more: false }
 }
 
-/// The sender of a Promise, or if it is counted already somebody who is not.
+/// The sender of a Promise or, if it is already counted, a member that is not.
 fn uncounted<V, R>(replica: &Replica<V, R>, from: ServerId) -> ServerId {
     match replica.role() {
         Role::Preparing(preparing) if preparing.promises.contains_key(&from) => {
@@ -176,7 +175,7 @@ fn uncounted<V, R>(replica: &Replica<V, R>, from: ServerId) -> ServerId {
     }
 }
 
-/// Takes back the last committed slot, and starts again from what is left.
+/// Rolls back the last committed slot and restarts the replica.
 fn roll_back<V: Value, R: Rules + Clone>(replica: &mut Replica<V, R>, now: LocalTime) {
     let disk = replica.durable();
     let last = Slot(disk.history.committed().0.saturating_sub(1));
@@ -189,7 +188,7 @@ fn roll_back<V: Value, R: Rules + Clone>(replica: &mut Replica<V, R>, now: Local
 
 /// Effects.
 impl Variant {
-    /// The effects that are carried out, of those that the handlers of `replica` listed.
+    /// Turns the effects that the handlers of `replica` listed into those that the variant carries out.
     pub fn effects<V: Value, R>(
         self,
         replica: &Replica<V, R>,
@@ -229,7 +228,7 @@ impl Variant {
             Self::ForgottenUnreported if replica.history().base() > Slot::NONE => {
                 effects.iter_mut().for_each(|effect| self.misreport(effect));
             }
-            // Whatever result is at hand.
+            // Answers with whatever result is at hand.
             Self::AcknowledgedWhenProposed => {
                 let early: Vec<_> =
                     effects.iter().filter_map(|effect| proposes_to(config.me, effect)).collect();
@@ -247,7 +246,7 @@ impl Variant {
         effects
     }
 
-    /// Sends what must wait for the disk at once.
+    /// Sends a message at once that should wait for the disk.
     fn hurry<V>(self, me: ServerId, effect: &mut Effect<V>) {
         let Effect::Send { to, message, when } = effect else { return };
         let early = match (self, message) {
@@ -262,7 +261,7 @@ impl Variant {
         }
     }
 
-    /// Says something else in a Promise than the history holds.
+    /// Makes a Promise misreport the history.
     fn misreport<V>(self, effect: &mut Effect<V>) {
         let Effect::Send { message: Message::Promise { view, committed, reports, .. }, .. } = effect else {
             return;
@@ -283,7 +282,7 @@ impl Variant {
         }
     }
 
-    /// The update, with its slot, that a client is told of too early.
+    /// The update that is acknowledged too early, and its slot.
     pub fn told_early<V>(self, me: ServerId, effect: &Effect<V>) -> Option<(&V, Slot)> {
         match effect {
             Effect::Send {
@@ -308,7 +307,7 @@ fn proposes_to<V>(me: ServerId, effect: &Effect<V>) -> Option<RequestId> {
     }
 }
 
-/// Whether a server is no member of the latest epoch that it knows, and knows of nothing that is chosen there.
+/// Whether a server is not a member of its latest known epoch and has committed nothing in it.
 fn has_just_left<V, R>(replica: &Replica<V, R>) -> bool {
     let Epoch { name, membership, .. } = replica.epoch();
     let is_member = membership.members().any(|member| member == replica.config().me);
@@ -327,7 +326,7 @@ fn sends_promise<V>(effect: &Effect<V>) -> bool {
     matches!(effect, Effect::Send { message: Message::Promise { .. }, .. })
 }
 
-/// A renewal gives the running grants back first.
+/// Releases the current grants before each renewal.
 fn release_before_renewal<V>(effects: &mut Vec<Effect<V>>) {
     let renewed: Vec<(ServerId, View)> = effects
         .iter()
@@ -348,11 +347,11 @@ fn release_before_renewal<V>(effects: &mut Vec<Effect<V>>) {
 
 /// Configuration, disks and restarts.
 impl Variant {
-    /// The configuration of a server, as the variant would have it.
+    /// The variant's configuration for a server.
     pub fn config(self, config: Config) -> Config {
         match self {
             Self::TermOverBound => {
-                // Of what the grantor's term is longer a small part is left, and never nothing.
+                // Shrinks the margin between grant term and lease term, but never to zero.
                 let (Span(lease), Span(grant)) = (config.lease_term, config.grant_term);
                 let grant_term = Span(lease + (grant - lease + 7) / 8);
                 Config { drift_ppm: 0, grant_term, ..config }
@@ -365,7 +364,7 @@ impl Variant {
         }
     }
 
-    /// What the disk of a server holds after a crash; `first` is what it held in the beginning.
+    /// A server's disk after a crash; `first` returns its initial contents.
     pub fn disk_after_crash<V: Value>(
         self,
         disk: Durable<V>,
@@ -378,7 +377,7 @@ impl Variant {
         }
     }
 
-    /// A server that starts again from its disk, and lists what it does first.
+    /// Restarts a server from its disk and lists its initial effects.
     ///
     /// # Errors
     /// If the configuration is not a safe one.
@@ -394,7 +393,7 @@ impl Variant {
     }
 }
 
-/// The disk without what is not committed up to `last`.
+/// The disk with only the slots committed up to `last`.
 fn without_votes<V: Value>(disk: &Durable<V>, last: Slot) -> Durable<V> {
     let base =
         Snapshot { slot: disk.history.base(), sessions: disk.sessions.clone(), epoch: disk.epoch.clone() };

@@ -1,5 +1,5 @@
-//! The rules as the model asks them. Each function has the variants that replace the rule first, and the rule as it is meant last. Above
-//! it stand the outcomes that some scope must exercise, as patterns for its answer.
+//! The model's rules. Each function lists the variants that replace the rule first, and the correct rule last. Its attribute
+//! lists the outcomes that some scope must exercise, as patterns over the result.
 
 use std::cell::RefCell;
 
@@ -11,10 +11,10 @@ use spec::{
 
 use super::Variant;
 
-/// A branch of the code: of which handler or rule, and what it comes to.
+/// A code branch: the handler or rule, and its outcome.
 pub type Branch = (&'static str, &'static str);
 
-/// A variant's rules, which note the outcome of each question for [`take_outcomes`].
+/// A variant's rules, recording the outcome of each call for [`take_outcomes`].
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub struct Watched(pub Variant);
 
@@ -23,12 +23,11 @@ thread_local! {
     static NOTED: RefCell<Vec<Branch>> = const { RefCell::new(Vec::new()) };
 }
 
-/// The outcomes that this thread noted since it was last asked.
+/// The outcomes recorded on this thread since the last call.
 pub fn take_outcomes() -> Vec<Branch> {
     NOTED.take()
 }
 
-/// Notes an outcome of a rule.
 fn note(rule: &'static str, outcome: &'static str) {
     NOTED.with_borrow_mut(|noted| {
         if !noted.contains(&(rule, outcome)) {
@@ -37,7 +36,7 @@ fn note(rule: &'static str, outcome: &'static str) {
     });
 }
 
-/// Implements [`Rules`] for [`Variant`] by the functions as they stand, and for [`Watched`] by the same with their outcomes noted.
+/// Implements [`Rules`] for [`Variant`] with the given functions, and for [`Watched`] with wrappers that record outcomes.
 macro_rules! rules {
     ($(
         #[outcomes($($answer:pat $(if $guard:expr)? => $outcome:literal),+)]
@@ -200,7 +199,7 @@ rules! {
     #[outcomes(_ => "a view")]
     fn next_view(&self, me: ServerId, epoch: Slot, attempted: View, seen: View) -> View {
         match self {
-            // The clock shows what it showed when the server stood for the first time.
+            // The clock reads the same as at the server's first candidacy.
             Self::ViewFromClock => View { epoch, ..View::new(u64::from(me.0) + 1, me) },
             Self::ViewBelowSeen => Paxos.next_view(me, epoch, attempted, attempted),
             Self::ViewTakenUpAgain if attempted > View::new(me.0.into(), me) => attempted,
@@ -273,7 +272,7 @@ rules! {
     fn grant_after_restart(&self, promised: View, grant_term: Span, now: LocalTime) -> Option<Grant> {
         match self {
             Self::GrantForgotten => None,
-            // As if it had been configured with half of the term since.
+            // As if the server had since been reconfigured with half the term.
             Self::GrantTermForgotten => Paxos.grant_after_restart(promised, Span(grant_term.0 / 2), now),
             _ => Paxos.grant_after_restart(promised, grant_term, now),
         }

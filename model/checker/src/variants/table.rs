@@ -13,7 +13,7 @@ macro_rules! table {
         #[derive(Clone, Copy, Default, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
         #[serde(from = "Paxos", into = "Paxos")]
         pub enum Variant {
-            /// The rules as they are meant.
+            /// The correct rules.
             #[default]
             Correct,
             $($variant,)*
@@ -23,7 +23,7 @@ macro_rules! table {
     };
 }
 
-/// What most have in common.
+/// Defaults for most variants.
 const BASE: Description = Description {
     variant: Variant::Correct,
     name: "",
@@ -38,7 +38,7 @@ const BASE: Description = Description {
     reductions: Reductions::ON,
 };
 
-/// What a leader knows of clocks beyond the bound.
+/// Defaults for variants about clocks that the leader knows to exceed the drift bound.
 const OUT_OF_BOUND: Description = Description {
     source: "thesis 4.3.4, which takes the bound for granted",
     scope: "out-of-bound",
@@ -48,7 +48,7 @@ const OUT_OF_BOUND: Description = Description {
     ..BASE
 };
 
-/// Where disks are lost, nothing can be reduced, and the machine that knows of no such thing is not asked.
+/// Disk loss rules out reductions. Refinement is not checked, as the machine does not model disk loss.
 const DISK_LOST: Description = Description {
     source: "this protocol's own recovery, as the machine `recover` has it",
     reductions: Reductions { drop_dead: false, symmetric: false, ..Reductions::ON },
@@ -56,7 +56,7 @@ const DISK_LOST: Description = Description {
     ..BASE
 };
 
-/// Where disks are lost nothing can be reduced, and the handlers are not refined to the machine.
+/// Disk loss rules out reductions and the refinement check.
 const MEMBER_LOST: Description = Description {
     reductions: Reductions { drop_dead: false, symmetric: false, ..Reductions::ON },
     refused: "(the machine is not asked where disks are lost)",
@@ -372,7 +372,7 @@ table![
         refused: "(safe)",
         ..BASE
     },
-    // Variants of what is durable, of restarts, and of the state machine.
+    // Variants of durability, restarts and the state machine.
     PromiseBeforeDurable {
         name: "promise-before-durable",
         deviation: "a Promise leaves before its record is durable",
@@ -1001,7 +1001,7 @@ table![
         refused: "(safe)",
         ..BASE
     },
-    // Variants of snapshots: of what they stand for, and of how a server is brought up to date by one.
+    // Variants of snapshots: their contents, and catching up from one.
     ForgottenUnreported {
         name: "forgotten-unreported",
         deviation: "a Promise leaves out what its sender has forgotten, also that it was chosen",
@@ -1065,7 +1065,7 @@ table![
     },
 ];
 
-/// The whole table, in Markdown: what `model/README.md` has between its marks.
+/// The table in Markdown, as it appears between the markers in `model/README.md`.
 pub fn markdown() -> String {
     let mut text = String::from(
         "| variant | what it does | seen in | rule | scope | falls | the machine refuses |\n\

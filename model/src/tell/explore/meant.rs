@@ -1,4 +1,4 @@
-//! Which rule would have refused a step: the run of a variant beside the same run by the rules as they are meant.
+//! Finds the rule that would have refused a step, by replaying a variant's run under the correct rules.
 
 use pulldown_cmark::{Event, Parser};
 use serde_json::{Value, json};
@@ -14,7 +14,7 @@ use crate::variants::rules::Branch;
 
 const RULES: &str = include_str!("../../../../spec/src/rules.rs");
 
-/// Where the rules as they are meant say something else in this run, and how far it goes by them.
+/// The steps at which the correct rules differ in this run, and how far it gets under them.
 pub(super) fn meant((system, run): (&System, &Steps), meant: &System) -> Value {
     let mut state = meant.initial_state();
     let mut differ: Vec<Value> = Vec::new();
@@ -41,21 +41,21 @@ pub(super) fn meant((system, run): (&System, &Steps), meant: &System) -> Value {
                 );
             }
         }
-        // What comes to nothing by these rules leaves everything as it was.
+        // A step that has no effect under the correct rules leaves the state unchanged.
         state = meant.next_state(&state, same).unwrap_or(state);
     }
     json!({ "differ": differ, "ends": null })
 }
 
-/// The first question that was answered in two ways.
+/// The first rule call whose outcomes differ.
 fn difference(here: &[Branch], meant: &[Branch]) -> Option<Value> {
     let (here, meant) = here.iter().zip(meant).find(|(here, meant)| here != meant)?;
     (here.0 == meant.0)
         .then(|| json!({ "rule": meant.0, "here": here.1, "meant": meant.1, "reason": reason(meant.0) }))
 }
 
-/// What a server does in a step by the rules as they are meant, if it differs though no rule answers otherwise: then the variant does
-/// something wrong with what the handlers say.
+/// A step's effects under the correct rules, if they differ although no rule's outcome does. The variant then mishandles the
+/// handlers' output.
 fn otherwise(
     (system, before, input): (&System, &State, Input),
     (meant, state, meant_input): (&System, &State, Input),
@@ -66,7 +66,7 @@ fn otherwise(
     (words::effects(&here.effects) != does).then_some(does)
 }
 
-/// What the page of rules says of a rule.
+/// A rule's doc comment from `rules.rs`, as plain text.
 pub fn reason(rule: &str) -> String {
     let lines: Vec<_> = RULES.lines().map(str::trim).collect();
     let begins = |line: &&str| {

@@ -1,5 +1,4 @@
-//! The page on which a person steps through a run: one file that needs nothing else, with what it shows first and the menu of the
-//! variants inside.
+//! The page for stepping through a run: one self-contained file that embeds its initial view and the variant menu.
 
 use std::collections::BTreeMap;
 
@@ -11,23 +10,23 @@ use crate::variants::{self, Description};
 const PAGE: &str = include_str!("page.html");
 const STYLE: &str = include_str!("page.css");
 const SCRIPT: &str = include_str!("page.js");
-/// What answers where there is no server.
+/// The script that stands in for the server in exported pages.
 const WORLD: &str = include_str!("world.js");
 
-/// The page that asks its server; `first` is the world that it opens with.
+/// The server-backed page, which opens with the given variant and scope.
 pub fn live((variant, scope): &(String, String)) -> String {
     filled(&json!({ "first": { "variant": variant, "scope": scope }, "menu": menu(), "tour": tour() }), "")
 }
 
-/// The page that has everything within.
+/// The offline page, with all data embedded.
 pub fn exported((variant, scope): &(String, String), table: &Value) -> String {
     let script = format!("{WORLD}</script>\n<script>\n");
     filled(&json!({ "first": { "variant": variant, "scope": scope }, "table": table }), &script)
 }
 
-/// The page with these data in it, and a script before its own.
+/// Fills the template with `data`, and inserts `script` before the page's own.
 fn filled(data: &Value, script: &str) -> String {
-    // Within the element its end could be taken for markup, and the beginning of a comment.
+    // Inside the element, `<` could be parsed as the start of its end tag or of a comment.
     let data = data.to_string().replace('<', "\\u003c");
     PAGE.replace("/* STYLE */", STYLE)
         .replace("/* SCRIPT */", &[script, SCRIPT].concat())
@@ -43,7 +42,7 @@ fn tour() -> Value {
     STOPS.iter().map(told).collect()
 }
 
-/// The variants, by where somebody made the mistake.
+/// The variants, grouped by the source of the mistake.
 pub fn menu() -> Value {
     let mut groups: BTreeMap<(u8, &str), Vec<Value>> = BTreeMap::new();
     for variant in variants::all() {

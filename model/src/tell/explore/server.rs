@@ -1,4 +1,4 @@
-//! What serves the pages: our own at `/`, and stateright's Explorer behind it.
+//! The HTTP server: our page at `/`, and a proxy to stateright's Explorer.
 
 use std::collections::HashMap;
 use std::net::{SocketAddr, TcpListener};
@@ -19,32 +19,32 @@ use crate::tell::replay::{Run, replay};
 use crate::tell::saved::Saved;
 use crate::variants::{self, Variant};
 
-/// Answers that are worked out at the same time: a search must not keep the pages waiting.
+/// Requests handled concurrently, so that a search does not block the pages.
 const WORKERS: usize = 4;
 
-/// What the address of the page calls the rules as they are meant.
+/// The name of the correct rules in URLs.
 const CORRECT: &str = "correct";
-/// What it calls the scope of a saved counterexample.
+/// The name of a saved counterexample's scope in URLs.
 const SAVED: &str = "saved";
 
-/// The name of a scope in links: that of somebody's own file may have letters that mean something there.
+/// A scope's name for URLs: a custom scope's file name may contain reserved characters.
 fn plain(name: &str) -> String {
     name.replace(|letter: char| !letter.is_ascii_alphanumeric() && !"-_.".contains(letter), "-")
 }
 
 /// A scope of a variant that the pages show.
 pub struct World {
-    /// What links call the variant and the scope.
+    /// The variant and scope names in links.
     name: (String, String),
     scope: Scope,
     reductions: Reductions,
-    /// The real handlers, and what judges their states.
+    /// The real handlers and the property checks.
     pub system: System,
-    /// The same by the rules as they are meant.
+    /// Like `system`, under the correct rules.
     meant: OnceLock<System>,
-    /// The counterexample, as a link writes it; empty if there is none.
+    /// The counterexample in link format; empty if there is none.
     opened: OnceLock<String>,
-    /// stateright's own server of the same.
+    /// stateright's server for this world.
     stateright: Mutex<Option<Arc<Behind>>>,
 }
 
@@ -63,10 +63,10 @@ impl World {
         }
     }
 
-    /// What was saved, opened at the end of its run.
+    /// A saved counterexample, opened at the end of its run.
     ///
     /// # Errors
-    /// In words, if the run cannot be made any more.
+    /// If the run can no longer be replayed.
     pub fn saved(saved: &Saved) -> Result<Self, String> {
         let world = Self::new(&saved.scope(), saved.variant()?, saved.reductions);
         let replayed = replay(&world.system, saved);
@@ -77,7 +77,7 @@ impl World {
         Ok(Self { opened, name: (world.name.0, SAVED.into()), ..world })
     }
 
-    /// The run that the page opens with: the counterexample, which is searched for the first time.
+    /// The run that the page opens with: the counterexample, searched for on the first call.
     ///
     /// # Errors
     /// If the variant survives.
@@ -104,7 +104,7 @@ impl World {
         Ok(walk.run(walk.steps()))
     }
 
-    /// How many of its steps happen before the first in which the rules as they are meant say something else.
+    /// The number of steps before the run first diverges from the correct rules.
     ///
     /// # Errors
     /// If the variant survives.
@@ -113,7 +113,7 @@ impl World {
         Ok(told["differ"][0]["step"].as_u64().map_or(0, |step| usize::try_from(step).unwrap_or(1) - 1))
     }
 
-    /// The same scope by the rules as they are meant. Messages stay that can change nothing: the variant's run may deliver one.
+    /// This scope under the correct rules. Dead messages are kept, since the variant's run may deliver one.
     fn meant(&self) -> &System {
         self.meant.get_or_init(|| {
             let reductions = self.system.variant.reductions(self.reductions);
@@ -133,7 +133,7 @@ impl World {
         Ok(behind)
     }
 
-    /// What the page says of the world itself.
+    /// The world's description for the page.
     fn about(&self) -> Value {
         let description = self.system.variant.description();
         let told =
@@ -153,10 +153,10 @@ impl World {
 }
 
 impl World {
-    /// The page of this world alone, which needs no server.
+    /// Exports this world as a page that needs no server.
     ///
     /// # Errors
-    /// In words, if a page cannot hold it.
+    /// If a page cannot represent this world.
     pub fn export(&self) -> Result<String, String> {
         let variant = self.system.variant;
         if let Some(property) = variant.falls().filter(|property| !table::judges(property)) {
@@ -183,14 +183,14 @@ impl World {
     }
 }
 
-/// Why a request has no answer: its status, and what was wrong.
+/// A failed request's status and error message.
 type Refusal = (u16, String);
 
 /// Everything that is served.
 pub struct Pages {
     reductions: Reductions,
     worlds: Mutex<HashMap<(String, String), Arc<World>>>,
-    /// The one that the command line names.
+    /// The world named on the command line.
     first: (String, String),
 }
 
@@ -205,7 +205,7 @@ impl Pages {
         }
     }
 
-    /// The link that opens the first world, after the address.
+    /// The link to the first world, without the server address.
     ///
     /// # Errors
     /// If there is no counterexample to open.
@@ -267,7 +267,7 @@ impl Pages {
         if !kind.is_empty() {
             response.add_header(Header::from_str(&format!("Content-Type: {kind}")).expect("it is a header"));
         }
-        // A browser that has gone needs no answer.
+        // Ignore errors: the browser may have disconnected.
         let _ = request.respond(response);
     }
 
@@ -281,7 +281,7 @@ impl Pages {
             "/meant" => self.refused(&asked)?,
             "/stateright" => return self.behind(&asked, request, "/"),
             _ => {
-                // Its page asks for what belongs to it by names of its own, and says where it was asked from.
+                // stateright's page requests resources by its own paths; the Referer identifies the world.
                 let from = request.headers().iter().find(|header| header.field.equiv("Referer"));
                 let from = from.map_or("", |header| header.value.as_str());
                 return self.behind(&Asked(from), request, request.url());
@@ -297,7 +297,7 @@ impl Pages {
         Ok(json!({ "variant": world.name.0, "scope": world.name.1, "run": run, "turn": turn }))
     }
 
-    /// A place in a run.
+    /// The page data for a position in a run.
     ///
     /// # Errors
     /// If there is no such world or run.
@@ -309,7 +309,7 @@ impl Pages {
         Ok(view)
     }
 
-    /// The shortest way from a place to a state that breaks a property.
+    /// The shortest path from a position to a state that breaks a property.
     fn find(&self, asked: &Asked<'_>) -> Result<Value, Refusal> {
         let world = self.world(asked)?;
         let (walk, at) = asked.place(&world)?;
@@ -324,14 +324,14 @@ impl Pages {
         )
     }
 
-    /// Which rule would have refused a step of the run up to a place.
+    /// The rule that would have refused a step of the run, up to a position.
     fn refused(&self, asked: &Asked<'_>) -> Result<Value, Refusal> {
         let world = self.world(asked)?;
         let (walk, at) = asked.place(&world)?;
         Ok(meant((&world.system, &walk.run(at)), world.meant()))
     }
 
-    /// What stateright's Explorer answers.
+    /// Proxies a request to stateright's Explorer.
     fn behind(
         &self,
         asked: &Asked<'_>,
@@ -351,7 +351,7 @@ impl Pages {
 const JSON: &str = "application/json";
 const HTML: &str = "text/html; charset=utf-8";
 
-/// What a request asks for. No name or link that the pages write has a letter that must be escaped.
+/// A request URL. The names and links that the pages generate need no escaping.
 pub struct Asked<'a>(pub &'a str);
 
 impl<'a> Asked<'a> {
@@ -364,7 +364,7 @@ impl<'a> Asked<'a> {
         values.split('&').find_map(|pair| pair.strip_prefix(name)?.strip_prefix('='))
     }
 
-    /// The run that is named, and the place in it: its end unless one is named.
+    /// The requested run and position, which defaults to the end.
     fn place<'w>(&self, world: &'w World) -> Result<(Walk<'w>, usize), Refusal> {
         let walk = Walk::read(&world.system, self.value("run").unwrap_or_default());
         let walk = walk.map_err(|what| (404, what))?;

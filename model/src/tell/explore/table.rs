@@ -1,7 +1,7 @@
-//! A scope as a table, for a page that has no handlers: what each input does to each server, and what an observer makes of it.
+//! A scope as a transition table, for a page without handlers: each input's effect on each server and on the observer.
 //!
-//! There are a few thousand different servers and a few hundred messages where there are hundreds of thousands of states. The whole scope is
-//! searched once to see which of them meet; `world.js` puts the states together again, in the same order.
+//! Hundreds of thousands of states contain only a few thousand distinct server states and a few hundred messages. One search of
+//! the whole scope finds which occur together; `world.js` rebuilds the states in the same order.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::hash::Hash;
@@ -25,10 +25,10 @@ use crate::tell::explore::walk::kind;
 use crate::tell::{standing, words};
 use crate::variants::Variant;
 
-/// What the search may take. A scope that needs more would be too large for a browser, too.
+/// The search's memory limit. A scope that needs more is also too large for a browser.
 const MEMORY_BYTES_MAX: usize = 1 << 29;
 
-/// The properties that a table can judge: those that look at one state, and at nothing that only the handlers know.
+/// Whether a table can check a property: it must depend on a single state and not need the handlers.
 pub(super) fn judges(property: &str) -> bool {
     property != REFINEMENT && property != RECOVERABILITY
 }
@@ -36,7 +36,7 @@ pub(super) fn judges(property: &str) -> bool {
 /// The table of a scope.
 ///
 /// # Errors
-/// In words, if there cannot be one.
+/// If the scope cannot be represented as a table.
 pub(super) fn table(scope: &Scope, variant: Variant, reductions: Reductions) -> Result<Value, String> {
     // One property is enough: the table itself says which others each state breaks.
     let system = &System::new(scope, variant, reductions).only(PROPERTIES[0].name);
@@ -75,29 +75,29 @@ pub(super) fn table(scope: &Scope, variant: Variant, reductions: Reductions) -> 
     Ok(seen.table(system))
 }
 
-/// What met in some state, by the numbers of servers, inputs and messages.
+/// The combinations seen in some state, by server, input and message index.
 #[derive(Default)]
 struct Seen {
     nodes: BTreeMap<usize, NodeRef>,
-    /// The messages that were in flight with a server.
+    /// The messages seen in flight with each server state.
     together: HashMap<usize, [u64; WORDS]>,
-    /// What can happen at a server besides deliveries, in the order in which it is offered.
+    /// Each server's inputs other than deliveries, in the order offered.
     inputs: BTreeMap<usize, BTreeMap<(u8, u64), Input>>,
     ghosts: Numbered<Ghost>,
-    /// The number of each ghost, by that which the search gave it.
+    /// Maps a ghost's index in the search to its index in the table.
     known: HashMap<usize, usize>,
-    /// What clients can do, as far as the observer knows.
+    /// The client inputs enabled in each observer state.
     clients: BTreeSet<(usize, u64)>,
-    /// What is known after an input to a server.
+    /// The observer state after an input to a server.
     notes: HashMap<(usize, usize, u64), usize>,
-    /// Whether that depends on more.
+    /// Whether the next observer state depends on more than the key of `notes`.
     ambiguous: bool,
-    /// The properties that are broken, by what they look at.
+    /// The broken properties, keyed by the servers' facts and the ghost.
     verdicts: BTreeMap<([usize; SERVERS_MAX], usize), u64>,
 }
 
 impl Seen {
-    /// The ghost, but for the one thing that only the machine can say.
+    /// The ghost's index, ignoring the refinement flag, which only the machine can decide.
     fn ghost(&mut self, state: &State) -> usize {
         *self.known.entry(state.ghost.0.index).or_insert_with(|| {
             let mut ghost = Ghost::clone(&state.ghost);
@@ -143,7 +143,7 @@ impl Seen {
         let start = system.initial_state();
         let mut of = Tables::default();
         system.in_flight(&start).into_iter().for_each(|message| of.message(message));
-        // Every message was sent by an input that is looked at here, maybe to a server that comes earlier.
+        // Every message is sent by an input visited here, possibly to a server visited earlier.
         let inputs = std::mem::take(&mut self.inputs);
         let other = |of: &mut Tables, node: NodeRef| {
             let offered = inputs.get(&node.0.index).into_iter().flat_map(BTreeMap::values);
@@ -160,7 +160,7 @@ impl Seen {
         let others: Vec<_> = self.nodes.values().map(|&node| other(&mut of, node)).collect();
         let mut delivered: HashMap<usize, BTreeMap<usize, Vec<usize>>> = HashMap::new();
         loop {
-            // A delivery may send what is then delivered.
+            // A delivery may send further messages to deliver.
             let known = of.messages.clone();
             for &node in self.nodes.values() {
                 let rows = delivered.entry(node.0.index).or_default();
@@ -224,7 +224,7 @@ impl Seen {
         })
     }
 
-    /// What is chosen and broken for each ghost; and what more is broken, by the servers' facts.
+    /// Each ghost's chosen values and broken properties, and further violations that depend on the servers' facts.
     fn judged(&self, of: &mut Tables) -> (Vec<Value>, Vec<Value>) {
         let mut common = vec![u64::MAX; self.ghosts.all.len()];
         self.verdicts.iter().for_each(|((_, ghost), broken)| common[*ghost] &= broken);
@@ -242,7 +242,7 @@ impl Seen {
     }
 }
 
-/// Different values, each with a number.
+/// Assigns an index to each distinct value.
 struct Numbered<T> {
     all: Vec<T>,
     numbers: HashMap<T, usize>,
@@ -265,12 +265,12 @@ impl<T: Clone + Eq + Hash> Numbered<T> {
     }
 }
 
-/// What the rows of the table name by numbers.
+/// The values that table rows refer to by index.
 #[derive(Default)]
 struct Tables {
     texts: Numbered<String>,
     lists: Numbered<Vec<usize>>,
-    /// What servers say about messages being dead: as sender and receiver, for two reasons, each as words of 32 bits.
+    /// Each server's dead-message bitmaps, in 32-bit words: two reasons each as sender and as receiver.
     says: Numbered<[Vec<u32>; 4]>,
     inputs: Numbered<Input>,
     messages: BTreeMap<usize, MessageRef>,
@@ -281,10 +281,10 @@ impl Tables {
         self.messages.insert(message.0.index, message);
     }
 
-    /// An input in [`Seen::notes`]: messages come first.
+    /// The exported index of an input in [`Seen::notes`]; messages come first.
     fn code(&self, code: u64) -> usize {
         let other = self.inputs.all.iter().position(|input| input.code() == code);
-        // That of a delivery is the message's own number.
+        // A delivery's code is the message's index.
         other.map_or_else(|| usize::try_from(code).unwrap_or(usize::MAX), |other| MESSAGES_MAX + other)
     }
 
@@ -293,7 +293,7 @@ impl Tables {
         self.lists.number(lines)
     }
 
-    /// The server afterwards, what it sent, and what came of it in words; nothing if the input changes nothing.
+    /// The next server state, the messages sent and a description of the effects; empty if the input changes nothing.
     fn outcome(
         &mut self,
         system: &System,
@@ -319,7 +319,7 @@ impl Tables {
     ) -> Value {
         let is = self.lines(standing::sentences(&node));
         let view = |view: View| view.number * 64 + u64::from(view.leader.0);
-        // A clock that nothing in the scope moves on leads nowhere.
+        // A tick that never occurs in the scope has no successor.
         let tick = |step: u8| numbers.get(&at(system, node, Input::Tick(step)).node.0.index);
         let says = self.says(system, node);
         json!([
@@ -364,7 +364,7 @@ impl Tables {
     }
 }
 
-/// What an input does to a server, wherever that is.
+/// The result of an input at a server, independent of the global state.
 fn at(system: &System, node: NodeRef, input: Input) -> &'static Judged {
     let me = node.replica.config().me;
     let mut state = system.initial_state();
@@ -372,7 +372,7 @@ fn at(system: &System, node: NodeRef, input: Input) -> &'static Judged {
     system.local(&state, me, input)
 }
 
-/// How much of what a server does is counted for all together: elections, lease requests, crashes, disks lost, disks damaged, doubts.
+/// Limits across all servers: elections, lease requests, crashes, disks lost, disks damaged, doubts.
 fn limits(scope: &Scope) -> [Option<u8>; 6] {
     [
         Some(scope.views),
@@ -384,7 +384,7 @@ fn limits(scope: &Scope) -> [Option<u8>; 6] {
     ]
 }
 
-/// Where an input stands among those that are offered at a server, as [`System::actions`] has them.
+/// An input's rank in the order in which [`System::actions`] offers them at a server.
 fn place(input: Input) -> u8 {
     match input {
         Input::Deliver(_) | Input::Elect => 0,
@@ -403,12 +403,12 @@ fn place(input: Input) -> u8 {
     }
 }
 
-/// Whether what the observer knows decides if this can happen.
+/// Whether the observer's state decides if this input is enabled.
 fn is_clients(input: Input) -> bool {
     matches!(input, Input::Submit(_) | Input::Change(_) | Input::Read | Input::Resign)
 }
 
-/// An input as the page tells it: its kind, its words, and the limit that counts it.
+/// An input for the page: its kind, its description, and the limit that it counts towards.
 fn told(input: Input) -> Value {
     let limit = match input {
         Input::Elect => Some(0),

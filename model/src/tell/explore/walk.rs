@@ -1,4 +1,4 @@
-//! A run that a person steps through: how a link names it, and all that the page shows of a place in it.
+//! An interactive run: its encoding in links, and the page data for each position in it.
 
 use serde_json::{Value, json};
 use spec::ServerId;
@@ -15,7 +15,7 @@ use crate::tell::standing;
 use crate::tell::why::{Steps, why};
 use crate::tell::words;
 
-/// What leads from one state to the next.
+/// A transition between states.
 #[derive(Clone, Copy)]
 enum Move {
     /// An action of the model.
@@ -24,14 +24,14 @@ enum Move {
     Lose(MessageRef),
 }
 
-/// A run, as far as a link names it.
+/// A run decoded from a link.
 pub(super) struct Walk<'a> {
     system: &'a System,
     states: Vec<State>,
     moves: Vec<Move>,
 }
 
-/// A run as a link writes it: the place of each action among those that are possible, with dots between.
+/// Encodes a run for a link: each action's index among those offered, separated by dots.
 pub(super) fn link(system: &System, run: &Steps) -> String {
     let place = |(state, action): &(State, Option<Action>)| {
         let actions = system.actions(state);
@@ -42,10 +42,10 @@ pub(super) fn link(system: &System, run: &Steps) -> String {
 }
 
 impl<'a> Walk<'a> {
-    /// The run of a link. Of a message that is lost, the place of its delivery follows an `x`.
+    /// Decodes a link. A lost message is written as `x` followed by the index of its delivery.
     ///
     /// # Errors
-    /// In words, if one of its steps is not possible.
+    /// If a step is not possible.
     pub(super) fn read(system: &'a System, link: &str) -> Result<Self, String> {
         let mut walk = Self { system, states: vec![system.initial_state()], moves: Vec::new() };
         for (place, step) in link.split('.').filter(|step| !step.is_empty()).enumerate() {
@@ -74,17 +74,16 @@ impl<'a> Walk<'a> {
         Some(())
     }
 
-    /// How many steps it has.
     pub(super) fn steps(&self) -> usize {
         self.moves.len()
     }
 
-    /// The state after so many steps.
+    /// The state after `at` steps.
     pub(super) fn state(&self, at: usize) -> &State {
         &self.states[at]
     }
 
-    /// The run up to there, without what was lost: to the model nothing has happened then.
+    /// The first `at` steps, without message losses, which are not steps of the model.
     pub(super) fn run(&self, at: usize) -> Run {
         let acts = self.states.iter().zip(&self.moves).take(at).filter_map(|(state, taken)| match taken {
             Move::Act(action) => Some((*state, Some(*action))),
@@ -93,7 +92,7 @@ impl<'a> Walk<'a> {
         acts.chain([(self.states[at], None)]).collect()
     }
 
-    /// All that the page shows of the place after so many steps.
+    /// The page data for the position after `at` steps.
     pub(super) fn view(&self, at: usize) -> Value {
         let servers = self.system.servers().map(|server| self.server(at, server));
         json!({
@@ -106,7 +105,7 @@ impl<'a> Walk<'a> {
         })
     }
 
-    /// Who holds a lease, and who has granted one to whom.
+    /// The lease holders, and the recipient of each server's grant.
     fn bars(&self, state: &State) -> Value {
         let nodes = || self.system.servers().map(|server| state.nodes[usize::from(server.0)]);
         json!({
@@ -115,8 +114,7 @@ impl<'a> Walk<'a> {
         })
     }
 
-    /// The properties that the state breaks, by itself. That a step was none of the proved machine stands last: where more is
-    /// broken, that is what people see.
+    /// The properties that this state breaks. Refinement comes last, so that users see any other violation first.
     fn broken(&self, at: usize) -> Vec<Value> {
         let run = self.run(at);
         let mut names = broken(self.system, &run);
@@ -169,13 +167,13 @@ impl<'a> Walk<'a> {
         }
     }
 
-    /// After how many steps a message was first in flight.
+    /// The step after which a message was first in flight.
     fn sent(&self, place: usize, message: MessageRef) -> usize {
         let there = |state: &State| state.messages.contains(message);
         self.states[..=place].iter().position(there).unwrap_or(place)
     }
 
-    /// Every step that is possible there and changes anything, by its place among the actions.
+    /// Every enabled step that changes the state, with its action index.
     fn next(&self, at: usize) -> Vec<Value> {
         let state = self.state(at);
         let delivered = |message: MessageRef| {
@@ -197,7 +195,7 @@ impl<'a> Walk<'a> {
     }
 }
 
-/// What can happen, where it is clear at which server.
+/// An action for the page; its description omits the server.
 fn offer(action: Action) -> Value {
     let act = Act::from(action);
     match action {
@@ -211,7 +209,7 @@ fn offer(action: Action) -> Value {
     }
 }
 
-/// What the page takes an input for.
+/// An input's category on the page.
 pub(super) fn kind(input: Input) -> &'static str {
     match input {
         Input::Crash(_) | Input::Wipe | Input::Damage(_) => "crash",

@@ -139,7 +139,7 @@ fn left(proved: &Proved<'_>) -> String {
     table("Left unknown", &["Obligation", "Solver", "Why", "All in all"], &rows)
 }
 
-/// What a machine consists of, in tables.
+/// A machine's parts, as tables.
 fn machine(machine: &Machine) -> String {
     let mut text = format!("<h3>{}</h3>\n<p>{}</p>\n", escaped(&machine.name), escaped(&machine.doc));
     let mut guards = Vec::new();

@@ -116,7 +116,7 @@ fn controls(trials: &[Trial]) -> String {
         + &table("Harmless on purpose", &["Variant", "What it does", "Why it is harmless", "Verdict"], &rows)
 }
 
-/// A shortest run of each variant that fell, folded.
+/// A shortest counterexample for each failing variant, collapsed.
 fn counterexamples(trials: &[Trial]) -> String {
     let mut text = String::new();
     for trial in trials {

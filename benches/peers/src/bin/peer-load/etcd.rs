@@ -21,12 +21,12 @@ use tonic_prost::ProstCodec;
 use crate::Work;
 use crate::measured::{Measured, Progress};
 
-/// How long to wait before another server is asked.
+/// Delay before trying the next server.
 const ROTATE_AFTER: Duration = Duration::from_millis(5);
-/// How long a server may take to say whether it leads.
+/// Timeout for asking a server whether it leads.
 const LEADS_TIMEOUT: Duration = Duration::from_millis(500);
 
-/// `etcdserverpb.PutRequest`, as far as it is needed.
+/// A subset of `etcdserverpb.PutRequest`.
 #[derive(Clone, PartialEq, Message)]
 struct PutRequest {
     #[prost(bytes = "vec", tag = "1")]
@@ -35,7 +35,7 @@ struct PutRequest {
     value: Vec<u8>,
 }
 
-/// `etcdserverpb.RangeRequest`, as far as it is needed: linearizable, unless `serializable` (7) is set.
+/// A subset of `etcdserverpb.RangeRequest`. Linearizable, unless `serializable` (7) is set.
 #[derive(Clone, PartialEq, Message)]
 struct RangeRequest {
     #[prost(bytes = "vec", tag = "1")]
@@ -48,7 +48,7 @@ struct Header {
     member_id: u64,
 }
 
-/// `etcdserverpb.StatusResponse`, as far as it is needed.
+/// A subset of `etcdserverpb.StatusResponse`.
 #[derive(Clone, PartialEq, Message)]
 struct StatusResponse {
     #[prost(message, optional, tag = "1")]
@@ -66,14 +66,14 @@ struct MemberAddRequest {
     is_learner: bool,
 }
 
-/// `etcdserverpb.MemberListResponse`, as far as it is needed.
+/// A subset of `etcdserverpb.MemberListResponse`.
 #[derive(Clone, PartialEq, Message)]
 struct Members {
     #[prost(message, repeated, tag = "2")]
     members: Vec<Member>,
 }
 
-/// `etcdserverpb.Member`, as far as it is needed.
+/// A subset of `etcdserverpb.Member`.
 #[derive(Clone, PartialEq, Message)]
 struct Member {
     #[prost(uint64, tag = "1")]
@@ -91,7 +91,7 @@ struct Whom {
     id: u64,
 }
 
-/// A message of which nothing is of interest: what it holds is skipped.
+/// A message whose fields are all ignored.
 #[derive(Clone, PartialEq, Message)]
 struct Nothing {}
 
@@ -115,7 +115,7 @@ fn runtime() -> io::Result<Runtime> {
     tokio::runtime::Builder::new_current_thread().enable_all().build()
 }
 
-/// The server that says that it leads.
+/// The server that claims to lead.
 pub(crate) fn leader(servers: &[SocketAddr]) -> Option<usize> {
     let runtime = runtime().ok()?;
     servers.iter().position(|&server| {
@@ -130,7 +130,7 @@ pub(crate) fn leader(servers: &[SocketAddr]) -> Option<usize> {
     })
 }
 
-/// Has a new server join as a learner.
+/// Adds a new server as a learner.
 pub(crate) fn join(leader: SocketAddr, peer: SocketAddr) -> io::Result<()> {
     let request = MemberAddRequest { peer_urls: vec![format!("http://{peer}")], is_learner: true };
     let asked =
@@ -138,7 +138,7 @@ pub(crate) fn join(leader: SocketAddr, peer: SocketAddr) -> io::Result<()> {
     runtime()?.block_on(asked).map(drop).map_err(io::Error::other)
 }
 
-/// Has the server that joined vote, which etcd refuses until it has caught up, and then removes another one.
+/// Promotes the learner to voter, which etcd refuses until it has caught up, then removes `old`.
 pub(crate) fn replace(servers: &[SocketAddr], leader: usize, old: u8) -> io::Result<()> {
     let old = format!("http://{}", servers[usize::from(old)]);
     let changed = async {
@@ -155,7 +155,7 @@ pub(crate) fn replace(servers: &[SocketAddr], leader: usize, old: u8) -> io::Res
     runtime()?.block_on(changed).map_err(io::Error::other)
 }
 
-/// Carries out these updates, all at once.
+/// Runs these updates concurrently.
 pub(crate) fn fill(server: SocketAddr, puts: Vec<Put>) -> io::Result<()> {
     runtime()?.block_on(async {
         let channel = channel(server);
@@ -171,17 +171,17 @@ pub(crate) fn fill(server: SocketAddr, puts: Vec<Put>) -> io::Result<()> {
     })
 }
 
-/// What the clients of one connection share.
+/// State shared by the clients of one connection.
 struct Shared {
     work: RefCell<Work>,
     channels: Vec<Channel>,
-    /// The server that they ask.
+    /// The current target server.
     server: Cell<usize>,
     measured: RefCell<Measured>,
     progress: Arc<Progress>,
 }
 
-/// Runs the clients of one connection until the time is over.
+/// Runs the clients of one connection until the deadline.
 pub(crate) fn run(work: &Work, progress: &Arc<Progress>) -> io::Result<Measured> {
     let runtime = runtime()?;
     let clients = LocalSet::new();
@@ -196,7 +196,7 @@ pub(crate) fn run(work: &Work, progress: &Arc<Progress>) -> io::Result<Measured>
         for _ in 0..work.clients {
             tokio::task::spawn_local(client(Rc::clone(&shared)));
         }
-        // An operation that is under way when the time is over is not waited for.
+        // Operations in flight at the deadline are abandoned.
         sleep(work.until.saturating_duration_since(Instant::now())).await;
         shared
     });
@@ -221,7 +221,7 @@ async fn client(shared: Rc<Shared>) {
     }
 }
 
-/// Whether the server answered. If not, the next one is asked from now on.
+/// Sends one request. On failure, switches to the next server and returns false.
 async fn attempt(shared: &Shared, key: &[u8]) -> bool {
     let server = shared.server.get();
     let channel = &shared.channels[server];

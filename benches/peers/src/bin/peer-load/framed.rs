@@ -11,15 +11,15 @@ use peers::wire::{Answer, Frames, Operation, Request, Response};
 use crate::Work;
 use crate::measured::{Measured, Progress};
 
-/// How long to wait before another server is asked.
+/// Delay before trying the next server.
 const ROTATE_AFTER: Duration = Duration::from_millis(5);
-/// How long a server may take to say whether it leads.
+/// Timeout for asking a server whether it leads.
 const LEADS_TIMEOUT: Duration = Duration::from_millis(500);
-/// How long an answer may take while keys are given their first values.
+/// Response timeout while the keys are populated.
 const FILL_TIMEOUT: Duration = Duration::from_secs(10);
 const READ_BYTES: usize = 1 << 16;
 
-/// The server that says that it leads.
+/// The server that claims to lead.
 pub(crate) fn leader(servers: &[SocketAddr]) -> Option<usize> {
     servers.iter().position(|&server| leads(server).unwrap_or(false))
 }
@@ -32,7 +32,7 @@ fn leads(server: SocketAddr) -> io::Result<bool> {
     Ok(answers.first().is_some_and(|response| response.answer != Answer::NotHere))
 }
 
-/// Carries out these updates, all at once.
+/// Runs these updates concurrently.
 pub(crate) fn fill(server: SocketAddr, puts: Vec<Put>) -> io::Result<()> {
     let mut stream = Stream::connect(server, FILL_TIMEOUT)?;
     let count = puts.len();
@@ -47,7 +47,7 @@ pub(crate) fn fill(server: SocketAddr, puts: Vec<Put>) -> io::Result<()> {
     if done { Ok(()) } else { Err(io::Error::other("the leader leads no longer")) }
 }
 
-/// Has the last server take another's place.
+/// Replaces `old` with the last of `servers`.
 pub(crate) fn replace(servers: &[SocketAddr], leader: usize, old: u8) -> io::Result<()> {
     let new = u8::try_from(servers.len() - 1).map_err(io::Error::other)?;
     let mut stream = Stream::connect(servers[leader], FILL_TIMEOUT)?;
@@ -58,7 +58,7 @@ pub(crate) fn replace(servers: &[SocketAddr], leader: usize, old: u8) -> io::Res
     if is_done { Ok(()) } else { Err(io::Error::other("the leader refuses")) }
 }
 
-/// A connection with what is to be sent and what has come.
+/// A connection with its send and receive buffers.
 struct Stream {
     tcp: TcpStream,
     out: Vec<u8>,
@@ -74,7 +74,7 @@ impl Stream {
         Ok(Self { tcp, out: Vec::new(), frames: Frames::default(), buffer: vec![0; READ_BYTES] })
     }
 
-    /// Sends what is to be sent and waits for answers.
+    /// Flushes the send buffer and waits for responses.
     fn turn(&mut self, answers: &mut Vec<Response>) -> io::Result<()> {
         self.tcp.write_all(&self.out)?;
         self.out.clear();
@@ -92,17 +92,17 @@ impl Stream {
     }
 }
 
-/// Runs the clients of one connection until the time is over.
+/// Runs the clients of one connection until the deadline.
 pub(crate) fn run(mut work: Work, progress: &Progress) -> io::Result<Measured> {
     let mut measured = Measured::new();
-    // Of each client: when its operation began, and what it is.
+    // The start time and the current operation of each client.
     let now = Instant::now();
     let mut clients: Vec<_> = (0..work.clients).map(|_| (now, next(&mut work))).collect();
     let mut server = work.leader;
     while Instant::now() < work.until {
         match converse(&mut work, server, &mut clients, &mut measured, progress) {
             Ok(()) => {}
-            // The leader is gone, or leads no longer: the others are asked in turn.
+            // The leader is down or deposed: try the others in turn.
             Err(_) => {
                 measured.retries += work.clients as u64;
                 server = (server + 1) % work.servers.len();
@@ -118,7 +118,7 @@ fn next(work: &mut Work) -> Operation {
     if work.reads { Operation::Get(key) } else { Operation::Put(Put { key, value: work.value.clone() }) }
 }
 
-/// Lets clients ask one server until the time is over, or it fails or does not lead.
+/// Runs the clients against one server until the deadline, or until it fails or does not lead.
 fn converse(
     work: &mut Work,
     server: usize,

@@ -1,7 +1,7 @@
-//! The same closed loop for every peer that `leasehold::load` is for Leasehold: clients with one operation at a time, some of
-//! them on each connection, a thread for each connection, latencies in an HdrHistogram.
+//! A closed-loop load generator for the peers, equivalent to `leasehold::load`: one operation at a time per client, several
+//! clients per connection, one thread per connection, latencies in an HdrHistogram.
 //!
-//! It prints `{"begun":true}` when the warm-up is over and one object with what it measured at the end.
+//! It prints `{"begun":true}` after the warm-up, and one object with the results at the end.
 
 mod etcd;
 mod framed;
@@ -20,7 +20,7 @@ use serde_json::json;
 
 /// How long a cluster may take to elect a leader after its start.
 const TIMEOUT: Duration = Duration::from_secs(30);
-/// How often servers are asked whether one leads.
+/// Interval between polls for a leader.
 const ASK_EVERY: Duration = Duration::from_millis(50);
 
 /// A load for a peer of Leasehold
@@ -79,7 +79,7 @@ enum Protocol {
 }
 
 impl Protocol {
-    /// The server that says that it leads.
+    /// The server that claims to lead.
     fn leader(self, servers: &[SocketAddr]) -> Option<usize> {
         match self {
             Self::Etcd => etcd::leader(servers),
@@ -88,7 +88,7 @@ impl Protocol {
     }
 }
 
-/// What one connection's thread is to do.
+/// The workload of one connection's thread.
 #[derive(Clone, Debug)]
 struct Work {
     servers: Vec<SocketAddr>,
@@ -100,13 +100,13 @@ struct Work {
     keys: u64,
     seed: u64,
     attempt: Duration,
-    /// From when and until when what ends is measured.
+    /// The measurement window: only operations that complete in it count.
     from: Instant,
     until: Instant,
 }
 
 impl Work {
-    /// Another key each time, in an order that looks random.
+    /// The next pseudorandom key.
     fn key(&mut self) -> Vec<u8> {
         // SplitMix64 (Steele, Lea, Flood: Fast splittable pseudorandom number generators, 2014).
         self.seed = self.seed.wrapping_add(0x9e37_79b9_7f4a_7c15);
@@ -145,7 +145,7 @@ fn main() -> Result<(), String> {
             let work = Work {
                 servers: arguments.servers.clone(),
                 leader,
-                // As even as can be: the first ones have one more.
+                // Spread the clients evenly; the first connections take the remainder.
                 clients: arguments.clients / connections
                     + usize::from(index < arguments.clients % connections),
                 reads: arguments.reads,
@@ -174,7 +174,7 @@ fn main() -> Result<(), String> {
     Ok(())
 }
 
-/// Gives every key a value, so that reads have something to bring. The server that leads.
+/// Populates every key, so that reads return a value. Returns the leader.
 fn fill(arguments: &Arguments) -> Result<usize, String> {
     let deadline = Instant::now() + TIMEOUT;
     loop {
@@ -187,14 +187,14 @@ fn fill(arguments: &Arguments) -> Result<usize, String> {
         };
         match filled {
             Ok(()) => return Ok(leader),
-            // It may lead no longer.
+            // The leader may have changed.
             Err(error) if Instant::now() > deadline => return Err(format!("keys without values: {error}")),
             Err(_) => thread::sleep(ASK_EVERY),
         }
     }
 }
 
-/// Tries again until it is done, or takes too long.
+/// Retries until success or timeout.
 fn patiently(attempt: impl Fn() -> io::Result<()>) -> Result<(), String> {
     let deadline = Instant::now() + TIMEOUT;
     loop {

@@ -1,4 +1,4 @@
-//! What a load measures: latencies of what ended in time, how often something had to be tried again, and the longest pause.
+//! Load measurements: latencies of operations that completed in time, the retry count, and the longest pause.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use hdrhistogram::Histogram;
 use serde_json::{Value, json};
 
-/// As in `leasehold::load`: the longest latency told from longer ones, and digits.
+/// The histogram's upper bound and significant digits, as in `leasehold::load`.
 const LATENCY_NANOS_MAX: u64 = 600_000_000_000;
 const LATENCY_DIGITS: u8 = 3;
 const QUANTILES: [(&str, f64); 5] =
@@ -15,7 +15,7 @@ const QUANTILES: [(&str, f64); 5] =
 #[derive(Debug)]
 pub(crate) struct Measured {
     latencies: Histogram<u64>,
-    /// Attempts that failed, or had no answer in time.
+    /// Attempts that failed or timed out.
     pub(crate) retries: u64,
 }
 
@@ -50,10 +50,10 @@ impl Measured {
     }
 }
 
-/// Of so much time each it is told how much ended.
+/// Width of the buckets in which completions are counted.
 const PART: Duration = Duration::from_millis(100);
 
-/// When something ended last, of all threads, the longest time that nothing did, and how much did when.
+/// Progress across all threads: the last completion, the longest pause, and completions per bucket.
 #[derive(Debug)]
 pub(crate) struct Progress {
     from: Instant,
@@ -71,7 +71,7 @@ impl Progress {
         Self { from, until, last: AtomicU64::new(0), longest: AtomicU64::new(0), parts }
     }
 
-    /// Something ended, within the time that is measured.
+    /// Records a completion within the measurement window.
     pub(crate) fn ended(&self, at: Instant) {
         let at = at.duration_since(self.from);
         if let Some(part) = self.parts.get((at.as_nanos() / PART.as_nanos()) as usize) {
@@ -86,7 +86,7 @@ impl Progress {
         self.parts.iter().map(|part| part.load(Ordering::Relaxed)).collect()
     }
 
-    /// Also counts from what ended last to the end.
+    /// Includes the gap between the last completion and the end.
     pub(crate) fn longest_pause(&self) -> Duration {
         self.ended(self.until);
         Duration::from_nanos(self.longest.load(Ordering::Relaxed))

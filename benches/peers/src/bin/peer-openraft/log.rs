@@ -1,11 +1,10 @@
-//! openraft's log: its entries in memory, for those who replicate and apply them, and a file that is synced before anything is
-//! acknowledged.
+//! openraft's log: entries in memory, to replicate and apply, and a file that is synced before any acknowledgement.
 //!
 //! The store that is published for openraft (`openraft-rocksstore` 0.9.21) syncs when entries are applied, and not when
 //! they are appended or a vote is cast, so an acknowledged entry can be lost by a majority. This one is durable, and as
 //! fast as we can make it: a thread of its own writes and syncs, whatever came in during the last sync goes into the
 //! next (group commit), and the file is filled with zeros ahead, so that a sync writes no metadata.
-//! What is measured is never restarted: nothing reads the file, and it is not trimmed.
+//! Benchmark servers never restart, so the file is neither read nor trimmed.
 
 use std::collections::BTreeMap;
 use std::fmt::Debug;
@@ -24,7 +23,7 @@ use tokio::sync::oneshot;
 
 use crate::Types;
 
-/// The file grows by so much.
+/// The file's growth increment.
 const CHUNK_BYTES: u64 = 64 << 20;
 
 /// The log. Clones share one.
@@ -42,7 +41,7 @@ struct Memory {
     committed: Option<LogId<u64>>,
 }
 
-/// What is to be on disk before somebody is told.
+/// Bytes to make durable, and the notification to send afterwards.
 struct Write {
     bytes: Vec<u8>,
     then: Then,
@@ -76,7 +75,7 @@ impl Log {
     }
 }
 
-/// Writes what arrives, everything that waits with one sync.
+/// The writer loop: one sync covers all queued writes.
 fn write_all(file: &mut Zeroed, arrivals: &Receiver<Write>) {
     let mut bytes = Vec::new();
     let mut waiting = Vec::new();
@@ -92,7 +91,7 @@ fn write_all(file: &mut Zeroed, arrivals: &Receiver<Write>) {
                 written.as_ref().copied().map_err(|error| io::Error::new(error.kind(), error.to_string()));
             match then {
                 Then::Tell(tell) => {
-                    // Who does not wait any more need not be told.
+                    // The caller may have stopped waiting.
                     let _ = tell.send(result);
                 }
                 Then::Flushed(flushed) => flushed.log_io_completed(result),
@@ -106,7 +105,7 @@ struct Zeroed {
     file: File,
     /// Where the next record goes.
     end: u64,
-    /// Up to where it is filled.
+    /// The end of the zero-filled region.
     filled: u64,
 }
 

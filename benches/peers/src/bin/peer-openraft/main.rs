@@ -5,8 +5,8 @@
 //! came in meanwhile are one entry of its log: that is group commit, and without it a thousand clients would be about as
 //! slow as one.
 //!
-//! Reads are linearizable by `ensure_linearizable`, as the documentation has it. It asks a majority, and covers whatever
-//! came in before it began; so reads that wait share one, as in etcd.
+//! Reads use `ensure_linearizable`, as documented. It contacts a majority and covers every read that arrived before it
+//! started, so queued reads share one call, as in etcd.
 
 mod log;
 mod network;
@@ -33,15 +33,15 @@ use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use state::Machine;
 
 const READ_BYTES: usize = 1 << 16;
-/// How many batches may be under way: while one is synced here, the one before is on its way to the others.
+/// Maximum batches in flight: one is synced locally while the previous one is replicated.
 const BATCHES_UNDER_WAY: usize = 4;
 
-/// What an entry of the log holds: all updates that came in at about the same time.
+/// A log entry: all updates that arrived at about the same time.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Batch(pub(crate) Vec<Put>);
 
 openraft::declare_raft_types!(
-    /// What this server replicates.
+    /// openraft's type configuration for this server.
     pub Types:
         D = Batch,
         R = (),
@@ -118,7 +118,7 @@ async fn serve(listener: TcpListener, raft: Raft<Types>, queues: Queues) {
     }
 }
 
-/// Hears one connection's clients until it is closed.
+/// Serves one client connection until it closes.
 async fn converse(stream: TcpStream, raft: Raft<Types>, queues: Queues) {
     let _ = stream.set_nodelay(true);
     let (mut from, to) = stream.into_split();
@@ -135,7 +135,7 @@ async fn converse(stream: TcpStream, raft: Raft<Types>, queues: Queues) {
     }
 }
 
-/// Begins what a request asks for.
+/// Dispatches a request.
 fn carry_out(
     Request { number, operation }: Request,
     raft: &Raft<Types>,
@@ -167,20 +167,20 @@ fn carry_out(
     }
 }
 
-/// As the documentation has it: the new server learns first, and votes once it has caught up.
+/// The documented procedure: the new server joins as a learner, and votes once it has caught up.
 async fn replace(
     raft: &Raft<Types>,
     old: u64,
     new: u64,
 ) -> Result<(), RaftError<u64, ClientWriteError<u64, BasicNode>>> {
-    // `Peers` know where it is.
+    // `Peers` has its address.
     raft.add_learner(new, BasicNode::default(), true).await?;
     let voters: BTreeSet<u64> = raft.metrics().borrow().membership_config.membership().voter_ids().collect();
     let voters: BTreeSet<u64> = voters.into_iter().filter(|voter| *voter != old).chain([new]).collect();
     raft.change_membership(voters, false).await.map(drop)
 }
 
-/// Writes answers; those that wait go together.
+/// Writes responses, batching those that are queued.
 async fn answer(mut to: OwnedWriteHalf, mut outgoing: UnboundedReceiver<Response>) {
     let mut out = Vec::new();
     while let Some(response) = outgoing.recv().await {
@@ -195,21 +195,21 @@ async fn answer(mut to: OwnedWriteHalf, mut outgoing: UnboundedReceiver<Response
     }
 }
 
-/// What waits for its turn, and where the answer goes.
+/// A queued request and its response channel.
 struct Asked<T> {
     what: T,
     number: u64,
     answers: UnboundedSender<Response>,
 }
 
-/// What waits to be proposed, and to be read.
+/// Queues of pending updates and reads.
 #[derive(Clone)]
 struct Queues {
     puts: UnboundedSender<Asked<Put>>,
     reads: UnboundedSender<Asked<Vec<u8>>>,
 }
 
-/// The first that arrives and all that wait with it; none once nobody can ask any more.
+/// Waits for a request, then drains the queue. Returns `None` once all senders are gone.
 async fn all_waiting<T>(arrivals: &mut UnboundedReceiver<Asked<T>>) -> Option<Vec<Asked<T>>> {
     let mut waiting = vec![arrivals.recv().await?];
     while let Ok(asked) = arrivals.try_recv() {
@@ -218,7 +218,7 @@ async fn all_waiting<T>(arrivals: &mut UnboundedReceiver<Asked<T>>) -> Option<Ve
     Some(waiting)
 }
 
-/// Proposes updates: all that wait as one entry.
+/// Proposes all queued updates as one entry.
 fn spawn_proposer(raft: Raft<Types>) -> UnboundedSender<Asked<Put>> {
     let (puts, mut arrivals) = unbounded_channel::<Asked<Put>>();
     let room = Arc::new(Semaphore::new(BATCHES_UNDER_WAY));
@@ -241,7 +241,7 @@ fn spawn_proposer(raft: Raft<Types>) -> UnboundedSender<Asked<Put>> {
     puts
 }
 
-/// Serves reads: all that wait by one question to a majority.
+/// Serves all queued reads with one round trip to a majority.
 fn spawn_reader(raft: Raft<Types>, machine: Machine) -> UnboundedSender<Asked<Vec<u8>>> {
     let (reads, mut arrivals) = unbounded_channel::<Asked<Vec<u8>>>();
     tokio::spawn(async move {

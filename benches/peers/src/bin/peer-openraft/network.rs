@@ -1,5 +1,5 @@
-//! openraft's network: TCP connections to each peer, requests and answers as frames of bincode. openraft replicates to a peer
-//! over one, and waits for each answer; for a read it asks for another connection, so those that are free are kept.
+//! openraft's network: TCP connections to each peer, carrying bincode frames. openraft replicates over one connection and
+//! waits for each response. A read needs another connection, so idle ones are pooled.
 
 use std::io;
 use std::net::SocketAddr;
@@ -21,7 +21,7 @@ use tokio::net::{TcpListener, TcpStream};
 
 use crate::Types;
 
-/// How long to leave a peer alone that cannot be reached.
+/// Retry delay for an unreachable peer.
 const BACKOFF: Duration = Duration::from_millis(50);
 
 #[derive(Serialize, Deserialize)]
@@ -36,7 +36,7 @@ type Failed<E = openraft::error::Infallible> = RPCError<u64, BasicNode, RaftErro
 /// The peers, by id.
 pub(crate) struct Peers(Vec<Connection>);
 
-/// A peer and the connections to it that nobody uses. Clones share them.
+/// A peer and its pool of idle connections. Clones share the pool.
 #[derive(Clone)]
 pub(crate) struct Connection {
     target: u64,
@@ -45,7 +45,7 @@ pub(crate) struct Connection {
 }
 
 impl Peers {
-    /// Where each server listens, by id.
+    /// Takes the servers' addresses, indexed by id.
     pub(crate) fn new(addresses: &[SocketAddr]) -> Self {
         let peer = |(target, &address)| Connection { target, address, free: Arc::default() };
         Self((0..).zip(addresses).map(peer).collect())
@@ -70,7 +70,7 @@ impl Connection {
         R: DeserializeOwned,
         E: std::error::Error + DeserializeOwned,
     {
-        // A connection whose call was given up half way is dropped: its answer is still to come.
+        // An abandoned call drops its connection, because a response is still outstanding on it.
         let free = self.free().pop();
         let mut stream = match free {
             Some(stream) => stream,
@@ -150,7 +150,7 @@ pub(crate) async fn serve(listener: TcpListener, raft: Raft<Types>) {
     while let Ok((stream, _)) = listener.accept().await {
         let raft = raft.clone();
         tokio::spawn(async move {
-            // A connection ends when the peer does.
+            // The connection ends when the peer exits.
             let _ = answer(stream, &raft).await;
         });
     }

@@ -1,15 +1,14 @@
-//! Levels: the states that are so many steps from the beginning, packed into arrays, and for each the state that it
-//! was first reached from.
+//! Levels: all states at one depth, packed into arrays, each with a link to the state that it was first reached from.
 
 use super::Space;
 
-/// States of one chunk: the unit in which the threads of a search share a level.
+/// States per chunk, the unit in which a level is divided among threads.
 pub const CHUNK: usize = 512;
 
 /// How a state was first reached: small, because every state has one.
 #[derive(Clone, Copy, Default)]
 pub struct Link {
-    /// Its predecessor's place in the level before.
+    /// The predecessor's index in the previous level.
     parent: u32,
     /// Which of the predecessor's successors it is.
     ordinal: u16,
@@ -34,7 +33,7 @@ impl Chunk {
         }
     }
 
-    /// How many states it has.
+    /// The number of states.
     pub fn count(&self) -> usize {
         self.parents.len()
     }
@@ -77,7 +76,7 @@ impl Filling {
         self.chunks.iter().map(Chunk::bytes).sum()
     }
 
-    /// The place of the state that was added last: chunk, and place in it.
+    /// The position of the last state added: its chunk, and its index in the chunk.
     pub fn last(&self) -> (usize, usize) {
         (self.chunks.len() - 1, self.chunks.last().map_or(0, Chunk::count) - 1)
     }
@@ -94,8 +93,7 @@ pub struct Level {
 }
 
 impl Level {
-    /// The chunks that each thread filled, one thread after the other; also the number of chunks before those of
-    /// each thread.
+    /// Concatenates the threads' chunks. Also returns the index of each thread's first chunk.
     pub fn gather(filled: impl IntoIterator<Item = Filling>) -> (Self, Vec<usize>) {
         let (mut level, mut firsts) = (Self::default(), Vec::new());
         for filling in filled {
@@ -109,7 +107,7 @@ impl Level {
         (level, firsts)
     }
 
-    /// How many states it has.
+    /// The number of states.
     pub fn count(&self) -> usize {
         self.count
     }
@@ -119,14 +117,14 @@ impl Level {
         self.chunks.iter().map(Chunk::bytes).sum()
     }
 
-    /// How the state in this place was reached.
+    /// The link of the state at this index.
     pub fn link(&self, place: usize) -> Link {
         let at = self.starts.partition_point(|&start| start <= place) - 1;
         let (chunk, place) = (&self.chunks[at], place - self.starts[at]);
         Link { parent: chunk.parents[place], ordinal: chunk.ordinals[place] }
     }
 
-    /// How each state was reached; the states themselves are gone.
+    /// Drops the states and keeps their links.
     pub fn into_links(self) -> Links {
         let mut links =
             Links { parents: Vec::with_capacity(self.count), ordinals: Vec::with_capacity(self.count) };
@@ -145,7 +143,7 @@ pub struct Links {
 }
 
 impl Links {
-    /// The link of the state in this place.
+    /// The link of the state at this index.
     pub fn get(&self, place: usize) -> Link {
         Link { parent: self.parents[place], ordinal: self.ordinals[place] }
     }
@@ -157,7 +155,7 @@ impl Links {
 }
 
 impl Link {
-    /// The predecessor's place in the level before.
+    /// The predecessor's index in the previous level.
     pub fn parent(self) -> usize {
         usize::try_from(self.parent).expect("it was an index")
     }

@@ -1,7 +1,6 @@
-//! Where the time of a search goes: each of its parts by itself, over the first states of a space.
+//! Profiles a search by timing each part separately, over the first states of a space.
 //!
-//! The parts of a real search overlap in the processor, so their sum is more than what a search takes; what
-//! matters is how they compare.
+//! In a real search the parts overlap in the processor, so their sum exceeds the search time; only their ratios matter.
 
 use std::collections::VecDeque;
 use std::hint::black_box;
@@ -10,19 +9,18 @@ use std::time::{Duration, Instant};
 use super::Space;
 use super::table::Table;
 
-/// How many states are looked at, at most.
+/// The maximum sample size.
 const STATES: usize = 20_000;
 
-/// What one part takes.
+/// The timing of one part.
 #[derive(Clone, Copy, Debug)]
 pub struct Part {
-    /// What it does.
     pub name: &'static str,
     /// How long it took, for all transitions of the sample.
     pub elapsed: Duration,
 }
 
-/// What the parts take.
+/// The timings of all parts.
 pub struct Profile {
     /// States that were expanded.
     pub states: usize,
@@ -86,7 +84,7 @@ pub fn profile<S: Space>(space: &S) -> Profile {
     Profile { states: states.len(), transitions: successors.len(), parts }
 }
 
-/// The first states, and the same packed.
+/// The first states, both unpacked and packed.
 fn sample<S: Space>(space: &S) -> (Vec<S::State>, Vec<Vec<u64>>) {
     let table = Table::new(STATES * 4);
     let (mut queue, mut worker): (VecDeque<_>, _) = (space.initial().into(), space.worker());

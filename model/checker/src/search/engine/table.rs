@@ -3,15 +3,15 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
-/// The share of places in use, in quarters, beyond which the table asks to grow.
+/// The maximum load factor, in quarters.
 const FULL_QUARTERS: usize = 3;
 
 /// A set of fingerprints.
 pub struct Table {
-    /// Zero is a free place.
+    /// Zero marks a free bucket.
     places: Vec<AtomicU64>,
-    /// The upper bits of a fingerprint are its first place: growing keeps their order, so it reads and writes the
-    /// arrays from front to back.
+    /// A fingerprint's upper bits select its home bucket. Growing preserves their order, so it reads and writes the arrays
+    /// sequentially.
     shift: u32,
 }
 
@@ -35,13 +35,12 @@ impl Table {
         size_of_val(self.places.as_slice())
     }
 
-    /// What the first place of a fingerprint holds. Asked for many fingerprints in a row, the answers come from
-    /// memory side by side.
+    /// The content of a fingerprint's home bucket. The memory accesses of consecutive calls overlap.
     pub fn first(&self, fingerprint: u64) -> u64 {
         self.places[self.home(fingerprint)].load(Ordering::Relaxed)
     }
 
-    /// Adds a fingerprint; whether it is new.
+    /// Adds a fingerprint. Returns true if it is new.
     ///
     /// # Panics
     /// If the table is full: the search must let it grow at [`Table::limit`].
@@ -52,7 +51,7 @@ impl Table {
             let place = &self.places[(home + step) & (self.places.len() - 1)];
             let mut found = place.load(Ordering::Relaxed);
             if found == 0 {
-                // Nothing else is published with a fingerprint, so no order is needed.
+                // Nothing else is published with a fingerprint, so relaxed ordering suffices.
                 match place.compare_exchange(0, fingerprint, Ordering::Relaxed, Ordering::Relaxed) {
                     Ok(_) => return true,
                     Err(other) => found = other,

@@ -1,21 +1,21 @@
-//! What can be amiss with the network for as long as a schedule lasts, and of whom nothing is asked then.
+//! Network faults that last for a whole schedule, and the servers that they exempt from recovering.
 
 use std::fmt;
 
 use spec::{Config, ServerId};
 
-/// How the network is, from the beginning of a schedule to its end.
+/// The network condition throughout a schedule.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum Network {
     /// Every message arrives.
     Whole,
     /// A server is gone for good.
     Gone(ServerId),
-    /// A server is heard and hears nobody.
+    /// A server can send but not receive.
     Deaf(ServerId),
-    /// A server hears the others, and nobody hears it.
+    /// A server can receive but not send.
     Mute(ServerId),
-    /// What one server sends to another is lost; what comes back is not.
+    /// A link drops messages in one direction only.
     Cut {
         /// The sender.
         from: ServerId,
@@ -25,7 +25,7 @@ pub enum Network {
 }
 
 impl Network {
-    /// Every way to have one thing amiss in a group, if without any one server a quorum of either kind is left.
+    /// All single faults; empty unless quorums of both phases survive the loss of any one server.
     pub fn with_one_fault(config: &Config) -> Vec<Self> {
         if config.phase1_quorum.max(config.phase2_quorum) >= config.servers {
             return Vec::new();
@@ -48,8 +48,8 @@ impl Network {
         }
     }
 
-    /// Whom the fault excuses, with its clients: what is left without that server is connected both ways. Of a cut link either
-    /// end will do, for the leader may be the other one.
+    /// The server that the fault exempts, with its clients; the rest are connected in both directions. For a cut link either
+    /// end may be exempt, because the other may be the leader.
     pub fn excused(self) -> impl Iterator<Item = Option<ServerId>> + Clone {
         let (one, other) = match self {
             Self::Whole => (None, None),
@@ -59,7 +59,7 @@ impl Network {
         [one].into_iter().chain(other.map(Some))
     }
 
-    /// Whether there is a case in which it is not excused.
+    /// Whether the server must recover under at least one choice of exemption.
     pub fn asks_something_of(self, server: ServerId) -> bool {
         self.excused().any(|excused| excused != Some(server))
     }

@@ -1,13 +1,12 @@
-//! The abstraction: what a step of the handlers means in the machine, as a list of the machine's actions.
+//! The abstraction: maps a step of the handlers to a list of the machine's actions.
 //!
-//! What a server *left*, *promised* and *voted* is what its disk says, so these actions are taken when the record is
-//! durable; where the disk is late they are announced when the handler asks for the record ([`When::Announced`]), for that
-//! is when their reason can be looked at. What it *learnt*, *proposed*, *requested* and *remembers* is what its memory
-//! says. Three readings are worth a word:
+//! A server's disk defines *left*, *promised* and *voted*, so these actions are taken when the record is durable. With
+//! delayed writes they are announced when the handler requests the record ([`When::Announced`]), because their preconditions
+//! can be checked then. Its memory defines *learnt*, *proposed*, *requested* and *remembers*. Three mappings need explaining:
 //!
-//! - *choose* is taken when the leader commits the slot in its turn, and not when the last vote is cast: a leader serves reads
-//!   by what it knows.
-//! - *mark* is taken as soon as a leader's committed slots reach a slot, whether or not its next word has left yet.
+//! - *choose* is taken when the leader commits the slot in order, not when the last vote is cast: a leader serves reads from
+//!   its own knowledge.
+//! - *mark* is taken as soon as a leader's committed prefix reaches a slot, whether or not it has sent a commit notice yet.
 //! - *serve* is taken in each state in which a read under the lease could be served: the model needs no read for that.
 
 use spec::{
@@ -25,13 +24,12 @@ pub struct Step<'a> {
     pub was: &'a Node,
     /// The server after.
     pub is: &'a Node,
-    /// What happened.
     pub input: Input,
-    /// What came of it.
+    /// The step's result.
     pub local: &'a Local,
     /// Whether records become durable in a step of their own.
     pub flush: bool,
-    /// The slots that opened the clients' sessions before anything happened: no business of the machine.
+    /// The initial slots that opened client sessions, which the machine ignores.
     pub sessions: u64,
 }
 
@@ -44,7 +42,7 @@ pub fn view_of(node: &Node) -> Option<View> {
     }
 }
 
-/// What a server knows as the leader of a view.
+/// A server's leader state, if it leads `view`.
 pub fn leading(node: &Node, view: View) -> Option<&Leading<Value>> {
     match node.replica.role() {
         Role::Leading(leading) if leading.view == view => Some(leading),
@@ -52,13 +50,13 @@ pub fn leading(node: &Node, view: View) -> Option<&Leading<Value>> {
     }
 }
 
-/// The view up to which a server has left all lower ones: what it promised, or voted in.
+/// The highest view that a server promised or voted in. It has left all lower ones.
 pub fn floor(durable: &Durable<Value>) -> View {
     durable.history.above(Slot::NONE).map(|(_, entry)| entry.view).fold(durable.promised, View::max)
 }
 
 impl Step<'_> {
-    /// What it means in the machine.
+    /// The machine's actions for this step.
     pub fn acts(&self) -> Vec<Taken> {
         let replica = &self.was.replica;
         let (committed, epoch) = (replica.history().committed(), replica.epoch().name);
@@ -67,7 +65,6 @@ impl Step<'_> {
         acts.acts
     }
 
-    /// The server.
     pub fn me(&self) -> ServerId {
         self.was.replica.config().me
     }
@@ -80,7 +77,7 @@ impl Step<'_> {
         }
     }
 
-    /// What was sent, to whom, its own messages among it.
+    /// The messages sent and their recipients, including the server itself.
     pub fn sent(&self) -> impl Iterator<Item = (ServerId, &Message<Value>)> {
         self.local.effects.iter().filter_map(|effect| match effect {
             Effect::Send { to, message, .. } => Some((*to, message)),
@@ -88,18 +85,18 @@ impl Step<'_> {
         })
     }
 
-    /// Whether the server asked for a record.
+    /// Whether the server asked to persist a matching record.
     pub fn asks_for(&self, is_it: impl Fn(&Record<Value>) -> bool) -> bool {
         self.local.effects.iter().any(|effect| matches!(effect, Effect::Persist(record) if is_it(record)))
     }
 
-    /// Whether it heard a message of `from`: through the network, or its own within the step. Nobody forges any.
+    /// Whether it received a matching message from `from`, over the network or from itself in this step. None is ever forged.
     pub fn heard(&self, from: ServerId, is_it: impl Fn(&Message<Value>) -> bool) -> bool {
         self.arrived().is_some_and(|(sender, message)| sender == from && is_it(message))
             || (from == self.me() && self.sent().any(|(to, message)| to == from && is_it(message)))
     }
 
-    /// Whom it heard such a message of, and of whom before.
+    /// `before`, plus the senders of matching messages received in this step.
     pub fn heard_of(&self, before: ServerSet, is_it: impl Fn(&Message<Value>) -> bool) -> ServerSet {
         let mut all = before;
         let senders = self.arrived().map(|(from, _)| from).into_iter().chain([self.me()]);
@@ -107,7 +104,7 @@ impl Step<'_> {
         all
     }
 
-    /// What it promised, in its memory, for `view`: to count and to choose by.
+    /// The servers whose promises for `view` it had counted before this step.
     pub(super) fn counted_promises(&self, view: View) -> ServerSet {
         match self.was.replica.role() {
             Role::Preparing(was) if was.view == view => was.promises.keys().copied().collect(),
@@ -116,13 +113,13 @@ impl Step<'_> {
     }
 }
 
-/// A step being read, effect by effect, in their order.
+/// A scan over a step's effects, in order.
 pub(super) struct Scan<'a> {
     pub(super) step: &'a Step<'a>,
     pub(super) acts: Vec<Taken>,
-    /// Up to where the slots are committed so far.
+    /// The end of the committed prefix so far.
     committed: Slot,
-    /// In which epoch that is.
+    /// The epoch at that point.
     epoch: Slot,
 }
 
@@ -139,7 +136,7 @@ impl Scan<'_> {
             }
             _ => {}
         }
-        // A view that begins in this step counts its own messages only, when they come.
+        // A view that starts in this step counts only the server's own messages, as they arrive.
         let goes_on = view_of(was) == view_of(is);
         let arrived = self.step.arrived().map(|(_, message)| message);
         let counts = |message: &&Message<Value>| goes_on || matches!(message, Message::Release { .. });
@@ -173,18 +170,18 @@ impl Scan<'_> {
         self.add(When::Now, act);
     }
 
-    /// What the disk must have first.
+    /// Adds an action that is taken once its record is durable.
     fn durably(&mut self, act: Act) {
         self.add(if self.step.flush { When::Announced } else { When::Now }, act);
     }
 
-    /// What is so once a message leaves: now, or when the disk is done.
+    /// Adds an action that is taken when the message is sent: now, or after the flush.
     fn once_sent(&mut self, message: &Message<Value>, act: Act) {
         let waits = self.step.is.held.iter().any(|held| held.message == *message);
         self.add(if waits { When::Announced } else { When::Now }, act);
     }
 
-    /// The view that the server acts in no more.
+    /// Adds a Leave for the view that the server no longer acts in.
     fn leaves(&mut self) {
         let (was, is) = (view_of(self.step.was), view_of(self.step.is));
         let restarts = matches!(self.step.input, Input::Crash(_));
@@ -193,11 +190,11 @@ impl Scan<'_> {
         }
         let attempted = self.step.is.durable.attempted;
         if restarts && attempted > View::NONE {
-            self.now(Act::Leave { view: attempted }); // So it tells the others, whatever it remembers of it.
+            self.now(Act::Leave { view: attempted }); // It tells its peers so, whatever it remembers.
         }
     }
 
-    /// Records that reach the disk, and what waited for them. What a server granted it did before it left the view.
+    /// Adds actions for newly durable records and the messages held for them. A grant precedes leaving its view.
     fn written(&mut self, records: &[Record<Value>]) {
         let flushes = self.step.input == Input::Flush;
         let mut held: Vec<_> =
@@ -219,7 +216,7 @@ impl Scan<'_> {
         self.sent_late(&mut held, |_| true);
     }
 
-    /// Promises and grants that waited for the disk, of these views.
+    /// Adds actions for the held promises and grants of the selected views.
     fn sent_late(&mut self, held: &mut Vec<&Message<Value>>, which: impl Fn(View) -> bool) {
         held.retain(|message| match message {
             Message::Grant { view, round, .. } if which(*view) => {
@@ -236,7 +233,7 @@ impl Scan<'_> {
         });
     }
 
-    /// A grantor takes the leader of what it promised to hold a lease. If it never granted any, it has none to forget.
+    /// A restarted grantor assumes that the leader of its promised view holds a lease, unless it has never granted one.
     fn restarts(&mut self) {
         let Durable { promised, grant_term, .. } = self.step.is.durable;
         let grant = self.step.is.replica.grant();
@@ -253,7 +250,7 @@ impl Scan<'_> {
         self.now(Act::Restart { view, until });
     }
 
-    /// A release of a grant that runs; or of another one, if it ends it all the same.
+    /// Adds a Forget for a release that matches the active grant, or ends it without matching.
     pub(super) fn releases(&mut self, view: View) {
         let crash = matches!(self.step.input, Input::Crash(_));
         let is = self.step.is.replica.grant();
@@ -264,14 +261,14 @@ impl Scan<'_> {
         }
     }
 
-    /// A grant that ends early for no reason at all.
+    /// Adds a Forget for a grant that ends early without cause.
     fn loses_grant(&mut self) {
         let Some(was) = self.step.was.replica.grant().filter(|grant| grant.until > NOW) else { return };
         let is = self.step.is.replica.grant();
         let kept = is.is_some_and(|is| is.until >= was.until);
         let told =
             |(_, act): &Taken| matches!(act, Act::Grant { .. } | Act::Forget { .. } | Act::Restart { .. });
-        // Before the disk knows that this server grants, no Grant has left: what a crash takes then was never granted.
+        // No Grant is sent before the grant term is durable, so a grant lost in a crash before then was never given.
         let unsaid =
             matches!(self.step.input, Input::Crash(_)) && self.step.is.durable.grant_term == Span::ZERO;
         if !kept && !unsaid && !matches!(self.step.input, Input::Tick(_)) && !self.acts.iter().any(told) {
@@ -327,7 +324,7 @@ impl Scan<'_> {
                 }
                 self.advance();
             }
-            // Of lost disks this machine knows nothing, and it is not asked where there are any.
+            // Refinement is not checked in scopes with lost disks.
             Record::GrantTerm(_)
             | Record::Noted { .. }
             | Record::Recovering(_)
@@ -336,7 +333,7 @@ impl Scan<'_> {
         }
     }
 
-    /// What was learnt ahead of a gap counts once the gap is closed.
+    /// Applies the slots learnt beyond a gap, once the gap is closed.
     fn advance(&mut self) {
         let was = self.step.was.replica.history();
         let learns = |act: &Act, slot| matches!(act, Act::Learn { slot: of, .. } if *of == slot);
@@ -347,7 +344,7 @@ impl Scan<'_> {
         }
     }
 
-    /// The next slot is committed, and so it is applied. A change of the members ends their epoch.
+    /// Commits and applies the next slot. A membership change ends the epoch.
     fn applies_next(&mut self) {
         let slot = self.committed.next();
         self.committed = slot;
@@ -361,8 +358,8 @@ impl Scan<'_> {
         }
     }
 
-    /// A slot is marked as chosen with what the server holds for it: by a leader's word, or because this leader counted
-    /// the votes. A vote that the disk has not yet is no vote, so then the value is learnt.
+    /// Marks a slot as chosen with the server's stored value, on a commit notice or because this leader counted the votes. A
+    /// vote that is not yet durable does not count, so in that case the value is learnt.
     fn commits(&mut self, slot: Slot) {
         let step = self.step;
         if step.was.replica.history().is_committed(slot) {
@@ -382,7 +379,7 @@ impl Scan<'_> {
             durable.history.entry(slot).is_some_and(|entry| entry.view == view)
         };
         let late = |view: &View| voted(step.was.replica.durable(), *view) && !voted(&step.is.durable, *view);
-        // Nor is one that gave way to a vote of a higher view one that its disk can tell.
+        // Nor does the disk show a vote that was overwritten by one of a higher view.
         let higher = |view: &View| held.is_some_and(|entry| entry.view > *view);
         self.now(match marked.filter(|view| !late(view) && !higher(view)) {
             Some(view) => Act::Follow { slot, view, value },
@@ -411,7 +408,7 @@ impl Scan<'_> {
     fn grants(&mut self, message: &Message<Value>, (view, round): (View, u64)) {
         let (was, is) = (self.step.was.replica.grant(), self.step.is.replica.grant());
         match was.filter(|was| was.view == view) {
-            Some(was) if was.round == round => {} // The answer was lost, and is given again.
+            Some(was) if was.round == round => {} // Resends a lost response.
             Some(was) if was.round > round => {
                 self.once_sent(message, Act::Regrant { view, round, later: was.round });
             }
@@ -422,7 +419,7 @@ impl Scan<'_> {
         }
     }
 
-    /// A leader stands by what it has committed; so does one that leaves its view with the epoch, and says so.
+    /// Marks a leader's committed slots, including those it announces on leaving its view at the end of an epoch.
     fn marks(&mut self) {
         let is = self.step.is;
         let said = self.step.sent().filter_map(|(_, message)| match message {

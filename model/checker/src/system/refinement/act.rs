@@ -4,7 +4,7 @@ use spec::{LocalTime, ServerSet, Slot, View};
 
 use crate::state::Choice;
 
-/// An action of the machine, by a server, which is the `n` of the machine where an action has one.
+/// An action of the machine. The server that takes it is the parameter `n`, if the action has one.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Act {
     Attempt {
@@ -36,7 +36,7 @@ pub enum Act {
         value: Choice,
         quorum: ServerSet,
     },
-    /// Without a value it is the one that was chosen: a snapshot does not tell.
+    /// `None` stands for the chosen value, which a snapshot does not reveal.
     Learn {
         slot: Slot,
         value: Option<Choice>,
@@ -75,7 +75,7 @@ pub enum Act {
         round: u64,
         later: u64,
     },
-    /// With the end of the lease that the holder then believes in, if it moves.
+    /// `until` is the holder's new lease expiry, if it changes.
     Hold {
         view: View,
         round: u64,
@@ -94,7 +94,7 @@ pub enum Act {
         round: u64,
         slot: Slot,
     },
-    /// Without a round if none that was requested after the read arrived was granted.
+    /// `round` is `None` if no round requested after the read arrived was granted.
     Confirm {
         view: View,
         round: Option<u64>,
@@ -136,9 +136,9 @@ impl Act {
 pub enum When {
     /// In this step.
     Now,
-    /// When the disk has the record. Its reason is looked at now.
+    /// Once the record is durable. The preconditions are checked now.
     Announced,
-    /// In this step; its reason was looked at when it was announced.
+    /// In this step; the preconditions were checked when it was announced.
     Written,
     /// Not yet: one more member is counted towards the quorum of the action.
     Counted,

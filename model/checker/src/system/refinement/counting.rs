@@ -1,4 +1,4 @@
-//! What a leader counts: promises, votes and grants, one by one, and what a quorum of them comes to.
+//! Maps a leader's counting of promises, votes and grants to actions, for each member and for a complete quorum.
 
 use spec::{Message, Role, ServerId, ServerSet, Slot, View};
 
@@ -8,14 +8,14 @@ use crate::scope::Value;
 use crate::state::Choice;
 use crate::step::Input;
 
-/// Members of a set that another one has not.
+/// The members of `now` that are not in `before`, as singleton sets.
 fn new_members(now: ServerSet, before: ServerSet) -> impl Iterator<Item = ServerSet> {
     let members = (0..spec::SERVERS_MAX).map(ServerId);
     members.filter(move |&id| now.contains(id) && !before.contains(id)).map(|id| [id].into_iter().collect())
 }
 
 impl Scan<'_> {
-    /// What a message brings about, its own among them, in the middle of a step.
+    /// Adds the actions caused by a message received during a step, including a self-addressed one.
     pub(super) fn receives(&mut self, message: &Message<Value>) {
         match (message, view_of(self.step.is)) {
             (Message::Release { view }, _) => self.releases(*view),
@@ -26,7 +26,7 @@ impl Scan<'_> {
         }
     }
 
-    /// Members that are counted in this step, and what that comes to.
+    /// Adds actions for the members counted in this step and the quorums that they complete.
     pub(super) fn counts(&mut self) {
         if let Some(view) = view_of(self.step.is) {
             self.counts_promises(view);
@@ -66,7 +66,7 @@ impl Scan<'_> {
         }
     }
 
-    /// A leader commits a slot, in its turn, for which it has counted the votes. Whether it did.
+    /// Adds a Choose if the leader commits the slot, in order, on votes that it counted. Returns true if so.
     pub(super) fn chooses(&mut self, slot: Slot) -> bool {
         let Some((view, value, before)) = self.voted_for(slot) else { return false };
         let is_vote = |message: &Message<Value>| matches!(message, Message::Accept { view: of, slot: at } if (*of, *at) == (view, slot));
@@ -75,8 +75,8 @@ impl Scan<'_> {
         true
     }
 
-    /// What a leader has counted votes for, in which view, and whose before this step; nothing if it has the value by
-    /// somebody's word.
+    /// The view and value that a leader counted votes for, and the voters before this step; `None` if it learnt the value
+    /// from a peer.
     fn voted_for(&self, slot: Slot) -> Option<(View, Choice, ServerSet)> {
         let Step { was, .. } = *self.step;
         let arrived = self.step.arrived().map(|(_, message)| message);

@@ -1,8 +1,8 @@
-//! What is known of the machine's state when an action is judged, and what the guards of the file make of it.
+//! Evaluates the file's guards over partial knowledge of the machine's state.
 //!
-//! Nobody has the whole state of the machine at hand: a server knows what it did and what it has heard, and the others add
-//! what they promised and voted. So a guard is evaluated over the few facts that bear on it; whatever else it asks about is
-//! not so. The same few cases come again and again, and each is evaluated once.
+//! The machine's full state is not available: a server knows what it did and received, and the others add their promises and
+//! votes. A guard is therefore evaluated over the few relevant facts, and everything else is taken as false. The same few
+//! cases recur, and each is evaluated once.
 
 use std::sync::RwLock;
 
@@ -18,7 +18,7 @@ use crate::machine::ast;
 use crate::scope::Scope;
 use crate::state::{Choice, Node};
 
-/// Guards that one server cannot judge, for they are about the others; and whether it can tell a part of it.
+/// Guards that depend on other servers, and whether one server can check them in part.
 const OTHERS: &[(Guard, bool)] = &[
     (Guard("propose", "fresh"), true),
     (Guard("propose", "members"), false),
@@ -36,14 +36,14 @@ const OTHERS: &[(Guard, bool)] = &[
     (Guard("confirm", "epoch"), false),
 ];
 
-/// Which guards of an action are asked.
+/// Selects the guards of an action to check.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) enum Asked {
-    /// Those that the server can judge.
+    /// Guards that the server can check alone.
     Alone,
-    /// Those that take the others.
+    /// Guards that need the other servers.
     WithOthers,
-    /// This one.
+    /// A single guard.
     Only(Guard),
 }
 
@@ -58,23 +58,23 @@ impl Asked {
     }
 }
 
-/// Elements of the machine's sorts, as terms have them.
+/// Encodes a server as an element of the machine's sort.
 pub(super) fn server(server: ServerId) -> u64 {
     server.0.into()
 }
 
-/// Their order is that of the views.
+/// Encodes a view, preserving order.
 pub(super) fn view(view: View) -> u64 {
     view.epoch.0 << EPOCH_AT | view.number << 8 | server(view.leader)
 }
 
-/// Where the epoch stands in a view, and in a change the one that it replaces.
+/// The bit offset of a view's epoch, and of the epoch that a change replaces.
 const EPOCH_AT: u32 = 40;
 
-/// Any value that is none of the run's.
+/// A value that does not occur in the run.
 pub(super) const NO_VALUE: u64 = u64::MAX;
 
-/// A value.
+/// Encodes a value.
 pub(super) fn value(choice: Choice) -> u64 {
     match choice {
         Choice::NoOp => 0,
@@ -86,13 +86,13 @@ pub(super) fn value(choice: Choice) -> u64 {
 
 const CHANGE: u64 = 1 << 33;
 
-/// If a value is a change of the members: its number, and the epoch that it replaces.
+/// Decodes a membership change: its number, and the epoch that it replaces.
 fn change(value: u64) -> Option<(u8, Slot)> {
     let is_change = value != NO_VALUE && value & CHANGE != 0;
     is_change.then(|| (value.to_le_bytes()[0], Slot(value >> EPOCH_AT)))
 }
 
-/// What a piece of the state, or the term of a lease, says of some elements.
+/// The value of a state symbol, or of the lease term, for some arguments.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 struct Fact {
     piece: &'static str,
@@ -100,12 +100,12 @@ struct Fact {
     says: Value,
 }
 
-/// An action, and what is known that bears on it.
+/// An action and the facts relevant to it.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub(super) struct Case {
     action: &'static str,
     asked: Asked,
-    /// The arguments of the action, but for quorums.
+    /// The action's arguments, except quorums.
     arguments: Vec<Value>,
     /// The servers that are counted one by one, in place of a quorum.
     counted: Option<ServerSet>,
@@ -118,25 +118,25 @@ impl Case {
         Self { action, asked, arguments, counted: None, facts: Vec::new() }
     }
 
-    /// An action with these arguments, but for quorums.
+    /// A case for an action with these arguments, quorums omitted.
     pub(super) fn of<const N: usize>(act: &Act, asked: Asked, elements: [u64; N]) -> Self {
         Self::new(act.name(), asked, elements)
     }
 
-    /// The last argument of the action, which is a number.
+    /// Appends the action's final, numeric argument.
     pub(super) fn until(mut self, number: i64) -> Self {
         self.arguments.push(Value::Number(number));
         self
     }
 
-    /// These servers are counted towards a quorum, and need not be one.
+    /// Checks only the quorum guard, for these servers, which need not form a full quorum.
     pub(super) fn counting(mut self, members: ServerSet) -> Self {
         self.counted = Some(members);
         self.asked = Asked::Only(Guard(self.action, "quorum"));
         self
     }
 
-    /// Who votes in a view, if one of these servers knows of its epoch.
+    /// Records a view's voters, if one of these servers knows its epoch.
     pub(super) fn governs<'a>(
         &mut self,
         memberships: &Memberships,
@@ -156,18 +156,18 @@ impl Case {
         }
     }
 
-    /// How an epoch ended, if it has.
+    /// Records that an epoch has ended, and its successor.
     pub(super) fn ended(&mut self, epoch: u64, by: u64) {
         self.is(true, "replaced", [epoch]);
         self.says("successor", [epoch], Value::Element(by));
     }
 
-    /// Something is so, or is not.
+    /// Records a Boolean fact.
     pub(super) fn is<const N: usize>(&mut self, so: bool, piece: &'static str, of: [u64; N]) {
         self.says(piece, of, Value::Truth(so));
     }
 
-    /// A number, such as a time.
+    /// Records a numeric fact, such as a time.
     pub(super) fn number<const N: usize>(&mut self, piece: &'static str, of: [u64; N], number: i64) {
         self.says(piece, of, Value::Number(number));
     }
@@ -182,9 +182,9 @@ impl Case {
 /// The guards of the file, for a group of servers.
 pub(super) struct Guards {
     pub(super) memberships: Memberships,
-    /// Of each phase, those of all memberships.
+    /// The quorums of all memberships, by phase.
     quorums: [Vec<u64>; 2],
-    /// A guard that is left out, to see that it is missed.
+    /// A disabled guard, to test that its absence is detected.
     pub(super) off: Option<Guard>,
     known: RwLock<HashMap<Case, Verdict>>,
 }
@@ -196,7 +196,7 @@ impl Guards {
         Self { memberships, quorums, off: None, known: RwLock::default() }
     }
 
-    /// Whether an action is allowed by what is known.
+    /// Checks whether the known facts allow an action.
     pub(super) fn judge(&self, case: Case) -> Verdict {
         if let Some(&known) = self.known.read().expect("no panics while held").get(&case) {
             return known;
@@ -206,7 +206,7 @@ impl Guards {
         verdict
     }
 
-    /// The action is allowed if the guards hold for some quorum. If they do for none, the one that most come to refuses it.
+    /// Allows the action if the guards hold for some quorum. Otherwise reports the furthest guard that any quorum reached.
     fn evaluate(&self, case: &Case) -> Verdict {
         let action = file().action(case.action).expect("the file has the action");
         let named = |at: usize| Guard(&action.name, &action.guards[at].name);
@@ -291,7 +291,7 @@ impl World for Known<'_> {
         }
     }
 
-    /// All servers; of other sorts those elements that the case is about, for of all others nothing is so.
+    /// All servers; for other sorts only the elements in the case's facts, since nothing holds of the rest.
     fn elements(&self, sort: usize) -> Vec<u64> {
         if file().sorts[sort].name == "server" {
             return self.guards.memberships.servers().map(server).collect();

@@ -1,6 +1,5 @@
-//! Each guard refuses something. At the steps of random walks of the correct handlers other actions are forged: of other
-//! views, slots, rounds and values, by other quorums, until other times. A guard that refuses none of them might as well
-//! not be there, and fails the check.
+//! Checks that each guard rejects something. Along random walks of the correct handlers, actions are forged with other views,
+//! slots, rounds, values, quorums and expiry times. A guard that rejects none of them is ineffective, and fails the check.
 
 use std::collections::BTreeSet;
 use std::sync::OnceLock;
@@ -17,7 +16,7 @@ use crate::step::Input;
 use crate::system::{Action, System};
 use crate::variants::Variant;
 
-/// The scopes of the walks: leases, restarts, late disks, unequal quorums, snapshots and reads are all among them.
+/// The scopes to walk. They cover leases, restarts, delayed writes, unequal quorums, snapshots and reads.
 pub const WALKED: &[&str] = &[
     "lease",
     "reads",
@@ -38,7 +37,7 @@ pub const WALKED: &[&str] = &[
     "members-lease",
 ];
 
-/// A walk at random: SplitMix64 decides, and time passes seldom. States, each with the action that leads on.
+/// A random walk driven by SplitMix64, with infrequent ticks. Returns each state with the action taken from it.
 pub fn walk(system: &System, seed: u64, steps: usize) -> Vec<(State, Option<Action>)> {
     let mut random = seed;
     let mut next = |end: usize| {
@@ -66,7 +65,7 @@ pub fn walk(system: &System, seed: u64, steps: usize) -> Vec<(State, Option<Acti
     run
 }
 
-/// The guards that refuse nothing; found out once.
+/// The guards that reject nothing; computed once.
 pub fn idle_guards() -> &'static [Guard] {
     static IDLE: OnceLock<Vec<Guard>> = OnceLock::new();
     IDLE.get_or_init(|| idle_without(None))
@@ -75,7 +74,7 @@ pub fn idle_guards() -> &'static [Guard] {
 /// One leader, whose second update may be chosen before its first, under a lease.
 const LEASED_SLOTS: Scope = Scope { views: 1, rounds: 1, lease: Some(SHORT_CLOCKS), ..Scope::BASE };
 
-/// One server alone, which may have two changes of its members under way; the second comes too late.
+/// A single server with up to two membership changes in flight; the second comes too late.
 const TWO_CHANGES: Scope = Scope {
     servers: 1,
     change: Some((0, 0)),
@@ -87,11 +86,11 @@ const TWO_CHANGES: Scope = Scope {
     ..Scope::BASE
 };
 
-/// The guards that refuse nothing if this one is left out.
+/// The guards that reject nothing when `off` is disabled.
 pub fn idle_without(off: Option<Guard>) -> Vec<Guard> {
     const WALKS: u64 = 60;
     const STEPS: usize = 60;
-    // A message that will be refused is dead, and a refusal is what is looked for.
+    // Keep dead messages: they include those that will be rejected, and rejections are the goal here.
     const REDUCTIONS: Reductions = Reductions { drop_dead: false, ..Reductions::ON };
     let mut idle: BTreeSet<_> = Guard::all().collect();
     for seed in 0..WALKS {
@@ -107,7 +106,7 @@ pub fn idle_without(off: Option<Guard>) -> Vec<Guard> {
                 for action in deliveries.chain(action) {
                     forge(&system, &state, action, &forged, &mut idle);
                 }
-                // A guard that is left out refuses nothing, however long the walks.
+                // A disabled guard rejects nothing, however long the walks.
                 if idle.iter().all(|guard| off == Some(*guard)) {
                     return idle.into_iter().collect();
                 }
@@ -117,7 +116,7 @@ pub fn idle_without(off: Option<Guard>) -> Vec<Guard> {
     idle.into_iter().collect()
 }
 
-/// Forges actions at one step, and strikes out the guards that refuse them.
+/// Forges actions at one step, and removes the guards that reject them from `idle`.
 fn forge(system: &System, before: &State, action: Action, forged: &[Vec<Taken>], idle: &mut BTreeSet<Guard>) {
     let Action::At(server, input) = action else { return };
     let after = system.next_state(before, action).unwrap_or(*before);
@@ -138,7 +137,7 @@ fn forge(system: &System, before: &State, action: Action, forged: &[Vec<Taken>],
     }
 }
 
-/// What is forged: single actions, and the two pairs in which the first makes the second wrong.
+/// The forged actions: single ones, and two pairs in which the first action invalidates the second.
 fn forgeries(system: &System) -> Vec<Vec<Taken>> {
     let names = if system.scope.changes().next().is_some() { 0..=4 } else { 0..=0 };
     let numbers = names.flat_map(|epoch| (1..=3).map(move |number| (Slot(epoch), number)));

@@ -1,5 +1,4 @@
-//! What the others can tell of an action: what they promised and voted, what is chosen, and what is on its way. The
-//! guards of the file judge it.
+//! Collects global facts for the file's guards: other servers' promises and votes, chosen values and messages in flight.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -16,17 +15,17 @@ use crate::state::{Choice, Ghost, MessageRef, Node, NodeRef, State};
 pub struct Whole<'a> {
     /// The system before.
     pub before: &'a State,
-    /// The system after, but for its ghost.
+    /// The system after, except for its ghost.
     pub after: &'a State,
-    /// What an observer knows after the step.
+    /// The ghost after the step.
     pub ghost: &'a Ghost,
-    /// The server at which it happened, before.
+    /// The acting server, before the step.
     pub was: &'a Node,
     /// The messages in flight before.
     pub in_flight: &'a dyn Fn() -> Vec<MessageRef>,
 }
 
-/// Whether an action must be judged with the others in sight. `changes` is whether the members can.
+/// Whether an action must be checked against the other servers. `changes`: the membership can change.
 pub(super) fn asks(was: &Node, act: &Act, changes: bool) -> bool {
     match act {
         Act::Propose { .. } | Act::Learn { .. } | Act::Acknowledge { .. } | Act::Forget { .. } => true,
@@ -37,7 +36,7 @@ pub(super) fn asks(was: &Node, act: &Act, changes: bool) -> bool {
     }
 }
 
-/// What a leader proposed for a slot that it was told to be chosen, and not with what; none if it knows.
+/// A leader's proposal for a slot that it was told is chosen, without the value; `None` if it knows the value.
 fn unknown(was: &Node, slot: Slot, view: View) -> Option<Choice> {
     let proposal = leading(was, view)?.proposals.get(&slot)?;
     (!proposal.chosen).then(|| Choice::from(&proposal.command))
@@ -49,7 +48,7 @@ impl Machine {
         self.others(whole, act).map_or(Ok(()), |case| self.guards.judge(case))
     }
 
-    /// What the others know that bears on an action, if anything does.
+    /// The global facts relevant to an action, if any.
     fn others(&self, whole: &Whole<'_>, act: &Act) -> Option<Case> {
         let me = server(whole.was.replica.config().me);
         let chosen = |slot: Slot| whole.ghost.chosen.get(&slot).copied();
@@ -59,7 +58,7 @@ impl Machine {
             Act::Learn { slot, value: what } => {
                 let what = what.or(chosen(slot)).map_or(NO_VALUE, value);
                 let mut case = Case::of(act, Asked::WithOthers, [me, slot.0, what]);
-                // What opened the sessions was chosen before anything happened.
+                // The slots that opened the sessions were chosen before the run.
                 let decided =
                     slot.0 <= self.sessions || chosen(slot).is_some_and(|chosen| value(chosen) == what);
                 case.is(decided, "decided", [slot.0, what]);
@@ -100,7 +99,7 @@ impl Machine {
             }
             Act::Request { view: of, round } => {
                 let mut case = Case::of(act, Asked::WithOthers, [view(of), round]);
-                // The leader's own count says so of all later rounds; a view that is led once more has none of its own.
+                // The leader's own counter covers later rounds; a view that is led a second time starts without one.
                 let requested = (whole.in_flight)().into_iter().filter_map(|message| match message.message {
                     Message::Renew { view, round, .. } if view == of => Some(round),
                     _ => None,
@@ -119,7 +118,7 @@ impl Machine {
         })
     }
 
-    /// Whether the epoch of a view is over: somebody applied the change that ends it.
+    /// Records that a view's epoch is over, if any server has applied the change that ends it.
     fn ended(&self, case: &mut Case, whole: &Whole<'_>, of: View) {
         let ends = |(&slot, choice): (&Slot, &Choice)| {
             matches!(choice, Choice::Change(_, replaces) if *replaces == of.epoch && slot > of.epoch)
@@ -132,7 +131,7 @@ impl Machine {
         }
     }
 
-    /// Who has left the views below that of a proposal after the step, and their votes before it; and what else was proposed.
+    /// Facts for a proposal: the servers that left lower views by the end of the step, their prior votes, and rival proposals.
     fn promises(&self, whole: &Whole<'_>, (slot, of, what): (Slot, View, Choice)) -> Case {
         let mut case = Case::new("propose", Asked::WithOthers, [slot.0, view(of), value(what)]);
         let votes = whole.before.ghost.votes.range((slot, of, Choice::NoOp)..);
@@ -166,7 +165,7 @@ impl Machine {
     }
 }
 
-/// What is chosen in these slots.
+/// Records the values chosen in these slots.
 fn decided(case: &mut Case, ghost: &Ghost, slots: Range<u64>) {
     for slot in slots {
         let chosen = ghost.chosen.get(&Slot(slot)).copied();
@@ -174,8 +173,8 @@ fn decided(case: &mut Case, ghost: &Ghost, slots: Range<u64>) {
     }
 }
 
-/// The highest vote below `view` that a server cast in a slot. Once a slot is chosen the ghost forgets the votes for what
-/// was chosen, and those that still stand in the server's history are looked at.
+/// The highest vote below `view` that a server cast in a slot. Once a slot is chosen the ghost drops the votes for the chosen
+/// value, so the server's history is used instead.
 fn highest_vote(server: NodeRef, ghost: &Ghost, view: View, slot: Slot) -> Option<(View, Choice)> {
     if ghost.chosen.contains_key(&slot) {
         let vote = server.durable.history.entry(slot)?;

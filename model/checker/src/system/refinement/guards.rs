@@ -1,4 +1,4 @@
-//! The guards of the machine by their names, and what it means that a step is refused.
+//! The names of the machine's guards, and the reasons for rejecting a step.
 
 use std::fmt;
 
@@ -9,7 +9,7 @@ use super::{LOST_DISKS, file};
 pub struct Guard(pub &'static str, pub &'static str);
 
 impl Guard {
-    /// Every guard of the file that can refuse a step, in its order.
+    /// Every guard that can reject a step, in file order.
     pub fn all() -> impl Iterator<Item = Self> {
         file()
             .actions
@@ -25,25 +25,25 @@ impl fmt::Display for Guard {
     }
 }
 
-/// Why a step is none of the machine.
+/// Why the machine rejects a step.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum Refused {
     /// A guard of an action does not hold.
     Guard(Guard),
-    /// An action is taken, and does not do to this part of the state what it does in the machine.
+    /// An action changes this part of the state differently than in the machine.
     Set(&'static str, &'static str),
-    /// It is outside of the machine: something that the machine takes for granted is not so.
+    /// An assumption of the machine is violated.
     Outside(Outside),
 }
 
-/// What the machine takes for granted.
+/// The machine's assumptions.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum Outside {
-    /// What is durable stays.
+    /// Durable state is never lost.
     Disk,
-    /// A message leaves after the records that it speaks of are durable.
+    /// A message is sent only after the records that back it are durable.
     Unwritten,
-    /// Clocks go on, within their drift.
+    /// Clocks advance within the drift bound.
     Clock,
 }
 

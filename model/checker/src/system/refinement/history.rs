@@ -1,8 +1,8 @@
-//! The whole state of the machine along a run, by the terms of its file: each action that a step is, its guards evaluated
-//! and its `set`s carried out. What a state of the model shows of it must be what the file makes of it.
+//! Tracks the machine's full state along a run by interpreting its file: each action's guards are evaluated and its `set`s
+//! applied. The model's state must match the result.
 //!
-//! Time is counted in units of which a tick of the model takes as many as the product of the slow and the fast step of a
-//! clock; so the true time that any span of any clock can take is a whole number.
+//! One tick of the model lasts `slow * fast` time units, so that any span on any clock takes a whole number of units of true
+//! time.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -19,16 +19,16 @@ use crate::state::{Choice, NOW, Node, State};
 use crate::step::Input;
 use crate::system::{Action, System};
 
-/// A run: states, each with the action that leads on.
+/// A run: each state with the action taken from it.
 pub type Run = [(State, Option<Action>)];
 
-/// The machine beside a run.
+/// The machine, executed alongside a run.
 pub struct History {
     structure: Structure<'static>,
     scope: Scope,
     views: Vec<View>,
     values: Vec<Choice>,
-    /// How long the slowest clock takes for one unit of its own, and the fastest.
+    /// The slow and the fast step, which are also the true duration of one unit on the fastest and the slowest clock.
     rates: (i64, i64),
     now: i64,
     /// The name of the first epoch.
@@ -39,7 +39,7 @@ fn element(value: impl Into<u64>) -> Value {
     Value::Element(value.into())
 }
 
-/// What is done at each step: by whom, and when.
+/// The machine's actions for a step, each with its server and timing.
 fn acts(system: &System, state: &State, action: Action) -> Vec<(ServerId, When, Act)> {
     let of = |server: ServerId, input: Input| {
         let acts = system.local(state, server, input).meaning.acts.iter().cloned();
@@ -52,7 +52,7 @@ fn acts(system: &System, state: &State, action: Action) -> Vec<(ServerId, When, 
             let step = |server| tick.step(server, clocks, system.scope.out_of_bound);
             let mut all: Vec<_> =
                 system.servers().flat_map(|server| of(server, Input::Tick(step(server)))).collect();
-            // Time passes once.
+            // Keep only one Tick.
             let mut ticked = false;
             all.retain(|(.., act)| *act != Act::Tick || !std::mem::replace(&mut ticked, true));
             all
@@ -60,7 +60,7 @@ fn acts(system: &System, state: &State, action: Action) -> Vec<(ServerId, When, 
     }
 }
 
-/// The elements that a run is about.
+/// The elements that occur in a run.
 #[derive(Default)]
 struct Elements {
     views: BTreeSet<View>,
@@ -200,7 +200,7 @@ impl History {
         place.map_or(element(u64::MAX), |place| element(place as u64))
     }
 
-    /// The true time at which a local one is reached, by a clock of so many units in a tick.
+    /// Converts a local time to true time, for a clock whose unit lasts `other_rate` true units.
     fn moment(&self, local: LocalTime, other_rate: i64) -> i64 {
         self.now + (local - NOW).0 * other_rate
     }
@@ -215,7 +215,7 @@ impl History {
         self.structure.value(&action.guards[guard].term, &mut arguments.to_vec()).holds()
     }
 
-    /// The actions that a step is, by name.
+    /// The names of a step's actions.
     pub fn names(&self, system: &System, state: &State, action: Action) -> Vec<&'static str> {
         let taken = acts(system, state, action)
             .into_iter()
@@ -223,7 +223,7 @@ impl History {
         taken.map(|(.., act)| act.name()).collect()
     }
 
-    /// Makes a step; what the file has against it, if it has.
+    /// Applies a step, checking the file's guards.
     ///
     /// # Errors
     /// The guard that does not hold.
@@ -238,7 +238,7 @@ impl History {
         Ok(())
     }
 
-    /// One member of a quorum: what the guard says of the quorum of it alone.
+    /// Checks one member of a quorum, by evaluating the quorum guard for it alone.
     fn counted(&self, act: &Act) -> Result<(), Refused> {
         let arguments = match *act {
             Act::Establish { view, quorum } => vec![self.view(view), element(mask(quorum))],
@@ -257,7 +257,7 @@ impl History {
         }
     }
 
-    /// Takes an action, with any quorum and any value for which the guards hold, where the step does not say which.
+    /// Takes an action. If the step leaves the quorum or value open, uses any that satisfies the guards.
     fn take(&mut self, server: ServerId, act: &Act) -> Result<(), Refused> {
         let machine = self.structure.machine;
         let action = machine.action(act.name()).expect("the file has this action");
@@ -283,7 +283,7 @@ impl History {
         }
     }
 
-    /// A holder will serve reads up to the last moment before the end that it believes in.
+    /// Checks that a read is allowed just before the holder's computed expiry, since it will serve reads until then.
     fn relies(&mut self, act: &Act) -> Result<(), Refused> {
         let Act::Hold { view, round, until: Some(until), .. } = *act else { return Ok(()) };
         let tick = self.rates.0 * self.rates.1;
@@ -298,7 +298,7 @@ impl History {
         if holds { Ok(()) } else { Err(Refused::Guard(Guard("serve", "in-time"))) }
     }
 
-    /// The quorums among these servers, of the members of the view's epoch; of anybody's if it has not begun.
+    /// The quorums within `all`, for the membership of the view's epoch, or for any membership if that epoch has not begun.
     fn quorums_in(&self, sort: &str, all: ServerSet, of: View) -> Vec<Value> {
         let place = self.structure.machine.sorts.iter().position(|known| known.name == sort);
         let domain = &self.structure.domains[place.expect("it is a sort")];
@@ -313,7 +313,7 @@ impl History {
         (0..self.scope.servers).map(ServerId).collect()
     }
 
-    /// The arguments of an action, as the file has them: one list for each quorum, or value, that there may be.
+    /// An action's arguments in file order: one list per candidate quorum or value.
     fn arguments(&self, server: ServerId, act: &Act) -> Vec<Vec<Value>> {
         let n = element(server.0);
         let with = |quorums: Vec<Value>, before: &[Value], behind: &[Value]| {
@@ -373,7 +373,7 @@ impl History {
         }
     }
 
-    /// What a snapshot stands for is what was chosen, whatever that was.
+    /// The given value or, for a slot covered by a snapshot, the chosen one.
     fn value_or_decided(&self, slot: Slot, value: Option<Choice>) -> Value {
         let decided = || {
             let mut decided = self.structure.all("decided");
@@ -389,7 +389,7 @@ impl History {
         all.filter(|invariant| !holds(&invariant.term)).map(|invariant| invariant.name.as_str()).collect()
     }
 
-    /// What a state of the model shows otherwise than the file's state has it.
+    /// The name of a part of the machine's state that the model's state contradicts, if any.
     pub fn differs(&self, state: &State) -> Option<String> {
         let nodes = (0..self.scope.servers).zip(&state.nodes);
         nodes.map(|(id, node)| (element(id), node)).find_map(|(n, node)| {
@@ -439,7 +439,7 @@ impl History {
         })
     }
 
-    /// A server acts in the view that it prepares or leads, and in no other that it stood for.
+    /// A server acts in the view that it prepares or leads, and in no other that it attempted.
     fn acting(&self, node: &Node) -> bool {
         let me = node.replica.config().me;
         let own = self.views.iter().filter(|view| view.leader == me);
@@ -452,7 +452,7 @@ impl History {
             .all(|view| !attempted(view) || acts(view) != self.says("quit", &[self.view(view)]))
     }
 
-    /// A grant lasts at least as long as the machine takes it to last. What waits for the disk it does not know yet.
+    /// A grant lasts at least as long as the machine assumes. The machine does not yet know of grants waiting for the disk.
     fn remembered(&self, n: Value, node: &Node) -> bool {
         let Value::Number(ends) = self.structure.says("ends", &[n]) else { return false };
         let all = self.structure.all("remembers").filter(|remembered| remembered[0] == n);

@@ -1,6 +1,5 @@
-//! The terms of a machine's file, evaluated over a finite structure: finite sets for the declared sorts, and for each
-//! piece of state what it says of which elements. Numbers are whole: the caller chooses a unit that all times are multiples
-//! of.
+//! Evaluates a machine's terms over a finite structure: a finite set for each declared sort, and a table for each state
+//! symbol. Numbers are integers: the caller chooses a unit that divides all times.
 
 use foldhash::HashMap;
 
@@ -21,7 +20,7 @@ impl Value {
     /// Whether it is true.
     ///
     /// # Panics
-    /// If it is no truth value; terms that were read have their sorts checked.
+    /// If it is not a Boolean; parsed terms are sort-checked.
     pub fn holds(self) -> bool {
         match self {
             Self::Truth(truth) => truth,
@@ -29,10 +28,10 @@ impl Value {
         }
     }
 
-    /// The element that it is.
+    /// Unwraps an element.
     ///
     /// # Panics
-    /// If it is none.
+    /// If it is not an element.
     pub fn element(self) -> u64 {
         match self {
             Self::Element(element) => element,
@@ -40,7 +39,7 @@ impl Value {
         }
     }
 
-    /// What a piece of state of this sort says of whatever it does not know.
+    /// The default value for state of this sort.
     pub fn none(sort: Sort) -> Self {
         match sort {
             Sort::Bool => Self::Truth(false),
@@ -57,15 +56,15 @@ impl Value {
     }
 }
 
-/// What terms are evaluated over.
+/// An interpretation over which terms are evaluated.
 pub trait World {
-    /// The machine whose terms they are.
+    /// The machine that the terms belong to.
     fn machine(&self) -> &Machine;
 
-    /// What a function, or a piece of the state, by its place in [`Machine::symbols`], says of these arguments.
+    /// The value for these arguments of a function or state symbol, given by its index in [`Machine::symbols`].
     fn says(&self, symbol: usize, arguments: &[Value]) -> Value;
 
-    /// The elements of a declared sort, which quantifiers go through.
+    /// The elements of a declared sort, which quantifiers range over.
     fn elements(&self, sort: usize) -> Vec<u64>;
 
     /// The value of a term.
@@ -74,8 +73,7 @@ pub trait World {
     }
 }
 
-/// Goes through all values of variables of these sorts, until `visit` says that it has seen enough. Whether it went
-/// through all.
+/// Visits all assignments to variables of these sorts, until `visit` returns false. Returns false if it was stopped.
 fn each(
     world: &(impl World + ?Sized),
     sorts: &[Sort],
@@ -172,26 +170,25 @@ fn operation(
     }
 }
 
-/// What one piece of state says: true, or a number, of these arguments; of all others false, or zero.
+/// A state symbol's values by arguments; missing entries are false or zero.
 pub type Says = HashMap<Vec<Value>, Value>;
 
-/// What the functions that never change say, by their names.
+/// Evaluates rigid functions by name.
 pub type Rigid<'a> = dyn Fn(&str, &[Value]) -> Value + 'a;
 
 /// A finite structure of a machine.
 pub struct Structure<'a> {
-    /// The machine.
     pub machine: &'a Machine,
-    /// The elements of each declared sort, which quantifiers go through.
+    /// The elements of each declared sort, which quantifiers range over.
     pub domains: Vec<Vec<u64>>,
     /// The functions that never change.
     pub rigid: Box<Rigid<'a>>,
-    /// The state, by the places of its symbols; empty for what is rigid.
+    /// The state, by symbol index; empty for rigid symbols.
     pub state: Vec<Says>,
 }
 
 impl<'a> Structure<'a> {
-    /// A structure in which nothing is so.
+    /// A structure with all state false or zero.
     pub fn new(
         machine: &'a Machine,
         domains: Vec<Vec<u64>>,
@@ -201,7 +198,7 @@ impl<'a> Structure<'a> {
         Self { machine, domains, rigid: Box::new(rigid), state }
     }
 
-    /// What a piece of state says of these arguments.
+    /// The value of a state symbol for these arguments.
     ///
     /// # Panics
     /// If the machine has no such state.
@@ -209,7 +206,7 @@ impl<'a> Structure<'a> {
         World::says(self, self.place(name), arguments)
     }
 
-    /// The arguments of which a piece of state is true, or says a number.
+    /// The arguments for which a state symbol is true or has a number.
     ///
     /// # Panics
     /// If the machine has no such state.
@@ -217,7 +214,7 @@ impl<'a> Structure<'a> {
         self.state[self.place(name)].keys()
     }
 
-    /// Makes a piece of the state say something else of these arguments.
+    /// Sets the value of a state symbol for these arguments.
     ///
     /// # Panics
     /// If the machine has no such state.

@@ -1,7 +1,7 @@
-//! What one server can tell of an action: what it did, by what it knew and what it had heard. Messages are never forged,
-//! and each is judged where it is sent; so what a server has heard is so. The guards of the file judge it.
+//! Checks actions against the file's guards, using one server's state and the messages that it received. Messages are never
+//! forged and each is checked at its sender, so their contents can be trusted.
 //!
-//! What only the others can tell is in [`global`](super::global).
+//! Checks that need the other servers are in [`global`](super::global).
 
 use spec::{Durable, Effect, Entry, Grant, History, LocalTime, Message, Role, ServerSet, Slot, Span, View};
 
@@ -19,11 +19,11 @@ pub(super) struct Judge<'a> {
     pub(super) machine: &'a Machine,
     pub(super) step: &'a Step<'a>,
     pub(super) acts: &'a [Taken],
-    /// The views that are left are those below.
+    /// The server has left all views below this one.
     floor: View,
-    /// What is remembered.
+    /// The grant that the server remembers.
     grant: Option<Grant>,
-    /// The latest request of the view that is led.
+    /// The latest round requested in the view that it leads.
     requested: u64,
 }
 
@@ -37,21 +37,21 @@ impl<'a> Judge<'a> {
         Self { machine, step, acts, floor: floor(step.was.replica.durable()), grant, requested }
     }
 
-    /// Every action, then what the machine takes for granted.
+    /// Checks every action, and the machine's assumptions.
     pub(super) fn judge(&mut self) -> Verdict {
         self.disk()?;
         for (when, act) in self.acts {
             match when {
                 When::Now | When::Announced => self.act(act)?,
                 When::Counted => self.counted(act)?,
-                When::Written => {} // Judged when the handler asked for it.
+                When::Written => {} // Checked when it was announced.
             }
         }
         self.outside()
     }
 
     fn act(&mut self, act: &Act) -> Verdict {
-        // What is chosen only the others can tell, and of the first two the machine asks nothing.
+        // Attempt and Leave have no guards; the other two depend on chosen values, which only the global check knows.
         if matches!(
             act,
             Act::Attempt { .. } | Act::Leave { .. } | Act::Learn { .. } | Act::Acknowledge { .. }
@@ -90,7 +90,7 @@ impl<'a> Judge<'a> {
         }
     }
 
-    /// What the server knows that bears on an action: by what it did and remembers, and by what it has heard.
+    /// The local facts relevant to an action, from the server's actions, state and received messages.
     fn known(&self, act: &Act) -> Case {
         let (step, me) = (self.step, server(self.step.me()));
         let led = |of: View| {
@@ -123,7 +123,7 @@ impl<'a> Judge<'a> {
                 for other in before.into_iter().chain(others.filter(|other| *other != what)) {
                     case.is(true, "proposed", [slot.0, view(of), value(other)]);
                 }
-                // A leader stands by whatever it has committed.
+                // Every slot that a leader has committed counts as marked.
                 let marked = slot <= step.was.replica.history().committed();
                 case.is(marked, "marked", [view(of), slot.0]);
                 case
@@ -228,7 +228,7 @@ impl<'a> Judge<'a> {
                 let mut case = Case::of(act, Asked::Alone, [me, view(of)]).until((until - NOW).0);
                 case.is(of <= floor(durable), "promised", [me, view(of)]);
                 self.left(&mut case, of, floor(durable));
-                // It may have granted, and no longer than its disk says.
+                // It may have granted a lease, for at most the term on its disk.
                 case.is(true, "granted", [me, view(of), 0]);
                 case.number("term", [view(of)], durable.grant_term.0);
                 case
@@ -263,20 +263,20 @@ impl<'a> Judge<'a> {
         servers.filter(|&id| members.contains(id)).map(server).for_each(act);
     }
 
-    /// Who votes in a view, as far as the server knows.
+    /// Records a view's voters, as far as the server knows them.
     fn governs(&self, case: &mut Case, of: View) {
         let nodes = [self.step.was, self.step.is].into_iter();
         case.governs(&self.machine.guards.memberships, nodes, of);
     }
 
-    /// What is committed here of the slots behind `above` and before `end`, whatever it is.
+    /// Each slot strictly between `above` and `end`, and whether it is committed here, with any value.
     fn committed(&self, above: u64, end: u64) -> impl Iterator<Item = (u64, bool)> {
         let histories = [self.step.was, self.step.is].map(|node| node.replica.history());
         (above + 1..end)
             .map(move |slot| (slot, histories.iter().any(|history| history.is_committed(Slot(slot)))))
     }
 
-    /// Whether the server knows all that was before a view's epoch.
+    /// Records whether the server has learnt each slot before a view's epoch.
     fn knows_all_before(&self, case: &mut Case, of: View) {
         let epoch = |name| self.machine.guards.memberships.epoch(name);
         for (slot, learnt) in self.committed(epoch(Slot::NONE), epoch(of.epoch) + 1) {
@@ -284,12 +284,12 @@ impl<'a> Judge<'a> {
         }
     }
 
-    /// Who has left a view, if all below `floor` are left.
+    /// Records whether the server has left a view, given that it has left all below `floor`.
     fn left(&self, case: &mut Case, of: View, floor: View) {
         case.is(of < floor, "left", [server(self.step.me()), view(of)]);
     }
 
-    /// What the server remembers of its grant, in true time if its clock is fast.
+    /// Records the server's grant, with its expiry in true time assuming a fast clock.
     fn remembers(&self, case: &mut Case) {
         let Some(grant) = self.grant else { return };
         let me = server(self.step.me());
@@ -297,7 +297,7 @@ impl<'a> Judge<'a> {
         case.number("ends", [me], (grant.until - NOW).0 * self.machine.rates().0);
     }
 
-    /// What a read must see: all that was reported to the view, and what is chosen in it.
+    /// Records the slots that a read must see: those reported to the view, and those chosen in it.
     fn reads(&self, case: &mut Case, of: View) {
         let Some(leading) = leading(self.step.is, of) else { return };
         case.is(true, "horizon", [view(of), leading.reported.0]);
@@ -307,7 +307,7 @@ impl<'a> Judge<'a> {
         case.is(chosen, "chosen", [committed.0, view(of), NO_VALUE]);
     }
 
-    /// Each member of a quorum is judged when it is counted: the leader must have heard what it counts.
+    /// Checks each quorum member as it is counted: the leader must have received its message.
     fn counted(&self, act: &Act) -> Verdict {
         let none = ServerSet::EMPTY;
         let (case, members) = match *act {
@@ -328,7 +328,7 @@ impl<'a> Judge<'a> {
         self.machine.guards.judge(self.known(&case).counting(members))
     }
 
-    /// What a Promise reports must be what the server holds: that is the report that the machine goes by.
+    /// A Promise's reports must match the server's history, because the machine assumes that they do.
     fn reports(&self, view: View) -> Verdict {
         let Some(leader_committed) = self.step.heard_prepare(view) else { return Ok(()) };
         let honest = self.step.sent().all(|(_, message)| match message {
@@ -352,7 +352,7 @@ impl<'a> Judge<'a> {
         if honest { Ok(()) } else { Err(Refused::Set("promise", "report")) }
     }
 
-    /// The horizon is at or above all that was reported.
+    /// The horizon must be at or above every reported slot.
     fn establishes(&self, view: View) -> Verdict {
         let own = match self.step.was.replica.role() {
             Role::Preparing(was) if was.view == view => was.promises.values().collect(),
@@ -371,7 +371,7 @@ impl<'a> Judge<'a> {
         if known { Ok(()) } else { Err(Refused::Set("establish", "horizon")) }
     }
 
-    /// What this server proposed in the view for a slot, if it remembers.
+    /// This server's proposal for a slot in the view, if it still has it.
     fn proposal(&self, slot: Slot, view: View) -> Option<Choice> {
         let mut led = [self.step.was, self.step.is].into_iter().filter_map(|node| leading(node, view));
         led.find_map(|leading| leading.proposals.get(&slot).map(|proposal| Choice::from(&proposal.command)))
@@ -387,11 +387,11 @@ impl<'a> Judge<'a> {
         arrived.into_iter().chain(own).find_map(|(_, message)| term(message))
     }
 
-    /// A holder will serve reads up to the last moment before the end that it believes in.
+    /// Checks that a read is allowed just before the holder's computed expiry, since it will serve reads until then.
     fn relies(&self, of: View, round: u64, until: LocalTime) -> Verdict {
         let asked = leading(self.step.was, of)
             .and_then(|was| was.lease.rounds.iter().find(|known| known.number == round))
-            .map_or(NOW, |known| known.sent); // Alone in its group it asks and holds in one step.
+            .map_or(NOW, |known| known.sent); // A sole member requests and holds in one step.
         let in_time = Asked::Only(Guard("serve", "in-time"));
         let mut case = Case::new("serve", in_time, [view(of), round, 0]);
         case.number("now", [], (until - NOW).0 - 1);
@@ -400,20 +400,20 @@ impl<'a> Judge<'a> {
         self.machine.guards.judge(case)
     }
 
-    /// What the machine takes for granted of disks.
+    /// Checks the machine's assumptions about disks.
     fn disk(&self) -> Verdict {
         let keeps = keeps(&self.step.was.durable, &self.step.is.durable);
         if keeps { Ok(()) } else { Err(Refused::Outside(Outside::Disk)) }
     }
 
-    /// And of messages and clocks.
+    /// Checks the machine's assumptions about messages and clocks.
     fn outside(&self) -> Verdict {
         let outside = |holds, what| if holds { Ok(()) } else { Err(Refused::Outside(what)) };
         outside(!self.step.local.events.contains(&Event::Uncovered), Outside::Unwritten)?;
         outside(self.rounds_stay() && self.goes_on(), Outside::Clock)
     }
 
-    /// The time of a request, once read, does not change but by the clock.
+    /// A request's timestamp, once taken, shifts only with the clock.
     fn rounds_stay(&self) -> bool {
         let Some((was, is)) = view_of(self.step.is)
             .and_then(|view| Some((leading(self.step.was, view)?, leading(self.step.is, view)?)))
@@ -431,7 +431,7 @@ impl<'a> Judge<'a> {
         matches!(self.step.input, Input::Tick(_) | Input::Crash(_)) || is.lease.rounds.iter().all(stays)
     }
 
-    /// Every end is nearer by what passed.
+    /// A tick brings every expiry closer by the elapsed time.
     fn goes_on(&self) -> bool {
         let Input::Tick(passed) = self.step.input else { return true };
         let rests = |node: &Node, passed: Span| {
@@ -447,7 +447,7 @@ impl<'a> Judge<'a> {
 }
 
 impl Step<'_> {
-    /// The slot up to which the leader of a view that is prepared needs no report, if it was heard of in this step.
+    /// The slot up to which a view's leader needs no reports, if its Prepare was received in this step.
     fn heard_prepare(&self, view: View) -> Option<Slot> {
         let said = |message: &Message<Value>| match message {
             Message::Prepare { view: of, committed, .. } if *of == view => Some(*committed),
@@ -466,13 +466,13 @@ fn asks_for(view: View) -> impl Fn(&Message<Value>) -> bool {
     move |message| matches!(message, Message::Prepare { view: of, .. } | Message::Renew { view: of, .. } if *of == view)
 }
 
-/// What a Promise must report: every vote above what both have committed.
+/// The entries that a Promise must report: every vote above both servers' committed prefixes.
 fn unfinished(history: &History<Value>, committed: Slot) -> impl Iterator<Item = (Slot, &Entry<Value>)> {
     history.above(history.committed().max(committed))
 }
 
-/// Whether everything durable in `was` is so in `is`: views only rise, and a vote gives way to a vote of a higher view or
-/// to what was chosen, and to nothing else.
+/// Whether `is` preserves everything durable in `was`: views only increase, and a vote is replaced only by a vote of a higher
+/// view or by the chosen value.
 fn keeps(was: &Durable<Value>, is: &Durable<Value>) -> bool {
     let kept = |slot: Slot, entry: &Entry<Value>| match is.history.entry(slot) {
         None => is.history.is_committed(slot),

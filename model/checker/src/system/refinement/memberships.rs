@@ -4,12 +4,12 @@ use spec::{Membership, Paxos, Phase, Rules, ServerId, ServerSet, Slot};
 
 use crate::scope::Scope;
 
-/// What governs the epochs of a scope.
+/// The memberships that a scope's epochs can have.
 pub(super) struct Memberships {
-    /// The founders', and then what each change brings.
+    /// The founding membership, then the result of each change.
     all: Vec<Membership>,
     servers: u8,
-    /// The last slot that opened a client's session, before anything happened: to the machine, the name of the first epoch.
+    /// The last of the initial slots that opened client sessions. The machine uses it as the first epoch's name.
     founding: Slot,
 }
 
@@ -25,24 +25,24 @@ impl Memberships {
         (0..self.servers).map(ServerId)
     }
 
-    /// An epoch by its name.
+    /// Encodes an epoch's name for the machine.
     pub(super) fn epoch(&self, name: Slot) -> u64 {
         name.max(self.founding).0
     }
 
-    /// The number of a membership: of those with the same quorums, the first.
+    /// A membership's number: the index of the first one with the same quorums.
     pub(super) fn number(&self, membership: &Membership) -> u64 {
         let quorums = |it: &Membership| (it.voters, it.phase1_quorum, it.phase2_quorum);
         let place = self.all.iter().position(|known| quorums(known) == quorums(membership));
         place.expect("the scope has no others") as u64
     }
 
-    /// What a change brings, by its number among those of the scope.
+    /// The number of the membership that results from the scope's change with this number.
     pub(super) fn brought_by(&self, change: u8) -> u64 {
         self.number(&self.all[1 + usize::from(change)])
     }
 
-    /// The sets of servers that make a quorum of a membership, and have no member to spare.
+    /// The minimal quorums of every membership.
     pub(super) fn quorums(&self, phase: Phase) -> Vec<u64> {
         let of = |membership: &Membership| {
             let is_quorum = |mask: u64| Paxos.is_quorum(membership, phase, members(mask));
@@ -62,7 +62,7 @@ impl Memberships {
 /// The number of the founders' membership.
 pub(super) const FOUNDERS: u64 = 0;
 
-/// A quorum is its servers, as bits, and above them the number of its membership.
+/// A quorum is encoded as a bitmask of servers, with its membership's number at this bit offset.
 const MEMBERSHIP_AT: u32 = 32;
 
 /// The membership of a quorum.
