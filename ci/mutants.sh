@@ -29,8 +29,8 @@ mutants() {
 }
 
 status=0
-# For the build as well as for the run: what is not run is not built.
-mutants "$@" --cargo-arg=--lib --cargo-arg=--test=transcripts || status=$?
+# For the build as well as for the run: what is not run is not built. These tests need no optimisation.
+mutants "$@" --cargo-arg=--lib --cargo-arg=--test=transcripts --cargo-arg=--config=profile.edit.package.spec.opt-level=0 || status=$?
 case $status in
     2 | 3) # Some were missed, or some took too long.
         echo "those that are left, with every test"
