@@ -101,22 +101,28 @@
 //! | The handler is found. | `spec/src/replica.rs` | `step`, `receive` |
 //! | The leader takes the update; a follower forwards it. | `spec/src/client.rs` | `submit` |
 //! | The leader proposes it to every server, itself included. | `spec/src/leader.rs` | `enqueue`, `propose_pending` |
-//! | The proposal leaves, and becomes an input there. | `impl/src/server/endpoint.rs` | `send` |
+//! | The proposal is queued and sent, and becomes an input at each server. | `impl/src/server/endpoint.rs` | `send`, `flush` |
 //! | | `impl/src/server.rs` | `on_message`, `deliver_to_self` |
 //! | Each server votes, if it may. | `spec/src/acceptor.rs` | `on_propose` |
 //! | | `spec/src/rules.rs` | `may_accept` |
-//! | Its answer waits for the vote's record. | `impl/src/server/journal.rs` | `append`, `hold`, `begin_sync` |
+//! | Its *Accept* waits for the vote's record. | `impl/src/server/journal.rs` | `append`, `hold`, `begin_sync` |
 //! | The record is written and synced. | `impl/src/storage/wal.rs` | `append`, `begin_sync` |
 //! | | `impl/src/storage/wal/segment.rs` | `write` |
-//! | The answer leaves. | `impl/src/server.rs` | `end_sync` |
+//! | The *Accept* is sent. | `impl/src/server.rs` | `end_sync` |
 //! | A quorum has voted, so the update is committed. | `spec/src/leader.rs` | `on_accept`, `commit_chosen` |
 //! | | `spec/src/learner.rs` | `apply_committed` |
-//! | The state machine applies it. | `impl/src/host.rs` | `deliver_listed` |
+//! | At the end of the step, the state machine applies it. | `impl/src/server.rs` | `apply_and_reply` |
+//! | | `impl/src/host.rs` | `deliver_listed` |
 //! | | `impl/src/kv/store.rs` | `apply` |
-//! | The client is answered. | `impl/src/server.rs` | `apply_and_reply` |
+//! | The client, which was noted when it asked, is answered. | `impl/src/host.rs` | `await_request`, `answer` |
 //!
-//! **To follow a start**, after a crash or not: `start_with_machines` in `node.rs`; `storage/wal/replay.rs` reads the log; `begin_group` in
-//! `server.rs` has `storage/checkpoint.rs` add snapshot and records up; `Replica::start` of `spec` begins as a follower.
+//! **A read** takes the same way in and out. `serve_reads` in `leader.rs` of `spec` answers it under the lease, without the disk.
+//!
+//! **To follow a start**, after a crash or not, begin at `start_with_machines` in `node.rs`. `Log::open_with` replays the log and cuts off a torn
+//! write. `begin_group` in `server.rs` has `storage/checkpoint.rs` rebuild the durable state from snapshot and records. `Replica::start` begins
+//! as a follower, assumes that its last grant still runs, and has the committed updates applied again.
+//!
+//! **A new command of the store** begins at [`kv::Change`], which says where it goes.
 //!
 //! Where several groups share the key-value store, `kv/router.rs` finds the one to ask, and `kv/transaction.rs` does what they do together.
 

@@ -110,7 +110,7 @@ pub struct Server<C, D, N, S> {
     peers: Peers,
     groups: BTreeMap<u16, Group<S>>,
     /// The number of groups in the configuration.
-    founders: usize,
+    configured_groups: usize,
     /// Groups hosted only on other servers, and removed groups.
     elsewhere: BTreeMap<u16, Elsewhere>,
     /// Total progress of the groups that this server has left, in thousandths of a snapshot interval.
@@ -580,7 +580,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
             received: Received::default(),
             peers: Peers::new(setup.server, servers, own),
             groups: BTreeMap::new(),
-            founders: 0,
+            configured_groups: 0,
             elsewhere: BTreeMap::new(),
             way_of_left: 0,
             replies: Vec::new(),
@@ -617,7 +617,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         machine: S,
     ) -> Result<(), GroupError> {
         self.begin_group(id, config, None, records.into_iter().collect(), machine)?;
-        self.founders = self.groups();
+        self.configured_groups = self.groups();
         let settings = self.settings();
         self.peers.run_with(settings);
         self.io.journal.run_with(settings);
@@ -708,7 +708,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
     pub fn next_founded(&mut self, has_records: impl Fn(u16) -> bool) -> Option<(u16, Foundation)> {
         let machines = self.groups.values().map(|group| group.host.machine());
         let founded = machines.map(StateMachine::founded).find(|founded| !founded.is_empty())?;
-        for (id, foundation) in (u16::try_from(self.founders).ok()?..).zip(founded) {
+        for (id, foundation) in (u16::try_from(self.configured_groups).ok()?..).zip(founded) {
             let elsewhere = self.elsewhere.get(&id);
             if self.groups.contains_key(&id) || elsewhere.is_some_and(|group| !group.calls()) {
                 continue;
@@ -1076,7 +1076,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
             servers: config.servers,
             phase1_quorum: config.phase1_quorum,
             phase2_quorum: config.phase2_quorum,
-            groups: u16::try_from(self.founders).unwrap_or(u16::MAX),
+            groups: u16::try_from(self.configured_groups).unwrap_or(u16::MAX),
             sessions: config.sessions_max as u64,
         }
     }

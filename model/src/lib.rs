@@ -11,7 +11,11 @@
 //! - [`search`] explores scopes exhaustively; [`simulate`] runs random walks in those that are too large.
 //! - [`tell`] presents the results as text, diagrams, files and tables.
 //!
-//! The layers up to [`search`] are in the folder `checker`.
+//! The layers up to [`search`] are in the folder `checker`. `check` uses the faster search there; stateright's serves `explore` and `groups`,
+//! and tests compare the two.
+//!
+//! **To follow a check**: `cmd/check.rs` calls `search.rs`, whose engine expands each state by `search/space.rs`. `system.rs` lists the actions, and
+//! `step.rs` runs the handlers for each. `system/observer.rs` notes violations such as two values in one slot, and `system/properties.rs` reports them.
 //!
 //! [`proof`] proves a small [`machine`] for every size, by a solver; [`tlc`] compares the states with those of another checker.
 //!

@@ -87,7 +87,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
             if rises {
                 self.on_higher_promise(view, now, effects);
             }
-            self.arm_election(effects); // A leader that repeats itself may hear nobody.
+            self.arm_election(effects); // Only for a new proposal, so that a deaf leader is replaced.
         }
         effects.send_when_durable(view.leader, Message::Accept { view, slot });
         self.on_committed(view, committed, now, effects);

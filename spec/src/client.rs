@@ -1,4 +1,4 @@
-//! Clients (4.1, and the update timer of `002`): requests, forwarding over one hop, and reads.
+//! Clients (4.1, and the update timer of *Paxos for System Builders*): requests, forwarding over one hop, and reads.
 
 use alloc::vec::Vec;
 
@@ -91,7 +91,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
         }
     }
 
-    /// The update timer of `002`: forwards what still waits, to whoever leads now.
+    /// Forwards the waiting requests again, to the current leader.
     ///
     /// A candidate forwards as well if its own acceptor has promised another view: while that leader keeps its lease
     /// the candidate is elected by nobody, and its clients would wait for as long.

@@ -25,13 +25,13 @@ pub enum When {
 /// The timers of a server. Each runs at most once at a time; arming it again replaces it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Timer {
-    /// No sign of a leader for too long (the progress timer of `002`; the time-out of 4.3.1).
+    /// No sign of a leader for too long (the progress timer of *Paxos for System Builders*; the time-out of 4.3.1).
     Election,
     /// Time to renew the lease (4.3.3).
     Renew,
     /// Time to repeat Prepare, or the Proposes that are still short of votes.
     Retry,
-    /// Time to forward waiting requests again (the update timer of `002`).
+    /// Time to forward waiting requests again (the update timer of *Paxos for System Builders*).
     Forward,
     /// Time to ask for chosen values that have not come. Armed while it runs, it keeps its time: of what is chosen a server
     /// hears all the time.
@@ -55,7 +55,7 @@ pub enum Effect<V> {
         /// When it may leave.
         when: When,
     },
-    /// Something for the state machine or a client, once everything before it is carried out.
+    /// Something for the state machine or a client. Deliveries keep their order, and do not wait for the disk.
     Deliver(Delivery<V>),
     /// This server lags behind what others have in their logs. Get a snapshot up to this slot or a later one from
     /// that server, make it durable, and give it to [`Input::Install`](crate::Input::Install). Comes again while

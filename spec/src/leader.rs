@@ -265,7 +265,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
         }
     }
 
-    /// Tells the others what is chosen, unless a proposal that is still under way will be followed by that.
+    /// Tells the others what is chosen, unless a proposal is outstanding: they are told once that is chosen.
     fn tell_committed(&self, effects: &mut Effects<V>) {
         let Role::Leading(Leading { view, proposals, .. }) = &self.role else { return };
         if proposals.is_empty() {
@@ -285,8 +285,8 @@ impl<V: Value, R: Rules> Replica<V, R> {
         effects.arm(Timer::Retry, self.config.retry_interval, Span::ZERO);
     }
 
-    /// A leader with work in hand whose commits stand still for two lease terms prepares afresh; if that does not help, or if
-    /// no quorum has answered it meanwhile, it makes room. Whether it left its view.
+    /// A leader whose proposals are not committed for [`STALLED_RENEWALS`] renewals prepares again. If that does not help, or if
+    /// no quorum has answered it meanwhile, it steps down. Returns whether it left its view.
     pub(crate) fn leave_if_stalled(&mut self, effects: &mut Effects<V>) -> bool {
         let committed = self.durable.history.committed();
         let Role::Leading(leading) = &mut self.role else { return false };

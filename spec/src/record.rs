@@ -136,7 +136,7 @@ impl<V: Value> Durable<V> {
         if server == me { self.incarnation } else { self.noted.get(&server).copied().unwrap_or(0) }
     }
 
-    /// The same, as other rules would have it.
+    /// Like [`Self::apply`], under the given rules.
     pub fn apply_by(&mut self, rules: &impl Rules, record: Record<V>) {
         match record {
             Record::Attempt(view) => self.attempted = self.attempted.max(view),

@@ -208,7 +208,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
         self.receive(from, message, now, effects);
     }
 
-    /// What no server of this group could have meant is ignored, and while this one may not vote most of the rest.
+    /// Gives a message to its handler, if its sender may send it and this server may take part.
     pub(crate) fn receive(
         &mut self,
         from: ServerId,
@@ -312,7 +312,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
         }
     }
 
-    /// Changes durable state, and asks for it to be made durable: the same record does both.
+    /// Applies a record to `durable` at once, and asks the caller to write it. It is not on disk when this returns.
     pub(crate) fn persist(&mut self, record: Record<V>, effects: &mut Effects<V>) {
         self.durable.apply_by(&self.rules, record.clone());
         effects.push(Effect::Persist(record));

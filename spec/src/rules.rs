@@ -1,4 +1,4 @@
-//! Every decision on which safety rests, on one page.
+//! Every decision on which safety rests, on one page. Which messages wait for the disk is said where they are sent.
 //!
 //! The provided methods of [`Rules`] are Paxos with leader leases as this crate means it; [`Paxos`] takes them
 //! as they are. The model replaces one at a time to show that each is needed.

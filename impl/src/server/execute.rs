@@ -76,7 +76,7 @@ impl<D: Storage, N: Network> Io<D, N> {
                 // Already logged when the snapshot's file was written.
                 Effect::Persist(Record::Snapshot(snapshot)) if snapshot.slot <= group.snapshots.logged() => {}
                 Effect::Persist(record) => self.journal.append(id, &record),
-                Effect::Send { to, message, when: When::Durable } if self.journal.holds() => {
+                Effect::Send { to, message, when: When::Durable } if self.journal.has_unsynced() => {
                     self.journal.hold((id, to, message));
                 }
                 Effect::Send { to, message, .. } => self.send(id, to, message),

@@ -133,7 +133,7 @@ impl<D: Storage> Journal<D> {
     }
 
     /// Whether any record is not yet durable, so that a message which needs durability must be held.
-    pub(super) fn holds(&self) -> bool {
+    pub(super) fn has_unsynced(&self) -> bool {
         self.unsynced > 0 || self.under_way.is_some()
     }
 
@@ -280,14 +280,14 @@ mod tests {
     #[test]
     fn a_message_waits_for_the_sync_that_has_every_record_before_it_and_for_no_other() {
         let mut journal = Journal::new(Quick::default());
-        assert!(!journal.holds() && !journal.is_due(), "nothing was appended");
+        assert!(!journal.has_unsynced() && !journal.is_due(), "nothing was appended");
         append(&mut journal, 1);
         journal.hold(accept(1));
         assert!(matches!(journal.begin_sync(LocalTime(0)), Ok(Begun::Sync)));
         journal.hold(accept(2)); // Nothing was appended since.
         append(&mut journal, 1);
         journal.hold(accept(3));
-        assert!(journal.holds() && !journal.is_due(), "one sync at a time");
+        assert!(journal.has_unsynced() && !journal.is_due(), "one sync at a time");
         let (begun, held) = journal.end_sync().unwrap().unwrap();
         assert_eq!((begun, held), (LocalTime(0), vec![accept(1), accept(2)]));
         assert!(matches!(journal.begin_sync(LocalTime(1)), Ok(Begun::Sync)));

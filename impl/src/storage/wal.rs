@@ -278,7 +278,7 @@ impl Log {
             self.former.clear();
             self.is_writing = false;
             written?;
-            self.segment.go_on_behind(place);
+            self.segment.finish_write(place);
             self.is_poisoned = false;
         }
         self.check_poison()?; // Trimming is safe only after a successful write.
@@ -359,7 +359,7 @@ impl Log {
 
     fn write(&mut self, mut place: Place) -> Result<(), LogError> {
         place.write(&self.frame)?;
-        self.segment.go_on_behind(place);
+        self.segment.finish_write(place);
         self.is_poisoned = false;
         self.frame.truncate(FRAME_HEADER_BYTES);
         Ok(())

@@ -1,5 +1,5 @@
-//! Servers exchange heartbeats a few times a second, which give each one its peers' status, round-trip times and loss rates. The
-//! protocol does not depend on them.
+//! Servers exchange heartbeats a few times a second, which give each one its peers' status, round-trip times and loss rates.
+//! Their timestamps also reveal clocks whose rates are too far apart for a lease.
 
 use std::collections::VecDeque;
 use std::net::SocketAddr;

@@ -61,8 +61,8 @@ pub(super) struct Place {
 }
 
 impl Place {
-    /// Writes and syncs, in one call or two, and never retries. After a failed sync the operating system may have
-    /// dropped what it could not write, so a second sync that succeeds proves nothing.
+    /// The frames are durable when this returns: by `O_DSYNC`, or else by `fdatasync`. It never retries, because after a failed sync
+    /// the operating system may have dropped what it could not write, so a second sync that succeeds proves nothing.
     pub(super) fn write(&mut self, frames: &[u8]) -> Result<(), LogError> {
         let path = &self.file.path;
         if let Some(direct) = &mut self.direct
@@ -172,7 +172,7 @@ impl Segment {
         Ok(())
     }
 
-    /// Reserves the next `bytes` bytes. Call [`Self::go_on_behind`] once they are written.
+    /// Reserves the next `bytes` bytes. Call [`Self::finish_write`] once they are written.
     pub(super) fn place(&mut self, bytes: usize) -> Place {
         let offset = self.offset;
         self.offset += bytes as u64;
@@ -182,7 +182,7 @@ impl Segment {
     }
 
     /// Takes the direct I/O handle back after a completed write.
-    pub(super) fn go_on_behind(&mut self, place: Place) {
+    pub(super) fn finish_write(&mut self, place: Place) {
         self.direct = place.direct;
     }
 }
