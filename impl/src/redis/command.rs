@@ -75,7 +75,8 @@ pub fn credentials(words: &[Vec<u8>]) -> Option<(&[u8], &[u8])> {
         [auth, password] if is(auth, "AUTH") => Some((b"default", password)),
         [auth, user, password] if is(auth, "AUTH") => Some((user, password)),
         [hello, _, options @ ..] if is(hello, "HELLO") => {
-            let at = options.iter().position(|option| is(option, "AUTH"))?;
+            // AUTH may follow SETNAME and a name, which may itself be "auth".
+            let at = (0..options.len()).step_by(2).find(|&at| is(&options[at], "AUTH"))?;
             Some((options.get(at + 1)?, options.get(at + 2)?))
         }
         _ => None,
@@ -284,7 +285,8 @@ fn scan(words: Words, arity: impl Fn() -> String) -> Parsed {
     let cursor = integer(&words.next().ok_or_else(arity)?).ok().and_then(|cursor| u64::try_from(cursor).ok());
     let cursor = cursor.ok_or("ERR invalid cursor")?;
     let (mut pattern, mut count) = (b"*".to_vec(), 10);
-    while let (Some(option), Some(value)) = (words.next(), words.next()) {
+    while let Some(option) = words.next() {
+        let value = words.next().ok_or("ERR syntax error")?;
         match option.to_ascii_uppercase().as_slice() {
             b"MATCH" => pattern = pattern::check(value)?,
             b"COUNT" => count = u32::try_from(integer(&value)?.max(1)).unwrap_or(u32::MAX),

@@ -229,6 +229,14 @@ fn cursors_of_long_keys_make_room_for_later_ones() {
 }
 
 #[test]
+fn an_option_needs_its_value_and_a_value_is_no_option() {
+    let said = Server::default().say(&mut Session::new(7, Arc::default()), "SCAN 0 MATCH");
+    assert!(said.contains("ERR syntax error"), "{said}");
+    let hello: Vec<_> = "HELLO 3 SETNAME auth AUTH ann secret".split(' ').map(Vec::from).collect();
+    assert_eq!(super::command::credentials(&hello), Some((&b"ann"[..], &b"secret"[..])));
+}
+
+#[test]
 fn a_scan_tells_every_key_that_matches_once() {
     let (mut server, cursors) = (Server::default(), Arc::<Cursors>::default());
     let [mut ann, mut bob] = [7, 8].map(|id| Session::new(id, Arc::clone(&cursors)));
