@@ -139,8 +139,8 @@ impl Lab {
                 let begun = begun.recv().map_err(|_| Failure::runtime("the load never began"))?;
                 script(Stage { servers, destination: stage, begun })
             });
-            let measured = self.run_destination(&destination, load, || {
-                // The script's thread is waiting for this.
+            let measured = self.run_destination(&destination, load, move || {
+                // If the load fails first, dropping the sender ends the script's wait.
                 let _ = begin.send(Instant::now());
             });
             let scripted = scripted.join().expect("a script does not panic");

@@ -210,6 +210,9 @@ impl Server {
                 Err(RecvTimeoutError::Timeout) => {}
             }
             while let Ok(input) = arrivals.try_recv() {
+                if matches!(input, Input::End) {
+                    return;
+                }
                 self.on_input(input);
             }
             if Instant::now() >= tick_at {
