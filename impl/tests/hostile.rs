@@ -230,10 +230,10 @@ fn attack(
     let (servers, unsealed) = (addresses(config), unsealed_update(config)?);
     let noise: Vec<u8> = (0..NOISE_BYTES / 8).flat_map(|_| rng.next_u64().to_le_bytes()).collect();
     let (begun, duration) = (Instant::now(), Duration::from_secs(seconds));
-    let (mut sent, mut datagram) = (0, Vec::new());
+    let (mut tried, mut sent, mut datagram) = (0, 0, Vec::new());
     while begun.elapsed() < duration {
         let due = rate * u64::try_from(begun.elapsed().as_micros())? / 1_000_000;
-        while sent < due {
+        while tried < due {
             let pick =
                 |from: &[&'_ (SocketAddr, Vec<u8>)], rng: &mut Rng| from[index(rng, from.len())].clone();
             let other = &others[index(&mut rng, SOCKETS)];
@@ -264,9 +264,8 @@ fn attack(
                     (other, to)
                 }
             };
-            // Ignore send errors and keep flooding.
-            sent += 1;
-            let _ = from.send_to(&datagram, to);
+            tried += 1;
+            sent += u64::from(from.send_to(&datagram, to).is_ok());
         }
         sleep(Duration::from_micros(1_000_000 / BURSTS_PER_SECOND));
     }

@@ -97,7 +97,10 @@ impl Verifier {
                 && let Some(entry) = frames.entry::<Entry<'_>>(&mut body)?
             {
                 match entry {
-                    Entry::Input { .. } | Entry::Next(_) | Entry::Own { .. } => inputs += 1,
+                    Entry::Input { .. } | Entry::Next(_) | Entry::Own { .. } => {
+                        inputs += 1;
+                        verdict.inputs += 1;
+                    }
                     Entry::Clock { wall, .. } => {
                         let (first, last) = server.walls.unwrap_or((wall, wall));
                         server.walls = Some((first, last.max(wall)));
@@ -117,7 +120,6 @@ impl Verifier {
                 _ => break,
             }
         }
-        verdict.inputs += inputs;
         Ok(())
     }
 

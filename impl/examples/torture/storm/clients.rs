@@ -99,7 +99,8 @@ impl<'a> Clients<'a> {
             let begun = self.begun.elapsed();
             let reads: Vec<_> = some.iter().map(|(key, _)| store.get(name(**key))).collect();
             for ((_, history), read) in some.iter_mut().zip(reads) {
-                let answer = Some((self.begun.elapsed(), number(read.wait()?)?));
+                let value = number(read.wait()?)?;
+                let answer = Some((self.begun.elapsed(), value));
                 history.push(Call { client, act: Act::Get, begun, answer });
             }
         }
