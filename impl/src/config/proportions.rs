@@ -46,7 +46,7 @@ impl NodeConfig {
             "servers",
             format!(
                 "{count} servers survive no more failures than {} do, and every update needs one more answer",
-                count - 1
+                count.saturating_sub(1)
             ),
         );
         warn(count != 1, "servers", "one server alone survives no failure: use three".into());

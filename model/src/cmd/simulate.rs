@@ -106,7 +106,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
     std::thread::scope(|threads| {
         let shown = threads.spawn(|| show(&plan, done, begun));
         let limit = arguments.minutes.or(arguments.walks.is_none().then_some(Duration::from_secs(60)));
-        let deadline = limit.map(|limit| begun + limit);
+        let deadline = limit.and_then(|limit| begun.checked_add(limit));
         let ended = done.run(arguments, &plan, deadline);
         done.over.store(true, Ordering::Relaxed);
         shown.join().expect("showing progress does not panic");

@@ -150,7 +150,7 @@ pub fn at_server(act: &Act) -> String {
             let what = if let [_] = clocks[..] { "the clock" } else { "the clocks" };
             format!("doubts {what} of {}", the_servers(clocks.iter().copied()))
         }
-        Act::Clock { advance, .. } => format!("'s clock advances by {advance}"),
+        Act::Clock { advance, .. } => format!("sees its clock advance by {advance}"),
         Act::Tick { .. } => "time passes".into(),
     }
 }
