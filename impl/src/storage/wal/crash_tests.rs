@@ -150,7 +150,7 @@ impl Disk {
 
     /// The directory after the power failed: `kept` says whether a sector, or a name, that was not synced survives.
     pub(super) fn after(&self, mut kept: impl FnMut() -> bool) -> TempDir {
-        let dir = tempfile::tempdir().unwrap();
+        let dir = faults::scratch_directory();
         for (name, file) in &self.files {
             if file.is_removed && kept() {
                 continue;

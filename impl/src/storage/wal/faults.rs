@@ -84,3 +84,8 @@ pub(super) fn write<'a>(path: &Path, bytes: &'a [u8], offset: u64) -> io::Result
     call(Call::Write(path.to_owned(), offset, taken.to_vec()))?;
     Ok(taken)
 }
+
+/// A directory in memory, if possible, for tests that make thousands of logs. Their failures are simulated, so real syncs would only take time.
+pub(super) fn scratch_directory() -> tempfile::TempDir {
+    tempfile::tempdir_in("/dev/shm").or_else(|_| tempfile::tempdir()).unwrap()
+}

@@ -161,7 +161,7 @@ fn power_may_fail_between_a_snapshots_content_its_file_and_its_record_while_reco
 #[test]
 fn a_system_call_that_fails_while_a_snapshot_is_written_or_the_log_is_trimmed_loses_nothing() {
     let run = |workload: Workload, fails: Option<usize>| {
-        let home = tempfile::tempdir().unwrap();
+        let home = faults::scratch_directory();
         faults::begin();
         fails.into_iter().for_each(|call| faults::fail(call, Errno::NOSPC.raw_os_error()));
         let mut least = 0;
@@ -197,7 +197,7 @@ fn what_cannot_be_removed_ends_the_log() {
     let is_removal = |call: &Call| matches!(call, Call::Remove(_));
     let removals: Vec<_> = (0..).zip(faults::calls()).filter(|(_, call)| is_removal(call)).collect();
     for (at, call) in removals {
-        let home = tempfile::tempdir().unwrap();
+        let home = faults::scratch_directory();
         faults::begin();
         faults::fail(at, Errno::IO.raw_os_error());
         let error = work(home.path(), AT_ONCE, |_| {}).unwrap_err();
