@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The tests, by the README's command.
+# The tests: `cargo test --workspace`, with the programs that they need.
 #
 # ci/test.sh --more: the random ones from other seeds, in numbers: schedules of the handlers (PROPERTY_SEEDS="1 2 3 4 5"), whole clusters under
 # faults (SEEDS=1000), and walks of the model (WALKS=5000 from SEED=1), of which those with broken rules must fail. What fails names its
