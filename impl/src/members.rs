@@ -75,7 +75,7 @@ impl Foundation {
 
     /// The group's initial snapshot, which every server can derive and need not store.
     pub(crate) fn snapshot(&self) -> Snapshot {
-        Snapshot { slot: Slot(1), epoch: Some(self.0.clone()), ..Snapshot::default() }
+        Snapshot { slot: Slot(1), epoch: Some(Box::new(self.0.clone())), ..Snapshot::default() }
     }
 
     /// The initial records of a founding member: the members' incarnations. A later incarnation has to recover.

@@ -75,6 +75,13 @@ impl From<&'static str> for Payload {
 mod tests {
     use super::Payload;
 
+    /// Each update moves dozens of these, and beyond 128 bytes each move calls `memcpy`. Box what is large and rare.
+    #[test]
+    fn inputs_and_effects_stay_small() {
+        let sizes = [size_of::<spec::Input<Payload>>(), size_of::<spec::Effect<Payload>>()];
+        assert!(sizes.iter().all(|&bytes| bytes <= 128), "{sizes:?}");
+    }
+
     #[test]
     fn debug_shows_the_length_and_how_the_bytes_begin() {
         assert_eq!(format!("{:?}", Payload::from("a\n\"")), r#"3 B "a\n\"""#);

@@ -989,7 +989,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         match members.epoch.refuses(&change.membership, members.ready).filter(|_| is_new) {
             Some(refusal) => Err(refusal),
             None => {
-                self.submit(group, Command::Change(change));
+                self.submit(group, Command::Change(Box::new(change)));
                 Ok(())
             }
         }

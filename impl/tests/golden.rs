@@ -57,8 +57,8 @@ fn records() -> Vec<Record<Payload>> {
 fn records_of_a_later_epoch() -> [Record<Payload>; 3] {
     [
         Record::Attempt(View { epoch: Slot(400), ..VIEW }),
-        Record::Learnt { slot: Slot(400), command: Command::Change(change()) },
-        Record::Snapshot(Snapshot { epoch: Some(epoch()), ..snapshot() }),
+        Record::Learnt { slot: Slot(400), command: Command::Change(Box::new(change())) },
+        Record::Snapshot(Snapshot { epoch: Some(Box::new(epoch())), ..snapshot() }),
     ]
 }
 

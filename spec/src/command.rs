@@ -1,6 +1,7 @@
 //! What a slot holds, and how a client names what it asked for (4.1.1: 'update id should contain two
 //! values').
 
+use alloc::boxed::Box;
 use alloc::vec::Vec;
 use core::fmt::Debug;
 
@@ -53,8 +54,8 @@ pub enum Command<V> {
     },
     /// A client's update.
     Update(Update<V>),
-    /// An operator's change of the membership, which ends an epoch.
-    Change(Change),
+    /// An operator's change of the membership, which ends an epoch. Boxed, because it is rare and would make every entry larger.
+    Change(Box<Change>),
 }
 
 /// Puts another membership in the place of an epoch's, from the next slot on. Any may follow any other.
@@ -153,7 +154,8 @@ impl<V: Debug> core::fmt::Display for Command<V> {
             Self::NoOp => f.write_str("no-op"),
             Self::Open { nonce } => write!(f, "open({nonce})"),
             Self::Update(update) => write!(f, "{:?}", update.value),
-            Self::Change(Change { replaces, membership, .. }) => {
+            Self::Change(change) => {
+                let Change { replaces, membership, .. } = &**change;
                 write!(f, "members {:?} after epoch {replaces}", membership.voters)
             }
         }

@@ -132,7 +132,7 @@ impl<V> History<V> {
     pub fn above(&self, slot: Slot) -> impl Iterator<Item = (Slot, &Entry<V>)> {
         let first = slot.max(self.floor).0.saturating_add(1);
         let skip = self.index(Slot(first)).unwrap_or(usize::MAX);
-        let entries = self.entries.iter().skip(skip).zip(first..);
+        let entries = self.entries.range(skip.min(self.entries.len())..).zip(first..);
         let below = self.below.range((Excluded(slot), Unbounded)).map(|(&slot, entry)| (slot, entry));
         below.chain(entries.filter_map(|(entry, slot)| Some((Slot(slot), entry.as_ref()?))))
     }

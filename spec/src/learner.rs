@@ -55,13 +55,6 @@ impl<V: Value, R: Rules> Replica<V, R> {
         self.persist(Record::Learnt { slot, command }, effects);
     }
 
-    /// Whether one of the values that it holds and is about to mark as chosen refutes it.
-    fn is_refuted_up_to(&self, last: Slot) -> bool {
-        let history = &self.durable.history;
-        let mut marked = history.above(history.committed()).take_while(|&(slot, _)| slot <= last);
-        marked.any(|(slot, entry)| self.is_refuted(slot, &entry.command))
-    }
-
     /// Whether this server leads and has proposed something else for the slot than was chosen.
     fn is_refuted(&self, slot: Slot, learnt: &Command<V>) -> bool {
         let Role::Leading(leading) = &self.role else { return false };
@@ -81,19 +74,15 @@ impl<V: Value, R: Rules> Replica<V, R> {
 
     pub(crate) fn learn_marked(&mut self, view: View, up_to: Slot, now: LocalTime, effects: &mut Effects<V>) {
         let history = &self.durable.history;
-        let before = history.committed();
-        let learnt = history
-            .above(before)
-            .zip(before.0 + 1..)
-            .take_while(|&((slot, entry), expected)| {
-                slot.0 == expected
-                    && slot <= up_to
-                    && (entry.committed || self.rules.may_learn(entry.view, view))
-            })
-            .map(|((slot, _), _)| slot)
-            .last();
+        let (mut learnt, mut is_refuted) = (None, false);
+        for slot in (history.committed().next().0..=up_to.0).map(Slot) {
+            let chosen = history.entry(slot).filter(|it| it.committed || self.rules.may_learn(it.view, view));
+            let Some(entry) = chosen else { break };
+            is_refuted = is_refuted || self.is_refuted(slot, &entry.command);
+            learnt = Some(slot);
+        }
         if let Some(slot) = learnt {
-            if self.is_refuted_up_to(slot) {
+            if is_refuted {
                 self.step_down(effects);
             }
             self.persist(Record::Committed(slot), effects);

@@ -293,6 +293,8 @@ impl<V: Value, R: Rules> Replica<V, R> {
 
 #[cfg(test)]
 mod tests {
+    use alloc::boxed::Box;
+
     use super::*;
     use crate::command::{Command, RequestId};
     use crate::disk_loss::DiskLoss;
@@ -310,7 +312,12 @@ mod tests {
 
     fn change(nonce: u64, replaces: u64, voters: &[ServerId]) -> Command<u8> {
         let membership = Membership::of(set(voters));
-        Command::Change(Change { nonce, replaces: Slot(replaces), membership, contacts: Vec::new() })
+        Command::Change(Box::new(Change {
+            nonce,
+            replaces: Slot(replaces),
+            membership,
+            contacts: Vec::new(),
+        }))
     }
 
     fn name(replica: &Replica<u8>) -> Slot {
@@ -374,7 +381,7 @@ mod tests {
         give(
             &mut replica,
             OTHER,
-            commit(1, [Command::Change(Change { contacts: contacts.clone(), ..change })]),
+            commit(1, [Command::Change(Box::new(Change { contacts: contacts.clone(), ..*change }))]),
         );
         let restarted = start_from(three(), [Record::Snapshot(replica.snapshot())].into_iter().collect());
         assert_eq!([&replica, &restarted].map(|replica| &replica.epoch().contacts), [&contacts; 2]);
@@ -438,7 +445,7 @@ mod tests {
             let mut replica = start_from(three(), [Record::Recovering(1)].into_iter().collect());
             let membership = Membership { incarnations: [(ME, 1)].into(), ..Membership::of(set(&voters)) };
             let change = Change { nonce: 1, replaces: Slot::NONE, membership, contacts: Vec::new() };
-            let effects = give(&mut replica, OTHER, commit(1, [Command::Change(change)]));
+            let effects = give(&mut replica, OTHER, commit(1, [Command::Change(Box::new(change))]));
             let waits = |effect: &Effect<u8>| matches!(effect, Effect::Arm { timer: Timer::Election, .. });
             assert!(replica.recovering().is_none() && effects.iter().any(waits), "{voters:?}");
         }
@@ -458,8 +465,12 @@ mod tests {
     fn a_server_that_learns_is_told_everything_and_does_not_count() {
         let mut replica = start(three());
         let membership = Membership { learners: set(&[OTHER]), ..Membership::of(set(&[ME, THIRD])) };
-        let taught =
-            Command::Change(Change { nonce: 1, replaces: Slot::NONE, membership, contacts: Vec::new() });
+        let taught = Command::Change(Box::new(Change {
+            nonce: 1,
+            replaces: Slot::NONE,
+            membership,
+            contacts: Vec::new(),
+        }));
         give(&mut replica, OTHER, commit(1, [taught]));
         let asked = told(|effects| replica.campaign(NOW, effects));
         assert_eq!(sent(&asked).into_iter().map(|(to, _)| to).collect::<Vec<_>>(), [ME, OTHER, THIRD]);
@@ -476,7 +487,12 @@ mod tests {
         let change = |disks: &[(ServerId, u64)]| {
             let voters = Membership::of(set(&[ME, OTHER, THIRD]));
             let membership = Membership { incarnations: disks.iter().copied().collect(), ..voters };
-            Command::Change(Change { nonce: 1, replaces: Slot::NONE, membership, contacts: Vec::new() })
+            Command::Change(Box::new(Change {
+                nonce: 1,
+                replaces: Slot::NONE,
+                membership,
+                contacts: Vec::new(),
+            }))
         };
         let (promised, attempted) = (MINE, MINE);
         let lost = [Record::Recovering(1)];

@@ -4,6 +4,7 @@
 //! A handler changes durable state by applying a record and in no other way, so replaying the records
 //! rebuilds exactly what the handler had.
 
+use alloc::boxed::Box;
 use alloc::collections::BTreeMap;
 use core::fmt::Debug;
 
@@ -95,7 +96,7 @@ pub struct Durable<V> {
     /// The sessions as of the history's base.
     pub sessions: Sessions,
     /// The epoch as of there; none for the founders'.
-    pub epoch: Option<Epoch>,
+    pub epoch: Option<Box<Epoch>>,
     /// Which of this server's disks this is.
     pub incarnation: Incarnation,
     /// Whether the one before is lost, and what it held not known yet: the server may not vote.

@@ -144,7 +144,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
             recovering: None,
             repairing: None,
             catching_up: None,
-            epoch: durable.epoch.clone().unwrap_or_else(|| config.first_epoch()),
+            epoch: durable.epoch.as_deref().cloned().unwrap_or_else(|| config.first_epoch()),
             config,
             rules,
             durable,

@@ -5,6 +5,7 @@
 //! The content of a snapshot is the caller's business, and so is its way from server to server, in whatever
 //! pieces. The handlers say where there is one ([`Message::SnapshotOffer`]) and who needs it ([`Effect::Fetch`]).
 
+use alloc::boxed::Box;
 use core::fmt;
 
 use serde::de::{Error, SeqAccess, Visitor};
@@ -32,8 +33,8 @@ pub struct Snapshot {
     /// when its client repeats it.
     pub sessions: Sessions,
     /// The epoch as of that slot; none for the founders'. The change that brought it is among the slots that the snapshot
-    /// stands for.
-    pub epoch: Option<Epoch>,
+    /// stands for. Boxed, or every input, record and effect would be larger.
+    pub epoch: Option<Box<Epoch>>,
 }
 
 /// A snapshot for people, who need not read that its epoch is the founders'.
@@ -43,7 +44,7 @@ struct Named {
     slot: Slot,
     sessions: Sessions,
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    epoch: Option<Epoch>,
+    epoch: Option<Box<Epoch>>,
 }
 
 /// In bytes, a snapshot of the founders' epoch is its slot and its sessions, as it was before there were epochs. Where another
@@ -100,7 +101,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
     /// carried out.
     pub fn snapshot(&self) -> Snapshot {
         let epoch = (self.epoch.name > Slot::NONE).then(|| self.epoch.clone());
-        Snapshot { slot: self.applied, sessions: self.sessions.clone(), epoch }
+        Snapshot { slot: self.applied, sessions: self.sessions.clone(), epoch: epoch.map(Box::new) }
     }
 
     /// See [`Input::Install`](crate::Input::Install).
@@ -116,7 +117,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
         let refuted = self.is_refuted_by_snapshot(slot);
         self.applied = slot;
         self.sessions = snapshot.sessions.clone();
-        let epoch = snapshot.epoch.clone().unwrap_or_else(|| self.config.first_epoch());
+        let epoch = snapshot.epoch.as_deref().cloned().unwrap_or_else(|| self.config.first_epoch());
         self.persist(Record::Snapshot(snapshot), effects);
         effects.deliver(Delivery::Restore(slot));
         self.begin_epoch(self.rules.epoch_by_snapshot(&self.epoch, epoch), effects);

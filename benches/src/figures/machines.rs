@@ -227,7 +227,7 @@ impl World {
                 let membership =
                     Membership { learners: [LEARNER].into_iter().collect(), ..Membership::of(voters) };
                 let change = Change { nonce: 0, replaces: Slot::NONE, membership, contacts: Vec::new() };
-                let input = Input::Submit(Command::Change(change));
+                let input = Input::Submit(Command::Change(Box::new(change)));
                 self.schedule(
                     BEGIN / 4,
                     Event::Step { server: self.server(group, ServerId(0)), input, costs: 0 },

@@ -62,7 +62,7 @@ pub(crate) fn tombstone(epoch: &Epoch, applied: Slot, me: ServerId) -> Record<Pa
     let mut epoch = epoch.clone();
     epoch.removed.insert(me);
     let slot = applied.max(epoch.name).next();
-    Record::Snapshot(Snapshot { slot, epoch: Some(epoch), ..Snapshot::default() })
+    Record::Snapshot(Snapshot { slot, epoch: Some(Box::new(epoch)), ..Snapshot::default() })
 }
 
 /// The tombstone among a group's records, if there is one.
@@ -72,7 +72,7 @@ pub(crate) fn find_tombstone(
 ) -> Option<(&Epoch, &Record<Payload>)> {
     records.iter().rev().find_map(|record| {
         let Record::Snapshot(Snapshot { slot, epoch: Some(epoch), .. }) = record else { return None };
-        (epoch.removed.contains(me) && *slot > epoch.name).then_some((epoch, record))
+        (epoch.removed.contains(me) && *slot > epoch.name).then_some((&**epoch, record))
     })
 }
 

@@ -11,8 +11,8 @@ use std::hash::{Hash, Hasher};
 
 use serde::{Deserialize, Serialize};
 use spec::{
-    Change, Command, Durable, Incarnation, LocalTime, Membership, Message, Record, Replica, ServerId,
-    ServerSet, Slot, Snapshot, View,
+    Command, Durable, Incarnation, LocalTime, Membership, Message, Record, Replica, ServerId, ServerSet,
+    Slot, Snapshot, View,
 };
 
 use crate::scope::{SERVERS_MAX, Value};
@@ -170,9 +170,7 @@ impl From<&Command<Value>> for Choice {
             Command::NoOp => Self::NoOp,
             Command::Open { nonce } => Self::Open(*nonce),
             Command::Update(update) => Self::Update(update.value),
-            Command::Change(Change { nonce, replaces, .. }) => {
-                Self::Change(nonce.to_le_bytes()[0], *replaces)
-            }
+            Command::Change(change) => Self::Change(change.nonce.to_le_bytes()[0], change.replaces),
         }
     }
 }

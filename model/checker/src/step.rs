@@ -290,7 +290,7 @@ impl Stepper {
                 let (replaces, membership) = (replica.epoch().name, replica.with_disks(membership));
                 run.events.push(Event::ChangeSubmitted(number, membership.clone()));
                 let change = Change { nonce: number.into(), replaces, membership, contacts: Vec::new() };
-                give(replica, Core::Submit(Command::Change(change)));
+                give(replica, Core::Submit(Command::Change(Box::new(change))));
             }
             Input::Read => {
                 give(replica, Core::Read(0));

@@ -340,7 +340,7 @@ impl Script {
                 let voters = voters.iter().map(|&id| server(id)).collect::<Result<ServerSet, _>>()?;
                 let (replaces, membership) =
                     (replica.epoch().name, replica.with_disks(Membership::of(voters)));
-                Ok(Command::Change(Change { nonce: 9, replaces, membership, contacts: Vec::new() }))
+                Ok(Command::Change(Box::new(Change { nonce: 9, replaces, membership, contacts: Vec::new() })))
             }
             ["open", nonce] => Ok(Command::Open { nonce: number(nonce)? }),
             ["update", value, "session", session, "sequence", sequence] => Ok(Command::Update(Update {
