@@ -9,8 +9,8 @@
 source "$(dirname "$0")/env.sh"
 
 readonly VERSION=27.1.0
-# What a test program may take, so that a mutant that runs for ever fails like any other. They need six seconds together.
-readonly CPU_SECONDS_MAX=30
+# What a test program may take, so that a mutant that runs for ever fails like any other. The random schedules need more than 30 s.
+readonly CPU_SECONDS_MAX=150
 readonly MEMORY_BYTES_MAX=4000000000
 
 if [[ $(cargo mutants --version 2>/dev/null) != "cargo-mutants $VERSION" ]]; then
