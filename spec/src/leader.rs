@@ -59,7 +59,7 @@ pub struct Leading<V> {
     /// `pendingUpdates`: requests that wait for the window.
     pub pending: VecDeque<Command<V>>,
     /// The requests among `pending` and `proposals`, so that none is proposed twice.
-    pub requests: BTreeSet<RequestId>,
+    pub unapplied: BTreeSet<RequestId>,
     /// The lease of this view.
     pub lease: Lease,
     /// Reads that wait for the lease, for a confirmation of the view, or for slots to be applied.
@@ -82,7 +82,7 @@ impl<V: Value> Leading<V> {
             proposals_bytes: 0,
             unsent: None,
             pending: VecDeque::new(),
-            requests: BTreeSet::new(),
+            unapplied: BTreeSet::new(),
             lease: Lease::default(),
             reads: VecDeque::new(),
             committed_at_renewal: committed,
@@ -92,7 +92,7 @@ impl<V: Value> Leading<V> {
     }
 
     pub(crate) fn add_proposal(&mut self, slot: Slot, command: Command<V>) {
-        self.requests.extend(command.request());
+        self.unapplied.extend(command.request());
         self.proposals_bytes += command.size_bytes();
         self.proposals.insert(slot, Proposal { command, votes: ServerSet::EMPTY, chosen: false });
     }
@@ -113,7 +113,7 @@ impl<V: Value> Leading<V> {
     /// Forgets the requests that were proposed up to this slot: a snapshot holds what became of them.
     pub(crate) fn drop_requests(&mut self, slot: Slot) {
         let covered = self.proposals.range(..=slot).filter_map(|(_, proposal)| proposal.command.request());
-        covered.for_each(|request| _ = self.requests.remove(&request));
+        covered.for_each(|request| _ = self.unapplied.remove(&request));
     }
 
     /// The highest slot known to be chosen, or reported as possibly chosen.
@@ -130,9 +130,9 @@ impl<V: Value, R: Rules> Replica<V, R> {
         let Role::Leading(leading) = &mut self.role else { return false };
         let Some(request) = command.request() else { return false };
         if leading.pending.len() >= self.config.waiting_max {
-            return leading.requests.contains(&request);
+            return leading.unapplied.contains(&request);
         }
-        if !leading.requests.insert(request) {
+        if !leading.unapplied.insert(request) {
             return true;
         }
         leading.pending.push_back(command);

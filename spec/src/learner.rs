@@ -218,7 +218,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
             Command::Change(change) => self.apply_change(slot, &change, effects),
         };
         if let (Role::Leading(leading), Some(request)) = (&mut self.role, &request) {
-            leading.requests.remove(request);
+            leading.unapplied.remove(request);
         }
         if let Some(request) = request.filter(|request| self.waiting.remove(request).is_some()) {
             effects.answer(request, outcome);

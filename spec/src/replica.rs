@@ -226,7 +226,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
             return self.hear_of_epoch(view, effects);
         }
         // A server that has lost what it promised neither votes nor promises until it has recovered.
-        if !self.takes_part() && !needs_no_memory(&message) {
+        if !self.takes_part() && !is_safe_while_recovering(&message) {
             return;
         }
         match message {
@@ -434,7 +434,7 @@ impl<V, R> Replica<V, R> {
 }
 
 /// Whether a server may handle the message though it has forgotten its promises: recovery itself, and chosen values.
-fn needs_no_memory<V>(message: &Message<V>) -> bool {
+fn is_safe_while_recovering<V>(message: &Message<V>) -> bool {
     matches!(
         message,
         Message::DiskLoss(_)

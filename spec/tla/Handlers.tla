@@ -35,7 +35,7 @@ Preparing(view, stalled) ==
 \* quorum has granted.  until: when the lease ends, -1 if it was never held.
 Proposing(view, reported, committed, stalled) ==
     [state |-> "PROPOSING", view |-> view, reported |-> Max(reported, committed),
-     next |-> FirstFreeSlot(committed, reported), proposals |-> << >>, requests |-> {},
+     next |-> FirstFreeSlot(committed, reported), proposals |-> << >>, unapplied |-> {},
      rounds |-> << >>, requested |-> 0, confirmed |-> 0, until |-> -1,
      committedAtRenewal |-> committed, idle |-> 0, stalled |-> stalled]
 
@@ -157,7 +157,7 @@ OnPrepare(n, m) ==
 (***************************************************************************)
 AddProposal(n, slot, value) ==
     [n EXCEPT !.lead.proposals = slot :> [value |-> value, votes |-> {}, chosen |-> FALSE] @@ @,
-              !.lead.requests = IF value = NoOp THEN @ ELSE @ \cup {value}]
+              !.lead.unapplied = IF value = NoOp THEN @ ELSE @ \cup {value}]
 
 \* do_propose, for every slot from 'first' on: to those that have not voted.
 RECURSIVE ProposalsFrom(_, _, _)
@@ -181,7 +181,7 @@ NextFree(n, slot) == IF IsCommitted(n.durable, slot) THEN NextFree(n, slot + 1) 
 
 \* Client_Update and starts_propose.  The window of 6.1 is wider than any scope: nothing is pending.
 Enqueue(n, update) ==
-    IF update \in n.lead.requests THEN Done(n)
+    IF update \in n.lead.unapplied THEN Done(n)
     ELSE LET slot == NextFree(n, n.lead.next)
          IN  SendProposals([AddProposal(n, slot, update) EXCEPT !.lead.next = slot + 1], n.lead.next)
 
@@ -205,7 +205,7 @@ ApplyUpdate(n, slot, update) ==
                    ELSE n.machine
         SlotOf  == CHOOSE s \in 0 .. slot : \E i \in DOMAIN machine : machine[i] = << s, update >>
         done    == [n EXCEPT !.machine = machine, !.waiting = @ \ {update},
-                             !.lead = IF IsLeading(n) THEN [@ EXCEPT !.requests = @ \ {update}] ELSE @]
+                             !.lead = IF IsLeading(n) THEN [@ EXCEPT !.unapplied = @ \ {update}] ELSE @]
     IN  Step(done, IF update \in n.waiting THEN << Answer(update, SlotOf) >> ELSE << >>)
 
 \* A change, when its slot is applied: the first ends the epoch.  Who has no vote in the next one sends its clients away.
@@ -213,7 +213,7 @@ ApplyChange(n, slot) ==
     LET ends    == n.epoch = 0
         waiting == IF ends /\ n.me \notin Successors THEN {} ELSE n.waiting \ {Change}
     IN  [n EXCEPT !.epoch = IF ends THEN slot ELSE @, !.waiting = waiting,
-                  !.lead = IF IsLeading(n) THEN [@ EXCEPT !.requests = @ \ {Change}] ELSE @]
+                  !.lead = IF IsLeading(n) THEN [@ EXCEPT !.unapplied = @ \ {Change}] ELSE @]
 
 \* Figure 5.6, acceptor, Commit: in order and without gaps.
 RECURSIVE ApplyCommitted(_)

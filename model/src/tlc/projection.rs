@@ -168,7 +168,7 @@ impl Projection {
                     "proposals",
                     Value::function(leading.proposals.iter().map(|(&at, it)| (slot(at), self.proposal(it)))),
                 ),
-                ("requests", Value::set(leading.requests.iter().copied().map(requested))),
+                ("unapplied", Value::set(leading.unapplied.iter().copied().map(requested))),
                 (
                     "rounds",
                     Value::sequence(leading.lease.rounds.iter().map(|round| {
