@@ -9,8 +9,6 @@
 source "$(dirname "$0")/env.sh"
 
 readonly VERSION=27.1.0
-# What a test program may take, so that a mutant that runs for ever fails like any other. The random schedules need more than 30 s.
-readonly CPU_SECONDS_MAX=150
 readonly MEMORY_BYTES_MAX=4000000000
 
 if [[ $(cargo mutants --version 2>/dev/null) != "cargo-mutants $VERSION" ]]; then
@@ -19,23 +17,23 @@ if [[ $(cargo mutants --version 2>/dev/null) != "cargo-mutants $VERSION" ]]; the
 fi
 need prlimit util-linux
 host=$(rustc -vV | sed -n 's/^host: //p' | tr 'a-z-' 'A-Z_')
-export "CARGO_TARGET_${host}_RUNNER=prlimit --cpu=$CPU_SECONDS_MAX --as=$MEMORY_BYTES_MAX"
 export CARGO_INCREMENTAL=1         # Mutants differ by one line.
 export PROPERTY_CASES=8000
 export PROPTEST_MAX_SHRINK_ITERS=0 # That a schedule fails is enough.
 
+# mutants CPU_SECONDS OPTION...: each test program gets so much time, so that a mutant that runs for ever fails like any other.
 mutants() {
-    cargo mutants --package spec --jobs "${JOBS:-$(nproc)}" "$@"
+    env "CARGO_TARGET_${host}_RUNNER=prlimit --cpu=$1 --as=$MEMORY_BYTES_MAX" cargo mutants --package spec --jobs "${JOBS:-$(nproc)}" "${@:2}"
 }
 
 status=0
 # For the build as well as for the run: what is not run is not built. These tests need no optimisation.
-mutants "$@" --cargo-arg=--lib --cargo-arg=--test=transcripts --cargo-arg=--config=profile.edit.package.spec.opt-level=0 || status=$?
+mutants 30 "$@" --cargo-arg=--lib --cargo-arg=--test=transcripts --cargo-arg=--config=profile.edit.package.spec.opt-level=0 || status=$?
 case $status in
     2 | 3) # Some were missed, or some took too long.
         echo "those that are left, with every test"
         [[ " $* " == *" --iterate "* ]] || set -- "$@" --iterate
-        mutants "$@"
+        mutants 150 "$@"
         ;;
     *) exit "$status" ;;
 esac
