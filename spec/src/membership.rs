@@ -61,7 +61,7 @@ impl Membership {
     }
 
     fn everybody(&self) -> ServerSet {
-        self.voters.and(self.learners)
+        self.voters.union(self.learners)
     }
 
     /// Whether an operator would take it for the same: they are the same servers with the same quorums.
@@ -101,7 +101,7 @@ impl Epoch {
     ///
     /// Recoverability, not safety, so the caller may ask whoever knows who is up, and it is no [rule](crate::Rules).
     pub fn refuses(&self, next: &Membership, ready: ServerSet) -> Option<Refusal> {
-        let (returning, missing) = (next.everybody().within(self.removed), next.voters.without(ready));
+        let (returning, missing) = (next.everybody().intersection(self.removed), next.voters.without(ready));
         if !next.has_quorums() {
             Some(Refusal::NoQuorums)
         } else if !returning.is_empty() {
@@ -117,7 +117,7 @@ impl Epoch {
     fn next(&self, slot: Slot, change: &Change) -> Self {
         let Change { membership, contacts, .. } = change.clone();
         let left = self.membership.everybody().without(membership.everybody());
-        Self { name: slot, membership, contacts, removed: self.removed.and(left) }
+        Self { name: slot, membership, contacts, removed: self.removed.union(left) }
     }
 }
 

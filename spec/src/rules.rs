@@ -123,7 +123,7 @@ pub trait Rules {
             Phase::One => membership.phase1_quorum,
             Phase::Two => membership.phase2_quorum,
         };
-        votes.within(membership.voters).len() >= needed
+        votes.intersection(membership.voters).len() >= needed
     }
 
     /// May a server that has committed every slot up to `committed` promise, vote, grant and stand in `epoch`?

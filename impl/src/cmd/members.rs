@@ -112,7 +112,7 @@ impl Action {
         match self {
             Self::Remove { server } | Self::Replace { old: server, .. } => {
                 let all: ServerSet = members.epoch.membership.members().collect();
-                all.and(members.epoch.removed).contains(*server)
+                all.union(members.epoch.removed).contains(*server)
             }
             Self::List | Self::Add { .. } | Self::Set { .. } => true,
         }
@@ -136,10 +136,10 @@ impl Action {
             return Err(Failure::usage(message));
         }
         if matches!(self, Self::Add { learner: true, .. }) {
-            let learners = membership.learners.and(joining.without(membership.voters));
+            let learners = membership.learners.union(joining.without(membership.voters));
             return Ok(Target { voters: membership.voters, learners, joining, leaving });
         }
-        let voters = membership.voters.and(joining).without(leaving);
+        let voters = membership.voters.union(joining).without(leaving);
         let learners = membership.learners.without(joining).without(leaving);
         Ok(Target { voters, learners, joining, leaving })
     }
@@ -176,7 +176,7 @@ pub(crate) fn run(arguments: Arguments) -> Result<Exit, Failure> {
         print(&table(members))?;
     } else {
         eprintln!("the members are {} now", name(members.epoch.membership.members().collect()));
-        let gone = gone.into_iter().fold(ServerSet::EMPTY, ServerSet::and);
+        let gone = gone.into_iter().fold(ServerSet::EMPTY, ServerSet::union);
         if !gone.is_empty() && groups.iter().all(Members::may_removed_go) {
             eprintln!("{} may be switched off", name(gone));
         }
@@ -204,13 +204,13 @@ fn foretell(client: &Client, action: &Action) -> Result<Exit, Failure> {
     let Target { voters, learners, joining, .. } = action.target(&members)?;
     let change = members.change(voters, learners, Contacts::new(), 0);
     // Joining servers will have caught up by then.
-    if let Some(refusal) = members.epoch.refuses(&change.membership, members.ready.and(joining)) {
+    if let Some(refusal) = members.epoch.refuses(&change.membership, members.ready.union(joining)) {
         return Err(kv::failure(&ClientError::NotTheseMembers(refusal)));
     }
     let needed = change.membership.phase1_quorum.max(change.membership.phase2_quorum);
     eprintln!(
         "the members would be {}. {} of them may fail, and the others go on. Nothing was changed",
-        name(voters.and(learners)),
+        name(voters.union(learners)),
         voters.len() - needed
     );
     Ok(Exit::Done)
@@ -240,12 +240,12 @@ fn change(
         }
         let all = membership.members().collect();
         let new = joining.without(all);
-        gone = gone.and(leaving.within(all));
+        gone = gone.union(leaving.intersection(all));
         let (voters, learners, contacts) = if !new.is_empty() {
             let contacts = contacts_of(new, known, |new| contacts(&members, new, leaving, found))?;
-            (membership.voters, membership.learners.and(new), contacts)
+            (membership.voters, membership.learners.union(new), contacts)
         } else if joining.without(members.ready).without(membership.voters).is_empty() {
-            let heirs = voters.within(members.ready).within(membership.voters);
+            let heirs = voters.intersection(members.ready).intersection(membership.voters);
             if let Some(heir) = heirs.iter().next().filter(|_| leaving.contains(members.server))
                 && !std::mem::replace(&mut has_handed_over, true)
             {

@@ -79,10 +79,10 @@ impl World {
         };
         let mut rng = Rng::seeded(dice);
         let Membership { mut voters, mut learners, .. } = members.epoch.membership.clone();
-        let known = voters.and(learners).and(members.epoch.removed);
+        let known = voters.union(learners).union(members.epoch.removed);
         let new = (0..).map(ServerId).take(servers).find(|&server| !known.contains(server));
         if !learners.is_empty() {
-            voters = voters.and(learners);
+            voters = voters.union(learners);
             learners = ServerSet::EMPTY;
         } else if let Some(new) = new {
             if rng.percent(50) { &mut learners } else { &mut voters }.insert(new);

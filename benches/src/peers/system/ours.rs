@@ -112,7 +112,7 @@ fn replace(servers: &mut LocalServers) -> Result<(), Failure> {
     }
     let old = voters.iter().find(|&voter| Some(voter) != now.leader);
     let rest = voters.without(old.into_iter().collect());
-    change(now.change(rest.and(joining), ServerSet::EMPTY, Contacts::new(), 2))
+    change(now.change(rest.union(joining), ServerSet::EMPTY, Contacts::new(), 2))
 }
 
 /// How many operations ended in each [`PART`].
