@@ -113,10 +113,11 @@ impl<V: Value, R: Rules> Replica<V, R> {
 mod tests {
     use super::*;
     use crate::config::Config;
+    use crate::effect::Timer;
     use crate::testing::{
-        OTHER, THIRD, commit, give, open, prepare, propose, sent, start, three, with_leases,
+        OTHER, THIRD, armed, commit, give, leader, open, prepare, propose, renew, sent, start, three,
+        with_leases,
     };
-    use crate::time::Span;
 
     /// What a candidate that has committed nothing hears of from a server that knows three values of 24 bytes.
     fn reported(part_bytes: usize) -> usize {
@@ -152,8 +153,7 @@ mod tests {
     fn a_candidate_that_is_up_against_a_lease_is_told_nothing() {
         let mut replica = start(with_leases());
         let (leased, voted) = (View::new(1, OTHER), View::new(2, THIRD));
-        let (term, committed) = (Span(8), Slot::NONE);
-        give(&mut replica, OTHER, Message::Renew { view: leased, round: 1, term, committed });
+        give(&mut replica, OTHER, renew(leased, 1));
         let propose = propose(voted, 1, open(1));
         give(&mut replica, THIRD, propose);
         assert_eq!(replica.durable().promised, voted, "a vote needs no lease");
@@ -161,5 +161,34 @@ mod tests {
         let lower = View::new(1, THIRD);
         let effects = give(&mut replica, THIRD, prepare(lower, 0));
         assert_eq!(sent(&effects), [(THIRD, Message::Reject { view: lower, promised: voted })]);
+    }
+
+    #[test]
+    fn an_acceptor_with_too_many_bytes_ahead_votes_only_for_the_next_slot_and_for_slots_that_it_holds() {
+        // A window holds one of these commands.
+        let mut replica = start(Config { window_bytes: 24, ..three() });
+        let mut votes = |number, slot| {
+            !give(&mut replica, OTHER, propose(View::new(number, OTHER), slot, open(slot))).is_empty()
+        };
+        assert_eq!((2..100).filter(|&slot| votes(1, slot)).count(), WINDOWS_AHEAD);
+        assert_eq!([1, 2, 99].map(|slot| votes(2, slot)), [true, true, false]);
+    }
+
+    #[test]
+    fn a_repeated_prepare_restarts_the_election_timer_only_if_its_candidate_hears_the_answers() {
+        let mut replica = start(three());
+        let (view, committed, up_to) = (View::new(1, OTHER), Slot::NONE, Slot::LAST);
+        let restarts = |hears| {
+            let effects = give(&mut replica, OTHER, Message::Prepare { view, committed, up_to, hears });
+            armed(&effects, Timer::Election).is_some()
+        };
+        assert_eq!([false, false, true].map(restarts), [true, false, true]);
+    }
+
+    #[test]
+    fn a_leader_that_votes_in_a_higher_view_steps_down() {
+        let mut replica = leader(three());
+        give(&mut replica, OTHER, propose(View::new(2, OTHER), 1, open(1)));
+        assert_eq!(replica.role(), &Role::Follower);
     }
 }

@@ -209,10 +209,11 @@ mod tests {
     #[test]
     fn each_unsafe_setting_is_refused_by_name() {
         type Change = fn(&mut Config);
-        let table: [(Change, ConfigError); 14] = [
+        let table: [(Change, ConfigError); 15] = [
             (|it| it.servers = 0, ConfigError::Servers),
             (|it| it.servers = SERVERS_MAX + 1, ConfigError::Servers),
             (|it| it.me = ServerId(5), ConfigError::NotAMember),
+            (|it| (it.joins, it.me) = (true, ServerId(SERVERS_MAX)), ConfigError::NotAMember),
             (|it| it.phase1_quorum = 2, ConfigError::Quorums),
             (|it| (it.phase1_quorum, it.phase2_quorum) = (0, 5), ConfigError::Quorums),
             (|it| it.phase2_quorum = 6, ConfigError::Quorums),

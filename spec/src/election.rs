@@ -241,7 +241,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::testing::{ME, MINE, NOW, OTHER, give, leader, start, three};
+    use crate::testing::{ME, MINE, NOW, OTHER, fire, give, leader, prepare, sent, start, three};
 
     const HIGHER: View = View::new(4, OTHER);
     const STALE: View = View::new(9, ME);
@@ -271,5 +271,16 @@ mod tests {
         give(&mut replica, OTHER, reject(MINE, HIGHER));
         assert!(matches!(replica.role(), Role::Follower));
         assert_eq!(replica.next_view(), View::new(5, ME));
+    }
+
+    #[test]
+    fn a_candidate_repeats_its_prepare_until_it_hears_of_a_higher_view_and_then_asks_for_pre_votes() {
+        let mut replica = start(three());
+        replica.campaign(NOW, &mut Effects::new());
+        assert!(sent(&fire(&mut replica, Timer::Election, NOW)).contains(&(OTHER, prepare(MINE, 0))));
+        give(&mut replica, OTHER, reject(MINE, HIGHER));
+        let request = Message::PreVoteRequest { view: View::new(5, ME), committed: Slot::NONE };
+        assert!(sent(&fire(&mut replica, Timer::Election, NOW)).contains(&(OTHER, request)));
+        assert_eq!(replica.role(), &Role::Follower);
     }
 }

@@ -405,4 +405,17 @@ mod tests {
         let printed = alloc::format!("{history:?}");
         assert_eq!(printed, "{1: Open { nonce: 7 }!@1.0, 3: Open { nonce: 8 }?@2.1}");
     }
+
+    #[test]
+    fn each_slot_above_what_is_committed_counts_once_among_the_bytes_ahead() {
+        let mut history = History::default();
+        (1..=3).for_each(|slot| history.vote(OLD, Slot(slot), open(slot)));
+        history.vote(NEW, Slot(2), open(7));
+        assert_eq!(history.ahead_bytes(), 3 * 24);
+        history.commit_up_to(Slot(1));
+        assert_eq!(history.ahead_bytes(), 2 * 24);
+        history.compact(Slot(2));
+        history.learn(Slot(2), open(7));
+        assert_eq!(history.ahead_bytes(), 24);
+    }
 }

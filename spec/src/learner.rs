@@ -244,7 +244,9 @@ impl<V: Value, R: Rules> Replica<V, R> {
 mod tests {
     use super::*;
     use crate::effect::Effect;
-    use crate::testing::{NOW, OTHER, THIRD, commit, fire, give, open, propose, sent, start, three};
+    use crate::testing::{
+        NOW, OTHER, THIRD, armed, commit, fire, give, leader, open, prepare, propose, sent, start, three,
+    };
 
     const VIEW: View = View::new(1, OTHER);
 
@@ -291,12 +293,37 @@ mod tests {
         assert_eq!(asked(&fire(&mut replica, Timer::CatchUp, NOW)), [(7, u64::MAX)]);
     }
 
+    #[test]
+    fn a_renewal_makes_a_server_ask_at_once_for_its_first_gap() {
+        let renew = Message::Renew { view: VIEW, round: 1, term: Span::ZERO, committed: Slot(7) };
+        assert_eq!(asked(&give(&mut lagging(), OTHER, renew)), [(1, 2)]);
+    }
+
+    #[test]
+    fn a_server_asks_for_slots_that_it_voted_for_in_an_older_view() {
+        let mut replica = lagging();
+        give(&mut replica, OTHER, prepare(View::new(2, OTHER), 0));
+        assert_eq!(asked(&fire(&mut replica, Timer::CatchUp, NOW)), [(1, u64::MAX)]);
+    }
+
+    #[test]
+    fn a_follower_asks_its_leader_and_a_leader_asks_the_others_in_turn() {
+        let receivers = |mut replica| [(); 3].map(|()| sent(&fire(&mut replica, Timer::CatchUp, NOW))[0].0);
+        assert_eq!(receivers(lagging()), [OTHER; 3]);
+        assert_eq!(receivers(leader(three())), [OTHER, THIRD, OTHER]);
+    }
+
+    #[test]
+    fn a_server_waits_a_quarter_of_the_retry_interval_for_a_chosen_value_that_it_lacks() {
+        let mut replica = start(Config { retry_interval: Span(40), ..three() });
+        give(&mut replica, OTHER, propose(VIEW, 1, open(1)));
+        let waits = |up_to| armed(&give(&mut replica, OTHER, committed(up_to)), Timer::CatchUp);
+        assert_eq!([1, 2].map(waits), [None, Some(10)]);
+    }
+
     /// How long a server waits for an answer when its timer runs out.
     fn waits(replica: &mut Replica<u8>) -> Option<i64> {
-        fire(replica, Timer::CatchUp, NOW).iter().find_map(|effect| match effect {
-            Effect::Arm { timer: Timer::CatchUp, after, .. } => Some(after.0),
-            _ => None,
-        })
+        armed(&fire(replica, Timer::CatchUp, NOW), Timer::CatchUp)
     }
 
     #[test]

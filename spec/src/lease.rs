@@ -250,7 +250,8 @@ mod tests {
     use crate::effect::{Delivery, Effect};
     use crate::record::Durable;
     use crate::testing::{
-        ME, MINE, NOW, OTHER, THIRD, fire, give, give_at, leader, sent, start, start_from, with_leases,
+        ME, MINE, NOW, OTHER, THIRD, armed, fire, give, give_at, leader, open, prepare, renew, sent, start,
+        start_from, with_leases,
     };
     use alloc::vec::Vec;
 
@@ -364,5 +365,42 @@ mod tests {
         assert_eq!(restarted(view, Span(12)), Some((view, NOW + Span(12))));
         assert_eq!(restarted(view, Span::ZERO), None, "it never granted");
         assert_eq!(restarted(View::NONE, Span(12)), None, "it never promised");
+    }
+
+    #[test]
+    fn only_a_newer_round_restarts_the_election_timer() {
+        let mut replica = start(with_leases());
+        let restarts = |round| {
+            let effects = give(&mut replica, OTHER, renew(View::new(1, OTHER), round));
+            armed(&effects, Timer::Election).is_some()
+        };
+        assert_eq!([2, 2, 1, 3].map(restarts), [true, false, false, true]);
+    }
+
+    #[test]
+    fn the_first_renewal_of_a_view_has_waiting_requests_forwarded_at_once() {
+        let mut replica = start(with_leases());
+        give(&mut replica, OTHER, renew(View::new(1, OTHER), 1));
+        replica.submit(open(1), &mut Effects::new());
+        let forwards = |(number, round)| {
+            let effects = give(&mut replica, OTHER, renew(View::new(number, OTHER), round));
+            armed(&effects, Timer::Forward)
+        };
+        assert_eq!([(1, 2), (2, 1), (2, 2)].map(forwards), [None, Some(0), None]);
+    }
+
+    #[test]
+    fn a_release_brings_the_election_forward_only_at_a_follower_that_promised_this_view_of_another_server() {
+        let hastens = |replica: &mut Replica<u8>, view: View| {
+            armed(&give(replica, view.leader, Message::Release { view }), Timer::Election).is_some()
+        };
+        let (mut replica, view) = (start(with_leases()), View::new(2, OTHER));
+        give(&mut replica, ME, prepare(MINE, 0));
+        assert!(!hastens(&mut replica, MINE), "it has just resigned");
+        give(&mut replica, OTHER, prepare(view, 0));
+        assert!(!hastens(&mut replica, View::new(1, THIRD)), "it has promised a later view");
+        assert!(hastens(&mut replica, view));
+        replica.campaign(NOW, &mut Effects::new());
+        assert!(!hastens(&mut replica, view), "it is a candidate already");
     }
 }

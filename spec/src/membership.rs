@@ -301,8 +301,8 @@ mod tests {
     use crate::effect::{Delivery, Effect, Timer};
     use crate::record::Record;
     use crate::testing::{
-        ME, MINE, NOW, OTHER, THIRD, at_once, commit, fire, give, leader, open, prepare, promise, propose,
-        sent, start, start_from, three, told,
+        ME, MINE, NOW, OTHER, THIRD, armed, at_once, commit, fire, give, leader, open, prepare, promise,
+        propose, sent, start, start_from, three, told,
     };
     use crate::time::Span;
 
@@ -356,6 +356,7 @@ mod tests {
         assert_eq!(refuses(&[ME, THIRD], &[ME, THIRD]), Some(Refusal::Removed(set(&[THIRD]))));
         assert_eq!(refuses(&[ME, OTHER, new], &[ME]), Some(Refusal::Missing(set(&[OTHER, new]))));
         assert_eq!(refuses(&[ME, OTHER, new], &[ME, new]), None);
+        assert_eq!(refuses(&[ME, OTHER, new], &[ME, OTHER, new]), None);
         let learns = Membership { learners: set(&[THIRD]), ..Membership::of(set(&[ME])) };
         assert_eq!(replica.epoch().refuses(&learns, set(&[ME])), Some(Refusal::Removed(set(&[THIRD]))));
     }
@@ -446,8 +447,10 @@ mod tests {
             let membership = Membership { incarnations: [(ME, 1)].into(), ..Membership::of(set(&voters)) };
             let change = Change { nonce: 1, replaces: Slot::NONE, membership, contacts: Vec::new() };
             let effects = give(&mut replica, OTHER, commit(1, [Command::Change(Box::new(change))]));
-            let waits = |effect: &Effect<u8>| matches!(effect, Effect::Arm { timer: Timer::Election, .. });
-            assert!(replica.recovering().is_none() && effects.iter().any(waits), "{voters:?}");
+            assert!(
+                replica.recovering().is_none() && armed(&effects, Timer::Election).is_some(),
+                "{voters:?}"
+            );
         }
     }
 
@@ -526,5 +529,46 @@ mod tests {
         assert_eq!((replica.history().committed(), name(&replica)), (Slot(1), Slot(1)));
         let Role::Preparing(preparing) = replica.role() else { panic!("it does not stand") };
         assert_eq!(preparing.view, View { epoch: Slot(1), ..MINE }, "numbers begin anew");
+    }
+
+    #[test]
+    fn a_new_epoch_is_no_sign_of_a_leader() {
+        let effects = give(&mut start(three()), OTHER, commit(1, [change(1, 0, &[ME, OTHER])]));
+        assert_eq!(armed(&effects, Timer::Election), None);
+    }
+
+    #[test]
+    fn a_change_names_the_latest_disk_of_each_voter_unless_it_is_the_first() {
+        let replica =
+            start_from(three(), [Record::Noted { server: OTHER, incarnation: 7 }].into_iter().collect());
+        assert_eq!(replica.with_disks(three().founders()).incarnations, [(OTHER, 7)].into());
+    }
+
+    #[test]
+    fn only_a_removed_server_sends_its_waiting_clients_away() {
+        let answered = |voters: &[ServerId]| {
+            let mut replica = start(three());
+            give(&mut replica, OTHER, prepare(View::new(1, OTHER), 0));
+            replica.submit(open(7), &mut Effects::new());
+            answers(&give(&mut replica, OTHER, commit(1, [change(1, 0, voters)])))
+        };
+        assert_eq!(answered(&[ME, OTHER]), []);
+        assert_eq!(
+            answered(&[OTHER, THIRD]),
+            [(RequestId::Open { nonce: 7 }, Outcome::Redirect(View::NONE))]
+        );
+    }
+
+    #[test]
+    fn a_removed_server_may_be_switched_off_once_a_slot_of_the_next_epoch_is_committed() {
+        let after_each_slot = |voters: &[ServerId]| {
+            let mut replica = start(three());
+            [commit(1, [change(1, 0, voters)]), commit(2, [Command::NoOp])].map(|commit| {
+                give(&mut replica, OTHER, commit);
+                replica.may_be_switched_off()
+            })
+        };
+        assert_eq!(after_each_slot(&[OTHER, THIRD]), [false, true]);
+        assert_eq!(after_each_slot(&[ME, OTHER]), [false, false]);
     }
 }

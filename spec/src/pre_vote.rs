@@ -84,3 +84,39 @@ impl<V: Value, R: Rules> Replica<V, R> {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::testing::{ME, MINE, NOW, OTHER, THIRD, fire, give, prepare, sent, start, three};
+
+    fn request(view: View) -> Message<u8> {
+        Message::PreVoteRequest { view, committed: Slot::NONE }
+    }
+
+    #[test]
+    fn a_server_asks_again_those_that_have_not_answered_and_everybody_for_a_higher_view() {
+        let mut replica = start(three());
+        fire(&mut replica, Timer::Election, NOW);
+        give(&mut replica, ME, Message::PreVote { view: MINE });
+        assert_eq!(
+            sent(&fire(&mut replica, Timer::Election, NOW)),
+            [OTHER, THIRD].map(|to| (to, request(MINE)))
+        );
+        give(&mut replica, OTHER, Message::Reject { view: MINE, promised: View::new(4, OTHER) });
+        let higher = [ME, OTHER, THIRD].map(|to| (to, request(View::new(5, ME))));
+        assert_eq!(sent(&fire(&mut replica, Timer::Election, NOW)), higher);
+    }
+
+    #[test]
+    fn only_a_request_below_the_promised_view_is_rejected() {
+        let mut replica = start(three());
+        let (view, promised) = (View::new(1, OTHER), View::new(2, OTHER));
+        give(&mut replica, OTHER, prepare(promised, 0));
+        assert_eq!(give(&mut replica, OTHER, request(promised)), []);
+        assert_eq!(
+            sent(&give(&mut replica, OTHER, request(view))),
+            [(OTHER, Message::Reject { view, promised })]
+        );
+    }
+}

@@ -600,4 +600,14 @@ mod tests {
         replica.forget_expired(until);
         assert_eq!((replica.quiet(), replica.quiet_until()), (false, None));
     }
+
+    #[test]
+    fn a_lease_and_its_requests_move_with_the_clock() {
+        let mut replica = holder();
+        replica.shift_time(Span(100));
+        assert_eq!(
+            (lease(&replica).until, lease(&replica).rounds[0].sent),
+            (Some(LocalTime(108)), LocalTime(100))
+        );
+    }
 }

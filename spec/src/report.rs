@@ -128,3 +128,47 @@ impl<V: Value> Part<V> {
         );
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::config::Config;
+    use crate::testing::{OTHER, give, open, prepare, propose, sent, start, three};
+
+    const VIEW: View = View::new(1, OTHER);
+
+    /// The parts in which an acceptor reports five votes of 24 bytes: how many each has, and whether it says that there are more.
+    fn parts(part_bytes: usize, window_bytes: usize) -> Vec<(usize, bool)> {
+        let mut replica = start(Config { part_bytes, window_bytes, ..three() });
+        (1..=5).for_each(|slot| _ = give(&mut replica, OTHER, propose(VIEW, slot, open(slot))));
+        let answers = sent(&give(&mut replica, OTHER, prepare(View::new(2, OTHER), 0)));
+        let parts = answers.into_iter().map(|(_, message)| match message {
+            Message::Promise { reports, more, .. } => (reports.len(), more),
+            other => panic!("no promise: {other:?}"),
+        });
+        parts.collect()
+    }
+
+    #[test]
+    fn a_part_has_as_many_votes_as_fit_and_at_least_one() {
+        assert_eq!(parts(72, 1_000), [(3, false), (2, false)]);
+        assert_eq!(parts(1, 1_000), [(1, false); 5]);
+    }
+
+    #[test]
+    fn an_acceptor_reports_one_window_and_then_waits_to_be_asked() {
+        assert_eq!(parts(48, 96), [(2, false), (2, true)]);
+    }
+
+    #[test]
+    fn parts_that_overlap_report_each_slot_once() {
+        let vote = |slot| Report { slot: Slot(slot), view: VIEW, command: open(slot), committed: false };
+        let mut reported = Reported::default();
+        for (first, last) in [(2, 3), (1, 4)] {
+            let part = Promised { committed: Slot::NONE, reports: (first..=last).map(vote).collect() };
+            reported.add(part, Slots { above: Slot(first - 1), up_to: Slot(last) }, Slot::NONE);
+        }
+        assert_eq!(reported.said.reports, [2, 3, 1, 4].map(vote));
+        assert_eq!(reported.missing, [Slots { above: Slot(4), up_to: Slot::LAST }]);
+    }
+}

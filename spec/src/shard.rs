@@ -361,7 +361,7 @@ mod tests {
         let mut shards: [Shard<char, Work>; 3] = [0, 1, 2].map(|group| Shard::new(group, 3));
         let admitting = |shards: &[Shard<char, Work>; 3]| {
             let admits = |shard: &&Shard<char, Work>| shard.may_change(4, &'x').is_ok();
-            shards.iter().filter(admits).map(|shard| shard.group).collect::<Vec<_>>()
+            shards.iter().filter(admits).map(Shard::group).collect::<Vec<_>>()
         };
         assert_eq!(admitting(&shards), [1]);
         shards[0].begin(ID.slot, Part { others: [1, 2].into(), ..moving(4, 1, 2) }).unwrap();
@@ -370,7 +370,7 @@ mod tests {
             shards[group].prepare(ID, moving(4, 1, 2)).unwrap();
         }
         shards[2].prepare(ID, about('x', 4)).unwrap();
-        assert_eq!(admitting(&shards), []);
+        assert!(admitting(&shards).is_empty());
         assert!(shards[0].decide(ID.slot, true).0);
         assert_eq!(shards[2].finish(ID, true).unwrap().work, [('x', 1)], "what has come");
         assert_eq!(admitting(&shards), [2]);
@@ -407,5 +407,32 @@ mod tests {
             (Ok(()), Err(Denial::Locked(LATER)))
         );
         assert_eq!(shard.prepare(ID, about('a', 1)), Err(Denial::Locked(LATER)));
+    }
+
+    #[test]
+    fn a_move_and_a_transaction_in_its_partition_exclude_each_other_in_either_order() {
+        for (first, second) in [(about('a', 1), moving(1, 1, 0)), (moving(1, 1, 0), about('a', 1))] {
+            let mut shard = Shard::new(1, 2);
+            shard.prepare(ID, first).unwrap();
+            assert_eq!(shard.prepare(LATER, second.clone()), Err(Denial::Locked(ID)));
+            shard.drop_part(ID);
+            assert_eq!(shard.prepare(LATER, second), Ok(()));
+        }
+    }
+
+    #[test]
+    fn only_the_single_founder_is_whole_and_only_while_it_has_every_partition_unlocked() {
+        for (group, founders) in [(DIRECTORY, 2), (1, 1)] {
+            let shard = Shard::<char, Work>::new(group, founders);
+            assert_eq!((shard.founders(), shard.is_whole()), (founders, false));
+        }
+        let mut shard = Shard::new(DIRECTORY, 1);
+        assert!(shard.is_whole());
+        for (slot, from, to) in [(ID.slot, DIRECTORY, 1), (LATER.slot, 1, DIRECTORY)] {
+            shard.begin(slot, moving(4, from, to)).unwrap();
+            assert!(!shard.is_whole());
+            shard.decide(slot, true);
+            assert_eq!(shard.is_whole(), to == DIRECTORY);
+        }
     }
 }

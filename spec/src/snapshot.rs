@@ -169,25 +169,14 @@ mod tests {
 
     use super::*;
     use crate::command::{Command, SessionId, Update};
-    use crate::config::Config;
-    use crate::record::Durable;
-    use crate::rules::Paxos;
-    use crate::testing::promise_of;
-    use crate::time::Span;
-    use crate::view::View;
-
-    const ME: ServerId = ServerId(0);
-    const OTHER: ServerId = ServerId(1);
-    const VIEW: View = View::new(1, ME);
-    const NOW: LocalTime = LocalTime(0);
+    use crate::testing::{ME, MINE, NOW, OTHER, assert_encoding, promise_of, start, three};
 
     /// Server 0 of 3, leading view 1.0 and lacking slot 1, which the other server has committed.
     fn lagging_leader(effects: &mut Effects<u8>) -> Replica<u8> {
-        let config = Config::new(ME, 3, Span::ZERO);
-        let mut replica = Replica::start(config, Paxos, Durable::default(), NOW, effects).unwrap();
+        let mut replica = start(three());
         replica.campaign(NOW, effects);
         for (from, committed) in [(ME, 0), (OTHER, 1)] {
-            replica.receive(from, promise_of(VIEW, committed, vec![]), NOW, effects);
+            replica.receive(from, promise_of(MINE, committed, vec![]), NOW, effects);
         }
         replica
     }
@@ -217,7 +206,7 @@ mod tests {
         let update = Command::Update(Update { session: SessionId(Slot(1)), sequence: 1, value: 5 });
         replica.submit(update.clone(), effects);
         for from in [ME, OTHER] {
-            replica.receive(from, Message::Accept { view: VIEW, slot: Slot(2) }, NOW, effects);
+            replica.receive(from, Message::Accept { view: MINE, slot: Slot(2) }, NOW, effects);
         }
         assert_eq!(proposals(effects), [Slot(2)]);
         // The update's session was evicted: it was not applied, and only deciding it once more can tell the client.
@@ -310,5 +299,18 @@ mod tests {
         assert!(effects.is_empty());
         replica.receive(OTHER, Message::SnapshotOffer { slot: Slot(4) }, NOW, effects);
         assert_eq!(effects.as_slice(), [Effect::Fetch { from: OTHER, slot: Slot(4) }]);
+    }
+
+    #[test]
+    fn a_snapshot_is_encoded_with_its_epoch_unless_that_is_the_founders() {
+        let founders = Snapshot { slot: Slot(9), ..start(three()).snapshot() };
+        assert_encoding(&founders, &[9, 0], r#"{"slot":9,"sessions":[]}"#);
+        let epoch = Epoch { name: Slot(5), ..three().first_epoch() };
+        let bytes = [&[0xff; 9][..], &[1], &postcard::to_allocvec(&epoch).unwrap(), &[9, 0]].concat();
+        let json = alloc::format!(
+            r#"{{"slot":9,"sessions":[],"epoch":{}}}"#,
+            serde_json::to_string(&epoch).unwrap()
+        );
+        assert_encoding(&Snapshot { epoch: Some(Box::new(epoch)), ..founders }, &bytes, &json);
     }
 }

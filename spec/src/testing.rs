@@ -1,6 +1,10 @@
 //! What the unit tests of the handlers share: a server, its peers, and how to give it a message.
 
 use alloc::vec::Vec;
+use core::fmt::Debug;
+
+use serde::Serialize;
+use serde::de::DeserializeOwned;
 
 use crate::command::{Command, SessionId, Update};
 use crate::config::Config;
@@ -91,6 +95,14 @@ pub(crate) fn sent(effects: &[Effect<u8>]) -> Vec<(ServerId, Message<u8>)> {
     sent.collect()
 }
 
+/// The delay with which the effects arm this timer, if they do.
+pub(crate) fn armed(effects: &[Effect<u8>], wanted: Timer) -> Option<i64> {
+    effects.iter().rev().find_map(|effect| match effect {
+        Effect::Arm { timer, after, .. } if *timer == wanted => Some(after.0),
+        _ => None,
+    })
+}
+
 pub(crate) fn at_once(to: ServerId, message: Message<u8>) -> Effect<u8> {
     Effect::Send { to, message, when: When::AtOnce }
 }
@@ -134,4 +146,21 @@ pub(crate) fn commit(first: u64, commands: impl IntoIterator<Item = Command<u8>>
 /// A proposal by a leader that has committed nothing.
 pub(crate) fn propose(view: View, slot: u64, command: Command<u8>) -> Message<u8> {
     Message::Propose { view, slot: Slot(slot), command, committed: Slot::NONE }
+}
+
+/// A request for the lease of [`with_leases`], by a leader that has committed nothing.
+pub(crate) fn renew(view: View, round: u64) -> Message<u8> {
+    Message::Renew { view, round, term: Span(8), committed: Slot::NONE }
+}
+
+/// Asserts that the value is written as these bytes and this JSON, and is read back from both.
+pub(crate) fn assert_encoding<T: Serialize + DeserializeOwned + PartialEq + Debug>(
+    value: &T,
+    bytes: &[u8],
+    json: &str,
+) {
+    assert_eq!(postcard::to_allocvec(value).unwrap(), bytes);
+    assert_eq!(postcard::from_bytes::<T>(bytes).unwrap(), *value);
+    assert_eq!(serde_json::to_string(value).unwrap(), json);
+    assert_eq!(serde_json::from_str::<T>(json).unwrap(), *value);
 }

@@ -214,6 +214,7 @@ impl<'de> Visitor<'de> for Parts {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::testing::assert_encoding;
 
     #[test]
     fn a_set_counts_each_server_once_and_knows_none_beyond_the_limit() {
@@ -242,5 +243,22 @@ mod tests {
     fn a_view_of_a_later_epoch_is_higher_whatever_its_number() {
         let (old, new) = (View::new(9, ServerId(2)), View { epoch: Slot(5), ..View::new(1, ServerId(0)) });
         assert!(old < new);
+    }
+
+    #[test]
+    fn a_view_is_encoded_with_its_epoch_unless_that_is_the_founders() {
+        let view = View::new(3, ServerId(1));
+        assert_encoding(&view, &[3, 1], r#"{"number":3,"leader":1}"#);
+        assert_encoding(
+            &View { epoch: Slot(17), ..view },
+            &[3, 0x81, 17],
+            r#"{"epoch":17,"number":3,"leader":1}"#,
+        );
+    }
+
+    #[test]
+    fn a_server_in_both_sets_is_in_their_union_and_intersection_and_not_in_their_difference() {
+        let (a, b) = (ServerSet(0b011), ServerSet(0b110));
+        assert_eq!([a.union(b), a.intersection(b), a.without(b)], [0b111, 0b010, 0b001].map(ServerSet));
     }
 }

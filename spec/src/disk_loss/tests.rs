@@ -3,7 +3,7 @@
 use alloc::vec;
 
 use super::*;
-use crate::config::ConfigError;
+use crate::config::{Config, ConfigError};
 use crate::effect::Effect;
 use crate::record::Durable;
 use crate::rules::Paxos;
@@ -302,4 +302,27 @@ fn a_server_that_recovers_asks_ever_more_seldom_until_it_is_told_something() {
     assert_eq!(waited, [20, 40, 80, 160, 320, 320].map(Some));
     give(&mut replica, OTHER, told(1, vec![], None));
     assert_eq!(waits(&mut replica), Some(20));
+}
+
+// A server that joins learns its quorums only after it has started.
+#[test]
+fn a_recovery_does_not_go_on_where_one_server_is_a_quorum() {
+    let config = Config { joins: true, phase1_quorum: 3, phase2_quorum: 1, ..three() };
+    let mut replica = start_from(config, lost());
+    for from in [OTHER, THIRD] {
+        assert_eq!(give(&mut replica, from, recovery(DiskLoss::Noted(NEW))), []);
+    }
+}
+
+#[test]
+fn a_report_that_names_a_later_epoch_keeps_the_recovery_from_ending() {
+    let mut replica = noted();
+    give(&mut replica, OTHER, told(1, vec![], None));
+    assert_eq!(replica.seen(), View::NONE, "views of its own epoch count once it has recovered");
+    let later = View { epoch: Slot(5), ..VIEW };
+    let mut report = told(1, vec![], None);
+    let Message::DiskLoss(DiskLoss::Told { seen, .. }) = &mut report else { unreachable!() };
+    *seen = later;
+    give(&mut replica, THIRD, report);
+    assert_eq!((replica.seen(), replica.recovering().unwrap().until), (later, None));
 }

@@ -7,12 +7,13 @@ use crate::config::Config;
 use crate::effect::Effect;
 use crate::message::Report;
 use crate::testing::{
-    ME, MINE, NOW, OTHER, THIRD, commit, fire, give, leader, open, promise, promise_of, start, three, told,
+    ME, MINE, NOW, OTHER, THIRD, commit, fire, give, leader, open, promise, promise_of, sent, start, three,
+    told,
 };
 
 /// A server that stands for its first view, with its own promise.
-fn candidate() -> Replica<u8> {
-    let mut replica = start(three());
+fn candidate(config: Config) -> Replica<u8> {
+    let mut replica = start(config);
     replica.campaign(NOW, &mut Effects::new());
     give(&mut replica, ME, promise(MINE));
     replica
@@ -27,7 +28,7 @@ fn promise_of_votes_up_to(voted: u64) -> Message<u8> {
 
 /// A server that leads and lacks slot 1, which another has committed.
 fn lagging_leader() -> Replica<u8> {
-    let mut replica = candidate();
+    let mut replica = candidate(three());
     give(&mut replica, OTHER, promise_of(MINE, 1, Vec::new()));
     replica
 }
@@ -61,7 +62,7 @@ fn choose(replica: &mut Replica<u8>, slot: u64) -> Vec<Effect<u8>> {
 // chosen one.
 #[test]
 fn a_leader_proposes_nothing_for_a_slot_that_it_learnt_ahead_of_a_gap() {
-    let mut replica = candidate();
+    let mut replica = candidate(three());
     give(&mut replica, OTHER, promise(MINE));
     give(&mut replica, OTHER, commit(2, [open(8)]));
     submit(&mut replica, 5..7);
@@ -70,7 +71,7 @@ fn a_leader_proposes_nothing_for_a_slot_that_it_learnt_ahead_of_a_gap() {
 
 #[test]
 fn a_new_leader_does_not_finish_a_slot_that_it_learnt_ahead_of_a_gap() {
-    let mut replica = candidate();
+    let mut replica = candidate(three());
     give(&mut replica, OTHER, commit(2, [open(8)]));
     give(&mut replica, OTHER, promise_of_votes_up_to(3));
     assert_eq!(proposed(&replica), [1, 3]);
@@ -91,8 +92,8 @@ fn the_window_counts_the_bytes_of_what_is_proposed_and_not_committed() {
 #[test]
 fn a_leader_that_commits_something_in_each_term_stays_however_much_is_left() {
     let mut replica = leader(three());
-    submit(&mut replica, 1..9);
-    for slot in 1..7 {
+    submit(&mut replica, 1..99);
+    for slot in 1..=2 * u64::from(STALLED_RENEWALS) {
         renew(&mut replica);
         choose(&mut replica, slot);
     }
@@ -111,10 +112,15 @@ fn a_leader_that_cannot_get_a_value_chosen_before_it_gives_its_view_up() {
 
 #[test]
 fn a_leader_with_work_that_no_quorum_answers_gives_way_instead_of_standing_again() {
-    let mut replica = leader(three());
-    submit(&mut replica, [1]);
-    (0..=STALLED_RENEWALS).for_each(|_| _ = fire(&mut replica, Timer::Renew, NOW));
-    assert!(matches!(replica.role(), Role::Follower));
+    let role_after = |unanswered| {
+        let mut replica = leader(three());
+        submit(&mut replica, [1]);
+        (1..u64::from(STALLED_RENEWALS) - unanswered).for_each(|_| renew(&mut replica));
+        (0..=unanswered).for_each(|_| _ = fire(&mut replica, Timer::Renew, NOW));
+        replica.role
+    };
+    assert!(matches!(role_after(UNHEARD_REQUESTS - 1), Role::Preparing(_)));
+    assert_eq!(role_after(UNHEARD_REQUESTS), Role::Follower);
 }
 
 #[test]
@@ -124,4 +130,19 @@ fn a_leader_that_leaves_refuses_the_reads_that_wait() {
     let promised = View::new(2, OTHER);
     let effects = give(&mut replica, OTHER, Message::Reject { view: MINE, promised });
     assert!(effects.contains(&Effect::Deliver(Delivery::Refuse { read: 3, view: promised })), "{effects:?}");
+}
+
+#[test]
+fn a_new_leader_sends_one_window_of_what_older_views_left_and_the_rest_as_slots_are_committed() {
+    let slots = |effects: Vec<Effect<u8>>| {
+        let slots = sent(&effects).into_iter().filter_map(|sent| match sent {
+            (OTHER, Message::Propose { slot, .. }) => Some(slot.0),
+            _ => None,
+        });
+        slots.collect::<Vec<_>>()
+    };
+    let mut replica = candidate(Config { window_bytes: 48, ..three() });
+    assert_eq!(slots(give(&mut replica, OTHER, promise_of_votes_up_to(5))), [1, 2]);
+    let later = [1, 3, 2, 4].map(|slot| slots(choose(&mut replica, slot)));
+    assert_eq!(later, [&[3][..], &[], &[4, 5], &[]]);
 }
