@@ -222,7 +222,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
             .take_while(|(_, entry)| has_room(entry.command.size_bytes()));
         let reports: Vec<_> = held.map(|(slot, entry)| Report::of(slot, entry)).collect();
         let last = reports.last().map_or(first, |report| report.slot);
-        let next = history.above(last).next().filter(|_| !reports.is_empty()).map(|(slot, _)| slot);
+        let next = history.first_above(last).filter(|_| !reports.is_empty()).map(|(slot, _)| slot);
         let (promised, seen) = (self.durable.promised, self.seen.max(self.durable.promised));
         let grant_term = self.durable.grant_term;
         // A report of what is lost in the next crash would be no lie, but nor would it be of any use.

@@ -137,6 +137,15 @@ impl<V> History<V> {
         below.chain(entries.filter_map(|(entry, slot)| Some((Slot(slot), entry.as_ref()?))))
     }
 
+    /// The first slot above `slot` that holds something.
+    pub(crate) fn first_above(&self, slot: Slot) -> Option<(Slot, &Entry<V>)> {
+        if slot >= self.last() {
+            return None;
+        }
+        // Every update comes here several times, and a gap is rare.
+        self.entry(slot.next()).map(|entry| (slot.next(), entry)).or_else(|| self.above(slot).next())
+    }
+
     /// About how many bytes the values take that are held above what is committed.
     pub fn ahead_bytes(&self) -> usize {
         self.ahead_bytes
@@ -170,9 +179,11 @@ impl<V: Value> History<V> {
         }
         let first = self.index(self.committed.next()).unwrap_or(0);
         let last = self.index(slot).map_or(0, |last| last + 1);
-        let below = self.below.range_mut((Excluded(self.committed), Included(slot))).map(|(_, entry)| entry);
-        let entries = self.entries.iter_mut().take(last).skip(first).flatten();
-        below.chain(entries).for_each(|entry| entry.committed = true);
+        if !self.below.is_empty() {
+            let below = self.below.range_mut((Excluded(self.committed), Included(slot)));
+            below.for_each(|(_, entry)| entry.committed = true);
+        }
+        self.entries.iter_mut().take(last).skip(first).flatten().for_each(|entry| entry.committed = true);
         self.advance();
     }
 

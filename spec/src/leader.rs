@@ -143,6 +143,9 @@ impl<V: Value, R: Rules> Replica<V, R> {
     /// `starts_propose`, Figure 5.6, within the window of 6.1.
     pub(crate) fn propose_pending(&mut self, effects: &mut Effects<V>) {
         let Role::Leading(leading) = &mut self.role else { return };
+        if leading.pending.is_empty() {
+            return;
+        }
         let first = leading.next;
         while leading.has_room(self.config.window, self.config.window_bytes)
             && let Some(command) = leading.pending.pop_front()

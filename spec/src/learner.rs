@@ -200,7 +200,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
     }
 
     fn next_to_apply(&self) -> Option<(Slot, Command<V>)> {
-        let (slot, held) = self.durable.history.above(self.applied).next()?;
+        let (slot, held) = self.durable.history.first_above(self.applied)?;
         let ready = held.committed && self.rules.may_apply(self.applied, slot);
         ready.then(|| (slot, held.command.clone()))
     }
