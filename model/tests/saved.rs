@@ -104,6 +104,11 @@ fn a_run_says_why_it_breaks_its_property() {
         "in step 9 server 0 sent Accept(1.0, 3), but its disk holds no vote for slot 3 in that view"
     );
     assert!(why("read-by-role").contains(" a client had seen slot "), "{}", why("read-by-role"));
+    assert_eq!(
+        why("recovered-for-ever"),
+        "slot 4 was chosen as a in view 3/1.0 by server 0, and as b in view 3/1.0 by server 0",
+        "by the quorums of the members after a change"
+    );
     let lowest = why("lowest-view");
     assert!(lowest.starts_with("slot 3 was chosen as ") && lowest.contains(" in view "), "{lowest}");
     assert!(lowest.matches(" by servers ").count() == 2, "{lowest}");

@@ -322,7 +322,9 @@ impl fmt::Debug for Ghost {
 /// Formats a state for the Explorer's page.
 impl fmt::Debug for State {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let servers = usize::from(self.nodes[0].replica.config().servers);
+        // Unused places hold a copy of the first server.
+        let servers =
+            (0..).zip(&self.nodes).take_while(|(id, node)| node.replica.config().me.0 == *id).count();
         f.debug_struct("State")
             .field("servers", &&self.nodes[..servers])
             .field("in_flight", &self.messages.indices().count())

@@ -177,6 +177,11 @@ impl System {
         })
     }
 
+    /// The observer, which decides what is chosen.
+    pub fn observer(&self) -> &Observer {
+        &self.observer
+    }
+
     /// The machine that judges the steps.
     pub(crate) fn machine(&self) -> &Machine {
         &self.machine

@@ -4,7 +4,7 @@
 
 use std::collections::{BTreeMap, HashSet};
 
-use spec::{Config, Effect, Message, Phase, Role, Rules, ServerId, ServerSet, Slot, View};
+use spec::{Effect, Membership, Message, Role, ServerId, ServerSet, Slot, View};
 
 use crate::search::Counterexample;
 use crate::state::{Broken, Choice, NOW, Node, State, letter, members};
@@ -81,7 +81,7 @@ fn steps<'a>(
 
 /// The chosen values with their views and voters, in the order chosen, by the variant's quorums.
 fn chosen(system: &System, run: &Steps) -> Vec<(Slot, View, Choice, ServerSet)> {
-    let config = config(system);
+    let Some((last, _)) = run.last() else { return Vec::new() };
     let mut votes: BTreeMap<(Slot, View, Choice), ServerSet> = BTreeMap::new();
     let mut chosen: Vec<(Slot, View, Choice)> = Vec::new();
     for (_, _, server, local) in steps(system, run) {
@@ -89,7 +89,7 @@ fn chosen(system: &System, run: &Steps) -> Vec<(Slot, View, Choice, ServerSet)> 
             let Event::Voted(slot, view, choice) = *event else { continue };
             let voters = votes.entry((slot, view, choice)).or_default();
             voters.insert(server);
-            if system.variant.is_quorum(&config.founders(), Phase::Two, *voters)
+            if system.observer().chooses(&last.ghost, slot, view, *voters)
                 && !chosen.contains(&(slot, view, choice))
             {
                 chosen.push((slot, view, choice));
@@ -102,22 +102,16 @@ fn chosen(system: &System, run: &Steps) -> Vec<(Slot, View, Choice, ServerSet)> 
         .collect()
 }
 
-fn config(system: &System) -> Config {
-    system.variant.config(system.scope.config(ServerId(0)))
-}
-
 fn as_chosen(&(_, view, choice, voters): &(Slot, View, Choice, ServerSet)) -> String {
     format!("as {choice:?} in view {view} by {}", the_servers(members(voters)))
 }
 
 fn two_chosen(system: &System, run: &Steps) -> Option<String> {
     let chosen = chosen(system, run);
-    let (second, first) = chosen.iter().find_map(|second| {
-        let first = chosen.iter().find(|first| first.0 == second.0 && first.2 != second.2)?;
-        Some((second, first))
+    let (first, second) = chosen.iter().find_map(|first| {
+        let second = chosen.iter().find(|second| first.0 == second.0 && first.2 != second.2)?;
+        Some((first, second))
     })?;
-    // The list is in the order of choosing, so what is found first is the earlier one.
-    let (first, second) = (second, first);
     Some(format!("slot {} was chosen {}, and {}", first.0, as_chosen(first), as_chosen(second)))
 }
 
@@ -213,21 +207,21 @@ fn applied_twice(state: &State) -> Option<String> {
 }
 
 fn on_few_disks(system: &System, state: &State) -> Option<String> {
-    let config = config(system);
+    let Membership { voters, phase1_quorum, .. } = system.observer().last_epoch(&state.ghost).membership;
     let holds = |server: &ServerId, slot, value| {
         state.nodes[usize::from(server.0)].facts.disk.contains(&(slot, Choice::Update(value)))
     };
     state.ghost.acknowledged.iter().find_map(|(&slot, &value)| {
-        let (have, lack): (Vec<_>, Vec<_>) =
-            system.servers().partition(|server| holds(server, slot, value));
-        let lost = lack.len() >= usize::from(config.phase1_quorum);
+        let have: Vec<_> = system.servers().filter(|server| holds(server, slot, value)).collect();
+        let lack: Vec<_> = voters.iter().filter(|voter| !have.contains(voter)).collect();
+        let lost = lack.len() >= usize::from(phase1_quorum);
         lost.then(|| {
             let disks = match &have[..] {
                 [] => "no disk".into(),
                 [one] => format!("the disk of server {one} only"),
                 _ => format!("the disks of {} only", the_servers(have.iter().copied())),
             };
-            let without = the_servers(lack.iter().copied().take(config.phase1_quorum.into()));
+            let without = the_servers(lack.iter().copied().take(phase1_quorum.into()));
             format!(
                 "update {} was acknowledged in slot {slot} and is on {disks}: a new leader that hears from {without} finds no trace of it",
                 letter(value)

@@ -199,16 +199,20 @@ impl Observer {
     /// A value that is newly chosen after a vote for `latest`, if any. A membership change may determine whether votes in
     /// later slots count.
     fn newly_chosen(&self, ghost: &Ghost, latest: (Slot, View, Choice)) -> Option<(Slot, View, Choice)> {
+        let chooses = |(slot, view, _), votes| self.chooses(ghost, slot, view, votes);
         if self.scope.changes().next().is_none() {
-            let votes = ghost.votes.get(&latest)?;
-            return self.variant.is_quorum(&self.founded.membership, Phase::Two, *votes).then_some(latest);
+            return chooses(latest, *ghost.votes.get(&latest)?).then_some(latest);
         }
-        let mut votes = ghost.votes.iter();
-        let chosen = votes.find(|((slot, view, _), votes)| {
-            let epoch = self.epoch(ghost, *slot).filter(|epoch| epoch.name == view.epoch);
-            epoch.is_some_and(|epoch| self.variant.is_quorum(&epoch.membership, Phase::Two, **votes))
-        });
-        chosen.map(|(&chosen, _)| chosen)
+        ghost.votes.iter().find_map(|(&vote, &votes)| chooses(vote, votes).then_some(vote))
+    }
+
+    /// Whether the votes of these servers in one view choose the value of a slot.
+    pub fn chooses(&self, ghost: &Ghost, slot: Slot, view: View, votes: ServerSet) -> bool {
+        let is_quorum = |epoch: &Epoch| self.variant.is_quorum(&epoch.membership, Phase::Two, votes);
+        if self.scope.changes().next().is_none() {
+            return is_quorum(&self.founded);
+        }
+        self.epoch(ghost, slot).is_some_and(|epoch| epoch.name == view.epoch && is_quorum(&epoch))
     }
 
     fn choose(&self, ghost: &mut Ghost, (slot, _, choice): (Slot, View, Choice)) {
