@@ -44,6 +44,7 @@ pub fn message(message: &Message<Value>) -> String {
             format!("Commit({first}={})", values.join(","))
         }
         Message::Committed { view, up_to } => format!("Committed({view}, up to {up_to})"),
+        Message::CatchUp { first, last: Slot::LAST } => format!("CatchUp(from {first})"),
         Message::CatchUp { first, last } => format!("CatchUp({first} to {last})"),
         Message::Renew { view, round, term, .. } => format!("Renew({view} #{round}, L={term:?})"),
         Message::Grant { view, round, .. } => format!("Grant({view} #{round})"),

@@ -34,6 +34,7 @@ pub(crate) fn message(message: &Message<u8>) -> String {
             format!("Commit {}", values.join(", "))
         }
         Message::Committed { view, up_to } => format!("Committed view {view} up to {up_to}"),
+        Message::CatchUp { first, last: Slot::LAST } => format!("CatchUp from slot {first}"),
         Message::CatchUp { first, last } => format!("CatchUp from slot {first} to {last}"),
         Message::Renew { view, round, term, committed } => {
             format!("Renew view {view} round {round} term {term:?} committed {committed}")
