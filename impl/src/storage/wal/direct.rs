@@ -60,10 +60,7 @@ fn write_pages(path: &Path, file: &File, pages: &[u8], offset: u64) -> io::Resul
         taken => taken?,
     };
     let written = match file.write_at(taken, offset) {
-        Err(error)
-            if error.kind() == io::ErrorKind::Interrupted
-                || error.raw_os_error() == Some(Errno::INVAL.raw_os_error()) =>
-        {
+        Err(error) if error.kind() == io::ErrorKind::Interrupted || needs_larger_pages(&error) => {
             return Ok(false);
         }
         written => written?,
@@ -71,6 +68,10 @@ fn write_pages(path: &Path, file: &File, pages: &[u8], offset: u64) -> io::Resul
     #[cfg(test)]
     faults::call(Call::Sync(path.to_owned()))?;
     Ok(written == pages.len())
+}
+
+fn needs_larger_pages(error: &io::Error) -> bool {
+    Errno::from_io_error(error) == Some(Errno::INVAL)
 }
 
 /// A page-aligned buffer.
@@ -140,11 +141,10 @@ pub(super) fn fill(
             head => head.min(left),
         };
         let piece = &zeros[..bytes];
-        match &direct {
-            Ok(direct) if head == 0 && bytes.is_multiple_of(PAGE_BYTES) => {
-                direct.write_all_at(piece, offset)?;
-            }
-            _ => file.write_all_at(piece, offset)?,
+        let direct = direct.as_ref().ok().filter(|_| head == 0 && bytes.is_multiple_of(PAGE_BYTES));
+        match direct.unwrap_or(file).write_all_at(piece, offset) {
+            Err(error) if needs_larger_pages(&error) => file.write_all_at(piece, offset)?,
+            written => written?,
         }
         offset += bytes as u64;
     }
