@@ -119,7 +119,8 @@ pub enum ClientError {
     Superseded,
     /// The client's key does not allow it to change the members.
     #[error(
-        "this client's key may not change who the servers are; nothing was changed. Give it the role `operator` on every server"
+        "this client's key may not change who the servers are: give it the role `operator` on every server. If it has that role \
+         on some of them, `leasehold members list` says whether one made the change"
     )]
     NoOperator,
     /// The leader rejected the membership.

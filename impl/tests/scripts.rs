@@ -41,6 +41,7 @@ fn scripts_change_what_they_have_read_and_no_page_of_a_browser_does() {
     assert_eq!(ask(&node, &if_match, "three").0, 412, "it was changed since");
     assert_eq!(ask(&node, "PUT /kv/a%20key HTTP/1.1\r\nOrigin: http://evil.example", "four").0, 403);
     assert_eq!(ask(&node, "OPTIONS /kv/a%20key HTTP/1.1\r\nOrigin: http://evil.example", "").0, 405);
+    assert_eq!(ask(&node, "PUT /kv/a%20key HTTP/1.1\r\nTransfer-Encoding: chunked", "no chunk").0, 400);
     let (_, found) = ask(&node, "GET /kv/a%20key HTTP/1.1", "");
     assert!(found.ends_with("\r\n\r\ntwo") && tag(&found) == tag(&changed), "{found}");
     assert_eq!(ask(&node, "DELETE /kv/a%20key HTTP/1.1", "").0, 204);

@@ -6,7 +6,7 @@
 
 use std::time::Duration;
 
-use http_body_util::{BodyExt, Limited};
+use http_body_util::{BodyExt, LengthLimitError, Limited};
 use hyper::body::{Body as _, Incoming};
 use hyper::header::{ETAG, HeaderName, HeaderValue, IF_MATCH, IF_NONE_MATCH, ORIGIN};
 use hyper::{Method, Request, StatusCode};
@@ -78,7 +78,16 @@ impl Store {
         }
         let body = timeout(BODY_TIMEOUT, Limited::new(body, REQUEST_BYTES_MAX).collect()).await;
         let body = body.map_err(|_| http::say(StatusCode::REQUEST_TIMEOUT, "the value took too long"))?;
-        let value = body.map_err(|_| too_long())?.to_bytes().to_vec();
+        let value = match body {
+            Ok(body) => body.to_bytes().to_vec(),
+            Err(error) if error.is::<LengthLimitError>() => return Err(too_long()),
+            Err(_) => {
+                return Err(http::say(
+                    StatusCode::BAD_REQUEST,
+                    "the body is cut off or malformed; nothing was changed",
+                ));
+            }
+        };
         self.change(Step::new(key, Action::Put { value, lifetime: Lifetime::Endless }).only_if(condition))
             .await
     }

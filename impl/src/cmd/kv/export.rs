@@ -56,10 +56,9 @@ pub(super) fn export(store: &StoreClient, prefix: &[u8]) -> Result<(Vec<Slot>, b
         copies.push((group, slot, copy));
     }
     let mut is_one_moment = !is_shared;
-    for _ in 0..ROUNDS_MAX {
-        if is_one_moment {
-            break;
-        }
+    let mut rounds = 0..ROUNDS_MAX;
+    while !is_one_moment {
+        rounds.next().ok_or_else(too_much_is_written)?;
         let frozen = match store.freeze().wait() {
             Ok(frozen) => frozen,
             Err(ClientError::Forbidden) => break,
