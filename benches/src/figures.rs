@@ -29,16 +29,16 @@ use table::Table;
 
 #[derive(Args, Debug)]
 pub(crate) struct Arguments {
-    /// Which figures: those whose names begin so, such as 001, 001-6.3 or messages; all if none is given
+    /// Name prefixes of the figures to draw, such as 001, 001-6.3 or messages (default: all)
     #[arg(value_name = "NAME")]
     names: Vec<String>,
-    /// Measure briefly: that everything works, not how fast it is
+    /// Run a short smoke test, not a real measurement
     #[arg(long)]
     quick: bool,
-    /// Where data, plots and the page go
+    /// Output directory for data, plots and the page
     #[arg(long, default_value = "target/figures", value_name = "DIR")]
     out: PathBuf,
-    /// Where the servers' logs go meanwhile: on the disk that is to be measured
+    /// Directory for the servers' temporary data, on the disk to measure
     #[arg(long, default_value = "target", value_name = "DIR")]
     data: PathBuf,
 }

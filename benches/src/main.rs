@@ -12,8 +12,8 @@ use leasehold::exit::Failure;
 
 const EXAMPLES: &str = "\
 Examples:
-  cargo run --release -p benches -- peers --quick    the same work on this cluster and on others
-  cargo run --release -p benches -- figures          the papers' figures, into target/figures/index.html
+  cargo run --release -p benches -- peers --quick   compare Leasehold with other systems
+  cargo run --release -p benches -- figures         redraw the papers' figures in target/figures/index.html
   cargo run --release -p benches -- figures 001 --quick
 
 Exit codes: those of `leasehold --help`";
@@ -28,11 +28,11 @@ struct Cli {
 
 #[derive(Subcommand, Debug)]
 enum Command {
-    /// Measure this cluster beside others, by the same work, in turns
+    /// Compare Leasehold with other systems on the same workloads, interleaved
     Peers(peers::Arguments),
-    /// Run the papers' experiments, and draw their figures beside their numbers
+    /// Rerun the papers' experiments, and plot the results beside the published numbers
     Figures(figures::Arguments),
-    /// Run one server of a cluster that is measured
+    /// Run one server of a cluster under test
     #[command(hide = true)]
     Node(servers::Arguments),
 }

@@ -25,19 +25,19 @@ use work::{Kind, Work};
 
 const EXAMPLES: &str = "\
 Examples:
-  bash ci/benches.sh peers                                  installs what it needs, then builds the peers
-  cargo run --release -p benches -- peers                   five rounds, twenty minutes
-  cargo run --release -p benches -- peers --quick           one short round: whether it works
+  bash ci/benches.sh peers                                          install and build the peers, and run a short round
+  cargo run --release -p benches -- peers                           five rounds, twenty minutes
+  cargo run --release -p benches -- peers --quick                   one short round, as a smoke test
   cargo run --release -p benches -- peers --only leasehold,etcd --rounds 3
-  cargo run --release -p benches -- peers --work syncs --rounds 1   whether each of them syncs
+  cargo run --release -p benches -- peers --work syncs --rounds 1   check that each system syncs to disk
 
-The table goes to standard output, and peers.json, with every round, to --out. benches/peers/README.md
-says what each system is and how it is set.";
+The table goes to standard output; every round's results go to peers.json in --out.
+benches/peers/README.md describes each system and its settings.";
 
 #[derive(Args, Debug)]
 #[command(after_help = EXAMPLES)]
 pub(crate) struct Arguments {
-    /// How often everything is measured
+    /// Number of rounds
     #[arg(long, default_value_t = 5, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=1000))]
     rounds: u32,
     /// How long each measurement takes
@@ -46,19 +46,19 @@ pub(crate) struct Arguments {
     /// How long each load runs before it is measured
     #[arg(long, default_value_t = 2.0, value_name = "SECONDS", value_parser = seconds)]
     warm_up: f64,
-    /// One round of one second each, to see whether it works
+    /// Smoke test: one round of one-second measurements
     #[arg(long, conflicts_with_all = ["rounds", "seconds", "warm_up"])]
     quick: bool,
     /// Only these systems
     #[arg(long, value_enum, value_delimiter = ',', value_name = "SYSTEM,…")]
     only: Vec<System>,
-    /// Only this work; all but `syncs` if not given
+    /// Only these workloads (default: all but `syncs`)
     #[arg(long, value_enum, value_delimiter = ',', value_name = "WORK,…")]
     work: Vec<Kind>,
-    /// Where results go
+    /// Output directory
     #[arg(long, default_value = "target/peers", value_name = "DIR")]
     out: PathBuf,
-    /// Where the servers' data goes, on the disk to be measured; where this program is if not given
+    /// Directory for the servers' data, on the disk to measure (default: peers-data in cargo's target directory)
     #[arg(long, value_name = "DIR")]
     data: Option<PathBuf>,
     /// Print the JSON object instead of the table

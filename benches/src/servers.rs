@@ -20,7 +20,7 @@ pub(crate) struct Arguments {
     /// The server's configuration
     #[arg(long, value_name = "FILE")]
     config: PathBuf,
-    /// It always does
+    /// Ignored: the server always exits when standard input closes
     #[arg(long)]
     until_stdin_closes: bool,
 }

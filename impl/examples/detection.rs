@@ -129,22 +129,22 @@ const NOT_FOUND: &[(&str, &str)] = &[
 
 const AFTER_HELP: &str = "\
 Examples:
-  detection                                  the whole score
-  detection wiped-disk thesis-quorum-half    two variants
-  detection --seeds 5 --must-fall wiped-disk  a test of the simulation: fails if it does not find the variant
+  detection                                    try all variants
+  detection wiped-disk thesis-quorum-half      try two variants
+  detection --seeds 5 --must-fall wiped-disk   fail unless the simulation finds this variant
 
-Exit codes: 0 all is as it should be; 13 a variant was not found and has no reason, was found and has one, or is a control and was found";
+Exit codes: 0 all as expected; 13 a variant was missed without a listed reason or found despite one, or a control failed";
 
 #[derive(Parser)]
-#[command(about = "Which of the model's variants the simulation finds", after_help = AFTER_HELP)]
+#[command(about = "Show which model variants the simulation finds", after_help = AFTER_HELP)]
 struct Arguments {
-    /// Variants by name; all of them if none is named
+    /// Variants to try (default: all)
     #[arg(value_name = "NAME", value_parser = variants::all().map(|variant| variant.name).collect::<Vec<_>>(), hide_possible_values = true)]
     names: Vec<String>,
-    /// How many clusters are simulated with each variant, at most
+    /// Maximum number of simulation runs per variant
     #[arg(long, value_name = "N", default_value_t = SEEDS)]
     seeds: u64,
-    /// The variants named must all be found, whatever their reasons
+    /// Fail unless every named variant is found, even those listed as known misses
     #[arg(long, requires = "names")]
     must_fall: bool,
 }

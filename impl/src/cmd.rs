@@ -39,13 +39,13 @@ const NO_KEY: &str = "this client has no private key. Name its file with --key, 
 /// How clients find the servers.
 #[derive(Args, Debug)]
 pub(crate) struct Servers {
-    /// The servers' addresses, with commas between them
+    /// Server addresses, comma-separated
     #[arg(long, value_delimiter = ',', env = "LEASEHOLD_SERVERS", value_name = "ADDRESS,…")]
     servers: Vec<Address>,
-    /// Take the servers' addresses, keys and all else from a configuration file, a client's or a server's
+    /// Read addresses, keys and settings from a client's or server's configuration file
     #[arg(long, env = "LEASEHOLD_CONFIG", value_name = "FILE", conflicts_with_all = ["servers", "cluster"])]
     config: Option<PathBuf>,
-    /// The file of the client's private key, if `--config` is the file of a server
+    /// The client's private key file, if `--config` is a server's file
     #[arg(long, env = "LEASEHOLD_KEY", value_name = "FILE", requires = "config")]
     key: Option<PathBuf>,
     /// The cluster's id

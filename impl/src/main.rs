@@ -9,18 +9,18 @@ use leasehold::exit::{Exit, Failure};
 
 const EXAMPLES: &str = "\
 Examples:
-  leasehold demo                            three servers on this machine, and a fail-over
-  leasehold init --config 0.toml            a new server's data directory, once
-  leasehold node --config 0.toml            one server of a cluster
-  leasehold kv --config 0.toml put k v      a client of it
-  leasehold status --config 0.toml          how its servers are
-  leasehold transfer --config 0.toml --to 2 another leader, before maintenance
-  leasehold members --config 0.toml replace 2 3   a server in the place of another, which may be dead
-  leasehold groups --config 0.toml list     who leads which part of the keys
-  leasehold bench --servers 3               how fast it is on this machine
-  leasehold recover --config 0.toml         another disk for a server that lost its own
-  leasehold doctor data/0                   what a data directory holds, and whether it is damaged
-  leasehold verify trace/                   whether servers did what their handlers said
+  leasehold demo                                  run three local servers through a fail-over
+  leasehold init --config 0.toml                  create a new server's data directory (once)
+  leasehold node --config 0.toml                  run one server
+  leasehold kv --config 0.toml put k v            write a key
+  leasehold status --config 0.toml                show the status of every server
+  leasehold transfer --config 0.toml --to 2       change the leader before maintenance
+  leasehold members --config 0.toml replace 2 3   replace a server, even a dead one
+  leasehold groups --config 0.toml list           list the groups and their leaders
+  leasehold bench --servers 3                     measure performance on this machine
+  leasehold recover --config 0.toml               recover a server that lost its disk
+  leasehold doctor data/0                         inspect a data directory for damage
+  leasehold verify trace/                         check that servers followed the protocol
 
 Exit codes: 0 done · 1 runtime error · 2 usage · 10 a property is violated · 14 incomplete · 20 damaged data ·
 21 wrong cluster or server · 22 recover needed · 23 disk error · 24 outcome unknown · 130 Ctrl-C";
@@ -35,38 +35,38 @@ struct Cli {
 
 #[derive(Subcommand, Debug)]
 enum Command {
-    /// Start three servers here, kill the leader, and read everything back
+    /// Start three local servers, kill the leader, and check that no write is lost
     Demo(cmd::demo::Arguments),
-    /// Begin the data directory of a new server
+    /// Create the data directory of a new server
     Init(cmd::init::Arguments),
     /// Run one server in the foreground
     Node(cmd::node::Arguments),
     /// Get, put, delete, compare-and-swap, list, watch, import, export
     Kv(cmd::kv::Arguments),
-    /// Show how every server is
+    /// Show the status of every server
     Status(cmd::status::Arguments),
     /// Hand leadership over to another server
     Transfer(cmd::transfer::Arguments),
     /// Add, remove and replace servers while the cluster runs
     Members(cmd::members::Arguments),
-    /// Add groups, and divide the keys among them anew while they are used
+    /// List, add and remove groups, and rebalance keys while the cluster runs
     Groups(cmd::groups::Arguments),
     /// Check a node's configuration file
     #[command(subcommand)]
     Config(cmd::config::Action),
-    /// Measure how fast a cluster is, and what bounds it
+    /// Measure a cluster's performance and find its bottleneck
     Bench(cmd::bench::Arguments),
-    /// Make a private key, or a cluster's secret
+    /// Generate a private key or a cluster secret
     Keygen(cmd::keygen::Arguments),
-    /// Begin another disk for a server that lost its own, and have the others tell it what it held
+    /// Recover a server that lost its disk from the other servers
     Recover(cmd::recover::Arguments),
-    /// Save what is left of a cluster whose majority is gone for good, for a new one
+    /// Export the surviving data of a cluster that has permanently lost its majority
     Refound(cmd::refound::Arguments),
-    /// Explain a data directory: what it holds, whether it is damaged, and what to do
+    /// Inspect a data directory for damage, and suggest what to do
     Doctor(cmd::doctor::Arguments),
-    /// Replay what servers wrote down, and name the first place where one did not do what its handlers said
+    /// Replay server traces and report the first deviation from the protocol handlers
     Verify(cmd::verify::Arguments),
-    /// Print a shell's completions
+    /// Print a shell completion script
     Completions(cmd::shell::Completions),
     /// Print the manual page of the command or of a subcommand
     Man(cmd::shell::Manual),

@@ -9,28 +9,28 @@ use model::exit::Failure;
 
 const EXAMPLES: &str = "\
 Examples:
-  model check                            every state of some thirty scopes, in a minute
-  model check --all                      also of the largest
-  model check lease reads                two of them
-  model check --variant grant-forgotten  a rule replaced: the property that needs it falls
-  model check --scope FILE.toml          bounds of your own
-  model simulate --minutes 10            random walks of five servers
-  model variants                         every rule replaced in turn
-  model groups                           several groups that keep one store, or make one order
-  model replay FILE --step               a saved counterexample, step by step
-  model explore --path FILE              the same in a browser, with every other step that is possible
-  model explore --variant NAME --export page.html  one file for a class, which works offline
-  model tour                             five bugs in ten minutes
-  model check --report DIR               one HTML file that shows everything
-  model prove                            the invariants of spec/proof, for every size, by a solver
-  model tlc quorum --configuration       the same bounds for TLC and spec/tla
+  model check                                       explore about thirty scopes exhaustively, in a minute
+  model check --all                                 include the largest scopes
+  model check lease reads                           explore two scopes
+  model check --variant grant-forgotten             replace one rule and see which property breaks
+  model check --scope FILE.toml                     use your own bounds
+  model simulate --minutes 10                       run random walks with five servers
+  model variants                                    replace every rule in turn
+  model groups                                      check sharding and ordering across groups
+  model replay FILE --step                          step through a saved counterexample
+  model explore --path FILE                         open it in a browser, and try other steps
+  model explore --variant NAME --export page.html   write one offline page, for teaching
+  model tour                                        see five bugs in ten minutes
+  model check --report DIR                          write a full report as one HTML file
+  model prove                                       prove the invariants of spec/proof for every size
+  model tlc quorum --configuration                  print a scope's TLC configuration for spec/tla
 
 Exit codes:
-  0 all holds and was exhausted or proved, 1 runtime error, 2 usage, 10 a property is violated (also by a variant,
-  as it should be), 12 a probe was never reached, a branch never exercised or a state cannot recover,
-  13 a variant survived, 14 incomplete, 20 a damaged file, 130 Ctrl-C where nothing was to be reported";
+  0 everything holds and was fully explored or proved, 1 runtime error, 2 usage, 10 a property is violated (even if
+  expected, in a variant), 12 a probe was never reached, a branch never exercised or a state cannot recover,
+  13 a variant survived, 14 incomplete, 20 a damaged file, 130 Ctrl-C with nothing to report";
 
-/// Explores every reachable state of small scopes of Paxos with leader leases, by the handlers that the cluster runs
+/// Model checker for Paxos with leader leases: explores every reachable state of small scopes with the cluster's handlers
 #[derive(Parser)]
 #[command(name = "model", version, after_help = EXAMPLES, arg_required_else_help = true)]
 struct Cli {
@@ -40,27 +40,27 @@ struct Cli {
 
 #[derive(Subcommand)]
 enum Command {
-    /// Explore scopes to exhaustion
+    /// Explore scopes exhaustively
     Check(cmd::check::Arguments),
-    /// Walk at random through scopes too large to exhaust
+    /// Run random walks through scopes too large to explore exhaustively
     Simulate(cmd::simulate::Arguments),
     /// Try every variant: each must break the property that it names
     Variants(cmd::variants::Arguments),
-    /// Explore several groups: transactions over them, keys that move between them, and one order of all that they do
+    /// Explore cross-group transactions, key moves and total ordering
     Groups(cmd::groups::Arguments),
     /// Replay a saved counterexample through the handlers, and say whether it still fails
     Replay(cmd::replay::Arguments),
     /// See five bugs in ten minutes: a question first, then the run that answers it
     Tour(cmd::tour::Arguments),
-    /// Step through runs in a browser, beginning with the counterexample of a variant if one is named
+    /// Step through runs in a browser, optionally starting from a counterexample
     Explore(cmd::explore::Arguments),
-    /// Prove the invariants of the machines in spec/proof for every size, by a solver of this machine
+    /// Prove the invariants in spec/proof for every size, with a locally installed SMT solver
     Prove(cmd::prove::Arguments),
     /// Print a completion script for a shell
     Completions(cmd::shell::Completions),
     /// Print the manual page
     Man(cmd::shell::Manual),
-    /// Compare the states of a scope with those that TLC reaches by spec/tla
+    /// Compare a scope's states with those that TLC reaches in spec/tla
     Tlc(cmd::tlc::Arguments),
 }
 

@@ -25,11 +25,11 @@ const IN_MEMORY: [u64; 2] = [0x0102_1994, 0x8584_58f6]; // tmpfs, ramfs
 /// What is measured.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, ValueEnum)]
 pub(super) enum System {
-    /// This cluster, without keys, as none of the others authenticates or encrypts
+    /// Leasehold without authentication or encryption, like the other systems
     Leasehold,
-    /// This cluster as it should be used: every datagram is authenticated and encrypted
+    /// Leasehold as recommended: every datagram is authenticated and encrypted
     LeaseholdKeys,
-    /// etcd, as it comes from the distribution
+    /// etcd, as packaged by the distribution
     Etcd,
     /// The crate openraft
     Openraft,

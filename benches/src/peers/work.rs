@@ -30,17 +30,17 @@ pub(super) const PART: Duration = Duration::from_millis(100);
 /// What is done.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, ValueEnum)]
 pub(super) enum Kind {
-    /// Updates, each of which is on the disks of a majority before it is acknowledged
+    /// Updates, each durable on a majority before it is acknowledged
     Updates,
     /// Linearizable reads
     Reads,
     /// Updates while the leader is killed (SIGKILL)
     FailOver,
-    /// Updates while the leader stands still (SIGSTOP): nobody is told that it is gone
+    /// Updates while the leader is paused (SIGSTOP), so that it fails silently
     Standstill,
-    /// Updates while a new server takes a follower's place
+    /// Updates while a new server replaces a follower
     Replacement,
-    /// How often files are synced for an update, as `strace` counts it; only if asked for
+    /// File syncs per update, counted by `strace`; not run by default
     Syncs,
 }
 

@@ -34,33 +34,33 @@ const LOAD_MAX: Duration = Duration::from_secs(1_000_000);
 const KEYS: u64 = 100;
 
 #[derive(Parser, Debug)]
-#[command(about = "Tortures clusters, and tells how long nobody got an answer")]
+#[command(about = "Inject faults into clusters and measure the outages")]
 struct Arguments {
-    /// The program `leasehold` that is tested
+    /// The `leasehold` binary to test
     #[arg(long, value_name = "FILE")]
     program: PathBuf,
-    /// How often each case is tried
+    /// Number of tries per case
     #[arg(long, default_value_t = 2, value_name = "N", value_parser = clap::builder::RangedU64ValueParser::<usize>::new().range(1..))]
     tries: usize,
-    /// A storm of random faults that lasts so long, instead of the recipes
+    /// Run a storm of random faults for this many minutes, instead of the recipes
     #[arg(long, value_name = "N", conflicts_with_all = ["tries", "only"], value_parser = minutes)]
     minutes: Option<f64>,
-    /// What happens in the storm; everything if not given
+    /// Faults to inject in the storm (default: all)
     #[arg(long, value_name = "NAME,…", value_delimiter = ',', requires = "minutes")]
     faults: Vec<Kind>,
-    /// How many servers a cluster has; both 3 and 5 if not given, and 5 in a storm
+    /// Number of servers (default: both 3 and 5; 5 in a storm)
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u8).range(3..=15))]
     servers: Option<u8>,
-    /// In a storm: how many groups share the keys. With several, money goes from one to another, and keys, too
+    /// Number of groups in a storm. With several, money transfers and key moves run across them
     #[arg(long, default_value_t = 1, value_name = "N", requires = "minutes", value_parser = clap::value_parser!(u16).range(1..=32))]
     groups: u16,
-    /// One recipe only
+    /// Run only this recipe
     #[arg(long, value_name = "NAME", value_parser = RECIPES.iter().map(|recipe| recipe.name).collect::<Vec<_>>())]
     only: Option<String>,
-    /// Of what clients ask, and of the storm. Which datagrams are lost is up to the kernel
+    /// Random seed for the workload and the storm; it does not control which datagrams are lost
     #[arg(long, default_value_t = 1, value_name = "N")]
     seed: u64,
-    /// Where to leave what is known of what failed
+    /// Directory for the logs of failed runs
     #[arg(long, value_name = "DIR")]
     logs: PathBuf,
     /// Print one JSON object instead of a table

@@ -30,53 +30,53 @@ const STATUS_TIMEOUT: Duration = Duration::from_secs(1);
 
 const EXAMPLES: &str = "\
 Examples:
-  leasehold bench --servers 3 --clients 64              three servers of its own, 64 clients, updates
-  leasehold bench --servers 3 --rate 5000 --read-share 0.5   an open loop: latency counts from the schedule
-  leasehold bench --config 0.toml --clients 256 --json  against a cluster that is running
+  leasehold bench --servers 3 --clients 64                   three local servers, 64 clients, updates only
+  leasehold bench --servers 3 --rate 5000 --read-share 0.5   open loop, half reads
+  leasehold bench --config 0.toml --clients 256 --json       measure a running cluster
 
-Each client has one operation at a time. Without --rate a client begins the next when the last has ended
-(closed loop); with it operations begin by a schedule, and one that waits for a client counts its wait, too.";
+Each client runs one operation at a time. Without --rate, it starts the next when the last ends (closed loop).
+With --rate, operations start on a schedule (open loop), and latency includes any wait for a free client.";
 
 #[derive(Args, Debug)]
 #[command(after_help = EXAMPLES)]
 pub(crate) struct Arguments {
-    /// Start so many servers here, as processes of their own, and stop them afterwards
+    /// Start this many local server processes, and stop them afterwards
     #[arg(long, value_name = "N", conflicts_with_all = ["config", "addresses"],
           value_parser = clap::value_parser!(u8).range(1..=15))]
     servers: Option<u8>,
-    /// Take a running cluster's addresses and id from a node's configuration file
+    /// Read a running cluster's addresses and id from a configuration file
     #[arg(long, value_name = "FILE", conflicts_with = "addresses")]
     config: Option<PathBuf>,
-    /// The file of this client's private key, for a cluster that has keys (with `--config`)
+    /// The client's private key file, if `--config` is a server's file
     #[arg(long, value_name = "FILE", requires = "config")]
     key: Option<PathBuf>,
-    /// Start servers that do without keys: nothing is authenticated or encrypted
+    /// Start the servers without authentication or encryption
     #[arg(long, requires = "servers")]
     insecure: bool,
-    /// A running cluster's addresses, with commas between them
+    /// A running cluster's addresses, comma-separated
     #[arg(long, value_delimiter = ',', env = "LEASEHOLD_SERVERS", value_name = "ADDRESS,…")]
     addresses: Vec<Address>,
-    /// How many clients
+    /// Number of clients
     #[arg(long, default_value_t = 64, value_name = "N",
           value_parser = clap::builder::RangedU64ValueParser::<usize>::new().range(1..=16_000))]
     clients: usize,
-    /// The length of a value
+    /// Size of each value
     #[arg(long, default_value_t = 256, value_name = "BYTES",
           value_parser = clap::builder::RangedU64ValueParser::<usize>::new().range(0..=65_536))]
     value_size: usize,
-    /// How many of all operations are reads, from 0 to 1
+    /// Fraction of operations that are reads, from 0 to 1
     #[arg(long, default_value_t = 0.0, value_name = "SHARE", value_parser = share)]
     read_share: f64,
-    /// Operations a second, of all clients together (open loop)
+    /// Total operations per second (open loop)
     #[arg(long, value_name = "PER_SECOND", value_parser = positive)]
     rate: Option<f64>,
-    /// How many keys are touched
+    /// Number of distinct keys
     #[arg(long, default_value_t = 1000, value_name = "N", value_parser = clap::value_parser!(u64).range(1..=10_000_000))]
     keys: u64,
-    /// How many updates the leader may have under way; for servers of its own
+    /// Maximum number of updates in flight at the leader (with --servers)
     #[arg(long, value_name = "N", requires = "servers", value_parser = clap::value_parser!(u32).range(1..=65_536))]
     window: Option<u32>,
-    /// Have servers of its own write traces into this new directory, for `leasehold verify`
+    /// Write traces for `leasehold verify` to this new directory (with --servers)
     #[arg(long, value_name = "DIRECTORY", requires = "servers")]
     trace: Option<PathBuf>,
     /// How long to measure
@@ -85,7 +85,7 @@ pub(crate) struct Arguments {
     /// How long to run before measuring
     #[arg(long, default_value_t = 2.0, value_name = "SECONDS", value_parser = non_negative)]
     warm_up: f64,
-    /// Of keys and kinds of operations
+    /// Random seed for keys and operations
     #[arg(long, default_value_t = 1, value_name = "N")]
     seed: u64,
     /// Print one JSON object

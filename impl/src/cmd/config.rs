@@ -18,14 +18,13 @@ Examples:
   leasehold config check 0.toml
   leasehold config check 0.toml --json | jq .warnings
 
-Run it where the node is to run: the key files that the file names are read, too. The data directory and the addresses are
-not tried.
+Run it on the node's machine: it also reads the key files. It does not test the data directory or the addresses.
 
 Exit codes: 0 a node can start with it (there may be warnings) · 2 it cannot";
 
 #[derive(Subcommand, Debug)]
 pub(crate) enum Action {
-    /// Check every setting; says the line and the reason
+    /// Check every setting, and report problems with their line numbers
     Check(Arguments),
 }
 

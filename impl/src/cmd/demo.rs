@@ -30,22 +30,22 @@ const LOOK_EVERY: Duration = Duration::from_millis(20);
 const EXAMPLES: &str = "\
 Examples:
   leasehold demo                   runs until Ctrl-C, so that you can try the key-value store
-  leasehold demo --groups 4        money that moves between four groups, while keys do, too
+  leasehold demo --groups 4        transfers money across four groups while keys move
   leasehold demo --once --json     for scripts: exit code 1 if anything was lost";
 
 #[derive(Args, Debug)]
 #[command(after_help = EXAMPLES)]
 pub(crate) struct Arguments {
-    /// Show instead how so many groups share the keys
+    /// Demonstrate sharding instead, with this many groups
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(2..=32))]
     groups: Option<u16>,
-    /// End when the scripted part is over
+    /// Exit after the scripted part
     #[arg(long)]
     once: bool,
     /// Print the result as one JSON object
     #[arg(long)]
     json: bool,
-    /// Show also what the servers say, which goes to files otherwise
+    /// Print the servers' logs instead of writing them to files
     #[arg(long)]
     verbose: bool,
 }

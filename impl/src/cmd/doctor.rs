@@ -22,12 +22,12 @@ use advice::Advice;
 
 const EXAMPLES: &str = "\
 Examples:
-  leasehold doctor data/0                           what it holds; safe beside a running server
-  leasehold doctor data/0 --cluster 7 --server 0    also whether it is that server's
+  leasehold doctor data/0                          inspect it; safe while the server runs
+  leasehold doctor data/0 --cluster 7 --server 0   also check that it belongs to this server
   leasehold doctor data/0 --json
 
-Exit codes: 0 healthy, also with a torn write at the end · 20 damaged, and a start makes up for it · 21 another
-cluster's or server's · 22 damaged, and `leasehold recover` is needed, or there is no log · 1 it cannot be read";
+Exit codes: 0 healthy (a torn last write is harmless) · 1 unreadable · 20 damaged, but starting the server repairs it ·
+21 wrong cluster or server · 22 damaged and needs `leasehold recover`, or there is no log";
 
 #[derive(Args, Debug)]
 #[command(after_help = EXAMPLES)]
@@ -35,10 +35,10 @@ pub(crate) struct Arguments {
     /// The data directory: `data` in a node's configuration file
     #[arg(value_name = "DIR")]
     dir: PathBuf,
-    /// The cluster that it should belong to
+    /// The expected cluster id
     #[arg(long, value_name = "ID")]
     cluster: Option<u64>,
-    /// The server that it should belong to
+    /// The expected server id
     #[arg(long, value_name = "ID")]
     server: Option<u8>,
     /// Print one JSON object

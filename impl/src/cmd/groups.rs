@@ -20,16 +20,16 @@ use super::{JSON_SCHEMA, Servers, check_group, kv, members};
 const EXAMPLES: &str = "\
 Examples:
   leasehold groups --config 0.toml list
-  leasehold groups --config 0.toml add                  one more, at the same servers, and no keys yet
-  leasehold groups --config 0.toml add --at 3,4,5       one that only these servers have
-  leasehold groups --config 0.toml spread               as many partitions for each group
-  leasehold groups --config 0.toml spread --over 0,1    and none for the others
-  leasehold groups --config 0.toml remove 2             give its keys to the others, and stop it
+  leasehold groups --config 0.toml add                 add an empty group on the servers of group 0
+  leasehold groups --config 0.toml add --at 3,4,5      add a group on these servers only
+  leasehold groups --config 0.toml spread              spread the partitions evenly over all groups
+  leasehold groups --config 0.toml spread --over 0,1   move all partitions to these two groups
+  leasehold groups --config 0.toml remove 2            move its keys to other groups, and stop it
 
-Every server has the first group, which knows where the others are; it may be one that only learns it (`leasehold members`).
+Group 0 records where the other groups are. Every server belongs to it, at least as a learner (`leasehold members`).
 
-A key is in one of some 4,000 partitions, and each partition in one group. Whoever reads or writes a key whose partition moves
-waits for some milliseconds. Ctrl-C leaves the partitions that have not moved where they are; call it again to go on.
+Keys are hashed into about 4,000 partitions, each owned by one group. While a partition moves, requests for its keys
+wait (the target is 100 ms). After Ctrl-C the remaining partitions stay in place; run the command again to resume.
 
 Exit codes: 0 done · 2 there is no such group · 24 no answer in time";
 
@@ -55,23 +55,23 @@ pub(crate) struct Arguments {
 
 #[derive(Subcommand, Debug)]
 enum Action {
-    /// Print who leads each group, and how much it has
+    /// List each group's servers, leader, and partition and key counts
     List,
-    /// Begin another group, which gets its keys by `spread`
+    /// Add an empty group; `spread` moves keys to it
     Add {
-        /// The servers that are to have it; those of the first group if none is given
+        /// The group's servers (default: those of group 0)
         #[arg(long, value_name = "SERVER,…", value_delimiter = ',', value_parser = members::id)]
         at: Vec<ServerId>,
     },
-    /// Move partitions until each group has as many as the others
+    /// Spread the partitions evenly over the groups
     Spread {
-        /// Only these groups are to have any; all of them if none is given
+        /// Move all partitions to these groups (default: all groups)
         #[arg(long, value_name = "GROUP,…", value_delimiter = ',')]
         over: Vec<GroupId>,
     },
-    /// Move a group's partitions to the other groups that have some, and stop it for good
+    /// Move a group's partitions to the other non-empty groups, and remove it permanently
     Remove {
-        /// The group; its number is not used again
+        /// The group; its number is never reused
         group: GroupId,
     },
 }

@@ -14,8 +14,8 @@ const EXAMPLES: &str = "\
 Examples:
   leasehold init --config 0.toml && leasehold node --config 0.toml    a new server's first start
 
-Once for each server of a new cluster. A directory that holds a log is left as it is (exit code 1). Never for a server
-that ran before and lost its data: it would forget what it promised. That is what `leasehold recover` is for.";
+Run it once for each new server. A directory that already has a log is left unchanged (exit code 1).
+Never use it on a server that lost its data, which would forget its promises: use `leasehold recover`.";
 
 #[derive(Args, Debug)]
 #[command(after_help = EXAMPLES)]

@@ -21,22 +21,22 @@ In the configuration of server 0:
   key = \"public:…\"
   role = \"read-write\"                     # or \"read-only\"; \"operator\" for `leasehold members`
 
-To change a server's key without downtime: give both public keys in its place (`[\"public:OLD\", \"public:NEW\"]`)
-on every server and client, restarting one after the other; then let the server use the new private key; then
-remove the old one everywhere. A client's key: the same, in `clients`.
-To change the secret: `secret = [\"OLD\", \"NEW\"]` everywhere, one server after the other; then `[\"NEW\", \"OLD\"]`;
+To rotate a server's key without downtime: list both public keys (`[\"public:OLD\", \"public:NEW\"]`) on every server
+and client, restarting one at a time; switch the server to the new private key; then remove the old key everywhere.
+Rotate a client's key the same way, in `clients`.
+To rotate the secret: set `secret = [\"OLD\", \"NEW\"]` everywhere, one server at a time; then `[\"NEW\", \"OLD\"]`;
 then \"NEW\".";
 
 #[derive(Args, Debug)]
 #[command(after_help = EXAMPLES)]
 pub(crate) struct Arguments {
-    /// The file to write; one that is there is never overwritten
+    /// The file to write; an existing file is never overwritten
     #[arg(value_name = "FILE")]
     file: PathBuf,
-    /// Make a cluster's secret instead of a key
+    /// Generate a cluster secret instead of a key
     #[arg(long, conflicts_with = "public")]
     secret: bool,
-    /// Make nothing: print the public key of the private key in FILE
+    /// Only print the public key of the private key in FILE
     #[arg(long)]
     public: bool,
 }

@@ -28,18 +28,18 @@ Examples:
   leasehold kv --servers 127.0.0.1:7000,127.0.0.1:7001 put colour blue
   LEASEHOLD_SERVERS=127.0.0.1:7000 leasehold kv get colour
   leasehold kv --config 0.toml cas colour blue green
-  leasehold kv --config 0.toml put --if-absent --ttl 30 lock ann      to take a lock for 30 seconds
-  leasehold kv --config 0.toml put --if-equal ann --ttl 30 lock ann   to keep it for 30 more
-  leasehold kv --config 0.toml delete --if-equal ann lock             to give it back
+  leasehold kv --config 0.toml put --if-absent --ttl 30 lock ann      take a lock for 30 seconds
+  leasehold kv --config 0.toml put --if-equal ann --ttl 30 lock ann   renew it for 30 seconds
+  leasehold kv --config 0.toml delete --if-equal ann lock             release it
   leasehold kv --config 0.toml list --prefix user/
   leasehold kv --config 0.toml export >backup.jsonl
   leasehold kv --config 1.toml import backup.jsonl
   leasehold kv --config 0.toml watch --prefix user/
 
-Keys and values may be any bytes. What is not UTF-8 is shown as \\xNN, and in JSON as hexadecimal under key_hex
-and value_hex. --json also tells a key's revision: the slot of its last change, which is higher for each change.
+Keys and values may be any bytes. `list` shows non-UTF-8 bytes as \\xNN; JSON uses hexadecimal, under key_hex and
+value_hex. --json also prints a key's revision: the slot of its last change, which increases with each change.
 
-Exit codes: 0 done · 1 no such key, or another value was found: nothing was changed · 24 outcome unknown (no answer in time)";
+Exit codes: 0 done · 1 no such key, or the condition failed: nothing was changed · 24 outcome unknown (no answer in time)";
 
 #[derive(Args, Debug)]
 #[command(after_help = EXAMPLES)]
@@ -49,7 +49,7 @@ pub(crate) struct Arguments {
     /// How long to wait for an answer, in milliseconds
     #[arg(long, default_value_t = 5000, value_name = "MS")]
     timeout_ms: u64,
-    /// Print JSON: one object, or one a line for many keys
+    /// Print JSON: one object, or one per line for many keys
     #[arg(long, global = true)]
     json: bool,
     #[command(subcommand)]
@@ -62,29 +62,29 @@ enum Operation {
     Get {
         /// The key
         key: OsString,
-        /// Any server's answer will do, however old: needs no leader and no quorum
+        /// Accept a possibly stale value from any server; needs no leader or quorum
         #[arg(long)]
         stale: bool,
-        /// Let this server answer from its own state; others only if it does not
+        /// Read from this server's state; try others only if it does not respond
         #[arg(long, value_name = "ADDRESS")]
         from: Option<Address>,
     },
-    /// Give a key a value
+    /// Set a key's value
     Put {
         /// The key
         key: OsString,
         /// Its new value
         value: OsString,
-        /// Only if the key has no value yet; print the one that it has otherwise
+        /// Only if the key does not exist; otherwise print its value
         #[arg(long, conflicts_with_all = ["if_equal", "if_revision"])]
         if_absent: bool,
-        /// Only if the key has this value; print the one that it has otherwise
+        /// Only if the key has this value; otherwise print its current value
         #[arg(long, value_name = "VALUE", conflicts_with = "if_revision")]
         if_equal: Option<OsString>,
-        /// Only if the key has not changed since this slot, the revision that `get --json` tells
+        /// Only if the key has not changed since this revision (see `get --json`)
         #[arg(long, value_name = "SLOT")]
         if_revision: Option<u64>,
-        /// Remove it after so many seconds, never earlier and a little later; without it the key stays
+        /// Expire the key after this many seconds, possibly a little late but never early (default: no expiry)
         #[arg(long, value_name = "SECONDS", value_parser = single::seconds)]
         ttl: Option<Duration>,
     },
@@ -92,63 +92,61 @@ enum Operation {
     Delete {
         /// The key
         key: OsString,
-        /// Only if the key has this value; print the one that it has otherwise
+        /// Only if the key has this value; otherwise print its current value
         #[arg(long, value_name = "VALUE")]
         if_equal: Option<OsString>,
     },
-    /// Compare and swap: give a key a value if it has the expected one
+    /// Compare and swap: set a key if it has the expected value
     Cas {
         /// The key
         key: OsString,
-        /// The value that it must have
+        /// The expected value
         expected: OsString,
         /// Its new value
         value: OsString,
     },
-    /// Add to the number that a key holds, 0 if it has no value, and print the sum
+    /// Add to a key's integer value (0 if absent), and print the sum
     Add {
         /// The key
         key: OsString,
-        /// How much; less than nothing subtracts
+        /// The amount to add; may be negative
         #[arg(default_value_t = 1, allow_negative_numbers = true)]
         by: i64,
     },
-    /// Print keys and their values, in order of the keys, as they were at one moment
+    /// Print a point-in-time snapshot of keys and values, in key order
     List {
-        /// Only keys that begin so
+        /// Only keys with this prefix
         #[arg(long, default_value = "", hide_default_value = true)]
         prefix: OsString,
     },
-    /// Print each change as it is learnt, as JSON lines, without a gap also across fail-overs; one with a condition also where
-    /// that did not hold
+    /// Stream changes as JSON lines, without gaps across fail-overs; includes writes whose condition failed
     Watch {
-        /// Only keys that begin so
+        /// Only keys with this prefix
         #[arg(long, default_value = "", hide_default_value = true)]
         prefix: OsString,
-        /// Begin with this slot of the log, or of the log of each group, with commas; with what is written from now on if none is
-        /// given
+        /// Start at this log slot; one per group, comma-separated (default: new changes only)
         #[arg(long, value_name = "SLOT,…", value_delimiter = ',')]
         from: Vec<u64>,
-        /// End after so many changes
+        /// Exit after this many changes
         #[arg(long, value_name = "N")]
         count: Option<u64>,
-        /// With several groups: print every so many milliseconds what all of them have done up to one moment, and then a line that says so.
-        /// Writes wait for that moment, which takes some milliseconds
+        /// At this interval, print all groups' changes up to a consistent cut, then a marker line. Each cut blocks writes
+        /// for a few milliseconds
         #[arg(long, value_name = "MS", value_parser = clap::value_parser!(u64).range(10..))]
         moments: Option<u64>,
     },
-    /// Put a pair for each JSON line of a file or of standard input
+    /// Import key-value pairs as JSON lines from a file or standard input
     Import {
         /// The file; - is standard input
         #[arg(default_value = "-")]
         file: PathBuf,
-        /// Leave so many lines out: where an import that was cut short came to
+        /// Skip this many lines, to resume an interrupted import
         #[arg(long, default_value_t = 0, value_name = "LINES")]
         skip: u64,
     },
-    /// Print all pairs as JSON lines, as they were at one moment
+    /// Print a point-in-time snapshot of all pairs as JSON lines
     Export {
-        /// Only keys that begin so
+        /// Only keys with this prefix
         #[arg(long, default_value = "", hide_default_value = true)]
         prefix: OsString,
     },

@@ -12,19 +12,19 @@ use tracing_subscriber::fmt::format::{self, Writer};
 
 #[derive(Args, Debug)]
 pub(crate) struct Logging {
-    /// How what happens is written to standard error
+    /// Format of the log on standard error
     #[arg(long, value_enum, default_value_t = Format::Text)]
     log_format: Format,
-    /// What is written: off, error, warn, info, debug or trace, and more than is named
+    /// Minimum level to log: off, error, warn, info, debug or trace
     #[arg(long, env = "RUST_LOG", default_value = "info", value_name = "LEVEL")]
     log_level: LevelFilter,
 }
 
 #[derive(Clone, Copy, ValueEnum, Debug)]
 enum Format {
-    /// Lines for people
+    /// Human-readable lines
     Text,
-    /// One JSON object a line
+    /// One JSON object per line
     Json,
 }
 

@@ -26,32 +26,32 @@ const HEARD_WITHIN: Duration = Duration::from_secs(2);
 const EXAMPLES: &str = "\
 Examples:
   leasehold members --config ann.toml list
-  leasehold members --config ann.toml replace 2 3     server 3 in the place of server 2, which may be dead
+  leasehold members --config ann.toml replace 2 3                 replace server 2, even if dead, with server 3
   leasehold members --config ann.toml add 3
-  leasehold members --config ann.toml add --learner 4 for reads close to clients far away
+  leasehold members --config ann.toml add --learner 4             serve reads near distant clients
   leasehold members --config ann.toml remove 2
   leasehold members --config ann.toml set 0,1,3
-  leasehold members --config ann.toml --group 0 add --learner 5     for groups of its own (`leasehold groups add --at`)
+  leasehold members --config ann.toml --group 0 add --learner 5   prepare it for `leasehold groups add --at`
 
-A server that joins has the next id. Append its address to `servers` and its public key to `server_keys`, and say how many
-servers founded the cluster: `founders = 3`, say. That is for the file of the client that runs this command and for the new
-server's own; the other servers are told, and keep their files. Begin the new server with `leasehold init`, and start it.
+A new server takes the next id. In its configuration and this client's, append its address to `servers` and its public
+key to `server_keys`, and set `founders` to the original number of servers. The other servers' files need no change.
+Then run `leasehold init` on the new server, and start it.
 
-Exit codes: 0 done · 1 refused, or another change was quicker: nothing was changed; or a server has not caught up yet · 2 there is
-no such server · 24 outcome unknown: no answer in time";
+Exit codes: 0 done · 1 the change was rejected or superseded (it had no effect), or a server has not caught up yet ·
+2 no such server · 24 outcome unknown (no answer in time)";
 
 #[derive(Args, Debug)]
 #[command(after_help = EXAMPLES)]
 pub(crate) struct Arguments {
     #[command(flatten)]
     servers: Servers,
-    /// Only this group, and not all of them
+    /// Only this group (default: all groups)
     #[arg(long, global = true, value_name = "N")]
     group: Option<u16>,
-    /// How long a server that joins may take to catch up, in milliseconds
+    /// How long to wait for a new server to catch up, in milliseconds
     #[arg(long, default_value_t = 60_000, value_name = "MS")]
     timeout_ms: u64,
-    /// Change nothing, and say what would come of it
+    /// Show the result without changing anything
     #[arg(long, global = true)]
     dry_run: bool,
     /// Print one JSON object
@@ -63,35 +63,35 @@ pub(crate) struct Arguments {
 
 #[derive(Subcommand, Debug)]
 enum Action {
-    /// Print who the members are
+    /// List the members
     List,
-    /// Let a server join
+    /// Add a server, or promote a learner to a voter
     Add {
-        /// It learns what the others decide, and never votes: nobody waits for it. Without this a learner gets a vote
+        /// Add it as a learner: it applies every update but does not vote, so nobody waits for it
         #[arg(long)]
         learner: bool,
         /// The new server
         #[arg(value_parser = id)]
         server: ServerId,
     },
-    /// Remove a server, also the leader or one that is dead
+    /// Remove a server, even the leader or a dead one
     Remove {
         /// The server
         #[arg(value_parser = id)]
         server: ServerId,
     },
-    /// Let a server join in the place of another one
+    /// Replace a server with a new one
     Replace {
-        /// The server that goes
+        /// The server to remove
         #[arg(value_parser = id)]
         old: ServerId,
         /// The new server
         #[arg(value_parser = id)]
         new: ServerId,
     },
-    /// Let these be the members, and nobody else
+    /// Set the complete list of members
     Set {
-        /// All members that there are to be, with commas between them
+        /// The members' ids, comma-separated
         #[arg(value_parser = id, value_delimiter = ',', required = true)]
         servers: Vec<ServerId>,
     },

@@ -24,34 +24,34 @@ A configuration file:
   server = 0                  # this server's index in `servers`
   data = \"data/0\"             # relative to this file
   servers = [\"127.0.0.1:7000\", \"127.0.0.1:7001\", \"127.0.0.1:7002\"]
-  key = \"server-0.key\"        # made by `leasehold keygen`, which says more
+  key = \"server-0.key\"        # see `leasehold keygen --help`
   secret = \"cluster.secret\"
   server_keys = [\"public:…\", \"public:…\", \"public:…\"]
   # or, for servers on loopback addresses only, instead of the keys: insecure = true
-  # and with their defaults:
-  founders = 3                # how many of `servers` founded the cluster; the others join by `leasehold members`
+  # optional, shown with their defaults:
+  founders = 3                # how many of `servers` founded the cluster (default: all); see `leasehold members`
   cluster = 1                 # datagrams of another cluster are dropped
   lease_ms = 250              # 0: no leases, every read asks a quorum
   renew_ms = 83               # how often the leader renews its lease; a third of lease_ms
   drift_ppm = 10000           # how much faster one clock may run than another
-  groups = 1                  # Paxos groups that share the keys; never changed once there is data
-  window = 1024               # updates under way at once
+  groups = 1                  # initial number of Paxos groups; do not edit once there is data
+  window = 1024               # maximum updates in flight
   window_bytes = 327680
   waiting = 16384             # requests that may wait at one server
   sessions = 16384            # client sessions that are kept; the same at every server
   datagram_bytes = 1400       # 16384 if all servers are on loopback addresses
-  snapshot_slots = 100000     # a snapshot is taken after so many slots,
-  snapshot_bytes = 67108864   # or after updates of so many bytes
+  snapshot_slots = 100000     # a snapshot is taken after this many slots,
+  snapshot_bytes = 67108864   # or this many bytes of updates
   page_public = false         # whether the status page may be served beyond this machine
-  page_hosts = []             # names under which it may be asked for
-  # and, if wanted:
+  page_hosts = []             # extra host names that the page accepts
+  # optional, unset by default:
   page = \"127.0.0.1:8000\"     # the address of a status page
-  page_store = \"read-write\"   # the store at the page's /kv/, on loopback only; or read-only
-  redis = \"127.0.0.1:6379\"    # the address where it speaks Redis' protocol; beyond loopback also
+  page_store = \"read-write\"   # serve the store at the page's /kv/, on loopback only; or read-only
+  redis = \"127.0.0.1:6379\"    # serve the Redis protocol here; beyond loopback, the next two are required
   redis_tls = { certificate = \"server.crt\", key = \"server.pem\" }
   redis_clients = [{ name = \"ann\", password_sha256 = \"…\", role = \"read-write\" }]
-  trace = \"trace\"             # a directory for `leasehold verify`: what the handlers were given, and what was done
-  listen = \"0.0.0.0:7000\"     # the address to bind, if it is not this server's in `servers`
+  trace = \"trace\"             # record handler inputs and effects in this directory, for `leasehold verify`
+  listen = \"0.0.0.0:7000\"     # the address to bind, if different from the one in `servers`
   phase1_quorum = 2           # how many servers elect a leader, and
   phase2_quorum = 2           # how many must have an update on disk; majorities if not given
 
@@ -70,7 +70,7 @@ pub(crate) struct Arguments {
     config: PathBuf,
     #[command(flatten)]
     logging: super::log::Logging,
-    /// End when standard input closes: for a parent that must leave no server behind
+    /// Exit when standard input closes, so that the server does not outlive its parent
     #[arg(long, hide = true)]
     until_stdin_closes: bool,
 }

@@ -15,13 +15,12 @@ const EXAMPLES: &str = "\
 Examples:
   leasehold recover --config 2.toml && leasehold node --config 2.toml    server 2's disk was lost or is damaged
 
-When its disk is lost, or damaged beyond repair, a server no longer knows what it promised and voted for. This begins
-another disk, and moves what is left of the old one aside; nothing is deleted. Once started, the server asks every other
-server what it must have known, and votes again when all have told and the longest lease that it may have granted is
-over. While another server is down it waits, and says for whom: `leasehold status`. Recover one server at a time: two that
-lost their disks cannot help each other.
+A server whose disk is lost or damaged beyond repair has forgotten its promises and votes. This command creates a new
+log and moves any old data aside; nothing is deleted. Once started, the server fetches its state from every other
+server. It votes again when all have answered and any lease that it may have granted has expired. If a server is down,
+recovery waits; `leasehold status` names it. Recover one server at a time: two recovering servers cannot help each other.
 
-What the server knew of those that joined after it was on the disk: append them to `servers` and `server_keys` in its file first.";
+If servers have joined since its configuration was written, first append them to `servers` and `server_keys`.";
 
 #[derive(Args, Debug)]
 #[command(after_help = EXAMPLES)]
@@ -29,10 +28,10 @@ pub(crate) struct Arguments {
     /// The configuration file
     #[arg(long, value_name = "FILE")]
     config: PathBuf,
-    /// Also where the server can start from its log: it said that it was set back, by an old backup, say
+    /// Recover even if the log is usable, such as when the server reports a rollback to an old backup
     #[arg(long)]
     force: bool,
-    /// An incarnation that another server knows, where this one said so: the clock was set back
+    /// Use an incarnation above this one, from the server's error message; needed if the clock was set back
     #[arg(long, value_name = "INCARNATION", default_value_t = 0)]
     above: u64,
     /// Print one JSON object

@@ -14,19 +14,19 @@ use super::kv;
 
 const EXAMPLES: &str = "\
 Examples:
-  leasehold refound data/0 data/3 >left.jsonl      copies of the data directories of all servers that are left
+  leasehold refound data/0 data/3 >left.jsonl      export from copies of all surviving data directories
   leasehold kv --config new/0.toml import left.jsonl
 
-Only where so many disks are lost for good that no majority will ever be back: servers that are down and have their disks need nothing but a
-start. Give the directories of ALL servers that are left, while these are stopped; whatever is left out may be lost. Nothing in them is changed.
-The pairs go into a new cluster, with another `cluster` id. Never start the servers of the old one again.
+Use this only if too many disks are permanently lost to ever form a majority; servers that still have their disks only
+need a restart. Stop ALL surviving servers and pass all their directories: omitting one may lose data. They are not
+modified. Import the output into a new cluster with a different `cluster` id. Never start the old servers again.
 
 Exit codes: 0 done · 1 a directory cannot be used · 2 the command line is wrong";
 
 #[derive(Args, Debug)]
 #[command(after_help = EXAMPLES)]
 pub(crate) struct Arguments {
-    /// The data directories of all servers that are left
+    /// The data directories of all surviving servers
     #[arg(value_name = "DIR", required = true)]
     directories: Vec<PathBuf>,
 }

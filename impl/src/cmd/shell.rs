@@ -32,7 +32,7 @@ pub(crate) fn completions(arguments: &Completions, mut command: Command) -> Resu
     after_help = "Examples:\n  leasehold man | man -l -\n  leasehold man kv import >leasehold-kv-import.1"
 )]
 pub(crate) struct Manual {
-    /// A subcommand, for a page of its own
+    /// Print this subcommand's page
     #[arg(value_name = "COMMAND")]
     subcommand: Vec<String>,
 }

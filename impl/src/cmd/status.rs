@@ -22,9 +22,9 @@ Examples:
   leasehold status --config 0.toml --json
   leasehold status --config 0.toml --watch
 
-The first line says whether the cluster works. That rests on the servers that are named: name all of them.
+The first line says whether the cluster works. It is based on the servers that you list, so list all of them.
 
-Exit codes: 0 writes are answered, or --watch was ended · 1 writes wait, or no server answered";
+Exit codes: 0 writes are answered, or --watch was stopped · 1 writes wait, or no server answered";
 
 #[derive(Args, Debug)]
 #[command(after_help = EXAMPLES)]
@@ -34,13 +34,13 @@ pub(crate) struct Arguments {
     /// How long to wait for the slowest server, in milliseconds
     #[arg(long, default_value_t = 1000, value_name = "MS")]
     timeout_ms: u64,
-    /// Print JSON: one object, with --watch one a line
+    /// Print one JSON object; with --watch, one per line
     #[arg(long)]
     json: bool,
-    /// Look again and again until Ctrl-C: a table that renews itself on a terminal, else JSON lines
+    /// Poll until Ctrl-C: a live table on a terminal, JSON lines otherwise
     #[arg(long)]
     watch: bool,
-    /// With --watch: how long to rest between two looks, in milliseconds
+    /// With --watch: the pause between polls, in milliseconds
     #[arg(long, default_value_t = 1000, value_name = "MS", requires = "watch")]
     every_ms: u64,
 }

@@ -18,23 +18,23 @@ const FIRST_LOOK: Duration = Duration::from_millis(100);
 const EXAMPLES: &str = "\
 Examples:
   leasehold transfer --config 0.toml            to the most up-to-date server
-  leasehold transfer --config 0.toml --to 2     to server 2, before server 0 is maintained
+  leasehold transfer --config 0.toml --to 2     to server 2, before maintenance on server 0
 
-The leader gives its lease up and asks the other to stand for election at once. It refuses if it has not heard of
-that server lately. A node that is stopped hands over by itself.
+The leader releases its lease and asks the target to stand for election at once. It refuses if it has not heard from
+the target recently. A leader also hands over automatically when it is stopped.
 
-Exit codes: 0 the other server leads · 1 nobody could take over, or another server leads · 2 there is no such server ·
-24 outcome unknown: no answer in time, and nobody says that the other server leads";
+Exit codes: 0 the target leads · 1 no server could take over, or a different one leads · 2 no such server ·
+24 outcome unknown (the transfer was not confirmed in time)";
 
 #[derive(Args, Debug)]
 #[command(after_help = EXAMPLES)]
 pub(crate) struct Arguments {
     #[command(flatten)]
     servers: Servers,
-    /// The server that is to lead; the most up-to-date one if none is given
+    /// The new leader (default: the most up-to-date server)
     #[arg(long, value_name = "ID")]
     to: Option<u8>,
-    /// Only this group, and not all of them
+    /// Only this group (default: all groups)
     #[arg(long, value_name = "N")]
     group: Option<u16>,
     /// How long to wait for each group, in milliseconds

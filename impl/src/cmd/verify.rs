@@ -12,21 +12,24 @@ use super::JSON_SCHEMA;
 
 const EXAMPLES: &str = "\
 Examples:
-  leasehold verify trace/                  `trace = \"trace\"` in the configuration of a server makes it
-  leasehold verify 0/trace 1/trace 2/trace also whether the servers agree, and never two held the lease
+  leasehold verify trace/                    check a server configured with `trace = \"trace\"`
+  leasehold verify 0/trace 1/trace 2/trace   also check that servers agree and leases never overlap
   leasehold verify --json trace/
 
-The handlers are those of this program, so it must be the version that wrote the traces. What is compared: every record, message,
-timer and answer, in order, by its kind and slot; that no message left before the records that it rests on were durable; that no time was read before the
-input it goes with; what the disk held after a restart; between servers, the command of each slot, and who held the lease when.
+Use the version that wrote the traces: they are replayed through this program's handlers. It checks:
+  - the order, kind and slot of every record, message, timer and answer
+  - that no message was sent before the records it depends on were durable
+  - that the clock was never read before the corresponding input
+  - the disk's contents after a restart
+  - across servers, the command in each slot, and who held the lease when
 
-Exit codes: 0 all of it is as it should be · 10 something is not, and the first place is named · 14 files are missing in between, and
-the rest is as it should be · 20 a file is damaged · 21 the traces are of several clusters";
+Exit codes: 0 verified · 10 a violation was found · 14 trace files are missing, but the rest is verified ·
+20 a file is damaged · 21 the traces are from different clusters";
 
 #[derive(Args, Debug)]
 #[command(after_help = EXAMPLES)]
 pub(crate) struct Arguments {
-    /// Directories with traces, of one server or of several
+    /// Trace directories of one or more servers
     #[arg(value_name = "DIR", required = true)]
     dirs: Vec<PathBuf>,
     /// Print one JSON object

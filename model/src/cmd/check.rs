@@ -23,22 +23,21 @@ use super::{own, print, program, reductions, scope_named, variant_named};
 /// The command line of `model check`.
 #[derive(Args)]
 pub(crate) struct Arguments {
-    /// Scopes by name; if none is named, all but those that take long
+    /// Scopes to explore (default: all but the largest)
     scopes: Vec<String>,
-    /// Those that take long, too
+    /// Include the largest scopes
     #[arg(long, conflicts_with_all = ["scopes", "scope", "variant", "deep"])]
     all: bool,
-    /// Bounds of your own: a TOML file, as model/README.md tells
+    /// Read your own bounds from a TOML file (see model/README.md)
     #[arg(long, value_name = "FILE")]
     scope: Option<PathBuf>,
-    /// Replace one rule; the scope is the variant's own unless named
+    /// Replace one rule; the scope defaults to the variant's own
     #[arg(long, value_name = "NAME")]
     variant: Option<String>,
     /// List scopes and variants
     #[arg(long)]
     list: bool,
-    /// The deep scopes instead of the default ones, one after the other with every thread on each: gigabytes, and the
-    /// better part of an hour
+    /// Explore the deep scopes instead, one at a time on all threads; takes gigabytes and up to an hour
     #[arg(long, conflicts_with = "variant")]
     deep: bool,
     /// How many scopes to explore at the same time
@@ -47,13 +46,13 @@ pub(crate) struct Arguments {
     /// How many threads explore each scope
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=256))]
     workers: Option<u16>,
-    /// End, incomplete, before the search takes more memory than this
+    /// Stop with partial results before the search exceeds this much memory
     #[arg(long, value_name = "GIB", value_parser = gibibytes)]
     max_memory: Option<usize>,
-    /// End, incomplete, after so long
+    /// Stop with partial results after this time
     #[arg(long, value_name = "SECONDS", value_parser = seconds)]
     time_limit: Option<Duration>,
-    /// Tell the bounds of each scope, and every property and probe
+    /// Print each scope's bounds, properties and probes
     #[arg(long)]
     verbose: bool,
     /// Print one JSON object
@@ -62,7 +61,7 @@ pub(crate) struct Arguments {
     /// Save counterexamples to this directory, or this file if it ends in .json
     #[arg(long, value_name = "PATH")]
     save: Option<PathBuf>,
-    /// Write an HTML report, one file that needs no other, to this directory
+    /// Write a self-contained HTML report to this directory
     #[arg(long, value_name = "DIR")]
     report: Option<PathBuf>,
     /// Explore without reductions

@@ -14,7 +14,7 @@ use super::{print, reductions, scope_named, variant_named};
 /// The command line of `model explore`.
 #[derive(Args)]
 pub(crate) struct Arguments {
-    /// The scope; the variant's own, or agreement, unless named
+    /// The scope (default: the variant's own, or `agreement`)
     scope: Option<String>,
     /// Replace one rule, and open the page at the counterexample
     #[arg(long, value_name = "NAME")]
@@ -22,7 +22,7 @@ pub(crate) struct Arguments {
     /// Open the page at a counterexample that `check` or `simulate` saved
     #[arg(long, value_name = "FILE", conflicts_with_all = ["scope", "variant", "no_reductions"])]
     path: Option<PathBuf>,
-    /// Write one page that needs neither this program nor a network
+    /// Write a self-contained page that works offline
     #[arg(long, value_name = "FILE", conflicts_with = "address")]
     export: Option<PathBuf>,
     /// Where to serve the pages

@@ -13,7 +13,7 @@ use super::print;
 /// The command line of `model groups`.
 #[derive(Args)]
 pub(crate) struct Arguments {
-    /// Show the shortest run by which this variant breaks its property
+    /// Show this variant's shortest counterexample
     #[arg(long, value_name = "NAME", value_parser = PossibleValuesParser::new(variants().map(|told| told.name)))]
     variant: Option<String>,
     /// Print one JSON object

@@ -26,48 +26,48 @@ use super::save::{prepare_report, write_quietly, write_report};
 
 const EXAMPLES: &str = "\
 Examples:
-  model prove                              every obligation of every machine, by z3
-  model prove --solver both                by z3 and by cvc5
-  model prove --only agreement             what has to do with one machine, action or invariant
-  model prove --drop vote:not-left         a machine without one of its guards: what goes wrong
-  model prove --necessary                  what goes wrong without each guard, invariant and axiom
-  model prove --report DIR                 every question as a file for a solver, and one HTML page
+  model prove                        prove every obligation of every machine with z3
+  model prove --solver both          use both z3 and cvc5
+  model prove --only agreement       select one machine, action or invariant
+  model prove --drop vote:not-left   show what fails without this guard
+  model prove --necessary            show what fails without each guard, invariant and axiom
+  model prove --report DIR           write every solver query and an HTML report
 
-Exit codes: 0 all proved, for every size; 10 one is refuted; 13 something is not needed, or
-cannot happen; 14 one is unknown; 1 there is no solver on the PATH";
+Exit codes: 0 all proved, for every size; 1 no solver on the PATH; 10 an obligation is refuted;
+13 a part of a machine is not needed, or cannot happen; 14 an obligation is undecided";
 
 /// The command line of `model prove`.
 #[derive(Args)]
 #[command(after_help = EXAMPLES)]
 pub(crate) struct Arguments {
-    /// Who proves
+    /// The SMT solver to use
     #[arg(long, default_value = "z3")]
     solver: SolverName,
-    /// Only a machine, an action, an invariant, or ACTION:INVARIANT; can be given more than once
+    /// Prove only this machine, action, invariant or ACTION:INVARIANT; can be repeated
     #[arg(long, value_name = "NAME")]
     only: Vec<String>,
-    /// Prove the machine without a guard, ACTION:GUARD, an invariant or an axiom
+    /// Leave out this guard (ACTION:GUARD), invariant or axiom
     #[arg(long, value_name = "NAME")]
     drop: Option<String>,
-    /// The machine of this file, instead of those of the project; can be given more than once
+    /// Use the machine in this file instead of the built-in ones; can be repeated
     #[arg(long, value_name = "FILE")]
     machine: Vec<PathBuf>,
     /// List machines, actions with their guards, and what is to be proved
     #[arg(long)]
     list: bool,
-    /// Leave out each guard, invariant and axiom in turn, and tell what goes wrong without it (by z3)
+    /// Leave out each guard, invariant and axiom in turn, and report what fails (uses z3)
     #[arg(long, conflicts_with_all = ["only", "drop", "report", "verbose", "time_limit"])]
     necessary: bool,
-    /// A row of the table for each obligation, not for each action
+    /// Print one row per obligation instead of per action
     #[arg(long)]
     verbose: bool,
     /// How long a solver may take for each obligation
     #[arg(long, value_name = "SECONDS", default_value = "60", value_parser = seconds)]
     time_limit: Duration,
-    /// How many questions to ask at the same time; as many as there are CPUs, unless given
+    /// Number of parallel solver queries (default: the number of CPUs)
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=256))]
     workers: Option<u16>,
-    /// Write every question as an .smt2 file, and an HTML report, one file that needs no other, to this directory
+    /// Write every query as an .smt2 file, and a self-contained HTML report, to this directory
     #[arg(long, value_name = "DIR")]
     report: Option<PathBuf>,
     /// Print one JSON object

@@ -22,12 +22,12 @@ Examples:
   model check --variant grant-forgotten --save found.json
   model replay found.json                  every step, and what it changes
   model replay found.json --step           one step at a time
-  model replay found.json --correct        by the rules as they are meant
+  model replay found.json --correct        with the correct rules
   model replay found.json --svg >found.svg
 
 Exit codes:
-  0 the property holds now, 1 a step is not possible any more, or the file cannot be read, 10 it still
-  fails, 20 the file is damaged";
+  0 the property now holds, 1 a step is no longer possible or the file cannot be read, 10 the property is still
+  violated, 20 the file is damaged";
 
 /// The command line of `model replay`.
 #[derive(Args)]
@@ -38,10 +38,10 @@ pub(crate) struct Arguments {
     /// Wait for Enter after each step, on a terminal
     #[arg(long, conflicts_with_all = ["json", "svg"])]
     step: bool,
-    /// Replay by the rules of another variant than the saved one
+    /// Replay with this variant instead of the saved one
     #[arg(long, value_name = "NAME", conflicts_with = "correct")]
     variant: Option<String>,
-    /// Replay by the rules as they are meant
+    /// Replay with the correct rules
     #[arg(long)]
     correct: bool,
     /// Print one JSON object

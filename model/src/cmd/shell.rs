@@ -31,7 +31,7 @@ pub(crate) fn completions(arguments: &Completions, mut command: Command) -> Resu
 #[derive(Args)]
 #[command(after_help = "Examples:\n  model man | man -l -\n  model man check >model-check.1")]
 pub(crate) struct Manual {
-    /// A subcommand, for a page of its own
+    /// Print this subcommand's page
     #[arg(value_name = "COMMAND")]
     subcommand: Option<String>,
 }

@@ -28,15 +28,14 @@ use super::{print, program, reductions, scope_named, variant_named};
 
 const EXAMPLES: &str = "\
 Examples:
-  model simulate                                   a minute of walks of five servers
-  model simulate --minutes 60 --seed 7             an hour, from a seed of one's own
-  model simulate --walks 1000 --seed 7             the same in every run
-  model simulate --seed 7 --first 31 --walks 1     one walk again
-  model simulate --variant grant-forgotten         how long until the walks find it?
+  model simulate                                 run for a minute with five servers
+  model simulate --minutes 60 --seed 7           run for an hour with a given seed
+  model simulate --walks 1000 --seed 7           get the same result on every run
+  model simulate --seed 7 --first 31 --walks 1   repeat one walk
+  model simulate --variant grant-forgotten       see how soon the walks find this bug
 
 Exit codes:
-  0 no walk broke anything (which proves nothing of other walks), 10 a property is violated, 13 the
-  walks did not find what is wrong with a variant, 14 interrupted";
+  0 no violation found (not a proof), 10 a property is violated, 13 the variant survived, 14 interrupted";
 
 /// How many walks a process makes.
 const WALKS_EACH: u64 = 250;
@@ -45,31 +44,31 @@ const WALKS_EACH: u64 = 250;
 #[derive(Args)]
 #[command(after_help = EXAMPLES)]
 pub(crate) struct Arguments {
-    /// What all randomness comes from; drawn and printed if not given
+    /// Random seed (default: generated and printed)
     #[arg(long, value_name = "N")]
     seed: Option<u64>,
-    /// How many servers
+    /// Number of servers
     #[arg(long, value_name = "N", default_value_t = 5, value_parser = clap::value_parser!(u8).range(2..=5))]
     servers: u8,
     /// Walk within the bounds of this scope instead
     #[arg(long, value_name = "NAME", conflicts_with = "servers")]
     scope: Option<String>,
-    /// When to end; one minute if --walks is not given either
+    /// Stop after this many minutes (default: 1, unless --walks is given)
     #[arg(long, value_name = "M", value_parser = minutes)]
     minutes: Option<Duration>,
-    /// End after so many walks
+    /// Stop after this many walks
     #[arg(long, value_name = "N")]
     walks: Option<u64>,
     /// The number of the first walk
     #[arg(long, value_name = "N", default_value_t = 0)]
     first: u64,
-    /// The most steps of a walk
+    /// Maximum steps per walk
     #[arg(long, value_name = "N", default_value_t = 300, value_parser = clap::value_parser!(u32).range(1..=100_000))]
     steps: u32,
     /// Replace one rule
     #[arg(long, value_name = "NAME")]
     variant: Option<String>,
-    /// How many processes walk at the same time
+    /// Number of parallel worker processes
     #[arg(long, value_name = "N")]
     threads: Option<usize>,
     /// Save the minimised walk to this directory, or this file if it ends in .json
@@ -81,7 +80,7 @@ pub(crate) struct Arguments {
     /// Walk without reductions
     #[arg(long)]
     no_reductions: bool,
-    /// Make the walks here, and print what became of them for the process that asked
+    /// Run the walks in this process, and print the results for the parent
     #[arg(long, hide = true, requires = "walks", requires = "seed")]
     batch: bool,
 }

@@ -21,7 +21,7 @@ const SHOWN: usize = 3;
 /// The command line of `model tlc`.
 #[derive(Args)]
 pub(crate) struct Arguments {
-    /// The scope, with the reductions that TLC has for it; all of them if it is no scope for TLC
+    /// The scope; uses the same reductions as TLC, or all reductions if it is not in --list
     #[arg(required_unless_present = "list")]
     scope: Option<String>,
     /// Replace one rule (with --configuration)
@@ -30,7 +30,7 @@ pub(crate) struct Arguments {
     /// Print the configuration file for TLC
     #[arg(long, conflicts_with_all = ["against", "json"])]
     configuration: bool,
-    /// Compare the projected states with those that TLC wrote down (tlc2.TLC -dump FILE)
+    /// Compare the projected states with TLC's state dump (tlc2.TLC -dump FILE)
     #[arg(long, value_name = "FILE")]
     against: Option<PathBuf>,
     /// Print one JSON object

@@ -16,7 +16,7 @@ use super::{print, program, scope_named, variant_described};
 /// The command line of `model tour`.
 #[derive(Args)]
 pub(crate) struct Arguments {
-    /// Begin with this bug
+    /// Start at this bug
     #[arg(default_value_t = 1, value_name = "NUMBER", value_parser = clap::value_parser!(u8).range(1..=5))]
     from: u8,
 }

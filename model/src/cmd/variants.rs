@@ -18,27 +18,27 @@ use super::{print, program, variant_described};
 
 const EXAMPLES: &str = "\
 Examples:
-  model variants                                  all of them, several side by side
-  model variants thesis-refusal-quits wiped-disk  two of them
-  model variants --report DIR                     with every counterexample, in one HTML file
-  model check --variant wiped-disk                one, step by step
+  model variants                                   try all variants, in parallel
+  model variants thesis-refusal-quits wiped-disk   try two variants
+  model variants --report DIR                      write every counterexample to one HTML file
+  model check --variant wiped-disk                 show one counterexample step by step
 
-Exit codes: 0 each breaks what it must, and the controls nothing; 13 one survived, or a control fell; 14 incomplete";
+Exit codes: 0 all as expected; 13 a variant survived, or a control broke a property; 14 incomplete";
 
 /// The command line of `model variants`.
 #[derive(Args)]
 #[command(after_help = EXAMPLES)]
 pub(crate) struct Arguments {
-    /// Variants by name; all of them if none is named
+    /// Variants to try (default: all)
     #[arg(value_name = "NAME")]
     names: Vec<String>,
     /// How many to try at the same time
     #[arg(long, value_name = "N")]
     threads: Option<usize>,
-    /// Write an HTML report, one file that needs no other, to this directory
+    /// Write a self-contained HTML report to this directory
     #[arg(long, value_name = "DIR")]
     report: Option<PathBuf>,
-    /// Tell the rule, the scope and everything that breaks
+    /// Print each variant's rule, scope and violated properties
     #[arg(long)]
     verbose: bool,
     /// Print one JSON object

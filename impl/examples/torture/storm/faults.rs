@@ -29,37 +29,37 @@ const DISK_FULL: &str = "the disk is full";
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug, ValueEnum)]
 pub(crate) enum Kind {
-    /// A server is killed, and started again
+    /// Kill and restart a server
     Killed,
-    /// It is killed, and started again with a clock that shows another time
+    /// Kill a server and restart it with its clock set ahead
     Clock,
-    /// It stands still for longer than its lease
+    /// Pause a server for longer than its lease
     Stopped,
-    /// Its disk is full
+    /// Fill a server's disk
     DiskFull,
-    /// Its disk is lost, and `leasehold recover` begins another one
+    /// Wipe a server's disk, then run `leasehold recover`
     DiskLost,
-    /// It is dead for good, and a new server becomes a member in its place
+    /// Kill a server and replace it with a new member
     Replaced,
-    /// It hears nobody; what it says arrives
+    /// Drop all datagrams to a server
     Deaf,
-    /// Nobody hears it
+    /// Drop all datagrams from a server
     Mute,
-    /// Both
+    /// Drop all datagrams to and from a server
     Isolated,
-    /// It does not hear one other server, which hears it
+    /// Cut the link between two servers in one direction
     OneWay,
-    /// It and one other server do not hear each other
+    /// Cut the link between two servers in both directions
     Bridge,
-    /// Up to 5 % of all datagrams are lost, everywhere
+    /// Drop up to 5 % of all datagrams
     Loss,
-    /// 6 to 30 % of what it should hear is lost
+    /// Drop 6 to 30 % of the datagrams to a server
     HeavyLoss,
-    /// Whatever it says arrives twice
+    /// Duplicate the datagrams from a server
     Twice,
-    /// Whatever it says is late, by up to a second
+    /// Delay the datagrams from a server by up to a second
     Late,
-    /// It is asked to lead
+    /// Transfer leadership to a server
     Transfer,
 }
 
