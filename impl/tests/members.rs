@@ -204,6 +204,7 @@ fn members_that_cannot_be_right_are_refused_and_say_what_to_do() {
     wait_until("the leader misses server 3", || {
         !client.members().wait().unwrap().ready.contains(ServerId(3))
     });
+    cluster.assert_says(&format!("--dry-run remove {}", 1 - leader), 1, &["server 3 did not answer"]);
     cluster.assert_says(&format!("remove {}", 1 - leader), 1, &["server 3 did not answer", "Start them"]);
     cluster.assert_says("list", 0, &["silent"]);
     put(&client, 1);

@@ -151,6 +151,11 @@ fn a_group_is_at_the_servers_that_were_named_and_is_reached_by_way_of_any() {
     let run = |arguments: &[&str]| succeed(&configs[0], arguments);
     run(&["groups", "add", "--at", "1,2,3"]);
     run(&["groups", "spread", "--over", "1"]);
+    let planned = run(&["members", "--dry-run", "--json", "set", "0,1,2"]);
+    let planned: serde_json::Value = serde_json::from_str(&planned).unwrap();
+    let expected =
+        |group| serde_json::json!({"group": group, "voters": [0, 1, 2], "learners": [], "may_fail": 1});
+    assert_eq!(planned["dry_run"].as_array().unwrap(), &[0, 1].map(expected));
     let table = run(&["groups", "list"]);
     assert!(table.lines().any(|line| line.contains("1,2,3")), "{table}");
 

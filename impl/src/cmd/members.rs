@@ -160,11 +160,13 @@ pub(crate) fn run(arguments: Arguments) -> Result<Exit, Failure> {
     let client = Client::connect(&found.destination).map_err(Failure::runtime)?;
     let groups = groups(&client, &found.groups(arguments.group, timeout)?, &arguments.action)?;
     if arguments.dry_run {
-        return foretell(&groups[0], &arguments.action);
+        return dry_run(&client, &groups, &arguments.action, arguments.json);
     }
     let until = Instant::now() + timeout;
     let known = client.members().wait().map_err(|error| kv::failure(&error))?;
-    let groups = groups.into_iter().map(|group| change(&group, &arguments.action, (&found, &known), until));
+    let groups = groups
+        .into_iter()
+        .map(|group| change(&client.in_group(group), &arguments.action, (&found, &known), until));
     let (groups, gone): (Vec<_>, Vec<_>) = groups.collect::<Result<Vec<_>, _>>()?.into_iter().unzip();
     if arguments.json {
         let members: Vec<_> = groups.iter().map(object).collect();
@@ -185,34 +187,45 @@ pub(crate) fn run(arguments: Arguments) -> Result<Exit, Failure> {
 }
 
 /// The groups that the action applies to. If there are none, returns the first group, which will report why.
-fn groups(client: &Client, groups: &[u16], action: &Action) -> Result<Vec<Client>, Failure> {
+fn groups(client: &Client, groups: &[u16], action: &Action) -> Result<Vec<u16>, Failure> {
     if let [only] = *groups {
-        return Ok(vec![client.in_group(only)]);
+        return Ok(vec![only]);
     }
     let mut concerned = Vec::new();
-    for client in groups.iter().map(|&group| client.in_group(group)) {
-        if action.is_about(&client.members().wait().map_err(|error| kv::failure(&error))?) {
-            concerned.push(client);
+    for &group in groups {
+        if action.is_about(&client.in_group(group).members().wait().map_err(|error| kv::failure(&error))?) {
+            concerned.push(group);
         }
     }
-    Ok(if concerned.is_empty() { vec![client.clone()] } else { concerned })
+    Ok(if concerned.is_empty() { vec![0] } else { concerned })
 }
 
-/// Dry run: prints the resulting members of a group, and how many failures they would tolerate.
-fn foretell(client: &Client, action: &Action) -> Result<Exit, Failure> {
-    let members = client.members().wait().map_err(|error| kv::failure(&error))?;
-    let Target { voters, learners, joining, .. } = action.target(&members)?;
-    let change = members.change(voters, learners, Contacts::new(), 0);
-    // Joining servers will have caught up by then.
-    if let Some(refusal) = members.epoch.refuses(&change.membership, members.ready.union(joining)) {
-        return Err(kv::failure(&ClientError::NotTheseMembers(refusal)));
+/// Prints the members that each group would have, and how many failures they would tolerate.
+fn dry_run(client: &Client, groups: &[u16], action: &Action, json: bool) -> Result<Exit, Failure> {
+    let ids = |servers: ServerSet| servers.iter().collect::<Vec<_>>();
+    let mut objects = Vec::new();
+    for &group in groups {
+        let members = client.in_group(group).members().wait().map_err(|error| kv::failure(&error))?;
+        let Target { voters, learners, joining, .. } = action.target(&members)?;
+        let next = members.change(voters, learners, Contacts::new(), 0).membership;
+        // Joining servers will have caught up by then.
+        if let Some(refusal) = members.epoch.refuses(&next, members.ready.union(joining)) {
+            return Err(kv::failure(&ClientError::NotTheseMembers(refusal)));
+        }
+        let may_fail = voters.len() - next.phase1_quorum.max(next.phase2_quorum);
+        if json {
+            objects.push(json!({"group": group, "voters": ids(voters), "learners": ids(learners), "may_fail": may_fail}));
+        } else {
+            let of = if groups.len() > 1 { format!(" of group {group}") } else { String::new() };
+            let all = name(voters.union(learners));
+            eprintln!(
+                "the members{of} would be {all}, and {may_fail} of the voters may fail. Nothing was changed"
+            );
+        }
     }
-    let needed = change.membership.phase1_quorum.max(change.membership.phase2_quorum);
-    eprintln!(
-        "the members would be {}. {} of them may fail, and the others go on. Nothing was changed",
-        name(voters.union(learners)),
-        voters.len() - needed
-    );
+    if json {
+        print(&json!({"schema": JSON_SCHEMA, "command": "members", "dry_run": objects}))?;
+    }
     Ok(Exit::Done)
 }
 
