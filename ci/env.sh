@@ -66,18 +66,37 @@ built() {
             (.profile.test | not)) | .executable'
 }
 
+# start_early NAME: starts one step now, with the processor time that the others leave idle. `steps` reports it in its turn.
+start_early() {
+    local command
+    read -ra command <<<"$1"
+    exec 3< <(nice -n 19 "ci/${command[0]}.sh" "${command[@]:1}" 2>&1)
+    early=$1 early_pid=$!
+}
+
+# step NAME LOG
+step() {
+    local command
+    read -ra command <<<"$1"
+    if [[ $1 == "${early:-}" ]]; then
+        tee -a "$2" <&3
+        wait "$early_pid"
+    else
+        "ci/${command[0]}.sh" "${command[@]:1}" 2>&1 | tee -a "$2"
+    fi
+}
+
 # steps NAME...: runs ci/NAME.sh for each, tells how long each took, and at the end which failed. Ends with the
 # summary lines of the tests. A name can be followed by options: 'model prove --both'.
 steps() {
-    local name begun failures=() results=() log command
+    local name begun failures=() results=() log
     log=$(mktemp)
     # shellcheck disable=SC2064
     trap "rm -f '$log'" EXIT
     for name in "$@"; do
         echo "==> $name"
         begun=$SECONDS
-        read -ra command <<<"$name"
-        if "ci/${command[0]}.sh" "${command[@]:1}" 2>&1 | tee -a "$log"; then
+        if step "$name" "$log"; then
             results+=("$(printf '%-20s ok      %5d s' "$name" $((SECONDS - begun)))")
         else
             results+=("$(printf '%-20s FAILED  %5d s' "$name" $((SECONDS - begun)))")
