@@ -2,8 +2,8 @@
 # Mutants of the handlers: each changes one comparison, result or branch of `spec`, and spec's own tests must notice every
 # one. What is left out, and why, stands in .cargo/mutants.toml. What was found is in target/mutants.out.
 #
-# Two rounds: the tests that end at once notice most of them, and only for what is left do the random schedules run, which
-# take seconds each time.
+# Three rounds, each for the mutants that the one before missed: unit tests, which are built soonest; transcripts; and every test,
+# with the random schedules.
 #
 # `ci/mutants.sh -f spec/src/lease.rs` tries those of one file; `ci/mutants.sh --iterate` what was missed last time.
 source "$(dirname "$0")/env.sh"
@@ -26,14 +26,16 @@ mutants() {
     env "CARGO_TARGET_${host}_RUNNER=prlimit --cpu=$1 --as=$MEMORY_BYTES_MAX" cargo mutants --package spec --jobs "${JOBS:-$(nproc)}" "${@:2}"
 }
 
-status=0
-# For the build as well as for the run: what is not run is not built. These tests need no optimisation.
-mutants 30 "$@" --cargo-arg=--lib --cargo-arg=--test=transcripts --cargo-arg=--config=profile.edit.package.spec.opt-level=0 || status=$?
-case $status in
-    2 | 3) # Some were missed, or some took too long.
-        echo "those that are left, with every test"
-        [[ " $* " == *" --iterate "* ]] || set -- "$@" --iterate
-        mutants 150 "$@"
-        ;;
-    *) exit "$status" ;;
-esac
+# round TARGET OPTION...: builds and runs one test program, without optimisation. Ends the script unless mutants are left.
+round() {
+    local status=0
+    mutants 10 "${@:2}" --cargo-arg="$1" --cargo-arg=--config=profile.edit.package.spec.opt-level=0 || status=$?
+    ((status == 2 || status == 3)) || exit "$status" # Some were missed, or some took too long.
+}
+
+round --lib "$@"
+[[ " $* " == *" --iterate "* ]] || set -- "$@" --iterate
+echo "those that are left, with the transcripts"
+round --test=transcripts "$@"
+echo "those that are left, with every test"
+mutants 150 "$@"
