@@ -5,7 +5,7 @@
 #   ci/model.sh check --fast    without the scopes that take long, and those that only variants have
 #   ci/model.sh prove           z3 proves every obligation of the machines in spec/proof
 #   ci/model.sh prove --both    cvc5 too, and neither refutes one. Every guard, invariant and axiom is needed, as spec/PROOF.md says
-#   ci/model.sh stateright      stateright's search finds the same counts and equally long counterexamples as ours. Hours
+#   ci/model.sh stateright      stateright's search finds the same counts and equally long counterexamples as ours
 # shellcheck disable=SC2016 # the dollars in quotes are jq's
 source "$(dirname "$0")/env.sh"
 need jq

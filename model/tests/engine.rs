@@ -108,7 +108,7 @@ fn both_searches_find_counterexamples_of_the_same_length() {
 }
 
 #[test]
-#[ignore = "it takes hours: ci/model.sh stateright"]
+#[ignore = "it takes long: ci/model.sh stateright"]
 fn both_searches_agree_on_every_scope_and_variant() {
     for scope in SCOPES {
         counted_alike(scope, &[2]);
