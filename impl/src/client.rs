@@ -73,27 +73,27 @@ pub struct Destination {
 pub enum ClientError {
     /// An update timed out.
     #[error(
-        "outcome unknown: no answer within {} ms; an update may be applied, also later. Repeat it only \
-         under a condition or if twice does no harm",
+        "outcome unknown: no answer within {} ms; an update may have been applied, or may be later. Retry only if it is \
+         conditional or idempotent",
         .0.as_millis()
     )]
     OutcomeUnknown(Duration),
     /// The session was evicted, or the client's role changed meanwhile.
     #[error(
-        "outcome unknown: the servers no longer know this client's session, because too many others were \
-         opened since, its group was removed, or its key may no longer write; the update may be applied, also later. Repeat it only under a \
-         condition or if twice does no harm"
+        "outcome unknown: the servers no longer know this client's session, because too many others were opened since, \
+         its group was removed, or its key may no longer write; the update may have been applied, or may be later. Retry \
+         only if it is conditional or idempotent"
     )]
     SessionLost,
     /// A request timed out without changing anything.
     #[error(
-        "no answer within {} ms; nothing was changed. Are the servers up (`leasehold status`), and more than \
-         half of them? With keys, is `secret` the servers'?",
+        "no answer within {} ms; nothing was changed. Is a majority of the servers up (`leasehold status`)? If keys are \
+         used, does `secret` match the servers'?",
         .0.as_millis()
     )]
     NoAnswer(Duration),
     /// The update or query is too long for a message. It was not sent, so it was not applied.
-    #[error("{bytes} bytes are too long: a request takes at most {max}. Nothing was sent")]
+    #[error("request too long: {bytes} bytes, and the limit is {max}. Nothing was sent")]
     TooLong {
         /// The actual length.
         bytes: usize,
@@ -108,19 +108,20 @@ pub enum ClientError {
     TransferUnknown(Duration),
     /// A membership change timed out.
     #[error(
-        "outcome unknown: no answer within {} ms; the members may or may not change yet. `leasehold members list` says who they are",
+        "outcome unknown: no answer within {} ms; the membership change may still take effect. Check with `leasehold \
+         members list`",
         .0.as_millis()
     )]
     ChangeUnknown(Duration),
     /// Another membership change came first.
     #[error(
-        "another change of the members was quicker, and this one was made for those of before: nothing was changed by it"
+        "another membership change came first, and this one was based on the old membership: nothing was changed by it"
     )]
     Superseded,
     /// The client's key does not allow it to change the members.
     #[error(
-        "this client's key may not change who the servers are: give it the role `operator` on every server. If it has that role \
-         on some of them, `leasehold members list` says whether one made the change"
+        "this client's key may not change the membership: give it the role `operator` on every server. If it has that \
+         role on some of them, `leasehold members list` says whether one made the change"
     )]
     NoOperator,
     /// The leader rejected the membership.
@@ -128,8 +129,7 @@ pub enum ClientError {
     NotTheseMembers(spec::Refusal),
     /// The requested slot is no longer in the servers' logs.
     #[error(
-        "slot {asked} is no longer in the log, which begins at slot {first}: read the state afresh and watch from \
-         there on"
+        "slot {asked} is no longer in the log, which begins at slot {first}: read the state again and watch from there"
     )]
     Compacted {
         /// The slot asked for.
@@ -138,13 +138,11 @@ pub enum ClientError {
         first: Slot,
     },
     /// The group is removed. Its log changed nothing after this slot.
-    #[error(
-        "that group was removed; nothing was changed. `leasehold groups list` names those that there are"
-    )]
+    #[error("that group was removed; nothing was changed. `leasehold groups list` shows the existing groups")]
     Removed(Slot),
     /// The leader has not heard of a server that could take over.
     #[error(
-        "the leader has heard nothing lately of a server that could take over, and leads on; see `leasehold status`"
+        "the leader has not heard recently from a server that could take over, and stays leader; see `leasehold status`"
     )]
     NoSuccessor,
     /// The client's key does not allow it.
@@ -154,20 +152,21 @@ pub enum ClientError {
     Forbidden,
     /// No server has admitted the client, and at least one gave a reason.
     #[error(
-        "the servers do not let this client in, which {0}; nothing was changed. Compare its `server_keys` with the servers', \
-         and its public key (`leasehold keygen --public FILE` prints it) with `clients` in the configuration of every server"
+        "the servers reject this client because it {0}; nothing was changed. Compare its `server_keys` with the \
+         servers', and its public key (`leasehold keygen --public FILE` prints it) with `clients` in the configuration \
+         of every server"
     )]
     Refused(Refusal),
     /// The response does not match the request.
     #[error(
-        "the servers gave an answer that is none to this request: they run another state machine, or another release"
+        "the servers' response does not match the request: they run a different state machine or release"
     )]
     Unexpected,
     /// The socket failed.
     #[error("the socket of this client failed: {0}")]
     Io(#[from] io::Error),
     /// The socket failed earlier.
-    #[error("the socket of this client has failed before, and nothing more was sent: make another client")]
+    #[error("this client's socket failed earlier, and nothing more was sent: create a new client")]
     Closed,
 }
 

@@ -33,8 +33,8 @@ use leasehold::wire::Settings;
 pub(crate) const JSON_SCHEMA: u32 = 1;
 
 /// The error message for a client without a key, if the servers have keys.
-const NO_KEY: &str = "this client has no private key. Name its file with --key, or as `key` in a configuration file without \
-     `server`, which is a client's; `key` beside `server` is that server's. `leasehold keygen` makes keys";
+const NO_KEY: &str = "this client has no private key. Name its file with --key, or as `key` in a client configuration \
+     (one without `server`); in a server's, `key` is the server's own key. `leasehold keygen` makes keys";
 
 /// How clients find the servers.
 #[derive(Args, Debug)]

@@ -195,8 +195,8 @@ pub fn datagram_bytes_between(servers: &[Address]) -> usize {
 pub enum LoadError {
     /// `founders` is zero or exceeds the number of servers.
     #[error(
-        "configuration {}: `founders` is {founders} and `servers` has {servers}. It says how many of them, from the first on, \
-         founded the cluster", .path.display()
+        "configuration {}: `founders` is {founders} but `servers` has {servers}. The first `founders` of them are the \
+         cluster's original members", .path.display()
     )]
     Founders {
         /// The file.
@@ -223,7 +223,7 @@ pub enum LoadError {
         source: Box<toml::de::Error>,
     },
     /// The file lacks a setting that only clients may omit.
-    #[error("configuration {}: `{key}` is not given. Only the file of a client does without", .path.display())]
+    #[error("configuration {}: `{key}` is not given. Only a client's file may omit it", .path.display())]
     NotAServers {
         /// The file.
         path: PathBuf,
@@ -478,7 +478,7 @@ mod tests {
             assert!(short.contains(part), "{part}: {short}");
         }
         let second = said(&format!("[\"{whole}\", \"{}\"]", whole.replacen("5f", "5g", 1)));
-        assert!(second.contains("server 1") && second.contains("place 2 behind the colon"), "{second}");
+        assert!(second.contains("server 1") && second.contains("position 2 after the colon"), "{second}");
         let private = said(&format!("\"{}\"", whole.replace("public", "private")));
         assert!(private.contains("this is a private key"), "{private}");
     }
@@ -529,7 +529,7 @@ mod tests {
         let said = config.credentials().unwrap_err().to_string();
         assert!(said.contains("b.example:7000"), "{said}");
         let said = named("b.example").unwrap_err().to_string();
-        assert!(said.contains("line 3") && said.contains("`b.example` is no address"), "{said}");
+        assert!(said.contains("line 3") && said.contains("`b.example` is not an address"), "{said}");
     }
 
     #[test]

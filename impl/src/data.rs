@@ -31,7 +31,7 @@ pub enum BeginError {
     /// There is nobody to recover from.
     #[error(
         "the cluster has one server only, so nobody else knows what was on its disk: there is nothing to recover from. \
-         `leasehold init` with another `cluster` id, after moving the directory away, begins a new and empty cluster"
+         To start a new, empty cluster, move the directory away and run `leasehold init` with another `cluster` id"
     )]
     Alone,
     /// The incarnation would exceed the maximum.
@@ -39,8 +39,8 @@ pub enum BeginError {
     TooHigh(Incarnation),
     /// The log still holds the server's promises.
     #[error(
-        "data directory {}: the server can start from its log, which has {records} records. Nothing was changed. Only where \
-         the server says that it was set back (an old backup, say) give --force as well",
+        "data directory {}: the server can start from its log, which has {records} records. Nothing was changed. Add \
+         --force only if the server reports that it was rolled back (to an old backup, say)",
         path.display()
     )]
     Whole {

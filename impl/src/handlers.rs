@@ -34,8 +34,7 @@ pub fn rules() -> Rules {
     #[cfg(feature = "variants")]
     if let Ok(name) = std::env::var(VARIANT) {
         let found = variants::named(&name);
-        let unknown =
-            || panic!("{VARIANT}={name}: no variant is called so. `model variants --list` names them");
+        let unknown = || panic!("{VARIANT}={name}: no such variant. `model variants --list` names them");
         return found.map_or_else(unknown, |description| description.variant);
     }
     Rules::default()

@@ -179,13 +179,13 @@ impl Members {
 /// Explains why a leader rejects a membership, and what to do.
 pub(crate) fn explain(refusal: Refusal) -> String {
     match refusal {
-        Refusal::NoQuorums => "no majority can be had of these members. Name at least one that votes".into(),
+        Refusal::NoQuorums => "these members cannot form a majority. Name at least one voter".into(),
         Refusal::Removed(servers) => format!(
-            "{} was removed before, and nobody comes back under an old id. Begin that server anew, with the next id that is free",
+            "{} was removed earlier, and ids cannot be reused. Set it up as a new server with the next free id",
             name(servers)
         ),
         Refusal::Missing(servers) => format!(
-            "of the members that there would be, {} did not answer the leader lately or lack too much, and without them there \
+            "in the new membership, {} did not answer the leader recently or fell too far behind, and without them there \
              is no majority. Start them, or replace them first",
             name(servers)
         ),

@@ -35,7 +35,7 @@ pub struct HostName {
 /// Text that is not a valid server address.
 #[derive(Clone, PartialEq, Eq, Debug, Error)]
 #[error(
-    "`{0}` is no address: it takes an IP address or the name of a host, and a port, such as 10.0.0.1:7000 or a.example:7000"
+    "`{0}` is not an address: expected an IP address or host name and a port, such as 10.0.0.1:7000 or a.example:7000"
 )]
 pub struct NotAnAddress(String);
 
@@ -165,7 +165,7 @@ impl fmt::Debug for Resolver {
 
 /// A name that could not be looked up.
 #[derive(Debug, Error)]
-#[error("cannot look up {name}, where server {server} is: {source}")]
+#[error("cannot look up {name} for server {server}: {source}")]
 pub struct LookUpError {
     name: HostName,
     server: ServerId,
@@ -314,7 +314,7 @@ fn choose(addresses: &[SocketAddr], is_ipv6: Option<bool>) -> io::Result<SocketA
         let family = if is_ipv6 == Some(true) { "IPv6" } else { "IPv4" };
         io::Error::new(
             io::ErrorKind::NotFound,
-            format!("it has no {family} address, and this socket reaches no other"),
+            format!("it has no {family} address, which this socket requires"),
         )
     })
 }

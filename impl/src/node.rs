@@ -150,8 +150,8 @@ impl std::fmt::Display for Notice {
             Self::Started { boots, records } => write!(f, "started (boot {boots}, {records} records)"),
             Self::TornTail(TornTail { path, offset, bytes }) => write!(
                 f,
-                "log {}, offset {offset}: dropped {bytes} bytes of a write that a crash cut short; nothing \
-                 was acknowledged that rests on it",
+                "log {}, offset {offset}: dropped {bytes} bytes of a write that a crash cut short; nothing acknowledged \
+                 depends on it",
                 path.display()
             ),
             Self::Alarm(alarm) => write!(f, "alarm: {alarm}"),
@@ -301,7 +301,10 @@ impl Node {
         log.write_behind(move || woken.wake()).map_err(StartError::Thread)?;
 
         opened.torn.into_iter().for_each(|torn| notify(&Notice::TornTail(torn)));
-        opened.damaged.iter().for_each(|range| notify(&Notice::Alarm(format!("{range}. It stays as it is"))));
+        opened
+            .damaged
+            .iter()
+            .for_each(|range| notify(&Notice::Alarm(format!("{range}. The file is unchanged"))));
         notify(&Notice::Started { boots: opened.boots, records: opened.records.len() });
         let server = Server::new(setup, BootClock, log, socket, Rng::from_system());
         let mut server = server.with_snapshots(config.snapshots());
@@ -455,7 +458,7 @@ fn run(
             match found {
                 Ok((id, address)) => server.set_address(id, address),
                 Err(error) => {
-                    notify(&Notice::Alarm(format!("{error}. It is tried again until that server is heard")));
+                    notify(&Notice::Alarm(format!("{error}. Retrying until that server responds")));
                 }
             }
         }

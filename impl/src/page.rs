@@ -54,15 +54,14 @@ const LAST_EVENT_ID: HeaderName = HeaderName::from_static("last-event-id");
 pub enum PageError {
     /// The address is reachable from other machines, and `page_public` is not set.
     #[error(
-        "the page address {0} can be reached from other machines, and the page has no password: it shows how the \
-         cluster is to everybody there. Use an address of this machine only, such as 127.0.0.1, or say \
-         page_public = true"
+        "the page address {0} can be reached from other machines, and the page has no password: anybody there could see \
+         the cluster's status. Use a loopback address, such as 127.0.0.1, or set page_public = true"
     )]
     Public(SocketAddr),
     /// The store would be open to others.
     #[error(
-        "the page address {0} can be reached from other machines, and the page has no password: with `page_store` everybody \
-         there could use the key-value store. Use an address of this machine only, or `redis` with `redis_tls`"
+        "the page address {0} can be reached from other machines, and the page has no password: with `page_store` \
+         everybody there could use the key-value store. Use a loopback address, or `redis` with `redis_tls`"
     )]
     OpenStore(SocketAddr),
     /// The address cannot be bound.
@@ -191,7 +190,7 @@ impl Site {
                     let last_event = request.headers().get(LAST_EVENT_ID);
                     stream::begin(self, last_event.and_then(|id| id.to_str().ok()), place)
                 }
-                Err(_) => say_again("too many watch this server's page"),
+                Err(_) => say_again("this page has too many viewers"),
             },
             "/status.json" => self.report(|report| {
                 http::answer("application/json", json::report(report, &self.servers).to_string())

@@ -17,7 +17,7 @@ impl<F: Fn() -> W, W: fmt::Debug> PanicContext<F, W> {
 impl<F: Fn() -> W, W: fmt::Debug> Drop for PanicContext<F, W> {
     fn drop(&mut self) {
         if thread::panicking() {
-            eprintln!("a broken invariant: this was in hand: {:?}", self.0());
+            eprintln!("invariant violated while handling: {:?}", self.0());
         }
     }
 }

@@ -32,10 +32,13 @@ pub enum RefoundError {
     #[error(transparent)]
     Settings(#[from] SettingsError),
     /// A server is still running: its later writes would be missed.
-    #[error("{}: a server has it open. Stop all that are left first, for good", .0.display())]
+    #[error("{}: a server has it open. First stop all surviving servers for good", .0.display())]
     Open(PathBuf),
     /// The directories are not from different servers of one cluster.
-    #[error("{} is of {theirs}, and {} is of {ours}: give the directories of one cluster's different servers", .other.display(), .first.display())]
+    #[error(
+        "{} belongs to {theirs}, and {} to {ours}: give directories of different servers in one cluster",
+        .other.display(), .first.display()
+    )]
     Apart {
         /// One directory.
         first: PathBuf,
@@ -51,7 +54,7 @@ pub enum RefoundError {
     Empty,
     /// No intact snapshot matches the logs.
     #[error(
-        "group {0}: nobody has a snapshot that is whole and what comes after it. `leasehold doctor` says what is damaged"
+        "group {0}: no server has an intact snapshot and the log that follows it. `leasehold doctor` says what is damaged"
     )]
     NoStart(u16),
     /// The state machine rejects a snapshot.

@@ -59,8 +59,8 @@ impl Settings {
         let differ: Vec<_> =
             differ.map(|(name, ours, theirs)| format!("{name} is {ours} here and {theirs} there")).collect();
         format!(
-            "server {peer} runs with other settings, which must be the same at all servers: {}. Nothing that it says is heard. \
-             Correct the configuration that is wrong, and start that server again",
+            "server {peer} runs with different settings, which must be the same on all servers: {}. Its messages are \
+             ignored. Correct whichever configuration is wrong, and restart that server",
             differ.join(", ")
         )
     }
@@ -72,7 +72,7 @@ impl Settings {
             made_with.push(format!("{name} = {was}"));
             configured.push(format!("{name} = {is}"));
             let reason = match name {
-                "groups" => "each key would be looked for in another group than its own",
+                "groups" => "keys would be looked up in the wrong group",
                 "sessions" => "servers would forget different clients, and no longer hold the same data",
                 _ => {
                     "servers that lack an acknowledged update could decide without those that have it, and it would be lost"
@@ -85,7 +85,7 @@ impl Settings {
         let (made_with, configured) = (made_with.join(", "), configured.join(", "));
         format!(
             "this data was made with {made_with}, and the configuration has {configured}. So {}. Configure {made_with}. \
-             To have other settings, export the data to a new cluster",
+             To change settings, export the data to a new cluster",
             reasons.join("; and ")
         )
     }
@@ -115,7 +115,7 @@ mod tests {
             made_with.refusal(five),
             "this data was made with founders = 3, phase1_quorum = 2, phase2_quorum = 2, and the configuration has founders = 5, \
              phase1_quorum = 3, phase2_quorum = 3. So servers that lack an acknowledged update could decide without those that \
-             have it, and it would be lost. Configure founders = 3, phase1_quorum = 2, phase2_quorum = 2. To have other settings, \
+             have it, and it would be lost. Configure founders = 3, phase1_quorum = 2, phase2_quorum = 2. To change settings, \
              export the data to a new cluster"
         );
     }

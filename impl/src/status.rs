@@ -212,8 +212,8 @@ impl std::fmt::Display for RecoveryProgress {
             format!("{} {}", if servers.len() == 1 { "server" } else { "servers" }, servers.join(", "));
         match self.stage {
             Stage::Noting => write!(f, "waits for {servers} to note that its disk was lost"),
-            Stage::Telling => write!(f, "waits for {servers} to tell what its disk held"),
-            Stage::Waiting => f.write_str("waits until no lease can run that it granted"),
+            Stage::Telling => write!(f, "waits for {servers} to report what its disk held"),
+            Stage::Waiting => f.write_str("waits for any lease it granted to expire"),
         }
     }
 }

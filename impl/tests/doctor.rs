@@ -202,7 +202,7 @@ fn a_damaged_summary_or_header_loses_nothing() {
         let (code, found) = object(dir.path(), &[]);
         assert_eq!((code, &found["gaps"][0]["lacks"]), (20, &json!([])));
         assert_eq!((&found["groups"], &found["server"]), (&before["groups"], &json!(2)));
-        assert!(text(dir.path()).contains("what stood there follows from the rest"));
+        assert!(text(dir.path()).contains("the rest of the log implies its contents"));
         flip(&segment(dir.path(), 1), offset);
     }
 }
@@ -236,7 +236,9 @@ fn snapshots_are_listed_and_a_damaged_one_is_named() {
     let (code, found) = object(dir.path(), &[]);
     assert_eq!((code, &found["snapshots"][0]["damage"]), (20, &json!(null)));
     assert!(found["snapshots"][1]["damage"].as_str().unwrap().contains("checksum"), "{found}");
-    assert!(text(dir.path()).contains("the older snapshot and the log make up for it"));
+    assert!(
+        text(dir.path()).contains("the older snapshot and the log, or another server's snapshot, replace it")
+    );
 }
 
 #[test]

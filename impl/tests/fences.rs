@@ -61,7 +61,7 @@ fn a_server_that_is_alive_twice_is_told_of_by_the_others_and_only_the_one_at_its
     wait_until("somebody tells of the twin", || {
         put(&client, index);
         index += 1;
-        cluster.said(1).contains(&format!("somebody at {listen}"))
+        cluster.said(1).contains(&format!("ignoring {listen}"))
     });
     // The twin is ignored, so it neither leads nor learns anything new. The cluster carries on.
     let at_the_twin = Destination { servers: vec![listen.into()], ..cluster.destination() };

@@ -60,7 +60,7 @@ fn the_update_that_breaks_the_state_machine_ends_the_node_and_is_named() {
     let said =
         said_by_child("the_update_that_breaks_the_state_machine_ends_the_node_and_is_named", data.path());
     assert!(said.contains("a load that it cannot bear"), "{said}");
-    let named = said.lines().find(|line| line.contains("broken invariant")).unwrap_or_default();
+    let named = said.lines().find(|line| line.contains("invariant violated")).unwrap_or_default();
     assert!(named.contains("the last straw") && named.contains("3"), "{said}");
 }
 
@@ -89,6 +89,6 @@ fn the_record_that_breaks_an_invariant_of_the_handlers_ends_the_start_and_is_nam
         "the_record_that_breaks_an_invariant_of_the_handlers_ends_the_start_and_is_named",
         data.path(),
     );
-    let named = said.lines().find(|line| line.contains("broken invariant")).unwrap_or_default();
+    let named = said.lines().find(|line| line.contains("invariant violated")).unwrap_or_default();
     assert!(named.contains("(2, Learnt") && named.contains("4711"), "{said}");
 }

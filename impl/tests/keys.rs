@@ -301,9 +301,9 @@ fn whoever_has_a_wrong_key_or_secret_is_not_let_in_and_named_in_one_line_a_minut
             "0.toml",
             "mallory",
             "somebody unknown",
-            "uses a key that is in no list",
+            "uses a key that the server does not list",
             1,
-            "uses a key that is in no list of the server; nothing was changed",
+            "uses a key that the server does not list; nothing was changed",
         ),
         (
             "other.toml",
@@ -347,7 +347,7 @@ fn whoever_has_a_wrong_key_or_secret_is_not_let_in_and_named_in_one_line_a_minut
     cluster.restart(2, "new-1", &strange);
     let address = cluster.0.addresses()[2].to_string();
     wait_until("the others say who is there", || {
-        let said = cluster.said("uses a key that is in no list");
+        let said = cluster.said("uses a key that the server does not list");
         said.iter().any(|(at, line)| *at < 2 && line.contains(&address))
     });
     let client = connect(&cluster.destination("0.toml", "ann"));

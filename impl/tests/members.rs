@@ -124,7 +124,7 @@ fn a_dead_server_is_replaced_while_the_cluster_runs_and_the_others_keep_their_fi
     cluster.assert_says(
         "--timeout-ms 300 replace 2 3",
         1,
-        &["server 3 has not caught up yet", "run the same command again"],
+        &["server 3 has not caught up yet", "rerun this command"],
     );
     cluster.begin(3);
     cluster.assert_says("replace 2 3", 0, &["the members are servers 0, 1, 3 now"]);
@@ -179,10 +179,10 @@ fn members_that_cannot_be_right_are_refused_and_say_what_to_do() {
     let mut cluster = Cluster::start();
     let client = cluster.client();
     put(&client, 0);
-    cluster.assert_says("remove 7", 2, &["server 7 is no member", "servers 0, 1, 2"]);
-    cluster.assert_says("add 4", 2, &["nothing says where server 4 is", "`server_keys`"]);
+    cluster.assert_says("remove 7", 2, &["server 7 is not a member", "servers 0, 1, 2"]);
+    cluster.assert_says("add 4", 2, &["server 4 has no known address", "`server_keys`"]);
     cluster.write("client", &[&cluster.addresses[..3], &cluster.addresses[..1]].concat());
-    cluster.assert_says("add 3", 2, &["server 0 is at", "already"]);
+    cluster.assert_says("add 3", 2, &["server 0 already uses"]);
 
     let change = |members: &Members, voters: &[u8]| {
         let voters = voters.iter().copied().map(ServerId).collect();
@@ -194,7 +194,7 @@ fn members_that_cannot_be_right_are_refused_and_say_what_to_do() {
     change(&seen, &[0, 1]).unwrap();
     change(&seen, &[0, 1]).unwrap(); // A retry succeeds: the change is already in force.
     assert!(matches!(change(&seen, &[0]), Err(ClientError::Superseded)));
-    cluster.assert_says("add 2", 1, &["server 2 was removed before", "Begin that server anew"]);
+    cluster.assert_says("add 2", 1, &["server 2 was removed earlier", "Set it up as a new server"]);
 
     let leader = usize::from(client.members().wait().unwrap().server.0);
     cluster.begin(3);
@@ -219,7 +219,7 @@ fn a_client_that_may_write_may_not_change_the_members_unless_it_is_an_operator()
         cluster.launch(server);
     }
     put(&cluster.client(), 0);
-    cluster.assert_says("remove 2", 1, &["may not change who the servers are", "`operator`"]);
+    cluster.assert_says("remove 2", 1, &["may not change the membership", "`operator`"]);
     cluster.assert_says("list", 0, &["leads"]);
 }
 

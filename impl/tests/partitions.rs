@@ -84,7 +84,7 @@ fn add(key: usize, by: i64) -> Step {
 fn total(config: &NodeConfig) -> i64 {
     let listed = kv(config, &["list"]);
     let text = String::from_utf8_lossy(&listed.stdout).into_owned();
-    assert!(!String::from_utf8_lossy(&listed.stderr).contains("moment of its own"));
+    assert!(!String::from_utf8_lossy(&listed.stderr).contains("at a different time"));
     text.lines().map(|line| line.split('\t').nth(1).unwrap().parse::<i64>().unwrap()).sum()
 }
 

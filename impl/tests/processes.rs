@@ -176,7 +176,7 @@ fn the_key_value_commands_print_values_on_stdout_and_the_rest_on_stderr() {
     assert_eq!(kv(&["get", "k"]), says(1, "", "not found"));
     assert_eq!(kv(&["put", "k", "1"]), says(0, "", "created"));
     assert_eq!(kv(&["put", "k", "2"]), says(0, "", "replaced"));
-    let other = "nothing was changed: the key has another value";
+    let other = "nothing was changed: the key has a different value";
     assert_eq!(kv(&["cas", "k", "1", "3"]), says(1, "2", other));
     assert_eq!(kv(&["put", "--if-absent", "k", "3"]), says(1, "2", other));
     assert_eq!(kv(&["delete", "--if-equal", "1", "k"]), says(1, "2", other));

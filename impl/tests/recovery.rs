@@ -126,7 +126,8 @@ fn an_old_backup_is_found_out_and_the_server_halts_until_it_is_recovered() {
         let (code, said) = run_to_its_end(&cluster, LOST);
         assert_eq!(code, Some(22), "{said}");
         assert!(
-            said.contains("leasehold recover") && (said.contains("old backup") || said.contains("put back")),
+            said.contains("leasehold recover")
+                && (said.contains("old backup") || said.contains("was restored")),
             "{said}"
         );
     }

@@ -186,7 +186,7 @@ pub fn configuration(scope: &Scope, variant: Variant, reductions: Reductions) ->
         (scope.pre_votes, "pre-votes"),
         (scope.compactions > 0, "snapshots"),
         (scope.recovery, "recovery"),
-        (scope.other_change.is_some() || scope.learners, "more than one change of the members, or learners"),
+        (scope.other_change.is_some() || scope.learners, "more than one membership change, or learners"),
         (scope.disks_fail(), "lost disks"),
         (scope.begun, "a leader from the beginning"),
         (scope.candidates.is_some() || scope.cut.is_some(), "servers that cannot do all that others can"),

@@ -190,7 +190,7 @@ impl fmt::Display for ConfigError {
             Self::RenewInterval => "the lease must be renewed before its term is over",
             Self::Limits => "limits must be positive, and slots_ahead_max at least the window",
             Self::QuorumOfOne => {
-                "a server can recover from the others only if no quorum is one server alone: what only it knew is lost"
+                "a server can recover from the others only if no single server is a quorum: what it alone knew is lost"
             }
         })
     }

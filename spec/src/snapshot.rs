@@ -85,7 +85,7 @@ impl<'de> Visitor<'de> for Parts {
     }
 
     fn visit_seq<A: SeqAccess<'de>>(self, mut parts: A) -> Result<Snapshot, A::Error> {
-        let missing = || A::Error::custom("the snapshot has an end too early");
+        let missing = || A::Error::custom("the snapshot is truncated");
         let mut slot: Slot = parts.next_element()?.ok_or_else(missing)?;
         let mut epoch = None;
         if slot == EPOCH_FOLLOWS {

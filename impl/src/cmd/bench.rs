@@ -98,7 +98,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
     let Some(count) = arguments.servers else { return measure(arguments, &running(arguments)?, &[], &stop) };
     let mut own = own_servers(arguments, count)?;
     let measured = own.start().and_then(|()| {
-        eprintln!("What the servers say is in {}/*.log until this ends", own.directory().display());
+        eprintln!("Server logs are in {}/*.log until the run ends", own.directory().display());
         measure(arguments, &own.destination()?, &own.process_ids(), &stop)
     });
     measured.map_err(|failure| own.keep_for(failure))

@@ -268,7 +268,7 @@ impl Demo {
         match self.interrupted.try_recv() {
             Err(TryRecvError::Empty) => Ok(()),
             Ok(()) | Err(TryRecvError::Disconnected) => {
-                Err(Failure::new(Exit::Interrupted, "the demo was not finished"))
+                Err(Failure::new(Exit::Interrupted, "the demo did not finish"))
             }
         }
     }

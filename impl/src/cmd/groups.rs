@@ -88,7 +88,7 @@ pub(crate) fn run(arguments: Arguments) -> Result<Exit, Failure> {
                 print(&json!({"schema": JSON_SCHEMA, "command": "groups", "added": group}))?;
             } else {
                 eprintln!(
-                    "group {group} is there, and has no keys yet: `leasehold groups spread` gives it its share"
+                    "group {group} exists, but has no keys yet: `leasehold groups spread` gives it its share"
                 );
             }
             Ok(Exit::Done)
@@ -118,8 +118,8 @@ fn voters(client: &Client, at: &[ServerId]) -> Result<Option<ServerSet>, Failure
         let unknown = voters.without(all);
         if !unknown.is_empty() {
             return Err(Failure::usage(format!(
-                "{} is no member of the first group, which every server has: the members are {}. `leasehold members add` lets it \
-                 join. Nothing was changed",
+                "{} is not a member of the first group, as every server must be: the members are {}. `leasehold members \
+                 add` lets it join. Nothing was changed",
                 name(unknown),
                 name(all)
             )));
@@ -131,7 +131,7 @@ fn voters(client: &Client, at: &[ServerId]) -> Result<Option<ServerSet>, Failure
 pub(super) fn add(store: &StoreClient, voters: Option<ServerSet>) -> Result<GroupId, Failure> {
     store.add_group(voters).wait().map_err(|error| kv::failure(&error))?.ok_or_else(|| {
         Failure::runtime(format!(
-            "a cluster has {GROUPS_MAX} groups at most, those that were removed included. Nothing was changed"
+            "a cluster can have at most {GROUPS_MAX} groups, including removed ones. Nothing was changed"
         ))
     })
 }
@@ -215,7 +215,7 @@ fn spread(store: &StoreClient, over: &BTreeSet<GroupId>, json: bool) -> Result<E
             json!({"schema": JSON_SCHEMA, "command": "groups", "moved": moved, "longest_ms": longest});
         print(&object)?;
     } else if moved > 0 {
-        eprintln!("{moved} partitions moved; none was away for longer than {longest} ms");
+        eprintln!("{moved} partitions moved; none was unavailable for more than {longest} ms");
     } else {
         eprintln!("every group has its share already");
     }
@@ -235,7 +235,7 @@ pub(super) fn divide(
         let open: BTreeSet<_> = over.iter().copied().filter(|&group| !store.is_closed(group)).collect();
         if open.is_empty() {
             let message =
-                "these groups take no keys, for their removal has begun: `leasehold groups remove` ends it";
+                "these groups are being removed and accept no keys: finish with `leasehold groups remove`";
             return Err(Failure::usage(message));
         }
         let Some((way, mut partitions)) = next_move(&owners, &open) else { return Ok((moved, longest)) };

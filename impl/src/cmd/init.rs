@@ -45,7 +45,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
             false => String::new(),
         };
         eprintln!(
-            "server {server}: {data} is begun; start the server with `leasehold node --config {}`{then}",
+            "server {server}: initialised {data}; start the server with `leasehold node --config {}`{then}",
             path.display()
         );
     }

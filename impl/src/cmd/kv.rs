@@ -203,7 +203,7 @@ fn print_pairs(store: &StoreClient, prefix: OsString, json: bool) -> Result<Exit
     let slots: Vec<_> = slots.iter().map(ToString::to_string).collect();
     let apart = match is_one_moment {
         true => "",
-        false => ", each group at a moment of its own: one for all is for clients that may write",
+        false => ", each group at a different time: a single point in time needs write access",
     };
     eprintln!("{count} keys as of slot {}{apart}", slots.join(", "));
     Ok(Exit::Done)
@@ -241,7 +241,7 @@ fn import_file(store: &StoreClient, file: &Path, skip: u64) -> Result<Exit, Fail
 /// The failure for a request that the store rejected.
 fn refused(reply: &Reply) -> Failure {
     let message = match reply {
-        Reply::TooMuch => "the answer fits no message; nothing was changed",
+        Reply::TooMuch => "the response is too large; nothing was changed",
         _ => "the servers run another state machine, or an older release",
     };
     Failure::runtime(message)

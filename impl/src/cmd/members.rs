@@ -131,8 +131,11 @@ impl Action {
         };
         let unknown = leaving.without(all).without(members.epoch.removed);
         if !unknown.is_empty() {
-            let message =
-                format!("{} is no member: the members are {}. Nothing was changed", name(unknown), name(all));
+            let message = format!(
+                "{} is not a member: the members are {}. Nothing was changed",
+                name(unknown),
+                name(all)
+            );
             return Err(Failure::usage(message));
         }
         if matches!(self, Self::Add { learner: true, .. }) {
@@ -292,12 +295,12 @@ fn await_ready(
     let lagging = name(joining.without(members.ready));
     if Instant::now() >= until {
         return Err(Failure::runtime(format!(
-            "{lagging} has not caught up yet, and does not vote before. Does it run, and what does it say? The cluster sends it \
-             what it lacks; run the same command again to go on"
+            "{lagging} has not caught up yet, and cannot vote until it has. Is it running? Check its log. The cluster \
+             sends it what it lacks; rerun this command to continue"
         )));
     }
     if !std::mem::replace(is_told, true) {
-        eprintln!("{lagging} joins, and is to vote once it has caught up");
+        eprintln!("{lagging} is joining, and will vote once it has caught up");
     }
     sleep(LOOK_EVERY);
     Ok(())
@@ -328,14 +331,14 @@ fn contacts(
         let place = usize::from(server.0);
         let Some(address) = servers.get(place).filter(|_| found.is_in_order) else {
             return Err(Failure::usage(format!(
-                "nothing says where server {server} is. Append its address to `servers` and its public key to `server_keys` in the \
-                 file that --config names. Nothing was changed"
+                "server {server} has no known address. Append its address to `servers` and its public key to \
+                 `server_keys` in the file that --config names. Nothing was changed"
             )));
         };
         let others = members.addresses.iter().filter(|(other, _)| !leaving.contains(**other));
         if let Some((other, _)) = others.into_iter().find(|(_, at)| address.ip() == Some(**at)) {
             let message = format!(
-                "server {other} is at {address} already, so server {server} cannot be. Nothing was changed"
+                "server {other} already uses {address}, so server {server} cannot. Nothing was changed"
             );
             return Err(Failure::usage(message));
         }

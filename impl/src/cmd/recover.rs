@@ -60,13 +60,13 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
     }
     match set_aside {
         Some(aside) => {
-            eprintln!("server {server}: what was left in {directory} is in {} now", aside.display());
+            eprintln!("server {server}: moved the old data in {directory} to {}", aside.display());
         }
         None => eprintln!("server {server}: nothing was left in {directory}"),
     }
     eprintln!(
-        "server {server}: {directory} is begun anew, as incarnation {incarnation}. Start the server with `leasehold node \
-         --config {}`: it votes again when every other server has told it what it must know",
+        "server {server}: reinitialised {directory} as incarnation {incarnation}. Start the server with `leasehold node \
+         --config {}`: it votes again once it has recovered from every other server",
         path.display()
     );
     Ok(Exit::Done)

@@ -47,7 +47,8 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
         }
         if group > 0 && !survivors.have(group) {
             eprintln!(
-                "warning: none of these servers has group {group}, so all its keys are missing. Add the directory of one that has"
+                "warning: none of these servers has group {group}, so all its keys are missing. Add the directory of \
+                 one that does"
             );
             continue;
         }
@@ -58,7 +59,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
         let doubtful = match last.0 - certain.0 {
             0 => String::new(),
             slots => format!(
-                "; {slots} slots behind it rest on votes, and some of them may never have been acknowledged"
+                "; {slots} later slots are inferred from votes, and some may never have been acknowledged"
             ),
         };
         eprintln!("group {group}: certain up to slot {certain}{doubtful}");

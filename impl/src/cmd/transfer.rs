@@ -54,7 +54,7 @@ pub(crate) fn run(arguments: Arguments) -> Result<Exit, Failure> {
         let (to, ms) = transfer(&found, group, arguments.to, timeout)?;
         if !arguments.json {
             let of = if groups != [0] { format!(" group {group}") } else { String::new() };
-            eprintln!("server {to} leads{of}, {ms} ms after it was asked for");
+            eprintln!("server {to} leads{of}, {ms} ms after the request");
         }
         leaders.push(json!({"group": group, "leader": to.0, "took_ms": ms}));
     }

@@ -104,13 +104,15 @@ fn text(verdict: &Verdict, damaged: &[String]) -> String {
     let mut lines = Vec::new();
     match &violations[..] {
         [] => lines.push(format!(
-            "verified: {what}; one command in each of {slots} slots; {leases} times a lease, never two at once"
+            "verified: {what}; one command in each of {slots} slots; {leases} leases, never two at once"
         )),
         [first, ..] => {
             lines.push(format!("violated, at {} UTC: {first}", time_of_day(first)));
             let others = violations[1..].iter();
             lines.extend(others.map(|other| format!("and then, at {} UTC: {other}", time_of_day(other))));
-            lines.push(format!("Replayed: {what}. What a server did after its first violation was not looked at"));
+            lines.push(format!(
+                "Replayed: {what}. What a server did after its first violation was not checked"
+            ));
         }
     }
     let missing = |next: &String| format!("incomplete: files are missing before {next}");

@@ -38,7 +38,7 @@ impl NodeConfig {
         warn(
             twin.is_none(),
             "servers",
-            format!("{address} stands twice: one of the two servers can hear nothing"),
+            format!("{address} is listed twice: one of the two servers gets no messages"),
         );
         let count = usize::from(self.founders()); // Later servers replace some of the founders.
         warn(
@@ -49,19 +49,19 @@ impl NodeConfig {
                 count.saturating_sub(1)
             ),
         );
-        warn(count != 1, "servers", "one server alone survives no failure: use three".into());
+        warn(count != 1, "servers", "a single server tolerates no failure: use three".into());
         let local = servers.iter().filter(|server| server.is_loopback()).count();
         warn(
             local == 0 || local == servers.len(),
             "servers",
-            "some addresses are of this machine alone (loopback): the others cannot reach them".into(),
+            "some addresses are loopback addresses: other machines cannot reach them".into(),
         );
         let lease = self.lease_ms;
         warn(
             lease == 0 || lease >= LEASE_MS_MIN,
             "lease_ms",
             format!(
-                "{lease} ms end in any pause of a machine, and each costs an election: use {LEASE_MS_MIN} or more"
+                "any machine pause outlasts {lease} ms and causes an election: use {LEASE_MS_MIN} or more"
             ),
         );
         warn(
@@ -74,7 +74,7 @@ impl NodeConfig {
             lease == 0 || renew <= lease / 2,
             "renew_ms",
             format!(
-                "one lost datagram ends the lease of {lease} ms: renew every third of it, {} ms",
+                "one lost datagram ends the lease of {lease} ms: renew at a third of it, {} ms",
                 lease / 3
             ),
         );
@@ -114,7 +114,7 @@ impl NodeConfig {
             self.datagram_bytes.is_none_or(|bytes| bytes <= UNFRAGMENTED_BYTES),
             "datagram_bytes",
             format!(
-                "more than {UNFRAGMENTED_BYTES} are cut into fragments by most networks: one lost loses all"
+                "most networks fragment datagrams over {UNFRAGMENTED_BYTES} bytes: losing one piece loses all"
             ),
         );
         warnings

@@ -25,7 +25,7 @@ pub enum SecurityError {
     /// A setting that a secure network needs is missing.
     #[error(
         "`{0}` is not given. A cluster needs `key`, `secret` and `server_keys`; `leasehold keygen` makes them. On \
-         loopback addresses `insecure = true` does without"
+         loopback addresses `insecure = true` needs none"
     )]
     Missing(&'static str),
     /// The number of entries in `server_keys` differs from the number of servers.
@@ -39,14 +39,14 @@ pub enum SecurityError {
         servers: usize,
     },
     /// A peer has no key, or too many.
-    #[error("{0} has no public key, or more than two; two are for the time while it changes them")]
+    #[error("{0} has no public key, or more than two; two are allowed for key rotation")]
     KeyCount(String),
     /// The same key twice.
-    #[error("{0} and {1} have public keys that begin alike; nobody may have the key of another")]
+    #[error("{0} and {1} have public keys with the same prefix; each needs its own key")]
     SharedKey(String, String),
     /// The private key is not the one that the others expect.
     #[error(
-        "the key {} is not server {server}'s: its public key is {public}, which `server_keys` does not give for it",
+        "the key {} is not server {server}'s: its public key is {public}, which `server_keys` does not list for it",
         .path.display()
     )]
     NotMine {
@@ -59,8 +59,8 @@ pub enum SecurityError {
     },
     /// `insecure` is set on a network that others could reach.
     #[error(
-        "`insecure` is for loopback addresses only, and {0} is none: anybody who can send a datagram there could \
-         read and change everything. Make keys with `leasehold keygen`"
+        "`insecure` is for loopback addresses only, and {0} is not one: anybody who can send a datagram there could read \
+         and change everything. Make keys with `leasehold keygen`"
     )]
     NotLoopback(Address),
     /// Both keys and `insecure` are set.

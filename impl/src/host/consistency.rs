@@ -21,9 +21,9 @@ const SPREAD: u64 = 0x9E37_79B9_7F4A_7C15;
 /// This server's state differs from its peers'.
 #[derive(Clone, PartialEq, Eq, Debug, Error)]
 #[error(
-    "group {group}: after slot {slot} this server's results hash to {own:016x}, and {others}: the replicas have diverged. \
-     This server stops, so that nobody reads a wrong answer from it. Do all servers run the same program, is its state \
-     machine deterministic, and is `sessions` the same at each? Keep the data directory for whoever looks into it"
+    "group {group}: after slot {slot} this server's results hash to {own:016x}, and {others}: the replicas have \
+     diverged. This server stops, so that nobody reads a wrong answer from it. Do all servers run the same program, is \
+     its state machine deterministic, and is `sessions` the same at each? Keep the data directory for investigation"
 )]
 pub struct Diverged {
     /// The group.

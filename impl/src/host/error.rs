@@ -7,8 +7,8 @@ use thiserror::Error;
 pub enum NodeError {
     /// The update may have been applied, or may be later.
     #[error(
-        "outcome unknown: this node stopped, or went on from another server's snapshot, before it learnt what became of the \
-         update. It may be applied, also later. Repeat it only under a condition or if twice does no harm"
+        "outcome unknown: this node stopped, or installed another server's snapshot, before it learnt the result. The \
+         update may have been applied, or may be later. Retry only if it is conditional or idempotent"
     )]
     OutcomeUnknown,
     /// The node stopped before answering the query.
@@ -19,12 +19,12 @@ pub enum NodeError {
     Removed,
     /// Too many requests are pending. The request was not sent.
     #[error(
-        "busy: too many requests wait at this server, because it is overloaded or reaches no quorum. Nothing was changed; \
-         try again"
+        "busy: too many requests are queued at this server: it is overloaded or cannot reach a quorum. Nothing was \
+         changed; try again"
     )]
     Busy,
     /// The update or query is too long for a message. It was not sent.
-    #[error("{bytes} bytes are too long: a request takes at most {max}. Nothing was changed")]
+    #[error("request too long: {bytes} bytes, and the limit is {max}. Nothing was changed")]
     TooLong {
         /// The request's size.
         bytes: usize,

@@ -586,7 +586,7 @@ struct Pair<'a> {
 
 impl<'a> Image<'a> {
     fn read(snapshot: &'a [u8]) -> Result<(Self, Option<Sharing>), NotASnapshot> {
-        let no_store = |error| NotASnapshot(format!("no key-value store: {error}"));
+        let no_store = |error| NotASnapshot(format!("not a key-value store: {error}"));
         match snapshot.strip_prefix(&NO_PAIRS) {
             Some([FORMAT_ALONE, ..]) => {
                 postcard::from_bytes(snapshot).map(|image| (image, None)).map_err(no_store)
@@ -605,7 +605,7 @@ impl<'a> Image<'a> {
             _ => {
                 let (pairs, rest) = postcard::take_from_bytes::<Vec<Pair<'a>>>(snapshot).map_err(no_store)?;
                 if !rest.is_empty() {
-                    return Err(NotASnapshot(format!("no key-value store: {} bytes too many", rest.len())));
+                    return Err(NotASnapshot(format!("not a key-value store: {} extra bytes", rest.len())));
                 }
                 let saved = |Pair { key, value }| Saved { key, value, revision: Slot::NONE, end: None };
                 let records = pairs.into_iter().map(saved).collect();

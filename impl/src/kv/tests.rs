@@ -325,7 +325,7 @@ fn an_older_program_reads_a_snapshot_from_before_the_first_transaction_and_refus
     run(&mut store, 2, &[Step::new("a", Action::Delete)]);
     assert!(read(&store).is_err());
     let more = store.restore(b"\0\x01").unwrap_err();
-    assert!(more.to_string().contains("1 bytes too many"), "{more}");
+    assert!(more.to_string().contains("1 extra bytes"), "{more}");
 }
 
 #[test]

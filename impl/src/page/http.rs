@@ -56,7 +56,7 @@ pub(super) fn say(status: StatusCode, sentence: &str) -> Answer {
 /// A 405 response that lists the allowed methods.
 pub(super) fn not_allowed(allowed: &'static str) -> Answer {
     let mut answer =
-        say(StatusCode::METHOD_NOT_ALLOWED, &format!("this can only be asked by these methods: {allowed}"));
+        say(StatusCode::METHOD_NOT_ALLOWED, &format!("only these methods are allowed: {allowed}"));
     answer.headers_mut().insert(ALLOW, HeaderValue::from_static(allowed));
     answer
 }
@@ -65,11 +65,11 @@ pub(super) fn not_allowed(allowed: &'static str) -> Answer {
 pub(super) fn check_host(headers: &HeaderMap, names: &[String]) -> Option<Answer> {
     let mut hosts = headers.get_all(HOST).iter();
     let (Some(host), None) = (hosts.next(), hosts.next()) else {
-        return Some(say(StatusCode::BAD_REQUEST, "a request has one header Host"));
+        return Some(say(StatusCode::BAD_REQUEST, "send exactly one Host header"));
     };
     let is_own = host.to_str().is_ok_and(|host| is_own_host(host, names));
     (!is_own).then(|| {
-        say(StatusCode::MISDIRECTED_REQUEST, "ask by an IP address, localhost, or a name in page_hosts")
+        say(StatusCode::MISDIRECTED_REQUEST, "use an IP address, localhost, or a name in page_hosts")
     })
 }
 

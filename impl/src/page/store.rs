@@ -94,8 +94,8 @@ impl Store {
 
     async fn change(&self, step: Step) -> Result<Answer, Answer> {
         let applied = timeout(ANSWER_TIMEOUT, self.groups.change(Change::steps(vec![step]))).await;
-        let unknown = "the outcome is unknown: the change may be made, also later. Repeat it only under a condition \
-                       (If-Match, If-None-Match) or if twice does no harm";
+        let unknown = "the outcome is unknown: the change may have been made, or may be later. Retry only if it is \
+                       conditional (If-Match, If-None-Match) or idempotent";
         let (changed, reply) = applied.map_err(|_| late(unknown))?.map_err(|error| failed(&error))?;
         match outcome(reply)? {
             Outcome::Done => {
@@ -106,7 +106,7 @@ impl Store {
             }
             Outcome::Unmet => Err(http::say(
                 StatusCode::PRECONDITION_FAILED,
-                "the key has another value than the request is for; nothing was changed",
+                "the key does not meet the request's precondition; nothing was changed",
             )),
             _ => Err(no_such_key()),
         }
@@ -117,7 +117,7 @@ impl Store {
 fn condition(request: &Request<Incoming>) -> Result<Condition, Answer> {
     let header = |name: HeaderName| request.headers().get(name).map(HeaderValue::as_bytes);
     if header(ORIGIN).is_some() {
-        return Err(http::say(StatusCode::FORBIDDEN, "no page of a browser may change the store"));
+        return Err(http::say(StatusCode::FORBIDDEN, "web pages may not change the store"));
     }
     let condition = match (header(IF_MATCH), header(IF_NONE_MATCH)) {
         (None, None) => Some(Condition::Always),
@@ -149,7 +149,7 @@ fn outcome(reply: Reply) -> Result<Outcome, Answer> {
         Reply::Outcomes(mut outcomes) if outcomes.len() == 1 => Ok(outcomes.remove(0)),
         _ => Err(http::say(
             StatusCode::INTERNAL_SERVER_ERROR,
-            "the servers run another release, which does not know this; nothing was changed",
+            "the servers run a release that does not support this; nothing was changed",
         )),
     }
 }
@@ -160,7 +160,7 @@ fn no_such_key() -> Answer {
 
 fn late(so: &str) -> Answer {
     let seconds = ANSWER_TIMEOUT.as_secs();
-    let sentence = format!("no answer within {seconds} s, is more than half of the servers up? {so}");
+    let sentence = format!("no answer within {seconds} s; is a majority of the servers up? {so}");
     http::say(StatusCode::SERVICE_UNAVAILABLE, &sentence)
 }
 

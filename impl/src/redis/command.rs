@@ -54,17 +54,17 @@ const INSTEAD: &[(&str, &str)] = &[
     ("PSETEX", "SET key value PX milliseconds"),
     ("GETSET", "SET key value GET"),
     ("GETEX", "GET and EXPIRE between MULTI and EXEC"),
-    ("MSETNX", "WATCH the keys, then MSET between MULTI and EXEC"),
-    ("EXPIREAT", "EXPIRE: the servers know no time of day"),
-    ("PEXPIREAT", "PEXPIRE: the servers know no time of day"),
+    ("MSETNX", "WATCH, then MSET between MULTI and EXEC"),
+    ("EXPIREAT", "EXPIRE: the servers use no wall clock"),
+    ("PEXPIREAT", "PEXPIRE: the servers use no wall clock"),
     ("INCRBYFLOAT", "INCRBY, for whole numbers"),
     ("RENAME", "SET and DEL between MULTI and EXEC"),
     ("SUBSCRIBE", "`leasehold kv watch`"),
     ("PSUBSCRIBE", "`leasehold kv watch`"),
     ("FLUSHALL", "SCAN and DEL"),
     ("FLUSHDB", "SCAN and DEL"),
-    ("SAVE", "nothing: every write is durable before it is answered"),
-    ("BGSAVE", "nothing: every write is durable before it is answered"),
+    ("SAVE", "plain writes: each is durable before it is answered"),
+    ("BGSAVE", "plain writes: each is durable before it is answered"),
 ];
 
 /// The user and password in AUTH, or in HELLO with AUTH. The listener must verify them.
@@ -127,7 +127,7 @@ fn of_name(name: &str, words: Words) -> Parsed {
         "DELEX" if words.len() == 3 => {
             let [key, option, value] = take(words, arity)?;
             if !option.eq_ignore_ascii_case(b"IFEQ") {
-                return Err("ERR DELEX knows the option IFEQ only".into());
+                return Err("ERR DELEX supports only IFEQ".into());
             }
             task([Step::new(key, Action::Delete).only_if(Condition::Equals(value))], count)
         }
@@ -148,7 +148,9 @@ fn of_name(name: &str, words: Words) -> Parsed {
         }
         "EXPIRE" | "PEXPIRE" => {
             if words.len() > 2 {
-                return Err(format!("ERR {name} has no options here: SET with KEEPTTL, or MULTI with WATCH"));
+                return Err(format!(
+                    "ERR {name} takes no options: use SET with KEEPTTL, or MULTI with WATCH"
+                ));
             }
             let [key, time] = take(words, arity)?;
             let time = integer(&time)?;
@@ -198,7 +200,7 @@ fn of_name(name: &str, words: Words) -> Parsed {
             Err(arity())
         }
         _ => match INSTEAD.iter().find(|(missing, _)| *missing == name) {
-            Some((_, instead)) => Err(format!("ERR {name} is not here. There is {instead}")),
+            Some((_, instead)) => Err(format!("ERR {name} is not supported. Use {instead}")),
             None => {
                 let name: String = name.chars().take(64).collect();
                 Err(format!(
@@ -263,12 +265,12 @@ fn set(words: Words, arity: impl Fn() -> String) -> Parsed {
             "GET" => wants_old = true,
             "EXAT" | "PXAT" => {
                 return Err(format!(
-                    "ERR {option} is not here: the servers know no time of day. There is EX and PX"
+                    "ERR {option} is not supported: the servers use no wall clock. Use EX or PX"
                 ));
             }
             _ => {
                 return Err(format!(
-                    "ERR SET has no option '{option}' here. There is NX, XX, IFEQ, EX, PX, KEEPTTL and GET"
+                    "ERR SET does not support '{option}', only NX, XX, IFEQ, EX, PX, KEEPTTL and GET"
                 ));
             }
         }
@@ -291,7 +293,7 @@ fn scan(words: Words, arity: impl Fn() -> String) -> Parsed {
             b"MATCH" => pattern = pattern::check(value)?,
             b"COUNT" => count = u32::try_from(integer(&value)?.max(1)).unwrap_or(u32::MAX),
             b"TYPE" if value.eq_ignore_ascii_case(b"string") => {}
-            _ => return Err("ERR SCAN has MATCH and COUNT, and every key is a string".into()),
+            _ => return Err("ERR SCAN supports MATCH and COUNT, and every key is a string".into()),
         }
     }
     Ok(Command::Scan { cursor, pattern, count })
@@ -303,7 +305,7 @@ fn hello(words: Words) -> Parsed {
         None => None,
         Some(b"2") => Some(2),
         Some(b"3") => Some(3),
-        Some(_) => return Err("NOPROTO unsupported protocol version: there is 2 and 3".into()),
+        Some(_) => return Err("NOPROTO unsupported protocol version: use 2 or 3".into()),
     };
     let mut name = None;
     while let Some(option) = words.next() {
@@ -334,7 +336,7 @@ fn client(mut words: Words, arity: impl Fn() -> String) -> Parsed {
         (b"SETNAME", 1) => check_name(words.remove(0)).map(Command::SetName),
         (b"GETNAME", 0) => Ok(Command::GetName),
         (b"ID", 0) => Ok(Command::Id),
-        _ => Err("ERR CLIENT has SETINFO, SETNAME, GETNAME and ID here".into()),
+        _ => Err("ERR CLIENT supports SETINFO, SETNAME, GETNAME and ID".into()),
     }
 }
 

@@ -47,8 +47,8 @@ const CHUNK_BYTES: usize = 64 * 1024;
 pub enum RedisError {
     /// Others could read and change everything.
     #[error(
-        "`redis` = {address} can be reached from other machines, and `{missing}` is not given: anybody there could read and \
-         change everything. Use an address of this machine only, such as 127.0.0.1:6379, or give `redis_tls` and `redis_clients`"
+        "`redis` = {address} can be reached from other machines, and `{missing}` is not given: anybody there could read \
+         and change everything. Use a loopback address, such as 127.0.0.1:6379, or give `redis_tls` and `redis_clients`"
     )]
     Open {
         /// The address.
@@ -265,15 +265,12 @@ impl House {
         let is_update = matches!(request, Request::Update(_));
         let late = |_| {
             let so = if is_update {
-                "UNKNOWN outcome unknown: the change may be made, also later. Repeat it only under a condition (NX, IFEQ, \
-                 WATCH) or if twice does no harm"
+                "UNKNOWN outcome unknown: the change may have been made, or may be later. Retry only if it is \
+                 conditional (NX, IFEQ, WATCH) or idempotent"
             } else {
                 "CLUSTERDOWN nothing was changed"
             };
-            format!(
-                "{so}. No answer within {} s: is more than half of the servers up?",
-                ANSWER_TIMEOUT.as_secs()
-            )
+            format!("{so}. No answer within {} s: is a majority of the servers up?", ANSWER_TIMEOUT.as_secs())
         };
         let answer = timeout(ANSWER_TIMEOUT, self.batches.ask(request)).await.map_err(late)?;
         answer.map_err(|error| {

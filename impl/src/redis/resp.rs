@@ -36,7 +36,7 @@ pub fn decode(bytes: &[u8]) -> Result<Option<(Words, usize)>, String> {
         return match words.first() {
             // Any web page can make a browser send this, followed by commands.
             Some(first) if [&b"POST"[..], b"Host:"].iter().any(|http| first.eq_ignore_ascii_case(http)) => {
-                refused("this is HTTP, and here is Redis' protocol")
+                refused("got HTTP, expected the Redis protocol")
             }
             _ if words.len() > WORDS_MAX => too_many_words(),
             _ => Ok(Some((words, at))),
@@ -61,7 +61,7 @@ pub fn decode(bytes: &[u8]) -> Result<Option<(Words, usize)>, String> {
             }
             Ok(None) if bytes.len() > COMMAND_BYTES_MAX => return refused("the command is too long"),
             Ok(None) => return Ok(None),
-            _ => return refused("this is no bulk string"),
+            _ => return refused("expected a bulk string"),
         }
     }
     Ok(Some((words.into_iter().map(|word| bytes[word].to_vec()).collect(), at)))

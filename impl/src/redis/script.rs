@@ -62,7 +62,7 @@ fn of_text(text: &[u8]) -> Result<Script, String> {
     let text = text.replace("iftonumber(newttl)<=0thenreturn1end", "");
     let found = TEXTS.iter().find(|(known, _)| *known == text);
     found.map(|&(_, script)| script).ok_or_else(|| {
-        "ERR there is no Lua here but for the scripts of common locks. There is SET and DELEX with IFEQ, and MULTI with WATCH".into()
+        "ERR Lua is not supported, except for common lock scripts. Use SET or DELEX with IFEQ, or MULTI with WATCH".into()
     })
 }
 

@@ -231,7 +231,7 @@ impl Session {
                     return self.begin(UnderWay::Scan { pattern }, query);
                 }
                 error(
-                    "ERR invalid cursor: a SCAN goes on at the server where it began, and before it is long forgotten",
+                    "ERR invalid cursor: continue a SCAN on the server where it began, before the cursor expires",
                 )
             }
             Command::Keys { pattern, found, after } => {
@@ -491,6 +491,6 @@ fn refusal(reply: &Reply) -> &'static str {
         Reply::TooMuch => {
             "ERR the answer would be longer than 1 MiB, or there are too many keys. Nothing was changed"
         }
-        _ => "ERR the servers run another release, which does not know this. Nothing was changed",
+        _ => "ERR the servers run a release that does not support this. Nothing was changed",
     }
 }

@@ -111,16 +111,16 @@ fn commands_are_answered_as_redis_does() {
 fn what_is_not_there_is_refused_by_name_with_what_there_is() {
     check(
         "LPUSH l 1 -> -ERR unknown command 'LPUSH': Leasehold has strings, their lifetimes and transactions
-        SETNX k v -> -ERR SETNX is not here. There is SET key value NX
-        SET k v EXAT 5 -> -ERR EXAT is not here: the servers know no time of day. There is EX and PX
-        SET k v LOUD -> -ERR SET has no option 'LOUD' here. There is NX, XX, IFEQ, EX, PX, KEEPTTL and GET
+        SETNX k v -> -ERR SETNX is not supported. Use SET key value NX
+        SET k v EXAT 5 -> -ERR EXAT is not supported: the servers use no wall clock. Use EX or PX
+        SET k v LOUD -> -ERR SET does not support 'LOUD', only NX, XX, IFEQ, EX, PX, KEEPTTL and GET
         SET k v EX 0 -> -ERR invalid expire time in 'set' command
         SET k v NX XX -> -ERR syntax error
         GET -> -ERR wrong number of arguments for 'get' command
         MSET a 1 b -> -ERR wrong number of arguments for 'mset' command
         SELECT 1 -> -ERR there is one database, 0
-        EXPIRE k 5 NX -> -ERR EXPIRE has no options here: SET with KEEPTTL, or MULTI with WATCH
-        SCAN 99 -> -ERR invalid cursor: a SCAN goes on at the server where it began, and before it is long forgotten",
+        EXPIRE k 5 NX -> -ERR EXPIRE takes no options: use SET with KEEPTTL, or MULTI with WATCH
+        SCAN 99 -> -ERR invalid cursor: continue a SCAN on the server where it began, before the cursor expires",
     );
 }
 
@@ -300,7 +300,7 @@ fn the_scripts_of_locks_are_understood_and_no_others() {
     server.say(&mut other, "SET lock ann PX 100");
     assert_eq!(eval(&mut server, release, "1 lock bob"), ":0");
     assert_eq!(eval(&mut server, release, "1 lock ann"), ":1");
-    assert!(eval(&mut server, "return 1", "1 lock ann").starts_with("-ERR there is no Lua here"));
+    assert!(eval(&mut server, "return 1", "1 lock ann").starts_with("-ERR Lua is not supported"));
     let extend = "f335028e570b0f7f958d558097d9857b8dd9b09b";
     server.say(&mut other, "SET lock ann PX 100");
     assert_eq!(server.say(&mut other, &format!("EVALSHA {extend} 1 lock ann 50 0\nPTTL lock")), ":1 :150");

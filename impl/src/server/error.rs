@@ -17,10 +17,10 @@ pub enum Stopped {
     #[error(transparent)]
     Disk(#[from] StorageError),
     /// The socket failed.
-    #[error("the socket can receive no more: {0}")]
+    #[error("the socket can no longer receive: {0}")]
     Network(#[from] io::Error),
     /// The state machine rejects a snapshot.
-    #[error("the state machine does not take a snapshot that is whole: {0}. Start the program that wrote it")]
+    #[error("the state machine rejects an intact snapshot: {0}. Start the program that wrote it")]
     State(#[from] NotASnapshot),
     /// The state machine's replicas have diverged.
     #[error(transparent)]
@@ -53,6 +53,6 @@ pub enum GroupError {
         alarms: String,
     },
     /// The state machine rejects the snapshot.
-    #[error("the state machine does not take a snapshot that is whole: {0}. Start the program that wrote it")]
+    #[error("the state machine rejects an intact snapshot: {0}. Start the program that wrote it")]
     State(#[from] NotASnapshot),
 }

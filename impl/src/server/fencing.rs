@@ -24,10 +24,10 @@ const REFUSE_EVERY: Span = millis(500);
 pub enum FencedOff {
     /// A later generation of this server has been started somewhere.
     #[error(
-        "server {by} has heard of a later generation of this server ({later}; this is {own}). Either another process runs under its \
-         id, or its disk was set back, or begun as if it had never run: then it has forgotten what it promised and voted for, \
-         and must not vote. It stops. Stop the other process; or, if there is none, run `leasehold recover --config FILE --force \
-         --above {}`", later.incarnation()
+        "server {by} has heard of a later generation of this server ({later}; this is {own}). Either another process \
+         runs under its id, or its disk was rolled back or reinitialised, in which case it has forgotten its promises \
+         and votes and must not vote. It is stopping. Stop the other process; or, if there is none, run `leasehold \
+         recover --config FILE --force --above {}`", later.incarnation()
     )]
     NewerGeneration {
         /// The peer that reported it.
@@ -39,9 +39,9 @@ pub enum FencedOff {
     },
     /// A peer has seen a different start with the same generation.
     #[error(
-        "server {by} has heard of another start of this server that was the same ({own}): a copy of the data directory was put \
-         back, or is run elsewhere. What it did meanwhile is not known here, so this server must not vote, and stops. Stop \
-         the other process; or, if there is none, run `leasehold recover --config FILE --force`"
+        "server {by} has seen another start of this server with the same generation ({own}): a copy of the data \
+         directory was restored, or is in use elsewhere. What that start did is unknown, so this server must not vote, \
+         and stops. Stop the other process; or, if there is none, run `leasehold recover --config FILE --force`"
     )]
     DuplicateStart {
         /// The peer that reported it.
@@ -51,9 +51,9 @@ pub enum FencedOff {
     },
     /// The log has fewer records than it once had.
     #[error(
-        "this server's log began with {began} records, and it had told server {by} of {held} that were durable: an old backup \
-         was put back, or the disk lost what it had synced. Promises and votes may be among them, so this server must not \
-         vote, and stops. Run `leasehold recover --config FILE --force`"
+        "this server started with {began} log records, but had told server {by} that {held} were durable: an old backup \
+         was restored, or the disk lost synced writes. Promises and votes may be missing, so this server must not vote, \
+         and stops. Run `leasehold recover --config FILE --force`"
     )]
     RolledBack {
         /// The peer that reported it.

@@ -135,8 +135,8 @@ impl Peers {
     pub(super) fn on_extent(&mut self, from: ServerId, extent: LogExtent) -> Option<String> {
         self.get_mut(from)?.fence.check(extent).then(|| {
             format!(
-                "server {from} came back without what it had told of: an old backup was put back there, or its disk lost \
-                 what it had synced. It is not heard any more, and must be recovered (`leasehold recover`, there)"
+                "server {from} came back without records that it had reported as durable: it was restored from an old \
+                 backup, or its disk lost synced writes. It is now ignored; run `leasehold recover` on it"
             )
         })
     }

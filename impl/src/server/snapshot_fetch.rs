@@ -147,7 +147,7 @@ impl Fetch {
 
 /// A fetched snapshot is corrupt.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Error)]
-#[error("a snapshot from server {from} is not what was sent, and is fetched again if it is still needed")]
+#[error("a snapshot from server {from} arrived corrupt, and will be fetched again if still needed")]
 pub(super) struct Altered {
     from: ServerId,
 }

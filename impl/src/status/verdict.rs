@@ -139,7 +139,7 @@ impl fmt::Display for Verdict {
             Finding::NoLeader => write!(f, "no leader yet: writes wait{because}"),
             Finding::NoQuorum => write!(f, "no quorum: writes wait{because}"),
             Finding::NoAnswer => f.write_str("no server answers"),
-            Finding::Removed => f.write_str("removed: ask those that are members"),
+            Finding::Removed => f.write_str("removed: ask the current members"),
             Finding::TooFewAsked(asked) => {
                 write!(f, "only {asked} of {} servers asked: name all of them", self.servers)
             }

@@ -110,7 +110,7 @@ pub(crate) fn start(
     }
     // The votes above the snapshot survive. The slots that it covered must be relearnt before the server participates.
     if alarms.is_empty() {
-        alarms.push(format!("group {group} has no snapshot, and its log begins with one"));
+        alarms.push(format!("group {group} has no snapshot, but its log starts from one"));
     }
     let mut durable: Durable<Payload> = records.iter().cloned().collect();
     durable.apply(Record::Lacks { up_to: Slot::NONE, snapshot: true });

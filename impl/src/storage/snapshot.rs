@@ -66,7 +66,7 @@ impl Content {
 #[derive(Clone, PartialEq, Eq, Debug, Error)]
 pub enum Unusable {
     /// Bytes are missing, or there are too many.
-    #[error("it has {found} bytes where {expected} belong")]
+    #[error("it has {found} bytes instead of {expected}")]
     Length {
         /// The actual length in bytes.
         found: u64,
@@ -83,10 +83,10 @@ pub enum Unusable {
     #[error("it has format version {0}, and this program reads {VERSION}")]
     Version(u32),
     /// It belongs to another server, cluster, group or slot.
-    #[error("it is another one's: {0}")]
+    #[error("it belongs elsewhere: {0}")]
     Foreign(String),
     /// It is intact, but does not decode as a snapshot.
-    #[error("it is whole, but is no snapshot of this format")]
+    #[error("it is intact, but not a snapshot in this format")]
     Undecodable,
 }
 

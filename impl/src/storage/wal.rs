@@ -172,11 +172,7 @@ impl Log {
         if begin::is_no_log(&replay) {
             return Err(no_log());
         }
-        preallocation::remove_left(dir).map_err(LogError::disk(
-            dir,
-            0,
-            "remove a segment that was not begun",
-        ))?;
+        preallocation::remove_left(dir).map_err(LogError::disk(dir, 0, "remove an uninitialised segment"))?;
         let mut log = Self {
             dir: dir.to_owned(),
             identity,

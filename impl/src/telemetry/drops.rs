@@ -64,7 +64,7 @@ impl fmt::Display for Reason {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Datagram(reason) => write!(f, "{reason}"),
-            Self::NotItsServer => f.write_str("not from their server as it runs now"),
+            Self::NotItsServer => f.write_str("not from the server's current process"),
             Self::BufferFull => f.write_str("while the socket's buffer was full"),
         }
     }

@@ -180,27 +180,27 @@ impl fmt::Display for Event {
             Self::Verdict(verdict) => write!(f, "{verdict}"),
             Self::ClockApart { peer, pace, ppm, bound_ppm } => {
                 let (pace, effect) = match pace {
-                    Pace::Faster => ("faster", "no lease of this server rests on its grants"),
-                    Pace::Slower => ("slower", "it must do without leases that rest on this server's grants"),
+                    Pace::Faster => ("faster", "this server's leases do not count its grants"),
+                    Pace::Slower => ("slower", "its leases cannot count on this server's grants"),
                 };
                 write!(
                     f,
                     "the clock of server {peer} runs {pace} than this one's by {ppm} ppm or more, beyond drift_ppm = \
-                     {bound_ppm}: {effect}, and reads ask a quorum where too few others are left. Look at both clocks"
+                     {bound_ppm}: {effect}, and reads use a quorum if too few grantors are left. Check both clocks"
                 )
             }
             Self::ClockAgrees(peer) => write!(f, "the clock of server {peer} is within the bound again"),
             Self::ClockWentBack { by } => write!(
                 f,
-                "this server's clock went back by {:.3} ms: it does without leases until the others' clocks are seen to \
-                 agree with it",
+                "this server's clock went back by {:.3} ms: it uses no leases until the others' clocks are seen to agree \
+                 with it",
                 to_millis(*by)
             ),
             Self::Twin { server, at } => write!(
                 f,
-                "somebody at {at}, which is not its address, speaks as server {server}, and is not heard: the server was \
-                 started twice, or its address is wrong in somebody's configuration. Two with one id can lose what was \
-                 acknowledged: stop one of them"
+                "ignoring {at}, which claims to be server {server} but is not at its address: the server was started \
+                 twice, or its address is wrong in some configuration. Two servers with one id can lose acknowledged \
+                 writes: stop one of them"
             ),
             Self::Dropped { reason, count } => write!(f, "dropped datagrams {reason}: {count}"),
             Self::DiskFull => write!(f, "the disk is full: stands aside until there is room"),
@@ -215,7 +215,7 @@ impl fmt::Display for Event {
             }
             Self::Recovered => f.write_str("recovered: votes again"),
             Self::Removed => {
-                f.write_str("this server is no member any more, and nobody needs it: it may be switched off")
+                f.write_str("this server is no longer a member and is not needed: it may be switched off")
             }
             Self::SlowSync { took } => write!(f, "a sync took {:.0} ms", to_millis(*took)),
         }

@@ -124,7 +124,7 @@ pub(crate) mod tests {
         let verdict = verdict(&Status { role: Standing::Removed, ..status() }, &[]);
         assert_eq!(
             (verdict.health(), verdict.to_string()),
-            (Health::Unknown, "removed: ask those that are members".into())
+            (Health::Unknown, "removed: ask the current members".into())
         );
     }
 }

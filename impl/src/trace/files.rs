@@ -145,16 +145,16 @@ impl Out for Memory {
 #[derive(Debug, Error)]
 pub enum Unreadable {
     /// The file is not a trace.
-    #[error("it is no trace of a server")]
+    #[error("it is not a server trace")]
     NoTrace,
     /// The file has a different format version.
-    #[error("it is of format {0}, and this program reads format {FORMAT}: take the version that wrote it")]
+    #[error("it is in format {0}, and this program reads format {FORMAT}: use the version that wrote it")]
     Format(u8),
     /// The file was written by another release, whose handlers may behave differently.
-    #[error("leasehold {0} wrote it, whose handlers may differ from those here: verify it with that version")]
+    #[error("it was written by leasehold {0}, whose handlers may differ: verify it with that version")]
     Version(String),
     /// The file is from a different cluster than the previous files.
-    #[error("it is of cluster {found}, and the files before it are of cluster {expected}")]
+    #[error("it is from cluster {found}, but earlier files are from cluster {expected}")]
     Cluster {
         /// Its cluster.
         found: u64,
@@ -162,7 +162,7 @@ pub enum Unreadable {
         expected: u64,
     },
     /// The file is corrupt.
-    #[error("it is damaged at offset {0}. What comes after that was not looked at")]
+    #[error("it is damaged at offset {0}. What comes after that was not checked")]
     Damaged(usize),
 }
 

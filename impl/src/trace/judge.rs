@@ -89,7 +89,7 @@ impl Judge {
         }
         Err(Fault {
             expected: format!("in slot {slot} of group {group} the command that server {first} has there"),
-            happened: format!("this server takes another one for chosen: {command:?}"),
+            happened: format!("this server considers another one chosen: {command:?}"),
         })
     }
 

@@ -141,7 +141,7 @@ impl Recorder {
             && !self.ended
         {
             self.ended = true;
-            self.alarm = Some(format!("the trace ends here, and the server goes on without: {error}"));
+            self.alarm = Some(format!("the trace ends here, and the server continues untraced: {error}"));
         }
     }
 

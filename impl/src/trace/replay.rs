@@ -198,7 +198,7 @@ impl ServerRun {
         }
         let replica = Replica::start(config, Rules::default(), durable, now, &mut self.effects);
         let Ok(replica) = replica else {
-            return fault("a configuration that is a safe one", "the server started with another");
+            return fault("a safe configuration", "the server's was unsafe");
         };
         let logged = replica.history().base();
         self.groups.insert(id, Group::new(replica, now, logged));
@@ -265,12 +265,12 @@ impl ServerRun {
                 Some(due) if due <= now => {}
                 Some(due) => {
                     let early = format!("it ran out {} ns too early", (due - now).0);
-                    return fault(format!("that the timer {timer:?} takes its time"), early);
+                    return fault(format!("that the timer {timer:?} runs its full time"), early);
                 }
                 None => {
                     return fault(
                         "only timers that are armed",
-                        format!("the timer {timer:?} was not, and ran out"),
+                        format!("the timer {timer:?} fired while not armed"),
                     );
                 }
             }
@@ -388,7 +388,7 @@ impl ServerRun {
                         "that it waits until record {records} is durable: {}",
                         words_of(Some(waits))
                     ),
-                    happened: format!("it left before that: {lacks} records were not durable"),
+                    happened: format!("it was sent earlier: {lacks} records were not durable"),
                 };
             }
         }
@@ -403,7 +403,7 @@ impl ServerRun {
             return Fault { expected: words_of(Some(due[at])), happened: happened.into() };
         }
         let expected: Vec<_> = due.iter().take(3).map(|effect| words_of(Some(effect))).collect();
-        let happened = format!("{} things were done, and not these, or in another order", deeds.number);
+        let happened = format!("{} things were done, but not these or not in this order", deeds.number);
         Fault { expected: expected.join(", then "), happened }
     }
 

@@ -95,7 +95,7 @@ fn a_promise_that_left_before_its_record_was_durable_is_found() {
         file.entries.insert(synced, sent);
     });
     assert!(violation.input.contains("Prepare") && violation.expected.contains("Promise"), "{violation}");
-    assert!(violation.happened.contains("left before"), "{violation}");
+    assert!(violation.happened.contains("sent earlier"), "{violation}");
 }
 
 #[test]
@@ -151,7 +151,7 @@ fn of_what_was_due_that_is_named_which_was_left_out_or_came_twice() {
     };
     assert_eq!(instead(&[0, 2]).happened, "it was left out");
     assert_eq!(instead(&[0, 1, 1, 2]).happened, "it was done twice");
-    assert!(instead(&[0, 2, 1]).happened.contains("in another order"));
+    assert!(instead(&[0, 2, 1]).happened.contains("not in this order"));
 }
 
 #[test]
@@ -185,7 +185,7 @@ fn servers_that_take_different_commands_for_chosen_are_found_though_each_did_wha
     let (one, other) = (traces(1, SHORT_MS), traces(2, SHORT_MS));
     let verdict = verdict(one[0].iter().chain(&other[1]));
     assert!(
-        verdict.violations.iter().any(|found| found.happened.contains("takes another one for chosen")),
+        verdict.violations.iter().any(|found| found.happened.contains("considers another one chosen")),
         "{verdict:?}"
     );
 }
@@ -217,7 +217,7 @@ fn a_file_whose_end_was_never_written_is_read_up_to_there_and_one_that_was_chang
     changed[preamble().len() + FRAME_HEADER_BYTES] ^= 1;
     let read = |file: &[u8]| Verifier::default().read(&name, file).unwrap_err().to_string();
     assert!(read(&changed).contains("damaged at offset"));
-    assert!(read(b"something else").contains("no trace"));
+    assert!(read(b"something else").contains("not a server trace"));
 }
 
 #[test]
@@ -238,7 +238,7 @@ fn a_disk_that_takes_no_trace_ends_the_trace_with_one_alarm() {
     let origin = Origin { version: String::new(), cluster: 1, server: ServerId(0), generation: 1 };
     let mut recorder = Recorder::new(origin, Full);
     recorder.clocks((LocalTime(0), 0));
-    assert!(recorder.take_alarm().unwrap().contains("the server goes on"));
+    assert!(recorder.take_alarm().unwrap().contains("the server continues"));
     recorder.clocks((LocalTime(1), 1));
     assert_eq!((recorder.take_alarm(), recorder.begins_another()), (None, false));
 }

@@ -151,8 +151,8 @@ impl Server {
 fn take(replay: &mut ServerRun, entry: Entry<'_>, judge: &mut Judge) -> Result<(), Fault> {
     catch_unwind(AssertUnwindSafe(|| replay.take(entry, judge))).unwrap_or_else(|_| {
         Err(Fault {
-            expected: "an input that the handlers can make something of".into(),
-            happened: "an assertion in them failed; it is above".into(),
+            expected: "an input that the handlers can process".into(),
+            happened: "an assertion in them failed; see above".into(),
         })
     })
 }

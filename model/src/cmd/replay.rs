@@ -73,7 +73,7 @@ fn system(arguments: &Arguments, saved: &Saved) -> Result<System, Failure> {
         Some(name) => Some(variant_named(Some(name))?),
         None => None,
     };
-    saved.system(variant).map_err(|what| Failure::new(Exit::Usage, format!("that cannot be: {what}")))
+    saved.system(variant).map_err(|what| Failure::new(Exit::Usage, format!("cannot replay: {what}")))
 }
 
 fn exit(replayed: &Replay) -> Exit {
@@ -153,7 +153,9 @@ fn conclusion(system: &System, saved: &Saved, replayed: &Replay) -> String {
         return format!("It still fails: '{property}' does not hold after step {place}.\n{reason}");
     }
     if let Some(refused) = &replayed.refused {
-        return format!("The run cannot be made by these rules: {refused}\n'{property}' holds up to there.");
+        return format!(
+            "The run is impossible under these rules: {refused}\n'{property}' holds up to there."
+        );
     }
     format!("'{property}' holds now in every state of this run.")
 }

@@ -28,7 +28,7 @@ pub struct Counterexample {
 impl Counterexample {
     /// Parses a solver's response to a query's `get-value`.
     pub fn read(machine: &Machine, sizes: &[usize], query: &Query, said: &[Form]) -> Result<Self, String> {
-        let unreadable = || "what the solver says of its counterexample cannot be read".to_string();
+        let unreadable = || "the solver's counterexample cannot be parsed".to_string();
         let pairs: &[Form] = said.first().and_then(Form::list).unwrap_or_default();
         if pairs.len() != query.asked.len() {
             return Err(unreadable());

@@ -82,7 +82,7 @@ impl fmt::Display for Error {
             Self::Io(path, error) => write!(f, "{}: {error}", path.display()),
             Self::Damaged(path, what) => write!(
                 f,
-                "{}: {what}; this is no whole counterexample of schema {SCHEMA}. Save it again: model check … --save FILE",
+                "{}: {what}; this is not a valid counterexample of schema {SCHEMA}. Save it again: model check … --save FILE",
                 path.display()
             ),
             Self::Unknown(path, what) => write!(
@@ -147,7 +147,7 @@ impl Saved {
         let bytes = std::fs::metadata(path).map_err(io)?.len();
         let damaged = |what: String| Error::Damaged(path.into(), what);
         if bytes > FILE_BYTES_MAX {
-            return Err(damaged(format!("it has {bytes} bytes, and {FILE_BYTES_MAX} are the most")));
+            return Err(damaged(format!("it has {bytes} bytes, and the limit is {FILE_BYTES_MAX}")));
         }
         let text = std::fs::read(path).map_err(io)?;
         let version: Version = serde_json::from_slice(&text).map_err(|error| damaged(error.to_string()))?;
@@ -160,7 +160,7 @@ impl Saved {
         }
         let saved: Self = serde_json::from_slice(&text).map_err(|error| damaged(error.to_string()))?;
         let variant = saved.variant().map_err(|what| Error::Unknown(path.into(), what))?;
-        saved.check_scope(variant).map_err(|what| damaged(format!("its scope cannot be: {what}")))?;
+        saved.check_scope(variant).map_err(|what| damaged(format!("its scope is invalid: {what}")))?;
         if properties::place(&saved.property).is_none() {
             let what = format!("no property is called '{}'", saved.property);
             return Err(Error::Unknown(path.into(), what));

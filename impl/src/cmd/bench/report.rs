@@ -99,7 +99,7 @@ impl Report {
             return format!("the CPU of the server at {}", server.address);
         }
         if self.load_cpus.is_some_and(|cpus| cpus >= BUSY) {
-            return "the CPU of this load, so the cluster may be faster than it".into();
+            return "the load generator's CPU, so the cluster may be faster".into();
         }
         match self.servers.iter().flatten().find(|server| server.leads && server.syncs_per_s >= 1.0) {
             Some(leader) => format!(

@@ -55,11 +55,10 @@ fn wrong_ids(arguments: &Arguments, found: &Examination) -> Option<Advice> {
         title: "not what is expected",
         location: arguments.dir.display().to_string(),
         what: format!(
-            "written by server {} of cluster {}; expected is server {server} of cluster {cluster}",
+            "written by server {} of cluster {}; expected server {server} of cluster {cluster}",
             identity.server, identity.cluster
         ),
-        means: "taking another server's votes for one's own breaks agreement; a node refuses to start here"
-            .into(),
+        means: "using another server's votes would break agreement; a node refuses to start here".into(),
         action: "correct the directory or the ids in the configuration".into(),
     })
 }
@@ -70,7 +69,7 @@ fn of_torn(TornTail { path, offset, bytes }: &TornTail, is_open: bool) -> Advice
         return Advice {
             title: "a write under way",
             location,
-            what: format!("{bytes} bytes that are not whole yet"),
+            what: format!("{bytes} bytes of an unfinished write"),
             means: "the server that has the directory open is in the middle of writing".into(),
             action: "nothing".into(),
         };
@@ -79,7 +78,7 @@ fn of_torn(TornTail { path, offset, bytes }: &TornTail, is_open: bool) -> Advice
         title: "torn write",
         location,
         what: format!("{bytes} bytes of a write that a crash cut short"),
-        means: "it was never synced, so nobody was told of what it holds: nothing is lost".into(),
+        means: "it was never synced, so nothing in it was acknowledged: nothing is lost".into(),
         action: "nothing: it is removed, and reported, when the server starts".into(),
     }
 }
@@ -91,7 +90,7 @@ fn of_problem(problem: &LogError, found: &Examination) -> Advice {
             location: problem.path().display().to_string(),
             what: problem.to_string(),
             means: "a node refuses to start here".into(),
-            action: "what the message says, then look again".into(),
+            action: "follow the message, then check again".into(),
         };
     };
     let unread = found.segments.iter().filter(|segment| segment.state == SegmentState::Unread).count();
@@ -104,20 +103,20 @@ fn of_problem(problem: &LogError, found: &Examination) -> Advice {
         location: format!("{}, offset {offset}", path.display()),
         what: format!("record {record} {damage}"),
         means: format!(
-            "nothing whole behind it says what this server promised or voted{unread}, and a server that forgot that could \
-             break its word, so a node refuses to start here"
+            "no intact record after it shows what this server promised or voted for{unread}, and it could break a \
+             forgotten promise, so a node refuses to start here"
         ),
         action: format!(
-            "keep the directory as it is, and leave this server out until `leasehold recover` has asked all others, which \
-             go on as long as they are a majority. Never start the server under its id on an empty directory or an \
-             older backup. If this is an incomplete copy (a file missing, or copied while the server ran), copy it \
+            "keep the directory as it is, and leave this server out until `leasehold recover` has asked all the others, \
+             which keep working while they are a majority. Never start the server under its id on an empty directory or \
+             an older backup. If this is an incomplete copy (a file missing, or copied while the server ran), copy it \
              again from the stopped server. {LOOK}"
         ),
     }
 }
 
 /// Advice for when a disk has lost or corrupted data.
-const LOOK: &str = "Look at the disk (`dmesg`, `smartctl -a`), and at memory if the disk is well";
+const LOOK: &str = "Check the disk (`dmesg`, `smartctl -a`) and, if it is healthy, the memory";
 
 fn of_gap(gap: &DamagedRange) -> Advice {
     let end =
@@ -128,7 +127,7 @@ fn of_gap(gap: &DamagedRange) -> Advice {
             title: "damage without loss",
             location,
             what: format!("record {} {}", gap.record, gap.damage),
-            means: "what stood there follows from the rest".into(),
+            means: "the rest of the log implies its contents".into(),
             action: format!("start the server as usual. {LOOK}"),
         };
     }
@@ -138,14 +137,14 @@ fn of_gap(gap: &DamagedRange) -> Advice {
         location,
         what: format!("record {} {}", gap.record, gap.damage),
         means: format!(
-            "{} lost. What this server promised is known from what follows; what it voted for is not, so it does not \
-             vote until it has learnt all of it again ({})",
+            "{} lost. Later records show this server's promises but not its votes, so it does not vote until it has \
+             relearnt the affected slots ({})",
             if gap.records == 1 { "1 record is".into() } else { format!("{} records are", gap.records) },
             lacks.collect::<Vec<_>>().join(", ")
         ),
         action: format!(
-            "start the server as usual: it fetches what it lacks from the others, and the damaged file goes once two \
-             snapshots stand for it. {LOOK}"
+            "start the server as usual: it fetches what it lacks from the others, and the damaged file is deleted once \
+             two snapshots cover it. {LOOK}"
         ),
     }
 }
@@ -156,7 +155,7 @@ fn of_snapshot(snapshot: &SnapshotSummary) -> Option<Advice> {
         title: "damaged snapshot",
         location: snapshot.path.display().to_string(),
         what: damage.clone(),
-        means: "the older snapshot and the log make up for it, or another server's snapshot".into(),
+        means: "the older snapshot and the log, or another server's snapshot, replace it".into(),
         action: format!("start the server as usual. {LOOK}"),
     })
 }

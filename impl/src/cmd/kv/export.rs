@@ -217,7 +217,7 @@ pub(crate) fn ask(client: &Client, question: &Question) -> Result<(Slot, Reply),
 
 fn too_much_is_written() -> Failure {
     Failure::runtime(
-        "so much was written during the export that it could not keep up: export again, or when less is written",
+        "so much was written during the export that it could not keep up: retry, ideally under a lighter load",
     )
 }
 

@@ -42,7 +42,7 @@ pub(super) fn import(store: &StoreClient, lines: impl BufRead, skip: u64) -> Res
         Err(Failure { exit, message }) => {
             let done = import.done().max(skip);
             let hint = format!(
-                "Every line up to {done} is imported, {} of them now; some behind it may be. Continue with --skip {done}",
+                "Every line up to {done} is imported, {} in this run; later ones may be too. Continue with --skip {done}",
                 import.imported
             );
             Err(Failure::new(exit, format!("{message}. {hint}")))

@@ -79,7 +79,7 @@ pub(super) fn change(
     let before = Step::new(step.key.clone(), if may_refuse { Action::Get } else { Action::Look });
     let unmet = match step.condition {
         Condition::UnchangedSince(_) => "the key has changed since",
-        _ => "the key has another value",
+        _ => "the key has a different value",
     };
     let (revision, outcomes) = store.steps(vec![before, step]).wait().map_err(|error| failure(&error))?;
     let outcomes: [Outcome; 2] = outcomes.try_into().map_err(|_| refused(&Reply::Malformed))?;
@@ -148,5 +148,5 @@ fn object(told: &Told) -> Value {
 /// Parses a duration given in seconds.
 pub(super) fn seconds(text: &str) -> Result<Duration, String> {
     let seconds = text.parse().ok().and_then(|seconds| Duration::try_from_secs_f64(seconds).ok());
-    seconds.filter(|time| time.as_millis() > 0).ok_or_else(|| "seconds, 0.001 or more, are expected".into())
+    seconds.filter(|time| time.as_millis() > 0).ok_or_else(|| "expected at least 0.001 seconds".into())
 }

@@ -42,7 +42,7 @@ pub(super) fn take(object: &mut Map<String, Value>, name: &str) -> Result<Vec<u8
             unhex(&hex).ok_or_else(|| format!("`{hex_name}` is not hexadecimal: two digits for each byte"))
         }
         (None, None) => Err(format!("there is neither `{name}` nor `{hex_name}`")),
-        (Some(_), Some(_)) => Err(format!("there are both `{name}` and `{hex_name}`")),
+        (Some(_), Some(_)) => Err(format!("both `{name}` and `{hex_name}` are given")),
         _ => Err(format!("`{name}` is not a string")),
     }
 }
@@ -70,11 +70,11 @@ type Pair = (Vec<u8>, Vec<u8>, Option<u64>);
 /// Reads a line of an export.
 pub(super) fn parse_pair(line: &str) -> Result<Pair, String> {
     let mut object: Map<String, Value> =
-        serde_json::from_str(line).map_err(|error| format!("it is no JSON object: {error}"))?;
+        serde_json::from_str(line).map_err(|error| format!("not a JSON object: {error}"))?;
     let (key, value) = (take(&mut object, "key")?, take(&mut object, "value")?);
     let ttl_ms = match object.remove("ttl_ms") {
         None => None,
-        Some(ttl_ms) => Some(ttl_ms.as_u64().ok_or("`ttl_ms` is no number of milliseconds")?),
+        Some(ttl_ms) => Some(ttl_ms.as_u64().ok_or("`ttl_ms` is not a number of milliseconds")?),
     };
     match object.keys().next() {
         None => Ok((key, value, ttl_ms)),
@@ -102,15 +102,15 @@ mod tests {
     #[test]
     fn a_line_that_is_no_pair_is_refused_with_the_reason() {
         for (line, reason) in [
-            ("", "no JSON object"),
-            ("[]", "no JSON object"),
+            ("", "not a JSON object"),
+            ("[]", "not a JSON object"),
             (r#"{"value":"v"}"#, "neither `key` nor `key_hex`"),
             (r#"{"key":1,"value":"v"}"#, "not a string"),
             (r#"{"key":"k","key_hex":"00","value":"v"}"#, "both"),
             (r#"{"key_hex":"0","value":"v"}"#, "not hexadecimal"),
             (r#"{"key_hex":"0g","value":"v"}"#, "not hexadecimal"),
             (r#"{"key":"k","value":"v","ttl":"1"}"#, "`ttl` is unknown"),
-            (r#"{"key":"k","value":"v","ttl_ms":-1}"#, "`ttl_ms` is no number"),
+            (r#"{"key":"k","value":"v","ttl_ms":-1}"#, "`ttl_ms` is not a number"),
         ] {
             let error = parse_pair(line).unwrap_err();
             assert!(error.contains(reason), "{line}: {error}");

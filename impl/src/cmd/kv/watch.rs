@@ -186,7 +186,7 @@ impl<'a> Watcher<'a> {
             }
             Err(ClientError::Removed(_)) => {
                 let message = format!(
-                    "group {group} was removed before all its changes were read: read the state afresh, and watch from there on"
+                    "group {group} was removed before all its changes were read: read the state again and watch from there"
                 );
                 return Err(Failure::runtime(message).into());
             }

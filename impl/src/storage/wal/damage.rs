@@ -47,7 +47,7 @@ impl fmt::Display for DamagedRange {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "log segment {}, offset {}: ", self.path.display(), grouped(self.offset))?;
         if self.is_harmless() {
-            return write!(f, "damaged, and what stood there follows from the rest: nothing is lost");
+            return write!(f, "damaged, but the rest of the log implies its contents: nothing is lost");
         }
         let end = if self.end_path == self.path {
             String::new()
@@ -56,8 +56,8 @@ impl fmt::Display for DamagedRange {
         };
         write!(
             f,
-            "record {} {}. {} records are lost, up to offset {}{end}; what was promised there is known, and what was voted for \
-             is learnt again from the other servers before this one votes",
+            "record {} {}. {} records are lost, up to offset {}{end}; the promises in them are known, and the slots \
+             voted on are relearnt from the other servers before this one votes",
             grouped(self.record),
             self.damage,
             grouped(self.records),

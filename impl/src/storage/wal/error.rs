@@ -45,7 +45,7 @@ impl fmt::Display for Damage {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Self::BeforeWholeRecords => {
-                "fails its checksum, and later records are whole, so this is damage and not a torn write"
+                "fails its checksum, and later records are intact, so this is damage and not a torn write"
             }
             Self::MayBeAcknowledged => {
                 "fails its checksum although all of it was written, so this is damage and not a torn write, \
@@ -55,13 +55,10 @@ impl fmt::Display for Damage {
                 "fails its checksum, and a later segment exists, so this is damage and not a torn write"
             }
             Self::Header => "cannot be reached, because the segment's header fails its checksum",
-            Self::Chain => {
-                "is not the one that follows here: a block is stale or comes from elsewhere, or what stood \
-                 before it is lost"
-            }
-            Self::Undecodable => "is whole, but is no record of this format",
+            Self::Chain => "is out of sequence: a block is stale or misplaced, or the data before it is lost",
+            Self::Undecodable => "is intact, but not a record in this format",
             Self::SegmentMissing => {
-                "cannot be reached, because the segment is missing and a later one is there"
+                "cannot be reached, because the segment is missing and a later one exists"
             }
         })
     }
@@ -72,9 +69,9 @@ impl fmt::Display for Damage {
 pub enum LogError {
     /// Data that was once durable is corrupt.
     #[error(
-        "log segment {}, offset {}: record {} {damage}. Nothing whole behind it says what was promised there, so this \
-         server must not vote, and nothing was changed. If the other servers are well, run `leasehold recover`: it asks all \
-         of them. Never start the server with an empty disk under its id: it may have voted",
+        "log segment {}, offset {}: record {} {damage}. No intact record after it shows what was promised, so this \
+         server must not vote, and nothing was changed. If the other servers are healthy, run `leasehold recover`: it \
+         asks all of them. Never start the server with an empty disk under its id: it may have voted",
         path.display(), grouped(*offset), grouped(*record)
     )]
     Damaged {
@@ -90,9 +87,9 @@ pub enum LogError {
     /// There is no log.
     #[error(
         "data directory {}: holds no log. Nothing was changed. If this server never ran, `leasehold init --config FILE` \
-         makes it one that may vote. If it did, what it has promised and voted for is lost, and it must not vote as if it were \
-         new: is the disk mounted, is `data` right in the configuration? If it is lost for good, `leasehold recover \
-         --config FILE` begins another", path.display()
+         initialises it. If it did, its promises and votes are missing, and it must not vote as if it were new: is the \
+         disk mounted, and is `data` right in the configuration? If the log is lost for good, `leasehold recover \
+         --config FILE` creates a new one", path.display()
     )]
     NotBegun {
         /// The directory.
@@ -100,8 +97,8 @@ pub enum LogError {
     },
     /// A log already exists where one was to be created.
     #[error(
-        "data directory {}: holds a log already, or what belongs to one ({}). Nothing was changed. Start the server; a new \
-         one gets a directory of its own", path.display(), found.display()
+        "data directory {}: holds a log already, or part of one ({}). Nothing was changed. Start the server; a new \
+         server needs its own directory", path.display(), found.display()
     )]
     Begun {
         /// The directory.
@@ -125,8 +122,8 @@ pub enum LogError {
     },
     /// The directory belongs to another cluster or another server.
     #[error(
-        "log segment {}: written by {found}, and this is {expected}. Taking another server's votes for one's \
-         own breaks agreement, so nothing was read. Correct the directory or the ids in the configuration",
+        "log segment {}: written by {found}, and this is {expected}. Using another server's votes would break agreement, \
+         so nothing was read. Correct the directory or the ids in the configuration",
         path.display()
     )]
     WrongIdentity {
@@ -173,8 +170,8 @@ pub enum LogError {
     },
     /// A write or sync failed before.
     #[error(
-        "log segment {}, offset {}: an earlier write or sync failed, and what reached the disk is unknown, so \
-         nothing more is written. Restart the server once the disk is well",
+        "log segment {}, offset {}: an earlier write or sync failed, and what reached the disk is unknown, so nothing \
+         more is written. Restart the server once the disk is fixed",
         path.display(), grouped(*offset)
     )]
     Poisoned {
@@ -276,8 +273,8 @@ mod tests {
         assert_eq!(
             error.to_string(),
             "log segment data/2/00000003.log, offset 81,920: record 1,204 fails its checksum, and later \
-             records are whole, so this is damage and not a torn write. Nothing whole behind it says what was promised \
-             there, so this server must not vote, and nothing was changed. If the other servers are well, run `leasehold \
+             records are intact, so this is damage and not a torn write. No intact record after it shows what was \
+             promised, so this server must not vote, and nothing was changed. If the other servers are healthy, run `leasehold \
              recover`: it asks all of them. Never start the server with an empty disk under its id: it may have voted"
         );
     }

@@ -61,7 +61,7 @@ pub(super) fn look(dir: &Path) -> Result<Option<Holder>, LogError> {
     match lock(&file, FlockOperation::NonBlockingLockShared) {
         Ok(()) => Ok(None), // released when the file closes
         Err(Errno::WOULDBLOCK) => Ok(Some(Holder { pid: holder(&mut file) })),
-        Err(error) => Err(LogError::disk(&path, 0, "look at the lock")(error)),
+        Err(error) => Err(LogError::disk(&path, 0, "check the lock")(error)),
     }
 }
 

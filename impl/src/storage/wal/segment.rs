@@ -109,7 +109,7 @@ impl Segment {
         place.write(&header_bytes)?;
         let path = path_of(dir, header.segment);
         let renamed = file::rename(&place.file.path, &path);
-        renamed.map_err(LogError::disk(&path, 0, "rename the segment to its name"))?;
+        renamed.map_err(LogError::disk(&path, 0, "rename the segment into place"))?;
         sync_directory(dir)?;
         let file = DataFile::open(path.clone()).map_err(LogError::disk(&path, 0, "open the segment"))?;
         Ok(Self {

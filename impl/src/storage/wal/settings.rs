@@ -39,8 +39,8 @@ pub enum SettingsError {
     },
     /// The file does not hold settings.
     #[error(
-        "{}: damaged, it does not say with which settings the data was made. Copy the file of the same name from another \
-         server's data directory: it is the same at all servers",
+        "{}: damaged, so the data's original settings are unknown. Copy the file of the same name from another server's \
+         data directory: it is the same at all servers",
         .0.display()
     )]
     Damaged(PathBuf),
@@ -104,7 +104,7 @@ pub(super) fn note(dir: &Path, settings: Settings) -> Result<(), LogError> {
     let file = DataFile::create(beside.clone()).map_err(LogError::room(&beside, 0, "create the file"))?;
     file.write_all_at(text.as_bytes(), 0).map_err(LogError::room(&beside, 0, "write"))?;
     file.sync().map_err(LogError::room(&beside, 0, "sync what was written"))?;
-    file::rename(&beside, &path).map_err(LogError::disk(&path, 0, "rename the file to its name"))?;
+    file::rename(&beside, &path).map_err(LogError::disk(&path, 0, "rename the file into place"))?;
     sync_directory(dir)
 }
 

@@ -97,7 +97,7 @@ pub(super) fn write(directory: &DataDir, group: u16, slot: Slot, body: &[u8]) ->
     let unfinished = directory.dir.join(format!("{group}.unfinished"));
     let header = snapshot::header(directory.identity, group, slot, body);
     let written = write_unfinished(&unfinished, &header, body).and_then(|()| {
-        file::rename(&unfinished, &path).map_err(LogError::disk(&path, 0, "rename the snapshot to its name"))
+        file::rename(&unfinished, &path).map_err(LogError::disk(&path, 0, "rename the snapshot into place"))
     });
     if let Err(error) = written {
         // Frees the space; if that fails too, the next attempt overwrites the file.
@@ -130,7 +130,7 @@ pub(super) fn trim(dir: &Path, marks: &Marks) -> Result<(), LogError> {
 }
 
 fn remove(dir: &Path, path: &Path) -> Result<(), LogError> {
-    file::remove(path).map_err(LogError::disk(path, 0, "remove what no restart needs"))?;
+    file::remove(path).map_err(LogError::disk(path, 0, "remove an obsolete file"))?;
     sync_directory(dir)
 }
 

@@ -201,7 +201,7 @@ fn what_cannot_be_removed_ends_the_log() {
         faults::begin();
         faults::fail(at, Errno::IO.raw_os_error());
         let error = work(home.path(), AT_ONCE, |_| {}).unwrap_err();
-        assert!(error.to_string().contains("remove what no restart needs"), "{call:?}: {error}");
+        assert!(error.to_string().contains("remove an obsolete file"), "{call:?}: {error}");
         assert!(!faults::calls().iter().skip(at).any(is_removal), "a gap after a crash: {call:?}");
     }
     faults::begin();

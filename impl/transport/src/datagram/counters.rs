@@ -60,16 +60,16 @@ impl fmt::Display for DropReason {
         f.write_str(match self {
             Self::TooShort => "shorter than a header",
             Self::TooLong => "longer than UDP carries",
-            Self::Magic => "not of this program",
+            Self::Magic => "not from this program",
             Self::Version => "of another format version",
-            Self::Checksum => "bent or cut on its way",
+            Self::Checksum => "corrupted or truncated",
             Self::Cluster => "of another cluster",
-            Self::Sender => "from an impossible sender",
-            Self::Frame => "with frames that make no sense",
-            Self::Piece => "with pieces that make no sense",
+            Self::Sender => "from an invalid sender",
+            Self::Frame => "with malformed frames",
+            Self::Piece => "with malformed pieces",
             Self::NotAuthentic => "that are not authentic",
-            Self::NoSession => "of a session that is over",
-            Self::Repeated => "that came before",
+            Self::NoSession => "of an unknown session",
+            Self::Repeated => "already received",
         })
     }
 }

@@ -12,8 +12,8 @@ use super::{
 /// A message exceeds the size limit.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 #[error(
-    "a message of channel {channel} takes {bytes} bytes, and no receiver takes more than {MESSAGE_BYTES_MAX}; it \
-     was not sent. Divide what it carries"
+    "a message of channel {channel} takes {bytes} bytes, and no receiver takes more than {MESSAGE_BYTES_MAX}; it was not \
+     sent. Split its payload"
 )]
 pub struct TooLong {
     /// The message's channel.

@@ -205,7 +205,7 @@ impl<N: Network> Secure<N> {
         let Some(peer) = claim.and_then(|claim| self.credentials.peer(pending.owner, claim)) else {
             let name = self.credentials.name(pending.owner);
             self.log.say(&name, now, || {
-                format!("{name} at {from} answered a handshake without the key that this one knows of it")
+                format!("{name} at {from} answered a handshake without the key expected of it")
             });
             return Err(DropReason::NotAuthentic);
         };
@@ -295,8 +295,8 @@ impl<N: Network> Secure<N> {
         };
         self.log.say(&name, now, || {
             format!(
-                "{name} at {from} was not let in: it {why}. Compare `key`, `server_keys`, `clients` and `secret` on \
-                 both sides; nothing more is said about it for a minute"
+                "{name} at {from} was rejected: it {why}. Compare `key`, `server_keys`, `clients` and `secret` on both \
+                 sides; repeats are not logged for a minute"
             )
         });
         DropReason::NotAuthentic

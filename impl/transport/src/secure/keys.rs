@@ -61,8 +61,8 @@ pub enum KeyFileError {
     },
     /// Users other than the owner can read or change the file.
     #[error(
-        "{what} {}: mode {mode:03o} lets others than its owner at it, and whoever has it can pose as its owner. \
-         Run: chmod 600 {}", .path.display(), .path.display()
+        "{what} {}: mode {mode:03o} gives other users access, and anyone who has it can impersonate its owner. Run: \
+         chmod 600 {}", .path.display(), .path.display()
     )]
     Exposed {
         /// The kind of key.
@@ -81,7 +81,7 @@ pub enum KeyFileError {
         source: NotAKey,
     },
     /// The file cannot be written.
-    #[error("cannot write {}: {source}. A file that is there is never overwritten", .path.display())]
+    #[error("cannot write {}: {source}. An existing file is never overwritten", .path.display())]
     Write {
         /// The file.
         path: PathBuf,
@@ -203,10 +203,10 @@ fn parse(kind: &'static str, text: &str) -> Result<[u8; KEY_BYTES], NotAKey> {
     match found {
         _ if found == kind => {}
         PUBLIC | PRIVATE | SECRET => return Err(refuse(format!("is a {}", name_of(found)))),
-        _ => return Err(refuse("begins otherwise".into())),
+        _ => return Err(refuse("has another prefix".into())),
     }
     if let Some(at) = digits.chars().position(|digit| !digit.is_ascii_hexdigit()) {
-        return Err(refuse(format!("has something else at place {} behind the colon", at + 1)));
+        return Err(refuse(format!("has a non-hex character at position {} after the colon", at + 1)));
     }
     if digits.len() != KEY_BYTES * 2 {
         return Err(refuse(format!("has {} digits", digits.len())));
@@ -214,7 +214,7 @@ fn parse(kind: &'static str, text: &str) -> Result<[u8; KEY_BYTES], NotAKey> {
     let mut bytes = [0; KEY_BYTES];
     for (index, byte) in bytes.iter_mut().enumerate() {
         *byte = u8::from_str_radix(&digits[2 * index..2 * index + 2], 16)
-            .map_err(|_| refuse("has something else behind the colon".into()))?;
+            .map_err(|_| refuse("has a non-hex character after the colon".into()))?;
     }
     Ok(bytes)
 }
@@ -295,7 +295,7 @@ impl<'de, T: DeserializeOwned> Visitor<'de> for OneOrMore<T> {
     type Value = Vec<T>;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("text, or a list of texts")
+        f.write_str("a string or list of strings")
     }
 
     fn visit_str<E: de::Error>(self, text: &str) -> Result<Self::Value, E> {

@@ -19,16 +19,16 @@ use crate::network::Network;
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum Refusal {
     /// Its key is unknown.
-    #[error("uses a key that is in no list of the server")]
+    #[error("uses a key that the server does not list")]
     UnknownKey,
     /// Its key is known, but belongs to a different identity than it claims.
-    #[error("says that it is somebody else than its key's owner")]
+    #[error("claims an identity that does not match its key")]
     NotItsKey,
     /// It expects a server with another key.
-    #[error("was told another public key of the server")]
+    #[error("expects a different server public key")]
     OtherServerKey,
     /// It did not prove possession of the private key for the public key it names.
-    #[error("does not have the private key that belongs to its name, or is of another cluster")]
+    #[error("does not have the private key that belongs to its name, or is in another cluster")]
     Unproved,
 }
 
@@ -111,8 +111,8 @@ impl<N: Network> Secure<N> {
         self.refusal = Some(why);
         self.log.say(&format!("server {server}"), now, || {
             format!(
-                "server {server} at {from} does not let this one in, which {why}. Compare `key` and `server_keys` here with \
-                 `server_keys` and `clients` there. A new server is let in once it is a member"
+                "server {server} at {from} rejects this peer because it {why}. Compare `key` and `server_keys` here with \
+                 `server_keys` and `clients` there. A new server is accepted once it is a member"
             )
         });
         Ok(())

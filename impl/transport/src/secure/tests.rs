@@ -352,7 +352,7 @@ fn nobody_can_be_another_server_or_a_server_at_all() {
         let mut one = server(&world, 1, 1);
         let mut enemy = side(&world, from, 77, papers(liar, key(number)));
         assert_eq!(say(&mut enemy, &mut one, address(1), b"I am server 0"), []);
-        assert!(one.take_warning().unwrap().contains("somebody else than its key's owner"));
+        assert!(one.take_warning().unwrap().contains("an identity that does not match its key"));
     }
     let mut one = server(&world, 1, 1);
     // Impersonate server 0 with its key id but without its key.

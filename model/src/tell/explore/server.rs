@@ -71,7 +71,7 @@ impl World {
         let world = Self::new(&saved.scope(), saved.variant()?, saved.reductions);
         let replayed = replay(&world.system, saved);
         if let Some(refused) = replayed.refused {
-            return Err(format!("the run cannot be made any more: {refused}"));
+            return Err(format!("the run is no longer possible: {refused}"));
         }
         let opened = OnceLock::from(link(&world.system, &replayed.run));
         Ok(Self { opened, name: (world.name.0, SAVED.into()), ..world })
@@ -161,7 +161,7 @@ impl World {
         let variant = self.system.variant;
         if let Some(property) = variant.falls().filter(|property| !table::judges(property)) {
             return Err(format!(
-                "what the variant breaks, {property}, only the handlers can judge; choose another"
+                "the variant breaks {property}, which only the handlers can check; choose another"
             ));
         }
         let mut table = table::table(&self.scope, variant, self.reductions)?;
@@ -316,7 +316,7 @@ impl Pages {
         let property = asked.value("property").and_then(|place| place.parse().ok());
         let property = property
             .filter(|&at: &usize| at < PROPERTIES.len() && world.system.looked_for() & (1 << at) != 0);
-        let property = property.ok_or((404, "nobody looks for that property here".to_string()))?;
+        let property = property.ok_or((404, "that property is not checked here".to_string()))?;
         let found = onward(&world.system, walk.state(at), property);
         let run = found.path.map(|path| link(&world.system, &path));
         Ok(

@@ -42,7 +42,7 @@ pub(super) fn table(scope: &Scope, variant: Variant, reductions: Reductions) -> 
     let system = &System::new(scope, variant, reductions).only(PROPERTIES[0].name);
     if scope.out_of_bound.is_some() {
         return Err(format!(
-            "in scope {} clocks leave their bound, which the page does not know",
+            "in scope {} clocks exceed their bound, which the page cannot model",
             scope.name
         ));
     }
