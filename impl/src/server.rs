@@ -441,11 +441,13 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
             return Some(LocalTime(i64::MIN));
         }
         let elsewhere = self.elsewhere.values().map(Elsewhere::next_send);
-        self.groups.values().map(Group::next).chain(elsewhere).chain([self.peers.next()]).flatten().min()
+        let network = [self.peers.next(), self.io.endpoint.next_due()];
+        self.groups.values().map(Group::next).chain(elsewhere).chain(network).flatten().min()
     }
 
     fn run_timers(&mut self) {
         let now = self.clock.now();
+        self.io.endpoint.send_due(now);
         self.ask_for_program(now);
         for (&id, group) in &mut self.elsewhere {
             for (to, request) in group.poll(now) {

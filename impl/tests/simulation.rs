@@ -7,7 +7,7 @@ use std::panic::catch_unwind;
 use leasehold::sim::{Class, Fault, Findings, Plan};
 
 /// Enough for every kind of fault to strike. The full tier runs 1,000.
-const SEEDS: u64 = 20;
+const SEEDS: u64 = 40;
 /// How many of them are also run with several groups.
 const SEEDS_WITH_SHARDS: u64 = 4;
 /// Minimum duration of a run.

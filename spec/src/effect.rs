@@ -20,6 +20,9 @@ pub enum When {
     Durable,
     /// At once.
     AtOnce,
+    /// Like `AtOnce`, but no client waits for it: the caller may keep it for a few milliseconds, to share a datagram with the next
+    /// message to the same server.
+    Soon,
 }
 
 /// The timers of a server. Each runs at most once at a time; arming it again replaces it.

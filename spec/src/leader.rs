@@ -5,7 +5,7 @@ use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
 use serde::{Deserialize, Serialize};
 
 use crate::command::{Command, RequestId, Value};
-use crate::effect::{Delivery, Effects, ReadId, Timer};
+use crate::effect::{Delivery, Effect, Effects, ReadId, Timer, When};
 use crate::history::Slot;
 use crate::lease::Lease;
 use crate::message::Message;
@@ -247,6 +247,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
 
     /// Brings everything that depends on the committed slots in line with them.
     pub(crate) fn advance_committed(&mut self, now: LocalTime, effects: &mut Effects<V>) {
+        let waiting = self.waiting.len();
         self.apply_committed(effects); // What another server told may have ended the epoch.
         self.commit_chosen(effects);
         self.apply_committed(effects);
@@ -254,27 +255,30 @@ impl<V: Value, R: Rules> Replica<V, R> {
         self.end_view(effects);
         self.begin_recovery(effects);
         if let Role::Leading(leading) = &mut self.role {
-            let (before, had_proposals) = (leading.proposals_bytes, !leading.proposals.is_empty());
+            let (before, proposed) = (leading.proposals_bytes, leading.proposals.len());
             leading.drop_committed(self.durable.history.committed());
             let (freed, unsent) = (before - leading.proposals_bytes, leading.unsent);
             if let Some(first) = unsent.filter(|_| freed > 0) {
                 self.send_proposals_from(first, freed, effects);
             }
             self.propose_pending(effects);
-            if had_proposals {
-                self.tell_committed(effects);
+            if proposed > 0 {
+                // A request that was not answered here may have been forwarded, and then its client waits for the notice.
+                let answered_here = waiting - self.waiting.len();
+                let when = if answered_here < proposed { When::AtOnce } else { When::Soon };
+                self.tell_committed(when, effects);
             }
             self.serve_reads(now, effects);
         }
     }
 
     /// Tells the others what is chosen, unless a proposal is outstanding: they are told once that is chosen.
-    fn tell_committed(&self, effects: &mut Effects<V>) {
+    fn tell_committed(&self, when: When, effects: &mut Effects<V>) {
         let Role::Leading(Leading { view, proposals, .. }) = &self.role else { return };
         if proposals.is_empty() {
             let committed = Message::Committed { view: *view, up_to: self.durable.history.committed() };
-            // At once: a durable quorum voted; this server's own records do not matter.
-            self.others().for_each(|to| effects.send_at_once(to, committed.clone()));
+            // A durable quorum voted; this server's own records do not matter.
+            self.others().for_each(|to| effects.push(Effect::Send { to, message: committed.clone(), when }));
         }
     }
 

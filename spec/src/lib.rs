@@ -34,8 +34,8 @@
 //!
 //! - [`Effect::Persist`]: append the record. Records become durable in the order in which they are listed.
 //! - [`Effect::Send`] with [`When::Durable`] waits until every record listed before it, in this call or an earlier
-//!   one, is durable; with [`When::AtOnce`] it waits for nothing. Messages to the server itself go the same
-//!   way: they come back as [`Input::Receive`] when they may leave. Any message may be lost,
+//!   one, is durable; with [`When::AtOnce`] or [`When::Soon`] it waits for no record. Messages to the server
+//!   itself go the same way: they come back as [`Input::Receive`] when they may leave. Any message may be lost,
 //!   duplicated, delayed or reordered.
 //! - [`Effect::Deliver`] waits for nothing: what it says is chosen already.
 //!

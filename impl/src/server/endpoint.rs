@@ -6,13 +6,25 @@ use std::io;
 use std::net::SocketAddr;
 
 use leasehold_transport::{Network, PublicKey, Received, Socket};
-use spec::{Message, ServerId, Span};
+use spec::{LocalTime, Message, ServerId, Span};
 
-use crate::clock::to_duration;
+use crate::clock::{millis, to_duration};
 use crate::payload::Payload;
 use crate::status::Counters;
 use crate::telemetry::Drops;
 use crate::wire::{GROUP, PeerMessage, Request, Response};
+
+/// How long a message that is to leave [soon](spec::When::Soon) waits for another to the same server.
+const SOON: Span = millis(2);
+
+/// A message that waits to share a datagram.
+#[derive(Debug)]
+struct Deferred {
+    to: SocketAddr,
+    group: u16,
+    message: Message<Payload>,
+    due: LocalTime,
+}
 
 /// The socket and the servers' addresses.
 #[derive(Debug)]
@@ -21,6 +33,7 @@ pub(super) struct Endpoint<N> {
     /// The server addresses known so far.
     addresses: BTreeMap<ServerId, SocketAddr>,
     socket: Socket<N>,
+    deferred: Vec<Deferred>,
     /// Datagrams that were intact and authentic, but not from their server's current generation.
     not_its_server: u64,
     frames_dropped: u64,
@@ -31,7 +44,15 @@ impl<N: Network> Endpoint<N> {
     pub(super) fn new(me: ServerId, addresses: &[Option<SocketAddr>], socket: Socket<N>) -> Self {
         let known = (0..).map(ServerId).zip(addresses);
         let addresses = known.filter_map(|(server, address)| Some((server, (*address)?))).collect();
-        Self { me, addresses, socket, not_its_server: 0, frames_dropped: 0, overflowed: 0 }
+        Self {
+            me,
+            addresses,
+            socket,
+            deferred: Vec::new(),
+            not_its_server: 0,
+            frames_dropped: 0,
+            overflowed: 0,
+        }
     }
 
     pub(super) fn me(&self) -> ServerId {
@@ -78,7 +99,34 @@ impl<N: Network> Endpoint<N> {
     /// Sends a message about a group to another server.
     pub(super) fn send(&mut self, to: ServerId, group: u16, message: &PeerMessage<&Message<Payload>>) {
         if let Some(address) = self.address(to) {
-            self.socket.send(address, group, message);
+            self.send_to_peer(address, group, message);
+        }
+    }
+
+    /// Sends a message with the next one to the same server, or after [`SOON`].
+    pub(super) fn defer(&mut self, to: ServerId, group: u16, message: Message<Payload>, now: LocalTime) {
+        self.deferred.extend(self.address(to).map(|to| Deferred { to, group, message, due: now + SOON }));
+    }
+
+    /// When a deferred message has to leave alone.
+    pub(super) fn next_due(&self) -> Option<LocalTime> {
+        self.deferred.iter().map(|it| it.due).min()
+    }
+
+    /// Sends the deferred messages whose time is up.
+    pub(super) fn send_due(&mut self, now: LocalTime) {
+        self.send_deferred(|it| it.due <= now);
+    }
+
+    /// Sends a message behind those that were deferred for the same server.
+    fn send_to_peer(&mut self, to: SocketAddr, group: u16, message: &PeerMessage<&Message<Payload>>) {
+        self.send_deferred(|it| it.to == to);
+        self.socket.send(to, group, message);
+    }
+
+    fn send_deferred(&mut self, leaves: impl Fn(&mut Deferred) -> bool) {
+        for Deferred { to, group, message, .. } in self.deferred.extract_if(.., leaves) {
+            self.socket.send(to, group, &PeerMessage::Protocol(&message));
         }
     }
 
@@ -90,7 +138,7 @@ impl<N: Network> Endpoint<N> {
     /// Answers a client of a group, which may be another server.
     pub(super) fn answer(&mut self, to: SocketAddr, group: u16, response: Response) {
         if self.addresses.values().any(|server| *server == to) {
-            self.socket.send(to, group, &PeerMessage::<&Message<Payload>>::Response(response));
+            self.send_to_peer(to, group, &PeerMessage::Response(response));
         } else {
             self.socket.send(to, group, &response);
         }
@@ -98,7 +146,7 @@ impl<N: Network> Endpoint<N> {
 
     /// Sends a request to a peer, as a client of a group.
     pub(super) fn ask(&mut self, to: SocketAddr, group: u16, request: Request) {
-        self.socket.send(to, group, &PeerMessage::<&Message<Payload>>::Request(request));
+        self.send_to_peer(to, group, &PeerMessage::Request(request));
     }
 
     /// Sends all partly filled datagrams.

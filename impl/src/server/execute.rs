@@ -79,6 +79,12 @@ impl<D: Storage, N: Network> Io<D, N> {
                 Effect::Send { to, message, when: When::Durable } if self.journal.has_unsynced() => {
                     self.journal.hold((id, to, message));
                 }
+                Effect::Send { to, message, when: When::Soon } if to != self.endpoint.me() => {
+                    if let Some(recorder) = self.recorder() {
+                        recorder.sent(id, to, &message);
+                    }
+                    self.endpoint.defer(to, id, message, now);
+                }
                 Effect::Send { to, message, .. } => self.send(id, to, message),
                 Effect::Arm { timer, after, spread } => {
                     group.timers.arm(timer, now, after, spread, &mut self.rng);

@@ -134,6 +134,50 @@ fn updates_go_on_while_the_disk_of_the_leader_or_a_follower_hangs_for_a_while() 
     }
 }
 
+/// One client of the leader, on sound links, that pauses for up to `think_ms` between updates.
+fn with_one_client(think_ms: i64) -> World {
+    let plan = Plan { clients: 1, reads_percent: 0, clients_think: millis(think_ms), ..calm(10_000).plan };
+    let mut world = World::new(Plan { datagram_bytes: 1_400, ..plan });
+    world.next_fault = i64::MAX;
+    world.links.troubled = false;
+    world.servers.iter().for_each(|server| server.hardware.borrow_mut().troubled = false);
+    run_until(&mut world, 3_000);
+    world
+}
+
+#[test]
+fn a_commit_notice_shares_the_datagram_of_the_next_proposal() {
+    let mut world = with_one_client(1);
+    let leader = world.leader.expect("somebody leads");
+    let counts = |world: &World| {
+        let status = world.servers[leader].process.as_ref().unwrap().status(GROUP).unwrap();
+        (status.committed.0, status.counters.datagrams_out)
+    };
+    let before = counts(&world);
+    run_until(&mut world, 4_000);
+    let after = counts(&world);
+    let (updates, datagrams) = (after.0 - before.0, after.1 - before.1);
+    // Two proposals and an answer; two notices of their own would make five.
+    assert!(updates > 100 && datagrams * 2 < updates * 7, "{datagrams} datagrams for {updates} updates");
+}
+
+#[test]
+fn followers_learn_the_last_update_without_waiting_for_the_next_renewal() {
+    let mut world = with_one_client(400);
+    let (before, mut equal_at) = (world.findings.acknowledged, world.now);
+    while world.now < millis(10_000).0 {
+        let committed =
+            |server: &Machine| Some(server.process.as_ref()?.replica(GROUP)?.history().committed());
+        let were_equal = world.servers.iter().all(|it| committed(it) == committed(&world.servers[0]));
+        world.advance(true, true).unwrap();
+        if were_equal {
+            equal_at = world.now;
+        }
+        assert!(world.now - equal_at < millis(5).0, "a server lags at {} ns of simulated time", world.now);
+    }
+    assert!(world.findings.acknowledged > before + 10);
+}
+
 fn has_snapshot_record(server: &Machine) -> bool {
     let hardware = server.hardware.borrow();
     hardware.durable.iter().any(|(_, record)| matches!(record, Record::Snapshot(_)))

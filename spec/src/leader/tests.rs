@@ -146,3 +146,22 @@ fn a_new_leader_sends_one_window_of_what_older_views_left_and_the_rest_as_slots_
     let later = [1, 3, 2, 4].map(|slot| slots(choose(&mut replica, slot)));
     assert_eq!(later, [&[3][..], &[], &[4, 5], &[]]);
 }
+
+#[test]
+fn a_commit_notice_may_wait_unless_a_forwarded_request_depends_on_it() {
+    let notice = |effects: Vec<Effect<u8>>| {
+        effects.into_iter().find_map(|effect| match effect {
+            Effect::Send { to: OTHER, message: Message::Committed { .. }, when } => Some(when),
+            _ => None,
+        })
+    };
+    let mut replica = leader(three());
+    submit(&mut replica, [1]);
+    assert_eq!(notice(choose(&mut replica, 1)), Some(When::Soon));
+    give(&mut replica, OTHER, Message::Forward(open(2)));
+    assert_eq!(notice(choose(&mut replica, 2)), Some(When::AtOnce));
+    give(&mut replica, OTHER, Message::Forward(open(3)));
+    submit(&mut replica, [4, 5]);
+    [5, 4].into_iter().for_each(|slot| assert_eq!(notice(choose(&mut replica, slot)), None));
+    assert_eq!(notice(choose(&mut replica, 3)), Some(When::AtOnce));
+}

@@ -91,6 +91,7 @@ pub(crate) fn effects(effects: &[Effect<u8>], with_timers: bool) -> Vec<String> 
                 told = receivers.len();
                 let when = match when {
                     When::AtOnce => "at once",
+                    When::Soon => "soon",
                     When::Durable => "once durable",
                 };
                 lines.push(format!("sends {} to {}, {when}", message(sent), receivers.join(" ")));
