@@ -7,7 +7,7 @@ use leasehold_transport::datagram::{Packer, Unpacker};
 use leasehold_transport::{DATAGRAM_BYTES_DEFAULT, Origin, Received, Sender, decode};
 use spec::{Message, ServerId, Slot, View};
 
-const ORIGIN: Origin = Origin { cluster: 1, sender: Sender::Server(0), incarnation: 1 };
+const ORIGIN: Origin = Origin { cluster: 1, sender: Sender::Server(0), generation: 1 };
 const GROUP: u16 = 0;
 const VIEW: View = View::new(7, ServerId(0));
 /// A slot of a cluster that has run for a while.

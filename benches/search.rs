@@ -58,7 +58,7 @@ fn own(system: &System) -> u64 {
     let limits = Limits { threads: 1, memory_bytes: None, deadline: None, stop: &stop, until_broken: 0 };
     let found = engine::search(system, &limits, &Progress::default());
     assert_eq!((found.end, found.broken.len()), (End::Exhausted, 0));
-    found.states as u64
+    found.transitions as u64
 }
 
 /// Like `own`, with stateright's search.

@@ -75,7 +75,7 @@ impl Pair {
         };
         let client = end(client_address, &to_client, &to_server);
         let server = end(server_address, &to_server, &to_client);
-        let origin = |sender| Origin { cluster: 1, sender, incarnation: 1 };
+        let origin = |sender| Origin { cluster: 1, sender, generation: 1 };
         let (client_origin, server_origin) = (origin(Sender::Client(7)), origin(Sender::Server(0)));
         Self {
             client: Secure::new(client, Entropy::seeded(4), client_origin, credentials(&client_key)),

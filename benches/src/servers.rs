@@ -28,8 +28,8 @@ pub(crate) struct Arguments {
 /// Runs one server.
 pub(crate) fn serve(arguments: &Arguments) -> Result<Exit, Failure> {
     let config = NodeConfig::load(&arguments.config).map_err(Failure::usage)?;
-    let founders = config.groups;
-    let node = Node::start_groups(&config, move |group| Store::shard(group, founders), |_| {})
+    let initial_groups = config.groups;
+    let node = Node::start_groups(&config, move |group| Store::shard(group, initial_groups), |_| {})
         .map_err(|error| Failure::new(error.exit(), error))?;
     for line in std::io::stdin().lock().lines().map_while(Result::ok) {
         if line == STAND {

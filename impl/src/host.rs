@@ -1,6 +1,6 @@
 //! The application side of a group: its state machine, its sessions' results, and the clients awaiting a response.
 //!
-//! Deliveries from the handlers are queued, and processed in order after messages and records are dispatched (`deliver_listed`):
+//! Deliveries from the handlers are queued, and processed in order after messages and records are dispatched (`deliver_queued`):
 //! peers wait for those, whereas only clients wait for deliveries.
 
 pub(crate) mod change_feed;
@@ -88,7 +88,7 @@ pub(crate) struct Host<S> {
     requests: HashMap<RequestId, (Asker, LocalTime)>,
     reads: BTreeMap<ReadId, (Asker, Payload)>,
     last_read: ReadId,
-    listed: Vec<Delivery<Payload>>,
+    queued: Vec<Delivery<Payload>>,
     /// A snapshot for a [`Delivery::Restore`] to install.
     incoming: Option<Content>,
     /// The slot of the restored snapshot; the state machine already reflects everything up to it.
@@ -122,7 +122,7 @@ impl<S: StateMachine> Host<S> {
             requests: HashMap::new(),
             reads: BTreeMap::new(),
             last_read: 0,
-            listed: Vec::new(),
+            queued: Vec::new(),
             incoming,
             restored: Slot::NONE,
             feed: ChangeFeed::default(),
@@ -225,24 +225,24 @@ impl<S: StateMachine> Host<S> {
         self.last_read
     }
 
-    /// Queues a delivery for [`Self::deliver_listed`].
-    pub(crate) fn list(&mut self, delivery: Delivery<Payload>) {
-        self.listed.push(delivery);
+    /// Queues a delivery for [`Self::deliver_queued`].
+    pub(crate) fn queue(&mut self, delivery: Delivery<Payload>) {
+        self.queued.push(delivery);
     }
 
     /// Processes the queued deliveries in order.
     ///
     /// # Errors
     /// If the state machine rejects a snapshot.
-    pub(crate) fn deliver_listed(
+    pub(crate) fn deliver_queued(
         &mut self,
         replica: &Replica,
         now: LocalTime,
         replies: &mut Vec<Reply>,
         mut recorder: Option<&mut Recorder>,
     ) -> Result<(), NotASnapshot> {
-        let mut listed = std::mem::take(&mut self.listed);
-        for delivery in listed.drain(..) {
+        let mut queued = std::mem::take(&mut self.queued);
+        for delivery in queued.drain(..) {
             if let Some(recorder) = &mut recorder {
                 recorder.delivered(self.group, &delivery);
             }
@@ -259,7 +259,7 @@ impl<S: StateMachine> Host<S> {
         if let Some(recorder) = &mut recorder {
             recorder.settled(self.group);
         }
-        self.listed = listed; // Keeps the allocation.
+        self.queued = queued; // Keeps the allocation.
         self.feed.advance(replica.history().base(), replica.applied());
         while let Some(((address, number), query)) = self.follower_reads.take(replica.applied()) {
             self.work.reads += 1;

@@ -31,17 +31,17 @@ pub const GROUPS_MAX: u16 = 64;
 /// Approximate number of partitions: enough to spread evenly over `GROUPS_MAX` groups, and few enough to list.
 const PARTITIONS: u16 = 4096;
 
-/// The number of partitions in a store founded with `founders` groups: a multiple of `founders`.
-fn partitions(founders: u16) -> u16 {
-    let founders = founders.max(1);
-    founders * PARTITIONS.div_ceil(founders)
+/// The number of partitions in a store founded with `initial_groups` groups: a multiple of `initial_groups`.
+fn partitions(initial_groups: u16) -> u16 {
+    let initial_groups = initial_groups.max(1);
+    initial_groups * PARTITIONS.div_ceil(initial_groups)
 }
 
-/// A key's partition in a store founded with `founders` groups: its CRC32C modulo the number of partitions. That number is a
-/// multiple of `founders`, so until its partition moves, a key's group is its CRC32C modulo `founders`.
+/// A key's partition in a store founded with `initial_groups` groups: its CRC32C modulo the number of partitions. That number is a
+/// multiple of `initial_groups`, so until its partition moves, a key's group is its CRC32C modulo `initial_groups`.
 #[must_use]
-pub fn partition_of(key: &[u8], founders: u16) -> Partition {
-    let partition = crc32c::crc32c(key) % u32::from(partitions(founders));
+pub fn partition_of(key: &[u8], initial_groups: u16) -> Partition {
+    let partition = crc32c::crc32c(key) % u32::from(partitions(initial_groups));
     u16::try_from(partition).expect("less than a number of partitions")
 }
 

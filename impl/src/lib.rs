@@ -97,7 +97,7 @@
 //! | --- | --- | --- |
 //! | The client's datagram is decrypted and unpacked. | `impl/transport/src/socket.rs` | `receive` |
 //! | Its request becomes an input of the handlers. | `impl/src/server.rs` | `step`, `on_datagram`, `on_request` |
-//! | Every input enters the handlers here, and their effects are carried out. | `impl/src/server/execute.rs` | `step`, `execute` |
+//! | Every input enters the handlers here, and their effects are carried out. | `impl/src/server/execute.rs` | `handle`, `execute` |
 //! | The handler is found. | `spec/src/replica.rs` | `step`, `receive` |
 //! | The leader takes the update; a follower forwards it. | `spec/src/client.rs` | `submit` |
 //! | The leader proposes it to every server, itself included. | `spec/src/leader.rs` | `enqueue`, `propose_pending` |
@@ -112,7 +112,7 @@
 //! | A quorum has voted, so the update is committed. | `spec/src/leader.rs` | `on_accept`, `commit_chosen` |
 //! | | `spec/src/learner.rs` | `apply_committed` |
 //! | At the end of the step, the state machine applies it. | `impl/src/server.rs` | `apply_and_reply` |
-//! | | `impl/src/host.rs` | `deliver_listed` |
+//! | | `impl/src/host.rs` | `deliver_queued` |
 //! | | `impl/src/kv/store.rs` | `apply` |
 //! | The client, which was noted when it asked, is answered. | `impl/src/host.rs` | `await_request`, `answer` |
 //!

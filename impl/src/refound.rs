@@ -166,7 +166,7 @@ fn start(identity: Identity, found: &Examination, group: u16, founded: &Option<C
     let contents = snapshots.filter_map(|it| read(identity, group, it.slot, &it.path));
     let mut starts = contents.map(Some).chain([founded.clone()]).filter_map(|content| {
         let protocol = content.as_ref().map(|content| content.protocol.clone());
-        Some((checkpoint::sum(protocol, &records)?, content))
+        Some((checkpoint::replay(protocol, &records)?, content))
     });
     starts.next()
 }

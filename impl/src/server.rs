@@ -93,7 +93,7 @@ impl Setup {
         transport::Origin {
             cluster: self.cluster,
             sender: transport::Sender::Server(self.server.0),
-            incarnation: self.generation.number(),
+            generation: self.generation.number(),
         }
     }
 }
@@ -114,7 +114,7 @@ pub struct Server<C, D, N, S> {
     /// Groups hosted only on other servers, and removed groups.
     elsewhere: BTreeMap<u16, Elsewhere>,
     /// Total progress of the groups that this server has left, in thousandths of a snapshot interval.
-    way_of_left: u64,
+    progress_of_left_groups: u64,
     replies: Vec<Reply>,
     /// Newly joined servers whose host names need resolving.
     named: Vec<(ServerId, Address)>,
@@ -149,6 +149,9 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         self.leave_groups();
         self.begin_snapshots();
         self.observe();
+        if self.send_heartbeat() {
+            self.rebalance_leaders();
+        }
         self.flush();
         self.go_on_tracing();
         Ok(())
@@ -174,7 +177,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         match received.sender {
             // A joining server may send before this one knows of it.
             transport::Sender::Server(id) if self.io.endpoint.address(ServerId(id)).is_none() => {}
-            transport::Sender::Server(id) if self.hears(ServerId(id), from, received.incarnation) => {
+            transport::Sender::Server(id) if self.hears(ServerId(id), from, received.generation) => {
                 for (group, body) in received.messages() {
                     let message = || decode::<PeerMessage<Message<Payload>>>(body).ok();
                     let _context = PanicContext::new(|| (group, id, message()));
@@ -195,7 +198,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
     }
 
     fn on_request(&mut self, id: u16, (address, peer): (SocketAddr, Peer), request: Request, now: LocalTime) {
-        let (Request { number, ask }, aside) = (request, self.stands_aside());
+        let (Request { number, ask }, is_disk_full) = (request, self.is_disk_full());
         let Some(Group { host, replica, .. }) = self.groups.get_mut(&id) else {
             match self.elsewhere.get_mut(&id).map(Elsewhere::redirect) {
                 Some(answer) => self.replies.push(Reply::Client(address, id, Response { number, answer })),
@@ -211,7 +214,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
             | Ask::ReadHere(_)
             | Ask::Transfer(_)
             | Ask::Change(_)
-                if aside =>
+                if is_disk_full =>
             {
                 Some(Answer::Redirect { view: View::NONE, leader: None })
             }
@@ -262,7 +265,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
     fn input_at(&mut self, id: u16, now: LocalTime, input: Input<Payload>) {
         self.check_clock();
         let Some(group) = self.groups.get_mut(&id) else { return self.io.endpoint.drop_frame() };
-        self.io.step(group, input, now);
+        self.io.handle(group, input, now);
     }
 
     /// Gives the handlers an input, with the time read after it arrived.
@@ -319,8 +322,8 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         }
         match message {
             PeerMessage::Protocol(_) | PeerMessage::TimeoutNow | PeerMessage::SnapshotPiece(_)
-                if self.stands_aside() => {}
-            PeerMessage::Read { number, .. } if self.stands_aside() => {
+                if self.is_disk_full() => {}
+            PeerMessage::Read { number, .. } if self.is_disk_full() => {
                 self.replies.push(Reply::Server(from, group, number, None));
             }
             PeerMessage::Protocol(message) => {
@@ -343,7 +346,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
             }
             PeerMessage::Request(request) => {
                 if let Some(address) = self.io.endpoint.address(from) {
-                    let peer = Peer::Server { id: from.0, boots: 0 };
+                    let peer = Peer::Server { id: from.0, generation: 0 };
                     self.on_request(group, (address, peer), request, now);
                 }
             }
@@ -406,7 +409,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         self.follow_members();
         let now = self.clock.now();
         for Group { host, replica, .. } in self.groups.values_mut() {
-            host.deliver_listed(replica, now, &mut self.replies, self.io.recorder())?;
+            host.deliver_queued(replica, now, &mut self.replies, self.io.recorder())?;
         }
         for reply in self.replies.drain(..) {
             match reply {
@@ -454,7 +457,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
                 self.io.endpoint.ask(to, id, request);
             }
         }
-        if self.stands_aside() {
+        if self.is_disk_full() {
             return;
         }
         self.ask_for_snapshots(now);
@@ -494,12 +497,11 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
     fn tell_doubts(&mut self) {
         let (doubted, now) = (self.peers.doubted(), self.clock.now());
         for group in self.groups.values_mut() {
-            self.io.step(group, Input::Doubt(doubted), now);
+            self.io.handle(group, Input::Doubt(doubted), now);
         }
     }
 
-    /// Whether the disk is full, as far as is known.
-    fn stands_aside(&self) -> bool {
+    fn is_disk_full(&self) -> bool {
         self.io.journal.full_until().is_some()
     }
 
@@ -584,7 +586,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
             groups: BTreeMap::new(),
             configured_groups: 0,
             elsewhere: BTreeMap::new(),
-            way_of_left: 0,
+            progress_of_left_groups: 0,
             replies: Vec::new(),
             named: Vec::new(),
             snapshot_policy: SnapshotPolicy::default(),
@@ -696,9 +698,9 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         if let Some(snapshot) = unlogged {
             // A crash may come between a snapshot's file and its record. If the file is damaged later, only the record tells this
             // server that it has lost state and must not vote.
-            group.log_checkpoint(snapshot, self.way_of_all(), &mut self.io.journal);
+            group.log_checkpoint(snapshot, self.total_progress(), &mut self.io.journal);
         }
-        self.io.step(&mut group, Input::Doubt(self.peers.doubted()), now);
+        self.io.handle(&mut group, Input::Doubt(self.peers.doubted()), now);
         self.groups.insert(id, group);
         self.elsewhere.remove(&id); // The program is told that its forwarded updates may have been applied.
         self.apply_and_reply()?;
@@ -747,7 +749,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
 
     fn leave_group(&mut self, id: u16) {
         let Some(Group { replica, host, .. }) = self.groups.remove(&id) else { return };
-        self.way_of_left += way(self.snapshot_policy, host.work());
+        self.progress_of_left_groups += progress(self.snapshot_policy, host.work());
         if let Some(recorder) = self.io.recorder() {
             recorder.left(id);
         }
@@ -777,16 +779,16 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
 impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
     /// Starts a snapshot of each group that is due for one. All effects must have been executed.
     fn begin_snapshots(&mut self) {
-        if self.stands_aside() {
+        if self.is_disk_full() {
             return;
         }
-        let (policy, now, all) = (self.snapshot_policy, self.clock.now(), self.way_of_all());
+        let (policy, now, all) = (self.snapshot_policy, self.clock.now(), self.total_progress());
         let groups = self.groups.len() as u64;
         for group in self.groups.values_mut() {
             if let Some(content) = group.snapshot_if_due(policy, now) {
                 self.io.journal.storage().begin_snapshot(group.id, content);
             } else if groups > 1 {
-                group.make_way(policy, (all, groups), &mut self.io.journal);
+                group.unblock_trimming(policy, (all, groups), &mut self.io.journal);
             }
         }
         for (&id, group) in &mut self.elsewhere {
@@ -795,9 +797,9 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
     }
 
     /// Total progress of all groups since the start, in thousandths of a snapshot interval.
-    fn way_of_all(&self) -> u64 {
-        let ways = self.groups.values().map(|group| way(self.snapshot_policy, group.host.work()));
-        self.way_of_left + ways.sum::<u64>()
+    fn total_progress(&self) -> u64 {
+        let each = self.groups.values().map(|group| progress(self.snapshot_policy, group.host.work()));
+        self.progress_of_left_groups + each.sum::<u64>()
     }
 
     /// Logs and installs the snapshots that have become durable.
@@ -805,7 +807,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         while let Some(WrittenSnapshot { group: id, content, result }) =
             self.io.journal.storage().end_snapshot()?
         {
-            let all = self.way_of_all();
+            let all = self.total_progress();
             let Some(group) = self.groups.get_mut(&id) else { continue };
             match group.log_snapshot(content, result, (self.clock.now(), all), &mut self.io.journal) {
                 Ok(Some(snapshot)) => {
@@ -931,10 +933,11 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
 
     /// Spreads leadership over the servers. Each group has a home server, determined by its id. Any other leader hands over once
     /// the home server has been back for a while and has almost caught up.
-    fn send_leaders_home(&mut self, now: LocalTime) {
+    fn rebalance_leaders(&mut self) {
         if self.groups.len() < 2 {
             return;
         }
+        let now = self.clock.now();
         for id in self.group_ids() {
             let voters = self.voters(id);
             let place = usize::from(id) % usize::from(voters.len().max(1));
@@ -1171,7 +1174,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
             && status.lease_remaining_ms.is_none()
             && self.peers.hears_fewer_than(membership.phase2_quorum, membership.voters, now);
         let role = if is_isolated { Standing::Isolated } else { status.role };
-        let (disk_full, clocks_apart) = (self.stands_aside(), self.clocks_apart());
+        let (disk_full, clocks_apart) = (self.is_disk_full(), self.clocks_apart());
         Some(Status { role, disk_full, clocks_apart, recovery: self.recovery(), ..status })
     }
 
@@ -1220,10 +1223,9 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         updates
     }
 
-    /// Records this step's changes in the telemetry, and sends a heartbeat when due. With each heartbeat, groups go back to their
-    /// home leaders.
+    /// Records this step's changes in the telemetry.
     fn observe(&mut self) {
-        let Some((&id, group)) = self.groups.first_key_value() else { return };
+        let Some(group) = self.groups.values().next() else { return };
         let (now, recovery) = (self.clock.now(), self.recovery());
         self.telemetry.note_recovery(recovery, now);
         self.telemetry.note_replica(&group.replica, now);
@@ -1231,26 +1233,26 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
             let committed = group.replica.history().committed();
             self.telemetry.note_lag(self.peers.furthest_committed(), committed, now);
         }
-        if let Some(mut changes) = self.peers.begin_heartbeat(now) {
-            let status = self.status(id);
-            if status.as_ref().is_some_and(|status| status.role == Standing::Removed) {
-                changes.clear(); // Peers have no reason to contact a removed server.
-            }
-            changes.into_iter().for_each(|change| self.telemetry.note(change, now));
-            self.send_leaders_home(now);
-            if let Some(status) = status {
-                self.peers.send_heartbeat(id, &status, now, &mut self.io.endpoint);
-                self.telemetry.note_verdict(
-                    verdict(&status, &self.peers.reports(now, self.io.endpoint.addresses())),
-                    now,
-                );
-                self.telemetry.note_work(status.counters.applied, self.updates(), now);
-            }
-        }
         if self.telemetry.looks_for_overflow(now) {
             self.io.endpoint.look_for_overflow();
         }
         self.telemetry.note_drops(self.io.endpoint.drops(), now);
+    }
+
+    /// Sends this server's status to its peers, when due. Returns whether it did.
+    fn send_heartbeat(&mut self) -> bool {
+        let (Some(&id), now) = (self.groups.keys().next(), self.clock.now()) else { return false };
+        let Some(changes) = self.peers.begin_heartbeat(now) else { return false };
+        let Some(status) = self.status(id) else { return false };
+        // Peers have no reason to contact a removed server.
+        if status.role != Standing::Removed {
+            changes.into_iter().for_each(|change| self.telemetry.note(change, now));
+        }
+        self.peers.send_heartbeat(id, &status, now, &mut self.io.endpoint);
+        let peers = self.peers.reports(now, self.io.endpoint.addresses());
+        self.telemetry.note_verdict(verdict(&status, &peers), now);
+        self.telemetry.note_work(status.counters.applied, self.updates(), now);
+        true
     }
 
     /// The latest events.
@@ -1306,6 +1308,6 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
 }
 
 /// A group's progress, in thousandths of a snapshot interval.
-fn way(policy: SnapshotPolicy, work: Work) -> u64 {
-    policy.part_of_way(work.applied, work.applied_bytes)
+fn progress(policy: SnapshotPolicy, work: Work) -> u64 {
+    policy.progress(work.applied, work.applied_bytes)
 }

@@ -37,7 +37,7 @@ impl Settings {
     }
 
     /// Whether a record depends on the settings: votes and choices depend on the quorums, and applying them on the session limit.
-    pub(crate) fn bear<V>(record: &Record<V>) -> bool {
+    pub(crate) fn affect<V>(record: &Record<V>) -> bool {
         match record {
             Record::Vote { .. }
             | Record::Learnt { .. }

@@ -53,7 +53,7 @@ fn destination(server: SocketAddr) -> Destination {
 /// Counts the operations that took at least half a stall, in both histogram and trace. One client starts `rate` operations a
 /// second, or as many as it can.
 fn slow_operations(rate: Option<f64>) -> u64 {
-    let origin = Origin { cluster: DEFAULT_CLUSTER, sender: Sender::Server(0), incarnation: 1 };
+    let origin = Origin { cluster: DEFAULT_CLUSTER, sender: Sender::Server(0), generation: 1 };
     let socket = Socket::bind(([127, 0, 0, 1], 0).into(), origin, DEFAULT_DATAGRAM_BYTES, None).unwrap();
     let destination = destination(socket.address().unwrap());
     let load = Load { rate, duration: Duration::from_millis(1200), trace: true, ..Load::default() };

@@ -360,7 +360,7 @@ fn name_of_answer(answer: &Answer) -> &'static str {
 
 /// Each peer message in its own datagram, plus one that is split across two.
 fn datagram_lines() -> Vec<Line> {
-    let origin = Origin { cluster: CLUSTER, sender: Sender::Server(2), incarnation: 5 };
+    let origin = Origin { cluster: CLUSTER, sender: Sender::Server(2), generation: 5 };
     let mut packer = Packer::new(origin, DATAGRAM_BYTES_MIN);
     let mut lines = Vec::new();
     for message in between() {
@@ -503,7 +503,7 @@ fn replies() -> Vec<Reply> {
         Reply::Prepared { revision: Slot(300), outcomes: vec![Outcome::Done] },
         Reply::Decided(Some(true)),
         Reply::Directory {
-            founders: 5,
+            initial_groups: 5,
             groups: 6,
             moved: vec![(7, 1)],
             version: Slot(300),
@@ -627,7 +627,7 @@ fn messages_of_old_are_understood() {
     for message in between() {
         let datagram = golden("datagrams.txt", name_of_between(&message));
         let received = unpacker.receive(&datagram).unwrap();
-        assert_eq!((received.sender, received.incarnation), (Sender::Server(2), 5));
+        assert_eq!((received.sender, received.generation), (Sender::Server(2), 5));
         let frames: Vec<_> = received.messages().map(|(group, body)| (group, decode(body))).collect();
         assert_eq!(frames, [(260, Ok(message))]);
     }

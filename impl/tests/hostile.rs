@@ -186,7 +186,7 @@ fn change() -> Vec<u8> {
 fn record(config: &NodeConfig, credentials: Credentials) -> Result<Tap, Box<dyn Error>> {
     let mut tap = Tap { socket: socket()?, sent: Vec::new() };
     let mut rng = Rng::from_system();
-    let origin = Origin { cluster: config.cluster, sender: Sender::Client(rng.next_u64()), incarnation: 0 };
+    let origin = Origin { cluster: config.cluster, sender: Sender::Client(rng.next_u64()), generation: 0 };
     let bytes = config.datagram_bytes();
     let mut socket = Socket::over(&mut tap, origin, bytes, Some(credentials), Entropy::system());
     let mut session = Session::new(addresses(config), rng);
@@ -294,7 +294,7 @@ fn alter(rng: &mut Rng, datagram: &mut [u8]) {
 
 /// An update as it is sent on a network without keys.
 fn unsealed_update(config: &NodeConfig) -> Result<Vec<u8>, Box<dyn Error>> {
-    let origin = Origin { cluster: config.cluster, sender: Sender::Client(7), incarnation: 0 };
+    let origin = Origin { cluster: config.cluster, sender: Sender::Client(7), generation: 0 };
     let mut session = Session::new(addresses(config), Rng::seeded(1));
     session.begin(Operation::Propose(change().into()), BootClock.now());
     let (_, request) = session.poll(BootClock.now()).ok_or("a client begins at once")?;

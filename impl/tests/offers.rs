@@ -13,7 +13,7 @@ const GROUP: u16 = 0;
 #[test]
 fn a_snapshot_that_is_offered_and_never_comes_changes_nothing() {
     let directory = tempfile::tempdir().unwrap();
-    let origin = Origin { cluster: 1, sender: Sender::Server(1), incarnation: 1 };
+    let origin = Origin { cluster: 1, sender: Sender::Server(1), generation: 1 };
     let config = configs(directory.path(), 3).swap_remove(0);
     let [own, other] = [0, 1].map(|server| config.addresses()[server].unwrap());
     let mut peer = Socket::bind(other, origin, DATAGRAM_BYTES_DEFAULT, None).unwrap();

@@ -11,8 +11,8 @@ const GROUPS: u16 = 5;
 const KEYS: usize = 40;
 
 fn start(config: &NodeConfig) -> Node {
-    let founders = config.groups;
-    Node::start_groups(config, move |group| Store::shard(group, founders), |_| {}).unwrap()
+    let initial_groups = config.groups;
+    Node::start_groups(config, move |group| Store::shard(group, initial_groups), |_| {}).unwrap()
 }
 
 fn command(config: &NodeConfig, name: &str, arguments: &[&str]) -> Output {

@@ -79,7 +79,12 @@ fn counted_alike(scope: &Scope, workers: &[usize]) {
     for &workers in workers {
         let own = explore(scope, Variant::Correct, workers);
         assert!(own.complete() && own.holds());
-        assert_eq!((own.states, own.distinct, own.depth), (states, distinct, depth), "{}", scope.bounds());
+        assert_eq!(
+            (own.transitions, own.distinct, own.depth),
+            (states, distinct, depth),
+            "{}",
+            scope.bounds()
+        );
     }
 }
 
@@ -185,7 +190,7 @@ fn interrupted_at(sum: u32, limit: u32, until_broken: u64) -> engine::Found<Coun
 fn a_search_that_outgrows_its_table_visits_everything_once() {
     let found = count(999, |_| {});
     assert_eq!((found.end, found.distinct, found.depth), (End::Exhausted, 1_000_000, 1999));
-    assert_eq!(found.states, 1 + 2 * 999 * 1000);
+    assert_eq!(found.transitions, 1 + 2 * 999 * 1000);
     let lengths: Vec<_> = found.broken.iter().map(|(bit, path)| (*bit, path.len())).collect();
     assert_eq!(lengths, [(0, 11), (1, 901)], "shortest paths, in states");
     for (_, path) in &found.broken {

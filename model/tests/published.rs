@@ -35,7 +35,8 @@ fn the_readme_publishes_the_counts_of_every_scope() {
     let outcomes = explore(small.cloned().collect(), Variant::Correct);
     assert!(outcomes.len() >= 3, "only {} scopes are small", outcomes.len());
     for outcome in &outcomes {
-        let counted = Counts { states: outcome.states, distinct: outcome.distinct, depth: outcome.depth };
+        let counted =
+            Counts { transitions: outcome.transitions, distinct: outcome.distinct, depth: outcome.depth };
         assert_eq!(published(&outcome.scope), counted, "{}", outcome.scope.name);
     }
     assert_eq!(report::exit(Variant::Correct, &outcomes), Exit::Done);

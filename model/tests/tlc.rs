@@ -65,7 +65,7 @@ fn the_table_of_measurements_has_every_shared_scope_and_the_counts_of_today() {
         let reductions = tlc::shared(name).expect("it is shared").reductions;
         let request = Request { reductions, ..Request::new(vec![scope], Variant::Correct, 1) };
         let outcome = &search::run(&request, &Progress::new(1))[0];
-        assert_eq!(*counts, [outcome.states, outcome.distinct, outcome.depth], "{name}");
+        assert_eq!(*counts, [outcome.transitions, outcome.distinct, outcome.depth], "{name}");
     }
 }
 

@@ -217,7 +217,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
         effects: &mut Effects<V>,
     ) {
         let led = speaks_for(&message);
-        if !self.could_mean(from, led, &message) {
+        if !self.may_send(from, led, &message) {
             return;
         }
         // It takes no part in an epoch before it knows all earlier slots. It asks for them also while it recovers:
@@ -263,9 +263,9 @@ impl<V: Value, R: Rules> Replica<V, R> {
         }
     }
 
-    /// Whether `from` could have meant the message, which speaks for the leader of `led` if for any. Only that leader may send it,
+    /// Whether `from` is entitled to send the message. A leader's message has its view in `led`: only that view's leader may send it,
     /// and only voters lead. Only voters take part in a recovery, but any server may ask for chosen values that it lacks.
-    fn could_mean(&self, from: ServerId, led: Option<View>, message: &Message<V>) -> bool {
+    fn may_send(&self, from: ServerId, led: Option<View>, message: &Message<V>) -> bool {
         let votes = self.epoch.membership.voters.contains(from);
         match led {
             Some(view) => view.leader == from && (votes || view.epoch != self.epoch.name),

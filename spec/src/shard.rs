@@ -114,7 +114,7 @@ pub enum Denial {
 pub struct Shard<K: Ord, W> {
     group: GroupId,
     /// How many groups there were at first: a partition that never moved is where its number, modulo this, says.
-    founders: u16,
+    initial_groups: u16,
     /// Who has the others, as far as this group was concerned.
     moved: BTreeMap<Partition, GroupId>,
     prepared: BTreeMap<TransactionId, Part<K, W>>,
@@ -124,19 +124,22 @@ pub struct Shard<K: Ord, W> {
 
 impl<K: Ord, W> Shard<K, W> {
     /// That of one of several groups which have never moved a partition.
-    pub fn new(group: GroupId, founders: u16) -> Self {
+    pub fn new(group: GroupId, initial_groups: u16) -> Self {
         let (moved, prepared, committed) = (BTreeMap::new(), BTreeMap::new(), BTreeMap::new());
-        Self { group, founders, moved, prepared, committed }
+        Self { group, initial_groups, moved, prepared, committed }
     }
 
     /// Whether it has all partitions, and nothing is under way: then it admits everything.
     pub fn is_whole(&self) -> bool {
-        self.founders == 1 && self.group == DIRECTORY && self.moved.is_empty() && self.prepared.is_empty()
+        self.initial_groups == 1
+            && self.group == DIRECTORY
+            && self.moved.is_empty()
+            && self.prepared.is_empty()
     }
 
     /// Who has a partition, as far as this group knows. The [directory](DIRECTORY) always does; every group knows whether it has it itself.
     pub fn owner(&self, partition: Partition) -> GroupId {
-        self.moved.get(&partition).copied().unwrap_or(partition % self.founders)
+        self.moved.get(&partition).copied().unwrap_or(partition % self.initial_groups)
     }
 
     /// Where partitions are that are not where they were at first.
@@ -156,8 +159,8 @@ impl<K: Ord, W> Shard<K, W> {
     }
 
     /// How many groups there were at first.
-    pub fn founders(&self) -> u16 {
-        self.founders
+    pub fn initial_groups(&self) -> u16 {
+        self.initial_groups
     }
 
     /// May a key be read here?
@@ -296,7 +299,7 @@ impl<K: Ord, W> Shard<K, W> {
 
     fn follow(&mut self, part: &Part<K, W>) {
         for (&partition, way) in &part.moves {
-            if partition % self.founders == way.to {
+            if partition % self.initial_groups == way.to {
                 self.moved.remove(&partition);
             } else {
                 self.moved.insert(partition, way.to);
@@ -422,9 +425,9 @@ mod tests {
 
     #[test]
     fn only_the_single_founder_is_whole_and_only_while_it_has_every_partition_unlocked() {
-        for (group, founders) in [(DIRECTORY, 2), (1, 1)] {
-            let shard = Shard::<char, Work>::new(group, founders);
-            assert_eq!((shard.founders(), shard.is_whole()), (founders, false));
+        for (group, initial_groups) in [(DIRECTORY, 2), (1, 1)] {
+            let shard = Shard::<char, Work>::new(group, initial_groups);
+            assert_eq!((shard.initial_groups(), shard.is_whole()), (initial_groups, false));
         }
         let mut shard = Shard::new(DIRECTORY, 1);
         assert!(shard.is_whole());

@@ -21,7 +21,7 @@ fuzz_target!(|data: &[u8]| {
         let Ok(received) = unpacker.receive(&sealed) else { continue };
         // A packer must be able to resend anything that was received.
         let sender = received.sender;
-        let origin = Origin { cluster: CLUSTER, sender, incarnation: received.incarnation };
+        let origin = Origin { cluster: CLUSTER, sender, generation: received.generation };
         let frames: Vec<(u16, Vec<u8>)> =
             received.messages().map(|(group, body)| (group, body.to_vec())).collect();
         assert!(frames.iter().all(|(_, body)| body.len() <= MESSAGE_BYTES_MAX));

@@ -69,7 +69,7 @@ static KEYS: LazyLock<Vec<(PrivateKey, PublicKey)>> = LazyLock::new(|| {
 fn peer(side: usize, boots: u64) -> Peer {
     match side {
         CLIENT => Peer::Client(Role::ReadOnly),
-        _ => Peer::Server { id: u8::try_from(side).expect("few"), boots },
+        _ => Peer::Server { id: u8::try_from(side).expect("few"), generation: boots },
     }
 }
 
@@ -78,7 +78,7 @@ fn start(world: &World, side: usize, boots: u64) -> Secure<Card> {
         Peer::Server { id, .. } => Sender::Server(id),
         _ => Sender::Client(0),
     };
-    let origin = Origin { cluster: 7, sender, incarnation: boots };
+    let origin = Origin { cluster: 7, sender, generation: boots };
     let credentials = Credentials {
         key: KEYS[side].0.clone(),
         secrets: vec![Secret::generate(&mut Entropy::seeded(100))],

@@ -69,7 +69,7 @@ impl Link {
             return Err(io::Error::new(io::ErrorKind::NotFound, message));
         };
         let sender = Sender::Client(Rng::from_system().next_u64());
-        let origin = Origin { cluster: *cluster, sender, incarnation: 0 };
+        let origin = Origin { cluster: *cluster, sender, generation: 0 };
         let is_local = servers.iter().all(|(server, _)| server.is_loopback());
         let bind = address_to_reach(first, is_local);
         let mut socket = Socket::bind(bind, origin, *datagram_bytes, credentials.clone())?;
@@ -239,7 +239,7 @@ mod tests {
         let mut client = Link::to_any(&destination(vec![nowhere], Resolver::default())).unwrap();
         let to = client.socket.address().unwrap();
         for (sender, answers) in [(Sender::Client(5), 0), (Sender::Server(0), 1)] {
-            let origin = Origin { cluster: 1, sender, incarnation: 1 };
+            let origin = Origin { cluster: 1, sender, generation: 1 };
             let mut other = Socket::bind(([127, 0, 0, 1], 0).into(), origin, 1_200, None).unwrap();
             other.send(to, 0, &Response { number: 1, answer: Answer::Busy });
             other.flush();

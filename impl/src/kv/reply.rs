@@ -80,8 +80,8 @@ pub enum Reply {
     Decided(Option<bool>),
     /// The assignment of partitions to groups.
     Directory {
-        /// The initial number of groups. A partition not in `moved` belongs to group `partition % founders`.
-        founders: u16,
+        /// The initial number of groups. A partition not in `moved` belongs to group `partition % initial_groups`.
+        initial_groups: u16,
         /// The number of groups, including removed ones.
         groups: u16,
         /// The partitions that have moved, and their groups.

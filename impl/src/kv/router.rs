@@ -41,7 +41,7 @@ pub(crate) trait Groups: Clone + Send + Sync + 'static {
 /// The cached assignment of partitions to groups.
 #[derive(Clone, Default, PartialEq, Eq, Debug)]
 struct Directory {
-    founders: u16,
+    initial_groups: u16,
     groups: u16,
     moved: BTreeMap<Partition, GroupId>,
     version: Slot,
@@ -51,14 +51,14 @@ struct Directory {
 
 impl Directory {
     fn owner(&self, partition: Partition) -> GroupId {
-        self.moved.get(&partition).copied().unwrap_or(partition % self.founders)
+        self.moved.get(&partition).copied().unwrap_or(partition % self.initial_groups)
     }
 
     fn group_of(&self, key: &[u8]) -> GroupId {
-        if self.founders == 1 && self.moved.is_empty() {
+        if self.initial_groups == 1 && self.moved.is_empty() {
             return DIRECTORY;
         }
-        self.owner(partition_of(key, self.founders))
+        self.owner(partition_of(key, self.initial_groups))
     }
 }
 
@@ -97,10 +97,10 @@ struct Share {
 }
 
 impl<G> Router<G> {
-    /// A router that initially assumes `founders` groups.
-    pub(crate) fn new(groups: G, founders: u16) -> Self {
-        let founders = founders.max(1);
-        let directory = Directory { founders, groups: founders, ..Directory::default() };
+    /// A router that initially assumes `initial_groups` groups.
+    pub(crate) fn new(groups: G, initial_groups: u16) -> Self {
+        let initial_groups = initial_groups.max(1);
+        let directory = Directory { initial_groups, groups: initial_groups, ..Directory::default() };
         Self { groups, directory: Arc::new(RwLock::new(directory)) }
     }
 
@@ -169,7 +169,7 @@ impl<G: Groups> Router<G> {
     pub(crate) async fn partitions(&self) -> Result<Vec<GroupId>, G::Error> {
         self.learn().await?;
         Ok(self.read_directory(|directory| {
-            (0..partitions(directory.founders)).map(|partition| directory.owner(partition)).collect()
+            (0..partitions(directory.initial_groups)).map(|partition| directory.owner(partition)).collect()
         }))
     }
 
@@ -294,15 +294,15 @@ impl<G: Groups> Router<G> {
     pub(crate) async fn learn(&self) -> Result<bool, G::Error> {
         let reply = self.question(DIRECTORY, Question::Directory.encode()).await?;
         let learnt = match reply {
-            Reply::Directory { founders, groups, moved, version, closed, removed } => {
+            Reply::Directory { initial_groups, groups, moved, version, closed, removed } => {
                 let moved = moved.into_iter().collect();
-                Directory { founders: founders.max(1), groups, moved, version, closed, removed }
+                Directory { initial_groups: initial_groups.max(1), groups, moved, version, closed, removed }
             }
             Reply::Malformed => return Ok(false), // From a release whose partitions never move.
             _ => return Err(G::unexpected()),
         };
         let mut known = self.directory.write().unwrap_or_else(PoisonError::into_inner);
-        let is_news = learnt.version > known.version || learnt.founders != known.founders;
+        let is_news = learnt.version > known.version || learnt.initial_groups != known.initial_groups;
         if is_news {
             *known = learnt;
         }

@@ -50,9 +50,9 @@ impl Default for Sharing {
 }
 
 impl Sharing {
-    pub(super) fn new(group: GroupId, founders: u16) -> Self {
+    pub(super) fn new(group: GroupId, initial_groups: u16) -> Self {
         Self {
-            shard: Shard::new(group, founders.max(1)),
+            shard: Shard::new(group, initial_groups.max(1)),
             ahead: 0,
             version: Slot::NONE,
             founded: Vec::new(),
@@ -72,7 +72,7 @@ impl Sharing {
     }
 
     pub(super) fn partition(&self, key: &[u8]) -> Partition {
-        partition_of(key, self.shard.founders())
+        partition_of(key, self.shard.initial_groups())
     }
 
     /// Whether a prepared transaction has locked this key.
@@ -100,7 +100,7 @@ impl Sharing {
             }
             owners.insert(shard.owner(partition));
         }
-        let shards = shard.founders();
+        let shards = shard.initial_groups();
         match owners.len() {
             0 => None,
             1 => (!owners.contains(&shard.group())).then_some(Reply::Elsewhere { shards }),
@@ -130,14 +130,14 @@ impl Sharing {
 
     pub(super) fn directory(&self) -> Reply {
         let moved = self.shard.moved().iter().map(|(&partition, &group)| (partition, group)).collect();
-        let (founders, groups) = (self.shard.founders(), self.groups());
+        let (initial_groups, groups) = (self.shard.initial_groups(), self.groups());
         let closed = self.retired.closed.iter().copied().collect();
         let removed = self.retired.removed.iter().map(|&(group, _)| group).collect();
-        Reply::Directory { founders, groups, moved, version: self.version, closed, removed }
+        Reply::Directory { initial_groups, groups, moved, version: self.version, closed, removed }
     }
 
     fn groups(&self) -> u16 {
-        self.shard.founders() + u16::try_from(self.founded.len()).unwrap_or(0)
+        self.shard.initial_groups() + u16::try_from(self.founded.len()).unwrap_or(0)
     }
 
     /// Founds a group, if its number is the next one. Returns whether it did.
@@ -154,7 +154,7 @@ impl Sharing {
     pub(super) fn close(&mut self, group: GroupId) -> bool {
         let is_free = self.shard.group() == DIRECTORY
             && (DIRECTORY + 1..self.groups()).contains(&group)
-            && !self.shard.uses(group, partitions(self.shard.founders()));
+            && !self.shard.uses(group, partitions(self.shard.initial_groups()));
         if is_free {
             self.retired.closed.insert(group);
         }

@@ -51,10 +51,10 @@ pub struct Store {
 }
 
 impl Store {
-    /// One group's shard of a store founded with `founders` groups.
+    /// One group's shard of a store founded with `initial_groups` groups.
     #[must_use]
-    pub fn shard(group: GroupId, founders: u16) -> Self {
-        Self { sharing: Sharing::new(group, founders), ..Self::default() }
+    pub fn shard(group: GroupId, initial_groups: u16) -> Self {
+        Self { sharing: Sharing::new(group, initial_groups), ..Self::default() }
     }
 
     /// Applies the change in `slot`.
@@ -343,11 +343,11 @@ impl Store {
             Question::Decision(slot) => Reply::Decided(self.sharing.shard.decision(*slot)),
             Question::Unfinished => self.sharing.unfinished(),
             Question::Partitions { partitions, after } => {
-                let (founders, partitions) =
-                    (self.sharing.shard.founders(), partitions.iter().collect::<BTreeSet<_>>());
+                let (initial_groups, partitions) =
+                    (self.sharing.shard.initial_groups(), partitions.iter().collect::<BTreeSet<_>>());
                 let from = after.as_deref().map_or(Bound::Unbounded, Bound::Excluded);
                 let range = self.records.range::<[u8], _>((from, Bound::Unbounded));
-                let range = range.filter(|(key, _)| partitions.contains(&partition_of(key, founders)));
+                let range = range.filter(|(key, _)| partitions.contains(&partition_of(key, initial_groups)));
                 let of_record = |record: &Record| self.entry(record, true);
                 let (entries, more) = fill(range, usize::MAX, of_record, |entry| entry.value.len());
                 Reply::Scanned { entries, more, total: self.records.len() as u64 }
@@ -517,9 +517,9 @@ impl StateMachine for Store {
 
     fn restore(&mut self, snapshot: &[u8]) -> Result<(), NotASnapshot> {
         let (Image { since, now, tick, records, .. }, sharing) = Image::read(snapshot)?;
-        let (group, founders) = (self.sharing.shard.group(), self.sharing.shard.founders());
-        let sharing = sharing.unwrap_or_else(|| Sharing::new(group, founders));
-        if (sharing.shard.group(), sharing.shard.founders()) != (group, founders) {
+        let (group, initial_groups) = (self.sharing.shard.group(), self.sharing.shard.initial_groups());
+        let sharing = sharing.unwrap_or_else(|| Sharing::new(group, initial_groups));
+        if (sharing.shard.group(), sharing.shard.initial_groups()) != (group, initial_groups) {
             return Err(NotASnapshot(format!(
                 "the store of group {}, not of {group}",
                 sharing.shard.group()

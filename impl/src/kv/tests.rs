@@ -463,18 +463,18 @@ fn a_client_that_makes_up_transactions_stops_nothing() {
         Prepare { moves: moves.clone(), above: Slot(u64::MAX), ..part(Some(id(8))) },
         Prepare { moves, above: Slot(u64::MAX), freezes: true, ..part(None) },
     ];
-    for (founders, group) in [(1, 0), (3, 0), (3, 2)] {
-        let mut store = Store::shard(group, founders);
+    for (initial_groups, group) in [(1, 0), (3, 0), (3, 2)] {
+        let mut store = Store::shard(group, initial_groups);
         for (slot, prepare) in (1..).step_by(4).zip(prepares.clone()) {
             let named = prepare.id.unwrap_or(TransactionId { coordinator: group, slot: Slot(slot) });
             apply(&mut store, slot, &Change::Prepare(prepare));
-            let mut copy = Store::shard(group, founders);
+            let mut copy = Store::shard(group, initial_groups);
             copy.restore(&store.snapshot().unwrap()).unwrap();
             assert_eq!(copy, store);
             apply(&mut store, slot + 1, &Change::End { id: named, commit: true, since: Slot(u64::MAX) });
             apply(&mut store, slot + 2, &put("a", "2"));
         }
-        let found = |foundation| Change::Found { group: founders, foundation };
+        let found = |foundation| Change::Found { group: initial_groups, foundation };
         assert_eq!(apply(&mut store, 99, &found(vec![0; 9])), Reply::Decided(Some(false)));
         assert!(store.snapshot().is_some());
     }

@@ -18,7 +18,7 @@ impl Store {
     pub(super) fn prepare<B: AsRef<[u8]>>(&mut self, slot: Slot, asked: &Prepare<B>) -> Reply {
         self.note_transaction(slot);
         if asked.moves.iter().any(|(_, way)| self.sharing.retired.closed.contains(&way.to)) {
-            return Reply::Elsewhere { shards: self.sharing.shard.founders() };
+            return Reply::Elsewhere { shards: self.sharing.shard.initial_groups() };
         }
         let (guards, steps) =
             (owned(&asked.guards), asked.steps.iter().map(Step::to_owned).collect::<Vec<_>>());
@@ -41,7 +41,7 @@ impl Store {
         let id = match prepared {
             Ok(id) => id,
             Err(Denial::Locked(id)) => return self.sharing.locked(id),
-            Err(Denial::Elsewhere) => return Reply::Elsewhere { shards: shard.founders() },
+            Err(Denial::Elsewhere) => return Reply::Elsewhere { shards: shard.initial_groups() },
             Err(Denial::Over) => return Reply::Decided(Some(false)),
         };
         let tried = match asked.moves.is_empty() {
@@ -67,9 +67,11 @@ impl Store {
             false => (commit, shard.finish(id, commit)),
         };
         if let Some(Part { moves, work, .. }) = part {
-            let (own, founders) = (shard.group(), shard.founders());
+            let (own, initial_groups) = (shard.group(), shard.initial_groups());
             let leaves = |key: &[u8]| {
-                moves.get(&partition_of(key, founders)).is_some_and(|way| way.from == own && way.to != own)
+                moves
+                    .get(&partition_of(key, initial_groups))
+                    .is_some_and(|way| way.from == own && way.to != own)
             };
             if moves.values().any(|way| way.from == own && way.to != own) {
                 self.remove_all(leaves);

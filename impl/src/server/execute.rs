@@ -34,7 +34,7 @@ impl<D: Storage, N: Network> Io<D, N> {
     }
 
     /// Gives a group's handlers an input at `now`, and executes their effects. All inputs go through here.
-    pub(super) fn step<S: StateMachine>(
+    pub(super) fn handle<S: StateMachine>(
         &mut self,
         group: &mut Group<S>,
         input: Input<Payload>,
@@ -98,7 +98,7 @@ impl<D: Storage, N: Network> Io<D, N> {
                     }
                     group.fetching.want(from, slot, now, group.snapshots.may_fetch(now));
                 }
-                Effect::Deliver(delivery) => group.host.list(delivery),
+                Effect::Deliver(delivery) => group.host.queue(delivery),
             }
         }
     }

@@ -102,7 +102,7 @@ impl<S: StateMachine> Group<S> {
     }
 
     /// Logs a new checkpoint if this group keeps the log from being trimmed and the checkpoint is small.
-    pub(super) fn make_way<D: Storage>(
+    pub(super) fn unblock_trimming<D: Storage>(
         &mut self,
         policy: SnapshotPolicy,
         all: (u64, u64),
@@ -110,7 +110,8 @@ impl<S: StateMachine> Group<S> {
     ) {
         let Self { replica, host, snapshots, .. } = self;
         let is_whole = replica.repairing().is_none() && replica.recovering().is_none();
-        if !is_whole || !snapshots.is_in_the_way(replica.applied(), host.work().applied_bytes, policy, all) {
+        if !is_whole || !snapshots.blocks_trimming(replica.applied(), host.work().applied_bytes, policy, all)
+        {
             return;
         }
         let Durable { history, sessions, epoch, .. } = replica.durable();

@@ -39,7 +39,7 @@ pub(super) struct Journal<D> {
     /// The server's settings, until the storage has persisted them.
     unnoted: Option<Settings>,
     /// Whether a record that depends on the settings was appended.
-    bears_settings: bool,
+    depends_on_settings: bool,
     /// Records that were appended since the last sync began.
     unsynced: usize,
     /// Messages held for the unsynced records.
@@ -90,7 +90,7 @@ impl<D: Storage> Journal<D> {
             storage,
             recorder: None,
             unnoted: None,
-            bears_settings: false,
+            depends_on_settings: false,
             unsynced: 0,
             held: Vec::new(),
             under_way: None,
@@ -127,7 +127,7 @@ impl<D: Storage> Journal<D> {
         if let Some(recorder) = &mut self.recorder {
             recorder.appended(group, record);
         }
-        self.bears_settings |= Settings::bear(record);
+        self.depends_on_settings |= Settings::affect(record);
         self.unsynced += 1;
         self.counts.records += 1;
     }
@@ -159,7 +159,7 @@ impl<D: Storage> Journal<D> {
     }
 
     fn note_settings(&mut self) -> Result<(), StorageError> {
-        if let Some(settings) = self.unnoted.filter(|_| self.bears_settings) {
+        if let Some(settings) = self.unnoted.filter(|_| self.depends_on_settings) {
             self.storage.note_settings(settings)?;
             self.unnoted = None;
         }

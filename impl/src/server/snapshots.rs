@@ -37,7 +37,7 @@ impl SnapshotPolicy {
     }
 
     /// Converts slots and bytes to thousandths of a snapshot interval.
-    pub(super) fn part_of_way(self, slots: u64, bytes: u64) -> u64 {
+    pub(super) fn progress(self, slots: u64, bytes: u64) -> u64 {
         let part = |done: u64, interval: u64| done.saturating_mul(1000) / interval.max(1);
         part(slots, self.slots) + part(bytes, self.bytes)
     }
@@ -159,16 +159,15 @@ impl Progress {
     }
 
     /// Whether this group keeps the log from being trimmed, and its checkpoint would be small. `all` is the total
-    /// [progress](SnapshotPolicy::part_of_way) of all `groups` since the start.
-    pub(super) fn is_in_the_way(
+    /// [progress](SnapshotPolicy::progress) of all `groups` since the start.
+    pub(super) fn blocks_trimming(
         &self,
         applied: Slot,
         applied_bytes: u64,
         policy: SnapshotPolicy,
         (all, groups): (u64, u64),
     ) -> bool {
-        let own =
-            policy.part_of_way(applied.0.saturating_sub(self.tried.0), applied_bytes - self.tried_bytes);
+        let own = policy.progress(applied.0.saturating_sub(self.tried.0), applied_bytes - self.tried_bytes);
         let all = all.saturating_sub(self.logged_at);
         self.writing.is_empty() && all >= 1000 && own.saturating_mul(REPEATED_PART * groups) <= all
     }
@@ -252,16 +251,16 @@ mod tests {
     fn a_group_that_keeps_the_log_long_repeats_what_it_needs_if_that_is_little() {
         let policy = SnapshotPolicy { slots: 100, bytes: 1_000 };
         let mut progress = Progress::since(Slot(20));
-        let mut is_in_the_way = |applied, all| {
-            let is = progress.is_in_the_way(Slot(applied), 0, policy, (all, 2));
+        let mut blocks_trimming = |applied, all| {
+            let is = progress.blocks_trimming(Slot(applied), 0, policy, (all, 2));
             if is {
                 progress.note_checkpoint(all);
             }
             is
         };
-        assert_eq!([999, 1000, 1999, 2000].map(|all| is_in_the_way(20, all)), [false, true, false, true]);
-        assert_eq!([3000, 4000, 5200].map(|all| is_in_the_way(40, all)), [false, false, true]);
-        assert_eq!(policy.part_of_way(50, 250), 750);
+        assert_eq!([999, 1000, 1999, 2000].map(|all| blocks_trimming(20, all)), [false, true, false, true]);
+        assert_eq!([3000, 4000, 5200].map(|all| blocks_trimming(40, all)), [false, false, true]);
+        assert_eq!(policy.progress(50, 250), 750);
     }
 
     #[test]

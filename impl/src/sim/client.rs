@@ -74,7 +74,7 @@ impl Client {
         mut rng: Rng,
     ) -> Self {
         let sender = Sender::Client(u64::from(index));
-        let origin = Origin { cluster, sender, incarnation: 0 };
+        let origin = Origin { cluster, sender, generation: 0 };
         let card = Card::default();
         let socket = keys::socket(card.clone(), origin, plan.datagram_bytes, credentials, rng.next_u64());
         Self {

@@ -228,7 +228,7 @@ impl Hardware {
 
     /// Makes the oldest written records durable. Records that they supersede are trimmed eventually.
     fn make_durable(&mut self, records: usize) {
-        let rest_on_settings = self.written[..records].iter().any(|(_, record)| Settings::bear(record));
+        let rest_on_settings = self.written[..records].iter().any(|(_, record)| Settings::affect(record));
         assert!(!rest_on_settings || self.settings.is_some(), "nobody noted what the data was made with");
         self.keep(records);
         if self.rng.percent(50) && std::mem::take(&mut self.may_trim) {

@@ -95,7 +95,7 @@ impl Payer {
     ) -> Self {
         let mut rng = Rng::seeded(plan.seed.rotate_left(8) ^ u64::from(index));
         let sender = Sender::Client(u64::from(plan.clients + index));
-        let origin = Origin { cluster, sender, incarnation: 0 };
+        let origin = Origin { cluster, sender, generation: 0 };
         let card = Card::default();
         let socket = keys::socket(card.clone(), origin, plan.datagram_bytes, credentials, rng.next_u64());
         let link = Link::over(socket, servers);
@@ -183,20 +183,20 @@ impl Payer {
 
 /// Founds groups on some of the servers, changes their members, and removes them again.
 async fn operate(client: Client, router: Router<Shards>, mut rng: Rng, shared: SharedCounts) {
-    let founders = router.groups().len();
+    let initial_groups = router.groups().len();
     loop {
         client.pause(Duration::from_nanos(rng.below(CONTENT_MAX))).await;
         let Ok(all) = client.in_group(GROUP).members().await else { continue };
         let servers: ServerSet = all.epoch.membership.members().collect();
         let groups = router.groups().len();
-        if groups < founders + FOUNDED_MAX {
+        if groups < initial_groups + FOUNDED_MAX {
             let foundation = Foundation::like(&all).at(some_of(servers, &mut rng));
             if router.found(foundation.encode()).await.is_ok() {
                 shared.with(|counts| counts.founded += 1);
             }
             continue;
         }
-        let place = founders + usize::try_from(rng.below(FOUNDED_MAX as u64)).unwrap_or(0);
+        let place = initial_groups + usize::try_from(rng.below(FOUNDED_MAX as u64)).unwrap_or(0);
         let Some(group) = router.groups().into_iter().nth(place) else { continue };
         if rng.percent(40) {
             payments::remove(&router, group, &shared).await;

@@ -98,14 +98,14 @@ pub(crate) fn start(
     for content in kept.chain(founded.map(Ok)) {
         match content {
             Ok(content) => {
-                if let Some(durable) = sum(Some(content.protocol.clone()), records) {
+                if let Some(durable) = replay(Some(content.protocol.clone()), records) {
                     return Start { durable, content: Some(content), alarms };
                 }
             }
             Err(error) => alarms.push(format!("{error}. It is left as it is, and not used")),
         }
     }
-    if let Some(durable) = sum(None, records) {
+    if let Some(durable) = replay(None, records) {
         return Start { durable, content: None, alarms };
     }
     // The votes above the snapshot survive. The slots that it covered must be relearnt before the server participates.
@@ -130,7 +130,7 @@ pub(crate) fn start_of(
 
 /// Applies the records on top of a snapshot. None if they depend on a later snapshot: skipping it would treat votes in the slots
 /// that it covers as chosen.
-pub(crate) fn sum(snapshot: Option<Snapshot>, records: &[Record<Payload>]) -> Option<Durable<Payload>> {
+pub(crate) fn replay(snapshot: Option<Snapshot>, records: &[Record<Payload>]) -> Option<Durable<Payload>> {
     let mut durable = Durable::default();
     durable.apply(Record::Snapshot(snapshot.unwrap_or_default()));
     for (number, record) in (1_u64..).zip(records) {
@@ -179,9 +179,9 @@ mod tests {
 
     #[test]
     fn a_checkpoint_stands_for_every_record_before_it() {
-        let all = sum(Some(snapshot(2)), &before()).unwrap();
+        let all = replay(Some(snapshot(2)), &before()).unwrap();
         let kept = checkpoint(&before().into_iter().collect(), Slot(2));
-        assert_eq!(sum(Some(snapshot(2)), &kept).unwrap(), all);
+        assert_eq!(replay(Some(snapshot(2)), &kept).unwrap(), all);
         // This also holds for a server that lost its disk, during and after recovery.
         let lost = [Record::Recovering(7), Record::Noted { server: ServerId(1), incarnation: 3 }];
         let term = Record::Recovered { promised: VIEW, attempted: VIEW, grant_term: Span(3) };
@@ -190,8 +190,12 @@ mod tests {
             let records = so_far.iter().cloned().chain(before()).collect::<Vec<_>>();
             let kept = checkpoint(&durable, Slot(2));
             let again = [records.clone(), kept.clone()].concat();
-            assert_eq!(sum(Some(snapshot(2)), &kept), sum(Some(snapshot(2)), &records));
-            assert_eq!(sum(Some(snapshot(2)), &again), sum(Some(snapshot(2)), &records), "both are there");
+            assert_eq!(replay(Some(snapshot(2)), &kept), replay(Some(snapshot(2)), &records));
+            assert_eq!(
+                replay(Some(snapshot(2)), &again),
+                replay(Some(snapshot(2)), &records),
+                "both are there"
+            );
         }
         assert_eq!((all.promised, all.grant_term, all.history.last()), (VIEW, Span(12), Slot(6)));
     }
@@ -211,14 +215,14 @@ mod tests {
             values.eq(&[vote(3), learnt(4), vote(5), vote(6), vote(7), learnt(7), committed]),
             "{kept:?}"
         );
-        assert_eq!(sum(Some(snapshot(2)), &kept), sum(Some(snapshot(2)), &records));
+        assert_eq!(replay(Some(snapshot(2)), &kept), replay(Some(snapshot(2)), &records));
     }
 
     #[test]
     fn an_older_snapshot_does_only_where_the_log_has_what_the_newer_one_stands_for() {
         let with = |slot| before().into_iter().chain([Record::Snapshot(snapshot(slot))]).collect::<Vec<_>>();
-        assert_eq!(sum(Some(snapshot(1)), &with(2)).unwrap().history.committed(), Slot(2));
-        assert!(sum(None, &with(2)).is_some(), "the log has everything");
-        assert_eq!(sum(Some(snapshot(1)), &with(5)), None, "slot 3 is in the newer snapshot only");
+        assert_eq!(replay(Some(snapshot(1)), &with(2)).unwrap().history.committed(), Slot(2));
+        assert!(replay(None, &with(2)).is_some(), "the log has everything");
+        assert_eq!(replay(Some(snapshot(1)), &with(5)), None, "slot 3 is in the newer snapshot only");
     }
 }

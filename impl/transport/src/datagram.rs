@@ -52,7 +52,7 @@ pub struct Origin {
     /// The sender.
     pub sender: Sender,
     /// Which start of the sender this is.
-    pub incarnation: u64,
+    pub generation: u64,
 }
 
 impl Origin {
@@ -68,7 +68,7 @@ impl Origin {
         header[3] = kind;
         header[8..16].copy_from_slice(&self.cluster.to_le_bytes());
         header[16..24].copy_from_slice(&id.to_le_bytes());
-        header[24..].copy_from_slice(&self.incarnation.to_le_bytes());
+        header[24..].copy_from_slice(&self.generation.to_le_bytes());
         header
     }
 
@@ -96,7 +96,7 @@ impl Origin {
             (1, _) => Sender::Client(number(16)),
             _ => return Err(DropReason::Sender),
         };
-        Ok(Self { cluster, sender, incarnation: number(24) })
+        Ok(Self { cluster, sender, generation: number(24) })
     }
 }
 

@@ -108,8 +108,8 @@ impl Verdict {
 pub struct Outcome {
     /// The scope, as adjusted by the variant.
     pub scope: Scope,
-    /// Transitions, and the initial state.
-    pub states: usize,
+    /// Each initial state counts as one.
+    pub transitions: usize,
     /// Distinct states.
     pub distinct: usize,
     /// The length of the longest shortest path, in states.
@@ -207,7 +207,7 @@ pub fn run_and_tell(
 /// Explores one scope: all properties for the correct rules and controls, otherwise the one that the variant must violate.
 pub fn explore(request: &Request, index: usize, progress: &Progress) -> Outcome {
     let scope = &request.scopes[index];
-    let system = System::without(scope, request.variant, request.reductions, request.without);
+    let system = System::without_guard(scope, request.variant, request.reductions, request.without);
     let system = match (request.only, request.variant.falls()) {
         (Some(property), _) => system.only(property),
         (None, Some(property)) if request.all => system.until(property),
@@ -245,7 +245,7 @@ fn search(system: &Arc<System>, request: &Request, index: usize, progress: &Prog
         });
     Outcome {
         verdicts: verdicts.collect(),
-        states: found.states,
+        transitions: found.transitions,
         distinct: found.distinct,
         depth: found.depth,
         elapsed: started.elapsed(),

@@ -26,7 +26,7 @@ use crate::system::liveness::{Amiss, Happened, Liveness};
 use crate::system::memory::Memory;
 use crate::system::observer::{Judged, Observer};
 use crate::system::probes::Witness;
-use crate::system::properties::{PROPERTIES, RECOVERABILITY, REFINEMENT, Rule, Seen};
+use crate::system::properties::{PROPERTIES, Property, RECOVERABILITY, REFINEMENT, Seen};
 use crate::system::refinement::{Guard, Machine, Refused, Whole};
 use crate::system::tick::Tick;
 use crate::variants::Variant;
@@ -71,11 +71,16 @@ pub struct System {
 impl System {
     /// A system that checks all properties of `variant` in `scope`.
     pub fn new(scope: &Scope, variant: Variant, reductions: Reductions) -> Self {
-        Self::without(scope, variant, reductions, None)
+        Self::without_guard(scope, variant, reductions, None)
     }
 
     /// Like `new`, with a guard of the machine disabled, to test that its absence is detected.
-    pub fn without(scope: &Scope, variant: Variant, reductions: Reductions, guard: Option<Guard>) -> Self {
+    pub fn without_guard(
+        scope: &Scope,
+        variant: Variant,
+        reductions: Reductions,
+        guard: Option<Guard>,
+    ) -> Self {
         let (scope, reductions) = (variant.scope(scope), variant.reductions(reductions));
         // Servers are interchangeable if each campaigns at most once, directly on timeout, none has a special role in a
         // membership change, and no disk or clock is worse than the others.
@@ -250,7 +255,7 @@ impl System {
         self.broken(state, |rule| rule.name == RECOVERABILITY)
     }
 
-    fn broken(&self, state: &State, which: impl Fn(&Rule) -> bool) -> u64 {
+    fn broken(&self, state: &State, which: impl Fn(&Property) -> bool) -> u64 {
         let wanted = self.looked_for();
         let falls = |&at: &usize| wanted & (1 << at) != 0 && which(&PROPERTIES[at]) && !self.holds(at, state);
         (0..PROPERTIES.len()).filter(falls).map(|at| 1 << at).sum()

@@ -143,7 +143,7 @@ fn search(request: &Request, arguments: &Arguments) -> Result<Vec<Outcome>, Fail
     let as_published = request.variant == Variant::Correct && request.reductions == Reductions::ON;
     let known: Option<usize> = names
         .iter()
-        .map(|name| published::counts(name).filter(|_| as_published).map(|counts| counts.states))
+        .map(|name| published::counts(name).filter(|_| as_published).map(|counts| counts.transitions))
         .sum();
     Ok(std::thread::scope(|threads| {
         threads.spawn(|| show(&line, &names, &progress, || far(&progress, known, begun.elapsed())));
@@ -163,7 +163,7 @@ fn far(progress: &Progress, known: Option<usize>, elapsed: Duration) -> String {
     let Some(known) = known else {
         return format!("{} states", grouped(sum(|search| &search.distinct)));
     };
-    let share = (sum(|search| &search.states) as f64 / known.max(1) as f64).min(1.0);
+    let share = (sum(|search| &search.transitions) as f64 / known.max(1) as f64).min(1.0);
     let left = elapsed.mul_f64((1.0 - share) / share.max(SHARE_MIN));
     let left = if share < SHARE_MIN { String::new() } else { format!(", {} left", report::about(left)) };
     format!("{:.0} % of the states{left}", share * 100.0)

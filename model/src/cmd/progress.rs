@@ -45,7 +45,7 @@ pub(crate) fn draw(line: &ProgressBar, stop: &AtomicBool, mut message: impl FnMu
 /// Shows the progress text from `far` and the names of the running searches.
 pub(crate) fn show(line: &ProgressBar, names: &[&str], progress: &Progress, far: impl Fn() -> String) {
     draw(line, &progress.stop, || {
-        let begun = |at: &usize| progress.searches[*at].states.load(Ordering::Relaxed) > 0;
+        let begun = |at: &usize| progress.searches[*at].transitions.load(Ordering::Relaxed) > 0;
         let done = |at: &usize| progress.done[*at].load(Ordering::Relaxed);
         let running: Vec<_> =
             (0..names.len()).filter(|at| begun(at) && !done(at)).map(|at| names[at]).collect();

@@ -74,7 +74,7 @@ fn lead(checked: &Checked<'_>) -> String {
     let verdict = escaped(report::conclusion(variant, outcomes).trim());
     let counts = [
         ("Distinct states", sum(|outcome| outcome.distinct)),
-        ("Transitions", sum(|outcome| outcome.states)),
+        ("Transitions", sum(|outcome| outcome.transitions)),
         ("Search time of all scopes", format!("{seconds:.1} s")),
         ("Exit code", (exit as u8).to_string()),
     ];
@@ -103,7 +103,7 @@ fn scopes(outcomes: &[Outcome]) -> String {
         vec![
             Cell::Code(outcome.scope.name.into()),
             Cell::text(outcome.scope.bounds()),
-            Cell::Number(grouped(outcome.states)),
+            Cell::Number(grouped(outcome.transitions)),
             Cell::Number(grouped(outcome.distinct)),
             Cell::Number(outcome.depth.to_string()),
             Cell::Number(format!("{:.1}", outcome.elapsed.as_secs_f64())),

@@ -6,7 +6,7 @@ const README: &str = include_str!("../../README.md");
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Counts {
     /// Transitions, and the initial state.
-    pub states: usize,
+    pub transitions: usize,
     pub distinct: usize,
     /// The length of the longest shortest path, in states.
     pub depth: usize,
@@ -18,7 +18,7 @@ pub fn counts(scope: &str) -> Option<Counts> {
     let number = |cell: &str| cell.trim().replace(',', "").parse().ok();
     README.lines().filter(|line| line.starts_with(&begins)).find_map(|line| {
         let cells: Vec<_> = line.split('|').collect();
-        let [_, _, _, _, states, distinct, depth, ..] = cells[..] else { return None };
-        Some(Counts { states: number(states)?, distinct: number(distinct)?, depth: number(depth)? })
+        let [_, _, _, _, transitions, distinct, depth, ..] = cells[..] else { return None };
+        Some(Counts { transitions: number(transitions)?, distinct: number(distinct)?, depth: number(depth)? })
     })
 }

@@ -96,7 +96,7 @@ fn scope_json(outcome: &Outcome) -> Value {
     json!({
         "name": outcome.scope.name,
         "bounds": outcome.scope,
-        "states": outcome.states,
+        "states": outcome.transitions,
         "distinct": outcome.distinct,
         "depth": outcome.depth,
         "seconds": outcome.elapsed.as_secs_f64(),
@@ -211,7 +211,7 @@ fn coverage(outcomes: &[Outcome]) -> String {
 fn details(outcome: &Outcome) -> String {
     const MIB: usize = 1 << 20;
     let mut text = format!("{}: {}\n", outcome.scope.name, outcome.scope.bounds());
-    let (states, depth) = (grouped(outcome.states), outcome.depth);
+    let (states, depth) = (grouped(outcome.transitions), outcome.depth);
     let (most, each) =
         (grouped(outcome.peak_bytes.div_ceil(MIB)), outcome.peak_bytes / outcome.distinct.max(1));
     text += &format!("  {states} transitions, {depth} deep; at most {most} MiB, {each} bytes a state\n");
@@ -293,9 +293,9 @@ pub fn conclusion(variant: Variant, outcomes: &[Outcome]) -> String {
 
 /// The note on scopes too large for the default check, which took `elapsed`.
 pub fn larger(outcomes: &[Outcome], elapsed: Duration, program: &str) -> String {
-    let known = |scope: &Scope| published::counts(scope.name).map_or(0, |counts| counts.states);
+    let known = |scope: &Scope| published::counts(scope.name).map_or(0, |counts| counts.transitions);
     let rest: usize = left_out(outcomes).map(known).sum();
-    let done: usize = outcomes.iter().map(|outcome| outcome.states).sum();
+    let done: usize = outcomes.iter().map(|outcome| outcome.transitions).sum();
     let more = about(elapsed.mul_f64(rest as f64 / done.max(1) as f64));
     let count = left_out(outcomes).count();
     format!(

@@ -3,7 +3,7 @@
 //! Running servers [compare](Settings) their settings. That does not help if all are stopped, reconfigured and restarted: they
 //! then agree, but new quorums need not intersect the old ones.
 //!
-//! The file is written before the first record that [depends on settings](Settings::bear), and so before any vote is sent. Until
+//! The file is written before the first record that [depends on settings](Settings::affect), and so before any vote is sent. Until
 //! then, a misconfigured server can still be corrected.
 
 use std::fs;
@@ -62,7 +62,7 @@ pub(crate) fn check_settings(
     let noted = noted(dir)?;
     let made_with = match noted {
         Some(noted) => noted,
-        None if records.iter().any(|(_, record)| Settings::bear(record)) => {
+        None if records.iter().any(|(_, record)| Settings::affect(record)) => {
             let groups = read(&dir.join(GROUPS_FILE), |text| text.trim().parse().ok())?;
             Settings { groups: groups.unwrap_or(1), ..wanted }
         }

@@ -45,7 +45,7 @@ impl<'a> Piece<'a> {
     }
 }
 
-/// Identifies a message: sender, sender's incarnation, channel and message number.
+/// Identifies a message: sender, sender's generation, channel and message number.
 type Id = (Sender, u64, u16, u64);
 
 /// A message of which pieces are missing.
@@ -139,13 +139,13 @@ impl Reassembly {
     pub(super) fn add(
         &mut self,
         sender: Sender,
-        incarnation: u64,
+        generation: u64,
         piece: &Piece<'_>,
     ) -> Result<Option<Vec<u8>>, DropReason> {
         let unfinished = match sender {
             Sender::Server(_) => &mut self.of_servers,
             Sender::Client(_) => &mut self.of_clients,
         };
-        unfinished.add((sender, incarnation, piece.channel, piece.message), piece)
+        unfinished.add((sender, generation, piece.channel, piece.message), piece)
     }
 }

@@ -14,8 +14,8 @@ pub struct Received {
     pub peer: Peer,
     /// The sender named in the header, checked against `peer`.
     pub sender: Sender,
-    /// The sender's incarnation.
-    pub incarnation: u64,
+    /// The sender's generation.
+    pub generation: u64,
     /// The first `length` bytes hold the datagram.
     pub(super) datagram: Vec<u8>,
     pub(crate) length: usize,
@@ -32,7 +32,7 @@ impl Default for Received {
             from: (Ipv4Addr::UNSPECIFIED, 0).into(),
             peer: Peer::Anybody,
             sender: Sender::Client(0),
-            incarnation: 0,
+            generation: 0,
             datagram: Vec::new(),
             length: 0,
             whole: Vec::new(),

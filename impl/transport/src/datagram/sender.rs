@@ -28,24 +28,24 @@ pub enum Role {
 pub enum Peer {
     /// Unauthenticated: the network is open.
     Anybody,
-    /// The server with this id, in its `boots`-th start.
+    /// One start of the server with this id.
     Server {
         /// Its id.
         id: u8,
-        /// Its incarnation.
-        boots: u64,
+        /// Its generation.
+        generation: u64,
     },
     /// A client.
     Client(Role),
 }
 
 impl Peer {
-    /// Whether this peer may claim to be `sender` in this incarnation.
+    /// Whether this peer may claim to be `sender` in this generation.
     #[must_use]
-    pub fn may_be(self, sender: Sender, incarnation: u64) -> bool {
+    pub fn may_be(self, sender: Sender, generation: u64) -> bool {
         match (self, sender) {
             (Self::Anybody, _) | (Self::Client(_), Sender::Client(_)) => true,
-            (Self::Server { id, boots }, Sender::Server(claimed)) => (id, boots) == (claimed, incarnation),
+            (Self::Server { .. }, Sender::Server(id)) => self == Self::Server { id, generation },
             _ => false,
         }
     }

@@ -14,7 +14,7 @@ type Messages = Vec<(u16, Vec<u8>)>;
 const CLUSTER: u64 = 0x1ea5e;
 
 fn from(sender: Sender) -> Origin {
-    Origin { cluster: CLUSTER, sender, incarnation: 3 }
+    Origin { cluster: CLUSTER, sender, generation: 3 }
 }
 
 fn pack(origin: Origin, datagram_bytes: usize, messages: &Messages) -> Vec<Vec<u8>> {
@@ -67,12 +67,12 @@ fn messages_share_datagrams_up_to_the_limit_and_keep_their_order() {
 }
 
 #[test]
-fn sender_and_incarnation_arrive() {
+fn sender_and_generation_arrive() {
     for sender in [Sender::Server(0), Sender::Server(255), Sender::Client(0), Sender::Client(u64::MAX)] {
         let [datagram] = <[_; 1]>::try_from(pack(from(sender), 1_400, &vec![(1, vec![])])).unwrap();
         let mut unpacker = Unpacker::new(CLUSTER);
         let received = unpacker.receive(&datagram).unwrap();
-        assert_eq!((received.sender, received.incarnation), (sender, 3));
+        assert_eq!((received.sender, received.generation), (sender, 3));
         assert_eq!(received.messages().collect::<Vec<_>>(), [(1, &[][..])]);
     }
 }

@@ -61,15 +61,15 @@ impl Unpacker {
     }
 
     fn read(&mut self, received: &mut Received) -> Result<(), DropReason> {
-        let Received { peer, sender, incarnation, datagram, length, whole, completed, .. } = received;
+        let Received { peer, sender, generation, datagram, length, whole, completed, .. } = received;
         let datagram = &datagram[..*length];
         whole.clear();
         completed.clear();
         let origin = Origin::decode(datagram, self.cluster)?;
-        if !peer.may_be(origin.sender, origin.incarnation) {
+        if !peer.may_be(origin.sender, origin.generation) {
             return Err(DropReason::Sender);
         }
-        (*sender, *incarnation) = (origin.sender, origin.incarnation);
+        (*sender, *generation) = (origin.sender, origin.generation);
         // Validate all frames before adding pieces, so that nothing is kept from a datagram with malformed frames.
         for frame in Frames::of(datagram) {
             let frame = frame?;
@@ -79,7 +79,7 @@ impl Unpacker {
         }
         for frame in Frames::of(datagram).flatten().filter(|frame| frame.kind == KIND_PIECE) {
             let piece = Piece::decode(frame.channel, &datagram[frame.body]).ok_or(DropReason::Piece)?;
-            let body = self.reassembly.add(origin.sender, origin.incarnation, &piece)?;
+            let body = self.reassembly.add(origin.sender, origin.generation, &piece)?;
             completed.extend(body.map(|body| (piece.channel, body)));
         }
         Ok(())

@@ -26,8 +26,8 @@ pub(super) enum Claim {
     /// A server and its start count.
     Server {
         id: u8,
-        /// Its incarnation.
-        boots: u64,
+        /// Its generation.
+        generation: u64,
     },
     Client,
 }
@@ -38,26 +38,26 @@ pub(super) const CLAIM_BYTES: usize = 10;
 impl Claim {
     pub(super) fn of(origin: Origin) -> Self {
         match origin.sender {
-            Sender::Server(id) => Self::Server { id, boots: origin.incarnation },
+            Sender::Server(id) => Self::Server { id, generation: origin.generation },
             Sender::Client(_) => Self::Client,
         }
     }
 
     pub(super) fn encode(self) -> [u8; CLAIM_BYTES] {
-        let (kind, id, boots) = match self {
-            Self::Server { id, boots } => (0, id, boots),
+        let (kind, id, generation) = match self {
+            Self::Server { id, generation } => (0, id, generation),
             Self::Client => (1, 0, 0),
         };
         let mut bytes = [kind, id, 0, 0, 0, 0, 0, 0, 0, 0];
-        bytes[2..].copy_from_slice(&boots.to_le_bytes());
+        bytes[2..].copy_from_slice(&generation.to_le_bytes());
         bytes
     }
 
     pub(super) fn decode(bytes: &[u8]) -> Option<Self> {
-        let &[kind, id, ref boots @ ..] = bytes else { return None };
-        let boots = u64::from_le_bytes(boots.try_into().ok()?);
-        match (kind, id, boots) {
-            (0, id, boots) => Some(Self::Server { id, boots }),
+        let &[kind, id, ref generation @ ..] = bytes else { return None };
+        let generation = u64::from_le_bytes(generation.try_into().ok()?);
+        match (kind, id, generation) {
+            (0, id, generation) => Some(Self::Server { id, generation }),
             (1, 0, 0) => Some(Self::Client),
             _ => None,
         }
@@ -99,8 +99,8 @@ impl Credentials {
     /// The peer for a proven key owner and its claim; `None` if they do not match.
     pub(super) fn peer(&self, owner: Owner, claim: Claim) -> Option<Peer> {
         match (owner, claim) {
-            (Owner::Server(owned), Claim::Server { id, boots }) if owned == id => {
-                Some(Peer::Server { id, boots })
+            (Owner::Server(owned), Claim::Server { id, generation }) if owned == id => {
+                Some(Peer::Server { id, generation })
             }
             (Owner::Client(client), Claim::Client) => Some(Peer::Client(self.clients.get(client)?.role)),
             _ => None,

@@ -114,8 +114,8 @@ fn client_address(client: u8) -> SocketAddr {
 type Papers = (Origin, Credentials);
 
 fn papers(me: Claim, key: PrivateKey) -> Papers {
-    let (sender, incarnation) = match me {
-        Claim::Server { id, boots } => (Sender::Server(id), boots),
+    let (sender, generation) = match me {
+        Claim::Server { id, generation } => (Sender::Server(id), generation),
         Claim::Client => (Sender::Client(0), 0),
     };
     let client = |name: &str, number, role| ClientKeys {
@@ -129,15 +129,20 @@ fn papers(me: Claim, key: PrivateKey) -> Papers {
         servers: (0..3).map(|id| (Some(address(id)), vec![self::key(id).public()])).collect(),
         clients: vec![client("ann", 10, Role::ReadWrite), client("bob", 11, Role::ReadOnly)],
     };
-    (Origin { cluster: 7, sender, incarnation }, credentials)
+    (Origin { cluster: 7, sender, generation }, credentials)
 }
 
 fn side(world: &World, at: SocketAddr, seed: u64, (origin, credentials): Papers) -> Side {
     Secure::new(Card(world.clone(), at), Entropy::seeded(seed), origin, credentials)
 }
 
-fn server(world: &World, id: u8, boots: u64) -> Side {
-    side(world, address(id), u64::from(id) + 100 * boots, papers(Claim::Server { id, boots }, key(id)))
+fn server(world: &World, id: u8, generation: u64) -> Side {
+    side(
+        world,
+        address(id),
+        u64::from(id) + 100 * generation,
+        papers(Claim::Server { id, generation }, key(id)),
+    )
 }
 
 fn client(world: &World, number: u8) -> Side {
@@ -181,10 +186,10 @@ fn what_is_said_is_heard_from_who_said_it_and_nobody_else_can_read_it() {
     let world = World::default();
     let (mut zero, mut one, mut bob) = (server(&world, 0, 4), server(&world, 1, 9), client(&world, 11));
     let text = b"attack at dawn";
-    let peer = Peer::Server { id: 0, boots: 4 };
+    let peer = Peer::Server { id: 0, generation: 4 };
     assert_eq!(say(&mut zero, &mut one, address(1), text), [(text.to_vec(), peer)]);
     assert!(one.send(address(0), b"yes"));
-    assert_eq!(heard(&mut zero), [(b"yes".to_vec(), Peer::Server { id: 1, boots: 9 })]);
+    assert_eq!(heard(&mut zero), [(b"yes".to_vec(), Peer::Server { id: 1, generation: 9 })]);
     let reader = Peer::Client(Role::ReadOnly);
     assert_eq!(say(&mut bob, &mut one, address(1), text), [(text.to_vec(), reader)]);
     assert!(!reader.may_write() && !reader.may_be(Sender::Server(0), 4));
@@ -280,8 +285,8 @@ fn nothing_of_an_earlier_life_is_heard_after_a_restart_of_either_side() {
         world.pass(route::SILENCE);
         zero.send(address(1), b"perhaps lost");
         (0..3).for_each(|_| drop((heard(&mut one), heard(&mut zero))));
-        let boots = if restarted == 0 { 2 } else { 1 };
-        let peer = Peer::Server { id: 0, boots };
+        let generation = if restarted == 0 { 2 } else { 1 };
+        let peer = Peer::Server { id: 0, generation };
         assert_eq!(say(&mut zero, &mut one, address(1), b"after"), [(b"after".to_vec(), peer)]);
     }
 }
@@ -347,7 +352,7 @@ fn only_who_knows_the_secret_can_say_that_keys_are_forgotten() {
 #[test]
 fn nobody_can_be_another_server_or_a_server_at_all() {
     let world = World::default();
-    let liar = Claim::Server { id: 0, boots: 1 };
+    let liar = Claim::Server { id: 0, generation: 1 };
     for (from, number) in [(address(2), 2), (client_address(11), 11), (address(0), 2)] {
         let mut one = server(&world, 1, 1);
         let mut enemy = side(&world, from, 77, papers(liar, key(number)));
@@ -376,7 +381,7 @@ fn a_wrong_key_or_secret_is_one_line_that_names_the_peer() {
     for wrong_secret in [false, true] {
         let world = World::default();
         let mut one = server(&world, 1, 1);
-        let mut wrong = papers(Claim::Server { id: 0, boots: 1 }, key(0));
+        let mut wrong = papers(Claim::Server { id: 0, generation: 1 }, key(0));
         if wrong_secret {
             wrong.1.secrets = vec![Secret([8; KEY_BYTES])];
         } else {
@@ -640,7 +645,7 @@ fn whoever_is_refused_is_told_why_by_whoever_knows_the_secret_and_nobody_else() 
     other_server.1.servers[1].1 = vec![key(41).public()];
     let refused = [
         (as_client(70), Refusal::UnknownKey),
-        (papers(Claim::Server { id: 0, boots: 1 }, key(10)), Refusal::NotItsKey),
+        (papers(Claim::Server { id: 0, generation: 1 }, key(10)), Refusal::NotItsKey),
         (other_server, Refusal::OtherServerKey),
         (other_cluster, Refusal::Unproved),
     ];
@@ -804,7 +809,7 @@ fn a_server_that_moved_is_spoken_to_at_its_new_address_and_the_old_one_is_forgot
     let (mut ann, mut zero) = (client(&world, 10), server(&world, 0, 1));
     assert_eq!(say(&mut ann, &mut zero, address(0), b"before").len(), 1);
     let new = SocketAddr::from(([10, 0, 9, 9], 1000));
-    zero = side(&world, new, 5, papers(Claim::Server { id: 0, boots: 2 }, key(0)));
+    zero = side(&world, new, 5, papers(Claim::Server { id: 0, generation: 2 }, key(0)));
     assert!(!ann.send(new, b"lost"), "nobody is known to be there");
     ann.set_address(0, new);
     assert_eq!((ann.routes.len(), ann.sessions.len()), (0, 0));
@@ -833,7 +838,7 @@ fn a_server_is_heard_where_another_was_that_has_not_been_found_again() {
 fn a_server_that_joins_is_heard_once_its_keys_are_known_and_not_before() {
     let world = World::default();
     let mut zero = server(&world, 0, 1);
-    let mut new = side(&world, address(5), 5, papers(Claim::Server { id: 5, boots: 1 }, key(5)));
+    let mut new = side(&world, address(5), 5, papers(Claim::Server { id: 5, generation: 1 }, key(5)));
     assert_eq!(say(&mut new, &mut zero, address(0), b"hello"), []);
     zero.set_keys(5, vec![key(5).public()]);
     zero.set_address(5, address(5));
@@ -846,7 +851,7 @@ fn a_server_that_joins_is_heard_once_its_keys_are_known_and_not_before() {
     assert_eq!(texts(at_new), [b"welcome"]);
     assert_eq!(
         at_zero,
-        [(b"hello".to_vec(), Peer::Server { id: 5, boots: 1 })],
+        [(b"hello".to_vec(), Peer::Server { id: 5, generation: 1 })],
         "what it said first was kept"
     );
 }
@@ -866,12 +871,12 @@ fn a_secret_and_a_servers_key_change_one_server_at_a_time_and_all_are_heard_thro
     ];
     let make = |id: u8, stage: usize| {
         let (secrets, keys, own) = stages[stage].clone();
-        let boots = u64::try_from(stage).unwrap() + 1;
+        let generation = u64::try_from(stage).unwrap() + 1;
         let own = if id == 1 { own } else { key(id) };
-        let (origin, mut credentials) = papers(Claim::Server { id, boots }, own);
+        let (origin, mut credentials) = papers(Claim::Server { id, generation }, own);
         credentials.secrets = secrets;
         credentials.servers[1].1 = keys;
-        side(&world, address(id), 1000 * boots + u64::from(id), (origin, credentials))
+        side(&world, address(id), 1000 * generation + u64::from(id), (origin, credentials))
     };
     let (mut zero, mut one) = (make(0, 0), make(1, 0));
     for stage in 0..stages.len() {

@@ -69,8 +69,8 @@ pub struct Limits<'a> {
 /// Counters for progress reports.
 #[derive(Default)]
 pub struct Progress {
-    /// Transitions, and the initial states.
-    pub states: AtomicUsize,
+    /// Each initial state counts as one.
+    pub transitions: AtomicUsize,
     /// Distinct states.
     pub distinct: AtomicUsize,
 }
@@ -96,8 +96,8 @@ pub type Path<S> = Vec<(<S as Space>::State, Option<<S as Space>::Action>)>;
 /// The result of a search.
 pub struct Found<S: Space> {
     pub end: End,
-    /// Transitions, and the initial states.
-    pub states: usize,
+    /// Each initial state counts as one.
+    pub transitions: usize,
     /// Distinct states.
     pub distinct: usize,
     /// Levels: the length of the longest of the shortest paths, in states.
@@ -120,7 +120,7 @@ struct Share<W> {
     worker: W,
     filling: Filling,
     broken: Vec<Broken>,
-    states: usize,
+    transitions: usize,
     distinct: usize,
 }
 
@@ -149,7 +149,7 @@ impl<'a, S: Space> Search<'a, S> {
             worker: space.worker(),
             filling: Filling::default(),
             broken: Vec::new(),
-            states: 0,
+            transitions: 0,
             distinct: 0,
         };
         Self {
@@ -162,7 +162,7 @@ impl<'a, S: Space> Search<'a, S> {
             fallen: 0,
             found: Found {
                 end: End::Exhausted,
-                states: 0,
+                transitions: 0,
                 distinct: 0,
                 depth: 0,
                 peak_bytes: 0,
@@ -199,7 +199,7 @@ impl<'a, S: Space> Search<'a, S> {
     /// The level of the initial states.
     fn first(&mut self) -> Level {
         for (ordinal, state) in self.space.initial().iter().enumerate() {
-            self.shares[0].states += 1;
+            self.shares[0].transitions += 1;
             if self.table.insert(self.space.fingerprint(state)) {
                 self.shares[0].reached(self.space, state, 0, ordinal, self.fallen);
             }
@@ -239,7 +239,7 @@ impl<'a, S: Space> Search<'a, S> {
     fn note(&mut self, level: &Level) {
         let bytes = self.bytes(level);
         self.found.peak_bytes = self.found.peak_bytes.max(bytes);
-        self.found.states = self.shares.iter().map(|share| share.states).sum();
+        self.found.transitions = self.shares.iter().map(|share| share.transitions).sum();
         self.found.distinct = self.distinct();
     }
 
@@ -366,14 +366,14 @@ impl<S: Space> Round<'_, S> {
     }
 
     fn expand(&self, share: &mut Share<S::Worker>, chunk: &Chunk, start: usize, batch: &mut Batch<S::State>) {
-        let (states, distinct) = (share.states, share.distinct);
+        let (transitions, distinct) = (share.transitions, share.distinct);
         for (place, words) in chunk.states().enumerate() {
             let state = self.space.unpack(&mut share.worker, words);
             batch.clear();
             self.space.expand(&mut share.worker, &state, &mut |_, next| {
                 batch.push((self.space.fingerprint(next), *next));
             });
-            share.states += batch.len();
+            share.transitions += batch.len();
             // Most successors are known. Batching the lookups lets their memory accesses overlap.
             let known: u128 = batch.iter().take(u128::BITS as usize).enumerate().fold(
                 0,
@@ -388,7 +388,7 @@ impl<S: Space> Round<'_, S> {
                 }
             }
         }
-        self.progress.states.fetch_add(share.states - states, Ordering::Relaxed);
+        self.progress.transitions.fetch_add(share.transitions - transitions, Ordering::Relaxed);
         self.progress.distinct.fetch_add(share.distinct - distinct, Ordering::Relaxed);
     }
 }

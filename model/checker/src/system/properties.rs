@@ -21,7 +21,7 @@ pub struct Seen<'a> {
 }
 
 /// A property that must hold in every reachable state.
-pub struct Rule {
+pub struct Property {
     pub name: &'static str,
     /// A one-sentence statement; the label in parentheses names the corresponding invariant.
     pub says: &'static str,
@@ -29,69 +29,69 @@ pub struct Rule {
 }
 
 /// All properties, in the order that `check` prints them.
-pub const PROPERTIES: &[Rule] = &[
-    Rule {
+pub const PROPERTIES: &[Property] = &[
+    Property {
         name: "agreement",
         says: "Two chosen values of one slot are equal: chosen is what a quorum voted for durably, not what somebody has learnt (I6).",
         holds: |seen| seen.ghost.stands(Broken::Agreement),
     },
-    Rule {
+    Property {
         name: "validity",
         says: "What is chosen was submitted, or is a no-op.",
         holds: |seen| seen.ghost.stands(Broken::Validity),
     },
-    Rule {
+    Property {
         name: "one value per view",
         says: "One value at most is proposed in a view for a slot (I1).",
         holds: |seen| seen.ghost.stands(Broken::OneValuePerView),
     },
-    Rule {
+    Property {
         name: "learnt is chosen",
         says: "What a server takes for committed was chosen (I7).",
         holds: learnt_is_chosen,
     },
-    Rule {
+    Property {
         name: "prefixes",
         says: "Applied histories are prefixes of one another, and none leaves out what another applied from its slots (I8).",
         holds: prefixes,
     },
-    Rule { name: "at most once", says: "No server applies an update twice (I8).", holds: at_most_once },
-    Rule {
+    Property { name: "at most once", says: "No server applies an update twice (I8).", holds: at_most_once },
+    Property {
         name: "acknowledged survives",
         says: "An acknowledged update is found by every phase-1 quorum of disks, but for those that failed and are not recovered yet.",
         holds: acknowledged_survives,
     },
-    Rule {
+    Property {
         name: "covered by the disk",
         says: "Every Prepare, Promise, Accept and Grant that was sent is covered by its sender's durable records.",
         holds: |seen| seen.ghost.stands(Broken::Uncovered),
     },
-    Rule {
+    Property {
         name: "lease exclusivity",
         says: "Two servers that hold a lease at the same time are one server (J5).",
         holds: |seen| seen.servers.iter().filter(|server| server.holder).count() <= 1,
     },
-    Rule {
+    Property {
         name: "old views under a lease",
         says: "While a lease is held, what an older view completes is what the holder's promises told it.",
         holds: |seen| seen.ghost.stands(Broken::OldViewUnderLease),
     },
-    Rule {
+    Property {
         name: "reads",
         says: "A read sees every update that was acknowledged, or read, before it began (R1).",
         holds: reads,
     },
-    Rule {
+    Property {
         name: "stable leader",
         says: "A leader with a valid lease leaves its view only for a higher one of its own, or of its own will, or when it loses its vote.",
         holds: |seen| seen.ghost.stands(Broken::LeaderUnseated),
     },
-    Rule {
+    Property {
         name: REFINEMENT,
         says: "Every step of the handlers is a step of the machine that is proved for every size, or several, or none.",
         holds: |seen| seen.ghost.stands(Broken::NotRefined),
     },
-    Rule {
+    Property {
         name: RECOVERABILITY,
         says: "Without faults and losses from here on, everything gets done: no reachable state is wedged.",
         holds: recovers,

@@ -96,7 +96,7 @@ pub fn idle_without(off: Option<Guard>) -> Vec<Guard> {
     for seed in 0..WALKS {
         for scope in WALKED.iter().filter_map(|name| scope::named(name)).chain([&LEASED_SLOTS, &TWO_CHANGES])
         {
-            let system = System::without(scope, Variant::Correct, REDUCTIONS, off);
+            let system = System::without_guard(scope, Variant::Correct, REDUCTIONS, off);
             let mut forged = forgeries(&system);
             for (state, action) in walk(&system, seed, STEPS) {
                 let wanted: BTreeSet<_> = idle.iter().map(|guard| guard.0).collect();
