@@ -63,4 +63,4 @@ while ((running > 0)); do
     wait -n || failed=1
     running=$((running - 1))
 done
-((failed == 0)) || fail "an input broke a decoder; mend it, and keep the input in fuzz/corpus"
+((failed == 0)) || fail "an input broke a decoder; mend it, and keep the input in impl/fuzz/corpus"

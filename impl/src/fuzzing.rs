@@ -1,4 +1,4 @@
-//! Entry points for the fuzz targets (`fuzz/`) into private code that decodes external input. Not part of the API: it changes
+//! Entry points for the fuzz targets (`impl/fuzz/`) into private code that decodes external input. Not part of the API: it changes
 //! with the internals.
 
 pub use crate::page::fuzzing::answers_of_page;

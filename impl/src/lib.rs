@@ -109,7 +109,7 @@
 //! | The record is written and synced. | `impl/src/storage/wal.rs` | `append`, `begin_sync` |
 //! | | `impl/src/storage/wal/segment.rs` | `write` |
 //! | The *Accept* is sent. | `impl/src/server.rs` | `end_sync` |
-//! | A quorum has voted, so the update is committed. | `spec/src/leader.rs` | `on_accept`, `commit_chosen` |
+//! | A quorum has voted, so the update is committed. | `spec/src/leader.rs` | `on_accept`, `advance_committed`, `commit_chosen` |
 //! | | `spec/src/learner.rs` | `apply_committed` |
 //! | At the end of the step, the state machine applies it. | `impl/src/server.rs` | `apply_and_reply` |
 //! | | `impl/src/host.rs` | `deliver_queued` |

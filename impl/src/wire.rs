@@ -26,7 +26,7 @@ pub enum PeerMessage<M> {
     SnapshotAsk(SnapshotAsk),
     /// A part of a snapshot.
     SnapshotPiece(SnapshotPiece),
-    /// The sender's status, for monitoring. The protocol does not use it.
+    /// The sender's status, for monitoring, and its clock readings: the grants of a clock that is out of step stop counting.
     Heartbeat(Box<Heartbeat>),
     /// A hash of the sender's state, for comparison.
     StateHash(StateHash),

@@ -15,7 +15,8 @@
 //! and tests compare the two.
 //!
 //! **To follow a check**: `cmd/check.rs` calls `search.rs`, whose engine expands each state by `search/space.rs`. `system.rs` lists the actions, and
-//! `step.rs` runs the handlers for each. `system/observer.rs` notes violations such as two values in one slot, and `system/properties.rs` reports them.
+//! `system/memory.rs` caches their results. `step.rs` computes a new one: `give` in `variants/boundary.rs` calls the handlers, with or without a mistake, and
+//! `step/run.rs` carries out their effects. `system/observer.rs` notes violations such as two values in one slot, and `system/properties.rs` reports them.
 //!
 //! [`proof`] proves a small [`machine`] for every size, by a solver; [`tlc`] compares the states with those of another checker.
 //!

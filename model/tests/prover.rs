@@ -63,11 +63,7 @@ fn what_is_wrong_with_a_machine_is_told_with_its_place() {
             "nothing above is called 'lft'",
         ),
         ("(not (voted n i u x))", "(not (voted n u x))", "voted takes 4 arguments (server slot view value)"),
-        (
-            "(below u v) (not (= x y))",
-            "(below u v) (not (= x u))",
-            "sort value is wanted here, and this is of sort view",
-        ),
+        ("(below u v) (not (= x y))", "(below u v) (not (= x u))", "expected sort value, found sort view"),
         (
             "(proposed i v x))\n  (set voted",
             "(proposed_next i v x))\n  (set voted",
@@ -94,18 +90,14 @@ fn what_is_wrong_with_a_machine_is_told_with_its_place() {
             "(sort slot)",
             "this form is written (sort NAME \"what it is\")",
         ),
-        (
-            "(by one-value votes-proposed chosen-voted closed)",
-            "(by many-values)",
-            "no invariant is called so",
-        ),
+        ("(by one-value votes-proposed chosen-voted closed)", "(by many-values)", "no such invariant"),
         (
             "(by one-value votes-proposed chosen-voted closed)",
             "(since closed)",
             "write (by INVARIANT ...) here",
         ),
         ("(lemma slack", "(theorem slack", "there is no form 'theorem'"),
-        ("(forall ((q quorum) (r quorum))", "(forall ((q quorum) (r qorum))", "a sort is wanted here"),
+        ("(forall ((q quorum) (r quorum))", "(forall ((q quorum) (r qorum))", "expected a sort"),
         (
             "(exists ((n server)) (and (member n q) (member n r)))",
             "(exists ((q server)) (member q r))",
@@ -113,7 +105,7 @@ fn what_is_wrong_with_a_machine_is_told_with_its_place() {
         ),
         ("(not (below v v))", "(left v v)", "nothing above is called 'left'"),
         ("(< 0 l)", "(< 0 slot)", "nothing above is called 'slot'"),
-        ("(<= (* l rate) g)", "(* l rate)", "sort Bool is wanted here, and this is of sort Real"),
+        ("(<= (* l rate) g)", "(* l rate)", "expected sort Bool, found sort Real"),
         ("(machine paxos", "(sort machines \"\") (machine paxos", "a file begins with (machine NAME"),
     ];
     for (piece, by, told) in cases {

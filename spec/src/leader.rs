@@ -15,10 +15,10 @@ use crate::rules::{Phase, Rules};
 use crate::time::{LocalTime, Span};
 use crate::view::{ServerId, ServerSet, View};
 
-/// Renewals without progress after which a leader with work in hand tries something else. A third of the lease term is between
-/// them (4.3.3); where datagrams are lost, long values take more than one term.
+/// After this many renewals without a commit, a leader with outstanding work counts as stalled. Renewals are a third of a term
+/// apart (4.3.3); where datagrams are lost, long values take more than one term.
 const STALLED_RENEWALS: u8 = 8;
-/// Requests for the lease that no quorum has answered after which such a leader hears too little to try anything.
+/// After this many lease requests that no quorum answered, a stalled leader resigns instead of preparing again.
 const UNHEARD_REQUESTS: u64 = 3;
 
 /// A value that is proposed and not yet committed here.

@@ -19,8 +19,8 @@ use crate::rules::Rules;
 use crate::time::{LocalTime, Span};
 use crate::view::{ServerId, ServerSet, View};
 
-/// Rounds that are counted at the same time; an older one is given up. A lease term and a third, where a third of the term is
-/// between them (4.3.3): answers that take longer make no lease.
+/// Rounds that are counted at the same time; an older one is given up. Requests leave every third of a term (4.3.3), so four
+/// rounds span a whole term, and an older answer could make no lease.
 const ROUNDS_MAX: usize = 4;
 
 /// A lease that this acceptor granted: until it ends, it takes part in nobody else's election.

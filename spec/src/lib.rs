@@ -6,7 +6,7 @@
 //! A group of servers agrees on one command for each *slot* of a log, and each server applies the slots in
 //! order. Any server may stand for leader. A *view* is one leader's term of office; views are ordered.
 //!
-//! 1. **Prepare** (Figure 5.5). A server that misses a leader asks whether a quorum does ([`Message::PreVote`]),
+//! 1. **Prepare** (Figure 5.5). A server that misses a leader asks whether a quorum does ([`Message::PreVoteRequest`]),
 //!    and then stands: it picks a view above all that it has seen and asks everybody to promise it
 //!    ([`Message::Prepare`]). An acceptor that promises votes in no lower view any more, and reports what it has
 //!    voted for ([`Message::Promise`]).
@@ -24,8 +24,8 @@
 //! lease do, on their rates only.
 //!
 //! To follow one update, read `submit` in `client.rs`, then `enqueue` and `propose_pending` in `leader.rs`,
-//! `on_propose` in `acceptor.rs`, `on_accept` and `commit_chosen` in `leader.rs`, and `apply_committed` in
-//! `learner.rs`. What makes all of it safe is on one page: [`rules`].
+//! `on_propose` in `acceptor.rs`, `on_accept`, `advance_committed` and `commit_chosen` in `leader.rs`, and
+//! `apply_committed` in `learner.rs`. What makes all of it safe is on one page: [`rules`].
 //!
 //! # The contract with the caller
 //!

@@ -54,7 +54,7 @@ pub enum Message<V> {
         committed: Slot,
         /// The last slot that it needs a report about; [`Slot::LAST`] unless it asks for a part that was lost.
         up_to: Slot,
-        /// Whether it has heard a part of this acceptor's promise already: so it gets on.
+        /// Whether it has received a part of this acceptor's promise already, and so is making progress.
         hears: bool,
     },
     /// Phase 1, acceptor: the view is promised. What there is to report may take several of these; the promise counts
@@ -123,7 +123,7 @@ pub enum Message<V> {
         last: Slot,
     },
 
-    /// Lease request and renewal, leader; also its heartbeat. Every transmission is a new round.
+    /// Lease request and renewal, leader; also the sign that it is alive. Every transmission is a new round.
     Renew {
         /// The leader's view.
         view: View,

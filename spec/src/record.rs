@@ -70,10 +70,9 @@ pub enum Record<V> {
         /// The longest term of a grant.
         grant_term: Span,
     },
-    /// The disk lost records **in this place**: those before it and after it are whole, and nothing is lost of
-    /// promises (also those that a lost vote made), attempts, grants and incarnations. Put after records that followed the lost
-    /// ones it would be wrong: one of those may mark an older vote than it meant as chosen. The server may not vote before it knows every slot up to `up_to` as
-    /// chosen, see [`crate::Repairing`].
+    /// The disk lost records **in this place**. Those before and after it are intact, and no promise (even one that a lost vote
+    /// implied), attempt, grant or incarnation is lost. It must be replayed at the gap: otherwise a later `Committed` could commit
+    /// a stale vote. The server may not vote before it knows every slot up to `up_to` as chosen, see [`crate::Repairing`].
     Lacks {
         /// No lost record is about a higher slot.
         up_to: Slot,
@@ -85,7 +84,8 @@ pub enum Record<V> {
 /// The sum of a server's records.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Durable<V> {
-    /// The highest view that this server ever attempted (`attemptedView`).
+    /// The highest view that this server ever attempted (`attemptedView`). A recovery raises it to any view that the lost disk may
+    /// have attempted, so its epoch also says in which epoch the server has recovered.
     pub attempted: View,
     /// The highest view that this acceptor ever promised (`promisedView`).
     pub promised: View,

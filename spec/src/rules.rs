@@ -1,4 +1,6 @@
-//! Every decision on which safety rests, on one page. Which messages wait for the disk is said where they are sent.
+//! The decisions on which the protocol's safety rests, on one page. Three things are decided elsewhere: which messages wait for
+//! the disk (where each is sent), who may send what (`may_send` in `replica.rs`), and what a start finds on its disk (the
+//! [caller's contract](crate#the-contract-with-the-caller)).
 //!
 //! The provided methods of [`Rules`] are Paxos with leader leases as this crate means it; [`Paxos`] takes them
 //! as they are. The model replaces one at a time to show that each is needed.
@@ -358,14 +360,14 @@ pub trait Rules {
         grants.without(doubted)
     }
 
-    /// Does a lease end that is held when other clocks are doubted than before?
+    /// When the set of doubted clocks changes, does a lease that is held end?
     ///
     /// J3: it may rest on their grants.
     fn doubt_ends_lease(&self) -> bool {
         true
     }
 
-    /// Do the grants count no more then that were given for rounds before?
+    /// When the set of doubted clocks changes, do the grants of earlier rounds stop counting?
     ///
     /// J3: what a clock granted while it was doubted may be over, also when it is no longer doubted.
     fn doubt_ends_rounds(&self) -> bool {

@@ -21,7 +21,7 @@ pub enum Reply {
     Found(#[serde(with = "byte_string")] Vec<u8>),
     /// There is no such key; nothing changed.
     NotFound,
-    /// The bytes are not a valid request; nothing changed.
+    /// The bytes are not a valid request; nothing changed. Also the reply to a tick, which nobody reads.
     Malformed,
     /// List: keys and values.
     Listed {

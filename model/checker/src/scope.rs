@@ -200,7 +200,7 @@ pub struct Scope {
     /// Whether a server's messages to itself are delayed, regardless of reductions.
     #[serde(default)]
     pub own_late: bool,
-    /// Whether every state must be able to recover.
+    /// Whether liveness is checked: from every state, all work can still get done. Lost disks are `wipes`.
     pub recovery: bool,
     /// Whether it must also recover with any one server permanently gone, deaf or mute, or any one link cut one way.
     #[serde(alias = "one_gone")]

@@ -162,8 +162,7 @@ fn probes(outcomes: &[Outcome]) -> String {
             })
         })
         .collect();
-    let intro =
-        "<p>What must really happen in a scope, so that no property holds for want of an occasion.</p>\n";
+    let intro = "<p>Situations that a scope must reach, so that no property holds vacuously.</p>\n";
     intro.to_string() + &table("What was reached", &["Scope", "Probe", "Reached"], &rows)
 }
 

@@ -281,12 +281,11 @@ pub fn conclusion(variant: Variant, outcomes: &[Outcome]) -> String {
             format!("The variant survived: in {states} states the check cannot see what it does wrong.\n")
         }
         (Exit::NotReached, _) => {
-            "Something that must happen somewhere never does, so that a property may hold for want of an \
-             occasion; or a state cannot recover.\n"
+            "A probe or a branch was never reached, so a property may hold vacuously; or a state cannot recover.\n"
                 .into()
         }
         _ => format!(
-            "Every property holds in all {states} states, and whatever has to happen somewhere does.\n"
+            "Every property holds in all {states} states, and every required probe was reached.\n"
         ),
     }
 }

@@ -52,13 +52,13 @@ fn words(form: &Form) -> Result<String, Unread> {
 
 /// Parses a name that is only a label.
 fn title(form: &Form) -> Result<String, Unread> {
-    form.atom().map(Into::into).ok_or_else(|| (form.at, "a name is wanted here".into()))
+    form.atom().map(Into::into).ok_or_else(|| (form.at, "expected a name".into()))
 }
 
 impl Machine {
     fn form(&mut self, form: &Form) -> Result<(), Unread> {
         let Some((head, rest)) = form.list().and_then(<[Form]>::split_first) else {
-            return Err((form.at, "a form is wanted here, such as (sort server \"what it is\")".into()));
+            return Err((form.at, "expected a form, such as (sort server \"what it is\")".into()));
         };
         let kind = head.atom().unwrap_or_default();
         if self.name.is_empty() && kind != "machine" {
@@ -225,7 +225,7 @@ impl Machine {
         }
         let invariant = |form: &Form| {
             let found = self.invariants.iter().position(|it| Some(it.name.as_str()) == form.atom());
-            found.ok_or_else(|| (form.at, "no invariant is called so; 'by' names invariants".to_string()))
+            found.ok_or_else(|| (form.at, "no such invariant; 'by' names invariants".to_string()))
         };
         let by: Vec<_> = names.iter().map(invariant).collect::<Result<_, _>>()?;
         let all = if kind.atom() == Some("property") { &mut self.properties } else { &mut self.invariants };

@@ -18,7 +18,7 @@ const SOME: &str = "some_";
 /// Parses a name that is also valid for a solver.
 pub(super) fn identifier(form: &Form) -> Result<String, Unread> {
     let wrong = |why: &str| Err((form.at, why.to_string()));
-    let Some(name) = form.atom() else { return wrong("a name is wanted here") };
+    let Some(name) = form.atom() else { return wrong("expected a name") };
     let letter = |letter: char| letter.is_ascii_alphanumeric() || "_-.".contains(letter);
     if !name.starts_with(|first: char| first.is_ascii_alphabetic()) || !name.chars().all(letter) {
         return wrong("a name begins with a letter, and consists of letters, digits, '_', '-' and '.'");
@@ -53,7 +53,7 @@ impl Names<'_> {
     fn term(&mut self, form: &Form) -> Result<Term, Unread> {
         match &form.content {
             Content::Atom(atom) => self.atom(form, atom),
-            Content::Text(_) => Err((form.at, "words are no term; a name or a list is wanted".into())),
+            Content::Text(_) => Err((form.at, "a string is not a term; expected a name or a list".into())),
             Content::List(forms) => self.list(form, forms),
         }
     }
@@ -64,8 +64,9 @@ impl Names<'_> {
             return term(Node::Truth(atom == "true"), Sort::Bool);
         }
         if atom.starts_with(|letter: char| letter.is_ascii_digit()) {
-            let (node, sort) = number(atom)
-                .ok_or_else(|| (form.at, format!("'{atom}' is no number such as 3 or 0.25, or too long")))?;
+            let (node, sort) = number(atom).ok_or_else(|| {
+                (form.at, format!("'{atom}' is not a number such as 3 or 0.25, or is too long"))
+            })?;
             return term(node, sort);
         }
         if let Some(place) = self.variables.iter().position(|variable| variable.name == atom) {
@@ -76,7 +77,7 @@ impl Names<'_> {
 
     fn list(&mut self, form: &Form, forms: &[Form]) -> Result<Term, Unread> {
         let Some((head, rest)) = forms.split_first() else {
-            return Err((form.at, "'()' is no term; put a function or an operator in it".into()));
+            return Err((form.at, "'()' is not a term; put a function or an operator in it".into()));
         };
         let Some(name) = head.atom() else {
             return Err((head.at, "a term begins with the name of a function or an operator".into()));
@@ -220,7 +221,7 @@ impl Names<'_> {
             return Ok(sort);
         }
         let name = self.machine.sort_name(sort);
-        Err((terms[0].at, format!("a number is wanted here, and this is of sort {name}")))
+        Err((terms[0].at, format!("expected a number, found sort {name}")))
     }
 
     /// Requires the term to have this sort, coercing integer literals to Real where needed.
@@ -229,7 +230,7 @@ impl Names<'_> {
             return Ok(());
         }
         let (wanted, is) = (self.machine.sort_name(sort), self.machine.sort_name(term.sort));
-        Err((term.at, format!("a term of sort {wanted} is wanted here, and this is of sort {is}")))
+        Err((term.at, format!("expected sort {wanted}, found sort {is}")))
     }
 }
 
@@ -240,7 +241,7 @@ pub(super) fn sort_named(machine: &Machine, form: &Form) -> Result<Sort, Unread>
         "Real" => Some(Sort::Real),
         _ => machine.sorts.iter().position(|sort| sort.name == name).map(Sort::Declared),
     });
-    sort.ok_or_else(|| (form.at, "a sort is wanted here: Bool, Int, Real, or one declared above".into()))
+    sort.ok_or_else(|| (form.at, "expected a sort: Bool, Int, Real, or one declared above".into()))
 }
 
 fn number(text: &str) -> Option<(Node, Sort)> {

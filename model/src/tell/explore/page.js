@@ -262,7 +262,7 @@ const menu = () => {
   };
   const groups = data.menu.map(({ of, variants }) => [of, variants.filter(fits)]).filter(([, left]) => left.length);
   element("bugs").replaceChildren(...groups.flatMap(([of, left]) => [make("h3", {}, of), ...left.map(item)]));
-  if (!groups.length) element("bugs").replaceChildren(make("p", {}, "No bug is called so."));
+  if (!groups.length) element("bugs").replaceChildren(make("p", {}, "No bug has that name."));
 };
 
 element("back").onclick = () => walk(here.at - 1);
