@@ -306,3 +306,14 @@ fn an_export_is_the_store_at_one_moment_while_others_write() {
         drop(stop);
     });
 }
+
+#[test]
+fn a_lock_has_one_owner_and_only_that_owner_releases_it() {
+    let cluster = Cluster::start();
+    let store = cluster.client().store();
+    assert_eq!(store.put_if_absent("lock", "ann").wait().unwrap(), None);
+    assert_eq!(store.put_if_absent("lock", "bob").wait().unwrap(), Some("ann".into()));
+    assert!(!store.delete_if_equal("lock", "bob").wait().unwrap());
+    assert!(store.delete_if_equal("lock", "ann").wait().unwrap());
+    assert_eq!(store.put_if_absent("lock", "bob").wait().unwrap(), None);
+}
