@@ -120,6 +120,17 @@ impl Measured {
         self.trace.sort_by_key(|operation| operation.meant);
     }
 
+    /// The longest gap between completions of a traced load, from `from` to its end. Operations started before `from` are ignored:
+    /// a server that learns a chosen value late answers the waiting client even if nothing new can be chosen.
+    #[must_use]
+    pub fn longest_pause(&self, from: Duration) -> Duration {
+        let new = self.trace.iter().filter(|operation| operation.meant >= from);
+        let mut ends: Vec<_> = new.map(|operation| operation.meant + operation.latency).collect();
+        ends.extend([from, self.elapsed]);
+        ends.sort();
+        ends.windows(2).map(|pair| pair[1] - pair[0]).max().unwrap_or_default()
+    }
+
     /// Latencies of all operations, in nanoseconds.
     #[must_use]
     pub fn all(&self) -> Histogram<u64> {
@@ -236,4 +247,24 @@ fn measure(
         }
         Ok(measured)
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_longest_pause_may_be_at_the_start_in_between_or_at_the_end() {
+        let ms = Duration::from_millis;
+        let pause = |from, ends: &[u64]| {
+            let traced = |&end: &u64| Traced { meant: ms(end - 5), latency: ms(5), read: false };
+            let trace = ends.iter().map(traced).collect();
+            Measured { trace, elapsed: ms(100), ..Measured::new() }.longest_pause(ms(from)).as_millis()
+        };
+        assert_eq!(pause(0, &[60, 70, 80]), 60);
+        assert_eq!(pause(0, &[75, 20, 10]), 55);
+        assert_eq!(pause(0, &[10, 20, 30]), 70);
+        assert_eq!(pause(0, &[]), 100);
+        assert_eq!(pause(58, &[60]), 42, "it began too early to count");
+    }
 }

@@ -18,7 +18,7 @@ use std::time::{Duration, Instant};
 
 use clap::{Parser, ValueEnum};
 use leasehold::exit::Exit;
-use leasehold::load::{self, Load, Traced};
+use leasehold::load::{self, Load};
 
 use recipes::{Clients, Lease, RECIPES, Recipe, Scene};
 use report::Row;
@@ -174,7 +174,7 @@ fn watch(scene: &mut Scene<'_>, case: Case, seed: u64) -> Result<Duration, Box<d
     if !measured.trace.iter().any(|operation| operation.meant + operation.latency < failed_at) {
         return Err("nobody was answered before the fault either".into());
     }
-    Ok(longest_silence(&measured.trace, failed_at, measured.elapsed))
+    Ok(measured.longest_pause(failed_at))
 }
 
 /// Follows a recipe under load. Returns the time of the fault, relative to this call.
@@ -187,14 +187,4 @@ fn torture(scene: &mut Scene<'_>, recipe: &Recipe) -> Result<Duration, Box<dyn E
     sleep(recipe.watched);
     scene.servers.mend_network()?;
     Ok(failed_at)
-}
-
-/// The longest gap between completions from `from` to `until`. Operations started before `from` are ignored: a server that
-/// learns a chosen value late answers the waiting client even if nothing new can be chosen.
-fn longest_silence(trace: &[Traced], from: Duration, until: Duration) -> Duration {
-    let new = trace.iter().filter(|operation| operation.meant >= from);
-    let mut ends: Vec<_> = new.map(|operation| operation.meant + operation.latency).collect();
-    ends.extend([from, until]);
-    ends.sort();
-    ends.windows(2).map(|pair| pair[1] - pair[0]).max().unwrap_or_default()
 }

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use spec::{SessionId, Sessions, Slot, Snapshot};
+use spec::{SessionId, Slot, Snapshot};
 use thiserror::Error;
 
 use crate::payload::Payload;
@@ -36,12 +36,6 @@ impl Content {
     #[must_use]
     pub fn slot(&self) -> Slot {
         self.protocol.slot
-    }
-
-    /// The open sessions.
-    #[must_use]
-    pub fn sessions(&self) -> &Sessions {
-        &self.protocol.sessions
     }
 
     /// Serialises the content.

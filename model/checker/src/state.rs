@@ -11,8 +11,8 @@ use std::hash::{Hash, Hasher};
 
 use serde::{Deserialize, Serialize};
 use spec::{
-    Command, Durable, Incarnation, LocalTime, Membership, Message, Record, Replica, ServerId, ServerSet,
-    Slot, Snapshot, View,
+    Command, Durable, Incarnation, LocalTime, Membership, Message, Record, Replica, Role, ServerId,
+    ServerSet, Slot, Snapshot, View,
 };
 
 use crate::scope::{SERVERS_MAX, Value};
@@ -90,6 +90,20 @@ pub struct Node {
     pub readable: Option<Slot>,
     /// The input to the properties; derived from the other fields.
     pub facts: FactsRef,
+}
+
+impl Node {
+    pub(crate) fn leads(&self) -> bool {
+        matches!(self.replica.role(), Role::Leading(_))
+    }
+
+    /// The latest lease round that a quorum confirmed; zero if it does not lead.
+    pub(crate) fn confirmed(&self) -> u64 {
+        match self.replica.role() {
+            Role::Leading(leading) => leading.lease.confirmed,
+            Role::Follower | Role::Preparing(_) => 0,
+        }
+    }
 }
 
 /// An interned message.

@@ -11,6 +11,7 @@ use crate::step::Input;
 use crate::system::properties::{PROPERTIES, REFINEMENT};
 use crate::system::{Action, System};
 use crate::tell::act::Act;
+use crate::tell::html::escaped;
 use crate::tell::standing::granted;
 use crate::tell::why::Steps;
 use crate::tell::words;
@@ -85,11 +86,6 @@ fn described(path: &Steps) -> String {
 /// Whether a step writes to the disk.
 fn writes(input: Input, effects: &[Effect<crate::scope::Value>]) -> bool {
     input == Input::Flush || effects.iter().any(|effect| matches!(effect, Effect::Persist(_)))
-}
-
-/// Escapes text for use as element content.
-fn escaped(text: &str) -> String {
-    text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;")
 }
 
 struct Drawing {

@@ -140,41 +140,10 @@ fn outcome(work: &Work, measured: &Measured) -> Outcome {
         latency_us: QUANTILES.map(|(_, part)| micros(part)),
         longest_pause_ms: work
             .struck_after
-            .map(|_| 1000.0 * longest_pause(&measured.trace, measured.elapsed).as_secs_f64()),
+            .map(|_| 1000.0 * measured.longest_pause(Duration::ZERO).as_secs_f64()),
         parts: parts(&measured.trace, measured.elapsed),
         replaced_within: None,
         syncs_per_update: None,
         retries: None,
-    }
-}
-
-/// The longest gap between completions, from the end of the warm-up until `elapsed` later.
-fn longest_pause(trace: &[Traced], elapsed: Duration) -> Duration {
-    let mut ends: Vec<_> = trace.iter().map(|operation| operation.meant + operation.latency).collect();
-    ends.push(elapsed);
-    ends.sort();
-    let begins = std::iter::once(&Duration::ZERO).chain(&ends);
-    begins.zip(&ends).map(|(begin, end)| *end - *begin).max().unwrap_or_default()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_longest_pause_may_be_at_the_begin_between_or_at_the_end() {
-        let pause = |ends: &[u64]| {
-            let traced = |&end: &u64| Traced {
-                meant: Duration::from_millis(end - 5),
-                latency: Duration::from_millis(5),
-                read: false,
-            };
-            let trace: Vec<_> = ends.iter().map(traced).collect();
-            longest_pause(&trace, Duration::from_millis(100)).as_millis()
-        };
-        assert_eq!(pause(&[60, 70, 80]), 60);
-        assert_eq!(pause(&[75, 20, 10]), 55);
-        assert_eq!(pause(&[10, 20, 30]), 70);
-        assert_eq!(pause(&[]), 100);
     }
 }

@@ -22,7 +22,7 @@ type Outcome = (&'static str, &'static str, fn(&Delivered<'_>) -> bool);
 /// Delivery outcomes by message kind. The first match wins.
 const DELIVERIES: &[Outcome] = &[
     ("Forward", "redirected", |it| it.sends(|sent| matches!(sent, Message::Redirect { .. }))),
-    ("Forward", "proposed, or in hand already", |it| leads(it.is)),
+    ("Forward", "proposed, or in hand already", |it| it.is.leads()),
     ("Forward", "ignored: applied already, or nobody leads here yet", |_| true),
     ("Redirect", "answers the client", |it| it.changes()),
     ("Redirect", "ignored", |_| true),
@@ -36,14 +36,14 @@ const DELIVERIES: &[Outcome] = &[
     ("Prepare", "promised", |it| it.promises()),
     ("Prepare", "promised once more", |it| it.sends(|sent| matches!(sent, Message::Promise { .. }))),
     ("Prepare", "kept out by a grant", |_| true),
-    ("Promise", "establishes the view", |it| !leads(it.was) && leads(it.is)),
+    ("Promise", "establishes the view", |it| !it.was.leads() && it.is.leads()),
     ("Promise", "counted", |it| it.changes()),
     ("Promise", "ignored", |_| true),
-    ("Reject", "a candidate hears of a higher view", |it| it.changes() && !leads(it.was)),
+    ("Reject", "a candidate hears of a higher view", |it| it.changes() && !it.was.leads()),
     ("Reject", "a leader prepares a higher view", |it| {
         it.changes() && matches!(it.is.replica.role(), Role::Preparing(_))
     }),
-    ("Reject", "a leader steps down", |it| it.changes() && !leads(it.is)),
+    ("Reject", "a leader steps down", |it| it.changes() && !it.is.leads()),
     ("Reject", "ignored", |_| true),
     ("Propose", "refused", |it| it.refuses()),
     ("Propose", "voted for", |it| it.writes(|record| matches!(record, Record::Vote { .. }))),
@@ -54,7 +54,7 @@ const DELIVERIES: &[Outcome] = &[
     ("Accept", "counted", |it| it.changes()),
     ("Accept", "ignored", |_| true),
     ("Commit", "known already", |it| !it.learns()),
-    ("Commit", "refutes a leader", |it| leads(it.was) && !leads(it.is)),
+    ("Commit", "refutes a leader", |it| it.was.leads() && !it.is.leads()),
     ("Commit", "learnt", |_| true),
     ("Committed", "learnt", |it| it.learns()),
     ("Committed", "ignored", |_| true),
@@ -66,7 +66,7 @@ const DELIVERIES: &[Outcome] = &[
     ("Renew", "granted, and the view joined", |it| it.promises()),
     ("Renew", "granted", |_| true),
     ("Grant", "makes the lease, or confirms the view", |it| {
-        it.changes() && confirmed(it.is) > confirmed(it.was)
+        it.changes() && it.is.confirmed() > it.was.confirmed()
     }),
     ("Grant", "counted", |it| it.changes()),
     ("Grant", "ignored", |_| true),
@@ -146,17 +146,6 @@ impl Delivered<'_> {
             Role::Follower | Role::Preparing(_) => false,
         };
         (chosen(self.is) && !chosen(self.was)) || self.learns()
-    }
-}
-
-fn leads(node: &Node) -> bool {
-    matches!(node.replica.role(), Role::Leading(_))
-}
-
-fn confirmed(node: &Node) -> u64 {
-    match node.replica.role() {
-        Role::Leading(leading) => leading.lease.confirmed,
-        Role::Follower | Role::Preparing(_) => 0,
     }
 }
 

@@ -47,12 +47,12 @@ pub const PROBES: &[Probe] = &[
     Probe {
         name: "a leader that stays a member stands in the next epoch",
         witnessed: |step| {
-            step.ends_epoch() && leads(step.was()) && matches!(step.is().replica.role(), Role::Preparing(_))
+            step.ends_epoch() && step.was().leads() && matches!(step.is().replica.role(), Role::Preparing(_))
         },
     },
     Probe {
         name: "a leader commits the change that removes it",
-        witnessed: |step| step.ends_epoch() && leads(step.was()) && !leads(step.is()) && !step.is_voter(),
+        witnessed: |step| step.ends_epoch() && step.was().leads() && !step.is().leads() && !step.is_voter(),
     },
     Probe {
         name: "a change of the members makes votes behind it void",
@@ -113,13 +113,13 @@ pub const PROBES: &[Probe] = &[
     Probe {
         name: "a leader is refused and steps down",
         witnessed: |step| {
-            matches!(step.message(), Some(Message::Reject { .. })) && leads(step.was()) && !leads(step.is())
+            matches!(step.message(), Some(Message::Reject { .. })) && step.was().leads() && !step.is().leads()
         },
     },
     Probe {
         name: "a leader that learns another value steps down",
         witnessed: |step| {
-            matches!(step.message(), Some(Message::Commit { .. })) && leads(step.was()) && !leads(step.is())
+            matches!(step.message(), Some(Message::Commit { .. })) && step.was().leads() && !step.is().leads()
         },
     },
     Probe {
@@ -159,14 +159,14 @@ pub const PROBES: &[Probe] = &[
     Probe {
         name: "a lease is renewed",
         witnessed: |step| {
-            step.was().holder && step.is().holder && confirmed(step.is()) > confirmed(step.was())
+            step.was().holder && step.is().holder && step.is().confirmed() > step.was().confirmed()
         },
     },
     Probe {
         name: "the lease moves to another server",
         witnessed: |step| {
             let others = step.before.nodes.iter().filter(|other| other.replica.config().me != step.server);
-            !step.was().holder && step.is().holder && others.into_iter().any(|other| confirmed(other) > 0)
+            !step.was().holder && step.is().holder && others.into_iter().any(|other| other.confirmed() > 0)
         },
     },
     Probe {
@@ -181,7 +181,7 @@ pub const PROBES: &[Probe] = &[
         name: "a restarted leader meets a grant of its old view",
         witnessed: |step| match step.input {
             // The grant is in flight while its leader restarts: nothing counts it any more.
-            Input::Crash(_) => leads(step.was()) && has_rounds(step.was()) && step.grants_in_flight(),
+            Input::Crash(_) => step.was().leads() && has_rounds(step.was()) && step.grants_in_flight(),
             _ => false,
         },
     },
@@ -227,7 +227,7 @@ pub const PROBES: &[Probe] = &[
         name: "a forwarded update is answered where it came from",
         witnessed: |step| {
             let answers = step.local.events.iter().any(|event| matches!(event, Event::Acknowledged(..)));
-            answers && !leads(step.was())
+            answers && !step.was().leads()
         },
     },
     Probe {
@@ -347,19 +347,8 @@ pub fn mask(names: &[&str]) -> u64 {
     names.iter().map(bit).sum()
 }
 
-fn leads(node: &Node) -> bool {
-    matches!(node.replica.role(), Role::Leading(_))
-}
-
 fn leads_above(node: &Node, view: View) -> bool {
     matches!(node.replica.role(), Role::Leading(leading) if leading.view > view)
-}
-
-fn confirmed(node: &Node) -> u64 {
-    match node.replica.role() {
-        Role::Leading(leading) => leading.lease.confirmed,
-        Role::Follower | Role::Preparing(_) => 0,
-    }
 }
 
 fn has_rounds(node: &Node) -> bool {
@@ -415,7 +404,7 @@ impl Witness<'_> {
     }
 
     fn establishes(&self) -> bool {
-        !leads(self.was()) && leads(self.is())
+        !self.was().leads() && self.is().leads()
     }
 
     /// A new leader's proposals for the slots that its promises reported.
