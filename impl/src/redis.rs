@@ -44,5 +44,5 @@ mod tests;
 pub use command::credentials;
 pub use door::RedisError;
 pub(crate) use door::{Plan, Redis};
-pub use resp::{Frame, Words, decode};
+pub use resp::{Arguments, Frame, decode};
 pub use session::{Cursors, Request, Session};

@@ -70,14 +70,14 @@ impl<'de> Deserialize<'de> for Snapshot {
             let Named { slot, sessions, epoch } = Named::deserialize(deserializer)?;
             return Ok(Self { slot, sessions, epoch });
         }
-        deserializer.deserialize_tuple(4, Parts)
+        deserializer.deserialize_tuple(4, SnapshotVisitor)
     }
 }
 
 /// Reads a snapshot from bytes.
-struct Parts;
+struct SnapshotVisitor;
 
-impl<'de> Visitor<'de> for Parts {
+impl<'de> Visitor<'de> for SnapshotVisitor {
     type Value = Snapshot;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

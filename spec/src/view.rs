@@ -184,14 +184,14 @@ impl<'de> Deserialize<'de> for View {
             let Named { epoch, number, leader } = Named::deserialize(deserializer)?;
             return Ok(Self { epoch, number, leader });
         }
-        deserializer.deserialize_tuple(3, Parts)
+        deserializer.deserialize_tuple(3, ViewVisitor)
     }
 }
 
 /// Reads a view from bytes.
-struct Parts;
+struct ViewVisitor;
 
-impl<'de> Visitor<'de> for Parts {
+impl<'de> Visitor<'de> for ViewVisitor {
     type Value = View;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -288,7 +288,7 @@ fn death(plan: &Plan, how: &str) -> Figure {
     }
     let silence = |row: usize, column: usize| match &beside.rows[row][column] {
         super::table::Cell::Number(ms) => short(*ms),
-        super::table::Cell::Word(word) => word.clone(),
+        super::table::Cell::Text(word) => word.clone(),
     };
     Figure {
         name: "004-5.3",

@@ -6,18 +6,18 @@ use crate::plot::{escaped, number};
 
 #[derive(Clone, PartialEq, Debug)]
 pub(super) enum Cell {
-    Word(String),
+    Text(String),
     Number(f64),
 }
 
 impl From<&str> for Cell {
     fn from(word: &str) -> Self {
-        Self::Word(word.into())
+        Self::Text(word.into())
     }
 }
 impl From<String> for Cell {
     fn from(word: String) -> Self {
-        Self::Word(word)
+        Self::Text(word)
     }
 }
 impl From<f64> for Cell {
@@ -65,7 +65,7 @@ impl Table {
         let mut csv = line(self.header.iter().map(|name| quoted(name)).collect());
         for row in &self.rows {
             let cells = row.iter().map(|cell| match cell {
-                Cell::Word(word) => quoted(word),
+                Cell::Text(word) => quoted(word),
                 Cell::Number(number) => number.to_string(),
             });
             csv += &line(cells.collect());
@@ -84,7 +84,7 @@ impl Table {
             html.push_str("<tr>");
             for cell in row {
                 let _ = match cell {
-                    Cell::Word(word) => write!(html, "<td>{}</td>", escaped(word)),
+                    Cell::Text(word) => write!(html, "<td>{}</td>", escaped(word)),
                     Cell::Number(value) => write!(html, "<td class=\"number\">{}</td>", short(*value)),
                 };
             }

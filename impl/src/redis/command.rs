@@ -2,7 +2,7 @@
 
 use crate::kv::{Action, Condition, Entry, Lifetime, Outcome, Step};
 
-use super::resp::{Frame, Words, array, bulk, error, number, ok, simple};
+use super::resp::{Arguments, Frame, array, bulk, error, number, ok, simple};
 use super::task::{Task, count, integer, take};
 use super::{pattern, script};
 
@@ -84,12 +84,12 @@ pub fn credentials(words: &[Vec<u8>]) -> Option<(&[u8], &[u8])> {
 }
 
 /// Parses a command. `words` must not be empty.
-pub(super) fn parse(mut words: Words) -> Command {
+pub(super) fn parse(mut words: Arguments) -> Command {
     let name = String::from_utf8_lossy(&words.remove(0)).to_ascii_uppercase();
     of_name(&name, words).unwrap_or_else(|reason| Command::Say(error(&reason)))
 }
 
-fn of_name(name: &str, words: Words) -> Parsed {
+fn of_name(name: &str, words: Arguments) -> Parsed {
     let arity = || format!("ERR wrong number of arguments for '{}' command", name.to_ascii_lowercase());
     match name {
         "PING" | "ECHO" if words.len() == 1 => Ok(Command::Say(bulk(words.concat()))),
@@ -214,12 +214,12 @@ fn of_name(name: &str, words: Words) -> Parsed {
 pub(super) const OVERFLOW: &str = "ERR increment or decrement would overflow";
 
 /// A step on the command's only argument.
-fn only(words: Words, action: Action, arity: impl Fn() -> String) -> Result<[Step; 1], String> {
+fn only(words: Arguments, action: Action, arity: impl Fn() -> String) -> Result<[Step; 1], String> {
     take(words, arity).map(|[key]| [Step::new(key, action)])
 }
 
 /// Like `only`, for each of one or more keys.
-fn each(words: Words, action: &Action, arity: impl Fn() -> String) -> Result<Vec<Step>, String> {
+fn each(words: Arguments, action: &Action, arity: impl Fn() -> String) -> Result<Vec<Step>, String> {
     if words.is_empty() {
         return Err(arity());
     }
@@ -234,7 +234,7 @@ fn millis(time: u64, is_seconds: bool) -> u64 {
     if is_seconds { time.saturating_mul(1000) } else { time }
 }
 
-fn set(words: Words, arity: impl Fn() -> String) -> Parsed {
+fn set(words: Arguments, arity: impl Fn() -> String) -> Parsed {
     let mut words = words.into_iter();
     let (Some(key), Some(value)) = (words.next(), words.next()) else { return Err(arity()) };
     let (mut condition, mut lifetime, mut wants_old) = (Condition::Always, Lifetime::Endless, false);
@@ -282,7 +282,7 @@ fn set(words: Words, arity: impl Fn() -> String) -> Parsed {
     task([put], |outcomes| if outcomes == [Outcome::Done] { ok() } else { Frame::Null })
 }
 
-fn scan(words: Words, arity: impl Fn() -> String) -> Parsed {
+fn scan(words: Arguments, arity: impl Fn() -> String) -> Parsed {
     let mut words = words.into_iter();
     let cursor = integer(&words.next().ok_or_else(arity)?).ok().and_then(|cursor| u64::try_from(cursor).ok());
     let cursor = cursor.ok_or("ERR invalid cursor")?;
@@ -299,7 +299,7 @@ fn scan(words: Words, arity: impl Fn() -> String) -> Parsed {
     Ok(Command::Scan { cursor, pattern, count })
 }
 
-fn hello(words: Words) -> Parsed {
+fn hello(words: Arguments) -> Parsed {
     let mut words = words.into_iter();
     let version = match words.next().as_deref() {
         None => None,
@@ -326,7 +326,7 @@ fn check_name(name: Vec<u8>) -> Result<Vec<u8>, String> {
     Ok(name)
 }
 
-fn client(mut words: Words, arity: impl Fn() -> String) -> Parsed {
+fn client(mut words: Arguments, arity: impl Fn() -> String) -> Parsed {
     if words.is_empty() {
         return Err(arity());
     }

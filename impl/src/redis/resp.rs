@@ -15,13 +15,13 @@ const WORDS_MAX: usize = 2 * STEPS_MAX + 1;
 const COMMAND_BYTES_MAX: usize = MESSAGE_BYTES_MAX + 16 * WORDS_MAX;
 
 /// The name of a command and its arguments.
-pub type Words = Vec<Vec<u8>>;
+pub type Arguments = Vec<Vec<u8>>;
 
 /// Decodes the first command in `bytes`. Returns its words and its length in bytes, or none if it is incomplete.
 ///
 /// # Errors
 /// A message for the client. The connection must then be closed, because the start of the next command is unknown.
-pub fn decode(bytes: &[u8]) -> Result<Option<(Words, usize)>, String> {
+pub fn decode(bytes: &[u8]) -> Result<Option<(Arguments, usize)>, String> {
     let refused = |reason: &str| Err(format!("ERR Protocol error: {reason}"));
     let too_many_words = || refused(&format!("a command has at most {WORDS_MAX} words"));
     let Some(end) = bytes.windows(2).take(COMMAND_BYTES_MAX).position(|pair| pair == b"\r\n") else {
@@ -32,7 +32,7 @@ pub fn decode(bytes: &[u8]) -> Result<Option<(Words, usize)>, String> {
     let Some(count) = line.strip_prefix(b"*") else {
         // An inline command, such as one typed by hand.
         let words = line.split(u8::is_ascii_whitespace).filter(|word| !word.is_empty());
-        let words: Words = words.map(<[u8]>::to_vec).take(WORDS_MAX + 1).collect();
+        let words: Arguments = words.map(<[u8]>::to_vec).take(WORDS_MAX + 1).collect();
         return match words.first() {
             // Any web page can make a browser send this, followed by commands.
             Some(first) if [&b"POST"[..], b"Host:"].iter().any(|http| first.eq_ignore_ascii_case(http)) => {

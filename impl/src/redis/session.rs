@@ -9,7 +9,7 @@ use redis_protocol::resp3::types::Resp3Frame;
 
 use super::command::{Command, parse};
 use super::pattern;
-use super::resp::{Frame, Words, array, bulk, encode, error, number, ok, simple};
+use super::resp::{Arguments, Frame, array, bulk, encode, error, number, ok, simple};
 use super::task::Task;
 use crate::kv::{Action, Change, Condition, Guard, Outcome, Question, Reply, Step};
 use crate::rng::Rng;
@@ -85,7 +85,7 @@ pub struct Session {
 
 #[derive(Debug)]
 enum Waiting {
-    Words(Words),
+    Arguments(Arguments),
     Command(Command),
 }
 
@@ -150,9 +150,9 @@ impl Session {
     }
 
     /// Queues a command from the client.
-    pub fn push(&mut self, words: Words) {
+    pub fn push(&mut self, words: Arguments) {
         if !words.is_empty() {
-            self.waiting.push_back(Waiting::Words(words));
+            self.waiting.push_back(Waiting::Arguments(words));
         }
     }
 
@@ -173,7 +173,7 @@ impl Session {
         let (mut tasks, mut steps, mut bytes) = (Vec::<Task>::new(), 0, 0);
         while let Some(waiting) = self.waiting.pop_front().filter(|_| !self.is_over) {
             let command = match waiting {
-                Waiting::Words(words) => self.permit(parse(words)),
+                Waiting::Arguments(words) => self.permit(parse(words)),
                 Waiting::Command(command) => command,
             };
             if let (Command::Task(task), None) = (&command, &self.multi) {

@@ -2,7 +2,7 @@
 
 use crate::kv::{Outcome, Step};
 
-use super::resp::{Frame, Words, number};
+use super::resp::{Arguments, Frame, number};
 
 /// Steps on the store, and the function that turns their outcomes into a reply.
 #[derive(Debug)]
@@ -22,7 +22,10 @@ impl Task {
 }
 
 /// Exactly `N` words, or an arity error.
-pub(super) fn take<const N: usize>(words: Words, arity: impl Fn() -> String) -> Result<[Vec<u8>; N], String> {
+pub(super) fn take<const N: usize>(
+    words: Arguments,
+    arity: impl Fn() -> String,
+) -> Result<[Vec<u8>; N], String> {
     words.try_into().map_err(|_| arity())
 }
 
