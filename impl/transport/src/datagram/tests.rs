@@ -78,6 +78,18 @@ fn sender_and_generation_arrive() {
 }
 
 #[test]
+fn an_authenticated_peer_cannot_name_another_sender_or_generation() {
+    let [datagram] = <[_; 1]>::try_from(pack(from(Sender::Server(1)), 1_400, &vec![(1, vec![])])).unwrap();
+    let sent_by =
+        |peer| Unpacker::new(CLUSTER).take_apart(&mut Received { peer, ..Received::from(datagram.clone()) });
+    let server = |id, generation| Peer::Server { id, generation };
+    assert_eq!(sent_by(server(1, 3)), Ok(()));
+    for peer in [server(2, 3), server(1, 2), Peer::Client(Role::Operator)] {
+        assert_eq!(sent_by(peer), Err(DropReason::Sender), "{peer:?}");
+    }
+}
+
+#[test]
 fn a_message_of_any_length_up_to_the_limit_passes_in_datagrams_of_any_size() {
     for datagram_bytes in [0, DATAGRAM_BYTES_MIN, DATAGRAM_BYTES_DEFAULT, DATAGRAM_BYTES_LOOPBACK, usize::MAX]
     {
