@@ -20,8 +20,8 @@ pub enum When {
     Durable,
     /// At once.
     AtOnce,
-    /// Like `AtOnce`, but no client waits for it: the caller may keep it for a few milliseconds, to share a datagram with the next
-    /// message to the same server.
+    /// Like `AtOnce`, but not urgent: the caller may keep it for a few milliseconds, to share a datagram with the next message to
+    /// the same server.
     Soon,
 }
 
