@@ -247,7 +247,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
 
     /// Brings everything that depends on the committed slots in line with them.
     pub(crate) fn advance_committed(&mut self, now: LocalTime, effects: &mut Effects<V>) {
-        let waiting = self.waiting.len();
+        let submitted_here = self.waiting.len();
         self.apply_committed(effects); // What another server told may have ended the epoch.
         self.commit_chosen(effects);
         self.apply_committed(effects);
@@ -263,9 +263,8 @@ impl<V: Value, R: Rules> Replica<V, R> {
             }
             self.propose_pending(effects);
             if proposed > 0 {
-                // A request that was not answered here may have been forwarded, and then its client waits for the notice.
-                let answered_here = waiting - self.waiting.len();
-                let when = if answered_here < proposed { When::AtOnce } else { When::Soon };
+                // A request that was not submitted here may have been forwarded, and then its client waits for the notice.
+                let when = if proposed > submitted_here { When::AtOnce } else { When::Soon };
                 self.tell_committed(when, effects);
             }
             self.serve_reads(now, effects);
