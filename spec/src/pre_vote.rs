@@ -45,7 +45,8 @@ impl<V: Value, R: Rules> Replica<V, R> {
     /// Would this acceptor promise `view`, and does it miss a leader, too?
     ///
     /// If it has committed more than the sender it asks for pre-votes itself, and gives its own only the next time: a leader
-    /// that lags would have to catch up before it could serve anybody.
+    /// that lags would have to catch up before it could serve anybody. A sender that needs a snapshot gets an offer instead of a
+    /// pre-vote: to fetch and write one takes long, and its lease would keep the others from leading meanwhile.
     pub(crate) fn on_pre_vote_request(
         &mut self,
         view: View,
@@ -65,7 +66,12 @@ impl<V: Value, R: Rules> Replica<V, R> {
             return;
         }
         let misses_leader = self.pre_votes.is_some() || matches!(self.role, Role::Preparing(_));
-        if misses_leader && self.rules.may_promise(self.promised(), self.grant, view, now) {
+        if !misses_leader || !self.rules.may_promise(self.promised(), self.grant, view, now) {
+            return;
+        }
+        if committed < self.durable.history.base() {
+            self.offer_snapshot(view.leader, effects);
+        } else {
             effects.send_at_once(view.leader, Message::PreVote { view }); // It promises nothing.
         }
     }
@@ -106,6 +112,19 @@ mod tests {
         give(&mut replica, OTHER, Message::Reject { view: MINE, promised: View::new(4, OTHER) });
         let higher = [ME, OTHER, THIRD].map(|to| (to, request(View::new(5, ME))));
         assert_eq!(sent(&fire(&mut replica, Timer::Election, NOW)), higher);
+    }
+
+    #[test]
+    fn a_server_that_needs_a_snapshot_is_offered_one_instead_of_a_pre_vote() {
+        let (mut replica, slot, view) = (start(three()), Slot(3), View::new(1, OTHER));
+        replica.install(crate::Snapshot { slot, ..Default::default() }, NOW, &mut Effects::new());
+        assert_eq!(give(&mut replica, OTHER, request(view)), [], "it misses no leader");
+        fire(&mut replica, Timer::Election, NOW);
+        give(&mut replica, OTHER, request(view)); // This server goes first, once.
+        let mut answer =
+            |committed| sent(&give(&mut replica, OTHER, Message::PreVoteRequest { view, committed }));
+        assert_eq!(answer(Slot(2)), [(OTHER, Message::SnapshotOffer { slot })]);
+        assert_eq!(answer(slot), [(OTHER, Message::PreVote { view })]);
     }
 
     #[test]
