@@ -295,6 +295,22 @@ pub const SCOPES: &[Scope] = &[
         ..Scope::BASE
     },
     Scope {
+        name: "lagging-candidate",
+        purpose: "a server that needs a snapshot fetches it before it stands, and everything gets done",
+        slots: 1,
+        updates: 1,
+        candidates: Some(2),
+        pre_votes: true,
+        own_late: true,
+        compactions: 1,
+        recovery: true,
+        probes: &[
+            "a snapshot is offered instead of a pre-vote",
+            "a follower is brought up to date by a snapshot",
+        ],
+        ..Scope::BASE
+    },
+    Scope {
         name: "lost-disk",
         purpose: "any one server loses its disk, and recovers from the others",
         slots: 1,

@@ -27,6 +27,7 @@ const DELIVERIES: &[Outcome] = &[
     ("Redirect", "answers the client", |it| it.changes()),
     ("Redirect", "ignored", |_| true),
     ("PreVoteRequest", "granted", |it| it.sends(|sent| matches!(sent, Message::PreVote { .. }))),
+    ("PreVoteRequest", "answered with a snapshot", |it| it.offers()),
     ("PreVoteRequest", "refused", |it| it.refuses()),
     ("PreVoteRequest", "ignored", |_| true),
     ("PreVote", "the server stands", |it| it.writes(|record| matches!(record, Record::Attempt(_)))),

@@ -298,6 +298,10 @@ pub const PROBES: &[Probe] = &[
         witnessed: |step| matches!(step.message(), Some(Message::Propose { .. })) && step.offers(),
     },
     Probe {
+        name: "a snapshot is offered instead of a pre-vote",
+        witnessed: |step| matches!(step.message(), Some(Message::PreVoteRequest { .. })) && step.offers(),
+    },
+    Probe {
         name: "a lagging server is brought up to date by a snapshot",
         witnessed: |step| !matches!(step.input, Input::Crash(_)) && step.restores(),
     },
