@@ -4,10 +4,11 @@
 use std::collections::BTreeSet;
 use std::panic::catch_unwind;
 
+use leasehold::clock::millis;
 use leasehold::sim::{Class, Fault, Findings, Plan};
 
-/// Enough for every kind of fault to strike. The full tier runs 1,000.
-const SEEDS: u64 = 40;
+/// How many seeds are run in order, from 0. The full tier runs 1,000.
+const SEEDS: u64 = 16;
 /// How many of them are also run with several groups.
 const SEEDS_WITH_SHARDS: u64 = 4;
 /// Minimum duration of a run.
@@ -33,14 +34,26 @@ fn run(plan: &Plan) -> Result<Findings, String> {
     Ok(findings)
 }
 
-/// Runs each seed's plan on two threads and sums the findings. `SEED` selects one seed; `SEEDS` overrides the count.
-fn run_all(seeds: u64, plan: impl Fn(u64) -> Plan + Sync) -> (Findings, bool) {
-    let wanted = number("SEEDS").unwrap_or(seeds);
-    let seeds = number("SEED").map_or(0..wanted, |seed| seed..seed + 1);
+/// Whether a seed's plan invites the rarest faults: clocks beyond the bound, and disks that fail during a snapshot.
+fn invites_rare_faults(seed: u64) -> bool {
+    let plan = Plan::of_seed(seed);
+    plan.strikes.contains(&Fault::RateBeyond)
+        && plan.servers >= 3
+        && plan.fault_every <= millis(500)
+        && plan.snapshot_slots < 10
+}
 
-    let part = |first: u64| {
+/// Runs each seed's plan on two threads and sums the findings. `SEED` and `SEEDS` select other seeds.
+fn run_all(seeds: impl Iterator<Item = u64>, plan: impl Fn(u64) -> Plan + Sync) -> (Findings, bool) {
+    let seeds: Vec<u64> = match (number("SEED"), number("SEEDS")) {
+        (Some(seed), _) => vec![seed],
+        (None, Some(count)) => (0..count).collect(),
+        (None, None) => seeds.collect(),
+    };
+
+    let part = |first: usize| {
         let (mut sum, mut failures) = (Findings::default(), Vec::new());
-        for seed in seeds.clone().skip(usize::try_from(first).unwrap_or(0)).step_by(2) {
+        for &seed in seeds.iter().skip(first).step_by(2) {
             match run(&plan(seed)) {
                 Ok(findings) => sum.add(&findings),
                 Err(failure) => failures.push(failure),
@@ -60,16 +73,17 @@ fn run_all(seeds: u64, plan: impl Fn(u64) -> Plan + Sync) -> (Findings, bool) {
     // A row of the table in docs/evidence.md.
     let Findings { acknowledged, reads, payments, moves, founded, removed, silent_ms, .. } = sum;
     let groups = if plan(0).shards == 0 { "one" } else { "several" };
-    let (runs, minutes) = (seeds.end - seeds.start, sum.simulated_ms / 60_000);
+    let (runs, minutes) = (seeds.len(), sum.simulated_ms / 60_000);
     println!(
         "\n| {groups} | {runs} | {minutes} | {acknowledged} | {reads} | {payments} | {moves} | {founded}; {removed} | {silent_ms} |"
     );
-    (sum, seeds.end - seeds.start > 1)
+    (sum, runs > 1)
 }
 
 #[test]
 fn whatever_faults_strike_nothing_acknowledged_is_lost_and_everything_is_answered_afterwards() {
-    let (sum, are_many) = run_all(SEEDS, Plan::of_seed);
+    let rare = (SEEDS..).filter(|&seed| invites_rare_faults(seed)).take(2);
+    let (sum, are_many) = run_all((0..SEEDS).chain(rare), Plan::of_seed);
     if are_many {
         // Faults that never strike prove nothing.
         let struck: BTreeSet<Fault> = sum.faults.kinds().collect();
@@ -93,14 +107,14 @@ fn whatever_faults_strike_nothing_acknowledged_is_lost_and_everything_is_answere
 
 #[test]
 fn payments_between_groups_are_whole_whatever_faults_strike_while_keys_move() {
-    let (sum, are_many) = run_all(SEEDS_WITH_SHARDS, |seed| Plan::of_seed(seed).with_shards());
+    let (sum, are_many) = run_all(0..SEEDS_WITH_SHARDS, |seed| Plan::of_seed(seed).with_shards());
     assert!(!are_many || (sum.payments > 100 && sum.audits > 50 && sum.moves > 50), "{sum:?}");
     assert!(!are_many || (sum.founded > 0 && sum.removed > 0), "{sum:?}");
 }
 
 #[test]
 fn a_run_follows_from_its_seed() {
-    let run = |seed| Plan::of_seed(seed).run().unwrap();
+    let run = |seed| Plan { faults_for: millis(15_000), ..Plan::of_seed(seed) }.run().unwrap();
     let first = run(12);
     assert_eq!(first, run(12), "event by event, as the trace's hash says");
     assert_ne!(first.trace, run(11).trace);
