@@ -282,8 +282,8 @@ fn prove_ends_as_the_solvers_answer() {
     let cases: &[(&str, &str, &[&str], Exit)] = &[
         ("unsat", "echo unsat", &[], Exit::Done),
         ("both", "echo unsat", &["--solver", "both"], Exit::Done),
-        ("unknown", "echo unknown", &[], Exit::Incomplete),
-        ("broken", "echo '(error \"no\")'; exit 1", &[], Exit::Incomplete),
+        ("unknown", "echo unknown", &["--only", "agreement"], Exit::Incomplete),
+        ("broken", "echo '(error \"no\")'; exit 1", &["--only", "agreement"], Exit::Incomplete),
         ("silent", "exit 1", &["--only", "lemma"], Exit::Incomplete),
         ("slow", "sleep 60", &["--only", "lemma", "--time-limit", "0.1"], Exit::Incomplete),
         // One solver proves it; the other returns unknown.

@@ -51,7 +51,7 @@ fn the_exported_page_reaches_as_many_states_as_the_check() {
 
 #[test]
 fn the_exported_page_finds_the_run_that_the_check_finds() {
-    for variant in ["thesis-grant-forgotten", "promise-off-by-one"] {
+    for variant in ["grant-from-earlier", "promise-off-by-one"] {
         let Some(found) = found(&["--variant", variant], "run") else { return };
         let checked =
             json(&mut model(&["check", "--variant", variant, "--workers", "1", "--json"]), Exit::Violated);

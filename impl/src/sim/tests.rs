@@ -14,10 +14,10 @@ use crate::trace::Memory;
 /// How many of the first writes, syncs and sends of a server are tried.
 const OPERATIONS: u64 = 100;
 
-#[test]
-fn power_may_fail_at_every_write_sync_and_send_of_any_server() {
+/// Cuts a server's power at each of its first operations, one run for each.
+fn cut_power_of(server: usize) -> Findings {
     let mut sum = Findings::default();
-    for (server, operations) in (0..3).flat_map(|server| (0..OPERATIONS).map(move |at| (server, at))) {
+    for operations in 0..OPERATIONS {
         let plan = Plan {
             servers: 3,
             loss_percent: 0,
@@ -31,6 +31,15 @@ fn power_may_fail_at_every_write_sync_and_send_of_any_server() {
         world.servers[server].hardware.borrow_mut().power_for = Some(operations);
         let findings = world.run();
         sum.add(&findings.unwrap_or_else(|failure| panic!("server {server}, {operations}: {failure}")));
+    }
+    sum
+}
+
+#[test]
+fn power_may_fail_at_every_write_sync_and_send_of_any_server() {
+    let mut sum = Findings::default();
+    for thread in [0, 1, 2].map(|server| std::thread::spawn(move || cut_power_of(server))) {
+        sum.add(&thread.join().expect("every run passes"));
     }
     let faults = |fault| sum.faults.of(fault);
     assert!(faults(Fault::PowerFailure) >= 250, "the power failed in most runs: {sum:?}");
@@ -274,7 +283,8 @@ fn datagrams_that_come_again_minutes_late_change_nothing() {
     let mut plan =
         Plan { replay_within: millis(300_000), faults_for: millis(300_000), spares: 0, ..Plan::of_seed(2) };
     for seed in 0..2 {
-        plan = Plan { seed, servers: 3, loss_percent: 2, ..plan };
+        // Without snapshots, the restarts of so long a run would take most of the time.
+        plan = Plan { seed, servers: 3, loss_percent: 2, snapshot_slots: 200, ..plan };
         let findings = plan.run().unwrap();
         assert!(findings.faults.of(Fault::Replay) > 30, "{findings:?}");
     }
