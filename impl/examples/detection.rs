@@ -51,10 +51,13 @@ const NOT_FOUND: &[(&str, &str)] = &[
         "shows only if who votes for a leader whose Prepare it missed then hears an older leader",
     ),
     ("snapshot-forgets-promise", "shows only if an older leader is heard right after a snapshot"),
-    ("stale-promise", "shows only if who promised the earlier view has voted for something else since"),
     (
         "thesis-votes-without-view",
         "shows only if a server leads again, proposes another value than before, and a vote for the first is late",
+    ),
+    (
+        "refuted-leader-stays",
+        "shows only if that leader's next commit notice reaches a server that voted for its value",
     ),
     ("thesis-promise-in-one-piece", RARE),
     ("copies-restart-timers", RARE),
@@ -98,7 +101,6 @@ const NOT_FOUND: &[(&str, &str)] = &[
         "shows only if the server is back before the lease is over that its lost disk granted",
     ),
     ("thesis-grant-forgotten", "shows only if a grantor restarts and elects another within the term"),
-    ("release-with-renewal", "shows only if another is elected in the time that a renewal takes"),
     (
         "rounds-outlast-doubt",
         "shows only if another is elected within the term of a grant from the time of the doubt",
@@ -108,6 +110,7 @@ const NOT_FOUND: &[(&str, &str)] = &[
         "shows only if several rounds in a row lose grants, and another is elected meanwhile",
     ),
     ("old-votes-kept", "shows only if a vote on the lost disk is what makes a quorum"),
+    ("votes-while-recovering", RARE),
     ("snapshot-without-epoch", RARE),
     ("membership-from-vote", "shows only if a change is voted for, and another value is chosen in its slot"),
     ("change-without-quorum", "shows only if a leader dies before anybody else has voted for its change"),
