@@ -11,11 +11,11 @@
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
+use model::PaxosModel;
 use model::scope::{Reductions, SHORT_CLOCKS, Scope};
 use model::search::engine::profile::{self, Profile};
 use model::search::engine::{self, End, Limits, Progress};
 use model::system::System;
-use model::tell::explore::Explored;
 use model::variants::Variant;
 use stateright::{Checker, Model};
 
@@ -63,7 +63,7 @@ fn own(system: &System) -> u64 {
 
 /// Like `own`, with stateright's search.
 fn reference(system: System) -> u64 {
-    Explored(system).checker().threads(1).spawn_bfs().join().state_count() as u64
+    PaxosModel::from(system).checker().threads(1).spawn_bfs().join().state_count() as u64
 }
 
 /// The time of the last part with this name prefix: 'expand' occurs twice, the second time fully cached.

@@ -103,18 +103,23 @@ explorer() (
     }
     trap cleanup EXIT
 
-    # visit FILE: opens the link that `model explore` prints.
-    visit() {
-        local link="" begun=$SECONDS
+    # serve ARGUMENT...: starts `model explore`, whose links are then in $theirs_link and $own_link.
+    serve() {
+        local begun=$SECONDS
         : >"$directory/link"
-        "$model" explore --path "$1" --address 127.0.0.1:0 >"$directory/link" 2>"$directory/err" &
+        "$model" explore "$@" --address 127.0.0.1:0 >"$directory/link" 2>"$directory/err" &
         explorer=$!
-        until read -r link <"$directory/link"; do
+        until { read -r theirs_link && read -r own_link; } <"$directory/link"; do
             kill -0 "$explorer" 2>/dev/null || { cat "$directory/err" >&2; fail "model explore has ended"; }
             ((SECONDS - begun < TIMEOUT_S)) || fail "model explore prints no link"
             sleep 0.1
         done
-        open "$link"
+        theirs_link=${theirs_link##* } own_link=${own_link##* }
+    }
+    # visit FILE: opens our own page at a saved run.
+    visit() {
+        serve --path "$1"
+        open "$own_link"
     }
     # look NAME WIDTH SCHEME: a screenshot of our own page. Nothing is wider than the window.
     look() {
@@ -160,10 +165,15 @@ explorer() (
         ask 'document.body.innerText'
         ! grep -E 'holds: |✅' <<<"$told" || fail "$variant: $1, the page says this though nobody has searched"
     }
-    # theirs: the same of stateright's page, one link away.
+    # theirs: the same of stateright's page, which the first printed link and the top of our page lead to.
     theirs() {
-        ask 'document.querySelector("#links a").click()'
+        ask 'document.querySelector("header #explorer").href'
+        [[ $told == "$theirs_link" ]] || fail "$variant: our page links to $told, and not to $theirs_link"
+        open "$theirs_link"
         await 'document.querySelector("svg.diagram") !== null' "$variant: stateright's page has no diagram"
+        picture "$into/$variant-stateright.png"
+        ask '(list => list.start + list.children.length - 1)(document.querySelector(".path-list"))'
+        [[ $told == "$(jq '.steps | length' "$directory/$variant.json")" ]] || fail "$variant: its last step has the number $told"
         ask 'document.querySelectorAll("nav input").forEach((box) => box.click())'
         honest 'at the counterexample'
         grep -q "⚠️ Broken in this state: $property\. [A-Z]" <<<"$told" || fail "$variant: no reason why $property is broken"
@@ -203,6 +213,16 @@ explorer() (
     for word in "${DIAGRAM[@]}"; do
         grep -qF "$word" <<<"$diagram" || fail "$variant: the diagram does not say '$word'"
     done
+
+    # Under the correct rules, stateright's page ends with the properties shown as holding.
+    serve members-lease
+    open "$theirs_link"
+    await '/Searching: +Always agreement/.test(document.body.innerText)' "stateright's page lists no properties"
+    honest 'before the search'
+    ask 'document.querySelector("nav button").click()'
+    await '/Safety holds: +Always lease exclusivity/.test(document.body.innerText)' "stateright's page gives no verdict"
+    picture "$into/holds-stateright.png"
+    leave
 
     # The tour asks, and then answers.
     visit "$directory/$variant.json"

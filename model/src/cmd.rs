@@ -1,6 +1,7 @@
 //! The `model` command: what its subcommands share.
 
 pub(crate) mod check;
+mod deprecated;
 pub(crate) mod explore;
 pub(crate) mod groups;
 mod names;

@@ -8,11 +8,12 @@
 //!   duplication and reordering at once) and the observer's state.
 //! - [`step`] gives one input to one server's real handlers and carries their effects out as a caller would.
 //! - [`system`] defines the actions, the next state, the properties and the probes.
+//! - [`PaxosModel`] is that system as a [`stateright::Model`], for stateright's checkers and its Explorer.
 //! - [`search`] explores scopes exhaustively; [`simulate`] runs random walks in those that are too large.
 //! - [`tell`] presents the results as text, diagrams, files and tables.
 //!
-//! The layers up to [`search`] are in the folder `checker`. `check` uses the faster search there; stateright's serves `explore` and `groups`,
-//! and tests compare the two.
+//! The layers up to [`search`] are in the folder `checker`. `check` uses the faster search there, or stateright's with
+//! `--engine stateright`; tests compare the two.
 //!
 //! **To follow a check**: `cmd/check.rs` calls `search.rs`, whose engine expands each state by `search/space.rs`. `system.rs` lists the actions, and
 //! `system/memory.rs` caches their results. `step.rs` computes a new one: `give` in `variants/boundary.rs` calls the handlers, with or without a mistake, and
@@ -30,4 +31,4 @@ pub mod simulate;
 pub mod tell;
 pub mod tlc;
 
-pub use model_checker::{machine, scope, search, state, step, system, variants};
+pub use model_checker::{PaxosModel, machine, paxos_model, scope, search, state, step, system, variants};

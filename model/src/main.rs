@@ -11,6 +11,7 @@ const EXAMPLES: &str = "\
 Examples:
   model check                                       explore about thirty scopes exhaustively, in a minute
   model check --all                                 include the largest scopes
+  model check --engine stateright                   check the smaller scopes with stateright's own checker
   model check lease reads                           explore two scopes
   model check --variant grant-forgotten             replace one rule and see which property breaks
   model check --scope FILE.toml                     use your own bounds
@@ -52,7 +53,7 @@ enum Command {
     Replay(cmd::replay::Arguments),
     /// See five bugs in ten minutes: a question first, then the run that answers it
     Tour(cmd::tour::Arguments),
-    /// Step through runs in a browser, optionally starting from a counterexample
+    /// Step through runs in stateright's Explorer or on our own page, optionally starting from a counterexample
     Explore(cmd::explore::Arguments),
     /// Prove the invariants in spec/proof for every size, with a locally installed SMT solver
     Prove(cmd::prove::Arguments),

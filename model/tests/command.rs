@@ -91,12 +91,66 @@ fn each_way_to_end_has_its_exit_code() {
 fn check_says_a_line_a_scope_and_a_verdict_and_the_rest_if_asked() {
     let brief = printed(&["check", "forwarding", "evicted"], Exit::Done);
     let lines: Vec<_> = brief.lines().collect();
-    assert!(lines.len() == 5 && lines[4].starts_with("Every property holds in all 12,321 states"), "{brief}");
+    assert!(
+        lines.len() == 6 && lines[4].starts_with("Agreement and 8 more properties hold in all "),
+        "{brief}"
+    );
+    assert!(lines[5].starts_with("Not applicable within these bounds: lease exclusivity, "), "{brief}");
+    let row = lines.iter().find(|line| line.starts_with("forwarding")).expect("it has a row");
+    assert_eq!(row.split_whitespace().skip(1).take(5).collect::<Vec<_>>(), ["3", "2", "1", "1", "no"]);
+    let leased = printed(&["check", "members-lease"], Exit::Done);
+    assert!(
+        leased.contains("\nAgreement, lease exclusivity and 11 more properties hold in all "),
+        "{leased}"
+    );
     let all = printed(&["check", "forwarding", "--verbose"], Exit::Done);
     assert!(
         all.contains("  holds  agreement\n") && all.contains("  reached  an update is forwarded\n"),
         "{all}"
     );
+    assert!(all.contains("  not applicable  lease exclusivity\n"), "{all}");
+}
+
+#[test]
+fn staterights_checker_reports_what_the_plain_search_does() {
+    let report = |engine: &str, arguments: &[&str], exit: Exit| {
+        let mut report = json(&[&["check", "--json", "--engine", engine], arguments].concat(), exit);
+        assert_eq!(report["engine"], engine);
+        report["scopes"][0].take()
+    };
+    let [plain, theirs] = ["plain", "stateright"].map(|engine| report(engine, &["forwarding"], Exit::Done));
+    for key in ["states", "distinct", "depth", "properties", "probes", "arms", "actions"] {
+        assert_eq!(plain[key], theirs[key], "{key}");
+    }
+    // Other properties still hold when the first one falls, and several threads do not go level by level.
+    let steps = |engine: &str| {
+        let arguments = ["--variant", "quorum-half", "--workers", "2"];
+        report(engine, &arguments, Exit::Violated)["properties"][0]["counterexample"].as_array().map(Vec::len)
+    };
+    assert_eq!(steps("stateright"), Some(steps("plain").expect("there is a run")));
+}
+
+#[test]
+fn a_run_of_staterights_checker_that_is_cut_short_is_no_pass() {
+    for limit in [["--time-limit", "0.05"], ["--max-memory", "0.001"]] {
+        let said =
+            printed(&[&["check", "reads", "--engine", "stateright"], &limit[..]].concat(), Exit::Incomplete);
+        assert!(said.contains("Not complete: 0 of 1 scopes"), "{said}");
+    }
+}
+
+#[test]
+fn the_first_releases_flags_still_work() {
+    let flags = "check --json --engine own --servers 2 --slots 0 --views 1 --updates 0 --crashes 1 --compactions 1 --lease";
+    let report = json(&flags.split(' ').collect::<Vec<_>>(), Exit::Done);
+    let bounds = &report["scopes"][0]["bounds"];
+    let given =
+        ["servers", "slots", "views", "updates", "crashes", "compactions", "rounds"].map(|key| &bounds[key]);
+    assert_eq!(given, [2, 0, 1, 0, 1, 1, 1]);
+    assert_eq!(bounds["lease"]["grant_term"], 6);
+    assert!(printed(&["check", "evicted", "--profile"], Exit::Done).contains("ns a transition  expand"));
+    assert!(refused(&["check", "evicted", "--servers", "2"]).contains("--servers"));
+    assert!(refused(&["check", "--servers", "2", "--views", "3"]).contains("3 views need"));
 }
 
 #[test]
@@ -114,7 +168,7 @@ fn a_violation_ends_with_commands_that_work() {
     let file = directory("violation").join("a run.json");
     let said = printed(&["check", "--variant", "quorum-half", "--save", text(&file)], Exit::Violated);
     assert!(said.contains(&format!(" replay '{}' --step", text(&file))), "{said}");
-    assert!(said.contains(&format!(" explore --path '{}'", text(&file))), "{said}");
+    assert!(said.ends_with(&format!(" explore --path '{}'\n", text(&file))), "{said}");
 
     let replayed = printed(&["replay", text(&file)], Exit::Violated);
     assert!(
@@ -134,20 +188,13 @@ fn a_violation_ends_with_commands_that_work() {
 fn both_pages_name_what_a_state_breaks_and_claim_nothing_else() {
     let file = directory("explorer").join("found.json");
     printed(&["check", "--variant", "quorum-half", "--save", text(&file)], Exit::Violated);
-    let mut explore = command(&["explore", "--address", "127.0.0.1:0", "--path", text(&file)]);
-    let mut explorer = KillOnDrop(explore.stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap());
-    let mut link = String::new();
-    BufReader::new(explorer.0.stdout.take().unwrap()).read_line(&mut link).expect("it prints the link");
-    let (address, run) =
-        link.trim().strip_prefix("http://").unwrap().split_once("/#/thesis-quorum-half/saved/").unwrap();
+    let explorer = Explorer::start(&["--path", text(&file)]);
+    let (_, run) = explorer.links[1].split_once("/#/thesis-quorum-half/saved/").expect("ours is the second");
     let path = &format!("0/{}", run.replace('.', "/"));
-    let ask = |url: &str| -> Value {
-        let mut stream = TcpStream::connect(address).expect("it listens once the link is printed");
-        write!(stream, "GET {url} HTTP/1.0\r\n\r\n").unwrap();
-        let mut answer = String::new();
-        stream.read_to_string(&mut answer).expect("it answers");
-        serde_json::from_str(answer.split_once("\r\n\r\n").expect("there is a body").1).expect("it is JSON")
-    };
+    assert!(explorer.links[0].starts_with("stateright's Explorer: "), "{:?}", explorer.links);
+    assert!(explorer.links[0].ends_with(&format!("&scope=saved#/steps/{path}")), "{:?}", explorer.links);
+    let ask = |url: &str| explorer.json(url);
+    assert!(explorer.ask("GET", "/stateright").contains(r#"<ol start="-1" class="path-list""#));
 
     // Our own page.
     let steps = run.split('.').count();
@@ -183,6 +230,55 @@ fn both_pages_name_what_a_state_breaks_and_claim_nothing_else() {
         // The page shows a property as holding here if it is listed with a path to another state.
         let here = json!(places[..=depth].join("/"));
         assert!(step["properties"].as_array().unwrap().iter().all(|listed| listed[2] == here), "{step}");
+    }
+}
+
+#[test]
+fn the_explorer_shows_properties_as_holding_once_every_state_was_visited() {
+    let explorer = Explorer::start(&["forwarding"]);
+    assert_eq!(explorer.json("/.status")["done"], false);
+    explorer.ask("POST", "/.runtocompletion");
+    let statuses = std::iter::repeat_with(|| {
+        std::thread::sleep(std::time::Duration::from_millis(50));
+        explorer.json("/.status")
+    });
+    let status = statuses.take(2400).find(|status| status["done"] == true).expect("it ends");
+    let plain = json(&["check", "forwarding", "--engine", "plain", "--json"], Exit::Done);
+    assert_eq!(status["unique_state_count"], plain["scopes"][0]["distinct"]);
+    let listed = status["properties"].as_array().expect("it lists some");
+    assert!(listed.contains(&json!(["Always", "agreement", null])), "{status}");
+    assert!(listed.iter().all(|one| one[2].is_null() && one[1] != "lease exclusivity"), "{status}");
+}
+
+/// A running `model explore`.
+struct Explorer {
+    /// The lines that it printed.
+    links: Vec<String>,
+    _process: KillOnDrop,
+}
+
+impl Explorer {
+    fn start(arguments: &[&str]) -> Self {
+        let mut explore = command(&[&["explore", "--address", "127.0.0.1:0"], arguments].concat());
+        let mut process = KillOnDrop(explore.stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap());
+        let lines = BufReader::new(process.0.stdout.take().unwrap()).lines();
+        Self {
+            links: lines.take(2).map(|line| line.expect("it prints two links")).collect(),
+            _process: process,
+        }
+    }
+
+    fn ask(&self, method: &str, url: &str) -> String {
+        let address = self.links[0].split('/').nth(2).expect("a link has an address");
+        let mut stream = TcpStream::connect(address).expect("it listens once the links are printed");
+        write!(stream, "{method} {url} HTTP/1.0\r\n\r\n").unwrap();
+        let mut answer = String::new();
+        stream.read_to_string(&mut answer).expect("it answers");
+        answer.split_once("\r\n\r\n").expect("there is a body").1.into()
+    }
+
+    fn json(&self, url: &str) -> Value {
+        serde_json::from_str(&self.ask("GET", url)).expect("it is JSON")
     }
 }
 

@@ -3,12 +3,12 @@
 use std::collections::{HashSet, VecDeque};
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use model::PaxosModel;
 use model::scope::{self, Reductions, SCOPES, SHORT_CLOCKS, Scope};
 use model::search::engine::{self, End, Limits, Space};
-use model::search::{self, Outcome, Progress, Request};
+use model::search::{self, Engine, Outcome, Progress, Request};
 use model::state::State;
 use model::system::System;
-use model::tell::explore::Explored;
 use model::variants::{self, Description, Variant};
 use stateright::{Checker, Model};
 
@@ -64,40 +64,51 @@ fn explore(scope: &Scope, variant: Variant, workers: usize) -> Outcome {
     search::run(&request, &Progress::new(1)).remove(0)
 }
 
-/// stateright's results: states, distinct states, depth, and violated properties with their run lengths.
-type Reference = (usize, usize, usize, Vec<(&'static str, usize)>);
+fn by_stateright(scope: &Scope, variant: Variant) -> Outcome {
+    let request = Request::new(vec![scope.clone()], variant, 1);
+    search::explore_by(Engine::Stateright.into(), &request, 0, &Progress::new(1))
+}
 
-fn reference(system: System) -> Reference {
-    let checker = Explored(system).checker().threads(1).spawn_bfs().join();
-    let fell = checker.discoveries().into_iter().map(|(name, path)| (name, path.into_actions().len()));
-    (checker.state_count(), checker.unique_state_count(), checker.max_depth(), fell.collect())
+fn counts(outcome: &Outcome) -> (usize, usize, usize) {
+    assert!(outcome.complete() && outcome.holds(), "{}", outcome.scope.bounds());
+    (outcome.transitions, outcome.distinct, outcome.depth)
 }
 
 fn counted_alike(scope: &Scope, workers: &[usize]) {
-    let (states, distinct, depth, fell) = reference(System::new(scope, Variant::Correct, Reductions::ON));
-    assert_eq!(fell, []);
+    let theirs = counts(&by_stateright(scope, Variant::Correct));
     for &workers in workers {
-        let own = explore(scope, Variant::Correct, workers);
-        assert!(own.complete() && own.holds());
-        assert_eq!(
-            (own.transitions, own.distinct, own.depth),
-            (states, distinct, depth),
-            "{}",
-            scope.bounds()
-        );
+        assert_eq!(counts(&explore(scope, Variant::Correct, workers)), theirs, "{}", scope.bounds());
     }
 }
 
 fn fall_alike(variant: &Description, workers: &[usize]) {
     let scope = scope::named(variant.scope).expect("it is a scope");
-    let property = variant.falls.expect("it is no control");
-    let system = System::new(scope, variant.variant, Reductions::ON).only(property);
-    let (.., fell) = reference(system);
+    let steps = |outcome: Outcome| outcome.verdicts[0].counterexample.as_ref().expect("it falls").steps();
+    let theirs = steps(by_stateright(scope, variant.variant));
     for &workers in workers {
-        let own = explore(scope, variant.variant, workers);
-        let found = own.verdicts[0].counterexample.as_ref().expect("it falls");
-        assert_eq!(fell, [(property, found.steps())], "{}", variant.name);
+        assert_eq!(steps(explore(scope, variant.variant, workers)), theirs, "{}", variant.name);
     }
+}
+
+#[test]
+fn the_public_model_has_the_states_that_check_counts() {
+    let scope = &small_scopes()[0];
+    let checker = PaxosModel::new(scope).checker().spawn_bfs().join();
+    let theirs = (checker.state_count(), checker.unique_state_count(), checker.max_depth());
+    assert_eq!(counts(&explore(scope, Variant::Correct, 1)), theirs);
+}
+
+#[test]
+fn staterights_runs_stay_shortest_while_other_properties_hold() {
+    let variant = variants::named("thesis-quorum-half").expect("it is a variant");
+    let scope = scope::named(variant.scope).expect("it is a scope");
+    let request = Request { all: true, ..Request::new(vec![scope.clone()], variant.variant, 1) };
+    let [plain, theirs] = [Engine::Plain, Engine::Stateright].map(|engine| {
+        let outcome = search::explore_by(engine.into(), &request, 0, &Progress::new(1));
+        let refinement = outcome.verdicts.iter().find(|verdict| verdict.name == "refinement");
+        refinement.and_then(|verdict| verdict.counterexample.as_ref()).expect("it falls first").steps()
+    });
+    assert_eq!(theirs, plain);
 }
 
 #[test]

@@ -68,6 +68,7 @@ const CHECKER: Package = Package {
         &["state"],
         &["step"],
         &["system"],
+        &["paxos_model"],
         &["search"],
         &["lib"],
     ],

@@ -9,7 +9,7 @@ use model::scope::{self, Reductions};
 use model::search::{self, Counterexample, Progress, Request};
 use model::system::System;
 use model::system::branch_coverage::{actions, branches};
-use model::system::properties::PROPERTIES;
+use model::system::properties::{PROPERTIES, can_fail};
 use model::tell::{report, tour, trials};
 use model::variants::{self, Description, rules};
 
@@ -42,6 +42,14 @@ fn every_rule_has_a_variant_that_must_fall() {
 fn every_property_is_named_by_a_variant() {
     let named: BTreeSet<_> = killed().filter_map(|variant| variant.falls).collect();
     assert_eq!(named, properties());
+}
+
+#[test]
+fn no_property_is_called_not_applicable_where_a_variant_breaks_it() {
+    for variant in killed() {
+        let (scope, falls) = (scope::named(variant.scope).expect("it is a scope"), variant.falls.unwrap());
+        assert!(can_fail(falls, scope), "{}: {falls} in {}", variant.name, scope.name);
+    }
 }
 
 #[test]

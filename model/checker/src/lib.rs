@@ -3,9 +3,12 @@
 //! They are a package of their own because they are optimised in every build. The rest of `model` is not, and compiles quickly.
 
 pub mod machine;
+pub mod paxos_model;
 pub mod scope;
 pub mod search;
 pub mod state;
 pub mod step;
 pub mod system;
 pub mod variants;
+
+pub use paxos_model::PaxosModel;

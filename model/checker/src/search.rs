@@ -2,6 +2,7 @@
 
 pub mod engine;
 pub mod onward;
+mod reference;
 mod space;
 
 use std::collections::{BTreeSet, VecDeque};
@@ -13,7 +14,7 @@ use std::time::{Duration, Instant};
 use crate::scope::{Reductions, Scope};
 use crate::search::engine::{End, Limits};
 use crate::state::State;
-use crate::system::properties::{PROPERTIES, REFINEMENT};
+use crate::system::properties::{PROPERTIES, REFINEMENT, can_fail};
 use crate::system::refinement::{Guard, Refused};
 use crate::system::{Action, System};
 use crate::variants::Variant;
@@ -60,6 +61,40 @@ impl Request {
     /// The actual number of scopes explored in parallel.
     fn side_by_side(&self) -> usize {
         self.threads.clamp(1, self.scopes.len().max(1))
+    }
+}
+
+/// The search that explores a scope.
+#[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum Engine {
+    /// The project's breadth-first search, which visits every state.
+    #[default]
+    Plain,
+    /// stateright's breadth-first checker. It visits the same states.
+    Stateright,
+}
+
+impl Engine {
+    /// Its name on the command line and in reports.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Plain => "plain",
+            Self::Stateright => "stateright",
+        }
+    }
+}
+
+/// How a request is carried out. By default the plain search goes on after a violation, to find the others.
+#[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct Method {
+    pub engine: Engine,
+}
+
+impl From<Engine> for Method {
+    fn from(engine: Engine) -> Self {
+        Self { engine }
     }
 }
 
@@ -142,6 +177,12 @@ impl Outcome {
         self.complete() || self.distinct > 1
     }
 
+    /// Whether a property was checked here and could have failed.
+    pub fn tests(&self, property: &str) -> bool {
+        let verdict = self.verdicts.iter().find(|verdict| verdict.name == property);
+        verdict.is_some_and(|verdict| !verdict.holds() || can_fail(property, &self.scope))
+    }
+
     /// Whether every probe was reached.
     pub fn all_reached(&self) -> bool {
         self.probes.iter().all(|&(_, reached)| reached)
@@ -185,6 +226,16 @@ pub fn run_and_tell(
     progress: &Progress,
     tell: &(dyn Fn(&Outcome) + Sync),
 ) -> Vec<Outcome> {
+    run_by(Method::default(), request, progress, tell)
+}
+
+/// Like `run_and_tell`, by this method.
+pub fn run_by(
+    method: Method,
+    request: &Request,
+    progress: &Progress,
+    tell: &(dyn Fn(&Outcome) + Sync),
+) -> Vec<Outcome> {
     let queue: Mutex<VecDeque<usize>> = Mutex::new((0..request.scopes.len()).collect());
     let outcomes: Vec<Mutex<Option<Outcome>>> = request.scopes.iter().map(|_| Mutex::default()).collect();
     std::thread::scope(|threads| {
@@ -193,7 +244,7 @@ pub fn run_and_tell(
                 loop {
                     let next = queue.lock().expect("no panics while held").pop_front();
                     let Some(index) = next else { break };
-                    let outcome = explore(request, index, progress);
+                    let outcome = explore_by(method, request, index, progress);
                     tell(&outcome);
                     *outcomes[index].lock().expect("no panics while held") = Some(outcome);
                     progress.done[index].store(true, Ordering::Relaxed);
@@ -206,6 +257,11 @@ pub fn run_and_tell(
 
 /// Explores one scope: all properties for the correct rules and controls, otherwise the one that the variant must violate.
 pub fn explore(request: &Request, index: usize, progress: &Progress) -> Outcome {
+    explore_by(Method::default(), request, index, progress)
+}
+
+/// Like `explore`, by this method.
+pub fn explore_by(method: Method, request: &Request, index: usize, progress: &Progress) -> Outcome {
     let scope = &request.scopes[index];
     let system = System::without_guard(scope, request.variant, request.reductions, request.without);
     let system = match (request.only, request.variant.falls()) {
@@ -214,10 +270,16 @@ pub fn explore(request: &Request, index: usize, progress: &Progress) -> Outcome 
         (None, Some(property)) => system.only(property),
         (None, None) => system,
     };
-    search(&Arc::new(system), request, index, progress)
+    search(method, &Arc::new(system), request, index, progress)
 }
 
-fn search(system: &Arc<System>, request: &Request, index: usize, progress: &Progress) -> Outcome {
+fn search(
+    method: Method,
+    system: &Arc<System>,
+    request: &Request,
+    index: usize,
+    progress: &Progress,
+) -> Outcome {
     let started = Instant::now();
     let wanted = system.looked_for();
     let limits = Limits {
@@ -227,7 +289,11 @@ fn search(system: &Arc<System>, request: &Request, index: usize, progress: &Prog
         stop: &progress.stop,
         until_broken: system.ends_with(),
     };
-    let found = engine::search(&**system, &limits, &progress.searches[index]);
+    let counters = &progress.searches[index];
+    let found = match method.engine {
+        Engine::Plain => engine::search(&**system, &limits, counters),
+        Engine::Stateright => reference::search(system, &limits, false, counters),
+    };
     let incomplete = match found.end {
         End::Interrupted => Some("it was interrupted"),
         End::Memory => Some("it would take more memory than it may"),

@@ -442,6 +442,8 @@ impl System {
         for server in self.servers() {
             nodes[usize::from(server.0)] = self.stepper.first(server);
         }
+        // Starting a server asks the rules too, and the first step may be taken on another thread.
+        self.coverage.add(rules::take_outcomes().into_iter());
         let state =
             State { nodes, messages: MessageSet::default(), ghost: self.observer.first(Ghost::default()) };
         if self.scope.begun { self.begin(state) } else { state }

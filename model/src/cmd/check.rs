@@ -6,16 +6,17 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant, SystemTime};
 
-use clap::Args;
+use clap::{Args, ValueEnum};
 use model::exit::{Exit, Failure};
 use model::scope::{DEEP_SCOPES, Reductions, SCOPES, Scope};
-use model::search::{self, Outcome, Progress, Request, engine};
+use model::search::{self, Engine, Outcome, Progress, Request, engine};
 use model::tell::page::{self, Checked};
 use model::tell::published;
 use model::tell::report::{self, grouped};
 use model::tell::saved::Saved;
 use model::variants::{self, Variant};
 
+use super::deprecated::{self, Bounds};
 use super::progress::{columns, line, show, stop_on_interrupt};
 use super::save::{Place, prepare_report, write_report};
 use super::{own, print, program, reductions, scope_named, variant_named};
@@ -67,7 +68,27 @@ pub(crate) struct Arguments {
     /// Explore without reductions
     #[arg(long)]
     no_reductions: bool,
+    /// The search to use
+    #[arg(long, value_name = "NAME")]
+    engine: Option<EngineName>,
+    /// Deprecated: `cargo bench -p benches -- search` times the parts of a search
+    #[arg(long, hide = true, conflicts_with_all = ["json", "report", "save", "deep"])]
+    profile: bool,
+    #[command(flatten)]
+    bounds: Bounds,
 }
+
+#[derive(Clone, Copy, ValueEnum)]
+enum EngineName {
+    /// The project's breadth-first search
+    #[value(alias = "own")]
+    Plain,
+    /// stateright's own checker; by default on the scopes that it finishes in about a minute
+    Stateright,
+}
+
+/// stateright's checker is given the scopes with fewer states than this, unless others are asked for.
+const STATERIGHT_STATES_MAX: usize = 1_000_000;
 
 /// A size in GiB, such as 20 or 0.5, in bytes.
 fn gibibytes(text: &str) -> Result<usize, String> {
@@ -103,6 +124,9 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
         deadline: arguments.time_limit.map(|limit| Instant::now() + limit),
         ..Request::new(Vec::new(), variant, 1)
     };
+    if arguments.profile {
+        return deprecated::profile(&request);
+    }
     let place = Place::prepare(arguments.save.as_deref())?;
     prepare_report(arguments.report.as_deref())?;
     let begun = Instant::now();
@@ -114,11 +138,16 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
         write_report(directory, "check.html", &page)?;
     }
     if arguments.json {
-        print(&format!("{}\n", report::json(variant, &outcomes)))?;
+        let mut json = report::json(variant, &outcomes);
+        json["engine"] = arguments.engine().name().into();
+        print(&format!("{json}\n"))?;
     } else {
         print(&report::text(variant, &outcomes, &program(), arguments.verbose))?;
         if arguments.is_plain() && report::exit(variant, &outcomes) == Exit::Done {
-            print(&report::larger(&outcomes, begun.elapsed(), &program()))?;
+            print(&match arguments.engine() {
+                Engine::Stateright => report::too_large_for_stateright(&outcomes, &program()),
+                _ => report::larger(&outcomes, begun.elapsed(), &program()),
+            })?;
         }
     }
     Ok(report::exit(variant, &outcomes))
@@ -147,7 +176,7 @@ fn search(request: &Request, arguments: &Arguments) -> Result<Vec<Outcome>, Fail
         .sum();
     Ok(std::thread::scope(|threads| {
         threads.spawn(|| show(&line, &names, &progress, || far(&progress, known, begun.elapsed())));
-        let outcomes = search::run_and_tell(request, &progress, &tell);
+        let outcomes = search::run_by(arguments.engine().into(), request, &progress, &tell);
         progress.stop.store(true, Ordering::Relaxed);
         outcomes
     }))
@@ -186,18 +215,32 @@ fn save_all(place: &Place, request: &Request, outcomes: &mut [Outcome]) -> Vec<S
 impl Arguments {
     /// Whether nothing was asked for but the default table.
     fn is_plain(&self) -> bool {
-        self.scopes.is_empty() && self.scope.is_none() && self.variant.is_none() && !self.all && !self.deep
+        let own = self.scope.is_some() || self.bounds.are_given();
+        self.scopes.is_empty() && !own && self.variant.is_none() && !self.all && !self.deep
+    }
+
+    fn engine(&self) -> Engine {
+        match self.engine {
+            None | Some(EngineName::Plain) => Engine::Plain,
+            Some(EngineName::Stateright) => Engine::Stateright,
+        }
+    }
+
+    /// Whether a scope of the table is explored when none is named.
+    fn takes(&self, scope: &Scope) -> bool {
+        let is_small = || published::counts(scope.name).is_some_and(|it| it.distinct < STATERIGHT_STATES_MAX);
+        self.all || (!scope.large && (self.engine() != Engine::Stateright || is_small()))
     }
 
     fn scopes(&self, variant: Variant) -> Result<Vec<Scope>, Failure> {
         let named = self.scopes.iter().map(|name| scope_named(name));
         let own = self.scope.iter().map(|file| own::read(file));
-        let asked: Vec<_> = named.chain(own).collect::<Result<_, _>>()?;
+        let asked: Vec<_> = named.chain(own).chain(self.bounds.scope()).collect::<Result<_, _>>()?;
         Ok(match variant.description() {
             _ if !asked.is_empty() => asked,
             Some(description) => vec![scope_named(description.scope)?],
             None if self.deep => DEEP_SCOPES.to_vec(),
-            None => SCOPES.iter().filter(|scope| self.all || !scope.large).cloned().collect(),
+            None => SCOPES.iter().filter(|scope| self.takes(scope)).cloned().collect(),
         })
     }
 }

@@ -41,9 +41,11 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
     let listener = explore::listen(arguments.address).map_err(failure)?;
     let address = listener.local_addr().unwrap_or(arguments.address);
     let pages = Pages::new(world()?);
-    let link = pages.link().map_err(failure)?;
-    print(&format!("http://{address}{link}\n"))?;
-    eprintln!("Open the link in a browser; Ctrl-C ends the server.");
+    let (explorer, own) = (pages.explorer_link().map_err(failure)?, pages.link().map_err(failure)?);
+    print(&format!(
+        "stateright's Explorer:  http://{address}{explorer}\nLeasehold's own page:   http://{address}{own}\n"
+    ))?;
+    eprintln!("Open a link in a browser; Ctrl-C ends the server.");
     pages.serve(listener).map_err(failure)?;
     Ok(Exit::Done)
 }

@@ -96,7 +96,8 @@ fn scopes(outcomes: &[Outcome]) -> String {
         ["Scope", "Bounds", "States", "Distinct", "Depth", "Seconds", "Properties", "Probes", "Complete"];
     let row = |outcome: &Outcome| {
         let fell = !outcome.holds();
-        let held = outcome.verdicts.iter().filter(|verdict| verdict.counterexample.is_none()).count();
+        let tested = || outcome.verdicts.iter().filter(|verdict| outcome.tests(verdict.name));
+        let held = tested().filter(|verdict| verdict.holds()).count();
         let reached = outcome.probes.iter().filter(|(_, reached)| *reached).count();
         let complete = outcome.incomplete.unwrap_or(if fell { "until it fell" } else { "yes" });
         let probes = format!("{reached} of {} reached", outcome.probes.len());
@@ -107,7 +108,7 @@ fn scopes(outcomes: &[Outcome]) -> String {
             Cell::Number(grouped(outcome.distinct)),
             Cell::Number(outcome.depth.to_string()),
             Cell::Number(format!("{:.1}", outcome.elapsed.as_secs_f64())),
-            Cell::Mark(outcome.holds(), format!("{held} of {} hold", outcome.verdicts.len())),
+            Cell::Mark(outcome.holds(), format!("{held} of {} hold", tested().count())),
             // A search that stops at a violation need not reach every probe.
             if fell { Cell::text(probes) } else { Cell::Mark(outcome.all_reached(), probes) },
             if fell { Cell::text(complete) } else { Cell::Mark(outcome.complete(), complete.into()) },
@@ -124,24 +125,21 @@ fn held(outcomes: &[Outcome]) -> String {
     let rows: Vec<_> = PROPERTIES
         .iter()
         .filter_map(|property| {
-            let judged = outcomes.iter().filter_map(|outcome| {
-                let verdict = outcome.verdicts.iter().find(|verdict| verdict.name == property.name)?;
-                Some((outcome.scope.name, verdict.counterexample.is_none()))
-            });
+            let judged =
+                outcomes.iter().filter(|outcome| outcome.tests(property.name)).filter_map(|outcome| {
+                    let verdict = outcome.verdicts.iter().find(|verdict| verdict.name == property.name)?;
+                    Some((outcome.scope.name, verdict.counterexample.is_none()))
+                });
             let (held, fell): (Vec<_>, Vec<_>) = judged.partition(|(_, holds)| *holds);
             let judged = held.len() + fell.len();
             let names: Vec<_> = fell.iter().map(|(name, _)| *name).collect();
-            let verdict = if fell.is_empty() {
-                format!("in {judged} of {judged} scopes")
-            } else {
-                format!("falls in {}", names.join(", "))
+            let verdict = match (judged, fell.is_empty()) {
+                (0, _) => Cell::text("not applicable"),
+                (_, true) => Cell::Mark(true, format!("in {judged} of {judged} scopes")),
+                (_, false) => Cell::Mark(false, format!("violated in {}", names.join(", "))),
             };
-            let row = vec![
-                Cell::text(property.name),
-                Cell::text(property.says),
-                Cell::Mark(fell.is_empty(), verdict),
-            ];
-            (judged > 0).then_some(row)
+            let checked = outcomes.iter().flat_map(|it| &it.verdicts).any(|it| it.name == property.name);
+            checked.then(|| vec![Cell::text(property.name), Cell::text(property.says), verdict])
         })
         .collect();
     table("What must hold in every reachable state", &["Property", "What it says", "Holds"], &rows)

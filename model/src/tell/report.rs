@@ -10,7 +10,7 @@ use crate::exit::Exit;
 use crate::scope::{SCOPES, Scope};
 use crate::search::{Counterexample, Outcome};
 use crate::system::branch_coverage::{actions, branches};
-use crate::system::properties::RECOVERABILITY;
+use crate::system::properties::{PROPERTIES, RECOVERABILITY};
 use crate::system::refinement::Guard;
 use crate::system::refinement::exercise::idle_guards;
 use crate::tell::published;
@@ -85,6 +85,7 @@ fn scope_json(outcome: &Outcome) -> Value {
             json!({
                 "name": verdict.name,
                 "holds": verdict.counterexample.is_none(),
+                "applicable": outcome.tests(verdict.name),
                 "counterexample": verdict.counterexample.as_ref().map(steps),
                 "why": verdict.counterexample.as_ref().map(reason),
                 "file": verdict.counterexample.as_ref().and_then(|found| found.file.as_ref()),
@@ -129,32 +130,52 @@ impl Table {
 
     /// The names of the columns.
     pub fn head(&self) -> String {
-        self.cells("scope", "states", "seconds", "what it is for")
+        fitted(
+            &self.cells("scope", BOUNDS.map(String::from), "states", "seconds", "what it is for"),
+            self.line,
+        )
     }
 
     /// One scope's result. Success is reported once for all scopes, at the end.
     pub fn row(&self, outcome: &Outcome) -> String {
         let fell: Vec<_> = outcome.verdicts.iter().filter(|it| !it.holds()).map(|it| it.name).collect();
         let missed: Vec<_> = outcome.probes.iter().filter(|it| !it.1).map(|it| it.0).collect();
-        let told = if !fell.is_empty() {
-            format!("BROKEN: {}", fell.join(", "))
+        let trouble = if !fell.is_empty() {
+            Some(format!("BROKEN: {}", fell.join(", ")))
         } else if let Some(reason) = outcome.incomplete {
-            format!("holds so far, but {reason}")
-        } else if !missed.is_empty() {
-            format!("NEVER REACHED: {}", missed.join(", "))
+            Some(format!("holds so far, but {reason}"))
         } else {
-            outcome.scope.purpose.into()
+            (!missed.is_empty()).then(|| format!("NEVER REACHED: {}", missed.join(", ")))
         };
-        let seconds = format!("{:.1}", outcome.elapsed.as_secs_f64());
-        self.cells(outcome.scope.name, &grouped(outcome.distinct), &seconds, &told)
+        let (scope, seconds) = (&outcome.scope, format!("{:.1}", outcome.elapsed.as_secs_f64()));
+        let told = trouble.as_deref().unwrap_or(scope.purpose);
+        let row = self.cells(scope.name, main_bounds(scope), &grouped(outcome.distinct), &seconds, told);
+        // A narrow terminal may cut what a scope is for, but never what went wrong.
+        fitted(&row, self.line.filter(|_| trouble.is_none()))
     }
 
-    fn cells(&self, scope: &str, states: &str, seconds: &str, told: &str) -> String {
+    fn cells(&self, scope: &str, bounds: [String; 5], states: &str, seconds: &str, told: &str) -> String {
         const STATES: usize = "297,450,965".len();
         const SECONDS: usize = "seconds".len();
         let name = self.name;
-        fitted(&format!("{scope:name$}  {states:>STATES$}  {seconds:>SECONDS$}  {told}"), self.line)
+        let bounds = bounds.into_iter().zip(BOUNDS).map(|(bound, head)| format!("{bound:>0$}", head.len()));
+        let bounds = bounds.collect::<Vec<_>>().join(" ");
+        format!("{scope:name$} {bounds} {states:>STATES$} {seconds:>SECONDS$}  {told}")
     }
+}
+
+/// The heads of the columns of [`main_bounds`].
+const BOUNDS: [&str; 5] = ["servers", "views", "slots", "updates", "lease"];
+
+fn main_bounds(scope: &Scope) -> [String; 5] {
+    let lease = match scope.lease {
+        None => "no",
+        Some(clocks) if clocks.slow < clocks.fast => "drift",
+        Some(_) => "yes",
+    };
+    let [servers, views, slots, updates] =
+        [scope.servers, scope.views, scope.slots, scope.updates].map(|bound| bound.to_string());
+    [servers, views, slots, updates, lease.into()]
 }
 
 /// Truncates a line to the terminal width, if there is one.
@@ -176,15 +197,26 @@ pub fn text(variant: Variant, outcomes: &[Outcome], program: &str, verbose: bool
         text += &outcomes.iter().filter(|outcome| outcome.begun()).map(details).collect::<String>();
         text += &coverage(outcomes);
     }
-    for found in
-        outcomes.iter().flat_map(|outcome| &outcome.verdicts).filter_map(|it| it.counterexample.as_ref())
-    {
-        text += &format!("{}\n", counterexample(found, program));
+    let found: Vec<_> = outcomes
+        .iter()
+        .flat_map(|outcome| &outcome.verdicts)
+        .filter_map(|it| it.counterexample.as_ref())
+        .collect();
+    for found in &found {
+        text += &format!("{}\n", run(found));
     }
     for (of, what) in missed(variant, outcomes) {
         text += &format!("NEVER EXERCISED: {of}: {what}\n");
     }
-    text + &conclusion(variant, outcomes)
+    text += &conclusion(variant, outcomes);
+    for one in &found {
+        let Some(file) = &one.file else { continue };
+        if found.len() > 1 {
+            text += &format!("\n'{}' in {}:", one.property, one.system.scope.name);
+        }
+        text += &again(program, file);
+    }
+    text
 }
 
 /// How much of the handlers was exercised, and how far the counts can be trusted.
@@ -218,7 +250,12 @@ fn details(outcome: &Outcome) -> String {
     let (holds, missing) =
         if outcome.complete() { ("holds", "NEVER REACHED") } else { ("holds so far", "not reached so far") };
     for verdict in &outcome.verdicts {
-        text += &format!("  {}  {}\n", if verdict.holds() { holds } else { "BROKEN" }, verdict.name);
+        let said = match (verdict.holds(), outcome.tests(verdict.name)) {
+            (false, _) => "BROKEN",
+            (true, true) => holds,
+            (true, false) => "not applicable",
+        };
+        text += &format!("  {said}  {}\n", verdict.name);
     }
     for (name, reached) in &outcome.probes {
         text += &format!("  {}  {name}\n", if *reached { "reached" } else { missing });
@@ -228,23 +265,25 @@ fn details(outcome: &Outcome) -> String {
 
 /// A counterexample, step by step, and how to see it again.
 pub fn counterexample(found: &Counterexample, program: &str) -> String {
+    run(found) + &found.file.as_ref().map_or_else(String::new, |file| again(program, file))
+}
+
+/// The steps of a counterexample, and why its last state is wrong.
+fn run(found: &Counterexample) -> String {
     let (property, steps) = (found.property, steps(found));
     let mut text = format!("'{property}' falls, by {} steps:\n\n", steps.len());
     for (number, step) in steps.iter().enumerate() {
         text += &format!("{:>3}. {}\n", number + 1, step.replace('\n', "\n   "));
     }
-    text += &format!("\n{}\n", sentence(&reason(found)));
-    if let Some(file) = &found.file {
-        text += &again(program, file);
-    }
-    text
+    text + &format!("\n{}\n", sentence(&reason(found)))
 }
 
 /// The commands that show a saved counterexample again.
 pub fn again(program: &str, file: &Path) -> String {
     let file = quoted(&file.to_string_lossy());
     format!(
-        "\nStep by step:     {program} replay {file} --step\nIn the Explorer:  {program} explore --path {file}\n"
+        "\nStep by step:              {program} replay {file} --step\n\
+         In stateright's Explorer:  {program} explore --path {file}\n"
     )
 }
 
@@ -284,10 +323,31 @@ pub fn conclusion(variant: Variant, outcomes: &[Outcome]) -> String {
             "A probe or a branch was never reached, so a property may hold vacuously; or a state cannot recover.\n"
                 .into()
         }
-        _ => format!(
-            "Every property holds in all {states} states, and every required probe was reached.\n"
-        ),
+        _ => all_hold(outcomes, &format!("all {states} states")),
     }
+}
+
+/// The verdict of a check that passed. It names the two central properties, and those that no scope could have violated.
+fn all_hold(outcomes: &[Outcome], states: &str) -> String {
+    const CENTRAL: [&str; 2] = ["agreement", "lease exclusivity"];
+    let all = PROPERTIES.iter().map(|property| property.name);
+    let (tested, untested): (Vec<_>, Vec<_>) =
+        all.partition(|name| outcomes.iter().any(|outcome| outcome.tests(name)));
+    let (named, more): (Vec<_>, Vec<_>) = tested.iter().partition(|name| CENTRAL.contains(name));
+    let subject = match (named.is_empty(), more.len()) {
+        (true, _) | (_, 0 | 1) => tested.join(", "),
+        (false, more) => format!(
+            "{} and {more} more properties",
+            named.into_iter().copied().collect::<Vec<&str>>().join(", ")
+        ),
+    };
+    let verb = if tested.len() == 1 { "holds" } else { "hold" };
+    let mut text =
+        sentence(&format!("{subject} {verb} in {states}, and every required probe was reached")) + "\n";
+    if !untested.is_empty() {
+        text += &format!("Not applicable within these bounds: {}.\n", untested.join(", "));
+    }
+    text
 }
 
 /// The note on scopes too large for the default check, which took `elapsed`.
@@ -300,6 +360,17 @@ pub fn larger(outcomes: &[Outcome], elapsed: Duration, program: &str) -> String 
     format!(
         "Not explored: {count} larger scopes, {more} more: {program} check --all\n              \
          and what is beyond the bounds of every scope: model/README.md\n"
+    )
+}
+
+/// The note on the scopes that stateright's checker was not given.
+pub fn too_large_for_stateright(outcomes: &[Outcome], program: &str) -> String {
+    let names: Vec<_> = left_out(outcomes).map(|scope| scope.name).collect();
+    format!(
+        "Not explored, because stateright would take minutes or more: {}.\n\
+         One of them with stateright:      {program} check --engine stateright NAME\n\
+         All of them with our own search:  {program} check --all\n",
+        names.join(", ")
     )
 }
 

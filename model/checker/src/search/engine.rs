@@ -66,6 +66,19 @@ pub struct Limits<'a> {
     pub until_broken: u64,
 }
 
+impl Limits<'_> {
+    /// The limit that ends a search which now takes so many bytes, if any.
+    pub(super) fn reached(&self, bytes: usize) -> Option<End> {
+        if self.stop.load(Ordering::Relaxed) {
+            return Some(End::Interrupted);
+        }
+        if self.deadline.is_some_and(|deadline| Instant::now() >= deadline) {
+            return Some(End::Time);
+        }
+        self.memory_bytes.is_some_and(|limit| bytes > limit).then_some(End::Memory)
+    }
+}
+
 /// Counters for progress reports.
 #[derive(Default)]
 pub struct Progress {
@@ -246,13 +259,7 @@ impl<'a, S: Space> Search<'a, S> {
     /// The reason to stop before the level is fully expanded, if any.
     fn over(&mut self, level: &Level) -> Option<End> {
         self.note(level);
-        if self.limits.stop.load(Ordering::Relaxed) {
-            return Some(End::Interrupted);
-        }
-        if self.limits.deadline.is_some_and(|deadline| Instant::now() >= deadline) {
-            return Some(End::Time);
-        }
-        self.limits.memory_bytes.is_some_and(|limit| self.found.peak_bytes > limit).then_some(End::Memory)
+        self.limits.reached(self.found.peak_bytes)
     }
 
     /// Grows the table if needed and if the memory limit allows.

@@ -4,6 +4,7 @@
 
 use spec::{Epoch, Membership, Rules, ServerId};
 
+use crate::scope::Scope;
 use crate::state::{Broken, Choice, FactsRef, Ghost, NodeRef};
 use crate::system::liveness::Liveness;
 use crate::variants::Variant;
@@ -107,6 +108,26 @@ pub const RECOVERABILITY: &str = "recoverability";
 /// The index of the named property.
 pub fn place(name: &str) -> Option<usize> {
     PROPERTIES.iter().position(|property| property.name == name)
+}
+
+/// Whether a scope has what it takes to violate a property. If not, the property holds there whatever the handlers do, and reports
+/// call it *not applicable*.
+pub fn can_fail(property: &str, scope: &Scope) -> bool {
+    let updates = scope.slots > 0 && scope.updates > 0;
+    let values = updates || (scope.slots > 0 && scope.changes().next().is_some());
+    let leases = scope.lease.is_some() && scope.rounds > 0;
+    let two_leaders = scope.views > 1 && scope.candidates.unwrap_or(scope.servers).min(scope.servers) > 1;
+    match property {
+        "agreement" | "validity" | "one value per view" | "learnt is chosen" => values,
+        "prefixes" | "at most once" | "acknowledged survives" => updates,
+        "lease exclusivity" => leases && two_leaders,
+        "old views under a lease" => leases && values && scope.views > 1,
+        "reads" => updates && (leases || scope.reads > 0),
+        "stable leader" => leases,
+        REFINEMENT => scope.is_refined(),
+        RECOVERABILITY => scope.recovery,
+        _ => true,
+    }
 }
 
 fn learnt_is_chosen(seen: &Seen<'_>) -> bool {

@@ -127,7 +127,9 @@ const links = () => {
   const { variant, scope, steps, at } = here;
   const known = steps.slice(0, at).every((step) => !step.startsWith("x"));
   const path = ["0", ...(known ? steps.slice(0, at) : [])].join("/");
-  element("links").replaceChildren(`${capital(place.about.bounds)}. `, data.table ? "" : make("a", { href: `/stateright?variant=${variant}&scope=${scope}#/steps/${path}` }, "The same in stateright's Explorer"));
+  element("links").textContent = `${capital(place.about.bounds)}.`;
+  element("explorer").href = `/stateright?variant=${variant}&scope=${scope}#/steps/${path}`;
+  element("explorer").hidden = Boolean(data.table);
 };
 
 // A step of the run. What came of it is told where one stands.

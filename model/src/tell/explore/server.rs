@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use tiny_http::{Header, Request, Response, Server};
 
 use crate::scope::{self, Reductions, Scope};
-use crate::search::onward::onward;
+use crate::search::{self, onward::onward};
 use crate::system::System;
 use crate::system::properties::PROPERTIES;
 use crate::tell::explore::meant::meant;
@@ -127,8 +127,9 @@ impl World {
         if let Some(behind) = &*started {
             return Ok(Arc::clone(behind));
         }
-        let searched = System::new(&self.scope, self.system.variant, self.reductions);
-        let behind = Arc::new(Behind::start(searched, &self.system, &self.run()?)?);
+        let request = search::Request::new(vec![self.scope.clone()], self.system.variant, 1);
+        let request = search::Request { reductions: self.reductions, ..request };
+        let behind = Arc::new(Behind::start(request, &self.system, &self.run()?)?);
         *started = Some(Arc::clone(&behind));
         Ok(behind)
     }
@@ -205,7 +206,7 @@ impl Pages {
         }
     }
 
-    /// The link to the first world, without the server address.
+    /// The link to the first world on our own page, without the server address.
     ///
     /// # Errors
     /// If there is no counterexample to open.
@@ -213,6 +214,17 @@ impl Pages {
         let (variant, scope) = &self.first;
         let world = Arc::clone(&self.worlds.lock().expect("no panics while held")[&self.first]);
         Ok(format!("/#/{variant}/{scope}/{}", world.opened()?))
+    }
+
+    /// The link to the same run in stateright's Explorer, without the server address.
+    ///
+    /// # Errors
+    /// If there is no counterexample to open.
+    pub fn explorer_link(&self) -> Result<String, Error> {
+        let (variant, scope) = &self.first;
+        let world = Arc::clone(&self.worlds.lock().expect("no panics while held")[&self.first]);
+        let path = format!("0/{}", world.opened()?.replace('.', "/"));
+        Ok(format!("/stateright?variant={variant}&scope={scope}#/steps/{}", path.trim_end_matches('/')))
     }
 
     /// The world that a request names, or the first one.
