@@ -26,6 +26,7 @@ mod processes;
 mod recovery;
 mod redis;
 mod redis_clients;
+mod releases;
 mod repair;
 mod scripts;
 mod settings;

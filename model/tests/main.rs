@@ -13,6 +13,7 @@ mod prover;
 mod published;
 mod reductions;
 mod refinement;
+mod releases;
 mod saved;
 mod simulate;
 mod table;

@@ -24,7 +24,7 @@ const PROOF: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../spec/proof");
 const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../spec/PROOF.md");
 
 /// The solver, or nothing where it is missing and not required.
-fn solver(kind: Kind) -> Option<Solver> {
+pub(crate) fn solver(kind: Kind) -> Option<Solver> {
     let found = Solver::find(kind);
     if found.is_none() {
         let required = std::env::var("SOLVERS_REQUIRED").unwrap_or_default();

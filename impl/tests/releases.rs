@@ -1,0 +1,19 @@
+//! Programs that were written against a release keep working, and what it stored opens whole. `golden/COMMIT/` holds what
+//! `ci/releases.sh record` took from each release. These tests allow additions, and refuse removals.
+
+mod command_lines;
+mod data;
+mod environment;
+mod facts;
+mod first_data;
+mod installation;
+mod page;
+mod programs;
+mod recorded;
+mod reports;
+mod settings;
+
+#[test]
+fn every_released_command_line_is_accepted() {
+    command_lines::assert_accepted(crate::support::PROGRAM);
+}

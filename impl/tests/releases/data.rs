@@ -1,0 +1,163 @@
+//! Data directories, keys, snapshots, exports and traces that a release wrote. `ci/releases/files.py` says how they came about.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
+use std::net::UdpSocket;
+use std::path::Path;
+
+use leasehold::kv::Store;
+use leasehold::state_machine::StateMachine;
+use leasehold::storage::snapshot;
+use leasehold::storage::wal::Identity;
+use leasehold::testbed::free_addresses;
+use serde_json::{Value, json};
+use spec::Slot;
+
+use super::installation::{Installation, json_lines, report};
+use super::recorded;
+use crate::support::stdout_of;
+
+/// Server 3 has replaced server 2.
+const MEMBERS: [u8; 3] = [0, 1, 3];
+/// What the keys that expire were given. The store's clock stands still between the recording and a test.
+const TTL_MS: u64 = 1_000_000_000;
+const HOUR_MS: u64 = 3_600_000;
+
+/// Asserts that an export has every pair that was written, and none of those that were deleted or have expired.
+fn assert_whole(export: &str, source: &str) {
+    let mut found = json_lines(export);
+    for pair in &mut found {
+        if let Some(ttl) = pair.get_mut("ttl_ms") {
+            assert!(ttl.as_u64().unwrap().abs_diff(TTL_MS) < HOUR_MS, "{source}: {ttl} ms");
+            *ttl = TTL_MS.into();
+        }
+    }
+    let pair = |key: &str, value: &str| json!({"key": key, "value": value});
+    let expiring = |key| json!({"key": key, "value": "later", "ttl_ms": TTL_MS});
+    let mut written = vec![pair("ann", "70"), pair("bob", "110"), pair("eve", "120")];
+    written.extend([expiring("expiring"), expiring("expiring too"), pair("first", "1")]);
+    written.extend((10..30).map(|number| pair(&format!("key {number}"), &format!("value {number}!"))));
+    written.push(json!({"key_hex": "ff00", "value_hex": "fe01"}));
+    assert_eq!(found, written, "{source}");
+}
+
+fn column(rows: &Value, key: &str) -> Value {
+    rows.as_array().unwrap().iter().map(|row| row[key].clone()).collect()
+}
+
+fn assert_cluster_continues(recorded: &Path, groups: &[u16]) {
+    let cluster = Installation::of(recorded);
+    let addresses = free_addresses(4).unwrap();
+    // What is still sent to the removed server must not reach another test.
+    let _removed = UdpSocket::bind(addresses[2]).unwrap();
+    let shared = format!("servers = {}\n{}", json!(addresses), recorded::read(&cluster.path("shared.toml")));
+    cluster.write("client.toml", &format!("key = \"client.key\"\n{shared}"));
+    let _servers = MEMBERS.map(|server| {
+        report(&mut cluster.command(&format!("doctor --json {server}")), 0);
+        // Each directory by itself: once they run, the others would make up for what one has lost.
+        assert_whole(
+            &stdout_of(&mut cluster.command(&format!("refound {server}"))),
+            &format!("server {server}"),
+        );
+        let own = format!("server = {server}\ndata = \"{server}\"\nkey = \"{server}.key\"\n");
+        cluster.write(&format!("{server}.toml"), &(own + &shared));
+        cluster.start(server)
+    });
+
+    assert_whole(&stdout_of(&mut cluster.client("kv export")), "the cluster");
+    let listed = report(&mut cluster.client("groups list --json"), 0);
+    assert_eq!(column(&listed["groups"], "group"), json!(groups));
+    let members = report(&mut cluster.client("members list --json"), 0);
+    for group in members["groups"].as_array().unwrap() {
+        assert_eq!(column(&group["members"], "server"), json!(MEMBERS));
+        assert_eq!(column(&group["members"], "votes"), json!([true, true, true]));
+    }
+    // Clients may have kept revisions, as conditions or as fencing tokens.
+    let revisions = recorded::read(&cluster.path("revisions.json"));
+    for (key, was) in serde_json::from_str::<BTreeMap<String, u64>>(&revisions).unwrap() {
+        let put = format!("kv put --json --if-revision {was}");
+        assert_eq!(report(cluster.client("kv get --json").arg(&key), 0)["revision"], was, "{key}");
+        assert!(
+            report(cluster.client(&put).args([&key, "new"]), 0)["revision"].as_u64() > Some(was),
+            "{key}"
+        );
+    }
+}
+
+#[test]
+fn a_released_cluster_of_one_group_continues() {
+    recorded::each("one-group").for_each(|path| assert_cluster_continues(&path, &[0]));
+}
+
+#[test]
+fn a_released_cluster_continues_after_group_3_took_the_place_of_group_2() {
+    recorded::each("three-groups").for_each(|path| assert_cluster_continues(&path, &[0, 1, 3]));
+}
+
+/// Restores every snapshot of a server, without the log, which could hide that one is unreadable. Returns the store's formats
+/// among them, and the pairs in each group's latest.
+pub(super) fn restore_snapshots(
+    data: &Path,
+    server: u8,
+    founded: u16,
+) -> (BTreeSet<u8>, BTreeMap<String, String>) {
+    let mut files: Vec<_> = fs::read_dir(data).unwrap().map(|entry| entry.unwrap().path()).collect();
+    files.retain(|path| path.extension().is_some_and(|extension| extension == "snapshot"));
+    files.sort();
+    let (mut formats, mut latest) = (BTreeSet::new(), BTreeMap::new());
+    for path in files {
+        let (group, slot) = path.file_stem().unwrap().to_str().unwrap().split_once('-').unwrap();
+        let (group, slot) = (group.parse().unwrap(), Slot(slot.parse().unwrap()));
+        let content = snapshot::read(Identity { cluster: 1, server }, group, slot, &fs::read(&path).unwrap());
+        let state = content.unwrap_or_else(|error| panic!("{}: {error}", path.display())).state.0;
+        // A format's number follows the ten bytes of an impossible count of pairs. A plain snapshot has neither.
+        formats.insert(if state.starts_with(&[255; 9]) { state[10] } else { 0 });
+        let mut store = Store::shard(group, founded);
+        store.restore(&state).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
+        latest.insert(group, store);
+    }
+    let text = |bytes| String::from_utf8_lossy(bytes).into_owned();
+    let pairs = latest.values().flat_map(Store::entries).map(|(key, value, _)| (text(key), text(value)));
+    (formats, pairs.collect())
+}
+
+#[test]
+fn released_snapshots_of_store_formats_1_2_and_3_are_restored() {
+    let mut formats = BTreeSet::new();
+    for (name, founded) in [("one-group", 1), ("three-groups", 3)] {
+        for (path, server) in
+            recorded::each(name).flat_map(|path| MEMBERS.map(|server| (path.clone(), server)))
+        {
+            let (found, pairs) = restore_snapshots(&path.join(server.to_string()), server, founded);
+            formats.extend(found);
+            // Some were taken before the last writes.
+            for number in 10..30 {
+                assert_eq!(pairs[&format!("key {number}")].trim_end_matches('!'), format!("value {number}"));
+            }
+            assert_eq!((&*pairs["first"], &*pairs["expiring"]), ("1", "later"));
+            assert!(!pairs.contains_key("expired") && !pairs.contains_key("deleted"), "{pairs:?}");
+        }
+    }
+    assert!(formats.is_superset(&[1, 2, 3].into()), "{formats:?}");
+}
+
+#[test]
+fn a_released_export_is_imported() {
+    for path in recorded::each("three-groups/export.jsonl") {
+        let cluster = Installation::empty();
+        let _server = cluster.start_alone("");
+        stdout_of(cluster.client("kv import").arg(&path));
+        assert_whole(&stdout_of(&mut cluster.client("kv export")), "the import");
+    }
+}
+
+#[test]
+fn a_released_trace_is_replayed_to_its_end() {
+    for path in recorded::each("trace") {
+        let now = report(&mut Installation::of(&path).command("verify --json ."), 0);
+        let then: Value = serde_json::from_str(&recorded::read(&path.join("verdict.json"))).unwrap();
+        for key in ["verified", "servers", "starts", "inputs", "slots", "leases", "nanos"] {
+            assert_eq!(now[key], then[key], "{key}");
+        }
+    }
+}

@@ -1,0 +1,26 @@
+//! The environment variables of the releases. Each is given a value that cannot be used, so that the error shows that it was read.
+
+use super::installation::Installation;
+use super::recorded;
+
+const CLIENTS: [&str; 5] = ["kv get k", "status", "transfer", "members list", "groups list"];
+
+fn assert_read(installation: &Installation, line: &str, variables: &[(&str, &str)]) {
+    let output = installation.command(line).envs(variables.iter().copied()).output().unwrap();
+    let said = String::from_utf8_lossy(&output.stderr);
+    assert!(output.status.code() == Some(2) && said.contains("unusable"), "{variables:?} {line}: {said}");
+}
+
+#[test]
+fn every_released_environment_variable_is_read() {
+    let here = Installation::of(&recorded::directory("06474b6").join("one-group"));
+    let servers = "servers = [\"127.0.0.1:1\", \"127.0.0.1:2\", \"127.0.0.1:3\", \"127.0.0.1:4\"]\n";
+    here.write("client.toml", &(servers.to_owned() + &recorded::read(&here.path("shared.toml"))));
+    for line in CLIENTS {
+        assert_read(&here, line, &[("LEASEHOLD_SERVERS", "unusable")]);
+        assert_read(&here, line, &[("LEASEHOLD_CONFIG", "unusable")]);
+        assert_read(&here, line, &[("LEASEHOLD_CONFIG", "client.toml"), ("LEASEHOLD_KEY", "unusable")]);
+    }
+    assert_read(&here, "bench", &[("LEASEHOLD_SERVERS", "unusable")]);
+    assert_read(&here, "node --config absent.toml", &[("RUST_LOG", "unusable")]);
+}

@@ -1,0 +1,33 @@
+//! Code that was written against a release compiles, and its examples run.
+
+use std::env;
+use std::process::Command;
+
+use crate::support::stdout_of;
+
+// Frozen code may use what has been deprecated since, and most of it is only compiled.
+#[allow(warnings, clippy::all, clippy::pedantic)]
+#[rustfmt::skip]
+#[path = "../golden/06474b6/programs/mod.rs"]
+mod of_06474b6;
+
+/// Runs an example as the test `test` in a process of its own, to read what it prints.
+fn assert_prints(test: &str, example: fn() -> Result<(), Box<dyn std::error::Error>>, expected: &str) {
+    const IS_EXAMPLE: &str = "RUN_RELEASED_EXAMPLE";
+    if env::var_os(IS_EXAMPLE).is_some() {
+        return example().unwrap();
+    }
+    let mut again = Command::new(env::current_exe().unwrap());
+    let printed = stdout_of(again.args([test, "--nocapture"]).env(IS_EXAMPLE, "1"));
+    assert!(printed.contains(expected), "{printed}");
+}
+
+#[test]
+fn the_counter_of_06474b6_counts() {
+    assert_prints("the_counter_of_06474b6_counts", of_06474b6::counter::main, "a read says 42");
+}
+
+#[test]
+fn the_lock_of_06474b6_fences() {
+    assert_prints("the_lock_of_06474b6_fences", of_06474b6::lock::main, "she learns that she lost the lock");
+}

@@ -1,0 +1,20 @@
+//! Where the records of releases are. The tests of `model` and `benches` use this file, too, each for its own `golden/`.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+/// The releases that `ci/releases.sh record` has recorded, oldest first.
+const RELEASES: &[&str] = &["06474b6"];
+
+pub(crate) fn directory(release: &str) -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/golden").join(release)
+}
+
+/// A file or directory as each release has left it.
+pub(crate) fn each(name: &str) -> impl Iterator<Item = PathBuf> {
+    RELEASES.iter().map(move |release| directory(release).join(name))
+}
+
+pub(crate) fn read(path: &Path) -> String {
+    fs::read_to_string(path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
+}

@@ -1,0 +1,2 @@
+mod model_checker_paths;
+mod model_paths;

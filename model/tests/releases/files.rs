@@ -1,0 +1,47 @@
+//! Counterexamples that a release saved, and a scope file that it read.
+
+use std::path::Path;
+
+use serde_json::Value;
+
+use super::{command, recorded, report, scratch};
+
+fn read(path: &Path) -> Value {
+    serde_json::from_str(&recorded::read(path)).expect("it is JSON")
+}
+
+/// Asserts that every step is taken, and that the last one breaks the property.
+fn assert_replayed(here: &Path, path: &Path, property: &str) {
+    let replayed = report(command(here, "replay --json").arg(path), 10);
+    let steps = read(path)["steps"].as_array().expect("it has steps").len();
+    assert_eq!(replayed["property"], property, "{}", path.display());
+    assert_eq!(replayed["fails_after_step"], steps, "{}", path.display());
+}
+
+#[test]
+fn released_counterexamples_still_break_their_properties() {
+    let here = scratch("counterexamples");
+    for (file, property) in [
+        ("thesis-quorum-half.json", "agreement"),
+        ("thesis-grant-forgotten.json", "lease exclusivity"),
+        ("snapshot-without-epoch.json", "recoverability"),
+        ("scope.json", "agreement"),
+    ] {
+        recorded::each(file).for_each(|path| assert_replayed(&here, &path, property));
+    }
+}
+
+#[test]
+fn a_released_scope_file_has_the_bounds_that_it_had() {
+    let here = scratch("scope");
+    for path in recorded::each("scope.toml") {
+        report(
+            command(&here, "check --json --variant thesis-quorum-half --save now.json --scope").arg(&path),
+            10,
+        );
+        let (then, now) = (read(&path.with_extension("json")), read(&here.join("now.json")));
+        for (bound, was) in then["scope"]["bounds"].as_object().expect("it has bounds") {
+            assert_eq!(now["scope"]["bounds"].get(bound), Some(was), "{bound}");
+        }
+    }
+}
