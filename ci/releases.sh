@@ -1,0 +1,111 @@
+#!/usr/bin/env bash
+# What the fast tier cannot say about releases. A loaded cluster of the last release is upgraded one server at a time, with one group and
+# with three, and no acknowledged write may be lost. That release's Python example runs against the result, and its example that needs
+# the feature `variants` compiles. The release is built from git's history, once; OLD=PROGRAM and NEW=PROGRAM name a `leasehold` to use.
+#
+# ci/releases.sh record [PART...]: records the commit that is checked out as a release, in tests/golden/COMMIT of impl, model and benches.
+# The parts are `programs`, `commands`, `files` and `keys`. PROGRAMS=DIRECTORY has its `leasehold`, `model` and `benches`, if they are built.
+source "$(dirname "$0")/env.sh"
+
+readonly LAST_RELEASE=06474b6 REDIS_PY_VERSION=8.2.1
+directory=$(realpath -m "${CARGO_TARGET_DIR:-target}/releases")
+mkdir -p "$directory"
+
+need python3
+need jq
+export PYTHONPATH=$directory/python PYTHONDONTWRITEBYTECODE=1
+if [[ ! -d $PYTHONPATH/redis-$REDIS_PY_VERSION.dist-info ]]; then
+    need pip3 python3-pip
+    python3 -m pip install --quiet --disable-pip-version-check --upgrade --target "$PYTHONPATH" "redis==$REDIS_PY_VERSION"
+fi
+
+upgrade() {
+    local old=${OLD:-$directory/$LAST_RELEASE/target/debug/leasehold} new=${NEW:-} groups
+    if [[ -z ${OLD:-} && ! -x $old ]]; then
+        git cat-file -e "$LAST_RELEASE" || fail "commit $LAST_RELEASE is not in this clone: git fetch --unshallow"
+        git archive --prefix "$LAST_RELEASE/" "$LAST_RELEASE" | tar --extract --directory "$directory"
+        (cd "$directory/$LAST_RELEASE" && cargo build --quiet --locked --package leasehold --target-dir target)
+    fi
+    [[ -n $new ]] || new=$(built leasehold)
+    for groups in 1 3; do
+        ci/releases/upgrade.py "$old" "$new" "$groups" impl/tests/golden/*/programs/lock.py
+    done
+}
+
+# Uses of every public item, and the examples. Each becomes a module of a test program, which is all that is changed in them.
+record_programs() {
+    local json=${CARGO_TARGET_DIR:-target}/doc of_impl=impl/tests/golden/$release/programs of_model=model/tests/golden/$release/programs
+    mkdir "$of_impl" "$of_model"
+    # Only rustdoc may see RUSTC_BOOTSTRAP: cargo would build everything again for it.
+    printf '#!/bin/sh\nRUSTC_BOOTSTRAP=1 exec rustdoc -Z unstable-options --output-format json "$@"\n' >"$directory/rustdoc"
+    chmod +x "$directory/rustdoc"
+    rm -rf "$json"
+    RUSTDOC=$directory/rustdoc cargo doc --quiet --locked --workspace --no-deps --lib
+    record_paths "$json" "$of_impl" spec leasehold_transport leasehold
+    record_paths "$json" "$of_model" model_checker model
+    rm -r "$json"
+
+    cp -r impl/examples/. "$of_impl"
+    local example name
+    for example in "$of_impl"/*.rs "$of_impl"/*/main.rs; do
+        name=$(basename "${example%/main.rs}" .rs)
+        [[ $name != mod && $name != *_paths ]] || continue
+        sed -i 's/^fn main(/pub(crate) fn main(/' "$example"
+        find "$of_impl/$name"* -name '*.rs' -exec sed -i \
+            "s/\bcrate::/crate::releases::programs::of_$release::$name::/g; /^#\[cfg(test)\]/,\$d" {} +
+        ! grep -q '^use model::' "$example" || echo '#[cfg(feature = "variants")]'
+        printf '#[path = "%s"]\npub(crate) mod %s;\n' "${example#"$of_impl"/}" "$name"
+    done >>"$of_impl/mod.rs"
+}
+
+# record_paths JSON_DIRECTORY TO CRATE...
+record_paths() {
+    local crate
+    for crate in "${@:3}"; do
+        ci/releases/paths.py "$1" "$crate" >"$2/${crate}_paths.rs"
+        # With that feature, which is for tests, `handlers::Rules` is another type.
+        [[ $crate != leasehold ]] || echo '#[cfg(not(feature = "variants"))]' >>"$2/mod.rs"
+        echo "mod ${crate}_paths;" >>"$2/mod.rs"
+    done
+}
+
+program() {
+    if [[ -n ${PROGRAMS:-} ]]; then echo "$PROGRAMS/$1"; else built "$1"; fi
+}
+
+record_commands() {
+    ci/releases/commands.py "$(program leasehold)" >"impl/tests/golden/$release/commands.txt"
+    ci/releases/commands.py "$(program model)" >"model/tests/golden/$release/commands.txt"
+    ci/releases/commands.py "$(program benches)" >"benches/tests/golden/$release/commands.txt"
+}
+
+record_files() {
+    ci/releases/files.py "$(program leasehold)" "$(program model)" {impl,model}"/tests/golden/$release"
+}
+
+# The tests that compare JSON keys, routes and metrics also write them.
+record_keys() {
+    need_solver z3
+    RECORD_RELEASE=$release cargo test --workspace --locked --test all releases::
+}
+
+case ${1:-} in
+    '')
+        upgrade
+        cargo check --quiet --locked --package leasehold --features variants --test all
+        echo "the released examples compile with the feature variants"
+        ;;
+    record)
+        git diff --quiet HEAD -- ':(glob)**/src/**' impl/examples || fail "the code differs from the commit's: commit it first"
+        release=$(git rev-parse --short=7 HEAD)
+        parts=("${@:2}")
+        ((${#parts[@]})) || parts=(programs commands files keys)
+        mkdir -p {impl,model,benches}"/tests/golden/$release"
+        for part in "${parts[@]}"; do
+            [[ $(type -t "record_$part") == function && $part != paths ]] || fail "there is no part '$part'"
+            "record_$part"
+        done
+        echo "recorded $release. CONTRIBUTING.md says where to name it, so that the tests hold later commits to it"
+        ;;
+    *) fail "usage: ci/releases.sh [record [PART...]]" ;;
+esac
