@@ -183,6 +183,7 @@ pub fn configuration(scope: &Scope, variant: Variant, reductions: Reductions) ->
         (scope.sessions_max.is_some(), "a limit of sessions"),
         (scope.catch_up_max.is_some(), "a limit of values in a message"),
         (scope.part_votes.is_some(), "promises in parts"),
+        (!scope.limits.is_none(), "limits of windows and queues"),
         (scope.pre_votes, "pre-votes"),
         (scope.compactions > 0, "snapshots"),
         (scope.recovery, "recovery"),

@@ -2,15 +2,18 @@
 
 mod command;
 mod docs;
+mod durability;
 mod engine;
 mod exported;
 mod groups;
 mod html;
 mod layers;
 mod pages;
+mod probes;
 mod proof;
 mod prover;
 mod published;
+mod reads;
 mod reductions;
 mod refinement;
 mod releases;

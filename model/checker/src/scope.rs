@@ -2,17 +2,16 @@
 
 mod deep;
 mod default;
+mod limits;
 mod tlc;
 mod variants;
 
 use serde::{Deserialize, Serialize};
-use spec::{
-    Command, Config, ConfigError, DiskLoss, Membership, Message, ServerId, ServerSet, SessionId, Slot, Span,
-    Update,
-};
+use spec::{Config, ConfigError, DiskLoss, Membership, Message, ServerId, ServerSet, SessionId, Slot, Span};
 
 pub use deep::DEEP_SCOPES;
 pub use default::SCOPES;
+pub use limits::Limits;
 pub use tlc::TLC_SCOPES;
 pub use variants::VARIANT_SCOPES;
 
@@ -153,8 +152,8 @@ pub struct Scope {
     pub rounds_together: Option<u8>,
     /// Total resignations by leaders.
     pub resigns: u8,
-    /// Reads that clients ask for, one at a time. Lease reads need none: each state in which one could be served
-    /// counts as one.
+    /// Reads that clients ask for, at any leader; several may wait at once. Lease reads need none: each state in which one could be
+    /// served counts as one.
     pub reads: u8,
     /// Leases and drifting clocks; without them no time passes.
     pub lease: Option<Clocks>,
@@ -172,6 +171,9 @@ pub struct Scope {
     /// How many votes one part of a Promise carries, if the scope tests the limit.
     #[serde(default)]
     pub part_votes: Option<u8>,
+    /// The handlers' other limits, if the scope tests them.
+    #[serde(default, skip_serializing_if = "Limits::is_none")]
+    pub limits: Limits,
     /// Whether a server requests pre-votes on election timeout. Otherwise it campaigns at once, as any server may at any
     /// time, so every behaviour with pre-votes is also possible without.
     #[serde(default)]
@@ -246,6 +248,7 @@ impl Scope {
         sessions_max: None,
         catch_up_max: None,
         part_votes: None,
+        limits: Limits::NONE,
         pre_votes: false,
         message_max: None,
         compactions: 0,
@@ -314,10 +317,9 @@ impl Scope {
         }
         config.sessions_max = self.sessions_max.map_or(config.sessions_max, usize::from);
         config.catch_up_max = self.catch_up_max.map_or(config.catch_up_max, usize::from);
-        let vote_bytes =
-            Command::Update(Update { session: SessionId(Slot::NONE), sequence: 1, value: 0_u8 }).size_bytes();
         config.part_bytes =
-            self.part_votes.map_or(config.part_bytes, |votes| vote_bytes * usize::from(votes));
+            self.part_votes.map_or(config.part_bytes, |votes| limits::value_bytes() * usize::from(votes));
+        self.limits.apply(&mut config);
         config
     }
 
@@ -365,6 +367,12 @@ impl Scope {
         within("catch_up_max", self.catch_up_max.unwrap_or(1), 1, COUNT_MAX)?;
         within("message_max", self.message_max.unwrap_or(1), 1, COUNT_MAX)?;
         within("part_votes", self.part_votes.unwrap_or(1), 1, COUNT_MAX)?;
+        for (name, limit) in self.limits.named() {
+            within(&format!("limits {name}"), limit.unwrap_or(1), 1, COUNT_MAX)?;
+        }
+        if let Some((window, ahead)) = self.limits.window.zip(self.limits.slots_ahead_max) {
+            within("limits slots_ahead_max, which covers the window,", ahead, window, COUNT_MAX)?;
+        }
         for clocks in self.lease.into_iter().chain(self.restart_lease) {
             within("lease slow", clocks.slow, 1, COUNT_MAX)?;
             within("lease fast", clocks.fast, clocks.slow, COUNT_MAX)?;
@@ -526,6 +534,7 @@ impl Scope {
         parts.extend(self.sessions_max.map(|sessions| count(sessions, "session")));
         parts.extend(self.catch_up_max.map(|values| format!("{} a message", count(values, "chosen value"))));
         parts.extend(self.part_votes.map(|votes| format!("{} in a part of a Promise", count(votes, "vote"))));
+        parts.extend(self.limits.in_words(count));
         if self.pre_votes {
             parts.push("pre-votes".into());
         }

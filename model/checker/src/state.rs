@@ -11,7 +11,7 @@ use std::hash::{Hash, Hasher};
 
 use serde::{Deserialize, Serialize};
 use spec::{
-    Command, Durable, Incarnation, LocalTime, Membership, Message, Record, Replica, Role, ServerId,
+    Command, Durable, Incarnation, LocalTime, Membership, Message, ReadId, Record, Replica, Role, ServerId,
     ServerSet, Slot, Snapshot, View,
 };
 
@@ -97,6 +97,11 @@ impl Node {
         matches!(self.replica.role(), Role::Leading(_))
     }
 
+    /// The ids of the reads that wait here.
+    pub(crate) fn waiting_reads(&self) -> impl Iterator<Item = ReadId> {
+        waiting_reads(&self.replica)
+    }
+
     /// The latest lease round that a quorum confirmed; zero if it does not lead.
     pub(crate) fn confirmed(&self) -> u64 {
         match self.replica.role() {
@@ -104,6 +109,20 @@ impl Node {
             Role::Follower | Role::Preparing(_) => 0,
         }
     }
+}
+
+/// The ids of the reads that wait at a server.
+pub(crate) fn waiting_reads(replica: &Replica<Value, Watched>) -> impl Iterator<Item = ReadId> {
+    let leading = match replica.role() {
+        Role::Leading(leading) => Some(leading),
+        Role::Follower | Role::Preparing(_) => None,
+    };
+    leading.into_iter().flat_map(|leading| &leading.reads).map(|parked| parked.read)
+}
+
+/// The id of a server's next read. Ids start again whenever none waits, so that states do not differ by them alone.
+pub(crate) fn next_read(waiting: impl Iterator<Item = ReadId>) -> ReadId {
+    waiting.max().map_or(0, |last| last + 1)
 }
 
 /// An interned message.
@@ -153,8 +172,10 @@ pub struct Ghost {
     pub acknowledged: BTreeMap<Slot, Value>,
     /// The highest slot that a client has seen the effect of: acknowledged to it, or read.
     pub visible: Slot,
-    /// A pending read: its server and the slot that it must see.
+    /// The first of `waiting_reads`: its server and the slot that it must see.
     pub reading: Option<(ServerId, Slot)>,
+    /// The reads that wait, by server and id, each with the slot that was visible when it began.
+    pub waiting_reads: BTreeMap<(ServerId, ReadId), Slot>,
     /// How many reads have begun.
     pub reads: u8,
     /// The number of client retries.

@@ -2,18 +2,23 @@
 //! would. A local transition depends on that server alone, so the layer above computes it once and remembers it.
 
 pub mod boundary;
+pub mod durability;
 mod run;
 
 use spec::{
     Change, Command, Config, Delivery, Durable, Effect, Effects, Input as Core, LocalTime, Membership,
-    Message, Record, Replica, Role, ServerId, ServerSet, Slot, Span, Timer, Update, View,
+    ReadId, Record, Replica, Role, ServerId, ServerSet, Slot, Span, Timer, Update, View,
 };
 
 use crate::scope::{Scope, Value};
 use crate::state::intern::Interner;
-use crate::state::{Choice, Envelope, Facts, FactsRef, Kept, MessageRef, NOW, Node, NodeRef, members};
+use crate::state::{
+    Choice, Envelope, Facts, FactsRef, Kept, MessageRef, NOW, Node, NodeRef, members, next_read,
+    waiting_reads,
+};
 use crate::variants::Variant;
 use crate::variants::rules::{self, Branch, Watched};
+pub use durability::covered;
 use run::Run;
 
 /// An input to one server.
@@ -30,7 +35,7 @@ pub enum Input {
     Retry,
     /// The timer for forwarding pending requests fires. Used only to check recoverability.
     Forward,
-    /// The timer for re-requesting chosen values fires. Used only to check recoverability.
+    /// The timer for re-requesting chosen values fires. Used only to check recoverability, and the limit of its back-off.
     CatchUp,
     /// A client submits an update.
     Submit(Value),
@@ -100,7 +105,7 @@ pub enum Event {
     Acknowledged(Value, Slot),
     /// A read was served, with slots applied up to this one.
     Served(Slot),
-    /// A read was refused.
+    /// A read was refused, or lost in a crash.
     Refused,
     /// A message was sent that the durable records do not cover.
     Uncovered,
@@ -124,6 +129,20 @@ pub struct Local {
     pub effects: Vec<Effect<Value>>,
     /// The timers that were armed, each with its minimum delay and jitter.
     pub armed: Vec<(Timer, Span, Span)>,
+}
+
+impl Local {
+    /// The reads that the step served: the id of each, and the slot up to which it saw.
+    pub fn served(&self) -> impl Iterator<Item = (ReadId, Slot)> {
+        let reads = self.effects.iter().filter_map(|effect| match effect {
+            Effect::Deliver(Delivery::Serve(read)) => Some(*read),
+            _ => None,
+        });
+        reads.zip(self.events.iter().filter_map(|event| match event {
+            Event::Served(slot) => Some(*slot),
+            _ => None,
+        }))
+    }
 }
 
 /// Runs inputs for the servers of one scope.
@@ -293,7 +312,8 @@ impl Stepper {
                 give(replica, Core::Submit(Command::Change(Box::new(change))));
             }
             Input::Read => {
-                give(replica, Core::Read(0));
+                let read = next_read(node.waiting_reads());
+                give(replica, Core::Read(read));
                 run.events.push(Event::ReadBegan);
             }
             Input::Resign => {
@@ -338,6 +358,7 @@ impl Stepper {
         }
         self.variant.afterwards(input, &node, &mut run.node);
         run.carry_out(&mut effects);
+        run.note_lost_reads(&node);
         let outcomes = rules::take_outcomes();
         (run.finish(), outcomes)
     }
@@ -369,22 +390,8 @@ pub fn timer_bit(timer: Timer) -> u8 {
 /// Asks the handlers which slot a read arriving now would see; `None` if it would not be served at once.
 fn lease_read(replica: &Replica<Value, Watched>, now: LocalTime) -> Option<Slot> {
     let mut effects = Effects::new();
-    replica.clone().step(Core::Read(0), now, &mut effects);
-    let served =
-        effects.as_slice().iter().any(|effect| matches!(effect, Effect::Deliver(Delivery::Serve(_))));
+    let read = next_read(waiting_reads(replica));
+    replica.clone().step(Core::Read(read), now, &mut effects);
+    let served = effects.as_slice().contains(&Effect::Deliver(Delivery::Serve(read)));
     served.then(|| replica.applied())
-}
-
-/// Whether the sender's durable state backs the message.
-pub fn covered(durable: &Durable<Value>, message: &Message<Value>) -> bool {
-    match message {
-        Message::Prepare { view, .. } => durable.attempted >= *view,
-        Message::Promise { view, .. } | Message::Grant { view, .. } => durable.promised >= *view,
-        Message::Accept { view, slot } => {
-            durable.promised >= *view
-                && (durable.history.is_committed(*slot)
-                    || durable.history.entry(*slot).is_some_and(|entry| entry.view >= *view))
-        }
-        _ => true,
-    }
 }

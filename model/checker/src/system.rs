@@ -13,7 +13,7 @@ pub mod tick;
 
 use std::collections::BTreeSet;
 use std::sync::Mutex;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use spec::{Role, ServerId, ServerSet, Slot};
 
@@ -25,7 +25,7 @@ use crate::system::branch_coverage::Coverage;
 use crate::system::liveness::{Amiss, Happened, Liveness};
 use crate::system::memory::Memory;
 use crate::system::observer::{Judged, Observer};
-use crate::system::probes::Witness;
+use crate::system::probes::{Reached, Witness};
 use crate::system::properties::{PROPERTIES, Property, RECOVERABILITY, REFINEMENT, Seen};
 use crate::system::refinement::{Guard, Machine, Refused, Whole};
 use crate::system::tick::Tick;
@@ -61,10 +61,8 @@ pub struct System {
     observer: Observer,
     /// The cache for callers that take single steps.
     memory: Mutex<Memory>,
-    /// Bits of the probes that the scope must reach.
-    wanted: u64,
-    /// Bits of the probes that were reached.
-    reached: AtomicU64,
+    /// The probes that the scope must reach.
+    reached: Reached,
     overflow: AtomicBool,
 }
 
@@ -94,7 +92,7 @@ impl System {
             coverage: Coverage::default(),
             memory: Mutex::default(),
             observer: Observer::new(scope.clone(), variant),
-            wanted: probes::mask(scope.probes),
+            reached: Reached::new(scope.probes),
             liveness: scope.recovery.then(|| Liveness::new(&scope, variant)),
             drop_dead: reductions.drop_dead && !scope.every_message && !disks_fail,
             scope,
@@ -102,7 +100,6 @@ impl System {
             symmetric: reductions.symmetric && interchangeable,
             only: None,
             until: None,
-            reached: AtomicU64::new(0),
             overflow: AtomicBool::new(false),
         }
     }
@@ -268,9 +265,7 @@ impl System {
 
     /// The probes that the scope must reach, and whether it has.
     pub fn probes(&self) -> Vec<(&'static str, bool)> {
-        let reached = self.reached.load(Ordering::Relaxed);
-        let wanted = probes::PROBES.iter().enumerate().filter(|(index, _)| self.wanted & (1 << index) != 0);
-        wanted.map(|(index, probe)| (probe.name, reached & (1 << index) != 0)).collect()
+        self.reached.list()
     }
 
     /// Whether the scope had more different messages than a state can hold, so that the exploration is not
@@ -294,7 +289,7 @@ impl System {
         if leading && ghost.resigns < scope.resigns {
             add(Input::Resign);
         }
-        if leading && ghost.reads < scope.reads && ghost.reading.is_none() {
+        if leading && ghost.reads < scope.reads {
             add(Input::Read);
         }
         if leading || (scope.forward && node.replica.durable().promised.leader != server) {
@@ -345,8 +340,11 @@ impl System {
             add(Input::Retry);
         }
         let recovering = node.replica.recovering();
-        if recovering.and_then(|recovering| recovering.until).is_some_and(|until| until <= NOW) {
+        if recovering.is_some_and(|it| it.until.map_or(scope.limits.backoff, |until| until <= NOW)) {
             add(Input::Retry);
+        }
+        if scope.limits.backoff {
+            add(Input::CatchUp);
         }
         let crashes: u8 = self.servers().map(|server| state.nodes[usize::from(server.0)].crashes).sum();
         if node.crashes < scope.crashes && scope.crashes_together.is_none_or(|limit| crashes < limit) {
@@ -489,15 +487,6 @@ impl System {
     }
 
     fn probe(&self, before: &State, after: &State, server: ServerId, input: Input, local: &Local) {
-        let reached = self.reached.load(Ordering::Relaxed);
-        if reached == self.wanted {
-            return;
-        }
-        let witness = Witness { before, after, server, input, local };
-        for (index, probe) in probes::PROBES.iter().enumerate() {
-            if self.wanted & !reached & (1 << index) != 0 && (probe.witnessed)(&witness) {
-                self.reached.fetch_or(1 << index, Ordering::Relaxed);
-            }
-        }
+        self.reached.note(&Witness { before, after, server, input, local });
     }
 }

@@ -138,8 +138,9 @@ fn observed(state: &State) -> Variables {
     if ghost.visible > Slot::NONE {
         add("clients have seen".into(), format!("up to {}", ghost.visible));
     }
-    if let Some((server, must_see)) = ghost.reading {
-        add("a read at".into(), format!("server {server}, must see up to {must_see}"));
+    for (place, ((server, _), must_see)) in ghost.waiting_reads.iter().enumerate() {
+        let name = if place == 0 { "a read at".into() } else { format!("read {} at", place + 1) };
+        add(name, format!("server {server}, must see up to {must_see}"));
     }
     variables
 }

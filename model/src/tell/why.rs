@@ -8,7 +8,7 @@ use spec::{Effect, Membership, Message, Role, ServerId, ServerSet, Slot, View};
 
 use crate::search::Counterexample;
 use crate::state::{Broken, Choice, NOW, Node, State, letter, members};
-use crate::step::{Event, Local, covered};
+use crate::step::{Event, Local, durability};
 use crate::system::{Action, System};
 use crate::tell::words::{self, the_servers};
 
@@ -231,28 +231,14 @@ fn on_few_disks(system: &System, state: &State) -> Option<String> {
 }
 
 fn uncovered(system: &System, run: &Steps) -> Option<String> {
-    steps(system, run).find_map(|(number, _, server, local)| {
+    steps(system, run).find_map(|(number, before, server, local)| {
         if !local.events.contains(&Event::Uncovered) {
             return None;
         }
-        let durable = &local.node.durable;
-        // The effects include messages that the server sent to itself.
-        let own = local.effects.iter().filter_map(|effect| match effect {
-            Effect::Send { message, .. } => Some(message),
-            _ => None,
-        });
-        let mut sent = local.sent.iter().map(|sent| &sent.message).chain(own);
-        let message = sent.find(|message| !covered(durable, message))?;
-        let lacks = match message {
-            Message::Prepare { .. } => {
-                format!("the highest view that its disk has attempted is {}", durable.attempted)
-            }
-            Message::Accept { slot, view } if durable.promised >= *view => {
-                format!("its disk holds no vote for slot {slot} in that view")
-            }
-            _ => format!("the highest view that its disk has promised is {}", durable.promised),
-        };
-        Some(format!("in step {number} server {server} sent {}, but {lacks}", words::message(message)))
+        let Some(Action::At(_, input)) = run[number - 1].1 else { return None };
+        let was = &before.nodes[usize::from(server.0)];
+        let (message, lacks) = durability::uncovered(was, input, local, system.scope.flush)?;
+        Some(format!("in step {number} server {server} sent {}, but {lacks}", words::message(&message)))
     })
 }
 
@@ -316,17 +302,13 @@ fn stale_read(system: &System, run: &Steps) -> Option<String> {
         ));
     }
     steps(system, run).rev().find_map(|(number, before, server, local)| {
-        let served = local.events.iter().find_map(|event| match event {
-            Event::Served(slot) => Some(*slot),
-            _ => None,
-        })?;
         // A read that is served at once began in this very step.
-        let must_see = before.ghost.reading.map_or(before.ghost.visible, |(_, must_see)| must_see);
-        (served < must_see).then(|| {
-            format!(
+        let must_see = |read| *before.ghost.waiting_reads.get(&(server, read)).unwrap_or(&before.ghost.visible);
+        let mut reads = local.served().map(|(read, served)| (served, must_see(read)));
+        let (served, must_see) = reads.find(|(served, must_see)| served < must_see)?;
+        Some(format!(
                 "in step {number} server {server} served a read with slots up to {served} applied, but before it began a client had seen slot {must_see}"
-            )
-        })
+            ))
     })
 }
 

@@ -5,7 +5,7 @@ use spec::{
     ServerId, Slot, Snapshot, Span, Timer, When,
 };
 
-use super::{Event, Input, Local, Stepper, covered, timer_bit};
+use super::{Event, Input, Local, Stepper, durability, timer_bit};
 use crate::scope::Value;
 use crate::state::{Envelope, Held, Kept, MessageRef, NOW, Node};
 use crate::variants::boundary::Cause;
@@ -68,6 +68,14 @@ impl<'a> Run<'a> {
         }
     }
 
+    /// Tells the observer of reads that no longer wait and got no answer: their clients' connections broke.
+    pub(super) fn note_lost_reads(&mut self, was: &Node) {
+        let answers = |read, effect: &Effect<Value>| matches!(effect, Effect::Deliver(Delivery::Serve(id) | Delivery::Refuse { read: id, .. }) if *id == read);
+        let gone = was.waiting_reads().filter(|&read| self.node.waiting_reads().all(|other| other != read));
+        let lost = gone.filter(|&read| !self.effects.iter().any(|effect| answers(read, effect)));
+        self.events.extend(lost.map(|_| Event::Refused));
+    }
+
     fn arm(&mut self, timer: Timer, after: Span, spread: Span) {
         if self.stepper.scope.recovery {
             self.node.armed |= timer_bit(timer);
@@ -84,7 +92,8 @@ impl<'a> Run<'a> {
     pub(super) fn install(&mut self, kept: Kept, effects: &mut Effects<Value>) {
         let snapshot = self.stepper.variant.installed(&self.node.replica, kept.snapshot.clone());
         let kept = Kept { snapshot: snapshot.clone(), ..kept };
-        if self.node.snapshots.iter().all(|held| held.snapshot.slot != snapshot.slot) {
+        let is_new = self.node.snapshots.iter().all(|held| held.snapshot.slot != snapshot.slot);
+        if is_new && snapshot.slot > Slot::NONE {
             self.node.snapshots.push(kept);
         }
         self.node.replica.step(Core::Install(snapshot), NOW, effects);
@@ -112,6 +121,10 @@ impl<'a> Run<'a> {
     fn send(&mut self, to: ServerId, message: Message<Value>, when: When) {
         let records = self.node.unwritten.len();
         if when == When::Durable && records > 0 {
+            // A flush writes later records too, but a real disk may let the message go before it has those.
+            if durability::missing(&self.node, &durability::flushed(&self.node), to, &message).is_some() {
+                self.events.push(Event::Uncovered);
+            }
             // A second copy would only leave later than the first, into a network that duplicates anyway.
             if !self.node.held.iter().any(|held| held.to == to && held.message == message) {
                 self.node.held.push(Held { to, message });
@@ -124,7 +137,7 @@ impl<'a> Run<'a> {
 
     /// Sends a message now.
     fn release(&mut self, to: ServerId, message: Message<Value>, own_at_once: bool) {
-        if !covered(&self.node.durable, &message) {
+        if durability::missing(&self.node, &self.node.durable, to, &message).is_some() {
             self.events.push(Event::Uncovered);
         }
         self.events.extend(self.vote_of_later_disk(&message));

@@ -7,7 +7,7 @@ use spec::{Command, Effect, Epoch, Message, Phase, Role, Rules, ServerId, Server
 
 use crate::scope::{Scope, Value};
 use crate::state::intern::{Interner, Memo};
-use crate::state::{Broken, Choice, Ghost, GhostRef, MessageRef, Node, State};
+use crate::state::{Broken, Choice, Ghost, GhostRef, MessageRef, Node, State, next_read};
 use crate::step::{Event, Input, Local};
 use crate::system::refinement::{Machine, Meaning, Refused, Whole};
 use crate::variants::Variant;
@@ -134,6 +134,7 @@ impl Observer {
         let code = std::ptr::from_ref(local) as usize as u64;
         self.observed.get(ghost, code, || {
             let mut next = Ghost::clone(&ghost);
+            observe_reads(&mut next, server, local);
             let chosen = local.events.iter().flat_map(|event| self.event(&mut next, server, event)).collect();
             Observed { ghost: self.ghosts.intern(next), chosen }
         })
@@ -150,17 +151,9 @@ impl Observer {
                 ghost.changes.insert(number, membership.clone());
             }
             Event::Resigned => ghost.resigns += 1,
-            Event::ReadBegan => {
-                ghost.reads += 1;
-                ghost.reading = Some((server, ghost.visible));
-            }
-            Event::Served(slot) => {
-                if ghost.reading.take().is_some_and(|(_, must_see)| slot < must_see) {
-                    ghost.break_it(Broken::Read);
-                }
-                ghost.visible = ghost.visible.max(slot);
-            }
-            Event::Refused => ghost.reading = None,
+            Event::ReadBegan => ghost.reads += 1,
+            Event::Served(slot) => ghost.visible = ghost.visible.max(slot),
+            Event::Refused => {}
             Event::Acknowledged(value, slot) => {
                 ghost.acknowledged.insert(slot, value);
                 ghost.visible = ghost.visible.max(slot);
@@ -270,6 +263,22 @@ impl Observer {
     pub fn rules(&self) -> &Variant {
         &self.variant
     }
+}
+
+/// Judges each read that a step serves by what was visible when that read began, and keeps track of those that wait.
+fn observe_reads(ghost: &mut Ghost, server: ServerId, local: &Local) {
+    if local.events.contains(&Event::ReadBegan) {
+        let here = ghost.waiting_reads.keys().filter(|(at, _)| *at == server);
+        let read = next_read(here.map(|&(_, read)| read));
+        ghost.waiting_reads.insert((server, read), ghost.visible);
+    }
+    let must_see = |read| ghost.waiting_reads.get(&(server, read));
+    if local.served().any(|(read, slot)| must_see(read).is_some_and(|&must_see| slot < must_see)) {
+        ghost.break_it(Broken::Read);
+    }
+    let waits = |read| local.node.waiting_reads().any(|other| other == read);
+    ghost.waiting_reads.retain(|&(at, read), _| at != server || waits(read));
+    ghost.reading = ghost.waiting_reads.first_key_value().map(|(&(at, _), &must_see)| (at, must_see));
 }
 
 /// Whether a value completed by `view` is unknown to the lease holder of a higher view. The slot must hold the value that the

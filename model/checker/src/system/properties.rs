@@ -64,7 +64,7 @@ pub const PROPERTIES: &[Property] = &[
     },
     Property {
         name: "covered by the disk",
-        says: "Every Prepare, Promise, Accept and Grant that was sent is covered by its sender's durable records.",
+        says: "A message leaves only when its sender's disk holds all that it relies on: the view, the votes, the term of a grant, the incarnation.",
         holds: |seen| seen.ghost.stands(Broken::Uncovered),
     },
     Property {

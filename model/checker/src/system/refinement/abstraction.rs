@@ -10,7 +10,8 @@
 //! - *serve* is taken in each state in which a read under the lease could be served: the model needs no read for that.
 
 use spec::{
-    Command, Delivery, Durable, Effect, Leading, Message, Record, Role, ServerId, ServerSet, Slot, Span, View,
+    Command, Delivery, Durable, Effect, Leading, Message, ReadId, Record, Role, ServerId, ServerSet, Slot,
+    Span, View,
 };
 
 use super::act::{Act, Taken, When};
@@ -268,7 +269,7 @@ impl Scan<'_> {
         let kept = is.is_some_and(|is| is.until >= was.until);
         let told =
             |(_, act): &Taken| matches!(act, Act::Grant { .. } | Act::Forget { .. } | Act::Restart { .. });
-        // No Grant is sent before the grant term is durable, so a grant lost in a crash before then was never given.
+        // The judge refuses a Grant that may leave before its term is durable, so a grant lost in a crash before then was never given.
         let unsaid =
             matches!(self.step.input, Input::Crash(_)) && self.step.is.durable.grant_term == Span::ZERO;
         if !kept && !unsaid && !matches!(self.step.input, Input::Tick(_)) && !self.acts.iter().any(told) {
@@ -285,7 +286,7 @@ impl Scan<'_> {
                     self.receives(message);
                 }
             }
-            Effect::Deliver(Delivery::Serve(_)) => self.serves(),
+            Effect::Deliver(Delivery::Serve(read)) => self.serves(*read),
             _ => {}
         }
     }
@@ -444,7 +445,7 @@ impl Scan<'_> {
     }
 
     /// A read is served: under the lease, or because the view was confirmed after it arrived.
-    fn serves(&mut self) {
+    fn serves(&mut self, read: ReadId) {
         let Step { was, is, .. } = *self.step;
         let Some(view) = view_of(is) else { return };
         let (slot, lease) = (is.replica.applied(), leading(is, view).map(|leading| &leading.lease));
@@ -454,8 +455,8 @@ impl Scan<'_> {
             return;
         }
         let before = leading(was, view);
-        let parked = before.and_then(|was| was.reads.front()).map(|read| read.after_round);
-        let after = parked.unwrap_or(before.map_or(0, |was| was.lease.requested));
+        let parked = before.and_then(|was| was.reads.iter().find(|parked| parked.read == read));
+        let after = parked.map_or(before.map_or(0, |was| was.lease.requested), |parked| parked.after_round);
         self.now(Act::Confirm { view, round: Some(confirmed).filter(|&round| round > after), slot });
     }
 }

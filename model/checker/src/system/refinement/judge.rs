@@ -12,7 +12,7 @@ use super::guards::{Guard, Outside, Refused};
 use super::{Machine, Verdict};
 use crate::scope::Value;
 use crate::state::{Choice, NOW, Node};
-use crate::step::{Event, Input};
+use crate::step::{Event, Input, durability};
 
 /// Judges the actions of one step, in their order.
 pub(super) struct Judge<'a> {
@@ -76,10 +76,7 @@ impl<'a> Judge<'a> {
             }
             Act::Grant { view, round, until } => {
                 self.grant = Some(Grant { view, round, until });
-                let (term, (slow, fast)) = (self.asked_for(view, round), self.machine.rates());
-                let durable = self.step.is.replica.durable().grant_term;
-                let outlasts = term.is_none_or(|term| durable.times(slow) >= term.times(fast));
-                if outlasts { Ok(()) } else { Err(Refused::Outside(Outside::Unwritten)) }
+                self.outlasts_restart(view, round)
             }
             Act::Hold { view, round, until: Some(until), .. } => self.relies(view, round, until),
             Act::Restart { view, until } => {
@@ -385,6 +382,18 @@ impl<'a> Judge<'a> {
         let arrived = self.step.arrived().filter(|(from, _)| *from == view.leader);
         let own = self.step.sent().filter(|(to, _)| *to == self.step.me() && *to == view.leader);
         arrived.into_iter().chain(own).find_map(|(_, message)| term(message))
+    }
+
+    /// A restart replaces a grant by the term on the disk, so that term must outlast the holder's by the time the Grant leaves.
+    fn outlasts_restart(&self, of: View, round: u64) -> Verdict {
+        let Some(term) = self.asked_for(of, round) else { return Ok(()) };
+        let Step { was, input, local, flush, .. } = *self.step;
+        let (slow, fast) = self.machine.rates();
+        let sent = durability::sent(was, input, local, flush);
+        let mut grants =
+            sent.iter().filter(|sent| matches!(sent.message, Message::Grant { view, .. } if *view == of));
+        let outlasts = grants.all(|grant| grant.disk.grant_term.times(slow) >= term.times(fast));
+        if outlasts { Ok(()) } else { Err(Refused::Outside(Outside::Unwritten)) }
     }
 
     /// Checks that a read is allowed just before the holder's computed expiry, since it will serve reads until then.

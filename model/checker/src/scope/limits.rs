@@ -1,0 +1,91 @@
+//! The limits of [`spec::Config`] that suit a cluster and that no scope would ever fill, made small.
+
+use serde::{Deserialize, Serialize};
+use spec::{Command, Config, SessionId, Slot, Update};
+
+/// Small values for the handlers' limits; one that is not set keeps the cluster's default. Limits in bytes are counted in values.
+#[derive(Clone, Copy, Default, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+#[non_exhaustive]
+pub struct Limits {
+    /// How many proposals may be outstanding ([`Config::window`]).
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub window: Option<u8>,
+    /// How many values fill [`Config::window_bytes`], which also limits what a new leader sends at once, what an acceptor reports
+    /// before it is asked again, and what it votes for beyond a gap.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub window_values: Option<u8>,
+    /// How many values fill [`Config::list_bytes`]: the answer to a server that lacks them.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub list_values: Option<u8>,
+    /// How far above its committed slot an acceptor votes ([`Config::slots_ahead_max`]). It is also the window, unless that is set.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub slots_ahead_max: Option<u8>,
+    /// How many requests wait at one server, and how many reads ([`Config::waiting_max`]).
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub waiting_max: Option<u8>,
+    /// Whether the timers fire that repeat a question for chosen values or for what a lost disk held, until their back-off is at its
+    /// limit. Other scopes leave repetition to the network.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub backoff: bool,
+}
+
+impl Limits {
+    /// The cluster's defaults.
+    pub const NONE: Self = Self {
+        window: None,
+        window_values: None,
+        list_values: None,
+        slots_ahead_max: None,
+        waiting_max: None,
+        backoff: false,
+    };
+
+    /// Whether nothing is set.
+    pub fn is_none(&self) -> bool {
+        *self == Self::NONE
+    }
+
+    /// Each limit with its name in a scope file.
+    pub(super) fn named(&self) -> [(&'static str, Option<u8>); 5] {
+        [
+            ("window", self.window),
+            ("window_values", self.window_values),
+            ("list_values", self.list_values),
+            ("slots_ahead_max", self.slots_ahead_max),
+            ("waiting_max", self.waiting_max),
+        ]
+    }
+
+    /// Puts the limits that are set into a configuration.
+    pub(super) fn apply(&self, config: &mut Config) {
+        config.window = self.window.or(self.slots_ahead_max).map_or(config.window, usize::from);
+        // The fewest bytes that let so many values in, since the last one may overshoot. What an acceptor holds beyond a gap is a
+        // multiple of this, and so two votes fill it if the window has one value.
+        let fewest = |values: u8| value_bytes() * usize::from(values.saturating_sub(1)) + 1;
+        config.window_bytes = self.window_values.map_or(config.window_bytes, fewest);
+        config.list_bytes =
+            self.list_values.map_or(config.list_bytes, |values| value_bytes() * usize::from(values));
+        config.slots_ahead_max = self.slots_ahead_max.map_or(config.slots_ahead_max, u64::from);
+        config.waiting_max = self.waiting_max.map_or(config.waiting_max, usize::from);
+    }
+
+    /// The limits that are set, in words; `count` puts a noun after a number.
+    pub(super) fn in_words(&self, count: impl Fn(u8, &str) -> String) -> impl Iterator<Item = String> {
+        [
+            self.window.map(|most| format!("a window of {}", count(most, "proposal"))),
+            self.window_values.map(|most| format!("a window with the bytes of {}", count(most, "value"))),
+            self.list_values.map(|most| format!("{} in an answer", count(most, "value"))),
+            self.slots_ahead_max.map(|most| format!("votes up to {} ahead", count(most, "slot"))),
+            self.waiting_max.map(|most| format!("room for {}", count(most, "waiting request"))),
+            self.backoff.then(|| "questions repeated with back-off".into()),
+        ]
+        .into_iter()
+        .flatten()
+    }
+}
+
+/// The bytes that the handlers count for one update.
+pub(super) fn value_bytes() -> usize {
+    Command::Update(Update { session: SessionId(Slot::NONE), sequence: 1, value: 0_u8 }).size_bytes()
+}

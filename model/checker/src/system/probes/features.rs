@@ -1,0 +1,77 @@
+//! Probes that show that a feature was used, and not only allowed by the bounds. They read only the acting server.
+
+use std::collections::BTreeSet;
+
+use spec::{Command, Message, Record, Role, Slot};
+
+use super::Probe;
+use crate::step::Input;
+
+/// The probes for features that no situation of the protocol already stands for.
+pub const FEATURES: &[Probe] = &[
+    Probe {
+        name: "a second slot is applied",
+        witnessed: |step| {
+            let (applied, history) = (step.is().replica.applied(), step.is().replica.history());
+            // The slots that opened the sessions do not count, and a snapshot always covers more than those.
+            let counts = |slot| {
+                slot > Slot::NONE && !matches!(history.committed_command(slot), Some(Command::Open { .. }))
+            };
+            applied > step.was().replica.applied() && applied > history.base() && counts(Slot(applied.0 - 1))
+        },
+    },
+    Probe {
+        name: "a server meets a third view",
+        witnessed: |step| {
+            let (was, is) = (step.was(), step.is());
+            let disk = was.replica.durable();
+            let votes = disk.history.above(Slot::NONE).map(|(_, entry)| entry.view);
+            // A server starts, and recovers, with an attempt that nobody made.
+            let attempted = (was.elections > 0 && was.wipes == 0).then_some(disk.attempted);
+            let granted = was.replica.grant().map(|grant| grant.view);
+            let promised = [disk.promised, is.replica.durable().promised];
+            let views = votes.chain(attempted).chain(granted).chain(promised);
+            promised[0] < promised[1]
+                && views.filter(|view| view.number > 0).collect::<BTreeSet<_>>().len() >= 3
+        },
+    },
+    Probe {
+        name: "a restarted server takes part",
+        witnessed: |step| {
+            step.was().crashes > 0
+                && step.sends(|sent| {
+                    matches!(sent, Message::Promise { .. } | Message::Accept { .. } | Message::Grant { .. })
+                })
+        },
+    },
+    Probe {
+        name: "a change of the members takes effect",
+        witnessed: |step| step.was().replica.epoch().name < step.is().replica.epoch().name,
+    },
+    Probe {
+        name: "three of five servers make a quorum",
+        witnessed: |step| {
+            let membership = &step.is().replica.epoch().membership;
+            step.establishes() && (membership.voters.len(), membership.phase1_quorum) == (5, 3)
+        },
+    },
+    Probe {
+        name: "a promise is put together from parts",
+        witnessed: |step| match (step.input, step.was().replica.role()) {
+            (Input::Deliver(part), Role::Preparing(was)) if was.reported.contains_key(&part.from) => {
+                let counts = |role: &Role<_>| matches!(role, Role::Preparing(is) if is.promises.contains_key(&part.from));
+                matches!(part.message, Message::Promise { .. })
+                    && (step.establishes() || counts(step.is().replica.role()))
+            }
+            _ => false,
+        },
+    },
+    Probe { name: "a read is served without a lease", witnessed: |step| step.serves() && !step.is().holder },
+    Probe {
+        name: "a server stands after a quorum of pre-votes",
+        witnessed: |step| {
+            matches!(step.message(), Some(Message::PreVote { .. }))
+                && step.persists(|record| matches!(record, Record::Attempt(_)))
+        },
+    },
+];
