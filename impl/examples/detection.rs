@@ -29,6 +29,7 @@ const SEEDS: u64 = 25;
 const BY_CALLER: &[Variant] = &[
     Variant::AcceptBeforeDurable,
     Variant::FailedWrite,
+    Variant::GrantBeforeItsRecord,
     Variant::NoRetry,
     Variant::OwnVoteBeforeWrite,
     Variant::PrepareBeforeDurable,
@@ -127,6 +128,14 @@ const NOT_FOUND: &[(&str, &str)] = &[
     (
         "older-snapshot-truncates",
         "not built: a server has the state of a snapshot only if that is newer than its own",
+    ),
+    (
+        "middle-part-first",
+        "shows only if a promise has three parts, the first is overtaken, and it alone reports a chosen value",
+    ),
+    (
+        "reads-share-confirmation",
+        "shows only if a leader without a lease is replaced between two reads that wait at once",
     ),
 ];
 

@@ -6,6 +6,9 @@ use crate::scope::{ONE_PACE, SHORT_CLOCKS, Scope};
 /// One slot, two views, two updates: the smallest scope in which two leaders disagree.
 const DUEL: Scope = Scope { slots: 1, ..Scope::BASE };
 
+/// A leader and its successor, who hear of each other only through the third server.
+const APART: Scope = Scope { candidates: Some(2), begun: true, cut: Some([(0, 1); 3]), ..DUEL };
+
 /// Two views, each with one lease request.
 const LEASE: Scope = Scope { slots: 0, updates: 0, rounds: 1, lease: Some(SHORT_CLOCKS), ..Scope::BASE };
 
@@ -167,5 +170,52 @@ pub const VARIANT_SCOPES: &[Scope] = &[
         servers: 4,
         quorums: Some((3, 2)),
         ..LEASE
+    },
+    Scope {
+        name: "lease-late-disk",
+        purpose: "a grantor restarts before its disk has written everything, while time stands still",
+        candidates: Some(2),
+        cut: Some([(0, 1); 3]),
+        crashes: 1,
+        crashes_together: Some(1),
+        flush: true,
+        lease: Some(ONE_PACE),
+        still: true,
+        probes: &[
+            "a lease is acquired",
+            "a crash loses records",
+            "a restarted grantor keeps a candidate out",
+        ],
+        ..LEASE
+    },
+    Scope {
+        name: "three-parts",
+        purpose: "a new leader hears of three slots from one server, in three parts and in any order",
+        slots: 3,
+        updates: 3,
+        part_votes: Some(1),
+        probes: &["the middle part of a promise arrives first", "a promise is put together from parts"],
+        ..APART
+    },
+    Scope {
+        name: "two-reads",
+        purpose: "two reads without a lease, which may wait at once, while a new leader takes an update",
+        updates: 1,
+        rounds: 2,
+        rounds_together: Some(0),
+        reads: 2,
+        probes: &["two reads wait at one server", "a read is served and a later one waits"],
+        ..APART
+    },
+    Scope {
+        name: "forgotten-vote",
+        purpose: "a server has voted in a slot that the others forget, and everything gets done",
+        updates: 1,
+        candidates: Some(2),
+        begun: true,
+        compactions: 1,
+        recovery: true,
+        probes: &["a lagging server is brought up to date by a snapshot"],
+        ..DUEL
     },
 ];

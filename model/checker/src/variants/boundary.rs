@@ -3,8 +3,8 @@
 
 use spec::{
     Command, Config, ConfigError, Delivery, Durable, Effect, Effects, Epoch, Input, LocalTime, Message,
-    Outcome, Record, Replica, Report, RequestId, Role, Rules, ServerId, Slot, Snapshot, Span, Timer, Value,
-    View, When,
+    Outcome, Record, Replica, Report, RequestId, Role, Rules, ServerId, Slot, Slots, Snapshot, Span, Timer,
+    Value, View, When,
 };
 
 use super::Variant;
@@ -121,6 +121,10 @@ impl Variant {
             (Self::VoterCountedTwice, message @ Message::Promise { .. }) => {
                 (uncounted(replica, from), message)
             }
+            (Self::MiddlePartFirst, mut message) => {
+                forget_gap_before(replica, from, &mut message);
+                (from, message)
+            }
             (_, message) => (from, message),
         }
     }
@@ -148,8 +152,31 @@ impl Variant {
             Self::SnapshotWithoutSessions if snapshot.slot > replica.applied() => {
                 Snapshot { sessions: replica.sessions().clone(), ..snapshot }
             }
+            // A snapshot that covers nothing changes nothing.
+            Self::StaleVoteOutlivesSnapshot if holds_stale_vote(replica, snapshot.slot) => {
+                Snapshot::default()
+            }
             _ => snapshot,
         }
+    }
+}
+
+/// Whether a server's entry for a slot is a vote in a view that it has left.
+fn holds_stale_vote<V, R>(replica: &Replica<V, R>, slot: Slot) -> bool {
+    replica
+        .history()
+        .entry(slot)
+        .is_some_and(|entry| !entry.committed && entry.view < replica.durable().promised)
+}
+
+/// Makes a part of a Promise that would split a range of missing slots in two stand for the lower half as well.
+fn forget_gap_before<V, R>(replica: &Replica<V, R>, from: ServerId, part: &mut Message<V>) {
+    let (Role::Preparing(preparing), Message::Promise { above, up_to, .. }) = (replica.role(), part) else {
+        return;
+    };
+    let missing = preparing.reported.get(&from).map_or(&[Slots::ALL][..], |reported| &reported.missing);
+    if let Some(split) = missing.iter().find(|missing| missing.above < *above && *up_to < missing.up_to) {
+        *above = split.above;
     }
 }
 
@@ -212,6 +239,14 @@ impl Variant {
                 effects.push(Effect::Arm { timer: Timer::Election, after, spread });
             }
             Self::ReleaseWithRenewal => release_before_renewal(&mut effects),
+            Self::GrantBeforeItsRecord => grant_before_record(&mut effects),
+            Self::ReadsShareConfirmation if effects.iter().any(serves) => {
+                if let Role::Leading(leading) = replica.role() {
+                    effects.extend(
+                        leading.reads.iter().map(|parked| Effect::Deliver(Delivery::Serve(parked.read))),
+                    );
+                }
+            }
             Self::SwitchedOffAtOnce if has_just_left(replica) => {
                 effects.retain(|effect| !matches!(effect, Effect::Send { .. }));
             }
@@ -318,12 +353,29 @@ fn applies<V>(effect: &Effect<V>) -> bool {
     matches!(effect, Effect::Deliver(Delivery::Apply { .. }))
 }
 
+fn serves<V>(effect: &Effect<V>) -> bool {
+    matches!(effect, Effect::Deliver(Delivery::Serve(_)))
+}
+
 fn sends_commit<V>(effect: &Effect<V>) -> bool {
     matches!(effect, Effect::Send { message: Message::Commit { .. }, .. })
 }
 
 fn sends_promise<V>(effect: &Effect<V>) -> bool {
     matches!(effect, Effect::Send { message: Message::Promise { .. }, .. })
+}
+
+/// Swaps the record of a grant's term with the Grant that follows it.
+fn grant_before_record<V>(effects: &mut [Effect<V>]) {
+    let pair = effects.windows(2).position(|pair| {
+        matches!(
+            pair,
+            [Effect::Persist(Record::GrantTerm(_)), Effect::Send { message: Message::Grant { .. }, .. }]
+        )
+    });
+    if let Some(record) = pair {
+        effects.swap(record, record + 1);
+    }
 }
 
 /// Releases the current grants before each renewal.

@@ -215,6 +215,7 @@ table![
     StalePromise {
         name: "stale-promise",
         deviation: "a Promise of an earlier attempt of the same server counts for a later one",
+        source: "MyPaxos #18",
         rule: "counts_promise",
         scope: "comeback",
         falls: Some("agreement"),
@@ -343,7 +344,7 @@ table![
     SilenceConfirms {
         name: "silence-confirms",
         deviation: "a leader that hears nobody goes on asking for its lease, and the grants keep all others out",
-        source: "found in the cluster",
+        source: "found in the cluster; openraft #2080",
         rule: "boundary: the grants that a leader has heard of",
         scope: "lease-recovery",
         falls: Some("recoverability"),
@@ -786,7 +787,7 @@ table![
     ReadWithEarlierTime {
         name: "read-with-earlier-time",
         deviation: "the lease is checked with a time read before the read came in",
-        source: "riak_ensemble #41, etcd #20418",
+        source: "riak_ensemble #41",
         rule: "boundary: the time of a read",
         scope: "reads",
         falls: Some("reads"),
@@ -1061,6 +1062,47 @@ table![
         scope: "forgotten-retry",
         falls: Some("at most once"),
         refused: "(sessions are not in the machine)",
+        ..BASE
+    },
+    StaleVoteOutlivesSnapshot {
+        name: "stale-vote-outlives-snapshot",
+        deviation: "a snapshot does not replace an older view's vote in its last slot, and is fetched again and again",
+        source: "hashicorp/raft #697",
+        rule: "boundary: how a snapshot is put in place",
+        scope: "forgotten-vote",
+        falls: Some("recoverability"),
+        refused: "(safe: nothing gets done)",
+        ..BASE
+    },
+    // Variants that show only where two features meet, or where something happens more than once.
+    GrantBeforeItsRecord {
+        name: "grant-before-its-record",
+        deviation: "a Grant is listed before the record of its term, and so does not wait for it",
+        source: "found by editing the handlers",
+        rule: "boundary: the order of effects",
+        scope: "lease-late-disk",
+        falls: Some("lease exclusivity"),
+        refused: "disk: a message says what is not durable yet",
+        ..BASE
+    },
+    MiddlePartFirst {
+        name: "middle-part-first",
+        deviation: "when the middle part of a promise arrives first, the parts before it are no longer missed",
+        source: "found by editing the handlers",
+        rule: "boundary: the slots that a Promise is about",
+        scope: "three-parts",
+        falls: Some("agreement"),
+        refused: "propose.value",
+        ..BASE
+    },
+    ReadsShareConfirmation {
+        name: "reads-share-confirmation",
+        deviation: "the round that confirms the oldest waiting read also releases those that came after it was sent",
+        source: "antfly #599, which finds the same in etcd before etcd-io/raft #397",
+        rule: "boundary: which reads are served",
+        scope: "two-reads",
+        falls: Some("reads"),
+        refused: "confirm.quorum",
         ..BASE
     },
 ];
