@@ -13,7 +13,8 @@ use crate::view::{ServerId, View};
 
 impl<V: Value, R: Rules> Replica<V, R> {
     /// See [`Input::Submit`](crate::Input::Submit).
-    pub(crate) fn submit(&mut self, command: Command<V>, effects: &mut Effects<V>) {
+    #[doc(hidden)]
+    pub fn submit(&mut self, command: Command<V>, effects: &mut Effects<V>) {
         let Some(request) = command.request() else { return };
         if let Some(outcome) = self.answered(&command) {
             effects.answer(request, outcome);
@@ -142,7 +143,8 @@ impl<V: Value, R: Rules> Replica<V, R> {
     }
 
     /// See [`Input::Read`](crate::Input::Read).
-    pub(crate) fn read(&mut self, read: ReadId, now: LocalTime, effects: &mut Effects<V>) {
+    #[doc(hidden)]
+    pub fn read(&mut self, read: ReadId, now: LocalTime, effects: &mut Effects<V>) {
         match &mut self.role {
             Role::Leading(leading) if leading.reads.len() < self.config.waiting_max => {
                 leading.reads.push_back(ParkedRead { read, after_round: leading.lease.requested });

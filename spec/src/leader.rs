@@ -314,7 +314,8 @@ impl<V: Value, R: Rules> Replica<V, R> {
     }
 
     /// Gives the leadership up.
-    pub(crate) fn resign(&mut self, effects: &mut Effects<V>) {
+    #[doc(hidden)]
+    pub fn resign(&mut self, effects: &mut Effects<V>) {
         if let Role::Leading(Leading { view, .. }) = self.role {
             self.step_down(effects);
             self.release(view, effects);

@@ -211,7 +211,8 @@ impl<V: Value, R: Rules> Replica<V, R> {
     /// Relies on no grants of these servers from now on. A lease that is held ends, because it may rest on them, and another is
     /// asked for. To the other servers this looks like grants that were lost. Nothing is taken from the server's own grant: it
     /// was given by the same clock.
-    pub(crate) fn doubt(&mut self, servers: ServerSet, now: LocalTime, effects: &mut Effects<V>) {
+    #[doc(hidden)]
+    pub fn doubt(&mut self, servers: ServerSet, now: LocalTime, effects: &mut Effects<V>) {
         let others = servers.without([self.config.me].into_iter().collect());
         if core::mem::replace(&mut self.doubted, others) == others {
             return;

@@ -125,6 +125,7 @@ mod acceptor;
 mod client;
 mod command;
 mod config;
+mod deprecated;
 mod disk_loss;
 mod effect;
 mod election;
@@ -151,6 +152,8 @@ mod view;
 
 pub use command::{Change, Command, Outcome, RequestId, SessionId, Update, Value};
 pub use config::{Config, ConfigError};
+#[expect(deprecated)]
+pub use deprecated::Recovery;
 pub use disk_loss::{DiskLoss, Incarnation, Recovering};
 pub use effect::{Delivery, Effect, Effects, ReadId, Timer, When};
 pub use election::Preparing;

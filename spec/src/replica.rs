@@ -191,7 +191,8 @@ impl<V: Value, R: Rules> Replica<V, R> {
 
     /// Receives a message, unless the incarnation that sent it is over. A later one than was known is noted first: a server that
     /// noted it once, and has lost its own disk since, must know of it.
-    pub(crate) fn receive_from(
+    #[doc(hidden)]
+    pub fn receive_from(
         &mut self,
         (from, incarnation): (ServerId, Incarnation),
         message: Message<V>,
@@ -209,13 +210,8 @@ impl<V: Value, R: Rules> Replica<V, R> {
     }
 
     /// Gives a message to its handler, if its sender may send it and this server may take part.
-    pub(crate) fn receive(
-        &mut self,
-        from: ServerId,
-        message: Message<V>,
-        now: LocalTime,
-        effects: &mut Effects<V>,
-    ) {
+    #[doc(hidden)]
+    pub fn receive(&mut self, from: ServerId, message: Message<V>, now: LocalTime, effects: &mut Effects<V>) {
         let led = speaks_for(&message);
         if !self.may_send(from, led, &message) {
             return;
@@ -281,7 +277,8 @@ impl<V: Value, R: Rules> Replica<V, R> {
         self.rules.takes_part(self.recovering.is_some()) && self.rules.has_repaired(lacks, committed)
     }
 
-    pub(crate) fn timeout(&mut self, timer: Timer, now: LocalTime, effects: &mut Effects<V>) {
+    #[doc(hidden)]
+    pub fn timeout(&mut self, timer: Timer, now: LocalTime, effects: &mut Effects<V>) {
         match timer {
             Timer::Retry if self.recovering.is_some() => self.go_on_recovering(now, effects),
             Timer::Retry if self.repairing.is_some() => self.ask_for_lost(effects),

@@ -105,7 +105,8 @@ impl<V: Value, R: Rules> Replica<V, R> {
     }
 
     /// See [`Input::Install`](crate::Input::Install).
-    pub(crate) fn install(&mut self, snapshot: Snapshot, now: LocalTime, effects: &mut Effects<V>) {
+    #[doc(hidden)]
+    pub fn install(&mut self, snapshot: Snapshot, now: LocalTime, effects: &mut Effects<V>) {
         let slot = snapshot.slot;
         if slot <= self.durable.history.base() {
             return;
