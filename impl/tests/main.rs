@@ -22,6 +22,7 @@ mod names;
 mod offers;
 mod options;
 mod partitions;
+mod platform;
 mod processes;
 mod recovery;
 mod redis;
