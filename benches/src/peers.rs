@@ -31,7 +31,7 @@ Examples:
   cargo run --release -p benches -- peers --only leasehold,etcd --rounds 3
   cargo run --release -p benches -- peers --work syncs --rounds 1   check that each system syncs to disk
 
-The table goes to standard output; every round's results go to peers.json in --out.
+The table goes to standard output; peers.json, peers.csv and the plots go to --out.
 benches/peers/README.md describes each system and its settings.";
 
 #[derive(Args, Debug)]
@@ -118,9 +118,7 @@ fn in_turn(systems: &[System], round: u32) -> impl Iterator<Item = System> {
 }
 
 fn write(directory: &Path, report: &Report) -> Result<(), Failure> {
-    let object = Some(("peers.json", format!("{:#}\n", report.object())));
-    let plot = report.replacement().map(|plot| ("replacement.svg", plot.svg()));
-    for (name, content) in object.into_iter().chain(plot) {
+    for (name, content) in report.files() {
         let path = directory.join(name);
         fs::create_dir_all(directory)
             .and_then(|()| fs::write(&path, content))

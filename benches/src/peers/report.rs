@@ -1,5 +1,7 @@
-//! The results, as a table and as JSON. Each figure is the median over rounds. A ratio is the median of the per-round ratios,
+//! The results, as a table, JSON, CSV and plots. Each figure is the median over rounds. A ratio is the median of the per-round ratios,
 //! since figures from one round were measured under similar conditions.
+
+mod plots;
 
 use std::time::Duration;
 
@@ -9,7 +11,7 @@ use leasehold::exit::Failure;
 use serde_json::{Value, json};
 
 use super::system::{SERVERS, System, machine};
-use super::work::{KEYS, Kind, Outcome, PART, Work};
+use super::work::{KEYS, Kind, Outcome, PART, QUANTILES, Work};
 use crate::plot::{Axis, Colour, Mark, Plot, Series, Size, number};
 
 const SCHEMA: u32 = 1;
@@ -92,6 +94,14 @@ impl Report {
         self.measured.push(measurement);
     }
 
+    /// The name and content of each file of results.
+    pub(super) fn files(&self) -> Vec<(&'static str, String)> {
+        let mut files = vec![("peers.json", format!("{:#}\n", self.object())), ("peers.csv", self.csv())];
+        files.extend(plots::files(&self.rows()));
+        files.extend(self.replacement().map(|plot| ("replacement.svg", plot.svg())));
+        files
+    }
+
     /// Rows by workload, then by system, in order of first measurement.
     fn rows(&self) -> Vec<Row<'_>> {
         let mut works: Vec<&Work> = Vec::new();
@@ -139,8 +149,32 @@ impl Report {
         })
     }
 
+    /// One line per measurement.
+    fn csv(&self) -> String {
+        let quantiles = QUANTILES.map(|(name, _)| format!("{name}_us")).join(",");
+        let mut csv = format!(
+            "round,system,work,clients,ops,ops_per_s,{quantiles},longest_pause_ms,syncs_per_update,retries\n"
+        );
+        for Measurement { round, system, work, outcome } in &self.measured {
+            let latencies = outcome.latency_us.map(|micros| format!("{micros:.1}")).join(",");
+            let pause = outcome.longest_pause_ms.map_or(String::new(), |pause| format!("{pause:.1}"));
+            let syncs = outcome.syncs_per_update.map_or(String::new(), |syncs| format!("{syncs:.2}"));
+            let retries = outcome.retries.map_or(String::new(), |retries| retries.to_string());
+            csv += &format!(
+                "{},{},{},{},{},{:.1},{latencies},{pause},{syncs},{retries}\n",
+                round + 1,
+                id(*system),
+                kind(work.kind),
+                work.clients,
+                outcome.operations,
+                outcome.per_second,
+            );
+        }
+        csv
+    }
+
     /// Plots throughput during a server replacement, from each system's round with the median pause. `None` if not measured.
-    pub(super) fn replacement(&self) -> Option<Plot> {
+    fn replacement(&self) -> Option<Plot> {
         let rows: Vec<_> = self.rows().into_iter().filter(|row| row.work.kind == Kind::Replacement).collect();
         rows.first()?;
         let series = rows.iter().zip(Colour::OF_DATA).flat_map(|(row, colour)| {

@@ -102,3 +102,21 @@ fn without_the_base_nothing_is_compared() {
     report.systems.retain(|(system, _)| *system == System::Etcd);
     assert!(report.text().ends_with("Nothing was compared."));
 }
+
+#[test]
+fn the_files_have_every_measurement_and_a_line_for_each_system() {
+    let files: std::collections::BTreeMap<_, _> = report().files().into_iter().collect();
+    let csv: Vec<_> = files["peers.csv"].lines().collect();
+    assert_eq!(csv.len(), 11);
+    assert_eq!(
+        csv[0],
+        "round,system,work,clients,ops,ops_per_s,p50_us,p90_us,p99_us,p999_us,max_us,longest_pause_ms,syncs_per_update,retries"
+    );
+    assert_eq!(csv[10], "2,etcd,fail-over,16,1000,1.0,100.0,200.0,3000.0,4000.0,5000.0,400.0,,0");
+    for plot in ["updates.svg", "latency.svg"] {
+        assert!(
+            files[plot].contains(System::Etcd.name()) && files[plot].contains(System::Leasehold.name()),
+            "{plot}"
+        );
+    }
+}
