@@ -11,6 +11,8 @@ pub(crate) mod kv;
 pub(crate) mod log;
 pub(crate) mod members;
 pub(crate) mod node;
+pub(crate) mod old_variables;
+pub(crate) mod options_table;
 pub(crate) mod recover;
 pub(crate) mod refound;
 pub(crate) mod shell;

@@ -1,5 +1,6 @@
 //! A node's configuration file.
 
+mod deprecated;
 mod proportions;
 mod redis;
 mod security;
@@ -309,11 +310,18 @@ impl NodeConfig {
     /// # Errors
     /// Names the file, and the line where it is wrong.
     pub fn load(path: &Path) -> Result<Self, LoadError> {
-        let config = Self::load_for_client(path)?;
+        Self::load_with_memory_log(path).map(|(config, _)| config)
+    }
+
+    /// Like [`Self::load`], and whether the file has the deprecated `memory_log = true`. Only a caller that acts on it gets a log in
+    /// memory; every other gets a durable one.
+    #[doc(hidden)]
+    pub fn load_with_memory_log(path: &Path) -> Result<(Self, bool), LoadError> {
+        let (config, memory_log) = Self::read(path)?;
         let missing = [("server", config.is_clients()), ("data", config.data.as_os_str().is_empty())];
         match missing.into_iter().find(|(_, is_missing)| *is_missing) {
             Some((key, _)) => Err(LoadError::NotAServers { path: path.to_owned(), key }),
-            None => Ok(config),
+            None => Ok((config, memory_log)),
         }
     }
 
@@ -322,10 +330,15 @@ impl NodeConfig {
     /// # Errors
     /// As [`Self::load`].
     pub fn load_for_client(path: &Path) -> Result<Self, LoadError> {
+        Self::read(path).map(|(config, _)| config)
+    }
+
+    fn read(path: &Path) -> Result<(Self, bool), LoadError> {
         let text =
             fs::read_to_string(path).map_err(|source| LoadError::Read { path: path.to_owned(), source })?;
-        let mut config: Self = toml::from_str(&text)
-            .map_err(|source| LoadError::Parse { path: path.to_owned(), source: Box::new(source) })?;
+        let unparsed = |source| LoadError::Parse { path: path.to_owned(), source: Box::new(source) };
+        let (text, memory_log) = deprecated::take_memory_log(text).map_err(unparsed)?;
+        let mut config: Self = toml::from_str(&text).map_err(unparsed)?;
         let servers = config.servers.len();
         if let Some(founders) = config.founders.filter(|&it| it == 0 || usize::from(it) > servers) {
             return Err(LoadError::Founders { path: path.to_owned(), founders, servers });
@@ -341,7 +354,7 @@ impl NodeConfig {
                 (*certificate, *key) = (directory.join(&certificate), directory.join(&key));
             }
         }
-        Ok(config)
+        Ok((config, memory_log))
     }
 
     /// The address to bind; none if this server is not in `servers`. If it is listed by host name, binds all IPv4 interfaces.

@@ -128,9 +128,14 @@
 
 #![warn(missing_docs)]
 
+// The subcommands name the library as any other program does.
+extern crate self as leasehold;
+
 mod byte_string;
+pub mod cli;
 pub mod client;
 pub mod clock;
+mod cmd;
 pub mod config;
 pub mod data;
 pub mod exit;
@@ -144,6 +149,8 @@ pub mod kv;
 mod listener;
 pub mod load;
 pub mod members;
+#[doc(hidden)]
+pub mod memory_log;
 pub mod names;
 pub mod node;
 pub mod page;

@@ -24,6 +24,7 @@
 //! `check` says nothing about runs outside a scope: more servers, views, slots, crashes or rounds than its bounds, or other
 //! ratios of clock rates.
 
+mod deprecated;
 pub mod exit;
 pub mod groups;
 pub mod proof;
@@ -31,4 +32,6 @@ pub mod simulate;
 pub mod tell;
 pub mod tlc;
 
+#[doc(hidden)]
+pub use deprecated::*;
 pub use model_checker::{PaxosModel, machine, paxos_model, scope, search, state, step, system, variants};

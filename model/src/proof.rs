@@ -14,3 +14,7 @@ pub mod select;
 pub mod smt;
 pub mod solver;
 pub mod words;
+
+// Their paths in the first release.
+#[doc(hidden)]
+pub use crate::machine::{SOURCES, ast, machines, read, sexpr, without};

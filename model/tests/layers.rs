@@ -46,9 +46,10 @@ const LEASEHOLD: Package = Package {
         &["handle", "load", "server"],
         &["config"],
         &["data"],
-        &["page", "redis", "steward"],
+        &["memory_log", "page", "redis", "steward"],
         &["fuzzing", "node", "testbed"],
         &["cmd", "sim"],
+        &["cli"],
         &["lib", "main"],
     ],
 };
@@ -70,6 +71,7 @@ const CHECKER: Package = Package {
         &["system"],
         &["paxos_model"],
         &["search"],
+        &["deprecated"],
         &["lib"],
     ],
 };
@@ -77,7 +79,14 @@ const CHECKER: Package = Package {
 const MODEL: Package = Package {
     source: concat!(env!("CARGO_MANIFEST_DIR"), "/src"),
     roots: &["crate", "model"],
-    layers: &[&["exit"], &["groups", "proof"], &["tell"], &["simulate", "tlc"], &["cmd"], &["lib", "main"]],
+    layers: &[
+        &["exit"],
+        &["groups", "proof"],
+        &["tell"],
+        &["simulate", "tlc"],
+        &["cmd", "deprecated"],
+        &["lib", "main"],
+    ],
 };
 
 /// A module path, such as `system::refinement`; each file is one module.

@@ -5,6 +5,7 @@ mod docs;
 mod durability;
 mod engine;
 mod exported;
+mod first_release;
 mod groups;
 mod html;
 mod layers;

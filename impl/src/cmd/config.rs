@@ -4,8 +4,9 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand};
-use leasehold::config::{NodeConfig, SecurityError};
+use leasehold::config::{NodeConfig, SecurityError, Warning};
 use leasehold::exit::{Exit, Failure, print};
+use leasehold::memory_log;
 use leasehold::node::{Node, StartError};
 use leasehold::page::PageError;
 use leasehold::spec::ConfigError;
@@ -40,15 +41,17 @@ pub(crate) struct Arguments {
 
 pub(crate) fn run(action: &Action) -> Result<Exit, Failure> {
     let Action::Check(Arguments { file, json: as_json }) = action;
-    let (text, config) = load(file)?;
+    let (text, config, memory_log) = load(file)?;
     if let Err(error) = Node::check(&config) {
         let at =
             key_of(&config, &error).map_or_else(|| file.display().to_string(), |key| place(file, &text, key));
         return Err(Failure::new(error.exit(), format!("{at}: {error}")));
     }
+    let not_durable = memory_log.then(|| Warning { key: "memory_log", reason: memory_log::WARNING.into() });
     let warnings: Vec<_> = config
         .warnings()
         .into_iter()
+        .chain(not_durable)
         .map(|warning| format!("{}: {}", place(file, &text, warning.key), warning.reason))
         .collect();
     if *as_json {
@@ -61,11 +64,11 @@ pub(crate) fn run(action: &Action) -> Result<Exit, Failure> {
     Ok(Exit::Done)
 }
 
-fn load(file: &Path) -> Result<(String, NodeConfig), Failure> {
+fn load(file: &Path) -> Result<(String, NodeConfig, bool), Failure> {
     let usage = |error: &dyn std::fmt::Display| Failure::usage(error);
-    let config = NodeConfig::load(file).map_err(|error| usage(&error))?;
+    let (config, memory_log) = NodeConfig::load_with_memory_log(file).map_err(|error| usage(&error))?;
     let text = fs::read_to_string(file).map_err(|error| usage(&error))?;
-    Ok((text, config))
+    Ok((text, config, memory_log))
 }
 
 /// The setting that a start error refers to; none if the error already names the file or setting.

@@ -1,6 +1,7 @@
 //! `leasehold demo`: runs three server processes through a fail-over and a lost disk, and checks that no acknowledged write is
 //! lost.
 
+mod fail_overs;
 mod groups;
 mod lost_disk;
 
@@ -42,6 +43,9 @@ pub(crate) struct Arguments {
     /// Exit after the scripted part
     #[arg(long)]
     once: bool,
+    /// Deprecated: kill the leader N times, have it hand over N times, print how long writes stopped, and exit
+    #[arg(long, hide = true, value_name = "N", conflicts_with = "groups", value_parser = clap::value_parser!(u32).range(1..))]
+    fail_overs: Option<u32>,
     /// Print the result as one JSON object
     #[arg(long)]
     json: bool,
@@ -120,6 +124,9 @@ impl Demo {
     }
 
     fn run(&mut self, arguments: &Arguments) -> Result<Exit, Failure> {
+        if let Some(count) = arguments.fail_overs {
+            return self.measure_fail_overs(count, arguments.json);
+        }
         let (object, text, is_fine) = if let Some(groups) = arguments.groups {
             let outcome = self.pay(groups)?;
             (outcome.object(), outcome.to_string(), true)

@@ -1,5 +1,6 @@
 //! `leasehold node`: one server in the foreground.
 
+use std::fmt::Display;
 use std::io::Read;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -12,9 +13,10 @@ use clap::Args;
 use leasehold::config::NodeConfig;
 use leasehold::exit::{Exit, Failure};
 use leasehold::kv::Store;
+use leasehold::memory_log::{self, MemoryLog};
 use leasehold::node::Node;
 use leasehold::server::Stopped;
-use tracing::info;
+use tracing::{info, warn};
 
 /// How often to check for shutdown.
 const LOOK_EVERY: Duration = Duration::from_millis(50);
@@ -76,7 +78,8 @@ pub(crate) struct Arguments {
 }
 
 pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
-    let config = NodeConfig::load(&arguments.config).map_err(Failure::usage)?;
+    let (mut config, memory_log) =
+        NodeConfig::load_with_memory_log(&arguments.config).map_err(Failure::usage)?;
     arguments.logging.start();
     let interrupted = super::on_interrupt()?;
     let parent_gone = Arc::new(AtomicBool::new(false));
@@ -84,6 +87,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
         watch_stdin(Arc::clone(&parent_gone));
     }
     let (server, founders) = (config.server, config.groups);
+    let _memory_log = memory_log.then(|| begin_in_memory(&mut config)).transpose()?;
     let node = Node::start_groups(
         &config,
         move |group| Store::shard(group, founders),
@@ -111,6 +115,15 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
     })?;
     info!(server, what = "stopped", "server {server}: stopped");
     Ok(Exit::Done)
+}
+
+fn begin_in_memory(config: &mut NodeConfig) -> Result<MemoryLog, Failure> {
+    let server = config.server;
+    let failure = |exit, error: &dyn Display| Failure::new(exit, format!("server {server}: {error}"));
+    // A mistake in the file must not use up the server's only start.
+    Node::check(config).map_err(|error| failure(error.exit(), &error))?;
+    warn!(server, what = "forgetful", "server {server}: {}", memory_log::WARNING);
+    MemoryLog::begin(config).map_err(|error| failure(error.exit(), &error))
 }
 
 fn watch_stdin(gone: Arc<AtomicBool>) {

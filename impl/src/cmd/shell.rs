@@ -22,7 +22,8 @@ pub(crate) struct Completions {
 
 pub(crate) fn completions(arguments: &Completions, mut command: Command) -> Result<Exit, Failure> {
     let mut script = Vec::new();
-    clap_complete::generate(arguments.shell, &mut command, "leasehold", &mut script);
+    let name = command.get_name().to_owned();
+    clap_complete::generate(arguments.shell, &mut command, name, &mut script);
     print(&script)
 }
 

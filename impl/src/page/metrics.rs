@@ -21,6 +21,8 @@ use crate::telemetry::{BOUNDS_S, Histogram, PeerReport, Report, reason_name};
 pub(super) const MEDIA_TYPE: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";
 /// Prometheus' convention is the singular, but its library uses the plural.
 const RATIO: &str = "ratio";
+/// The first release used that plural. Dashboards may still ask for it.
+const RATIO_DEPRECATED: &str = "ratios";
 /// The prefix of every metric name.
 const PREFIX: &str = "leasehold";
 
@@ -162,14 +164,7 @@ fn peers(report: &Report, to: &mut DescriptorEncoder<'_>) -> Result<(), Error> {
     let heard = each().filter_map(|peer| Some((label(peer), to_seconds(peer.heard?))));
     family(to, "peer_silence", "Time since the peer was heard", seconds.as_ref(), heard, ConstGauge::new)?;
     let loss = each().filter_map(|peer| Some((label(peer), peer.loss?)));
-    family(
-        to,
-        "peer_loss",
-        "The part of the peer's heartbeats that were lost lately",
-        Some(&Unit::Other(RATIO.into())),
-        loss,
-        ConstGauge::new,
-    )?;
+    ratios(to, "peer_loss", "The part of the peer's heartbeats that were lost lately", loss)?;
     let trips = each().filter_map(|peer| Some((label(peer), to_seconds(peer.round_trip?))));
     family(
         to,
@@ -199,24 +194,22 @@ fn clocks(report: &Report, to: &mut DescriptorEncoder<'_>) -> Result<(), Error> 
         let known = report.peers.iter().filter_map(move |peer| Some((label(peer), of(peer.clock?))));
         known.map(|(label, ppm)| (label, i32::try_from(ppm).map_or(f64::INFINITY, f64::from) / 1e6))
     };
-    let unit = Unit::Other(RATIO.into());
-    let unit = Some(&unit);
-    family(
-        to,
-        "peer_clock_least",
-        "How much faster the peer's clock runs than this server's, at least",
-        unit,
-        bound(|rates| rates.least_ppm),
-        ConstGauge::new,
-    )?;
-    family(
-        to,
-        "peer_clock_most",
-        "How much faster the peer's clock runs than this server's, at most",
-        unit,
-        bound(|rates| rates.most_ppm),
-        ConstGauge::new,
-    )
+    let least = "How much faster the peer's clock runs than this server's, at least";
+    ratios(to, "peer_clock_least", least, bound(|rates| rates.least_ppm))?;
+    let most = "How much faster the peer's clock runs than this server's, at most";
+    ratios(to, "peer_clock_most", most, bound(|rates| rates.most_ppm))
+}
+
+/// A family of ratios, under its name and under its deprecated one.
+fn ratios(
+    to: &mut DescriptorEncoder<'_>,
+    name: &str,
+    help: &str,
+    metrics: impl Iterator<Item = Labelled<[(&'static str, String); 1], f64>> + Clone,
+) -> Result<(), Error> {
+    family(to, name, help, Some(&Unit::Other(RATIO.into())), metrics.clone(), ConstGauge::new)?;
+    let help = format!("Deprecated name of {PREFIX}_{name}_{RATIO}");
+    family(to, name, &help, Some(&Unit::Other(RATIO_DEPRECATED.into())), metrics, ConstGauge::new)
 }
 
 /// A metric without labels.

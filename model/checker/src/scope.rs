@@ -49,6 +49,10 @@ pub struct OutOfBound {
     pub doubts: u8,
 }
 
+#[doc(hidden)]
+#[deprecated(note = "renamed to `OutOfBound`")]
+pub type Astray = OutOfBound;
+
 impl OutOfBound {
     /// The clocks that `server` comes to doubt: the faulty one or, if that is its own, all others, which then appear to it to
     /// be out of bound.
@@ -581,5 +585,11 @@ impl Scope {
 
 /// Looks up a default, deep, variant or TLC scope by name.
 pub fn named(name: &str) -> Option<&'static Scope> {
+    // Two had other names in the first release.
+    let name = match name {
+        "astray" => "out-of-bound",
+        "deep-astray" => "deep-out-of-bound",
+        name => name,
+    };
     SCOPES.iter().chain(DEEP_SCOPES).chain(VARIANT_SCOPES).chain(TLC_SCOPES).find(|scope| scope.name == name)
 }

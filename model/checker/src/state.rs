@@ -15,7 +15,9 @@ use spec::{
     ServerSet, Slot, Snapshot, View,
 };
 
-use crate::scope::{SERVERS_MAX, Value};
+use crate::scope::SERVERS_MAX;
+#[doc(hidden)] // Its path in the first release.
+pub use crate::scope::Value;
 use crate::state::intern::Interned;
 use crate::variants::rules::Watched;
 

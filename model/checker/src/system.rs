@@ -17,7 +17,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use spec::{Role, ServerId, ServerSet, Slot};
 
-use crate::scope::{Reductions, SERVERS_MAX, Scope};
+#[doc(hidden)] // Its path in the first release.
+pub use crate::scope::Reductions;
+use crate::scope::{SERVERS_MAX, Scope};
 use crate::state::intern::Memo;
 use crate::state::{Ghost, GhostRef, MESSAGES_MAX, MessageRef, MessageSet, NOW, NodeRef, State};
 use crate::step::{Input, Local, Stepper};
