@@ -12,7 +12,7 @@ fn by_its_old_name(replica: &mut Replica<u8>, input: Input<u8>, effects: &mut Ef
     match input {
         Input::Receive { from, incarnation: 0, message } => replica.receive(from, message, NOW, effects),
         Input::Receive { from, incarnation, message } => {
-            replica.receive_from((from, incarnation), message, NOW, effects)
+            replica.receive_from((from, incarnation), message, NOW, effects);
         }
         Input::Timeout(timer) => replica.timeout(timer, NOW, effects),
         Input::Submit(command) => replica.submit(command, effects),
