@@ -3,23 +3,26 @@
 //! loop ([`Load::rate`]) it is the scheduled time, whether or not a client was free, so a cluster stall shows in every operation
 //! that it delayed.
 
+mod keys;
 mod worker;
 
 use std::io;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
 
 use hdrhistogram::Histogram;
 use spec::shard::GroupId;
 
-use crate::client::{self, Client, Destination};
+use crate::client::{self, Client, Destination, Outcome};
 use crate::clock::{BootClock, Clock, millis};
 use crate::kv::partition_of;
 use crate::rng::Rng;
 use crate::wire::GROUP;
-use worker::Worker;
+pub use keys::KeyDistribution;
+use keys::Keys;
+use worker::{Worker, span};
 
 /// How many clients share a socket, as in etcd's own load generator.
 pub const CLIENTS_PER_SOCKET: usize = 128;
@@ -41,7 +44,7 @@ pub struct Load {
     pub value_bytes: usize,
     /// The fraction of operations that are reads, from 0 to 1.
     pub read_share: f64,
-    /// The number of keys, chosen uniformly.
+    /// The number of keys. They are chosen uniformly, unless a [`Generator`] is given another distribution.
     pub keys: u64,
     /// How long the load runs before anything is measured.
     pub warm_up: Duration,
@@ -107,6 +110,15 @@ impl Measured {
             unfinished: 0,
             elapsed: Duration::ZERO,
             trace: Vec::new(),
+        }
+    }
+
+    fn record(&mut self, outcome: &Outcome, latency_nanos: u64) {
+        match outcome {
+            Outcome::Applied { .. } => self.updates.saturating_record(latency_nanos),
+            Outcome::Value { .. } => self.reads.saturating_record(latency_nanos),
+            // A session was lost; no worker watches or transfers.
+            _ => self.unknown += 1,
         }
     }
 
@@ -202,25 +214,84 @@ pub fn run(
     stop: &AtomicBool,
     on_begin: impl FnOnce(),
 ) -> Result<Measured, LoadError> {
-    let (mut rng, owners) = (Rng::seeded(load.seed), Owners::of(destination, timeout)?);
-    let sockets = load.clients.div_ceil(CLIENTS_PER_SOCKET).max(1);
-    let mut workers = Vec::with_capacity(sockets);
-    for index in 0..sockets {
-        // Spread clients evenly; the first workers take the remainder.
-        let clients = load.clients / sockets + usize::from(index < load.clients % sockets);
-        workers.push(Worker::new(destination, load, clients, &owners, Rng::seeded(rng.next_u64()))?);
-    }
-    let opened: Vec<io::Result<bool>> = thread::scope(|scope| {
-        let open = |worker: &'_ mut Worker| worker.open_sessions(timeout, stop);
-        let threads: Vec<_> = workers.iter_mut().map(|worker| scope.spawn(move || open(worker))).collect();
-        threads.into_iter().map(|thread| thread.join().expect("a worker does not panic")).collect()
-    });
-    for all_answered in opened {
-        if !all_answered? && !stop.load(Ordering::Relaxed) {
-            return Err(LoadError::NoAnswer(timeout));
+    Generator::connect(destination, load, KeyDistribution::Uniform, timeout, stop)?.run(stop, on_begin)
+}
+
+/// The clients of a load, with their sessions open. [`run`] is [`Self::connect`] and then [`Self::run`].
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Generator {
+    workers: Vec<Worker>,
+    load: Load,
+    timeout: Duration,
+}
+
+impl Generator {
+    /// Opens a session for every client, and makes one update in each. Returns early if `stop` is set.
+    ///
+    /// # Errors
+    /// If a socket fails, or nobody answers within `timeout`.
+    pub fn connect(
+        destination: &Destination,
+        load: &Load,
+        distribution: KeyDistribution,
+        timeout: Duration,
+        stop: &AtomicBool,
+    ) -> Result<Self, LoadError> {
+        let (mut rng, owners) = (Rng::seeded(load.seed), Owners::of(destination, timeout)?);
+        let keys = Keys::new(load.keys, distribution);
+        let sockets = load.clients.div_ceil(CLIENTS_PER_SOCKET).max(1);
+        let mut workers = Vec::with_capacity(sockets);
+        for index in 0..sockets {
+            // Spread clients evenly; the first workers take the remainder.
+            let clients = load.clients / sockets + usize::from(index < load.clients % sockets);
+            workers.push(Worker::new(
+                destination,
+                load,
+                clients,
+                &keys,
+                &owners,
+                Rng::seeded(rng.next_u64()),
+            )?);
         }
+        for all_answered in in_parallel(&mut workers, |worker| worker.open_sessions(timeout, stop)) {
+            if !all_answered? && !stop.load(Ordering::Relaxed) {
+                return Err(LoadError::NoAnswer(timeout));
+            }
+        }
+        Ok(Self { workers, load: load.clone(), timeout })
     }
-    measure(workers, load, stop, on_begin)
+
+    /// Runs the load until it is over or `stop` is set. `on_begin` is called when the warm-up is over, on this thread.
+    ///
+    /// # Errors
+    /// If a socket fails.
+    pub fn run(self, stop: &AtomicBool, on_begin: impl FnOnce()) -> Result<Measured, LoadError> {
+        measure(self.workers, &self.load, stop, on_begin)
+    }
+
+    /// Runs exactly `count` operations in a closed loop, and returns when the last has ended. It can be called again with the
+    /// same sessions, which suits a harness that takes samples. The load's rate, warm-up, duration and trace do not apply.
+    ///
+    /// # Errors
+    /// If a socket fails, or nobody answers within the timeout given to [`Self::connect`].
+    pub fn run_operations(&mut self, count: u64) -> Result<Measured, LoadError> {
+        // The workers share the count, so that all stay busy to the end.
+        let (left, begin, timeout) = (AtomicU64::new(count), BootClock.now(), self.timeout);
+        let mut measured = Measured::new();
+        for part in in_parallel(&mut self.workers, |worker| worker.run_operations(&left, begin, timeout)) {
+            measured.add(&part?);
+        }
+        Ok(measured)
+    }
+}
+
+/// Gives each worker a thread, and returns their results.
+fn in_parallel<T: Send>(workers: &mut [Worker], work: impl Fn(&mut Worker) -> T + Sync) -> Vec<T> {
+    thread::scope(|scope| {
+        let threads: Vec<_> = workers.iter_mut().map(|worker| scope.spawn(|| work(worker))).collect();
+        threads.into_iter().map(|thread| thread.join().expect("a worker does not panic")).collect()
+    })
 }
 
 fn measure(
@@ -229,10 +300,9 @@ fn measure(
     stop: &AtomicBool,
     on_begin: impl FnOnce(),
 ) -> Result<Measured, LoadError> {
-    let nanos = |duration: Duration| spec::Span(i64::try_from(duration.as_nanos()).unwrap_or(i64::MAX));
     // A little ahead, so that all workers begin together.
     let begin = BootClock.now() + millis(20);
-    let (from, until) = (begin + nanos(load.warm_up), begin + nanos(load.warm_up) + nanos(load.duration));
+    let (from, until) = (begin + span(load.warm_up), begin + span(load.warm_up) + span(load.duration));
     thread::scope(|scope| {
         let run = |mut worker: Worker| scope.spawn(move || worker.run(begin, from, until, stop));
         let threads: Vec<_> = workers.into_iter().map(run).collect();

@@ -10,7 +10,7 @@ use std::process::Command;
 use clap::ValueEnum;
 use leasehold::config::NodeConfig;
 use leasehold::exit::Failure;
-use rustix::fs::statfs;
+use leasehold::testbed::is_in_memory;
 
 use super::work::{Kind, Outcome, Work};
 use others::Other;
@@ -19,8 +19,6 @@ use others::Other;
 pub(super) const SERVERS: u8 = 3;
 /// The lock file of the peers' workspace, for their versions.
 const LOCK: &str = include_str!("../../peers/Cargo.lock");
-/// The `statfs` types of in-memory file systems.
-const IN_MEMORY: [u64; 2] = [0x0102_1994, 0x8584_58f6]; // tmpfs, ramfs
 
 /// What is measured.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, ValueEnum)]
@@ -191,10 +189,9 @@ pub(super) fn machine() -> String {
 
 /// Rejects in-memory file systems: they are not durable, so the results would be meaningless.
 fn refuse_memory(directory: &Path) -> Result<(), Failure> {
-    let kind =
-        statfs(directory).map_err(|error| Failure::runtime(format!("{}: {error}", directory.display())))?;
-    #[expect(clippy::cast_sign_loss, reason = "it is a number of 32 bits")]
-    if IN_MEMORY.contains(&(kind.f_type as u64 & 0xffff_ffff)) {
+    if is_in_memory(directory)
+        .map_err(|error| Failure::runtime(format!("{}: {error}", directory.display())))?
+    {
         return Err(Failure::usage(format!(
             "{} is in memory, where nothing is durable: name a directory on a disk with --data",
             directory.display()

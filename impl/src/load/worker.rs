@@ -1,13 +1,13 @@
 //! One thread of the load: a socket, the clients that share it, and when each begins its next operation.
 
 use std::fmt::Write;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 use std::{io, mem};
 
 use spec::{LocalTime, Span};
 
-use super::{Load, Measured, Owners, Traced};
+use super::{Keys, Load, LoadError, Measured, Owners, Traced};
 use crate::client::{Destination, Link, Operation, Outcome, Session};
 use crate::clock::{millis, to_duration};
 use crate::kv::{Change, Question};
@@ -23,7 +23,7 @@ pub(super) struct Worker {
     clients: Vec<Client>,
     /// Idle clients.
     free: Vec<usize>,
-    keys: u64,
+    keys: Keys,
     owners: Owners,
     /// The latest key. Kept to reuse its allocation, as is `encoded`.
     key: String,
@@ -43,6 +43,10 @@ fn key(number: u64) -> String {
     format!("key {number}")
 }
 
+pub(super) fn span(duration: Duration) -> Span {
+    Span(i64::try_from(duration.as_nanos()).unwrap_or(i64::MAX))
+}
+
 #[derive(Debug)]
 struct Client {
     session: Session,
@@ -52,20 +56,26 @@ struct Client {
     meant: LocalTime,
 }
 
+impl Client {
+    fn latency_nanos(&self, now: LocalTime) -> u64 {
+        u64::try_from((now - self.meant).0).unwrap_or(0).max(1)
+    }
+}
+
 impl Worker {
     pub(super) fn new(
         destination: &Destination,
         load: &Load,
         clients: usize,
+        keys: &Keys,
         owners: &Owners,
         mut rng: Rng,
     ) -> io::Result<Self> {
         const NANOS_PER_SECOND: f64 = 1e9;
         let link = Link::to_all(destination)?;
         let now = link.now();
-        let keys = load.keys.max(1);
         let client = |place| {
-            let group = owners.group_of(&key(rng.below(keys)));
+            let group = owners.group_of(&key(keys.draw(&mut rng)));
             let rng = Rng::seeded(rng.next_u64());
             Client { session: Session::new(link.addresses(), rng).at_place(place), group, meant: now }
         };
@@ -76,7 +86,7 @@ impl Worker {
             link,
             clients: sessions,
             free: (0..clients).collect(),
-            keys,
+            keys: keys.clone(),
             owners: owners.clone(),
             key: String::new(),
             encoded: Vec::new(),
@@ -92,8 +102,7 @@ impl Worker {
 
     /// Makes one update from each client. Returns whether all were answered in time.
     pub(super) fn open_sessions(&mut self, timeout: Duration, stop: &AtomicBool) -> io::Result<bool> {
-        let timeout = Span(i64::try_from(timeout.as_nanos()).unwrap_or(i64::MAX));
-        let deadline = self.link.now() + timeout;
+        let deadline = self.link.now() + span(timeout);
         for index in mem::take(&mut self.free) {
             let now = self.link.now();
             self.begin(index, now, false);
@@ -128,7 +137,7 @@ impl Worker {
             for (index, how) in ended.drain(..) {
                 self.free.push(index);
                 let client = &mut self.clients[index];
-                let latency = u64::try_from((now - client.meant).0).unwrap_or(0).max(1);
+                let latency = client.latency_nanos(now);
                 let meant = mem::replace(&mut client.meant, now);
                 if now < from || now >= until {
                     continue;
@@ -138,18 +147,49 @@ impl Worker {
                     let latency = Duration::from_nanos(latency);
                     measured.trace.push(Traced { meant: to_duration(meant - from), latency, read });
                 }
-                match how {
-                    Outcome::Applied { .. } => measured.updates.saturating_record(latency),
-                    Outcome::Value { .. } => measured.reads.saturating_record(latency),
-                    // A session was lost; no worker watches or transfers.
-                    _ => measured.unknown += 1,
-                }
+                measured.record(&how, latency);
             }
         }
         let now = self.link.now().min(until);
         measured.unfinished = (self.clients.len() - self.free.len()) as u64 + self.overdue(begin, now);
         measured.elapsed = to_duration(now - from);
         Ok(measured)
+    }
+
+    /// Takes operations from `left` until there are none, and waits for the last of its own.
+    pub(super) fn run_operations(
+        &mut self,
+        left: &AtomicU64,
+        begin: LocalTime,
+        timeout: Duration,
+    ) -> Result<Measured, LoadError> {
+        let take = || left.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |left| left.checked_sub(1));
+        let (mut measured, mut ended) = (Measured::new(), Vec::new());
+        let mut answered_at = self.link.now();
+        loop {
+            while let Some(&index) = self.free.last()
+                && take().is_ok()
+            {
+                self.free.pop();
+                let reads = self.draws_read();
+                self.begin(index, answered_at, reads);
+            }
+            if self.free.len() == self.clients.len() {
+                measured.elapsed = to_duration(answered_at - begin);
+                return Ok(measured);
+            }
+            let deadline = answered_at + span(timeout);
+            self.turn(deadline, &mut ended)?;
+            let now = self.link.now();
+            if ended.is_empty() && now >= deadline {
+                return Err(LoadError::NoAnswer(timeout));
+            }
+            for (index, how) in ended.drain(..) {
+                self.free.push(index);
+                measured.record(&how, self.clients[index].latency_nanos(now));
+                answered_at = now;
+            }
+        }
     }
 
     /// Starts due operations while clients are idle. Returns when the next is due.
@@ -194,7 +234,7 @@ impl Worker {
         let group = self.clients[index].group;
         loop {
             self.key.clear();
-            let _ = write!(self.key, "key {}", self.rng.below(self.keys)); // Writing to a string cannot fail.
+            let _ = write!(self.key, "key {}", self.keys.draw(&mut self.rng)); // Writing to a string cannot fail.
             if self.owners.group_of(&self.key) == group {
                 break;
             }
