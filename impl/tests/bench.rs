@@ -1,16 +1,17 @@
 //! Tests that the load generator hides no stall, and checks the command's output.
 
 use std::net::{SocketAddr, UdpSocket};
-use std::process::Command;
+use std::process::{Command, Output};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use crate::support::{PROGRAM, TIMEOUT, report_of, stdout_of};
+use crate::support::{Cluster, PROGRAM, TIMEOUT, report_of, stdout_of, wait_for};
 use leasehold::client::Destination;
 use leasehold::config::{DEFAULT_CLUSTER, DEFAULT_DATAGRAM_BYTES, NodeConfig};
-use leasehold::load::{self, Load};
+use leasehold::load::{self, Generator, KeyDistribution, Load};
 use leasehold::spec::{SessionId, Slot};
+use leasehold::testbed::{BenchDirectory, is_in_memory};
 use leasehold::wire::{Answer, Ask, Request, Response};
 use leasehold_transport::{Origin, Received, Sender, Socket, decode};
 use serde_json::Value;
@@ -123,4 +124,113 @@ fn a_cluster_that_is_not_there_is_named() {
     let (load, timeout) = (Load::default(), Duration::from_millis(50));
     let error = load::run(&destination(nobody), &load, timeout, &AtomicBool::new(false), || ());
     assert!(error.unwrap_err().to_string().contains("no client was answered within 50 ms"));
+}
+
+#[test]
+fn a_generator_runs_exactly_the_operations_asked_for_until_nobody_answers() {
+    let mut cluster = Cluster::start();
+    // Enough clients for two workers, which share the count.
+    let load = Load { clients: load::CLIENTS_PER_SOCKET + 2, read_share: 0.5, ..Load::default() };
+    let connect = |timeout| {
+        let never = AtomicBool::new(false);
+        Generator::connect(&cluster.destination(), &load, KeyDistribution::Uniform, timeout, &never)
+    };
+    let mut generator = connect(TIMEOUT).unwrap();
+    for count in [0, 1, 1000] {
+        let measured = generator.run_operations(count).unwrap();
+        assert_eq!((measured.operations(), measured.unknown), (count, 0));
+        assert!(count == 0 || !measured.elapsed.is_zero());
+    }
+    let mut impatient = wait_for("sessions open", || connect(Duration::from_millis(500)).ok());
+    (0..3).for_each(|server| cluster.kill(server));
+    assert!(impatient.run_operations(1).unwrap_err().to_string().contains("no client was answered"));
+}
+
+/// A file system in memory, and one on a disk.
+const MEMORY: &str = "/dev/shm";
+const DISK: &str = "/var/tmp";
+
+/// Runs a brief measurement of one local server, with these environment variables.
+fn bench(options: &str, variables: &[(&str, &str)]) -> Output {
+    let mut command = Command::new(PROGRAM);
+    command.args("bench --servers 1 --clients 2 --seconds 0.2 --warm-up 0".split(' '));
+    command.args(options.split_whitespace()).env_remove(BenchDirectory::VARIABLE);
+    command.envs(variables.iter().copied()).output().unwrap()
+}
+
+/// Checks where the servers of a measurement kept their data, and that the report says so. Returns the standard error.
+fn assert_data_in(directory: &str, options: &str, variables: &[(&str, &str)]) -> String {
+    let output = bench(&format!("--json {options}"), variables);
+    assert!(output.status.success(), "{output:?}");
+    let (object, said) =
+        (serde_json::from_slice::<Value>(&output.stdout).unwrap(), String::from_utf8(output.stderr).unwrap());
+    assert!(said.contains(&format!("Server logs are in {directory}/leasehold-")), "{said}");
+    let is_durable = !is_in_memory(directory.as_ref()).unwrap();
+    assert_eq!((&object["data"], &object["durable"]), (&directory.into(), &is_durable.into()));
+    assert_eq!(said.contains("nothing is durable"), !is_durable, "{said}");
+    said
+}
+
+#[test]
+fn a_temporary_directory_in_memory_is_replaced_by_one_on_a_disk() {
+    let said = assert_data_in(DISK, "", &[("TMPDIR", MEMORY)]);
+    assert!(said.contains("/dev/shm is in memory, so the data goes to /var/tmp"), "{said}");
+}
+
+#[test]
+fn a_named_directory_is_used_even_in_memory_and_the_flag_beats_the_variable() {
+    assert_data_in(MEMORY, "", &[(BenchDirectory::VARIABLE, MEMORY)]);
+    assert_data_in(MEMORY, "--data /dev/shm", &[(BenchDirectory::VARIABLE, DISK)]);
+}
+
+#[test]
+fn memory_keeps_the_data_in_memory_and_says_that_nothing_is_durable() {
+    assert_data_in(MEMORY, "--memory", &[(BenchDirectory::VARIABLE, DISK)]);
+    assert!(bench("--memory", &[]).stdout.starts_with(b"NOT DURABLE: "));
+}
+
+#[test]
+fn options_that_cannot_work_are_refused_with_the_reason() {
+    for (options, reason) in [
+        (
+            "--data /no/such/directory",
+            "in /no/such/directory: entity not found. Name a directory that exists",
+        ),
+        ("--data /var/tmp --memory", "cannot be used with"),
+        ("--csv --json", "cannot be used with"),
+        ("--key-distribution normal", "possible values: uniform, zipf"),
+    ] {
+        let output = bench(options, &[]);
+        assert_eq!(output.status.code(), Some(2), "{output:?}");
+        assert!(String::from_utf8_lossy(&output.stderr).contains(reason), "{output:?}");
+    }
+}
+
+#[test]
+fn csv_is_the_header_of_the_first_release_and_one_line() {
+    let printed = String::from_utf8(bench("--csv", &[]).stdout).unwrap();
+    let [header, line] = printed.lines().collect::<Vec<_>>()[..] else { panic!("{printed}") };
+    assert_eq!(
+        header,
+        "servers,clients,value_bytes,read_share,seconds,ops,ops_per_s,unknown,unfinished,\
+         p50_us,p90_us,p99_us,p999_us,max_us"
+    );
+    let values: Vec<f64> = line.split(',').map(|value| value.parse().unwrap()).collect();
+    assert_eq!((values.len(), &values[..5]), (14, &[1.0, 2.0, 256.0, 0.0, 0.2][..]));
+    assert!((values[5] / 0.2 - values[6]).abs() < 0.1 && values[9..].is_sorted(), "{line}");
+}
+
+#[test]
+fn zipf_writes_the_first_of_a_million_keys_and_uniform_does_not() {
+    let cluster = Cluster::start();
+    let store = cluster.client().store();
+    // Each client makes at least one update. Under Zipf, each of the first three keys gets more than 2 % of them.
+    let writes_first_keys = |distribution: &str| {
+        let mut command = Command::new(PROGRAM);
+        command.args("bench --clients 1000 --keys 1000000 --seconds 0.01 --warm-up 0 --config".split(' '));
+        stdout_of(command.arg(cluster.client_config_path()).args(["--key-distribution", distribution]));
+        (0..3).all(|key| store.get(format!("key {key}")).wait().unwrap().is_some())
+    };
+    assert!(!writes_first_keys("uniform"));
+    assert!(writes_first_keys("zipf"));
 }

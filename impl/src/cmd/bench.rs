@@ -3,22 +3,21 @@
 mod report;
 mod usage;
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::Duration;
 use std::{env, fs};
 
-use clap::Args;
+use clap::{Args, ValueEnum};
 use leasehold::client::{Destination, poll_status};
 use leasehold::config::DEFAULT_CLUSTER;
 use leasehold::exit::{Exit, Failure, print};
-use leasehold::load::{self, Load};
+use leasehold::load::{Generator, KeyDistribution, Load};
 use leasehold::names::Address;
 use leasehold::status::Status;
-use leasehold::testbed::LocalServers;
-use leasehold::testbed::free_addresses;
+use leasehold::testbed::{BenchDirectory, LocalServers, free_addresses};
 
 use super::Servers;
 use report::Report;
@@ -35,7 +34,16 @@ Examples:
   leasehold bench --config 0.toml --clients 256 --json       measure a running cluster
 
 Each client runs one operation at a time. Without --rate, it starts the next when the last ends (closed loop).
-With --rate, operations start on a schedule (open loop), and latency includes any wait for a free client.";
+With --rate, operations start on a schedule (open loop), and latency includes any wait for a free client.
+
+Local servers keep their data in --data, $LEASEHOLD_BENCH_DATA or the temporary directory. If the temporary directory
+is in memory, where a sync costs nothing, a directory on a disk takes its place.";
+
+#[derive(Clone, Copy, Debug, ValueEnum)]
+enum Distribution {
+    Uniform,
+    Zipf,
+}
 
 #[derive(Args, Debug)]
 #[command(after_help = EXAMPLES)]
@@ -53,6 +61,12 @@ pub(crate) struct Arguments {
     /// Start the servers without authentication or encryption
     #[arg(long, requires = "servers")]
     insecure: bool,
+    /// Keep the servers' data under this directory, on the disk to measure (with --servers)
+    #[arg(long, value_name = "DIRECTORY", requires = "servers", conflicts_with_all = ["config", "addresses"])]
+    data: Option<PathBuf>,
+    /// Keep the servers' data in a tmpfs. Deprecated: use `--data /dev/shm`
+    #[arg(long, hide = true, requires = "servers", conflicts_with_all = ["data", "config", "addresses"])]
+    memory: bool,
     /// A running cluster's addresses, comma-separated
     #[arg(long, value_delimiter = ',', env = "LEASEHOLD_SERVERS", value_name = "ADDRESS,…")]
     addresses: Vec<Address>,
@@ -73,6 +87,9 @@ pub(crate) struct Arguments {
     /// Number of distinct keys
     #[arg(long, default_value_t = 1000, value_name = "N", value_parser = clap::value_parser!(u64).range(1..=10_000_000))]
     keys: u64,
+    /// How often each key is used
+    #[arg(long, hide = true, value_enum, default_value_t = Distribution::Uniform, value_name = "HOW")]
+    key_distribution: Distribution,
     /// Maximum number of updates in flight at the leader (with --servers)
     #[arg(long, value_name = "N", requires = "servers", value_parser = clap::value_parser!(u32).range(1..=65_536))]
     window: Option<u32>,
@@ -91,24 +108,31 @@ pub(crate) struct Arguments {
     /// Print one JSON object
     #[arg(long)]
     json: bool,
+    /// Print a header and one line of comma-separated values. Deprecated: use `--json`
+    #[arg(long, hide = true, conflicts_with = "json")]
+    csv: bool,
 }
 
 pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
     let stop = stop_on_interrupt()?;
-    let Some(count) = arguments.servers else { return measure(arguments, &running(arguments)?, &[], &stop) };
-    let mut own = own_servers(arguments, count)?;
+    let Some(count) = arguments.servers else {
+        return measure(arguments, &running(arguments)?, &[], None, &stop);
+    };
+    let directory = directory_of(arguments)?;
+    let mut own = own_servers(arguments, count, &directory.path)?;
     let measured = own.start().and_then(|()| {
         eprintln!("Server logs are in {}/*.log until the run ends", own.directory().display());
-        measure(arguments, &own.destination()?, &own.process_ids(), &stop)
+        measure(arguments, &own.destination()?, &own.process_ids(), Some(&directory), &stop)
     });
     measured.map_err(|failure| own.keep_for(failure))
 }
 
-/// Measures a cluster. `own_ids` are the servers' process ids, if the benchmark started them.
+/// Measures a cluster. `own_ids` are the servers' process ids and `directory` holds their data, if the benchmark started them.
 fn measure(
     arguments: &Arguments,
     destination: &Destination,
     own_ids: &[u32],
+    directory: Option<&BenchDirectory>,
     stop: &AtomicBool,
 ) -> Result<Exit, Failure> {
     eprintln!(
@@ -119,16 +143,23 @@ fn measure(
         destination.servers.len()
     );
     let mut begun = None;
-    let measured = load::run(destination, &load_of(arguments), FIRST_ANSWER_TIMEOUT, stop, || {
-        begun = Some((Sample::take(destination, own_ids), MemoryWatch::begin(own_ids)));
-    })
-    .map_err(Failure::runtime)?;
+    let on_begin = || begun = Some((Sample::take(destination, own_ids), MemoryWatch::begin(own_ids)));
+    let distribution = match arguments.key_distribution {
+        Distribution::Uniform => KeyDistribution::Uniform,
+        Distribution::Zipf => KeyDistribution::Zipf,
+    };
+    let measured =
+        Generator::connect(destination, &load_of(arguments), distribution, FIRST_ANSWER_TIMEOUT, stop)
+            .and_then(|generator| generator.run(stop, on_begin))
+            .map_err(Failure::runtime)?;
     let (before, watch) = begun.expect("the load has begun");
     let memory = watch.end();
     let after = Sample::take(destination, own_ids);
-    let report = Report::new(arguments, destination, &measured, [&before, &after], &memory);
+    let report = Report::new(arguments, destination, &measured, [&before, &after], &memory, directory);
     if arguments.json {
         print(&report.object(arguments))?;
+    } else if arguments.csv {
+        print(&report.csv(arguments))?;
     } else {
         print(&report.text())?;
     }
@@ -182,8 +213,21 @@ fn running(arguments: &Arguments) -> Result<Destination, Failure> {
     })
 }
 
+/// Chooses the directory for local servers, and tells the user if it is in memory or not the usual one.
+fn directory_of(arguments: &Arguments) -> Result<BenchDirectory, Failure> {
+    let directory = match &arguments.data {
+        Some(named) => BenchDirectory::named(named)?,
+        None if arguments.memory => BenchDirectory::in_memory()?,
+        None => BenchDirectory::choose(&env::temp_dir())?,
+    };
+    if let Some(notice) = &directory.notice {
+        eprintln!("{notice}");
+    }
+    Ok(directory)
+}
+
 /// Servers to be started for the measurement.
-fn own_servers(arguments: &Arguments, count: u8) -> Result<LocalServers, Failure> {
+fn own_servers(arguments: &Arguments, count: u8, within: &Path) -> Result<LocalServers, Failure> {
     let mut settings = arguments.window.map_or(String::new(), |window| format!("window = {window}\n"));
     if let Some(trace) = &arguments.trace {
         // The directory must be new, or the traces of two clusters would be verified as one.
@@ -193,7 +237,7 @@ fn own_servers(arguments: &Arguments, count: u8) -> Result<LocalServers, Failure
         settings += &format!("trace = {}\n", toml::Value::from(made.display().to_string()));
     }
     let addresses = free_addresses(count.into()).map_err(Failure::runtime)?;
-    let mut own = LocalServers::new(&env::temp_dir(), addresses, !arguments.insecure, |_| settings.clone())?;
+    let mut own = LocalServers::new(within, addresses, !arguments.insecure, |_| settings.clone())?;
     own.log_to_files();
     Ok(own)
 }

@@ -7,6 +7,7 @@ use leasehold::client::Destination;
 use leasehold::load::Measured;
 use leasehold::names::Address;
 use leasehold::status::{Counters, Standing, Status};
+use leasehold::testbed::BenchDirectory;
 use serde_json::{Value, json};
 
 use super::usage::Memory;
@@ -35,6 +36,8 @@ struct Server {
 
 pub(super) struct Report {
     authenticated: bool,
+    /// Where the servers kept their data; for local server processes only.
+    directory: Option<BenchDirectory>,
     operations: u64,
     unknown: u64,
     unfinished: u64,
@@ -55,6 +58,7 @@ impl Report {
         measured: &Measured,
         [before, after]: [&Sample; 2],
         memory: &[Memory],
+        directory: Option<&BenchDirectory>,
     ) -> Self {
         let seconds = measured.elapsed.as_secs_f64();
         let servers: Vec<_> = (0..destination.servers.len())
@@ -66,6 +70,7 @@ impl Report {
         let load_cpus = before.usage.cpus(&after.usage, [before.usage.load, after.usage.load]);
         let mut report = Self {
             authenticated: destination.credentials.is_some(),
+            directory: directory.cloned(),
             operations: measured.operations(),
             unknown: measured.unknown,
             unfinished: measured.unfinished,
@@ -110,6 +115,10 @@ impl Report {
         }
     }
 
+    fn was_in_memory(&self) -> bool {
+        self.directory.as_ref().is_some_and(|directory| directory.is_in_memory)
+    }
+
     fn servers_are_here(&self) -> bool {
         self.servers.iter().flatten().any(|server| server.cpus.is_some())
     }
@@ -122,6 +131,8 @@ impl Report {
             "servers": self.servers.len(),
             "clients": arguments.clients,
             "value_bytes": arguments.value_size,
+            "durable": !self.was_in_memory(),
+            "data": self.directory.as_ref().map(|directory| directory.path.display().to_string()),
             "authenticated": self.authenticated,
             "read_share": arguments.read_share,
             "rate": arguments.rate,
@@ -138,6 +149,24 @@ impl Report {
             "per_server": servers,
             "bound_by": self.bound,
         })
+    }
+
+    pub(super) fn csv(&self, arguments: &Arguments) -> String {
+        let quantiles = QUANTILES.map(|(name, _)| format!("{name}_us")).join(",");
+        let values = QUANTILES.map(|(_, part)| format!("{:.1}", micros(&self.all, part))).join(",");
+        format!(
+            "servers,clients,value_bytes,read_share,seconds,ops,ops_per_s,unknown,unfinished,{quantiles}\n\
+             {},{},{},{},{:.3},{},{:.1},{},{},{values}",
+            self.servers.len(),
+            arguments.clients,
+            arguments.value_size,
+            arguments.read_share,
+            self.seconds,
+            self.operations,
+            self.per_second(),
+            self.unknown,
+            self.unfinished,
+        )
     }
 
     pub(super) fn text(&self) -> String {
@@ -169,6 +198,9 @@ impl Report {
                 100.0 * load,
                 100.0 * machine
             );
+        }
+        if self.was_in_memory() {
+            text.insert_str(0, "NOT DURABLE: logs were kept in memory.\n\n");
         }
         text + "\n\n" + &servers.trim_fmt() + &format!("\n\nBounded by {}.{cpus}", self.bound)
     }
