@@ -7,28 +7,40 @@
 //!
 //! Compare with `floor/datagram`, which is paid once per datagram, not per message.
 
+mod harness;
+
 use std::hint::black_box;
 
 use benches::datagrams::{accept, datagrams_of, long_propose, pack, packer, propose, unpack, unpacker};
-
-use crate::Bench;
+use criterion::{BenchmarkId, Criterion, Throughput};
 
 /// Messages in one iteration.
 const MESSAGES: usize = 1000;
 
-pub(crate) fn run(bench: &Bench) {
+fn main() {
+    harness::run(40, codec);
+}
+
+fn codec(criterion: &mut Criterion) {
+    let mut group = criterion.benchmark_group("codec");
+    group.throughput(Throughput::Elements(MESSAGES as u64));
     let messages = [("propose", propose()), ("long propose", long_propose()), ("accept", accept())];
     for (name, message) in messages {
         let mut packer = packer();
-        bench.time(&format!("encode/{name}"), MESSAGES as u64, || {
-            pack(&mut packer, &message, MESSAGES, |datagram| {
-                black_box(datagram);
+        group.bench_function(BenchmarkId::new("encode", name), |bencher| {
+            bencher.iter(|| {
+                pack(&mut packer, &message, MESSAGES, |datagram| {
+                    black_box(datagram);
+                });
             });
         });
         let (mut datagrams, mut unpacker) = (datagrams_of(&message, MESSAGES), unpacker());
-        bench.time(&format!("decode/{name}"), MESSAGES as u64, || {
-            let decoded: usize = datagrams.iter_mut().map(|datagram| unpack(&mut unpacker, datagram)).sum();
-            assert_eq!(decoded, MESSAGES);
+        group.bench_function(BenchmarkId::new("decode", name), |bencher| {
+            bencher.iter(|| {
+                let decoded: usize =
+                    datagrams.iter_mut().map(|datagram| unpack(&mut unpacker, datagram)).sum();
+                assert_eq!(decoded, MESSAGES);
+            });
         });
     }
 }

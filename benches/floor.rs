@@ -11,58 +11,74 @@
 //! - `datagram`: one 64 B datagram sent and received by the same thread, so there is no wake-up: the cost of the
 //!   two system calls. Processing a datagram should be cheap by comparison.
 
+mod disk;
+mod harness;
+
 use std::fs::File;
 use std::io::Write;
 use std::net::{SocketAddr, UdpSocket};
 use std::os::unix::fs::FileExt;
 use std::thread;
 
+use criterion::measurement::WallTime;
+use criterion::{AxisScale, BenchmarkGroup, PlotConfiguration, SamplingMode, Throughput};
 use rustix::thread::{CpuSet, sched_getaffinity, sched_setaffinity};
 
-use crate::Bench;
+type Group<'a> = BenchmarkGroup<'a, WallTime>;
 
 const BLOCK_BYTES: usize = 4096;
 /// The length of the file that is overwritten, in blocks.
 const FILE_BLOCKS: u64 = 4096;
 const DATAGRAM_BYTES: usize = 64;
 
-pub(crate) fn run(bench: &Bench) {
-    append(bench);
-    overwrite(bench);
-    ping_pong(bench);
-    datagram(bench);
-}
-
-/// A temporary file on the disk that the log and the cluster are measured on.
-fn file() -> File {
-    tempfile::tempfile_in(env!("CARGO_TARGET_TMPDIR")).expect("the target directory can be written")
-}
-
-fn append(bench: &Bench) {
-    let mut file = file();
-    bench.time("floor/append", 1, || {
-        file.write_all(&[1; BLOCK_BYTES]).expect("the disk can be written");
-        file.sync_data().expect("the disk can be synced");
+fn main() {
+    harness::run(40, |criterion| {
+        let mut group = criterion.benchmark_group("floor");
+        group.sampling_mode(SamplingMode::Flat).throughput(Throughput::Elements(1));
+        group.plot_config(PlotConfiguration::default().summary_scale(AxisScale::Logarithmic));
+        append(&mut group);
+        overwrite(&mut group);
+        ping_pong(&mut group);
+        datagram(&mut group);
     });
 }
 
-fn overwrite(bench: &Bench) {
-    let mut file = file();
-    let zeros = [0; BLOCK_BYTES];
-    (0..FILE_BLOCKS).try_for_each(|_| file.write_all(&zeros)).expect("the disk has room");
+/// A temporary file of `blocks` zero-filled blocks, on the disk that the log and the cluster are measured on.
+fn file(blocks: u64) -> File {
+    let mut file = tempfile::tempfile_in(disk::directory()).expect("the directory can be written");
+    (0..blocks).try_for_each(|_| file.write_all(&[0; BLOCK_BYTES])).expect("the disk has room");
     file.sync_all().expect("the disk can be synced");
-    let mut offsets = (0..FILE_BLOCKS).map(|block| block * BLOCK_BYTES as u64).cycle();
-    bench.time("floor/overwrite", 1, || {
-        let offset = offsets.next().expect("a cycle has no end");
-        file.write_all_at(&[1; BLOCK_BYTES], offset).expect("the disk can be written");
-        file.sync_data().expect("the disk can be synced");
+    file
+}
+
+fn append(group: &mut Group<'_>) {
+    let mut opened = None;
+    group.bench_function("append", |bencher| {
+        let file = opened.get_or_insert_with(|| file(0));
+        bencher.iter(|| {
+            file.write_all(&[1; BLOCK_BYTES]).expect("the disk can be written");
+            file.sync_data().expect("the disk can be synced");
+        });
     });
 }
 
-fn ping_pong(bench: &Bench) {
+fn overwrite(group: &mut Group<'_>) {
+    let mut opened = None;
+    let mut offsets = (0..FILE_BLOCKS).map(|block| block * BLOCK_BYTES as u64).cycle();
+    group.bench_function("overwrite", |bencher| {
+        let file = opened.get_or_insert_with(|| file(FILE_BLOCKS));
+        bencher.iter(|| {
+            let offset = offsets.next().expect("a cycle has no end");
+            file.write_all_at(&[1; BLOCK_BYTES], offset).expect("the disk can be written");
+            file.sync_data().expect("the disk can be synced");
+        });
+    });
+}
+
+fn ping_pong(group: &mut Group<'_>) {
     let allowed = sched_getaffinity(None).expect("the kernel says which CPUs this process may use");
     let cpus: Vec<_> = (0..CpuSet::MAX_CPU).filter(|&cpu| allowed.is_set(cpu)).take(2).collect();
-    for (echo_cpu, name) in cpus.iter().zip(["floor/ping-pong, 1 CPU", "floor/ping-pong, 2 CPUs"]) {
+    for (echo_cpu, name) in cpus.iter().zip(["ping-pong, 1 CPU", "ping-pong, 2 CPUs"]) {
         let (near, far) = (socket(), socket());
         connect(&near, &far);
         connect(&far, &near);
@@ -70,7 +86,7 @@ fn ping_pong(bench: &Bench) {
         thread::spawn(move || echo(&far));
         pin_to(cpus[0]);
         let mut buffer = [7; DATAGRAM_BYTES];
-        bench.time(name, 1, || exchange(&near, &near, &mut buffer));
+        group.bench_function(name, |bencher| bencher.iter(|| exchange(&near, &near, &mut buffer)));
         near.send(&[]).expect("loopback takes a datagram"); // stops the echo thread
     }
     sched_setaffinity(None, &allowed).expect("what was allowed still is");
@@ -99,11 +115,11 @@ fn echo(socket: &UdpSocket) {
     }
 }
 
-fn datagram(bench: &Bench) {
+fn datagram(group: &mut Group<'_>) {
     let (near, far) = (socket(), socket());
     connect(&near, &far);
     let mut buffer = [7; DATAGRAM_BYTES];
-    bench.time("floor/datagram", 1, || exchange(&near, &far, &mut buffer));
+    group.bench_function("datagram", |bencher| bencher.iter(|| exchange(&near, &far, &mut buffer)));
 }
 
 fn socket() -> UdpSocket {

@@ -12,21 +12,34 @@
 //! Compare with `floor/datagram`: most calls handle a message that came in a datagram, so a call should cost a small fraction
 //! of that.
 
-use benches::steps::{self, Server};
+mod harness;
 
-use crate::Bench;
+use benches::steps::{self, Server};
+use criterion::{BatchSize, Criterion, SamplingMode, Throughput};
 
 /// Updates per server before a new one replaces it, so that histories stay in memory.
 const UPDATES: u64 = 4096;
 const CALLS_LEADER: u64 = 5;
 const CALLS_ACCEPTOR: u64 = 2;
 
-pub(crate) fn run(bench: &Bench) {
+fn main() {
+    harness::run(40, handlers);
+}
+
+fn handlers(criterion: &mut Criterion) {
+    let mut group = criterion.benchmark_group("handlers");
+    group.sampling_mode(SamplingMode::Flat);
     let value = benches::value();
+    group.throughput(Throughput::Elements(UPDATES * CALLS_LEADER));
     for (name, window) in [("leader", 1), ("leader, full window", steps::window())] {
         let lead = |leader: &mut Server| leader.lead(1..=UPDATES, window, &value);
-        bench.time_on(&format!("handlers/{name}"), UPDATES * CALLS_LEADER, Server::leading, lead);
+        group.bench_function(name, |bencher| {
+            bencher.iter_batched_ref(Server::leading, lead, BatchSize::PerIteration);
+        });
     }
+    group.throughput(Throughput::Elements(UPDATES * CALLS_ACCEPTOR));
     let follow = |acceptor: &mut Server| acceptor.follow(1..=UPDATES, &value);
-    bench.time_on("handlers/acceptor", UPDATES * CALLS_ACCEPTOR, Server::following, follow);
+    group.bench_function("acceptor", |bencher| {
+        bencher.iter_batched_ref(Server::following, follow, BatchSize::PerIteration);
+    });
 }

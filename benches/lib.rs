@@ -1,4 +1,4 @@
-//! Fixtures shared by `parts.rs` and `instructions.rs`: messages, sessions, handlers, and the update that they all carry.
+//! Fixtures shared by the criterion benches and `instructions.rs`: messages, sessions, handlers, and the update that they all carry.
 
 pub mod datagrams;
 pub mod sessions;

@@ -8,9 +8,13 @@
 //!
 //! Compare the phases with each other: they overlap in the processor, so their sum exceeds the time of a search.
 
+mod harness;
+
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
+use criterion::measurement::WallTime;
+use criterion::{BenchmarkGroup, BenchmarkId, Criterion, SamplingMode, Throughput};
 use model::PaxosModel;
 use model::scope::{Reductions, SHORT_CLOCKS, Scope};
 use model::search::engine::profile::{self, Profile};
@@ -19,7 +23,7 @@ use model::system::System;
 use model::variants::Variant;
 use stateright::{Checker, Model};
 
-use crate::Bench;
+type Group<'a> = BenchmarkGroup<'a, WallTime>;
 
 /// Each part's row name, and the prefix of its name in the profile.
 const PARTS: [(&str, &str); 7] = [
@@ -32,24 +36,38 @@ const PARTS: [(&str, &str); 7] = [
     ("pack", "pack"),
 ];
 
-pub(crate) fn run(bench: &Bench) {
-    // Two leaders, two slots, two updates.
-    explore(bench, "agreement-small", &Scope::custom());
-    // Two leaders with a lease request each, and clocks that drift.
-    let lease = Scope { slots: 0, updates: 0, rounds: 1, lease: Some(SHORT_CLOCKS), ..Scope::custom() };
-    explore(bench, "lease-small", &lease);
+fn main() {
+    harness::run(10, search);
 }
 
-fn explore(bench: &Bench, name: &str, scope: &Scope) {
+fn search(criterion: &mut Criterion) {
+    let mut group = criterion.benchmark_group("search");
+    group.sampling_mode(SamplingMode::Flat);
+    // Two leaders, two slots, two updates.
+    explore(&mut group, "agreement-small", &Scope::custom());
+    // Two leaders with a lease request each, and clocks that drift.
+    let lease = Scope { slots: 0, updates: 0, rounds: 1, lease: Some(SHORT_CLOCKS), ..Scope::custom() };
+    explore(&mut group, "lease-small", &lease);
+}
+
+fn explore(group: &mut Group<'_>, name: &str, scope: &Scope) {
     let system = || System::new(scope, Variant::Correct, Reductions::ON);
     let transitions = own(&system());
-    let row = |id: &str| format!("search/{name}/{id}");
-    bench.time(&row("own"), transitions, || assert_eq!(own(&system()), transitions));
-    bench.time(&row("stateright"), transitions, || assert_eq!(reference(system()), transitions));
-    let sample = profile::profile(&system()).transitions as u64;
+    whole(group, BenchmarkId::new(name, "own"), transitions, || own(&system()));
+    whole(group, BenchmarkId::new(name, "stateright"), transitions, || reference(system()));
+    group.throughput(Throughput::Elements(profile::profile(&system()).transitions as u64));
     for (id, part) in PARTS {
-        bench.tell(&row(id), sample, || elapsed(&profile::profile(&system()), part));
+        let once = |_| elapsed(&profile::profile(&system()), part);
+        group.bench_function(BenchmarkId::new(name, id), |bencher| {
+            bencher.iter_custom(|iterations| (0..iterations).map(once).sum());
+        });
     }
+}
+
+/// Times a complete search, which must return `transitions` every time.
+fn whole(group: &mut Group<'_>, id: BenchmarkId, transitions: u64, search: impl Fn() -> u64) {
+    group.throughput(Throughput::Elements(transitions));
+    group.bench_function(id, |bencher| bencher.iter(|| assert_eq!(search(), transitions)));
 }
 
 /// Runs our search. Returns the number of transitions, plus one for the initial state.

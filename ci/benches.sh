@@ -1,17 +1,77 @@
 #!/usr/bin/env bash
 # That no bench rots.
 #
-#   ci/benches.sh                  every bench runs once, the instruction counts are those of benches/instructions.csv, and the papers'
+#   ci/benches.sh                  `criterion` below, the instruction counts are those of benches/instructions.csv, and the papers'
 #                                  figures are drawn from brief runs
+#   ci/benches.sh criterion        every criterion bench runs once; filters, the report and baselines work; a signal leaves no server
 #   ci/benches.sh peers            installs, builds and tests the systems that Leasehold is compared with, and runs one short round.
 #                                  etcd is left out where it cannot be installed
 #   ci/benches.sh peers OPTION...  installs them, and runs `benches peers` with these options
 source "$(dirname "$0")/env.sh"
 
+# All packages, as in a plain `cargo bench`: a target with libtest's harness would refuse criterion's options.
+bench() {
+    cargo bench --quiet --locked -- "$@"
+}
+
+# The command lines of the servers with data under $1.
+servers_under() {
+    pgrep -af "leasehold node .*--config $1/" || true
+}
+
+# Sends signal $1 to the cluster bench, and not to its servers, which keep their data under $2.
+signal_cluster_bench() {
+    local server job
+    LEASEHOLD_BENCH_DATA=$2 bench --profile-time 60 'cluster/updates, 64 clients/3 servers, no keys' >/dev/null 2>&1 &
+    job=$!
+    until [[ $(servers_under "$2" | wc -l) == 3 ]]; do
+        kill -0 "$job" 2>/dev/null || fail "the cluster bench ended before it had three servers"
+        sleep 0.2
+    done
+    read -r server _ < <(servers_under "$2")
+    kill "-$1" $(($(ps -o ppid= -p "$server")))
+    ! wait "$job" || fail "the cluster bench reports success after SIG$1"
+    for _ in {1..100}; do
+        [[ -n $(servers_under "$2") ]] || return 0
+        sleep 0.2
+    done
+    fail "SIG$1 leaves servers behind: $(servers_under "$2")"
+}
+
+criterion() (
+    need pgrep procps
+    local groups said
+    mkdir -p target
+    work=$(mktemp -d "$PWD/target/criterion-check.XXXXXX")
+    trap 'rm -rf "$work"' EXIT
+    export CRITERION_HOME=$work/report
+
+    bench --test --save-baseline unused
+
+    groups=$(bench --list | sed -n 's,/.*,,p' | sort -u | xargs)
+    [[ $groups == 'cluster codec floor handlers log search' ]] || fail "the groups are: $groups"
+    groups=$(bench floor --save-baseline codec log --list | sed -n 's,/.*,,p' | sort -u | xargs)
+    [[ $groups == 'floor log' ]] || fail "the filters 'floor log' select: $groups"
+
+    local brief=(--warm-up-time 0.1 --measurement-time 0.5 --nresamples 2000 'cluster/updates, 64 clients/3 servers, keys')
+    bench "${brief[@]}" --save-baseline first
+    grep -q 'updates, 64 clients' "$CRITERION_HOME/report/index.html" || fail "the report does not list the benchmark"
+    said=$(LEASEHOLD_BENCH_DATA=/dev/shm bench "${brief[@]}" --baseline first 2>&1)
+    for expected in thrpt: change: '/dev/shm is in memory'; do
+        grep -q "$expected" <<<"$said" || fail "a run in memory against a baseline does not say '$expected': $said"
+    done
+
+    mkdir "$work/data"
+    signal_cluster_bench INT "$work/data"
+    [[ -z $(ls -A "$work/data") ]] || fail "SIGINT leaves data behind"
+    signal_cluster_bench KILL "$work/data"
+    echo "every bench runs, criterion reports and compares, and no signal leaves a server behind"
+)
+
 own() {
     need valgrind
 
-    cargo bench -p benches --locked -- --test
+    criterion
     cargo run --quiet --release --locked -p benches --bin instructions -- check
 
     into=target/figures-quick
@@ -100,6 +160,6 @@ peers() {
 
 case ${1:-} in
     '') own ;;
-    peers) "$@" ;;
-    *) fail "usage: ci/benches.sh [peers [OPTION...]]" ;;
+    criterion | peers) "$@" ;;
+    *) fail "usage: ci/benches.sh [criterion | peers [OPTION...]]" ;;
 esac

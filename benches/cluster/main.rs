@@ -1,0 +1,136 @@
+//! What clients see: `leasehold node` processes on loopback UDP, with durable logs on one disk and values of 256 B. The launcher
+//! and the load generator are those of `leasehold bench`. Every benchmark gets new servers: three or five, without or with keys.
+//!
+//! - `updates, 1 client`: the latency of a put. It cannot beat `floor/overwrite` plus two `floor/ping-pong`.
+//! - `reads, 1 client, lease`: the latency of a get that the leader answers alone. It cannot beat one `floor/ping-pong`.
+//! - `reads, 1 client, quorum`: the same with leases off, so that the leader asks a quorum first.
+//! - `updates, N clients`: throughput in a closed loop. An iteration is N updates, so its time is also their mean latency.
+//! - `pause, leader killed`: the longest time without a completed update when the leader gets SIGKILL under a load of 16 clients.
+
+#[path = "../disk.rs"]
+mod disk;
+#[path = "../harness.rs"]
+mod harness;
+mod program;
+mod servers;
+
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::thread;
+use std::time::Duration;
+
+use criterion::measurement::WallTime;
+use criterion::{AxisScale, BenchmarkGroup, BenchmarkId, PlotConfiguration, SamplingMode, Throughput};
+use leasehold::client::Client;
+use leasehold::exit::Failure;
+use leasehold::load::{Generator, KeyDistribution, Load};
+use leasehold::rng::Rng;
+
+use servers::{Cluster, Setup, TIMEOUT, or_exit};
+
+type Group<'a> = BenchmarkGroup<'a, WallTime>;
+
+const SETUPS: [Setup; 4] = [
+    Setup { servers: 3, has_keys: false },
+    Setup { servers: 3, has_keys: true },
+    Setup { servers: 5, has_keys: false },
+    Setup { servers: 5, has_keys: true },
+];
+const DEFAULTS: &str = "";
+const NO_LEASES: &str = "lease_ms = 0\n";
+
+fn main() {
+    harness::run(20, |criterion| {
+        let mut group = criterion.benchmark_group("cluster");
+        // Samples of equal length: in a short one, too few clients would be busy for much of the time.
+        group.sampling_mode(SamplingMode::Flat);
+        // The summary holds microseconds and tenths of a second.
+        group.plot_config(PlotConfiguration::default().summary_scale(AxisScale::Logarithmic));
+        // One key, which the client writes when it connects, so that every read finds a value.
+        let reads = Load { read_share: 1.0, keys: 1, ..updates(1) };
+        operations(&mut group, "updates, 1 client", DEFAULTS, &updates(1));
+        operations(&mut group, "reads, 1 client, lease", DEFAULTS, &reads);
+        operations(&mut group, "reads, 1 client, quorum", NO_LEASES, &reads);
+        for clients in [64, 256, 1024] {
+            operations(&mut group, &format!("updates, {clients} clients"), DEFAULTS, &updates(clients));
+        }
+        pauses(&mut group);
+    });
+}
+
+fn updates(clients: usize) -> Load {
+    Load { clients, value_bytes: benches::VALUE_BYTES, ..Load::default() }
+}
+
+/// Measures a load on each setup. An iteration is as many operations as there are clients.
+fn operations(group: &mut Group<'_>, name: &str, settings: &str, load: &Load) {
+    let clients = load.clients as u64;
+    group.throughput(Throughput::Elements(clients));
+    for setup in SETUPS {
+        // Started by the first sample, and so not at all if the filter leaves this benchmark out.
+        let mut started = None;
+        group.bench_function(BenchmarkId::new(name, setup), |bencher| {
+            let (_, generator) = started.get_or_insert_with(|| {
+                let cluster = or_exit(Cluster::start(setup, settings));
+                let generator = or_exit(connect(&cluster, load));
+                (cluster, generator)
+            });
+            bencher.iter_custom(|iterations| or_exit(time(generator, iterations * clients)));
+        });
+    }
+}
+
+fn connect(cluster: &Cluster, load: &Load) -> Result<Generator, Failure> {
+    let never = AtomicBool::new(false);
+    Generator::connect(cluster.destination(), load, KeyDistribution::Uniform, TIMEOUT, &never)
+        .map_err(Failure::runtime)
+}
+
+/// How long `count` operations take. All must succeed.
+fn time(generator: &mut Generator, count: u64) -> Result<Duration, Failure> {
+    let measured = generator.run_operations(count).map_err(Failure::runtime)?;
+    if measured.operations() != count {
+        return Err(Failure::runtime(format!(
+            "only {} of {count} operations succeeded",
+            measured.operations()
+        )));
+    }
+    Ok(measured.elapsed)
+}
+
+/// Measures fail-over on each setup. An iteration is one kill.
+fn pauses(group: &mut Group<'_>) {
+    // A kill and the restart after it take over half a second, so a sample is one or two of them.
+    group.sample_size(10).measurement_time(Duration::from_secs(10)).throughput(Throughput::Elements(1));
+    for setup in SETUPS {
+        let mut started = None;
+        group.bench_function(BenchmarkId::new("pause, leader killed", setup), |bencher| {
+            let cluster = started.get_or_insert_with(|| or_exit(Cluster::start(setup, DEFAULTS)));
+            bencher.iter_custom(|kills| (0..kills).map(|_| or_exit(pause(cluster))).sum());
+        });
+    }
+}
+
+/// Kills the leader under load, and starts it again afterwards. Returns the longest time without a completed update.
+fn pause(cluster: &Cluster) -> Result<Duration, Failure> {
+    let load = Load { duration: 2 * TIMEOUT, trace: true, ..updates(16) };
+    let probe =
+        Client::connect(cluster.destination()).map_err(Failure::runtime)?.with_timeout(TIMEOUT).store();
+    let leader = cluster.settled_leader()?;
+    let fail_over = || {
+        // The pause depends on how long ago the lease was renewed, so the kill comes at a random moment.
+        thread::sleep(Duration::from_millis(50 + Rng::from_system().below(100)));
+        cluster.kill(leader)?;
+        probe.put("probe", "").wait().map_err(Failure::runtime)?;
+        // Lets the load's clients find the new leader too.
+        thread::sleep(Duration::from_millis(50));
+        Ok::<_, Failure>(())
+    };
+    let (stop, mut failed_over) = (AtomicBool::new(false), Ok(()));
+    let measured = connect(cluster, &load)?.run(&stop, || {
+        failed_over = fail_over();
+        stop.store(true, Ordering::Relaxed);
+    });
+    failed_over?;
+    cluster.launch(leader)?;
+    Ok(measured.map_err(Failure::runtime)?.longest_pause(Duration::ZERO))
+}
