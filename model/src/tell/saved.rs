@@ -8,6 +8,7 @@ use std::fmt;
 use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
+use serde_json::Value;
 use spec::ServerId;
 
 use crate::exit::{Exit, Failure};
@@ -158,7 +159,8 @@ impl Saved {
             let what = format!("its schema is {}, and this build reads {SCHEMA}", version.schema);
             return Err(Error::Unknown(path.into(), what));
         }
-        let saved: Self = serde_json::from_slice(&text).map_err(|error| damaged(error.to_string()))?;
+        let saved = serde_json::from_slice::<Self>(&text)
+            .or_else(|error| Self::migrate(&text).ok_or_else(|| damaged(error.to_string())))?;
         let variant = saved.variant().map_err(|what| Error::Unknown(path.into(), what))?;
         saved.check_scope(variant).map_err(|what| damaged(format!("its scope is invalid: {what}")))?;
         if properties::place(&saved.property).is_none() {
@@ -166,6 +168,26 @@ impl Saved {
             return Err(Error::Unknown(path.into(), what));
         }
         Ok(saved)
+    }
+
+    /// Reads a file of the first release, whose messages lack the fields that were added since. Their values depend on the run,
+    /// so each step is completed from the action that the model offers there.
+    fn migrate(text: &[u8]) -> Option<Self> {
+        let mut file: Value = serde_json::from_slice(text).ok()?;
+        let steps = std::mem::take(file.get_mut("steps")?.as_array_mut()?);
+        let mut saved: Self = serde_json::from_value(file).ok()?;
+        let system = saved.system(None).ok()?;
+        let mut state = system.initial_state();
+        for mut step in steps {
+            let old = step.get_mut("action")?;
+            let (whole, next) = system.actions(&state).into_iter().find_map(|action| {
+                let whole = serde_json::to_value(Act::from(action)).ok()?;
+                completes(&whole, old).then(|| system.next_state(&state, action))?.map(|next| (whole, next))
+            })?;
+            (*old, state) = (whole, next);
+            saved.steps.push(serde_json::from_value(step).ok()?);
+        }
+        Some(saved)
     }
 
     /// The variant.
@@ -205,6 +227,27 @@ impl Saved {
         self.check_scope(variant)?;
         Ok(System::new(&self.scope(), variant, self.reductions))
     }
+}
+
+/// The fields that messages have gained since the first release.
+const ADDED_FIELDS: [(&str, &[&str]); 4] = [
+    ("Prepare", &["up_to", "hears"]),
+    ("Promise", &["above", "up_to", "more"]),
+    ("Propose", &["committed"]),
+    ("CatchUp", &["last"]),
+];
+
+/// Whether the first release would have written the action `whole` as `old`.
+fn completes(whole: &Value, old: &Value) -> bool {
+    let mut then = whole.clone();
+    for (kind, added) in ADDED_FIELDS {
+        if let Some(Value::Object(fields)) = then.pointer_mut(&format!("/deliver/message/{kind}")) {
+            fields.retain(|name, _| !added.contains(&name.as_str()));
+        }
+    }
+    // Through `Act` where that reads it, for the names that have aliases.
+    let read = |action: &Value| Act::deserialize(action).ok();
+    then == *old || read(old).is_some_and(|old| Some(old) == read(whole))
 }
 
 /// The header common to all versions of the format.

@@ -32,6 +32,13 @@ fn released_counterexamples_still_break_their_properties() {
 }
 
 #[test]
+fn counterexamples_of_the_first_release_still_break_their_properties() {
+    let (here, first) = (scratch("first"), recorded::directory("4d49e32"));
+    assert_replayed(&here, &first.join("quorum-half.json"), "agreement");
+    assert_replayed(&here, &first.join("grant-forgotten.json"), "lease exclusivity");
+}
+
+#[test]
 fn a_released_scope_file_has_the_bounds_that_it_had() {
     let here = scratch("scope");
     for path in recorded::each("scope.toml") {
