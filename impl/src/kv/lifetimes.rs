@@ -101,6 +101,14 @@ impl Lifetimes {
         }
     }
 
+    /// The end, on this clock, that is as far away as `end` is on the clock of `other`.
+    pub(super) fn adopt(&self, end: End, other: &Self) -> End {
+        match end {
+            End::Later { .. } => end,
+            End::At(at) => End::At(self.now.saturating_add(at.saturating_sub(other.now))),
+        }
+    }
+
     pub(super) fn is_over(&self, end: End) -> bool {
         matches!(end, End::At(at) if at <= self.now)
     }

@@ -402,7 +402,12 @@ impl Store {
 
     /// Adds the keys of another group's store that match `is_kept`.
     pub fn merge(&mut self, other: Self, is_kept: impl Fn(&[u8]) -> bool) {
-        self.records.extend(other.records.into_iter().filter(|(key, _)| is_kept(key)));
+        for (key, mut record) in other.records.into_iter().filter(|(key, _)| is_kept(key)) {
+            if let Some(end) = &mut record.end {
+                **end = self.lifetimes.adopt(**end, &other.lifetimes);
+            }
+            self.records.insert(key, record);
+        }
     }
 
     /// All entries in key order: key, value, and remaining lifetime in milliseconds if it expires.

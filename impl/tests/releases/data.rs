@@ -28,7 +28,7 @@ fn assert_whole(export: &str, source: &str) {
     let mut found = json_lines(export);
     for pair in &mut found {
         if let Some(ttl) = pair.get_mut("ttl_ms") {
-            assert!(ttl.as_u64().unwrap().abs_diff(TTL_MS) < HOUR_MS, "{source}: {ttl} ms");
+            assert!((TTL_MS - HOUR_MS..=TTL_MS).contains(&ttl.as_u64().unwrap()), "{source}: {ttl} ms");
             *ttl = TTL_MS.into();
         }
     }
