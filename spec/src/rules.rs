@@ -2,35 +2,37 @@
 //! the disk (where each is sent), who may send what (`may_send` in `replica.rs`), and what a start finds on its disk (the
 //! [caller's contract](crate#the-contract-with-the-caller)).
 //!
-//! The provided methods of [`Rules`] are Paxos with leader leases as this crate means it; [`Paxos`] takes them
-//! as they are. The model replaces one at a time to show that each is needed.
+//! The provided methods of [`Rules`] are the correct rules of Paxos with leader leases; [`Paxos`] uses them unchanged. The model
+//! replaces one at a time to show that each is needed. *The thesis* is Kai, *Empirical study of unstable leaders in Paxos*.
 //!
-//! The invariants that they keep, by the numbers used below:
+//! Each rule cites the invariants that it keeps. A label means the same here, in the proof and in the model's properties:
 //!
-//! | | invariant |
-//! | --- | --- |
-//! | I1 | one value at most is proposed in a view for a slot |
-//! | I2 | a vote is for a value that was proposed in its view |
-//! | I3 | a promise closes every lower view: who promised votes in no lower view |
-//! | I4 | a value is chosen when a phase-2 quorum voted for it in one view |
-//! | I5 | if `y` is proposed in a view above `v`, no other value was or will be chosen in `v` |
-//! | I6 | agreement: two chosen values of one slot are equal |
-//! | I7 | what is learnt was chosen |
-//! | I8 | slots are applied in order, and an update of a session at most once |
-//! | J1 | an established view has a phase-1 quorum of promises |
-//! | J2 | a lease that is held was granted by a phase-2 quorum in one round of an established view |
-//! | J3 | a grantor remembers each grant until the holder's term is over |
-//! | J4 | who granted a lease promises another server's view only after the holder's term is over |
-//! | J5 | two servers that hold a lease at the same time are one server |
-//! | K0 | a server that lost its disk and has not recovered takes no part |
-//! | K1 | once a leader has noted a new incarnation, nothing counts that the old one said and was not used yet |
-//! | K2 | reports begin when every other server has noted the new incarnation |
-//! | K3 | a server that lost votes takes no part before it knows what was chosen in each slot that they can be for |
-//! | E1 | an epoch has one membership |
-//! | E2 | an epoch ends by the first change of its own membership |
-//! | E3 | what is committed in a view is for slots of its epoch |
-//! | E4 | who takes part in an epoch knows every slot before it |
-//! | R1 | a read sees every update that was acknowledged before it arrived |
+//! | label | name | invariant |
+//! | --- | --- | --- |
+//! | I1 | one value per view | at most one value is proposed for a slot in a view |
+//! | I2 | votes follow proposals | a vote is for a value that was proposed in its view |
+//! | I3 | promises bind | a server that has promised a view votes in no lower view |
+//! | I4 | chosen by a quorum | a value is chosen when a phase-2 quorum has voted for it in one view |
+//! | I5 | safe proposals | if a value is proposed in a view, no other value was or will be chosen for that slot in a lower view |
+//! | I6 | agreement | two chosen values of one slot are equal |
+//! | I7 | learnt is chosen | a server learns only values that were chosen |
+//! | I8 | no gaps | every slot up to an acknowledged one is decided |
+//! | I9 | in order and once | slots are applied in order, and each update of a session at most once |
+//! | J1 | elected by a quorum | an established view was promised by a phase-1 quorum |
+//! | J2 | granted by a quorum | a lease that is held was granted by a phase-2 quorum in one round of an established view |
+//! | J3 | grants outlast leases | a grantor remembers each grant until the holder's term is over |
+//! | J4 | grants bind | a grantor promises another server's view only after the holder's term is over |
+//! | J5 | lease exclusivity | at most one server holds a lease at any time |
+//! | K0 | silent until recovered | a server that lost its disk neither promises nor votes until it has recovered |
+//! | K1 | old incarnations are void | once a leader has noted a server's new incarnation, unused messages of the old one no longer count |
+//! | K2 | noted before told | a recovering server gets reports only after every other server has noted its new incarnation |
+//! | K3 | no recovering leader | a recovering server leads no view |
+//! | K4 | silent until repaired | a server that lost votes takes no part until it knows the chosen value of every slot that they may be for |
+//! | E1 | one membership | an epoch has one membership |
+//! | E2 | one successor | an epoch ends with the first change of its own membership |
+//! | E3 | views stay in their epoch | a view commits only slots of its own epoch |
+//! | E4 | caught up before joining | a server that takes part in an epoch knows every slot before it |
+//! | R1 | fresh reads | a read sees every update that was acknowledged before the read arrived |
 
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
@@ -57,7 +59,7 @@ pub enum Phase {
     Two,
 }
 
-/// The two rounds in which a server that lost its disk asks every other one.
+/// The two rounds of a recovery, in which a server that lost its disk asks every other server.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum RecoveryRound {
     /// Note and Noted.
@@ -66,12 +68,12 @@ pub enum RecoveryRound {
     Tell,
 }
 
-/// What one acceptor said when it promised.
+/// The contents of one acceptor's Promise.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Promised<V> {
-    /// Its `committedSeq`.
+    /// The end of its committed prefix (`committedSeq` in the thesis).
     pub committed: Slot,
-    /// Its `info`.
+    /// The votes and chosen values that it reports (`info` in the thesis).
     pub reports: Vec<Report<V>>,
 }
 
@@ -94,9 +96,9 @@ pub enum Choice<V> {
 pub enum Admission {
     /// Apply it.
     Fresh,
-    /// It is the session's latest already: answer with the result that is kept.
+    /// It repeats the session's latest update: answer with the stored result.
     Repeat,
-    /// The session has gone on: nobody waits for this one.
+    /// The session has applied a later update: nobody waits for this one.
     Stale,
     /// There is no such session: refuse.
     Unknown,
@@ -105,7 +107,7 @@ pub enum Admission {
 /// How a leader answers a higher promise.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Departure {
-    /// It gives its view up (CLOSED, Figure 5.6).
+    /// It gives up its view (CLOSED in Figure 5.6 of the thesis).
     StepDown,
     /// It prepares a higher view of its own.
     PrepareHigher,
@@ -115,11 +117,11 @@ pub enum Departure {
 
 /// The safety decisions. A method sees only what its decision may depend on.
 pub trait Rules {
-    /// Do these servers make a quorum of `phase` in this membership?
+    /// Do these servers form a quorum of `phase` in this membership?
     ///
-    /// Voters only, each once, the server itself among them. I4, J1 and J2: any phase-1 quorum meets any
-    /// phase-2 quorum. Figure 5.5 counts ⌊N/2⌋+1 promises; 5.3, 5.4 and Figure 5.6 say ⌊N/2⌋, which is
-    /// right only if the leader is counted apart.
+    /// Only voters count, each once, and the server itself is one of them. I4, J1 and J2 need every phase-1 quorum to
+    /// intersect every phase-2 quorum. Figure 5.5 of the thesis counts ⌊N/2⌋+1 promises. Its sections 5.3 and 5.4 and
+    /// Figure 5.6 say ⌊N/2⌋, which is right only if the leader is counted separately.
     fn is_quorum(&self, membership: &Membership, phase: Phase, votes: ServerSet) -> bool {
         let needed = match phase {
             Phase::One => membership.phase1_quorum,
@@ -128,103 +130,111 @@ pub trait Rules {
         votes.intersection(membership.voters).len() >= needed
     }
 
-    /// May a server that has committed every slot up to `committed` promise, vote, grant and stand in `epoch`?
+    /// May a server that has committed every slot up to `committed` promise, vote, grant or stand for leader in
+    /// `epoch`?
     ///
-    /// E4. A promise there closes the epoch before, which may need this server to finish what it does not know yet; and a
-    /// vote there lets others be switched off who know it.
+    /// Only if it knows every slot before that epoch (E4). A promise in the new epoch closes the previous one, which
+    /// may still need this server to finish slots that it does not know. A vote in the new epoch allows the servers
+    /// that do know them to be switched off.
     fn may_join(&self, epoch: Slot, committed: Slot) -> bool {
         committed >= epoch
     }
 
-    /// Does a disk of incarnation `own` speak for a voter that its epoch's membership names as `named`?
+    /// May a server with a disk of incarnation `own` act as the voter that the membership lists with incarnation
+    /// `named`?
     ///
-    /// K0. What an earlier disk of this server promised in the epoch, this one does not know.
+    /// Only if they are the same (K0). A new disk does not know what an earlier one promised in this epoch.
     fn is_named(&self, named: Incarnation, own: Incarnation) -> bool {
         named == own
     }
 
-    /// Does it speak in `epoch` if it has asked every other voter of the epoch `recovered` for what is lost?
+    /// May a server take part in `epoch` if it recovered its lost disk from all other voters of the epoch
+    /// `recovered`?
     ///
-    /// K0. The lost disk may have voted in a later epoch as well, and those who were asked need not have heard of that one.
+    /// Only if they are the same epoch (K0). The lost disk may also have voted in a later epoch, and the servers that
+    /// were asked need not have heard of it.
     fn has_recovered(&self, recovered: Slot, epoch: Slot) -> bool {
         recovered == epoch
     }
 
-    /// Is `view` still of use to a leader that has committed up to within `epoch`?
+    /// May a leader whose committed slots have reached `epoch` go on using `view`?
     ///
-    /// E3, J5 and R1. What was voted for in it behind the change is void, and others may lead the next epoch whom this lease
-    /// does not bind.
+    /// Only if the view belongs to that epoch (E3, J5, R1). Its votes for slots after the membership change are void.
+    /// Its lease does not bind the next epoch, which another server may lead.
     fn in_epoch(&self, epoch: Slot, view: View) -> bool {
         view.epoch == epoch
     }
 
-    /// Does a committed change of the membership of `replaces` end `epoch`?
+    /// Does a committed membership change end `epoch`, if it was meant to replace the members of the epoch
+    /// `replaces`?
     ///
-    /// E2: the first one does. Another was meant for a membership that is gone, and would undo what it never saw.
+    /// Only if they are the same epoch, so the first change wins (E2). A later one was meant for a membership that is
+    /// gone, and would undo a change that it never saw.
     fn ends_epoch(&self, epoch: Slot, replaces: Slot) -> bool {
         replaces == epoch
     }
 
-    /// In which epoch is a server that puts a snapshot in the place of its state?
+    /// Which epoch is a server in after it installs a snapshot?
     ///
-    /// E1: in the snapshot's. The change may be among the slots that it never saw.
+    /// The snapshot's (E1). The slots that the server skips may contain a membership change.
     fn epoch_by_snapshot(&self, _own: &Epoch, snapshot: Epoch) -> Epoch {
         snapshot
     }
 
     /// May this acceptor promise `view`, and may this server stand for it?
     ///
-    /// I3 and J4, Figure 5.3 Prepare; the lease clause is 4.3.2: while a grant runs, its grantor takes part in
-    /// no other server's election.
+    /// Not if it has promised a higher view (I3; thesis Figure 5.3, Prepare). And while its grant of a lease runs, it
+    /// takes part in no other server's election (J4; thesis section 4.3.2).
     fn may_promise(&self, promised: View, grant: Option<Grant>, view: View, now: LocalTime) -> bool {
         view >= promised && grant.is_none_or(|grant| grant.allows(view.leader, now))
     }
 
-    /// Does a promise of `promised` count for a candidate of `preparing`?
+    /// Does a promise of the view `promised` count for a candidate of the view `preparing`?
     ///
-    /// J1, Figure 5.3 Promise: `view ≠ attemptedView` is a conflict. What was promised and reported for an older
-    /// attempt leaves out what was voted for since.
+    /// Only if they are the same view (J1; thesis Figure 5.3, Promise, where `view ≠ attemptedView` is a conflict). A
+    /// promise for an older attempt does not report the votes cast since then.
     fn counts_promise(&self, preparing: View, promised: View) -> bool {
         preparing == promised
     }
 
-    /// Does a promise count whose reports about these slots have not arrived?
+    /// Does a promise count while its reports for the slots in `missing` have not arrived?
     ///
-    /// I5: what they leave out may be what an older view chose.
+    /// Not until all have (I5). A missing report may hold a value that an older view chose.
     fn counts_promise_lacking(&self, missing: &[Slots]) -> bool {
         missing.is_empty()
     }
 
     /// May this acceptor vote in `view`?
     ///
-    /// I3, Figure 5.3 Propose. No lease clause: no view is established past a running lease. It is asked only of a server that
-    /// [takes part](Self::takes_part).
+    /// Not if it has promised a higher view (I3; thesis Figure 5.3, Propose). Grants need no check here, because no
+    /// higher view is established while a lease runs. Only a server that [takes part](Self::takes_part) is asked.
     fn may_accept(&self, promised: View, view: View) -> bool {
         view >= promised
     }
 
-    /// What is promised after a vote in `view`, if `promised` was before?
+    /// Which view has an acceptor promised after it votes in `view`, if it had promised `promised` before?
     ///
-    /// I3: a vote closes every lower view as a promise does, also at an acceptor that never saw the Prepare.
-    /// Figure 5.4 says so; *Paxos Made Simple* does not.
+    /// The higher of the two (I3). A vote closes every lower view as a promise does, even at an acceptor that never
+    /// saw the Prepare. Figure 5.4 of the thesis says so; *Paxos Made Simple* does not.
     fn promised_by_vote(&self, promised: View, view: View) -> View {
         promised.max(view)
     }
 
-    /// What is promised once a snapshot is installed, if `promised` was before?
+    /// Which view has an acceptor promised after it installs a snapshot, if it had promised `promised` before?
     ///
-    /// I3: a snapshot says what was chosen up to its slot. Put in the place of all that the disk holds, it would undo
-    /// a promise that was given while it was on its way.
+    /// The same one (I3). A snapshot says only what was chosen up to its slot. If it replaced everything on the disk,
+    /// it would undo a promise given while the snapshot was in flight.
     fn promised_by_snapshot(&self, promised: View) -> View {
         promised
     }
 
     /// What does a new leader do about `slot`, given a phase-1 quorum of promises?
     ///
-    /// I5. Chosen values are learnt, or fetched if their promisers left them out or have forgotten them; else the
-    /// value of the **highest** view that any of them voted in; else nothing can have been chosen below its view, and
-    /// the slot is filled. Figure 5.4 applies entries in any order, so that a lower view may overwrite a higher one, and
-    /// Figure 5.6 leaves holes open.
+    /// It must not contradict an older view (I5). If the slot is known to be chosen, it learns the value, or fetches
+    /// it if the promises left it out or their senders have compacted it. Otherwise it proposes the reported vote of
+    /// the **highest** view. If no vote is reported, no lower view can have chosen anything, and it fills the slot
+    /// with a no-op. Figure 5.4 of the thesis applies reports in any order, so a lower view may overwrite a higher
+    /// one; Figure 5.6 leaves holes open.
     fn value_to_propose<V: Value>(&self, slot: Slot, promises: &Promises<V>) -> Choice<V> {
         let reports =
             || promises.values().flat_map(|said| &said.reports).filter(|report| report.slot == slot);
@@ -238,75 +248,80 @@ pub trait Rules {
         Choice::Propose(highest.map_or(Command::NoOp, |report| report.command.clone()))
     }
 
-    /// Which slot do a new leader's own updates begin with, if every slot up to `committed` is committed and the
-    /// promises reported votes up to `reported`?
+    /// Which slot does a new leader use for its first new update, if every slot up to `committed` is committed and
+    /// the promises reported votes up to `reported`?
     ///
-    /// I1: the slots up to `reported` are finished first, each with one value in this view.
+    /// The first one after both (I1). The slots up to `reported` are finished first, and each may have only one value
+    /// in this view.
     fn first_free_slot(&self, committed: Slot, reported: Slot) -> Slot {
         committed.max(reported).next()
     }
 
-    /// The next view for `me` to attempt in `epoch`, when it has attempted `attempted` and seen `seen`.
+    /// Which view does `me` attempt next in `epoch`, if it last attempted `attempted` and has seen `seen`?
     ///
-    /// I1: a number above every number seen of this epoch, and never one of its own again; `attempted` is durable. 5.3
-    /// takes the system clock, which can step back after a restart: then two values are proposed in one view.
+    /// One with a number above all that it has seen in this epoch. `attempted` is durable, so it never uses a view
+    /// twice (I1). Section 5.3 of the thesis takes the number from the system clock, which can step back after a
+    /// restart; then two values are proposed in one view.
     fn next_view(&self, me: ServerId, epoch: Slot, attempted: View, seen: View) -> View {
         let numbers = [attempted, seen].map(|view| if view.epoch == epoch { view.number } else { 0 });
         View { epoch, number: numbers[0].max(numbers[1]) + 1, leader: me }
     }
 
-    /// Does a vote in `vote` count for a leader of `leading`?
+    /// Does a vote in the view `vote` count for a leader of the view `leading`?
     ///
-    /// I4, Figure 5.3 Accept: `view ≠ attemptedView` is a conflict.
+    /// Only if they are the same view (I4; thesis Figure 5.3, Accept, where `view ≠ attemptedView` is a conflict).
     fn counts_vote(&self, leading: View, vote: View) -> bool {
         leading == vote
     }
 
-    /// Is the value that this server voted for in `voted` chosen, if the leader of `marked` says that its
-    /// slot is?
+    /// The leader of the view `marked` says that a slot is chosen, without the value. May a server that voted in the
+    /// view `voted` conclude that its vote holds that value?
     ///
-    /// I7: that leader proposed one value for the slot in its view, and nothing chosen differs from it. A vote
-    /// of another view may be for another value. Figure 5.6 sends the value with each Commit instead.
+    /// Only if they are the same view (I7). That leader proposed one value for the slot, and no other value is
+    /// chosen. A vote from another view may be for another value. Figure 5.6 of the thesis sends the value with each
+    /// Commit instead.
     fn may_learn(&self, voted: View, marked: View) -> bool {
         voted == marked
     }
 
-    /// Does a learnt value refute the view of a leader that proposed `own` for the slot, or nothing? `learnt` is
-    /// none where a snapshot tells that the slot is chosen and not with which value.
+    /// Must a leader give up its view when it learns that a slot is chosen? `own` is its proposal for the slot, if
+    /// any. `learnt` is the chosen value, or none if a snapshot says only that the slot is chosen.
     ///
-    /// I7: a value other than the leader's own was chosen in a higher view, so its word that a slot is chosen
-    /// would mislead those that voted for its own value; and a value that it cannot know may be such a one. The
-    /// figures do not consider it.
+    /// Yes, if it made a proposal and the chosen value differs or is unknown (I7). A different value was chosen in a
+    /// higher view. If this leader announced the slot as chosen, the servers that voted for its proposal would learn
+    /// the wrong value. The figures of the thesis do not consider this case.
     fn refutes<V: Value>(&self, own: Option<&Command<V>>, learnt: Option<&Command<V>>) -> bool {
         own.is_some_and(|own| learnt != Some(own))
     }
 
-    /// May a server that is asked for chosen values pass on one that it holds, `committed` or not?
+    /// May a server that is asked for chosen values send one that it holds?
     ///
-    /// I7, 4.3.5: a vote says what may be chosen, no more.
+    /// Only if it is `committed` (I7; thesis section 4.3.5). A vote shows only that the value may be chosen.
     fn may_pass_on(&self, committed: bool) -> bool {
         committed
     }
 
-    /// May `slot`, which is committed, be applied after `applied`?
+    /// May the committed `slot` be applied when `applied` is the last applied slot?
     ///
-    /// I8: in order and without gaps (`appliedSeq`, Figure 5.1), whatever was learnt ahead.
+    /// Only if it is the next one (I9; `appliedSeq` in thesis Figure 5.1). Slots that were learnt early wait until
+    /// the gap is filled.
     fn may_apply(&self, applied: Slot, slot: Slot) -> bool {
         slot == applied.next()
     }
 
-    /// May this acceptor grant the lease of `view` for a holder's term of `term`?
+    /// May this acceptor grant the leader of `view` a lease that lasts for `term`?
     ///
-    /// J3 and J4: only in the view that it has promised, and only if its own term outlasts the holder's at the worst
-    /// drift, `L·(1+ε) ≤ G` (4.3.4).
+    /// Only if `view` is the view that it has promised, and its grant outlasts the lease at the worst clock drift
+    /// (J3, J4). With lease term `L`, grant term `G` and drift `ε`, that is `L·(1+ε) ≤ G` (thesis section 4.3.4).
     fn may_grant(&self, config: &Config, promised: View, view: View, term: Span) -> bool {
         view == promised && config.grant_fits(term)
     }
 
-    /// When does the grant end that `round` of `view` asks for at `now`, if `current` was given before?
+    /// When does a grant end that `round` of `view` requests at `now`, if `current` is the previous grant?
     ///
-    /// J3: `G` from a time read **after** the request came in (4.3.4), and never earlier than was granted before. A
-    /// round that was granted already adds nothing: a late copy must not keep others out for longer.
+    /// One grant term after a time read **after** the request arrived, and never before the previous grant ends (J3;
+    /// thesis section 4.3.4). A round that was already granted adds no time, so a late duplicate cannot block
+    /// elections for longer.
     fn grant_end(
         &self,
         current: Option<Grant>,
@@ -321,94 +336,98 @@ pub trait Rules {
         }
     }
 
-    /// What does an acceptor take for granted after a restart at `now`?
+    /// Which grant must an acceptor assume after it restarts at `now`?
     ///
-    /// J3: grants are not written to disk, so the leader of the promised view may hold one of the longest term
-    /// ever granted here (zero: none was). 4.3.3 treats the leader's restart only.
+    /// A new one to the leader of its promised view, for the longest term that it ever granted; none if that term is
+    /// zero (J3). Grants are not written to disk, so that leader may still hold a lease. Section 4.3.3 of the thesis
+    /// covers only the restart of the leader.
     fn grant_after_restart(&self, promised: View, grant_term: Span, now: LocalTime) -> Option<Grant> {
         let granted = promised > View::NONE && grant_term > Span::ZERO;
         granted.then_some(Grant { view: promised, round: 0, until: now + grant_term })
     }
 
-    /// Does a Release of `released` end a grant that was last given in `granted`?
+    /// Does a Release of the view `released` end a grant that was last given in the view `granted`?
     ///
-    /// J3: a late Release of an older view says nothing about a newer one.
+    /// Only if they are the same view (J3). A late Release of an older view says nothing about a newer one.
     fn may_end_grant(&self, granted: View, released: View) -> bool {
         granted == released
     }
 
-    /// The number of the next lease request of a view, if the latest was `requested`.
+    /// Which number does the next lease request of a view get, if the last one had `requested`?
     ///
-    /// J2: each transmission is a round of its own. If one that is sent again kept its number, a grant of the
-    /// first would be counted from the second; 4.3.4 does not say which sending it means.
+    /// A new one, even for a retransmission (J2). If it kept its number, a grant of the first transmission would be
+    /// timed from the second. Section 4.3.4 of the thesis does not say which transmission it means.
     fn next_round(&self, requested: u64) -> u64 {
         requested + 1
     }
 
-    /// Does a grant of `granted`, a view and a round, count for the request `asked`?
+    /// Does a grant for `granted`, a view and a round, count for the request `asked`?
     ///
-    /// J2: a quorum must grant one and the same round of one view, or the earliest of its grants would have begun
-    /// before the holder's term.
+    /// Only if view and round are the same (J2). A grant of an earlier round would have begun before the holder's
+    /// term, and could end before it.
     fn counts_grant(&self, asked: (View, u64), granted: (View, u64)) -> bool {
         asked == granted
     }
 
-    /// Which of these grants of one round may a lease rest on, if the clocks of `doubted` are not known to keep `ε`?
+    /// Which grants of a round may a lease rely on, if the clocks of the servers in `doubted` may exceed the drift
+    /// bound?
     ///
-    /// J3: a grant by a clock beyond the bound may be over before the lease is. 4.3.4 takes the bound for granted.
+    /// Only those of the other servers (J3). A grant timed by such a clock may end before the lease does. Section
+    /// 4.3.4 of the thesis assumes that the bound always holds.
     fn grants_to_rely_on(&self, grants: ServerSet, doubted: ServerSet) -> ServerSet {
         grants.without(doubted)
     }
 
-    /// When the set of doubted clocks changes, does a lease that is held end?
+    /// Does a leader's lease end when the set of doubted clocks changes?
     ///
-    /// J3: it may rest on their grants.
+    /// Yes (J3). The lease may rely on a grant timed by a clock that is now doubted.
     fn doubt_ends_lease(&self) -> bool {
         true
     }
 
-    /// When the set of doubted clocks changes, do the grants of earlier rounds stop counting?
+    /// Do the grants of earlier rounds stop counting when the set of doubted clocks changes?
     ///
-    /// J3: what a clock granted while it was doubted may be over, also when it is no longer doubted.
+    /// Yes (J3). A grant given while its clock was doubted may have ended, even if that clock is trusted again.
     fn doubt_ends_rounds(&self) -> bool {
         true
     }
 
     /// Do these grants of one round make a lease?
     ///
-    /// J2 and J4: a phase-2 quorum, so that every phase-1 quorum has a member that is bound (4.3.2).
+    /// Only if they come from a phase-2 quorum (J2). Then every phase-1 quorum contains a grantor, which will elect
+    /// nobody else (J4; thesis section 4.3.2).
     fn makes_lease(&self, membership: &Membership, grants: ServerSet) -> bool {
         self.is_quorum(membership, Phase::Two, grants)
     }
 
-    /// When does the lease end that a quorum granted by `acknowledged`, for a request that left at `sent`?
+    /// When does a lease end that was requested at `sent`, and whose quorum of grants was complete at `acknowledged`?
     ///
-    /// J2 and J5: `L` from a time read **before** the request left (4.3.4).
+    /// One lease term after a time read **before** the request was sent (J2, J5; thesis section 4.3.4).
     fn lease_end(&self, sent: LocalTime, _acknowledged: LocalTime, lease_term: Span) -> LocalTime {
         sent + lease_term
     }
 
     /// Does a leader whose lease ends at `until` hold it at `now`?
     ///
-    /// J5. Leaving the view ends it at once, because `until` belongs to the view.
+    /// Only before that time (J5). `until` belongs to the view, so leaving the view ends the lease immediately.
     fn holds_lease(&self, until: Option<LocalTime>, now: LocalTime) -> bool {
         until.is_some_and(|until| now < until)
     }
 
-    /// May a leader that holds the lease (`lease`), or whose view was confirmed by a quorum after the read
-    /// arrived (`confirmed`), serve a read with `applied` applied, if it knows of chosen or reported values up
-    /// to `known`?
+    /// May a leader serve a read, if it has applied the slots up to `applied` and knows of chosen or reported values
+    /// up to `known`?
     ///
-    /// R1, 4.3.2: the lease is looked at after the read arrived; what an older view may have acknowledged lies
-    /// at or below the highest slot that the promises reported.
+    /// It needs two things (R1; thesis section 4.3.2). First, after the read arrived it must find that it holds the
+    /// lease (`lease`), or a quorum must confirm its view (`confirmed`). Second, it must have applied every slot up
+    /// to `known`: an older view may have acknowledged any slot up to the highest that the promises reported.
     fn may_serve_read(&self, lease: bool, confirmed: bool, applied: Slot, known: Slot) -> bool {
         (lease || confirmed) && applied >= known
     }
 
-    /// What happens to an update with `sequence`, if `last` was the latest applied of its session?
+    /// What happens to an update with the number `sequence`, if `last` is the latest that its session has applied?
     ///
-    /// I8. A session is opened through the log, so an unknown one was evicted, and applying its update afresh
-    /// could be the second time.
+    /// It is applied only if it is newer (I9). Sessions are opened through the log, so an unknown session was
+    /// evicted. Its update is refused, because it may have been applied already.
     fn admit(&self, last: Option<u64>, sequence: u64) -> Admission {
         match last {
             None => Admission::Unknown,
@@ -418,11 +437,11 @@ pub trait Rules {
         }
     }
 
-    /// How does a leader answer the news of a higher promise?
+    /// What does a leader do when it hears that a server has promised a higher view?
     ///
-    /// Stability, the thesis's subject: with a valid lease a minority must not unseat it, so it prepares a
-    /// higher view of its own, at most once a renewal interval (`quiet`: it has just done so). Figure 5.6
-    /// quits at once.
+    /// Without a lease it steps down. With one, a minority must not unseat it: such stability is the subject of the
+    /// thesis. So it prepares a higher view of its own, at most once per renewal interval (`quiet`: it has just done
+    /// so). In Figure 5.6 of the thesis it always steps down.
     fn departure(&self, lease: bool, quiet: bool) -> Departure {
         match (lease, quiet) {
             (false, _) => Departure::StepDown,
@@ -431,63 +450,66 @@ pub trait Rules {
         }
     }
 
-    /// May a server that has lost its disk and is recovering (`recovering`) vote, promise, grant, lead, or tell another that
-    /// recovers what it knows?
+    /// May a server that lost its disk vote, promise, grant, lead, or report to another recovering server?
     ///
-    /// K0. It does not know what it promised; and a report from it would pass for one of somebody who does.
+    /// Not while it is `recovering` (K0). It does not know what it promised, and its report would be mistaken for a
+    /// complete one.
     fn takes_part(&self, recovering: bool) -> bool {
         !recovering
     }
 
-    /// May a server take part whose disk may have lost votes for slots up to `lacks`, and which knows what is chosen in
-    /// every slot up to `committed`?
+    /// May a server take part if its disk may have lost votes for slots up to `lacks`, and it knows the chosen values
+    /// up to `committed`?
     ///
-    /// K3. A lost vote may be one of a quorum's, and a Promise without it would show a hole; but of a slot that is known
-    /// to be chosen, every Promise says so, and the vote is not missed.
+    /// Only once it knows the chosen value of all those slots (K4). A lost vote may have been part of a quorum, and a
+    /// Promise without it would show the slot as empty. Once the server knows that the slot is chosen, its Promises
+    /// say so, and the vote is not needed.
     fn has_repaired(&self, lacks: Slot, committed: Slot) -> bool {
         committed >= lacks
     }
 
-    /// Does a message count that an `incarnation` of its sender sent, if `noted` is the latest that is known here?
+    /// Does a message from this `incarnation` of its sender count, if `noted` is the sender's latest incarnation
+    /// known here?
     ///
-    /// K1. What an older one said, its disk no longer holds, and the new one did not say.
+    /// Not if it is older (K1). The disk that backed the message is lost, and the new incarnation is not bound by it.
     fn counts_incarnation(&self, noted: Incarnation, incarnation: Incarnation) -> bool {
         incarnation >= noted
     }
 
-    /// Does a leader that notes a new incarnation forget the votes and promises of the old one that it has counted, and
-    /// not used yet?
+    /// When a leader notes a server's new incarnation, does it discard the old one's votes and promises that it has
+    /// counted but not used yet?
     ///
-    /// K1: they would complete a quorum after the reports, and so be in none.
+    /// Yes (K1). They could complete a quorum after the recovery reports were sent, and then no report would contain
+    /// them.
     fn forgets_old_incarnation(&self) -> bool {
         true
     }
 
-    /// Is this round of a recovery over when these servers have answered?
+    /// Is this round of a recovery over when the servers in `answered` have answered?
     ///
-    /// K2, I3 and I4: every other server, and not some quorum of them. Any one may be the leader that still counts the old
-    /// incarnation, or the only one that has the vote which the lost disk held as well.
+    /// Only when every other server has; a quorum is not enough (K2, I3, I4). Any one of them may be the leader that
+    /// still counts the old incarnation, or hold the only other copy of a vote that was lost.
     fn recovery_round_ends(&self, others: ServerSet, _round: RecoveryRound, answered: ServerSet) -> bool {
         others.without(answered).is_empty()
     }
 
-    /// Is a reported vote in `reported` kept, if one in `held` was reported before?
+    /// Does a recovering server replace a reported vote of the view `held` by one of the view `reported`?
     ///
-    /// I4: of the votes for a slot the one of the highest view is what an acceptor holds.
+    /// Only if that view is higher (I4). For each slot an acceptor keeps the vote of the highest view.
     fn keeps_reported_vote(&self, held: View, reported: View) -> bool {
         reported > held
     }
 
-    /// When may a server take part again to which all have reported at `told`, if no grant was for longer than
-    /// `grant_term`?
+    /// When may a recovering server take part again, if the last report arrived at `told` and no grant lasts longer
+    /// than `grant_term`?
     ///
-    /// J3: it may have granted a lease just before it lost its disk.
+    /// One grant term later (J3). It may have granted a lease just before it lost its disk.
     fn recovery_wait_ends(&self, told: LocalTime, grant_term: Span) -> LocalTime {
         told + grant_term
     }
 }
 
-/// The rules as they are meant.
+/// The correct rules.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Paxos;
 

@@ -562,7 +562,8 @@ impl Scope {
             parts.push("forwarding".into());
         }
         if self.recovery {
-            parts.push(if self.patient { "recovery by patient servers".into() } else { "recovery".into() });
+            parts
+                .push(if self.patient { "recovery with a long election timeout" } else { "recovery" }.into());
         }
         if self.one_fault {
             parts.push("also with any one server gone, deaf or mute, or any one link cut one way".into());

@@ -33,33 +33,37 @@ pub struct Property {
 pub const PROPERTIES: &[Property] = &[
     Property {
         name: "agreement",
-        says: "Two chosen values of one slot are equal: chosen is what a quorum voted for durably, not what somebody has learnt (I6).",
+        says: "Two chosen values of one slot are equal (invariant I6). A value is chosen once a quorum has durably voted for it, whether or not a server knows that.",
         holds: |seen| seen.ghost.stands(Broken::Agreement),
     },
     Property {
         name: "validity",
-        says: "What is chosen was submitted, or is a no-op.",
+        says: "Every chosen value was submitted, or is a no-op.",
         holds: |seen| seen.ghost.stands(Broken::Validity),
     },
     Property {
         name: "one value per view",
-        says: "One value at most is proposed in a view for a slot (I1).",
+        says: "At most one value is proposed for a slot in a view (invariant I1).",
         holds: |seen| seen.ghost.stands(Broken::OneValuePerView),
     },
     Property {
         name: "learnt is chosen",
-        says: "What a server takes for committed was chosen (I7).",
+        says: "Every value that a server considers committed was chosen (invariant I7).",
         holds: learnt_is_chosen,
     },
     Property {
         name: "prefixes",
-        says: "Applied histories are prefixes of one another, and none leaves out what another applied from its slots (I8).",
+        says: "Applied histories are prefixes of one another, and no server skips an update that another applied (invariant I9).",
         holds: prefixes,
     },
-    Property { name: "at most once", says: "No server applies an update twice (I8).", holds: at_most_once },
+    Property {
+        name: "at most once",
+        says: "No server applies an update twice (invariant I9).",
+        holds: at_most_once,
+    },
     Property {
         name: "acknowledged survives",
-        says: "An acknowledged update is found by every phase-1 quorum of disks, but for those that failed and are not recovered yet.",
+        says: "Every phase-1 quorum has each acknowledged update on one of its disks, or has a member whose failed disk must be recovered first.",
         holds: acknowledged_survives,
     },
     Property {
@@ -69,32 +73,32 @@ pub const PROPERTIES: &[Property] = &[
     },
     Property {
         name: "lease exclusivity",
-        says: "Two servers that hold a lease at the same time are one server (J5).",
+        says: "At most one server holds a lease at any time (invariant J5).",
         holds: |seen| seen.servers.iter().filter(|server| server.holder).count() <= 1,
     },
     Property {
         name: "old views under a lease",
-        says: "While a lease is held, what an older view completes is what the holder's promises told it.",
+        says: "While a lease is held, an older view can choose only values that the holder knows from its promises.",
         holds: |seen| seen.ghost.stands(Broken::OldViewUnderLease),
     },
     Property {
         name: "reads",
-        says: "A read sees every update that was acknowledged, or read, before it began (R1).",
+        says: "A read sees every update that was acknowledged, or read, before it began (invariant R1).",
         holds: reads,
     },
     Property {
         name: "stable leader",
-        says: "A leader with a valid lease leaves its view only for a higher one of its own, or of its own will, or when it loses its vote.",
+        says: "A leader with a valid lease leaves its view only to prepare a higher one of its own, or when it crashes, resigns, stalls or stops being a voter.",
         holds: |seen| seen.ghost.stands(Broken::LeaderUnseated),
     },
     Property {
         name: REFINEMENT,
-        says: "Every step of the handlers is a step of the machine that is proved for every size, or several, or none.",
+        says: "Every step of the handlers corresponds to zero or more steps of the abstract state machine that is proved safe for every size.",
         holds: |seen| seen.ghost.stands(Broken::NotRefined),
     },
     Property {
         name: RECOVERABILITY,
-        says: "Without faults and losses from here on, everything gets done: no reachable state is wedged.",
+        says: "From every state, if all messages in flight are lost and then faults stop, the servers still finish all work.",
         holds: recovers,
     },
 ];
