@@ -410,6 +410,31 @@ fn prove_tells_what_one_solver_left_unknown() {
     assert!(text.contains("1 of 1 obligations proved"), "{text}");
 }
 
+/// The solver interrupts the command that started it, and would then run for ten minutes.
+#[cfg(unix)]
+#[test]
+fn an_interrupted_proof_starts_no_more_solvers_and_leaves_none_behind() {
+    // `--workers` is the former name of `--threads`.
+    for arguments in [&["--threads", "1"][..], &["--workers", "1", "--verbose"]] {
+        let started = directory("prove").join("started");
+        std::fs::write(&started, "").expect("the file is writable");
+        let says = format!("echo $$ >>'{}'; kill -TERM $PPID; exec sleep 600", text(&started));
+        let output = prove("interrupted", &says, arguments);
+        assert_eq!(output.status.code(), Some(Exit::Incomplete as i32), "{output:?}");
+        assert_eq!(
+            String::from_utf8_lossy(&output.stdout),
+            "0 of 27 obligations proved; 27 left unknown. Interrupted with 27 of 27 unfinished.\n"
+        );
+        let started = std::fs::read_to_string(&started).expect("the solver wrote it");
+        // One obligation has three short tries, which a starved signal handler may let pass.
+        assert!((1..=3).contains(&started.lines().count()), "{started}");
+        for id in started.lines() {
+            let alive = Command::new("sh").args(["-c", &format!("kill -0 {id}")]).output().expect("sh runs");
+            assert!(!alive.status.success(), "solver {id} still runs");
+        }
+    }
+}
+
 #[cfg(unix)]
 #[test]
 fn a_report_of_prove_has_every_question_and_asks_for_nothing() {

@@ -194,3 +194,12 @@ fn a_program_that_is_not_there_is_no_answer() {
     let Answer::Unknown(why) = solver.ask("(check-sat)", false, budget) else { panic!() };
     assert!(why.contains("cannot start /nowhere/z3"), "{why}");
 }
+
+#[test]
+fn no_solver_is_started_after_an_interrupt() {
+    let stop = AtomicBool::new(true);
+    let budget = Budget { until: Instant::now() + Duration::from_secs(9), stop: &stop };
+    // An attempt to start this one would be reported.
+    let solver = Solver { kind: Kind::Z3, program: "/nowhere/z3".into() };
+    assert_eq!(solver.ask_all("(check-sat)", budget), Err("interrupted".into()));
+}

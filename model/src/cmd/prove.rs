@@ -25,16 +25,19 @@ use super::progress::{draw, line};
 use super::save::{prepare_report, write_quietly, write_report};
 
 const EXAMPLES: &str = "\
+A machine is an abstract state machine in spec/proof; a guard is a precondition of one of its actions. An obligation is one claim
+for the solver, such as that an action preserves an invariant.
+
 Examples:
   model prove                        prove every obligation of every machine with z3
   model prove --solver both          use both z3 and cvc5
-  model prove --only agreement       select one machine, action or invariant
+  model prove --only I6              prove agreement alone (--list has all names)
   model prove --drop vote:not-left   show what fails without this guard
   model prove --necessary            show what fails without each guard, invariant and axiom
   model prove --report DIR           write every solver query and an HTML report
 
 Exit codes: 0 all proved, for every size; 1 no solver on the PATH; 10 an obligation is refuted;
-13 a part of a machine is not needed, or cannot happen; 14 an obligation is undecided";
+13 a part of a machine is not needed, or cannot happen; 14 an obligation is undecided, or Ctrl-C";
 
 /// The command line of `model prove`.
 #[derive(Args)]
@@ -64,9 +67,9 @@ pub(crate) struct Arguments {
     /// How long a solver may take for each obligation
     #[arg(long, value_name = "SECONDS", default_value = "60", value_parser = seconds)]
     time_limit: Duration,
-    /// Number of parallel solver queries (default: the number of CPUs)
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=256))]
-    workers: Option<u16>,
+    /// How many obligations to try at the same time (default: the number of CPUs)
+    #[arg(long, alias = "workers", value_name = "N", value_parser = clap::value_parser!(u16).range(1..=256))]
+    threads: Option<u16>,
     /// Write every query as an .smt2 file, and a self-contained HTML report, to this directory
     #[arg(long, value_name = "DIR")]
     report: Option<PathBuf>,
@@ -112,7 +115,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
     }
     let settings = Settings {
         solvers: find(arguments.solver.kinds())?,
-        workers: arguments.workers(),
+        workers: arguments.threads(),
         limit: arguments.time_limit,
     };
     prepare_report(arguments.report.as_deref())?;
@@ -144,9 +147,9 @@ fn machines(files: &[PathBuf]) -> Result<Vec<Machine>, Failure> {
 }
 
 impl Arguments {
-    fn workers(&self) -> usize {
+    fn threads(&self) -> usize {
         let cores = || std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
-        self.workers.map_or_else(cores, usize::from)
+        self.threads.map_or_else(cores, usize::from)
     }
 }
 
@@ -154,7 +157,7 @@ impl Arguments {
 fn necessary(machines: &[Machine], arguments: &Arguments) -> Result<Exit, Failure> {
     let solver = find(&[Kind::Z3])?.remove(0);
     let progress = interruptible()?;
-    let necessity = Necessity::of(machines, &solver, arguments.workers(), &progress.stop)
+    let necessity = Necessity::of(machines, &solver, arguments.threads(), &progress.stop)
         .map_err(|why| Failure::new(Exit::Incomplete, why))?;
     if arguments.json {
         print(&format!("{}\n", necessity.json()))?;

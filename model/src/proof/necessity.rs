@@ -67,6 +67,7 @@ pub fn needs(
 
 fn need(machine: &Machine, part: Part, solver: &Solver, stop: &AtomicBool) -> Result<Need, String> {
     let budget = Budget { until: Instant::now() + LIMIT, stop };
+    budget.over().map_or(Ok(()), Err)?;
     let lacking = machine.without(part);
     let relying: Vec<_> = obligations(&lacking).into_iter().filter(|it| relies(machine, part, it)).collect();
     let mut refuted = Vec::new();
@@ -121,6 +122,7 @@ fn relies(machine: &Machine, part: Part, obligation: &Obligation<'_>) -> bool {
 /// Whether an action is possible in some instance.
 fn can_happen(machine: &Machine, action: usize, solver: &Solver, stop: &AtomicBool) -> Result<bool, String> {
     let budget = Budget { until: Instant::now() + LIMIT, stop };
+    budget.over().map_or(Ok(()), Err)?;
     let about = |it: &Obligation<'_>| matches!(it.goal, Goal::Keeps(other, _) if other == action);
     let Some(any) = obligations(machine).into_iter().find(about) else { return Ok(true) };
     for &instance in INSTANCES {
@@ -196,11 +198,11 @@ impl<'a> Necessity<'a> {
         let idle: Vec<_> = self.idle.iter().map(|(machine, action)| format!("{machine} {action}")).collect();
         let needed = match &needless[..] {
             [] => "Every guard, every invariant and every axiom is needed".into(),
-            some => format!("Nothing small goes wrong without {}", some.join(", ")),
+            some => format!("No small counterexample was found without {}", some.join(", ")),
         };
         let happens = match &idle[..] {
             [] => "every action can happen".into(),
-            some => format!("nothing small lets these happen: {}", some.join(", ")),
+            some => format!("these actions are enabled in no small instance: {}", some.join(", ")),
         };
         format!("{table}\n\n{needed}, and {happens}.\n")
     }

@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 use super::counterexample::Counterexample;
 use super::obligation::{Hypotheses, Obligation};
 use super::query::{fewer, finite, query};
-use super::solver::{Answer, Budget, Kind, Solver};
+use super::solver::{Answer, Budget, INTERRUPTED, Kind, Solver};
 use crate::machine::ast::Machine;
 
 /// How many servers, views, and elements of each other sort the finite instances have, in the order in which they are
@@ -55,6 +55,13 @@ pub struct Finding {
     pub solver: Kind,
     pub verdict: Verdict,
     pub elapsed: Duration,
+}
+
+impl Finding {
+    /// Whether Ctrl-C came before the solver's answer.
+    pub fn was_interrupted(&self) -> bool {
+        matches!(&self.verdict, Verdict::Unknown(why) if why == INTERRUPTED)
+    }
 }
 
 /// All solvers' results for one obligation.
@@ -123,7 +130,13 @@ pub fn prove<'a>(
         progress.begin(&name);
         let begun = Instant::now();
         let budget = Budget { until: begun + settings.limit, stop: &progress.stop };
-        let verdict = settle(obligation, solver, budget);
+        let stopped = || progress.stop.load(Ordering::Relaxed);
+        let verdict = match (!stopped()).then(|| settle(obligation, solver, budget)) {
+            // A terminal sends Ctrl-C to the solver too, which then fails in a way of its own.
+            Some(Verdict::Unknown(_)) if stopped() => Verdict::Unknown(INTERRUPTED.into()),
+            Some(verdict) => verdict,
+            None => Verdict::Unknown(INTERRUPTED.into()),
+        };
         progress.end(&name);
         Finding { solver: solver.kind, verdict, elapsed: begun.elapsed() }
     });

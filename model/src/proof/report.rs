@@ -13,6 +13,11 @@ use super::words::words;
 use crate::exit::Exit;
 use crate::machine::ast::Machine;
 
+/// The terms of the table.
+const KEY: &str = "\
+A machine is an abstract state machine. An obligation is one claim for the solver: an invariant holds initially, an action
+preserves it, or a property or lemma follows. `model prove --list` describes each.";
+
 /// The result of a prover run.
 pub struct Proved<'a> {
     /// One per obligation.
@@ -67,7 +72,18 @@ impl Proved<'_> {
         if let Some(dropped) = &self.dropped {
             let _ = write!(text, " The machine was without {dropped}.");
         }
+        if let Some(interruption) = self.interruption() {
+            let _ = write!(text, " {interruption}");
+        }
         text
+    }
+
+    /// A sentence on what Ctrl-C cut short, if it did. It stands for all those obligations, which are not listed.
+    pub fn interruption(&self) -> Option<String> {
+        let cut = |outcome: &&Outcome<'_>| outcome.findings.iter().any(Finding::was_interrupted);
+        let unfinished = self.outcomes.iter().filter(cut).count();
+        (unfinished > 0)
+            .then(|| format!("Interrupted with {unfinished} of {} unfinished.", self.outcomes.len()))
     }
 
     /// Obligations that a solver left undecided, with the reason. Another solver may have decided them.
@@ -113,7 +129,8 @@ impl Proved<'_> {
 
     /// The table, and what follows it; `verbose`: a row for each obligation, not for each action.
     pub fn text(&self, verbose: bool) -> String {
-        let mut text = format!("{}\n\n", if verbose { self.each() } else { self.by_action() });
+        let table = if verbose { self.each() } else { self.by_action() };
+        let mut text = if table.is_empty() { String::new() } else { format!("{table}\n\n{KEY}\n\n") };
         for outcome in &self.outcomes {
             if let Verdict::Refuted(found) = outcome.verdict() {
                 let _ = writeln!(text, "{} is refuted.", outcome.obligation.name());
@@ -123,7 +140,7 @@ impl Proved<'_> {
                 text.push('\n');
             }
         }
-        let left: Vec<_> = self.left().collect();
+        let left: Vec<_> = self.left().filter(|(_, finding, _)| !finding.was_interrupted()).collect();
         if !left.is_empty() {
             text += "Left unknown:\n";
             for (outcome, finding, why) in left {
@@ -137,7 +154,7 @@ impl Proved<'_> {
 
     fn each(&self) -> Table {
         let mut table = new_table(&["machine", "action", "invariant", "verdict"], &self.solvers);
-        for outcome in &self.outcomes {
+        for outcome in self.outcomes.iter().filter(|outcome| answered(outcome)) {
             let obligation = outcome.obligation;
             let mut row = vec![
                 obligation.machine.name.clone(),
@@ -158,7 +175,7 @@ impl Proved<'_> {
             (&one.obligation.machine.name, one.obligation.action())
                 == (&other.obligation.machine.name, other.obligation.action())
         };
-        for group in self.outcomes.chunk_by(same) {
+        for group in self.outcomes.chunk_by(same).filter(|group| group.iter().any(answered)) {
             let proved = group.iter().filter(|outcome| matches!(outcome.verdict(), Verdict::Proved)).count();
             let obligation = group[0].obligation;
             let mut row = vec![
@@ -176,6 +193,11 @@ impl Proved<'_> {
         align(&mut table, 2..4 + self.solvers.len());
         table
     }
+}
+
+/// Whether any solver got to the end of an obligation.
+fn answered(outcome: &Outcome<'_>) -> bool {
+    !outcome.findings.iter().all(Finding::was_interrupted)
 }
 
 /// All names that `--only` and `--drop` take.
@@ -206,7 +228,7 @@ fn new_table(columns: &[&str], solvers: &[Kind]) -> Table {
     let mut table = Table::new();
     table.load_style(NOTHING).set_content_arrangement(ContentArrangement::Disabled);
     let columns = columns.iter().map(ToString::to_string);
-    table.set_header(columns.chain(solvers.iter().map(|solver| format!("s, {}", solver.name()))));
+    table.set_header(columns.chain(solvers.iter().map(|solver| format!("{} seconds", solver.name()))));
     table
 }
 

@@ -70,6 +70,9 @@ pub enum Answer {
     Unknown(String),
 }
 
+/// The reason given for a query that Ctrl-C stopped, or kept from starting.
+pub(super) const INTERRUPTED: &str = "interrupted";
+
 /// A query's deadline and cancellation flag.
 #[derive(Clone, Copy)]
 pub struct Budget<'a> {
@@ -90,7 +93,7 @@ impl Budget<'_> {
     /// The reason why the budget is exhausted, if it is.
     pub fn over(&self) -> Option<&'static str> {
         if self.stop.load(Ordering::Relaxed) {
-            return Some("interrupted");
+            return Some(INTERRUPTED);
         }
         (Instant::now() >= self.until).then_some("out of time")
     }
@@ -106,7 +109,7 @@ impl Solver {
         Some(Self { kind, program })
     }
 
-    /// Runs one query; `finite` marks a finite instance. Kills the solver on timeout.
+    /// Runs one query; `finite` marks a finite instance. Kills the solver when the budget ends, and starts none after that.
     pub fn ask(&self, question: &str, finite: bool, budget: Budget<'_>) -> Answer {
         self.tell(question, finite, budget).map_or_else(Answer::Unknown, |said| self.understand(&said))
     }
@@ -127,6 +130,7 @@ impl Solver {
 
     /// Runs the solver on `text` and returns its output.
     fn tell(&self, text: &str, finite: bool, budget: Budget<'_>) -> Result<String, String> {
+        budget.over().map_or(Ok(()), Err)?;
         let started = Command::new(&self.program)
             .args(self.kind.options(finite))
             .stdin(Stdio::piped())

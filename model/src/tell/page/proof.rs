@@ -54,7 +54,7 @@ fn counterexamples(proved: &Proved<'_>) -> String {
 
 /// A table for each machine: a row for each invariant, a column for each action.
 fn obligations(machines: &[Machine], proved: &Proved<'_>) -> String {
-    let intro = "<p>Each cell is a question to a solver: can the action, from a state in which all invariants hold, lead \
+    let intro = "<p>Each cell is a proof obligation, a question to a solver: can the action, from a state in which all invariants hold, lead \
          to one in which this one does not? ✓ says that it cannot, whatever the sizes; the number is the time in \
          seconds. <code>model prove --report</code> writes each question as a file beside this one.</p>\n";
     let matrix = |machine: &Machine| {
@@ -124,6 +124,7 @@ fn cell(outcome: &Outcome<'_>) -> Cell {
 fn left(proved: &Proved<'_>) -> String {
     let rows: Vec<_> = proved
         .left()
+        .filter(|(_, finding, _)| !finding.was_interrupted())
         .map(|(outcome, finding, why)| {
             vec![
                 Cell::Code(outcome.obligation.name()),
@@ -133,10 +134,12 @@ fn left(proved: &Proved<'_>) -> String {
             ]
         })
         .collect();
+    let interrupted = proved.interruption().map(|sentence| format!("<p>{sentence}</p>\n"));
     if rows.is_empty() {
-        return "<p>Nothing.</p>\n".into();
+        return interrupted.unwrap_or_else(|| "<p>Nothing.</p>\n".into());
     }
     table("Left unknown", &["Obligation", "Solver", "Why", "All in all"], &rows)
+        + &interrupted.unwrap_or_default()
 }
 
 /// A machine's parts, as tables.
