@@ -138,6 +138,10 @@ explorer() (
     own() {
         local all
         shows "Broken here: $property. " "our page does not say that $property is broken"
+        if [[ $variant == lowest-view ]]; then
+            ask '["#lanes .vote", "#lanes .chosen", "#steps .mark", "#key .lease[hidden]"].every((mark) => document.querySelector(mark))'
+            [[ $told == true ]] || fail "$variant: votes, chosen values or the first wrong step are not marked, or the key has leases"
+        fi
         look "$variant" 1300 light
         ask 'document.getElementById("where").textContent' && all=$told
         ask 'document.getElementById("back").click()'
@@ -147,7 +151,7 @@ explorer() (
         ask 'document.getElementById("forward").click()'
         shows "Broken here: $property. " "there is no way forward"
         ask 'document.getElementById("meant").click()'
-        await '/(Step \d+|None: )/.test(document.getElementById("answer").innerText)' "$variant: no word on the rules as they are meant"
+        await '/(Step \d+|None: )/.test(document.getElementById("answer").innerText)' "$variant: no word on the correct rules"
         ask 'document.querySelector("#steps button").click()'
         shows 'Nothing has happened yet' "the beginning cannot be selected"
         ask 'document.querySelectorAll(".next button").length > 0 && document.querySelector(".next button").click()'

@@ -18,7 +18,7 @@ pub struct Told {
     pub name: &'static str,
     /// The behaviour that replaces the rule.
     pub instead: &'static str,
-    /// The property that falls.
+    /// The property that is violated.
     pub falls: &'static str,
     /// Context needed to read the run.
     pub setting: &'static str,
@@ -39,6 +39,13 @@ pub fn explore_scopes() -> Vec<(&'static str, Found)> {
     let merging =
         merging::SCOPES.map(|scope| (scope.name, explore(merging::System { scope, variant: None })));
     shards.into_iter().chain(merging).collect()
+}
+
+/// What the scope of that name explores, in a line.
+pub fn purpose(name: &str) -> Option<&'static str> {
+    let shards = shards::SCOPES.map(|scope| (scope.name, scope.purpose));
+    let merging = merging::SCOPES.map(|scope| (scope.name, scope.purpose));
+    shards.into_iter().chain(merging).find(|(other, _)| *other == name).map(|(_, purpose)| purpose)
 }
 
 /// Every rule that can be left out.

@@ -120,7 +120,7 @@ fn the_page_tells_of_the_actions_and_the_claims() {
 }
 
 /// All code below a directory.
-fn code(directory: &Path) -> String {
+pub(crate) fn code(directory: &Path) -> String {
     let entries = std::fs::read_dir(directory).expect("it is there");
     let paths = entries.map(|entry| entry.expect("it is listed").path());
     let text = |path: std::path::PathBuf| {

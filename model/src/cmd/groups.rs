@@ -5,7 +5,7 @@ use std::fmt::Write;
 use clap::Args;
 use clap::builder::PossibleValuesParser;
 use model::exit::{Exit, Failure};
-use model::groups::{Found, Told, explore_scopes, shortest_run, variants};
+use model::groups::{Found, Told, explore_scopes, purpose, shortest_run, variants};
 use serde_json::json;
 
 use super::print;
@@ -41,7 +41,9 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
         let (scopes, variants) = (scopes.collect::<Vec<_>>(), variants.collect::<Vec<_>>());
         print(&format!("{}\n", json!({"ok": holds, "scopes": scopes, "variants": variants})))?;
     } else {
-        let mut text = String::from("every rule kept:\n");
+        let mut text = String::from(
+            "With the correct rules (a transaction over keys a and b while b moves; merged logs):\n",
+        );
         for (name, Found { states, fallen }) in &scopes {
             let verdict = match &fallen[..] {
                 [] => "every property holds".into(),
@@ -50,9 +52,10 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
                     fallen.iter().map(|(property, _)| *property).collect::<Vec<_>>().join("; ")
                 ),
             };
-            let _ = writeln!(text, "  {name:30} {states:>5} states   {verdict}");
+            let purpose = purpose(name).unwrap_or(name);
+            let _ = writeln!(text, "  {purpose:62} {states:>5} states   {verdict}");
         }
-        text.push_str("\none rule left out, and by how short a run that shows:\n");
+        text.push_str("\nWith one rule left out, and the length of the shortest counterexample:\n");
         for (told, run) in &variants {
             let so = run.as_ref().map_or("SURVIVES".into(), |run| format!("{} steps", run.len()));
             let _ = writeln!(text, "  {:20} {so:>8}   {}", told.name, told.instead);
@@ -76,7 +79,7 @@ fn show(told: &Told, as_json: bool) -> Result<Exit, Failure> {
     for (number, step) in (1..).zip(&run) {
         let _ = writeln!(text, "{number:>3}. {step}");
     }
-    let _ = writeln!(text, "\nNow it does not hold any more that {}.", told.falls);
+    let _ = writeln!(text, "\nThis property is violated after {} steps: {}.", run.len(), told.falls);
     print(&text)?;
     Ok(Exit::Violated)
 }

@@ -11,7 +11,7 @@ use model::tell::act::Act;
 use model::tell::difference::{self, Change};
 use model::tell::replay::{Replay, replay};
 use model::tell::saved::Saved;
-use model::tell::{diagram, report, why, words};
+use model::tell::{diagram, notation, report, why, words};
 use model::variants::Variant;
 use serde_json::{Value, json};
 
@@ -85,7 +85,12 @@ fn exit(replayed: &Replay) -> Exit {
 }
 
 fn tell(wait: bool, system: &System, saved: &Saved, replayed: &Replay) -> Result<(), Failure> {
-    print(&format!("{}\n", heading(system, saved)))?;
+    let run = replayed
+        .run
+        .windows(2)
+        .filter_map(|pair| Some(words::step(system, &pair[0].0, pair[0].1?, &pair[1].0)));
+    let key = notation::printed(&system.scope, &run.flatten().collect::<Vec<_>>().join("\n"));
+    print(&format!("{}\n\n{key}", heading(system, saved)))?;
     let mut waiting = wait && std::io::stdin().is_terminal() && std::io::stdout().is_terminal();
     for (place, pair) in replayed.run.windows(2).enumerate() {
         print(&step(system, place + 1, &pair[0], &pair[1].0))?;

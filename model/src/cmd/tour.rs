@@ -1,11 +1,13 @@
 //! `model tour`: five bugs in ten minutes, each with a question before its answer.
 
+use std::collections::BTreeSet;
 use std::io::{BufRead, IsTerminal};
 
 use clap::Args;
 use model::exit::{Exit, Failure};
 use model::scope::Reductions;
 use model::tell::explore::server::World;
+use model::tell::notation::set_up_slots;
 use model::tell::report::sentence;
 use model::tell::tour::{STOPS, Stop};
 use model::tell::why::{Steps, why};
@@ -23,9 +25,10 @@ pub(crate) struct Arguments {
 
 pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
     let first = usize::from(arguments.from) - 1;
+    let mut explained = BTreeSet::new();
     for (place, stop) in STOPS.iter().enumerate().skip(first) {
         print(&format!("\n{} of {}: {}\n\n{}\n", place + 1, STOPS.len(), stop.title, wrapped(stop.before)))?;
-        tell(stop)?;
+        tell(stop, &mut explained)?;
         if place + 1 < STOPS.len() && !enter("Enter goes on to the next bug, q and Enter ends") {
             break;
         }
@@ -35,13 +38,17 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
     Ok(Exit::Done)
 }
 
-/// Prints the run up to the question, the question, the rest of the run, and the answer.
-fn tell(stop: &Stop) -> Result<(), Failure> {
+/// Prints the run up to the question, the question, the rest of the run, and the answer. `explained` has the notes that
+/// earlier stops printed.
+fn tell(stop: &Stop, explained: &mut BTreeSet<String>) -> Result<(), Failure> {
     let description = variant_described(stop.variant)?;
     let scope = scope_named(description.scope)?;
     let failure = |error| Failure::new(Exit::Survived, error);
     let world = World::new(&scope, description.variant, Reductions::ON);
     let (run, turn) = (world.run().map_err(failure)?, world.turn().map_err(failure)?);
+    if let Some(note) = set_up_slots(&scope).filter(|note| explained.insert(note.clone())) {
+        print(&format!("\n{}\n", wrapped(&note)))?;
+    }
     if turn > 0 {
         print(&format!("\nWhat has happened:\n{}", steps(&world, &run, 0..turn)))?;
     }

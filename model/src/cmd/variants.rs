@@ -17,13 +17,16 @@ use super::save::{prepare_report, write_report};
 use super::{print, program, variant_described};
 
 const EXAMPLES: &str = "\
+A variant is the protocol with one deliberate mistake, which the check must find. A control is a harmless change, for which it
+must find nothing.
+
 Examples:
   model variants                                   try all variants, in parallel
   model variants thesis-refusal-quits wiped-disk   try two variants
   model variants --report DIR                      write every counterexample to one HTML file
   model check --variant wiped-disk                 show one counterexample step by step
 
-Exit codes: 0 all as expected; 13 a variant survived, or a control broke a property; 14 incomplete";
+Exit codes: 0 all as expected; 13 a mistake was not found, or a control violated a property; 14 incomplete";
 
 /// The command line of `model variants`.
 #[derive(Args)]

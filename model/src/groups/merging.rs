@@ -75,11 +75,18 @@ fn group_of(command: Command) -> usize {
 #[derive(Clone, Copy, Debug)]
 pub struct Scope {
     pub name: &'static str,
+    pub(super) purpose: &'static str,
     cuts: bool,
 }
 
-pub const SCOPES: [Scope; 2] =
-    [Scope { name: "one order, by turns", cuts: false }, Scope { name: "one order, by cuts", cuts: true }];
+pub const SCOPES: [Scope; 2] = [
+    Scope { name: "one order, by turns", purpose: "2 logs merged into one order, round-robin", cuts: false },
+    Scope {
+        name: "one order, by cuts",
+        purpose: "2 logs merged by cuts: group 0 records the length of each log",
+        cuts: true,
+    },
+];
 
 /// How many cuts there are, at most.
 const CUTS_MAX: usize = 3;

@@ -109,6 +109,7 @@ const MOVES: Key = 1;
 #[derive(Clone, Copy, Debug)]
 pub struct Scope {
     pub name: &'static str,
+    pub(super) purpose: &'static str,
     groups: u16,
     to: GroupId,
     /// Whether the moving key's group coordinates the transaction, rather than the other key's.
@@ -116,10 +117,34 @@ pub struct Scope {
 }
 
 pub const SCOPES: [Scope; 4] = [
-    Scope { name: "two groups", groups: 2, to: 0, from_mover: false },
-    Scope { name: "two groups, the other way", groups: 2, to: 0, from_mover: true },
-    Scope { name: "three groups", groups: 3, to: 2, from_mover: false },
-    Scope { name: "three groups, the other way", groups: 3, to: 2, from_mover: true },
+    Scope {
+        name: "two groups",
+        purpose: "2 groups; key b moves to a's group; a's group coordinates",
+        groups: 2,
+        to: 0,
+        from_mover: false,
+    },
+    Scope {
+        name: "two groups, the other way",
+        purpose: "2 groups; key b moves to a's group; b's group coordinates",
+        groups: 2,
+        to: 0,
+        from_mover: true,
+    },
+    Scope {
+        name: "three groups",
+        purpose: "3 groups; key b moves to the third; a's group coordinates",
+        groups: 3,
+        to: 2,
+        from_mover: false,
+    },
+    Scope {
+        name: "three groups, the other way",
+        purpose: "3 groups; key b moves to the third; b's group coordinates",
+        groups: 3,
+        to: 2,
+        from_mover: true,
+    },
 ];
 
 /// The groups under one variant, or none.

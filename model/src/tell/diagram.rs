@@ -62,7 +62,7 @@ pub fn titled(system: &System, path: &Steps, id: &str, title: &str) -> String {
                         drawing.arrow((message.from, sent), (server, row), &words::message(&message.message));
                     }
                     Input::Crash(_) => drawing.crash(server, row, &words::at_server(&Act::from(*action))),
-                    _ => drawing.event(server, row, &words::at_server(&Act::from(*action))),
+                    _ => drawing.event(server, row, &words::at_server_in(&system.scope, &Act::from(*action))),
                 }
                 if writes(input, &local.effects) {
                     drawing.disk(server, row);
@@ -74,12 +74,13 @@ pub fn titled(system: &System, path: &Steps, id: &str, title: &str) -> String {
         }
     }
     drawing.verdict(system, path);
-    drawing.finish(title, &described(path))
+    drawing.finish(title, &described(system, path))
 }
 
 /// A path's actions, for screen readers.
-fn described(path: &Steps) -> String {
-    let actions = path.iter().filter_map(|(_, action)| action.map(words::action));
+fn described(system: &System, path: &Steps) -> String {
+    let actions =
+        path.iter().filter_map(|(_, action)| Some(words::act_in(&system.scope, &Act::from((*action)?))));
     actions.enumerate().map(|(row, action)| format!("{}. {action}. ", row + 1)).collect()
 }
 

@@ -17,6 +17,7 @@ use crate::search::{self, Progress, Request};
 use crate::state::State;
 use crate::system::properties::PROPERTIES;
 use crate::system::{Action, System};
+use crate::tell::act::Act;
 use crate::tell::replay::{Run, replay};
 use crate::tell::saved::Saved;
 use crate::tell::why::Steps;
@@ -26,14 +27,16 @@ pub use explorer::Behind;
 
 /// A model whose runs stateright's Explorer shows in words and as sequence diagrams.
 pub fn narrated(model: PaxosModel) -> PaxosModel {
-    model.narrated_by(&Words)
+    // Leaked: the Explorer serves until the process ends.
+    let words = Box::leak(Box::new(Words(model.system.scope.clone())));
+    model.narrated_by(words)
 }
 
-struct Words;
+struct Words(Scope);
 
 impl Narrator for Words {
     fn action(&self, action: Action) -> String {
-        words::action(action)
+        words::act_in(&self.0, &Act::from(action))
     }
 
     fn step(&self, system: &System, before: &State, action: Action, after: &State) -> String {
@@ -78,15 +81,15 @@ impl Model for Explored {
     }
 
     fn format_action(&self, action: &Action) -> String {
-        Words.action(*action)
+        words::act_in(&self.0.scope, &Act::from(*action))
     }
 
     fn format_step(&self, state: &State, action: Action) -> Option<String> {
-        Some(Words.step(&self.0, state, action, &self.next_state(state, action)?))
+        Some(words::step(&self.0, state, action, &self.next_state(state, action)?).join("\n"))
     }
 
     fn as_svg(&self, path: Path<State, Action>) -> Option<String> {
-        Some(Words.diagram(&self.0, &path.into_vec()))
+        Some(diagram::svg(&self.0, &path.into_vec()))
     }
 }
 

@@ -16,6 +16,7 @@ use crate::system::branch_coverage::branches;
 use crate::system::properties::PROPERTIES;
 use crate::tell::diagram;
 use crate::tell::html::{Cell, escaped, markdown, page, scrolling, table, utc};
+use crate::tell::notation;
 use crate::tell::replay::replay;
 use crate::tell::report::{self, grouped, sentence};
 use crate::tell::saved::Saved;
@@ -99,7 +100,7 @@ fn scopes(outcomes: &[Outcome]) -> String {
         let tested = || outcome.verdicts.iter().filter(|verdict| outcome.tests(verdict.name));
         let held = tested().filter(|verdict| verdict.holds()).count();
         let reached = outcome.probes.iter().filter(|(_, reached)| *reached).count();
-        let complete = outcome.incomplete.unwrap_or(if fell { "until it fell" } else { "yes" });
+        let complete = outcome.incomplete.unwrap_or(if fell { "until a violation" } else { "yes" });
         let probes = format!("{reached} of {} reached", outcome.probes.len());
         vec![
             Cell::Code(outcome.scope.name.into()),
@@ -116,7 +117,7 @@ fn scopes(outcomes: &[Outcome]) -> String {
     };
     let rows: Vec<_> = outcomes.iter().map(row).collect();
     format!(
-        "<p>States counts transitions, distinct different states, depth the longest of the shortest paths.</p>\n{}",
+        "<p>A scope is a set of bounds within which every state is explored. States counts transitions, distinct different states, depth the longest of the shortest paths.</p>\n{}",
         table("What was explored", &columns, &rows)
     )
 }
@@ -160,7 +161,8 @@ fn probes(outcomes: &[Outcome]) -> String {
             })
         })
         .collect();
-    let intro = "<p>Situations that a scope must reach, so that no property holds vacuously.</p>\n";
+    let intro =
+        "<p>A probe is a situation that a scope must reach, so that no property holds vacuously.</p>\n";
     intro.to_string() + &table("What was reached", &["Scope", "Probe", "Reached"], &rows)
 }
 
@@ -203,7 +205,7 @@ fn all_variants() -> String {
             ]
         })
         .collect();
-    let columns = ["Variant", "What it does", "Where it was seen", "Rule", "Scope", "Must fall"];
+    let columns = ["Variant", "What it does", "Where it was seen", "Rule", "Scope", "Must violate"];
     let intro = "<p>Each replaces one rule, or does one thing at the boundary wrong, and must break the property named. \
          <code>model check --variant NAME</code> runs one.</p>\n";
     intro.to_string() + &table("One rule replaced", &columns, &rows)
@@ -222,6 +224,11 @@ pub fn counterexample(saved: &Saved, id: &str) -> String {
         let _ = writeln!(text, "<p>Variant <code>{}</code>.</p>", escaped(variant));
     }
     let _ = writeln!(text, "<p class='bad'>{}</p>", escaped(&sentence(&saved.why)));
+    if let Ok(system) = saved.system(None) {
+        let words: Vec<_> = saved.steps.iter().map(|step| step.words.join("\n")).collect();
+        let key = notation::key(&system.scope, &words.join("\n")).join(" ");
+        let _ = writeln!(text, "<p class='faint'>{}</p>", escaped(&key));
+    }
     text += "<ol class='steps'>\n";
     for step in &saved.steps {
         let mut lines = step.words.iter().map(|line| escaped(line));
@@ -238,7 +245,8 @@ pub fn counterexample(saved: &Saved, id: &str) -> String {
 /// The diagram of a counterexample.
 fn figure(saved: &Saved, id: &str) -> String {
     let Ok(system) = saved.system(None) else { return String::new() };
-    let title = format!("'{}' falls in scope {}, as a sequence diagram", saved.property, saved.scope.name);
+    let title =
+        format!("'{}' is violated in scope {}, as a sequence diagram", saved.property, saved.scope.name);
     let svg = diagram::titled(&system, &replay(&system, saved).run, id, &title);
     let caption = "The same as a sequence diagram";
     format!("<figure><figcaption>{caption}</figcaption>{}{svg}</div></figure>\n", scrolling(caption))

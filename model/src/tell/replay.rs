@@ -75,5 +75,6 @@ pub fn perform(system: &System, state: &State, act: &Act) -> Option<(Action, Sta
 fn refusal(system: &System, state: &State, act: &Act, step: usize) -> Refused {
     let possible =
         system.actions(state).into_iter().filter(|&action| system.next_state(state, action).is_some());
-    Refused { step, action: words::act(act), offered: possible.map(words::action).collect() }
+    let offered = possible.map(|action| words::act_in(&system.scope, &Act::from(action))).collect();
+    Refused { step, action: words::act_in(&system.scope, act), offered }
 }

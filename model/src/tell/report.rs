@@ -271,11 +271,13 @@ pub fn counterexample(found: &Counterexample, program: &str) -> String {
 /// The steps of a counterexample, and why its last state is wrong.
 fn run(found: &Counterexample) -> String {
     let (property, steps) = (found.property, steps(found));
-    let mut text = format!("'{property}' falls, by {} steps:\n\n", steps.len());
+    let plural = if steps.len() == 1 { "" } else { "s" };
+    let mut text = format!("'{property}' is violated after {} step{plural}:\n\n", steps.len());
     for (number, step) in steps.iter().enumerate() {
         text += &format!("{:>3}. {}\n", number + 1, step.replace('\n', "\n   "));
     }
-    text + &format!("\n{}\n", sentence(&reason(found)))
+    text += &format!("\n{}\n", sentence(&reason(found)));
+    format!("{}\n{text}", super::notation::printed(&found.system.scope, &text))
 }
 
 /// The commands that show a saved counterexample again.

@@ -1,7 +1,8 @@
 //! Describes a server's state in sentences for beginners.
 
-use spec::{Role, ServerId, ServerSet, View};
+use spec::{Role, ServerId, ServerSet, Span, View};
 
+use crate::scope::Scope;
 use crate::state::{Choice, NOW, Node, letter, members};
 use crate::tell::words::{self, the_servers};
 
@@ -9,6 +10,17 @@ use crate::tell::words::{self, the_servers};
 pub fn granted(node: &Node) -> Option<ServerId> {
     let grant = node.replica.grant().filter(|grant| grant.until > NOW)?;
     (grant.view.leader != node.replica.config().me).then_some(grant.view.leader)
+}
+
+/// Like [`sentences`], with the members as this server knows them if the scope changes them.
+pub fn card(scope: &Scope, node: &Node) -> Vec<String> {
+    let mut said = sentences(node);
+    if scope.changes().next().is_some() {
+        let voters = node.replica.epoch().membership.voters;
+        let itself = if voters.contains(node.replica.config().me) { "" } else { "; it has no vote itself" };
+        said.insert(1, format!("Voters, as far as it knows: {}{itself}", the_servers(voters.iter())));
+    }
+    said
 }
 
 /// Describes a server, most important facts first.
@@ -56,7 +68,11 @@ fn lease(node: &Node) -> Vec<String> {
         && let Some(round) = leading.lease.rounds.back()
     {
         let by = the_servers(members(round.grants));
-        said.push(format!("Has asked for the lease (#{}); granted by {by}", round.number));
+        said.push(if replica.config().lease_term == Span::ZERO {
+            format!("Has asked the others to confirm its view (#{}); confirmed by {by}", round.number)
+        } else {
+            format!("Has asked for the lease (#{}); granted by {by}", round.number)
+        });
     }
     if let (Some(to), Some(grant)) = (granted(node), replica.grant()) {
         let rest = words::remaining(grant.until - NOW);

@@ -19,8 +19,8 @@ pub const STOPS: &[Stop] = &[
         variant: "thesis-quorum-half",
         title: "how many are enough?",
         before: "Several servers keep the same log. To lead, a server sends Prepare, and the others answer with a Promise to listen to nobody who \
-            asked earlier. Each attempt is a view: view 1.0 is the first one, by server 0. 'Committed 2' says that the sender knows what is in \
-            the log up to slot 2. Here are four servers. Server 0 wants to lead, has its own promise, and is about to receive that of server 1.",
+            asked earlier. Each attempt is a view (a ballot): view 1.0 has number 1 and is led by server 0. 'Committed 2' says that the sender \
+            knows the log up to slot 2. Here are four servers. Server 0 wants to lead, has its own promise, and is about to receive that of server 1.",
         question: "Are two of four promises enough to lead?",
         answer: "No. The other half can elect a leader as well, who has never heard of the first, and each leader chooses a value of its own \
             for the same slot. Any two groups that decide must have a server in common: more than half.",
@@ -30,7 +30,7 @@ pub const STOPS: &[Stop] = &[
         title: "whose value is it?",
         before: "Propose(1.0, 3=a) says: the leader of view 1.0 wants the update a in slot 3. The others vote with Accept, and a majority of \
             votes chooses it for good. When a leader fails, the next one must learn what it may have done. So a Promise tells what \
-            its sender has voted for: [3=a@1.0] is a vote for a, in slot 3 and view 1.0. Server 2 now wants to lead in view 3.2, has voted for b \
+            its sender has voted for: [3=a voted in 1.0] is a vote for a in slot 3, cast in view 1.0. Server 2 now wants to lead in view 3.2, has voted for b \
             itself, in view 2.1, and is about to hear of a.",
         question: "May server 2 propose the value of the older view?",
         answer: "No. The value of the higher view may be chosen already, though only one of its voters has answered. The older one cannot be: \

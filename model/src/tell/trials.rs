@@ -1,7 +1,7 @@
 //! Checks each variant in its scope against the property that it must break. A surviving variant reveals a rule that the check
 //! does not cover; a failing control was wrongly thought harmless.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::Mutex;
 use std::sync::atomic::Ordering;
 
@@ -14,6 +14,7 @@ use crate::scope::{self, Scope};
 use crate::search::{self, Counterexample, Outcome, Progress, Request, Verdict};
 use crate::system::properties::REFINEMENT;
 use crate::system::refinement::Refused;
+use crate::tell::refusal::mistake;
 use crate::tell::report::{fitted, grouped};
 use crate::variants::{self, Description};
 
@@ -159,7 +160,7 @@ pub fn json(trials: &[Trial]) -> Value {
 
 /// The names of the columns of [`row`].
 pub fn head(columns: Option<usize>) -> String {
-    cells("variant", "steps", "what breaks: what is wrong", columns)
+    cells("variant", "steps", "violated property: the mistake", columns)
 }
 
 /// One variant's result, on one line.
@@ -182,12 +183,12 @@ pub fn details(trials: &[Trial]) -> String {
         "variant",
         "rule",
         "scope",
-        "falls",
+        "violates",
         "steps",
         "distinct",
         "seconds",
-        "machine",
-        "falls also",
+        "refinement fails at",
+        "also violates",
     ]);
     for trial in trials {
         let Trial { description, outcome, refused } = trial;
@@ -208,7 +209,10 @@ pub fn details(trials: &[Trial]) -> String {
             column.set_cell_alignment(CellAlignment::Right);
         }
     }
-    format!("{table}\n\n")
+    let refusals = trials.iter().filter_map(|trial| trial.refused);
+    let codes: BTreeMap<_, _> = refusals.filter_map(|it| Some((it.to_string(), mistake(it)?))).collect();
+    let key = codes.iter().map(|(code, mistake)| format!("{code}: a server {mistake}.\n"));
+    key.fold(format!("{table}\n\n"), |text, line| text + &line) + if codes.is_empty() { "" } else { "\n" }
 }
 
 fn verdict(trial: &Trial) -> &'static str {
@@ -232,21 +236,23 @@ pub fn conclusion(trials: &[Trial], program: &str) -> String {
             (_, Some(_), _) if trial.fell().is_some() => {
                 let expected = trial.description.refused;
                 text += &format!(
-                    "{name} ({deviation}) is NOT refused by the machine as it should be: {expected}.\n"
+                    "{name} ({deviation}) does NOT fail refinement as its description says: {expected}.\n"
                 );
             }
             (_, Some(falls), _) => {
                 text +=
                     &format!("{name} ({deviation}) SURVIVED: '{falls}' holds in every state of its scope.\n");
             }
-            (_, None, _) => text += &format!("{name} ({deviation}) FALLS, and was taken for harmless.\n"),
+            (_, None, _) => {
+                text += &format!("{name} ({deviation}) VIOLATES a property, and was taken for harmless.\n")
+            }
         }
     }
     let done = |trial: &&Trial| trial.exit() == Exit::Done;
     let (controls, others): (Vec<_>, Vec<_>) =
         trials.iter().partition(|trial| trial.description.falls.is_none());
     text += &format!(
-        "{} of {} variants fall as they should, {} of {} controls survive.\n",
+        "{} of {} faulty variants violate their property; {} of {} harmless controls violate none.\n",
         others.iter().copied().filter(done).count(),
         others.len(),
         controls.iter().copied().filter(done).count(),

@@ -9,7 +9,9 @@ use spec::{Effect, Membership, Message, Role, ServerId, ServerSet, Slot, View};
 use crate::search::Counterexample;
 use crate::state::{Broken, Choice, NOW, Node, State, letter, members};
 use crate::step::{Event, Local, durability};
+use crate::system::liveness::{Happened, Network};
 use crate::system::{Action, System};
+use crate::tell::refusal;
 use crate::tell::words::{self, the_servers};
 
 /// A run: states, each with the action taken from it.
@@ -50,20 +52,32 @@ fn wedged(system: &System, last: &State) -> Option<String> {
     let (amiss, story) = system.amiss(last)?;
     // Deduplicate and truncate.
     let mut told = HashSet::new();
-    let lines = story.into_iter().map(|it| (it.time, words::happened(it.server, it.input, it.local)));
+    let happened = |it: &Happened| words::happened(&system.scope, it.server, it.input, it.local);
+    let lines = story.iter().map(|it| (it.time, happened(it)));
     let lines = lines.filter(|(_, line)| told.insert(line.clone())).take(LINES_MAX);
-    let lines: String = lines.map(|(time, line)| format!("\n  after {time}: {line}")).collect();
-    let limit = system.scope.message_max;
-    let losses =
-        limit.map_or("losses".into(), |most| format!("losses but of messages with more than {most} values"));
-    Some(format!("without further faults or {losses}, and with time enough, {amiss}:{lines}\n  and so on"))
+    let lines: String = lines.map(|(time, line)| format!("\n  at time {time}: {line}")).collect();
+    let too_long = system.scope.message_max.map(|most| {
+        format!("messages with more than {most} value{} are lost", if most == 1 { "" } else { "s" })
+    });
+    let lasting = (amiss.network != Network::Whole).then(|| amiss.network.to_string());
+    let faults: Vec<_> = too_long.into_iter().chain(lasting).collect();
+    let except =
+        if faults.is_empty() { String::new() } else { format!(", except that {}", faults.join(" and ")) };
+    Some(format!(
+        "if every message now in flight is lost, and nothing fails after that{except}, the servers get stuck: {}.{lines}\n  and so on",
+        amiss.stuck
+    ))
 }
 
 fn refused(system: &System, run: &[(State, Option<Action>)]) -> Option<String> {
     let broken_in = run.iter().position(|(state, _)| !state.ghost.stands(Broken::NotRefined))?;
     let (before, action) = run.get(broken_in.checked_sub(1)?)?;
-    let guard = system.refused(before, (*action)?, &run[broken_in].0)?;
-    Some(format!("step {broken_in} is no step of the abstract machine: {guard}"))
+    let refused = system.refused(before, (*action)?, &run[broken_in].0)?;
+    let server = match (*action)? {
+        Action::At(server, _) => format!("server {server}"),
+        Action::Tick(_) => "a server".into(),
+    };
+    Some(format!("in step {broken_in} {}", refusal::explained(&server, refused)))
 }
 
 /// The steps that happen at a server: number, previous state, server, result.

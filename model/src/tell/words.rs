@@ -4,7 +4,7 @@ use spec::{
     Command, Delivery, DiskLoss, Effect, Message, Outcome, Record, Report, ServerId, Slot, Span, When,
 };
 
-use crate::scope::Value;
+use crate::scope::{Scope, Value};
 use crate::search::Counterexample;
 use crate::state::{Choice, State, letter};
 use crate::step::{Input, Local};
@@ -46,6 +46,7 @@ pub fn message(message: &Message<Value>) -> String {
         Message::Committed { view, up_to } => format!("Committed({view}, up to {up_to})"),
         Message::CatchUp { first, last: Slot::LAST } => format!("CatchUp(from {first})"),
         Message::CatchUp { first, last } => format!("CatchUp({first} to {last})"),
+        Message::Renew { view, round, term: Span::ZERO, .. } => format!("Renew({view} #{round}, no lease)"),
         Message::Renew { view, round, term, .. } => format!("Renew({view} #{round}, L={term:?})"),
         Message::Grant { view, round, .. } => format!("Grant({view} #{round})"),
         Message::Release { view } => format!("Release({view})"),
@@ -75,11 +76,11 @@ fn report_words(reports: &[Report<Value>]) -> String {
     let reports: Vec<_> = reports
         .iter()
         .map(|report| {
-            let mark = if report.committed { "!" } else { "" };
-            format!("{}={}@{}{mark}", report.slot, command(&report.command), report.view)
+            let how = if report.committed { "chosen".into() } else { format!("voted in {}", report.view) };
+            format!("{}={} {how}", report.slot, command(&report.command))
         })
         .collect();
-    reports.join(" ")
+    reports.join(", ")
 }
 
 /// An action in a line.
@@ -121,6 +122,34 @@ pub fn act(act: &Act) -> String {
             format!("time passes: fast clock at {}{fault}", servers(fast.iter().copied()))
         }
     }
+}
+
+/// Like [`act`], with what only the scope knows: whether there are leases, and what a change of the members is.
+pub fn act_in(scope: &Scope, performed: &Act) -> String {
+    match performed {
+        Act::Renew { server } => format!("server {server} {}", at_server_in(scope, performed)),
+        Act::Change { server, .. } => format!("{} at server {server}", at_server_in(scope, performed)),
+        _ => act(performed),
+    }
+}
+
+/// Like [`act_in`], without naming the server.
+pub fn at_server_in(scope: &Scope, act: &Act) -> String {
+    match act {
+        Act::Renew { .. } if scope.lease.is_none() => "asks the others to confirm its view".into(),
+        Act::Change { number, .. } => new_members(scope, *number).map_or_else(
+            || at_server(act),
+            |members| format!("an operator submits change {number} (make {members})"),
+        ),
+        _ => at_server(act),
+    }
+}
+
+/// The result of a scope's membership change: `servers 1 and 2 the voters`.
+pub(crate) fn new_members(scope: &Scope, number: u8) -> Option<String> {
+    let (_, membership) = scope.changes().find(|(other, _)| *other == number)?;
+    let role = if membership.voters.len() == 1 { "the only voter" } else { "the voters" };
+    Some(format!("{} {role}", the_servers(membership.voters.iter())))
 }
 
 /// Describes an action without naming its server.
@@ -186,7 +215,7 @@ pub fn steps(found: &Counterexample) -> Vec<String> {
 
 /// Describes a step: the action, then its results, one per line.
 pub fn step(system: &System, before: &State, performed: Action, after: &State) -> Vec<String> {
-    let mut lines = vec![action(performed)];
+    let mut lines = vec![act_in(&system.scope, &Act::from(performed))];
     if let Action::At(server, input) = performed {
         let local = system.local(before, server, input);
         lines.extend(effects(&local.effects));
@@ -224,8 +253,8 @@ pub fn remaining(rest: Span) -> String {
 }
 
 /// Describes a server's input and its effects on one line.
-pub(crate) fn happened(server: ServerId, input: Input, local: &Local) -> String {
-    let happened = action(Action::At(server, input));
+pub(crate) fn happened(scope: &Scope, server: ServerId, input: Input, local: &Local) -> String {
+    let happened = act_in(scope, &Act::from(Action::At(server, input)));
     [happened].into_iter().chain(effects(&local.effects)).collect::<Vec<_>>().join(", ")
 }
 
@@ -241,7 +270,7 @@ pub(crate) fn effects(listed: &[Effect<Value>]) -> Vec<String> {
             if listed[..place].iter().any(|other| same(other).is_some()) {
                 continue;
             }
-            let wait = if *when == When::Durable { "" } else { " at once" };
+            let wait = if *when == When::Durable { "" } else { " without waiting for its disk" };
             Some(format!("sends {} to {}{wait}", message(sent), servers(listed.iter().filter_map(same))))
         } else {
             effect(one)
@@ -264,6 +293,12 @@ fn delivery(delivery: &Delivery<Value>) -> Option<String> {
     Some(match delivery {
         Delivery::Apply { slot, value, .. } => format!("applies {} from slot {slot}", letter(*value)),
         Delivery::Answer { outcome: Outcome::Applied, .. } => "answers the client: applied".into(),
+        Delivery::Answer { outcome: Outcome::Changed(slot), .. } => {
+            format!("answers the operator: the members changed in slot {slot}")
+        }
+        Delivery::Answer { outcome: Outcome::Superseded(slot), .. } => {
+            format!("answers the operator: another change came first, in slot {slot}")
+        }
         Delivery::Answer { outcome, .. } => format!("answers the client: {outcome:?}"),
         Delivery::Serve(_) => "serves the read".into(),
         Delivery::Refuse { .. } => "refuses the read".into(),
@@ -281,7 +316,7 @@ pub fn record_words(record: &Record<Value>) -> String {
         Record::Learnt { slot, command: value } => format!("learnt {slot}={}", command(value)),
         Record::Committed(slot) => format!("committed up to {slot}"),
         Record::Snapshot(snapshot) => format!("snapshot up to {}", snapshot.slot),
-        Record::GrantTerm(term) => format!("grants last {term:?}"),
+        Record::GrantTerm(term) => format!("longest grant: {term:?} units of time"),
         Record::Noted { server, incarnation } => format!("incarnation {incarnation} of {server}"),
         Record::Recovering(incarnation) => format!("recovering as incarnation {incarnation}"),
         Record::Lacks { up_to, .. } => format!("lacks up to {up_to}"),

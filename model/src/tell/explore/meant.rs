@@ -22,7 +22,7 @@ pub(super) fn meant((system, run): (&System, &Steps), meant: &System) -> Value {
         let Some(action) = *action else { break };
         let act = Act::from(action);
         let Some(same) = meant.actions(&state).into_iter().find(|&other| act.is(other)) else {
-            return json!({ "differ": differ, "ends": { "step": place + 1, "words": words::act(&act) } });
+            return json!({ "differ": differ, "ends": { "step": place + 1, "words": words::act_in(&system.scope, &act) } });
         };
         if let (Action::At(server, input), Action::At(_, meant_input)) = (action, same) {
             let told = difference(
@@ -32,12 +32,12 @@ pub(super) fn meant((system, run): (&System, &Steps), meant: &System) -> Value {
             let known = |told: &Value| differ.iter().any(|one| one["rule"] == told["rule"]);
             if let Some(mut told) = told.filter(|told| !known(told)) {
                 told["step"] = (place + 1).into();
-                told["words"] = words::act(&act).into();
+                told["words"] = words::act_in(&system.scope, &act).into();
                 differ.push(told);
             } else if differ.is_empty() {
                 differ.extend(
                     otherwise((system, before, input), (meant, &state, meant_input), server)
-                        .map(|does| json!({ "step": place + 1, "words": words::act(&act), "does": does })),
+                        .map(|does| json!({ "step": place + 1, "words": words::act_in(&system.scope, &act), "does": does })),
                 );
             }
         }
@@ -66,7 +66,7 @@ fn otherwise(
     (words::effects(&here.effects) != does).then_some(does)
 }
 
-/// A rule's doc comment from `rules.rs`, as plain text.
+/// A rule's doc comment from `rules.rs`, as plain text, followed by the invariants that it cites.
 pub fn reason(rule: &str) -> String {
     let lines: Vec<_> = RULES.lines().map(str::trim).collect();
     let begins = |line: &&str| {
@@ -83,5 +83,16 @@ pub fn reason(rule: &str) -> String {
             _ => String::new(),
         })
         .collect::<String>();
-    words.trim().into()
+    let cites = |label| words.split(|letter: char| !letter.is_alphanumeric()).any(|word| word == label);
+    let cited = invariants().filter(|[label, ..]| cites(*label));
+    cited.fold(words.trim().into(), |text: String, [label, _, says]| {
+        format!("{text} Invariant {label}: {says}.")
+    })
+}
+
+/// The invariants that `rules.rs` lists: the label, the name and the statement of each.
+pub fn invariants() -> impl Iterator<Item = [&'static str; 3]> {
+    let rows = RULES.lines().filter_map(|line| line.strip_prefix("//! | ")?.strip_suffix(" |"));
+    // The first two rows are the table's head.
+    rows.skip(2).filter_map(|row| row.split(" | ").collect::<Vec<_>>().try_into().ok())
 }

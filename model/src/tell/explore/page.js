@@ -82,7 +82,7 @@ const judge = (broken, otherwise) => {
   element("verdict").className = seen.length ? "broken" : "";
   element("verdict").hidden = !broken.length && !otherwise;
   element("verdict").replaceChildren(...(seen.length ? seen.map(reason) : [make("p", {}, otherwise)]),
-    ...proof.map(({ why }) => make("p", { className: "faint" }, `For those who know the proof: ${why}`)));
+    ...proof.map(({ why }) => make("p", { className: "faint" }, `The first wrong step: ${why.charAt(0).toLowerCase()}${why.slice(1)}`)));
 };
 
 const render = () => {
@@ -90,7 +90,7 @@ const render = () => {
   const { about } = place, asks = guide();
   // A question comes before its answer.
   const steps = asks ? place.steps.slice(0, place.at) : place.steps;
-  element("story").textContent = about.story ? capital(about.story) : "The rules as they are meant";
+  element("story").textContent = about.story ? capital(about.story) : "The correct rules";
   element("source").textContent = about.story ? `${here.variant} · seen in: ${about.source}${about.harmless ? ` · harmless: ${about.harmless}` : ""}` : `${here.scope}: ${about.purpose}`;
   document.title = `${element("story").textContent} – Leasehold`;
   judge(place.broken, place.at === 0 ? "Nothing has happened yet." : "Nothing is broken in this state.");
@@ -105,6 +105,7 @@ const render = () => {
   element("property").replaceChildren(...about.properties.map(({ name, property }) => make("option", { value: property }, name)));
   const wanted = about.properties.find(({ name, property }) => String(property) === chosen) ?? about.properties.find(({ name }) => name === about.falls);
   if (wanted) element("property").value = wanted.property;
+  element("setting").textContent = about.setting.join(" ");
   element("ask-meant").hidden = !about.story;
   links();
 };
@@ -132,14 +133,19 @@ const links = () => {
   element("explorer").hidden = Boolean(data.table);
 };
 
-// A step of the run. What came of it is told where one stands.
-const row = ({ kind, server, words, more }, at) => {
+// Results of a step that the lanes mark.
+const votes = (line) => line.startsWith("writes vote ");
+const chooses = (line) => line.includes(" is chosen in slot ");
+
+// A step of the run. What it chooses is always shown; its other results only at the current step.
+const row = ({ kind, server, words, more, wrong }, at) => {
   const current = at === place.at;
   const forgotten = at > 0 && kind === "crash" && place.bars[at - 1].grant[server] != null && place.bars[at].grant[server] == null;
   const item = make("li", { className: at > place.at ? "ahead" : "" }, make("button", { onclick: () => walk(at) },
     at ? `${at}. ${words}` : capital(words),
     forgotten ? make("small", { className: "mark" }, "its grant is forgotten") : null,
-    ...(current ? more.map((line) => make("small", {}, line)) : [])));
+    wrong ? make("small", { className: "mark" }, "the first wrong step") : null,
+    ...more.filter((line) => current || chooses(line)).map((line) => make("small", { className: chooses(line) ? "chosen" : "" }, line))));
   if (current) item.setAttribute("aria-current", "step");
   return item;
 };
@@ -177,7 +183,7 @@ const draw = () => {
       shape("path", "rim", at, { d: `M ${x(server) - 4} ${top} v ${height} m 8 0 v ${-height}` });
     });
   });
-  place.steps.slice(0, rows.length - 1).forEach(({ kind, server, from, sent }, index) => {
+  place.steps.slice(0, rows.length - 1).forEach(({ kind, server, from, sent, more }, index) => {
     const at = index + 1, to = y(at);
     if (kind === "time") line("tick", at, 2, to, width + 2, to);
     else if (kind === "deliver" || kind === "lose") {
@@ -192,8 +198,14 @@ const draw = () => {
       }
     } else if (kind === "crash") shape("path", "cross", at, { d: `M ${x(server) - 6} ${to - 6} l 12 12 m 0 -12 l -12 12` });
     else shape("circle", "dot", at, { cx: x(server), cy: to, r: 4.5 });
+    // Below the step, so that they hide no arrowhead.
+    if (more.some(chooses)) shape("path", "chosen", at, { d: `M ${x(server) + 12} ${to + 2} l 7 7 l -7 7 l -7 -7 z` });
+    if (more.some(votes)) shape("circle", "vote", at, { cx: x(server), cy: to + 9, r: 4 });
   });
   svg.replaceChildren(...shapes.filter((made) => !made.parentNode));
+  // The key lists only the marks that this run has.
+  const drawn = { crash: place.steps.slice(0, rows.length - 1).some(({ kind }) => kind === "crash"), time: svg.querySelector(".tick") };
+  for (const entry of element("key").children) entry.hidden = !(entry.className in drawn ? drawn[entry.className] : svg.querySelector(`.${entry.className}`));
 };
 
 const offer = (step) => {
@@ -245,9 +257,9 @@ const compare = async () => {
     if (from !== here) return;
     const told = differ.map(({ step, words, rule, here: is, meant, reason, does }) => make("li", {}, `Step ${step}, ${words}: `, ...(rule
       ? ["the rule ", make("code", {}, rule), " answers ", make("b", {}, `‘${meant}’`), ` and not ‘${is}’. `, make("span", { className: "faint" }, reason)]
-      : ["as it is meant, ", make("b", {}, does.length ? `it ${does.join(", ")}` : "nothing comes of it"), `. What differs here: ${place.about.rule}.`])));
+      : ["under the correct rules, ", make("b", {}, does.length ? `it ${does.join(", ")}` : "nothing comes of it"), `. What differs here: ${place.about.rule}.`])));
     answer.replaceChildren(
-      make("p", {}, differ.length ? "By the rules as they are meant:" : ends ? "" : "None: by the rules as they are meant, every step up to here is possible and comes to the same."),
+      make("p", {}, differ.length ? "Under the correct rules:" : ends ? "" : "None: under the correct rules, every step up to here is possible and has the same result."),
       make("ul", {}, ...told),
       ends ? make("p", {}, `So step ${ends.step} cannot happen any more: ${ends.words}.`) : "");
   } catch (error) { answer.replaceChildren(make("p", {}, `That cannot be answered: ${error.message}.`)); }

@@ -57,7 +57,7 @@ pub fn menu() -> Value {
 fn origin(source: &'static str) -> (u8, &'static str) {
     let begins = |any: &[&str]| any.iter().any(|beginning| source.starts_with(beginning));
     if begins(&["thesis"]) {
-        return (0, "The thesis, taken to the letter");
+        return (0, "The source thesis (Kai, Empirical study of unstable leaders in Paxos), taken literally");
     }
     if begins(&["literature", "Paxos Made", "Brooker"]) {
         return (1, "Known from papers");

@@ -15,6 +15,7 @@ use crate::system::properties::PROPERTIES;
 use crate::tell::explore::meant::meant;
 use crate::tell::explore::walk::{Walk, link};
 use crate::tell::explore::{Behind, Error, counterexample, page, table};
+use crate::tell::notation;
 use crate::tell::replay::{Run, replay};
 use crate::tell::saved::Saved;
 use crate::variants::{self, Variant};
@@ -148,6 +149,7 @@ impl World {
             "harmless": description.and_then(|variant| variant.harmless),
             "purpose": self.scope.purpose,
             "bounds": self.system.scope.bounds(),
+            "setting": notation::setting(&self.system.scope),
             "properties": looked_for.map(told).collect::<Vec<_>>(),
         })
     }

@@ -209,7 +209,7 @@ impl Seen {
             "ordered": ordered,
             "drops": drops,
             "paces": if scope.still { 0 } else { ticks.map_or(0, |[slow, fast]| if slow == fast { 1 } else { 2 }) },
-            "inputs": of.inputs.all.iter().map(|&input| told(input)).collect::<Vec<_>>(),
+            "inputs": of.inputs.all.iter().map(|&input| told(&system.scope, input)).collect::<Vec<_>>(),
             "messages": of.told_messages(),
             "nodes": nodes,
             "deliveries": deliveries,
@@ -317,7 +317,7 @@ impl Tables {
         ticks: Option<[u8; 2]>,
         numbers: &HashMap<usize, usize>,
     ) -> Value {
-        let is = self.lines(standing::sentences(&node));
+        let is = self.lines(standing::card(&system.scope, &node));
         let view = |view: View| view.number * 64 + u64::from(view.leader.0);
         // A tick that never occurs in the scope has no successor.
         let tick = |step: u8| numbers.get(&at(system, node, Input::Tick(step)).node.0.index);
@@ -409,7 +409,7 @@ fn is_clients(input: Input) -> bool {
 }
 
 /// An input for the page: its kind, its description, and the limit that it counts towards.
-fn told(input: Input) -> Value {
+fn told(scope: &Scope, input: Input) -> Value {
     let limit = match input {
         Input::Elect => Some(0),
         Input::Renew => Some(1),
@@ -419,5 +419,5 @@ fn told(input: Input) -> Value {
         _ => None,
     };
     let act = Act::from(Action::At(ServerId(0), input));
-    json!([kind(input), words::at_server(&act), limit, is_clients(input)])
+    json!([kind(input), words::at_server_in(scope, &act), limit, is_clients(input)])
 }

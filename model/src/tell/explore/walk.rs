@@ -3,7 +3,8 @@
 use serde_json::{Value, json};
 use spec::ServerId;
 
-use crate::state::{MessageRef, State};
+use crate::scope::Scope;
+use crate::state::{Broken, MessageRef, State};
 use crate::step::Input;
 use crate::system::properties::{PROPERTIES, REFINEMENT};
 use crate::system::{Action, System};
@@ -139,7 +140,7 @@ impl<'a> Walk<'a> {
         let idle = addressed.filter(|&message| {
             self.system.next_state(state, Action::At(server, Input::Deliver(message))).is_none()
         });
-        json!({ "is": standing::sentences(&node), "idle": idle.count() })
+        json!({ "is": standing::card(&self.system.scope, &node), "idle": idle.count() })
     }
 
     fn step(&self, place: usize) -> Value {
@@ -156,11 +157,13 @@ impl<'a> Walk<'a> {
             Move::Act(action) => {
                 let mut lines = words::step(self.system, before, action, after).into_iter();
                 let words = lines.next().unwrap_or_default();
-                let mut step = offer(action);
+                let mut step = offer(&self.system.scope, action);
                 if let Action::At(_, Input::Deliver(message)) = action {
                     step["sent"] = self.sent(place, message).into();
                 }
                 step["words"] = words.into();
+                let refines = |state: &State| state.ghost.stands(Broken::NotRefined);
+                step["wrong"] = (refines(before) && !refines(after)).into();
                 step["more"] = lines.collect::<Vec<_>>().into();
                 step
             }
@@ -184,7 +187,7 @@ impl<'a> Walk<'a> {
         let possible = actions.filter(|&(_, action)| self.system.next_state(state, action).is_some());
         possible
             .map(|(place, action)| {
-                let mut step = offer(action);
+                let mut step = offer(&self.system.scope, action);
                 step["step"] = place.to_string().into();
                 if let Action::At(_, Input::Deliver(message)) = action {
                     step["again"] = delivered(message).into();
@@ -196,7 +199,7 @@ impl<'a> Walk<'a> {
 }
 
 /// An action for the page; its description omits the server.
-fn offer(action: Action) -> Value {
+fn offer(scope: &Scope, action: Action) -> Value {
     let act = Act::from(action);
     match action {
         Action::Tick(_) => json!({ "kind": "time", "words": words::act(&act) }),
@@ -204,7 +207,7 @@ fn offer(action: Action) -> Value {
             "kind": "deliver", "server": server, "from": message.from, "words": words::message(&message.message),
         }),
         Action::At(server, input) => {
-            json!({ "kind": kind(input), "server": server, "words": words::at_server(&act) })
+            json!({ "kind": kind(input), "server": server, "words": words::at_server_in(scope, &act) })
         }
     }
 }

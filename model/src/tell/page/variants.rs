@@ -1,4 +1,4 @@
-//! The HTML report of `variants`: each rule replaced in turn, what fell, and how.
+//! The HTML report of `variants`: each rule replaced in turn, what it violates, and how.
 
 use std::fmt::Write;
 use std::time::SystemTime;
@@ -7,6 +7,7 @@ use super::{counterexample, errata, facts, limits};
 use crate::exit::Exit;
 use crate::scope::Reductions;
 use crate::tell::html::{Cell, escaped, page, table};
+use crate::tell::refusal::mistake;
 use crate::tell::report::grouped;
 use crate::tell::saved::Saved;
 use crate::tell::trials::Trial;
@@ -32,7 +33,9 @@ fn lead(trials: &[Trial], moment: SystemTime) -> String {
     let survived = trials.iter().filter(|trial| right(trial) && control(trial)).count();
     let amiss = trials.len() - killed - survived;
     let verdict = if amiss == 0 {
-        format!("{killed} variants fall as they must, and {survived} controls break nothing.")
+        format!(
+            "{killed} faulty variants violate their property, and {survived} harmless controls violate none."
+        )
     } else {
         format!("{amiss} of {} variants are not as they should be: see the marks in the table.", trials.len())
     };
@@ -58,12 +61,12 @@ fn results(trials: &[Trial]) -> String {
         "Where it was seen",
         "Rule",
         "Scope",
-        "Falls",
+        "Violates",
         "Steps",
         "Distinct",
         "Seconds",
-        "The machine refuses",
-        "Falls also",
+        "First step that the proof does not allow",
+        "Also violates",
     ];
     let row = |trial: &Trial| {
         let (description, outcome) = (trial.description, &trial.outcome);
@@ -84,9 +87,15 @@ fn results(trials: &[Trial]) -> String {
             Cell::Number(trial.steps().map_or_else(|| "–".into(), |steps| steps.to_string())),
             Cell::Number(grouped(outcome.distinct)),
             Cell::Number(format!("{:.1}", outcome.elapsed.as_secs_f64())),
-            Cell::text(
-                trial.refused.map_or_else(|| description.refused.into(), |refused| refused.to_string()),
-            ),
+            Cell::text(trial.refused.map_or_else(
+                || description.refused.into(),
+                |refused| {
+                    mistake(refused).map_or_else(
+                        || refused.to_string(),
+                        |mistake| format!("a server {mistake} ({refused})"),
+                    )
+                },
+            )),
             Cell::text(trial.also().join(", ")),
         ]
     };
@@ -106,12 +115,13 @@ fn controls(trials: &[Trial]) -> String {
                 Cell::text(description.harmless.unwrap_or_default()),
                 Cell::Mark(
                     trial.exit() == Exit::Done,
-                    if trial.fell().is_some() { "falls" } else { "harmless" }.into(),
+                    if trial.fell().is_some() { "violates a property" } else { "harmless" }.into(),
                 ),
             ]
         })
         .collect();
-    let intro = "<p>What is harmless on purpose must break nothing in a complete run.</p>\n";
+    let intro =
+        "<p>A control is a deliberately harmless variant: a complete search must find no violation.</p>\n";
     intro.to_string()
         + &table("Harmless on purpose", &["Variant", "What it does", "Why it is harmless", "Verdict"], &rows)
 }

@@ -1,0 +1,74 @@
+//! Explains what a reader needs to follow a run: how the scope begins, and the notation of its messages.
+
+use spec::{ServerId, View};
+
+use crate::scope::Scope;
+use crate::tell::words::new_members;
+
+/// The key that is printed with a run. It explains only what occurs in `text`, the run in words.
+pub fn key(scope: &Scope, text: &str) -> Vec<String> {
+    let mut notes = setting(scope);
+    let releases =
+        |server| text.contains(&format!("Release({})", View::new(u64::from(server), ServerId(server))));
+    if (1..scope.servers).any(releases) {
+        notes.push(RELEASE.into());
+    }
+    let used = MESSAGES.iter().filter(|(mark, _)| text.contains(mark));
+    notes.extend(used.map(|(_, note)| (*note).into()));
+    notes
+}
+
+/// Like [`key`], as a paragraph for the terminal.
+pub fn printed(scope: &Scope, text: &str) -> String {
+    let notes = key(scope, text).into_iter().map(|note| format!("  {note}\n"));
+    notes.fold("How to read the run:\n".into(), |all: String, note| all + &note)
+}
+
+/// What holds in every run of a scope and cannot be seen from its steps.
+pub fn setting(scope: &Scope) -> Vec<String> {
+    let mut notes = vec![VIEWS.to_string()];
+    notes.extend(set_up_slots(scope));
+    if scope.begun {
+        notes.push("Server 0 is elected in view 1.0 before the run begins.".into());
+    }
+    for (number, _) in scope.changes() {
+        notes.extend(
+            new_members(scope, number).map(|members| format!("The value 'change {number}' makes {members}.")),
+        );
+    }
+    if scope.changes().next().is_some() {
+        notes.push("View 3/1.0 is view 1.0 of the members that a change in slot 3 brought in.".into());
+    }
+    notes
+}
+
+/// Why an empty log is not at slot 0, if it is not.
+pub fn set_up_slots(scope: &Scope) -> Option<String> {
+    let last = scope.sessions();
+    let slots = match last {
+        0 => return None,
+        1 => "Slot 1 opened the client's session".into(),
+        2 => "Slots 1 and 2 opened the clients' sessions".into(),
+        _ => format!("Slots 1 to {last} opened the clients' sessions"),
+    };
+    Some(format!(
+        "{slots} before the run, so servers begin at 'committed {last}' and the first free slot is {}.",
+        last + 1
+    ))
+}
+
+const VIEWS: &str =
+    "View 2.1 is ballot number 2, led by server 1. Higher views win, and numbers may be skipped.";
+
+const RELEASE: &str = "Each server n > 0 starts as if it had once stood for view n.n, and releases that view if it restarts before standing.";
+
+/// The text that shows that a notation is used, and what it means.
+const MESSAGES: &[(&str, &str)] = &[
+    ("Propose(", "Propose(2.1, 3=a) proposes the value a for slot 3 in view 2.1."),
+    (", L=", "Renew(2.1 #1, L=4) is the first lease request of view 2.1, for 4 units of time."),
+    (
+        ", no lease)",
+        "Renew(2.1 #1, no lease) is the first heartbeat of view 2.1; a Grant only confirms the view.",
+    ),
+    ("Release(", "Release(2.1) says that the leader of view 2.1 has given up any lease of that view."),
+];

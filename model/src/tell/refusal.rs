@@ -1,0 +1,137 @@
+//! Explains a refinement failure: what a step of the handlers did that the proved state machine does not allow.
+
+use crate::system::refinement::{self, Guard, Outside, Refused};
+
+/// The mistake, as a predicate whose subject is a server; `None` if nobody has put it into words.
+pub fn mistake(refused: Refused) -> Option<&'static str> {
+    match refused {
+        Refused::Guard(Guard(action, guard)) => {
+            let is_it =
+                |(actions, name, _): &&(&[&str], &str, &str)| *name == guard && actions.contains(&action);
+            GUARDS.iter().find(is_it).map(|(_, _, mistake)| *mistake)
+        }
+        Refused::Set("vote", "left") => Some("votes in a view without also promising it"),
+        Refused::Set("promise", "report") => {
+            Some("sends a Promise that does not match the votes and chosen values that it holds")
+        }
+        Refused::Set("establish", "horizon") => {
+            Some("becomes leader and overlooks a slot that its promises reported")
+        }
+        Refused::Set(..) => None,
+        Refused::Outside(Outside::Disk) => Some("loses or overwrites something that was durable on its disk"),
+        Refused::Outside(Outside::Unwritten) => {
+            Some("sends a message before the records that back it are durable")
+        }
+        Refused::Outside(Outside::Clock) => {
+            Some("times a lease or a grant differently from how its clock advanced")
+        }
+    }
+}
+
+/// The mistake of `server`, with the code by which the proof and the JSON output name it.
+pub fn explained(server: &str, refused: Refused) -> String {
+    let mistake = mistake(refused).unwrap_or("takes a step that has no counterpart in the proof");
+    let code = match refused {
+        Refused::Guard(guard) => format!("guard {guard}{}", enforced_by(guard)),
+        Refused::Set(..) => format!("effect '{refused}'"),
+        Refused::Outside(_) => format!("assumption '{refused}'"),
+    };
+    format!("{server} {mistake}, which the proved state machine does not allow ({code})")
+}
+
+/// The functions of `spec` that should have prevented the step, as the machine's file names them.
+fn enforced_by(Guard(action, guard): Guard) -> String {
+    let actions = refinement::file().actions.iter().filter(|it| it.name == action);
+    let guard = actions.flat_map(|it| &it.guards).find(|it| it.name == guard);
+    guard.map_or_else(String::new, |guard| format!(", enforced by {}", guard.doc))
+}
+
+/// The actions that have a guard, its name, and what a server does that violates it.
+const GUARDS: &[(&[&str], &str, &str)] = &[
+    (&["promise"], "attempted", "promises a view that its leader has not asked for"),
+    (&["promise"], "whole", "promises a view of new members before it knows every slot up to the change"),
+    (&["promise"], "not-left", "promises a view below one that it has already promised"),
+    (&["promise"], "no-lease", "promises a view while its lease grant to another server still runs"),
+    (&["establish"], "members", "becomes leader without knowing the members of its view"),
+    (&["establish"], "quorum", "counts promises that are no phase-1 quorum for its view"),
+    (&["propose"], "established", "proposes in a view for which it is not the elected leader"),
+    (&["propose"], "fresh", "proposes a second time for one slot in one view"),
+    (&["propose"], "unmarked", "proposes for a slot that it has already committed"),
+    (&["propose"], "members", "proposes without knowing the members of its view"),
+    (&["propose"], "quorum", "proposes without promises from a phase-1 quorum"),
+    (&["propose"], "value", "proposes a value other than the highest-view vote that its promises reported"),
+    (&["vote"], "whole", "votes in a view of new members before it knows every slot up to the change"),
+    (&["vote"], "not-left", "votes in a view below one that it has promised"),
+    (&["vote"], "proposed", "votes for a value that was not proposed for that slot in that view"),
+    (&["choose"], "members", "commits a value without knowing the members of its view"),
+    (&["choose"], "quorum", "counts votes that are no phase-2 quorum for one value in its view"),
+    (&["choose"], "begun", "commits by its view's votes a slot that belongs to the previous members"),
+    (&["choose"], "gapless", "commits a slot while an earlier one is undecided"),
+    (&["choose"], "current", "commits a slot after a membership change by the votes of the old members"),
+    (&["learn"], "decided", "learns a value that is not the chosen value of its slot"),
+    (&["mark"], "learnt", "announces a slot as chosen without having learnt it"),
+    (&["mark"], "unrefuted", "announces a slot as chosen although its own proposal is not the chosen value"),
+    (
+        &["follow"],
+        "voted",
+        "takes its vote for chosen although it cast it in another view than the announcing leader's",
+    ),
+    (
+        &["follow"],
+        "marked",
+        "takes its vote for chosen although that view's leader has not announced the slot",
+    ),
+    (&["acknowledge"], "decided", "acknowledges an update that is not chosen in its slot"),
+    (&["change"], "decided", "applies a membership change that is not chosen"),
+    (&["change"], "current", "applies a membership change that was meant for other members"),
+    (&["change"], "inside", "applies a membership change from a slot before its members took over"),
+    (
+        &["change"],
+        "first",
+        "applies a membership change although an earlier slot is undecided or changes the same members",
+    ),
+    (&["tick"], "forward", "sees a clock tick in which no time passes"),
+    (&["request"], "established", "asks for grants in a view for which it is not the elected leader"),
+    (
+        &["request"],
+        "latest",
+        "asks for grants with a round number that is not above all earlier ones of its view",
+    ),
+    (&["grant", "regrant"], "requested", "grants a round that the leader has not requested"),
+    (&["grant"], "joined", "grants a lease in a view that it has not promised"),
+    (&["grant", "regrant"], "not-left", "sends a Grant for a view below one that it has promised"),
+    (&["grant"], "long", "gives a grant that may end before the holder's lease does"),
+    (&["grant"], "kept", "shortens a grant that it gave earlier"),
+    (
+        &["regrant"],
+        "granted",
+        "grants a round without extending its grant, although it has granted no later round",
+    ),
+    (&["hold"], "members", "takes a lease without knowing the members of its view"),
+    (&["hold"], "quorum", "counts grants that are no phase-2 quorum for one round"),
+    (&["forget"], "quit", "ends a grant early while the leader is still in that view"),
+    (&["forget"], "remembered", "ends its grant because of a Release of another view"),
+    (&["restart"], "joined", "restarts with a grant for a view that it has not promised"),
+    (&["restart"], "not-left", "restarts with a grant for a view below the one that it has promised"),
+    (&["restart"], "long", "restarts and does not wait out a lease that it may have granted"),
+    (&["serve"], "held", "serves reads under a lease that no quorum granted"),
+    (&["serve"], "leads", "serves reads under the lease of a view that it has left"),
+    (&["serve"], "in-time", "relies on its lease for longer than one lease term after the request"),
+    (
+        &["serve", "confirm"],
+        "horizon",
+        "serves reads before it has applied every slot that its promises reported",
+    ),
+    (&["serve", "confirm"], "chosen", "serves reads before it has applied every slot chosen in its view"),
+    (
+        &["serve", "confirm"],
+        "epoch",
+        "serves reads from a state that lies outside the slots of its view's members",
+    ),
+    (&["confirm"], "members", "confirms a read without knowing the members of its view"),
+    (
+        &["confirm"],
+        "quorum",
+        "serves a read with neither a lease nor a quorum's confirmation after the read arrived",
+    ),
+];
