@@ -157,8 +157,16 @@ impl Arguments {
 fn necessary(machines: &[Machine], arguments: &Arguments) -> Result<Exit, Failure> {
     let solver = find(&[Kind::Z3])?.remove(0);
     let progress = interruptible()?;
+    // A terminal sends Ctrl-C to the solver too, whose missing answer is then not the cause.
+    let cause = |why| {
+        if progress.stop.load(Ordering::Relaxed) {
+            "interrupted before every part was tried".into()
+        } else {
+            why
+        }
+    };
     let necessity = Necessity::of(machines, &solver, arguments.threads(), &progress.stop)
-        .map_err(|why| Failure::new(Exit::Incomplete, why))?;
+        .map_err(|why| Failure::new(Exit::Incomplete, cause(why)))?;
     if arguments.json {
         print(&format!("{}\n", necessity.json()))?;
     } else {
