@@ -2,7 +2,9 @@
 
 pub mod engine;
 pub mod onward;
+pub mod reduced;
 mod reference;
+mod shorten;
 mod space;
 
 use std::collections::{BTreeSet, VecDeque};
@@ -73,6 +75,8 @@ pub enum Engine {
     Plain,
     /// stateright's breadth-first checker. It visits the same states.
     Stateright,
+    /// The [`reduced`] search, which covers the same states and visits sets of them.
+    Reduced,
 }
 
 impl Engine {
@@ -81,6 +85,7 @@ impl Engine {
         match self {
             Self::Plain => "plain",
             Self::Stateright => "stateright",
+            Self::Reduced => "reduced",
         }
     }
 }
@@ -90,11 +95,13 @@ impl Engine {
 #[non_exhaustive]
 pub struct Method {
     pub engine: Engine,
+    /// Whether the first violation ends the search of its scope, and of all others.
+    pub stops_at_first: bool,
 }
 
 impl From<Engine> for Method {
     fn from(engine: Engine) -> Self {
-        Self { engine }
+        Self { engine, stops_at_first: false }
     }
 }
 
@@ -289,10 +296,11 @@ fn search(
         stop: &progress.stop,
         until_broken: system.ends_with(),
     };
-    let counters = &progress.searches[index];
+    let (counters, first) = (&progress.searches[index], method.stops_at_first);
     let found = match method.engine {
-        Engine::Plain => engine::search(&**system, &limits, counters),
-        Engine::Stateright => reference::search(system, &limits, false, counters),
+        Engine::Plain => engine::search_until(&**system, &limits, first, counters),
+        Engine::Stateright => reference::search(system, &limits, first, counters),
+        Engine::Reduced => reduced::search(system, &limits, first, counters, &|_, _| {}),
     };
     let incomplete = match found.end {
         End::Interrupted => Some("it was interrupted"),

@@ -2,8 +2,10 @@
 
 mod facts;
 pub mod intern;
+mod peer;
 
 pub use facts::Facts;
+pub(crate) use peer::{Peer, Spent};
 
 use std::collections::BTreeMap;
 use std::fmt;

@@ -177,7 +177,7 @@ impl Stepper {
             Effect::Arm { timer, .. } if self.scope.recovery => Some(timer_bit(*timer)),
             _ => None,
         });
-        self.nodes.intern(Node {
+        self.nodes.intern_quickly(Node {
             facts: self.facts(&replica, &durable, &[], &[]),
             armed: armed.fold(0, |bits, bit| bits | bit),
             replica,
@@ -207,7 +207,7 @@ impl Stepper {
     ) -> FactsRef {
         let leads = self.scope.lease.is_some() && matches!(replica.role(), Role::Leading(_));
         let now = self.variant.time_of_reads(replica.config());
-        self.facts.intern(Facts {
+        self.facts.intern_quickly(Facts {
             committed: Facts::values(replica.history(), snapshots, true),
             disk: Facts::values(&durable.history, snapshots, false),
             applied: applied.to_vec(),
@@ -223,6 +223,11 @@ impl Stepper {
     /// Appends newly interned nodes and messages to copies of their lists.
     pub fn update(&self, nodes: &mut Vec<NodeRef>, messages: &mut Vec<MessageRef>) {
         self.nodes.update(nodes);
+        self.messages.update(messages);
+    }
+
+    /// Appends newly interned messages to a copy of their list.
+    pub(crate) fn update_messages(&self, messages: &mut Vec<MessageRef>) {
         self.messages.update(messages);
     }
 
@@ -244,7 +249,7 @@ impl Stepper {
     /// Imports a server into this stepper: all its records become durable, held messages are dropped, and the counters that
     /// the scope bounds are reset.
     pub fn afresh(&self, node: &Node) -> NodeRef {
-        self.nodes.intern(Node {
+        self.nodes.intern_quickly(Node {
             durable: node.replica.durable().clone(),
             unwritten: Vec::new(),
             held: Vec::new(),
@@ -360,7 +365,7 @@ impl Stepper {
         run.carry_out(&mut effects);
         run.note_lost_reads(&node);
         let outcomes = rules::take_outcomes();
-        (run.finish(), outcomes)
+        (run.finish(node), outcomes)
     }
 
     fn start_replica(

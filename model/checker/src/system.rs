@@ -21,7 +21,7 @@ use spec::{Role, ServerId, ServerSet, Slot};
 pub use crate::scope::Reductions;
 use crate::scope::{SERVERS_MAX, Scope};
 use crate::state::intern::Memo;
-use crate::state::{Ghost, GhostRef, MESSAGES_MAX, MessageRef, MessageSet, NOW, NodeRef, State};
+use crate::state::{Ghost, GhostRef, MESSAGES_MAX, MessageRef, MessageSet, NOW, NodeRef, Peer, Spent, State};
 use crate::step::{Input, Local, Stepper};
 use crate::system::branch_coverage::Coverage;
 use crate::system::liveness::{Amiss, Happened, Liveness};
@@ -143,7 +143,7 @@ impl System {
     }
 
     /// Like `local`, given just the server's state.
-    fn step(&self, node: NodeRef, input: Input) -> &'static Judged {
+    pub(crate) fn step(&self, node: NodeRef, input: Input) -> &'static Judged {
         self.judged.get(node, input.code(), || {
             let (local, outcomes) = self.stepper.step(node, input);
             let judged = Judged::new(&self.machine, &node, input, local);
@@ -164,6 +164,11 @@ impl System {
     fn update(&self, nodes: &mut Vec<NodeRef>, messages: &mut Vec<MessageRef>, ghosts: &mut Vec<GhostRef>) {
         self.stepper.update(nodes, messages);
         self.observer.update(ghosts);
+    }
+
+    /// Appends newly interned messages to a copy of their list.
+    pub(crate) fn update_messages(&self, messages: &mut Vec<MessageRef>) {
+        self.stepper.update_messages(messages);
     }
 
     /// Whether the property at this index of [`PROPERTIES`] holds in a state.
@@ -254,6 +259,33 @@ impl System {
         self.broken(state, |rule| rule.name == RECOVERABILITY)
     }
 
+    /// Whether recoverability is checked.
+    pub(crate) fn checks_recovery(&self) -> bool {
+        self.judges(RECOVERABILITY)
+    }
+
+    /// The properties that a step violates by itself, rather than by the state that it leads to. Of `before` only the ghost and
+    /// the acting server count: the other servers are asked through `peer`.
+    pub(crate) fn broken_by_step<'a>(
+        &self,
+        before: &'a State,
+        (server, input, local): (ServerId, Input, &'static Judged),
+        peer: &'a dyn Fn(ServerId) -> Peer<'a>,
+        in_flight: &'a dyn Fn() -> Vec<MessageRef>,
+    ) -> u64 {
+        let was = &before.nodes[usize::from(server.0)];
+        let broken =
+            self.observer.violations(before.ghost, (was, input, local), &self.machine, peer, in_flight);
+        if broken == 0 {
+            return 0;
+        }
+        let with = |broken| State {
+            ghost: self.observer.first(Ghost { broken, ..Ghost::clone(&before.ghost) }),
+            ..*before
+        };
+        self.broken_by_facts(&with(broken)) & !self.broken_by_facts(&with(0))
+    }
+
     fn broken(&self, state: &State, which: impl Fn(&Property) -> bool) -> u64 {
         let wanted = self.looked_for();
         let falls = |&at: &usize| wanted & (1 << at) != 0 && which(&PROPERTIES[at]) && !self.holds(at, state);
@@ -277,14 +309,22 @@ impl System {
     }
 
     /// The inputs enabled at one server, other than deliveries and ticks.
-    fn inputs(&self, state: &State, server: ServerId, node: NodeRef, add: &mut impl FnMut(Input)) {
-        let (scope, ghost) = (&self.scope, &state.ghost);
+    pub(crate) fn inputs(
+        &self,
+        ghost: &Ghost,
+        spent: &[Spent],
+        server: ServerId,
+        node: NodeRef,
+        add: &mut impl FnMut(Input),
+    ) {
+        let scope = &self.scope;
+        let total = |of: fn(&Spent) -> u8| spent.iter().map(of).sum::<u8>();
         let leading = matches!(node.replica.role(), Role::Leading(_));
         let waits = node.replica.recovering().is_some() || node.replica.repairing().is_some();
-        if !leading && !waits && self.may_stand(state, server) {
+        if !leading && !waits && self.may_stand(spent, server, node) {
             add(Input::Elect);
         }
-        let requests: u8 = self.servers().map(|server| state.nodes[usize::from(server.0)].requests).sum();
+        let requests = total(|spent| spent.requests);
         if leading && scope.rounds > 0 && scope.rounds_together.is_none_or(|limit| requests < limit) {
             add(Input::Renew);
         }
@@ -319,11 +359,11 @@ impl System {
         if node.compactions < scope.compactions && applied.0 > scope.sessions() && applied > base {
             add(Input::Compact);
         }
-        let wipes: u8 = self.servers().map(|server| state.nodes[usize::from(server.0)].wipes).sum();
+        let wipes = total(|spent| spent.wipes);
         if wipes < scope.wipes {
             add(Input::Wipe);
         }
-        let damages: u8 = self.servers().map(|server| state.nodes[usize::from(server.0)].damages).sum();
+        let damages = total(|spent| spent.damages);
         if damages < scope.damages {
             let (kept, last) = (base.max(Slot(scope.sessions())), node.replica.history().last());
             [(false, last > kept), (true, base > Slot::NONE)]
@@ -332,7 +372,7 @@ impl System {
                 .for_each(|(snapshot, _)| add(Input::Damage(snapshot)));
         }
         if let Some(clock) = scope.out_of_bound {
-            let doubts: u8 = self.servers().map(|server| state.nodes[usize::from(server.0)].doubts).sum();
+            let doubts = total(|spent| spent.doubts);
             let (doubted, others) = (node.replica.doubted(), clock.doubted_by(server, scope.servers));
             if doubts < clock.doubts {
                 add(Input::Doubt(if doubted == others { ServerSet::EMPTY } else { others }));
@@ -348,7 +388,7 @@ impl System {
         if scope.limits.backoff {
             add(Input::CatchUp);
         }
-        let crashes: u8 = self.servers().map(|server| state.nodes[usize::from(server.0)].crashes).sum();
+        let crashes = total(|spent| spent.crashes);
         if node.crashes < scope.crashes && scope.crashes_together.is_none_or(|limit| crashes < limit) {
             let unwritten = u8::try_from(node.unwritten.len()).unwrap_or(u8::MAX);
             (0..=unwritten).for_each(|kept| add(Input::Crash(kept)));
@@ -356,25 +396,20 @@ impl System {
     }
 
     /// Whether a server may attempt its next view within the bounds.
-    fn may_stand(&self, state: &State, server: ServerId) -> bool {
-        if self.scope.candidates.is_some_and(|candidates| server.0 >= candidates) {
+    fn may_stand(&self, spent: &[Spent], server: ServerId, node: NodeRef) -> bool {
+        let elections: u8 = spent.iter().map(|spent| spent.elections).sum();
+        if elections >= self.scope.views
+            || self.scope.candidates.is_some_and(|candidates| server.0 >= candidates)
+        {
             return false;
         }
-        let view = state.nodes[usize::from(server.0)].replica.next_view();
-        let mut elections = 0;
-        for other in self.servers() {
-            let other_node = &state.nodes[usize::from(other.0)];
-            elections += other_node.elections;
-            // Servers are interchangeable. If each campaigns at most once, let those with higher ids attempt the higher
-            // views: every other run is one of these with the servers renamed.
-            let attempted = other_node.replica.durable().attempted;
-            let ordered =
-                other == server || other_node.elections == 0 || (other < server) == (attempted < view);
-            if self.symmetric && !ordered {
-                return false;
-            }
-        }
-        elections < self.scope.views
+        // Servers are interchangeable. If each campaigns at most once, let those with higher ids attempt the higher
+        // views: every other run is one of these with the servers renamed.
+        let view = node.replica.next_view();
+        let ordered = |(other, spent): (ServerId, &Spent)| {
+            other == server || spent.elections == 0 || (other < server) == (spent.attempted < view)
+        };
+        !self.symmetric || self.servers().zip(spent).all(ordered)
     }
 
     /// Elects the first server.
@@ -393,19 +428,22 @@ impl System {
 
     /// The state after a step at one server, before the ghost is updated; `None` if it is outside the scope.
     fn move_one(&self, state: &State, server: ServerId, local: &Local) -> Option<State> {
-        if local.outside {
+        if !self.is_within(local) {
             return None;
         }
         let mut next = *state;
         next.nodes[usize::from(server.0)] = local.node;
-        for &message in &local.sent {
-            if message.0.index >= MESSAGES_MAX {
-                self.overflow.store(true, Ordering::Relaxed);
-                return None;
-            }
-            next.messages.insert(message);
-        }
+        local.sent.iter().for_each(|&message| _ = next.messages.insert(message));
         Some(next)
+    }
+
+    /// Whether a step stays within the scope, and a state can hold what it sends.
+    pub(crate) fn is_within(&self, local: &Local) -> bool {
+        let overflows = !local.outside && local.sent.iter().any(|message| message.0.index >= MESSAGES_MAX);
+        if overflows {
+            self.overflow.store(true, Ordering::Relaxed);
+        }
+        !local.outside && !overflows
     }
 
     /// The single next-state function. Returns `None` if the action leaves the scope or changes nothing. `memory` is the
@@ -459,9 +497,12 @@ impl System {
 
     /// All enabled actions except deliveries.
     fn other_actions(&self, state: &State, actions: &mut Vec<Action>) {
+        let spent = state.nodes.map(|node| Spent::of(&node));
         for server in self.servers() {
             let node = state.nodes[usize::from(server.0)];
-            self.inputs(state, server, node, &mut |input| actions.push(Action::At(server, input)));
+            self.inputs(&state.ghost, &spent[..self.scope.servers.into()], server, node, &mut |input| {
+                actions.push(Action::At(server, input))
+            });
         }
         if self.scope.lease.is_some() {
             actions.extend(self.ticks(state).map(Action::Tick));
@@ -486,6 +527,18 @@ impl System {
                 found(action, &next);
             }
         }
+    }
+
+    /// Shows a step from `before` to the probes.
+    pub(crate) fn probe_step(&self, before: &State, server: ServerId, input: Input, local: &'static Judged) {
+        let mut after = State { ghost: self.observer.advance(before.ghost, server, local), ..*before };
+        after.nodes[usize::from(server.0)] = local.node;
+        self.probe(before, &after, server, input, local);
+    }
+
+    /// Whether one of [`probes::OF_OTHERS`] is still to be reached.
+    pub(crate) fn awaits_probe_of_others(&self) -> bool {
+        self.probes().iter().any(|(name, reached)| !reached && probes::OF_OTHERS.contains(name))
     }
 
     fn probe(&self, before: &State, after: &State, server: ServerId, input: Input, local: &Local) {

@@ -80,8 +80,10 @@ pub(crate) struct Arguments {
 
 #[derive(Clone, Copy, ValueEnum)]
 enum EngineName {
-    /// The project's breadth-first search
+    /// Visits sets of states, and covers the same ones in a fraction of the time (the default)
     #[value(alias = "own")]
+    Reduced,
+    /// Visits every state, breadth first (the default for a variant in its own scope, and with --no-reductions)
     Plain,
     /// stateright's own checker; by default on the scopes that it finishes in about a minute
     Stateright,
@@ -215,13 +217,19 @@ fn save_all(place: &Place, request: &Request, outcomes: &mut [Outcome]) -> Vec<S
 impl Arguments {
     /// Whether nothing was asked for but the default table.
     fn is_plain(&self) -> bool {
-        let own = self.scope.is_some() || self.bounds.are_given();
-        self.scopes.is_empty() && !own && self.variant.is_none() && !self.all && !self.deep
+        !self.names_scopes() && self.variant.is_none() && !self.all && !self.deep
+    }
+
+    fn names_scopes(&self) -> bool {
+        !self.scopes.is_empty() || self.scope.is_some() || self.bounds.are_given()
     }
 
     fn engine(&self) -> Engine {
         match self.engine {
-            None | Some(EngineName::Plain) => Engine::Plain,
+            // A variant's scope is small, and its counterexample must be a shortest one.
+            None if self.no_reductions || (self.variant.is_some() && !self.names_scopes()) => Engine::Plain,
+            None | Some(EngineName::Reduced) => Engine::Reduced,
+            Some(EngineName::Plain) => Engine::Plain,
             Some(EngineName::Stateright) => Engine::Stateright,
         }
     }

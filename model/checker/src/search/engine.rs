@@ -138,7 +138,17 @@ struct Share<W> {
 }
 
 pub fn search<S: Space>(space: &S, limits: &Limits<'_>, progress: &Progress) -> Found<S> {
-    let mut search = Search::new(space, limits, progress);
+    search_until(space, limits, false, progress)
+}
+
+/// Like `search`. With `first` it ends after the level in which any property is violated.
+pub(super) fn search_until<S: Space>(
+    space: &S,
+    limits: &Limits<'_>,
+    first: bool,
+    progress: &Progress,
+) -> Found<S> {
+    let mut search = Search { first, ..Search::new(space, limits, progress) };
     search.run();
     search.found
 }
@@ -153,6 +163,8 @@ struct Search<'a, S: Space> {
     shares: Vec<Share<S::Worker>>,
     /// The properties violated so far.
     fallen: u64,
+    /// Whether one violation ends the search.
+    first: bool,
     found: Found<S>,
 }
 
@@ -173,6 +185,7 @@ impl<'a, S: Space> Search<'a, S> {
             links: Vec::new(),
             shares: (0..limits.threads).map(|_| share()).collect(),
             fallen: 0,
+            first: false,
             found: Found {
                 end: End::Exhausted,
                 transitions: 0,
@@ -206,7 +219,7 @@ impl<'a, S: Space> Search<'a, S> {
     /// Whether all target properties have been violated.
     fn all_fell(&self) -> bool {
         let wanted = self.limits.until_broken;
-        wanted != 0 && self.fallen & wanted == wanted
+        (self.first && self.fallen != 0) || (wanted != 0 && self.fallen & wanted == wanted)
     }
 
     /// The level of the initial states.

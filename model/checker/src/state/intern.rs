@@ -5,7 +5,7 @@
 
 use std::collections::HashMap;
 use std::fmt;
-use std::hash::{BuildHasherDefault, DefaultHasher, Hash, Hasher};
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher, Hash, Hasher};
 use std::ops::Deref;
 use std::sync::{Mutex, RwLock};
 
@@ -147,7 +147,16 @@ impl<T> Default for Interner<T> {
 impl<T: Hash + Eq> Interner<T> {
     /// The reference to this value.
     pub fn intern(&self, value: T) -> Interned<T> {
-        let hash = content_hash(&value);
+        self.intern_hashed(content_hash(&value), value)
+    }
+
+    /// Like `intern`, with a hash that is several times faster for large values. It may differ between versions of the program,
+    /// so no order that a user sees may depend on it. One interner must use only one of the two.
+    pub(crate) fn intern_quickly(&self, value: T) -> Interned<T> {
+        self.intern_hashed(foldhash::quality::FixedState::default().hash_one(&value), value)
+    }
+
+    fn intern_hashed(&self, hash: u64, value: T) -> Interned<T> {
         let mut map = self.by_hash.lock().expect("no panics while held");
         let same_hash = map.entry(hash).or_default();
         if let Some(&known) = same_hash.iter().find(|known| known.0.value == value) {

@@ -7,7 +7,7 @@ use spec::{
 
 use super::{Event, Input, Local, Stepper, durability, timer_bit};
 use crate::scope::Value;
-use crate::state::{Envelope, Held, Kept, MessageRef, NOW, Node};
+use crate::state::{Envelope, Held, Kept, MessageRef, NOW, Node, NodeRef};
 use crate::variants::boundary::Cause;
 use crate::variants::rules::Watched;
 
@@ -226,13 +226,18 @@ impl<'a> Run<'a> {
         self.node.durable.clone()
     }
 
-    pub(super) fn finish(mut self) -> Local {
+    /// The result of the input, which found the server in state `was`.
+    pub(super) fn finish(mut self, was: NodeRef) -> Local {
         // A snapshot is kept until the record of a later one is durable.
         let base = self.node.durable.history.base();
         self.node.snapshots.retain(|kept| kept.snapshot.slot >= base);
-        let Node { replica, durable, applied, snapshots, .. } = &self.node;
-        self.node.facts = self.stepper.facts(replica, durable, applied, snapshots);
-        (self.node.holder, self.node.readable) = (self.node.facts.holder, self.node.facts.readable);
+        // Most deliveries change nothing, and then the facts need not be derived again.
+        let unchanged = self.node == *was;
+        if !unchanged {
+            let Node { replica, durable, applied, snapshots, .. } = &self.node;
+            self.node.facts = self.stepper.facts(replica, durable, applied, snapshots);
+            (self.node.holder, self.node.readable) = (self.node.facts.holder, self.node.facts.readable);
+        }
         let scope = &self.stepper.scope;
         let replica = &self.node.replica;
         let beyond_rounds =
@@ -242,7 +247,7 @@ impl<'a> Run<'a> {
             || beyond_rounds;
         Local {
             outside,
-            node: self.stepper.nodes.intern(self.node),
+            node: if unchanged { was } else { self.stepper.nodes.intern_quickly(self.node) },
             sent: self.sent,
             events: self.events,
             effects: self.effects,

@@ -5,8 +5,9 @@
 //! while the handlers run.
 
 use std::collections::BTreeSet;
-use std::sync::Mutex;
+use std::sync::RwLock;
 
+use foldhash::HashSet;
 use spec::{DiskLoss, Effect, Message, Record, Role};
 
 use crate::scope::Value;
@@ -100,9 +101,7 @@ struct Delivered<'a> {
 
 impl Delivered<'_> {
     fn branch(&self) -> Branch {
-        let text = format!("{:?}", self.message);
-        let kind = text.trim_start_matches("DiskLoss(");
-        let kind = kind.split(|letter: char| !letter.is_alphanumeric()).next().unwrap_or(kind);
+        let kind = kind(self.message);
         let found = DELIVERIES.iter().find(|(of, _, is_so)| *of == kind && is_so(self));
         found.map(|&(of, what, _)| (of, what)).unwrap_or_else(|| panic!("the message {kind} is not listed"))
     }
@@ -150,6 +149,33 @@ impl Delivered<'_> {
     }
 }
 
+/// The name of a message's kind in [`DELIVERIES`].
+fn kind(message: &Message<Value>) -> &'static str {
+    match message {
+        Message::Forward(_) => "Forward",
+        Message::Redirect { .. } => "Redirect",
+        Message::PreVoteRequest { .. } => "PreVoteRequest",
+        Message::PreVote { .. } => "PreVote",
+        Message::Prepare { .. } => "Prepare",
+        Message::Promise { .. } => "Promise",
+        Message::Reject { .. } => "Reject",
+        Message::Propose { .. } => "Propose",
+        Message::Accept { .. } => "Accept",
+        Message::Commit { .. } => "Commit",
+        Message::Committed { .. } => "Committed",
+        Message::CatchUp { .. } => "CatchUp",
+        Message::Renew { .. } => "Renew",
+        Message::Grant { .. } => "Grant",
+        Message::Release { .. } => "Release",
+        Message::SnapshotOffer { .. } => "SnapshotOffer",
+        Message::DiskLoss(DiskLoss::Note { .. }) => "Note",
+        Message::DiskLoss(DiskLoss::Noted { .. }) => "Noted",
+        Message::DiskLoss(DiskLoss::Tell { .. }) => "Tell",
+        Message::DiskLoss(DiskLoss::Told { .. }) => "Told",
+        Message::DiskLoss(DiskLoss::Lack { .. }) => "Lack",
+    }
+}
+
 /// Every branch of the handlers and every outcome of the rules.
 pub fn branches() -> impl Iterator<Item = Branch> {
     DELIVERIES.iter().map(|&(of, what, _)| (of, what)).chain(rules::OUTCOMES.iter().copied())
@@ -173,7 +199,7 @@ pub fn taken(was: &Node, input: Input, step: &Judged) -> impl Iterator<Item = Br
 
 /// Collects the branches exercised by all threads of one exploration.
 #[derive(Default)]
-pub struct Coverage(Mutex<BTreeSet<Branch>>);
+pub struct Coverage(RwLock<HashSet<Branch>>);
 
 impl Coverage {
     /// Adds the branches that a step exercised.
@@ -181,15 +207,17 @@ impl Coverage {
     /// # Panics
     /// If a branch is not listed.
     pub fn add(&self, exercised: impl Iterator<Item = Branch>) {
-        let mut all = self.0.lock().expect("no panics while held");
-        for branch in exercised {
-            let known = !all.insert(branch) || branches().chain(actions()).any(|listed| listed == branch);
-            assert!(known, "{branch:?} is not listed");
+        let known = self.0.read().expect("no panics while held");
+        let new: Vec<_> = exercised.filter(|branch| !known.contains(branch)).collect();
+        drop(known);
+        for branch in new {
+            assert!(branches().chain(actions()).any(|listed| listed == branch), "{branch:?} is not listed");
+            self.0.write().expect("no panics while held").insert(branch);
         }
     }
 
     /// The branches exercised so far.
     pub fn so_far(&self) -> BTreeSet<Branch> {
-        self.0.lock().expect("no panics while held").clone()
+        self.0.read().expect("no panics while held").iter().copied().collect()
     }
 }

@@ -16,13 +16,15 @@
 mod network;
 
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::Mutex;
+use std::hash::{BuildHasher, Hash, Hasher};
+use std::sync::{Mutex, RwLock};
 
+use foldhash::quality::FixedState;
 use foldhash::{HashMap, HashSet};
 use spec::{Role, ServerId, Slot, Span, Timer};
 
 use crate::scope::{SERVERS_MAX, Scope, Value};
-use crate::state::intern::Memo;
+use crate::state::intern::{Interner, Memo};
 use crate::state::{Choice, MessageRef, NodeRef};
 use crate::step::{Input, Local, Stepper, timer_bit};
 use crate::variants::Variant;
@@ -117,22 +119,34 @@ struct Asked {
 }
 
 /// A run's final history, or why it did not settle.
-type End = Result<Settled, Stuck>;
+type End = Result<&'static Settled, Stuck>;
 
-/// The servers of a state, by their indices in the exploration.
+/// The servers at the start of a schedule, by their indices.
 type Key = [usize; SERVERS_MAX];
+
+/// A schedule that is known to succeed from some moment on.
+#[derive(Clone, Copy)]
+struct Success {
+    /// How long it takes from there until the servers have settled.
+    takes: i64,
+    settled: &'static Settled,
+}
 
 /// Checks recoverability for the states of one scope.
 pub struct Liveness {
     scope: Scope,
     stepper: Stepper,
     steps: Memo<Local>,
+    fresh: Memo<NodeRef>,
     /// The network condition of each schedule.
     networks: Vec<Network>,
     /// Cached results for a state's servers: one per schedule, up to the first failure.
     known: Mutex<HashMap<Key, &'static [End]>>,
     /// The few distinct results, interned.
     ends: Mutex<HashSet<&'static [End]>>,
+    histories: Interner<Settled>,
+    /// Schedules from different states soon run into each other. These are the moments that they passed, by their hashes.
+    successes: [RwLock<HashMap<u64, Success>>; 16],
 }
 
 impl Liveness {
@@ -143,15 +157,28 @@ impl Liveness {
         Self {
             stepper: Stepper::new(scope.clone(), variant, true),
             steps: Memo::default(),
+            fresh: Memo::default(),
             networks: [Network::Whole].into_iter().chain(faults.into_iter().flatten()).collect(),
             scope,
             known: Mutex::default(),
             ends: Mutex::default(),
+            histories: Interner::default(),
+            successes: Default::default(),
         }
     }
 
     fn step(&self, node: NodeRef, input: Input) -> &'static Local {
         self.steps.get(node, input.code(), || self.stepper.step(node, input).0)
+    }
+
+    /// A hash of all that a schedule reads of a server.
+    pub(crate) fn summary(&self, node: NodeRef) -> u64 {
+        self.afresh(node).0.hash
+    }
+
+    /// A server at the start of a schedule.
+    fn afresh(&self, node: NodeRef) -> NodeRef {
+        *self.fresh.get(node, 0, || self.stepper.afresh(&node))
     }
 
     /// Checks that the servers recover and apply the previously chosen values.
@@ -174,7 +201,7 @@ impl Liveness {
     fn ends(&self, servers: &[NodeRef]) -> &'static [End] {
         let mut key = [0; SERVERS_MAX];
         for (place, server) in key.iter_mut().zip(servers) {
-            *place = server.0.index;
+            *place = self.afresh(*server).0.index;
         }
         let known = self.known.lock().expect("no panics while held").get(&key).copied();
         known.unwrap_or_else(|| {
@@ -196,6 +223,10 @@ impl Liveness {
         let mut run = Run { story: Some(Vec::new()), ..Run::new(self, servers, amiss.network) };
         _ = run.run();
         run.story.unwrap_or_default()
+    }
+
+    fn successes(&self, moment: u64) -> &RwLock<HashMap<u64, Success>> {
+        &self.successes[usize::from(moment.to_le_bytes()[0]) % self.successes.len()]
     }
 
     fn kept(&self, new: Vec<End>) -> &'static [End] {
@@ -237,13 +268,13 @@ impl<'a> Run<'a> {
             liveness,
             now: 0,
             network,
-            servers: servers.iter().map(|server| liveness.stepper.afresh(server)).collect(),
+            servers: servers.iter().map(|&server| liveness.afresh(server)).collect(),
             timers: vec![[None; TIMERS.len()]; servers.len()],
             mail: VecDeque::new(),
             story: None,
         };
+        let config = liveness.scope.config(ServerId(0));
         for (server, node) in servers.iter().enumerate() {
-            let config = liveness.scope.config(ServerId(0));
             for (timer, _) in TIMERS.into_iter().filter(|&(timer, _)| node.armed & timer_bit(timer) != 0) {
                 let (after, spread) = match timer {
                     Timer::Election => (config.election_timeout, config.election_spread),
@@ -258,8 +289,52 @@ impl<'a> Run<'a> {
     }
 
     fn run(&mut self) -> End {
-        let asked = self.until_settled(None)?;
-        let settled = self.values(asked);
+        let mut passed = Vec::new();
+        let success = loop {
+            let stuck = match self.settled() {
+                Ok(asked) => break Success { takes: 0, settled: self.serves_again(asked)? },
+                Err(stuck) => stuck,
+            };
+            if self.mail.is_empty() && self.story.is_none() {
+                let moment = self.moment();
+                let known = self
+                    .liveness
+                    .successes(moment)
+                    .read()
+                    .expect("no panics while held")
+                    .get(&moment)
+                    .copied();
+                match known {
+                    Some(known) if self.now + known.takes <= TIME_MAX => break known,
+                    _ => passed.push((moment, self.now)),
+                }
+            }
+            self.advance(self.next_event().filter(|&next| next <= TIME_MAX).ok_or(stuck)?);
+        };
+        for (moment, time) in passed {
+            let success = Success { takes: self.now - time + success.takes, ..success };
+            self.liveness.successes(moment).write().expect("no panics while held").insert(moment, success);
+        }
+        Ok(success.settled)
+    }
+
+    /// A hash of all that decides how the schedule goes on, while no message is in flight.
+    fn moment(&self) -> u64 {
+        let mut hasher = FixedState::default().build_hasher();
+        self.network.hash(&mut hasher);
+        for (at, (server, timers)) in self.servers.iter().zip(&self.timers).enumerate() {
+            if self.network != Network::Gone(id(at)) {
+                server.hash(&mut hasher);
+                timers.iter().for_each(|due| hasher.write_i64(due.map_or(i64::MIN, |due| due - self.now)));
+            }
+        }
+        hasher.finish()
+    }
+
+    /// Checks that servers which have settled serve a new request, and returns what they had settled on. The time that this
+    /// takes does not count.
+    fn serves_again(&mut self, asked: Asked) -> End {
+        let (settled, settled_at) = (self.liveness.histories.intern(self.values(asked)), self.now);
         let past = self.least(asked).replica.applied();
         // An update beyond the scope's: its session was never opened, so it is answered but not applied.
         let request: Value = self.liveness.scope.updates;
@@ -269,27 +344,23 @@ impl<'a> Run<'a> {
         for at in (0..self.servers.len()).filter(|&at| network.asks_something_of(id(at))) {
             self.happens(at, Input::Submit(request));
         }
-        self.until_settled(Some(past)).map_err(|_| Stuck::NoProgress)?;
-        Ok(settled)
+        while !self.settled().is_ok_and(|asked| self.least(asked).replica.applied() > past) {
+            let next = self.next_event().filter(|&next| next <= settled_at + TIME_MAX);
+            self.advance(next.ok_or(Stuck::NoProgress)?);
+        }
+        self.now = settled_at;
+        Ok(&settled.0.value)
     }
 
-    /// Runs until the required servers have settled and applied beyond `past`. Returns those servers.
-    fn until_settled(&mut self, past: Option<Slot>) -> Result<Asked, Stuck> {
-        let end = self.now + TIME_MAX;
-        loop {
-            let amiss = match self.settled() {
-                Ok(asked) if past.is_none_or(|past| self.least(asked).replica.applied() > past) => {
-                    return Ok(asked);
-                }
-                settled => settled.err().unwrap_or(Stuck::NoProgress),
-            };
-            let timers = self.timers.iter().flatten().flatten().copied();
-            let next = self.mail.front().map(|(due, _)| *due).into_iter().chain(timers).min();
-            match next {
-                Some(next) if next <= end => self.advance(next),
-                _ => return Err(amiss),
+    /// When the next message arrives or timer fires.
+    fn next_event(&self) -> Option<i64> {
+        let mut next = self.mail.front().map_or(i64::MAX, |&(due, _)| due);
+        for timers in &self.timers {
+            for due in timers {
+                next = next.min(due.unwrap_or(i64::MAX));
             }
         }
+        (next < i64::MAX).then_some(next)
     }
 
     /// Advances to `time` and handles the messages and timers that are due.

@@ -7,8 +7,9 @@ use spec::{Command, Effect, Epoch, Message, Phase, Role, Rules, ServerId, Server
 
 use crate::scope::{Scope, Value};
 use crate::state::intern::{Interner, Memo};
-use crate::state::{Broken, Choice, Ghost, GhostRef, MessageRef, Node, State, next_read};
+use crate::state::{Broken, Choice, Ghost, GhostRef, MessageRef, Node, Peer, State, next_read};
 use crate::step::{Event, Input, Local};
+use crate::system::refinement::global::Surroundings;
 use crate::system::refinement::{Machine, Meaning, Refused, Whole};
 use crate::variants::Variant;
 
@@ -82,36 +83,67 @@ impl Observer {
         local: &'static Judged,
         judges: (&Machine, &dyn Fn() -> Vec<MessageRef>),
     ) -> GhostRef {
-        let observed = self.events(before.ghost, server, local);
-        let (was, is) = (before.nodes[usize::from(server.0)], local.node);
-        let mut broken = Vec::new();
-        if observed.chosen.iter().any(|&chosen| surprises_holder(before, chosen)) {
-            broken.push(Broken::OldViewUnderLease);
-        }
-        if unseats(&was, input, &is) {
-            broken.push(Broken::LeaderUnseated);
-        }
-        if proposes_twice(local) || proposes_otherwise(before, local) {
-            broken.push(Broken::OneValuePerView);
-        }
         let (machine, in_flight) = judges;
-        let whole = Whole { before, after, ghost: &observed.ghost, was: &was, in_flight };
-        if refused(machine, &whole, local).is_some() {
-            broken.push(Broken::NotRefined);
-        }
+        let peer = |other: ServerId| Peer::of(&before.nodes[usize::from(other.0)]);
+        let was = &before.nodes[usize::from(server.0)];
+        let broken = self.violations(before.ghost, (was, input, local), machine, &peer, in_flight);
         let exposed = after.nodes.iter().filter_map(|node| node.readable).max().unwrap_or(Slot::NONE);
-        let ghost = observed.ghost;
-        if broken.is_empty() && (exposed <= ghost.visible || !ghost.stands(Broken::Read)) {
+        let ghost = self.events(before.ghost, server, local).ghost;
+        if broken == 0 && (exposed <= ghost.visible || !ghost.stands(Broken::Read)) {
             return ghost;
         }
         let mut next = Ghost::clone(&ghost);
-        broken.into_iter().for_each(|what| next.break_it(what));
+        next.broken |= broken;
         // A lease read could be served in this state, so later reads must see everything that it would.
         let stale = after.nodes.iter().any(|node| node.readable.is_some_and(|slot| slot < ghost.visible));
         if !stale {
             next.visible = next.visible.max(exposed);
         }
         self.ghosts.intern(next)
+    }
+
+    /// The ghost after a step, as far as it follows from that step alone: [`Self::violations`] are left out.
+    pub(crate) fn advance(&self, ghost: GhostRef, server: ServerId, local: &'static Judged) -> GhostRef {
+        let ghost = if local.events.is_empty() { ghost } else { self.events(ghost, server, local).ghost };
+        match local.node.readable {
+            Some(visible) if visible > ghost.visible => {
+                self.ghosts.intern(Ghost { visible, ..Ghost::clone(&ghost) })
+            }
+            _ => ghost,
+        }
+    }
+
+    /// What a step from the state `was` violates, given the other servers and the messages in flight, as bits of [`Broken`].
+    pub(crate) fn violations<'a>(
+        &self,
+        ghost: GhostRef,
+        (was, input, local): (&'a Node, Input, &'static Judged),
+        machine: &Machine,
+        peer: &'a dyn Fn(ServerId) -> Peer<'a>,
+        in_flight: &'a dyn Fn() -> Vec<MessageRef>,
+    ) -> u16 {
+        let observed = self.events(ghost, was.replica.config().me, local);
+        let around = Surroundings {
+            was,
+            is: &local.node,
+            before: &ghost.0.value,
+            ghost: &observed.ghost,
+            peer,
+            in_flight,
+        };
+        let surprises = |&chosen: &_| {
+            (0..self.scope.servers).any(|id| surprises_holder(around.before(ServerId(id)), chosen))
+        };
+        let is_refused =
+            local.meaning.refused.or_else(|| machine.among_others(&around, &local.meaning.asks)).is_some();
+        [
+            (Broken::OldViewUnderLease, self.scope.lease.is_some() && observed.chosen.iter().any(surprises)),
+            (Broken::LeaderUnseated, unseats(was, input, &local.node)),
+            (Broken::OneValuePerView, proposes_twice(local) || proposes_otherwise(&ghost, local)),
+            (Broken::NotRefined, is_refused),
+        ]
+        .into_iter()
+        .fold(0, |bits, (what, is_so)| bits | u16::from(is_so) << what as u8)
     }
 
     /// The ghost after a tick, given each server's transition.
@@ -283,16 +315,8 @@ fn observe_reads(ghost: &mut Ghost, server: ServerId, local: &Local) {
 
 /// Whether a value completed by `view` is unknown to the lease holder of a higher view. The slot must hold the value that the
 /// rule *value to propose* yielded from the holder's promises.
-fn surprises_holder(state: &State, (slot, view, choice): (Slot, View, Choice)) -> bool {
-    state.nodes.iter().filter(|node| node.holder).any(|holder| match holder.replica.role() {
-        // The holder knows that compacted slots are chosen, so only a higher slot can be unknown to it.
-        Role::Leading(leading) if leading.view > view && slot > holder.replica.history().base() => {
-            let known = holder.replica.history().committed_command(slot);
-            let recovered = leading.proposals.get(&slot).filter(|_| slot <= leading.reported);
-            known.or(recovered.map(|proposal| &proposal.command)).map(Choice::from) != Some(choice)
-        }
-        _ => false,
-    })
+fn surprises_holder(server: Peer<'_>, (slot, view, choice): (Slot, View, Choice)) -> bool {
+    server.holder_knows(slot).is_some_and(|(held, known)| held > view && known != Some(choice))
 }
 
 /// Whether a lease read in this state could see beyond the ghost's visible slot.
@@ -336,10 +360,9 @@ fn proposes_twice(local: &Local) -> bool {
 }
 
 /// Whether a step proposes a value that conflicts with an acceptor's vote in the same view and slot.
-fn proposes_otherwise(before: &State, local: &Local) -> bool {
+fn proposes_otherwise(before: &Ghost, local: &Local) -> bool {
     proposals(local).any(|(view, slot, command)| {
         before
-            .ghost
             .votes
             .range((slot, view, Choice::NoOp)..)
             .take_while(|((s, v, _), _)| (*s, *v) == (slot, view))

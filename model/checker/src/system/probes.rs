@@ -14,6 +14,7 @@ use crate::step::{Input, Local};
 pub use features::FEATURES;
 pub use limits::LIMITS;
 use protocol::PROTOCOL;
+pub(crate) use protocol::{OF_OTHERS, may_look_at_others};
 
 /// A step at one server, as a probe sees it.
 pub struct Witness<'a> {

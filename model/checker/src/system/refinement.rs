@@ -32,13 +32,16 @@ mod memberships;
 
 use std::sync::OnceLock;
 
+use spec::ServerId;
+
 use crate::machine;
 use crate::scope::{Clocks, Scope};
-use crate::state::Node;
+use crate::state::{Node, Peer};
 use crate::step::{Input, Local};
 use abstraction::Step;
 use act::{Act, Taken, When};
 use evidence::Guards;
+use global::Surroundings;
 pub use global::Whole;
 pub use guards::{Guard, Outside, Refused};
 use judge::Judge;
@@ -132,6 +135,17 @@ impl Machine {
 
     /// Why the machine rejects a step given the other servers' state, if it does.
     pub fn global(&self, whole: &Whole<'_>, asks: &[Act]) -> Option<Refused> {
-        asks.iter().find_map(|act| self.with_others(whole, act).err())
+        let &Whole { before, after, ghost, was, in_flight } = whole;
+        let is = &after.nodes[usize::from(was.replica.config().me.0)];
+        let peer = |other: ServerId| Peer::of(&before.nodes[usize::from(other.0)]);
+        self.among_others(
+            &Surroundings { was, is, before: &before.ghost, ghost, peer: &peer, in_flight },
+            asks,
+        )
+    }
+
+    /// Like `global`, given only what a step may read.
+    pub(crate) fn among_others(&self, around: &Surroundings<'_>, asks: &[Act]) -> Option<Refused> {
+        asks.iter().find_map(|act| self.with_others(around, act).err())
     }
 }

@@ -64,11 +64,42 @@ impl System {
 
     /// Whether every leader doubts that clock (or all others, if it is its own), so that no lease may rely on its bound.
     fn may_leave_bound(&self, state: &State, clock: OutOfBound) -> bool {
-        self.servers().all(|server| {
-            let replica = &state.nodes[usize::from(server.0)].replica;
-            !matches!(replica.role(), Role::Leading(_))
-                || replica.doubted() == clock.doubted_by(server, self.scope.servers)
-        })
+        self.servers().all(|server| self.tolerates(state.nodes[usize::from(server.0)], clock))
+    }
+
+    /// Whether a server relies on no lease that this clock could undermine.
+    fn tolerates(&self, node: NodeRef, clock: OutOfBound) -> bool {
+        let replica = &node.replica;
+        !matches!(replica.role(), Role::Leading(_))
+            || replica.doubted() == clock.doubted_by(replica.config().me, self.scope.servers)
+    }
+
+    /// One server's share of [`Self::ticks`]: calls `add` with each step that its clock can take, whether it is the fast one,
+    /// and its fault. With `faulty` these are the ticks in which the out-of-bound clock fails.
+    pub(crate) fn clock_steps(
+        &self,
+        node: NodeRef,
+        faulty: bool,
+        mut add: impl FnMut(bool, Option<ClockFault>, u8),
+    ) {
+        let (Some(clocks), me) = (self.scope.lease, node.replica.config().me) else { return };
+        let failing = self.scope.out_of_bound.filter(|_| faulty);
+        let mut add = |fast: bool, fault| {
+            add(fast, fault, Tick { fast: u8::from(fast) << me.0, fault }.step(me, clocks, failing))
+        };
+        match failing {
+            Some(clock) if !self.tolerates(node, clock) => {}
+            Some(clock) if clock.server == me => {
+                let faults = [ClockFault::Still, ClockFault::Leap].into_iter().filter(|_| timed(&node));
+                faults.for_each(|fault| add(false, Some(fault)));
+            }
+            _ => {
+                add(false, None);
+                if clocks.slow < clocks.fast && timed(&node) {
+                    add(true, None);
+                }
+            }
+        }
     }
 
     /// The state after time has passed.

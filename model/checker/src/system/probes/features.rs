@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use spec::{Command, Message, Record, Role, Slot};
 
 use super::Probe;
+use crate::state::NOW;
 use crate::step::Input;
 
 /// The probes for features that no situation of the protocol already stands for.
@@ -33,6 +34,18 @@ pub const FEATURES: &[Probe] = &[
             let views = votes.chain(attempted).chain(granted).chain(promised);
             promised[0] < promised[1]
                 && views.filter(|view| view.number > 0).collect::<BTreeSet<_>>().len() >= 3
+        },
+    },
+    Probe {
+        name: "a grant runs down on a fast clock",
+        witnessed: |step| {
+            // A scope renews once in a slow step, so slow steps alone take off multiples of that interval.
+            let (config, grant) = (step.was().replica.config(), step.was().replica.grant());
+            let passed = grant
+                .filter(|grant| grant.until > NOW)
+                .map(|grant| config.grant_term.0 - (grant.until - NOW).0);
+            config.drift_ppm > 0
+                && passed.and_then(|passed| passed.checked_rem(config.renew_interval.0)) > Some(0)
         },
     },
     Probe {

@@ -4,7 +4,7 @@ use spec::{Command, Delivery, DiskLoss, Effect, Message, Record, Role, Slot, Vie
 
 use super::{Probe, Witness};
 use crate::state::Node;
-use crate::step::{Event, Input};
+use crate::step::{Event, Input, Local};
 
 /// The probes for situations of the protocol.
 pub(super) const PROTOCOL: &[Probe] = &[
@@ -319,6 +319,20 @@ pub(super) const PROTOCOL: &[Probe] = &[
         witnessed: |step| matches!(step.input, Input::Crash(_)) && step.restores(),
     },
 ];
+
+/// The probes that look at a second server or at the ghost. The reduced search shows a step to all others only once.
+pub(crate) const OF_OTHERS: [&str; 3] = [
+    "the lease moves to another server",
+    "a restarted leader meets a grant of its old view",
+    "an older view completes a value under a lease",
+];
+
+/// Whether one of [`OF_OTHERS`] may witness a step.
+pub(crate) fn may_look_at_others(was: &Node, input: Input, local: &Local) -> bool {
+    (!was.holder && local.node.holder)
+        || (matches!(input, Input::Crash(_)) && has_rounds(was))
+        || local.events.iter().any(|event| matches!(event, Event::Voted(..)))
+}
 
 fn leads_above(node: &Node, view: View) -> bool {
     matches!(node.replica.role(), Role::Leading(leading) if leading.view > view)

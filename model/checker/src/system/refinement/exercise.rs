@@ -128,7 +128,8 @@ fn forge(system: &System, before: &State, action: Action, forged: &[Vec<Taken>],
     let whole = Whole { before, after: &after, ghost: &after.ghost, was, in_flight: &in_flight };
     for acts in forged {
         let alone = Judge::new(machine, &step, acts).judge();
-        let with_others = acts.iter().map(|(_, act)| machine.with_others(&whole, act));
+        let with_others =
+            acts.iter().map(|(_, act)| machine.global(&whole, std::slice::from_ref(act)).map_or(Ok(()), Err));
         for verdict in with_others.chain([alone]) {
             if let Err(Refused::Guard(guard)) = verdict {
                 idle.remove(&guard);

@@ -1,0 +1,189 @@
+//! Checks the properties in every state of a state set, and every step from there.
+//!
+//! A set stands for up to millions of states. But a property reads only one [`Aspect`] of each server, which has few values. Each
+//! combination of those values is evaluated once.
+
+use std::cell::Cell;
+
+use foldhash::{HashMap, HashSet};
+use spec::ServerId;
+
+use super::closure::Step;
+use super::expand::Expander;
+use super::rows::Rows;
+use super::sets::{Aspect, Projection, StateSet, each_combination, fingerprint};
+use crate::scope::SERVERS_MAX;
+use crate::state::{GhostRef, MessageSet, NodeRef, Peer, State};
+use crate::system::properties::{REFINEMENT, place};
+use crate::system::tick::Tick;
+use crate::system::{Action, System};
+
+/// A state that violates properties, or from which an action does.
+#[derive(Clone, Copy)]
+pub(super) struct Violation {
+    /// The properties, as bits.
+    pub(super) properties: u64,
+    pub(super) nodes: [NodeRef; SERVERS_MAX],
+    pub(super) action: Option<Action>,
+}
+
+/// The memory of what was checked is emptied at this size. Checking something again changes no result.
+const CHECKED_MAX: usize = 1 << 22;
+
+/// One thread's record of what it has checked.
+#[derive(Default)]
+pub(super) struct Inspector {
+    /// Hashes of the projections and combinations that were evaluated.
+    checked: HashSet<u64>,
+    /// Whether the verdict on a step depends on other servers or the network, by the ghost and the step's address.
+    reads_others: HashMap<(usize, usize), bool>,
+    /// What was found and not yet collected.
+    pub(super) violations: Vec<Violation>,
+}
+
+impl Inspector {
+    /// Checks the set that `expander` has saturated last.
+    pub(super) fn inspect(&mut self, expander: &mut Expander<'_>, set: &StateSet) {
+        if self.checked.len() > CHECKED_MAX {
+            self.checked.clear();
+        }
+        let example = expander.example(set);
+        let state = State { nodes: example, messages: MessageSet::default(), ghost: set.ghost };
+        self.states(expander.rows(), set, &state);
+        for (place, server) in expander.rows().servers() {
+            let closure = &expander.closures[place];
+            for step in &closure.observed {
+                let mut before = state;
+                before.nodes[place] = closure.nodes[step.from];
+                self.step(expander.rows(), set, (before, server), step);
+            }
+        }
+        if expander.kinds_of_tick().next().is_some() {
+            self.ticks(expander, set, example);
+        }
+    }
+
+    /// The properties of states.
+    fn states(&mut self, rows: &Rows<'_>, set: &StateSet, example: &State) {
+        let Rows { system, sets, .. } = rows;
+        let locals = || set.servers[..system.scope.servers.into()].iter().map(|&id| &sets[id]);
+        let facts = locals().map(|local| local.facts());
+        self.each_new(
+            facts,
+            fingerprint(&(0, set.ghost)),
+            example,
+            |state| system.broken_by_facts(state),
+            None,
+        );
+        if let Some(liveness) = system.liveness.as_ref().filter(|_| system.checks_recovery()) {
+            let restarted =
+                locals().map(|local| local.projection(Aspect::Recovery, |node| liveness.summary(node)));
+            let chosen = fingerprint(&(1, &set.ghost.chosen));
+            self.each_new(restarted, chosen, example, |state| system.broken_by_more(state), None);
+        }
+    }
+
+    /// The properties of a step from `before`, whatever the states of the other servers.
+    fn step(&mut self, rows: &Rows<'_>, set: &StateSet, (before, server): (State, ServerId), step: &Step) {
+        let (me, action) = (usize::from(server.0), Some(Action::At(server, step.input)));
+        let address = std::ptr::from_ref(step.result) as usize;
+        let known = self.reads_others.get(&(set.ghost.0.index, address));
+        if known == Some(&false) {
+            return;
+        }
+        let guarded = set.messages.and(&rows.guarded[me]);
+        let reads_others = Cell::new(false);
+        let judge = |before: &State| {
+            let peer = |other: ServerId| {
+                reads_others.set(true);
+                Peer::of(&before.nodes[usize::from(other.0)])
+            };
+            let in_flight = || {
+                reads_others.set(true);
+                guarded.indices().map(|index| rows.messages[index]).collect()
+            };
+            rows.system.broken_by_step(before, (server, step.input, step.result), &peer, &in_flight)
+        };
+        if known.is_none() {
+            let properties = judge(&before);
+            self.reads_others.insert((set.ghost.0.index, address), reads_others.get());
+            if !reads_others.get() {
+                self.violations.extend((properties != 0).then_some(Violation {
+                    properties,
+                    nodes: before.nodes,
+                    action,
+                }));
+                return;
+            }
+        }
+        let own = Projection { examples: Box::new([(0, before.nodes[me])]), hash: 0 };
+        let peers =
+            rows.servers().map(|(at, _)| if at == me { &own } else { rows.sets[set.servers[at]].peers() });
+        self.each_new(peers, fingerprint(&(2, set.ghost, address, guarded)), &before, judge, action);
+    }
+
+    /// Refinement, of ticks.
+    fn ticks(&mut self, expander: &mut Expander<'_>, set: &StateSet, example: [NodeRef; SERVERS_MAX]) {
+        let properties = expander.rows().system.looked_for() & place(REFINEMENT).map_or(0, |at| 1 << at);
+        for (place, _) in expander.rows().servers() {
+            if properties == 0 || !expander.refuses_tick(set.servers[place]) {
+                continue;
+            }
+            let advances = expander.advances(set.servers[place], false);
+            let refused = advances.iter().find(|advance| advance.result.meaning.refused.is_some());
+            self.violations.extend(refused.map(|advance| {
+                let mut nodes = example;
+                nodes[place] = advance.from;
+                let tick = Tick { fast: u8::from(advance.fast) << place, fault: None };
+                Violation { properties, nodes, action: Some(Action::Tick(tick)) }
+            }));
+        }
+    }
+
+    /// Evaluates `violated` for each combination of the projections that was not yet evaluated with this `seed`.
+    fn each_new<'p>(
+        &mut self,
+        projections: impl Iterator<Item = &'p Projection> + Clone,
+        seed: u64,
+        example: &State,
+        violated: impl Fn(&State) -> u64,
+        action: Option<Action>,
+    ) {
+        let whole = projections.clone().fold(!seed, |hash, projection| fingerprint(&(hash, projection.hash)));
+        if !self.checked.insert(whole) {
+            return;
+        }
+        let choices: Vec<_> = projections.map(|projection| &projection.examples[..]).collect();
+        let (mut state, mut found) = (*example, 0);
+        each_combination(&choices, seed, &mut example.nodes.clone(), &mut |hash, nodes| {
+            if self.checked.insert(hash) {
+                state.nodes.copy_from_slice(nodes);
+                let properties = violated(&state) & !found;
+                if properties != 0 {
+                    found |= properties;
+                    self.violations.push(Violation { properties, nodes: state.nodes, action });
+                }
+            }
+        });
+    }
+}
+
+/// Shows steps to the probes that look at another server, with each state of each other server.
+pub(super) fn probe_with_others(
+    system: &System,
+    expander: &Expander<'_>,
+    example: [NodeRef; SERVERS_MAX],
+    ghost: GhostRef,
+) {
+    let closures = &expander.closures;
+    for (server, closure) in system.servers().zip(closures) {
+        for step in &closure.probed {
+            let others = closures.iter().enumerate().filter(|&(at, _)| at != usize::from(server.0));
+            for (at, &node) in others.flat_map(|(at, other)| other.nodes.iter().map(move |node| (at, node))) {
+                let mut before = State { nodes: example, messages: MessageSet::default(), ghost };
+                (before.nodes[at], before.nodes[usize::from(server.0)]) = (node, closure.nodes[step.from]);
+                system.probe_step(&before, server, step.input, step.result);
+            }
+        }
+    }
+}

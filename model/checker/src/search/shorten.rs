@@ -1,0 +1,69 @@
+//! Makes the runs that the reduced search finds short enough to read.
+
+use crate::search::engine::{self, Limits, Path, Progress};
+use crate::system::{Action, System};
+
+/// The plain search may take this much memory to find a shortest run: a few seconds' worth of states.
+const PLAIN_BYTES_MAX: usize = 96 << 20;
+
+/// Short runs that violate these properties, given by their bits: the shortest where the plain search finds them soon, and
+/// otherwise the given actions without those that are not needed.
+pub(super) fn runs(
+    system: &System,
+    found: Vec<(u32, Vec<Action>)>,
+    limits: &Limits<'_>,
+) -> Vec<(u32, Path<System>)> {
+    let until_broken = found.iter().fold(0, |bits, (bit, _)| bits | 1 << bit);
+    if until_broken == 0 {
+        return Vec::new();
+    }
+    let plain = |memory_bytes, until_broken| {
+        let limits = Limits { threads: 1, memory_bytes, until_broken, ..*limits };
+        engine::search(system, &limits, &Progress::default()).broken
+    };
+    let take = |runs: &mut Vec<(u32, Path<System>)>, bit| {
+        runs.iter().position(|(known, _)| *known == bit).map(|at| runs.swap_remove(at).1)
+    };
+    let mut shortest = plain(Some(PLAIN_BYTES_MAX), until_broken);
+    let run = |(bit, actions): (u32, Vec<Action>)| {
+        let run = take(&mut shortest, bit).or_else(|| minimal(system, bit as usize, &actions));
+        // Handlers that break what dead messages rest on can make the actions fail in single states.
+        let run = run.or_else(|| take(&mut plain(limits.memory_bytes, 1 << bit), bit));
+        (bit, run.expect("a violation in a state set is one in a single state"))
+    };
+    found.into_iter().map(run).collect()
+}
+
+/// Leaves out actions until every one is needed.
+fn minimal(system: &System, property: usize, actions: &[Action]) -> Option<Path<System>> {
+    let mut best = perform(system, property, actions.iter().copied())?;
+    // From the end, because an action is often needed only by a later one that is not.
+    loop {
+        let without = |skipped: usize| {
+            let others = best.iter().enumerate().filter(|&(at, _)| at != skipped);
+            perform(system, property, others.filter_map(|(_, (_, action))| *action))
+        };
+        match (0..best.len() - 1).rev().find_map(without) {
+            Some(shorter) => best = shorter,
+            None => return Some(best),
+        }
+    }
+}
+
+/// Takes the actions that are possible, until the property is violated.
+fn perform(system: &System, property: usize, actions: impl Iterator<Item = Action>) -> Option<Path<System>> {
+    let (mut state, mut run) = (system.initial_state(), Vec::new());
+    for action in actions {
+        if !system.holds(property, &state) {
+            break;
+        }
+        if let Some(next) =
+            system.actions(&state).contains(&action).then(|| system.next_state(&state, action)).flatten()
+        {
+            run.push((state, Some(action)));
+            state = next;
+        }
+    }
+    run.push((state, None));
+    (!system.holds(property, &state)).then_some(run)
+}
