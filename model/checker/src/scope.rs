@@ -584,6 +584,11 @@ impl Scope {
     }
 }
 
+/// The default, deep, variant and TLC scopes.
+pub fn all() -> impl Iterator<Item = &'static Scope> {
+    SCOPES.iter().chain(DEEP_SCOPES).chain(VARIANT_SCOPES).chain(TLC_SCOPES)
+}
+
 /// Looks up a default, deep, variant or TLC scope by name.
 pub fn named(name: &str) -> Option<&'static Scope> {
     // Two had other names in the first release.
@@ -592,5 +597,5 @@ pub fn named(name: &str) -> Option<&'static Scope> {
         "deep-astray" => "deep-out-of-bound",
         name => name,
     };
-    SCOPES.iter().chain(DEEP_SCOPES).chain(VARIANT_SCOPES).chain(TLC_SCOPES).find(|scope| scope.name == name)
+    all().find(|scope| scope.name == name)
 }

@@ -1,4 +1,4 @@
-//! Exhaustive exploration: a breadth-first search per scope, several scopes in parallel.
+//! Exhaustive exploration: one search per scope, by one of three [engines](Engine), several scopes in parallel.
 
 pub mod engine;
 pub mod onward;
@@ -88,6 +88,14 @@ impl Engine {
             Self::Reduced => "reduced",
         }
     }
+
+    /// What it counts as [`Outcome::distinct`].
+    pub fn counts(self) -> &'static str {
+        match self {
+            Self::Plain | Self::Stateright => "states",
+            Self::Reduced => "state sets",
+        }
+    }
 }
 
 /// How a request is carried out. By default the plain search goes on after a violation, to find the others.
@@ -105,7 +113,7 @@ impl From<Engine> for Method {
     }
 }
 
-/// A shortest run that breaks a property.
+/// A run that breaks a property: a shortest one, unless only the reduced search gets that far.
 pub struct Counterexample {
     pub system: Arc<System>,
     pub property: &'static str,
@@ -152,7 +160,7 @@ pub struct Outcome {
     pub scope: Scope,
     /// Each initial state counts as one.
     pub transitions: usize,
-    /// Distinct states.
+    /// Distinct states; for the reduced search, the state sets that it expanded.
     pub distinct: usize,
     /// The length of the longest shortest path, in states.
     pub depth: usize,
@@ -252,6 +260,9 @@ pub fn run_by(
                     let next = queue.lock().expect("no panics while held").pop_front();
                     let Some(index) = next else { break };
                     let outcome = explore_by(method, request, index, progress);
+                    if method.stops_at_first && !outcome.holds() {
+                        progress.stop.store(true, Ordering::Relaxed);
+                    }
                     tell(&outcome);
                     *outcomes[index].lock().expect("no panics while held") = Some(outcome);
                     progress.done[index].store(true, Ordering::Relaxed);
@@ -306,6 +317,9 @@ fn search(
         End::Interrupted => Some("it was interrupted"),
         End::Memory => Some("it would take more memory than it may"),
         End::Time => Some("its time was up"),
+        End::Broken if found.broken.is_empty() => {
+            Some("a set of states violates a property and no run was found for it; try --no-reductions")
+        }
         End::Exhausted | End::Broken => overflow(system),
     };
     let mut paths = found.broken;

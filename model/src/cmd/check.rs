@@ -1,15 +1,16 @@
 //! `model check`: explores scopes to exhaustion, and says what holds.
 
+use std::collections::VecDeque;
 use std::fmt::Write;
 use std::path::PathBuf;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::Ordering;
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant, SystemTime};
 
 use clap::{Args, ValueEnum};
 use model::exit::{Exit, Failure};
-use model::scope::{DEEP_SCOPES, Reductions, SCOPES, Scope};
-use model::search::{self, Engine, Outcome, Progress, Request, engine};
+use model::scope::{DEEP_SCOPES, Reductions, SCOPES, Scope, TLC_SCOPES, VARIANT_SCOPES};
+use model::search::{self, Engine, Method, Outcome, Progress, Request};
 use model::tell::page::{self, Checked};
 use model::tell::published;
 use model::tell::report::{self, grouped};
@@ -38,13 +39,13 @@ pub(crate) struct Arguments {
     /// List scopes and variants
     #[arg(long)]
     list: bool,
-    /// Explore the deep scopes instead, one at a time on all threads; takes gigabytes and up to an hour
+    /// Explore the deep scopes instead, one at a time on all threads; takes gigabytes and many minutes
     #[arg(long, conflicts_with = "variant")]
     deep: bool,
-    /// How many scopes to explore at the same time
+    /// How many scopes to explore side by side (default: one for each core)
     #[arg(long, value_name = "N")]
     threads: Option<usize>,
-    /// How many threads explore each scope
+    /// How many threads share one scope (default: 1, or all cores for a single scope)
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=256))]
     workers: Option<u16>,
     /// Stop with partial results before the search exceeds this much memory
@@ -53,6 +54,9 @@ pub(crate) struct Arguments {
     /// Stop with partial results after this time
     #[arg(long, value_name = "SECONDS", value_parser = seconds)]
     time_limit: Option<Duration>,
+    /// Go on after a violation, and show a run for each violated property (--json and --report do so too)
+    #[arg(long)]
+    keep_going: bool,
     /// Print each scope's bounds, properties and probes
     #[arg(long)]
     verbose: bool,
@@ -91,6 +95,8 @@ enum EngineName {
 
 /// stateright's checker is given the scopes with fewer states than this, unless others are asked for.
 const STATERIGHT_STATES_MAX: usize = 1_000_000;
+/// The same for the plain search.
+const PLAIN_STATES_MAX: usize = 4_000_000;
 
 /// A size in GiB, such as 20 or 0.5, in bytes.
 fn gibibytes(text: &str) -> Result<usize, String> {
@@ -116,12 +122,15 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
     }
     let variant = variant_named(arguments.variant.as_deref())?;
     let cores = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
+    let (scopes, method) = (arguments.scopes(variant)?, arguments.method());
+    // The other engines serve the variants, and find the same counterexample every time only with one thread.
+    let shares = arguments.deep || (scopes.len() == 1 && method.engine == Engine::Reduced);
     let request = Request {
-        scopes: arguments.scopes(variant)?,
+        scopes,
         variant,
         reductions: reductions(arguments.no_reductions),
         threads: arguments.threads.unwrap_or(if arguments.deep { 1 } else { cores }),
-        workers: arguments.workers.map_or(if arguments.deep { cores } else { 1 }, usize::from),
+        workers: arguments.workers.map_or(if shares { cores } else { 1 }, usize::from),
         memory_bytes: arguments.max_memory,
         deadline: arguments.time_limit.map(|limit| Instant::now() + limit),
         ..Request::new(Vec::new(), variant, 1)
@@ -136,65 +145,101 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
     let saved = save_all(&place, &request, &mut outcomes);
     if let Some(directory) = &arguments.report {
         let moment = SystemTime::now();
-        let page = page::check(&Checked { variant, outcomes: &outcomes, saved: &saved, moment });
+        let page =
+            page::check_of(method.engine, &Checked { variant, outcomes: &outcomes, saved: &saved, moment });
         write_report(directory, "check.html", &page)?;
     }
     if arguments.json {
         let mut json = report::json(variant, &outcomes);
-        json["engine"] = arguments.engine().name().into();
+        json["engine"] = method.engine.name().into();
+        json["counts"] = method.engine.counts().into();
         print(&format!("{json}\n"))?;
     } else {
-        print(&report::text(variant, &outcomes, &program(), arguments.verbose))?;
-        if arguments.is_plain() && report::exit(variant, &outcomes) == Exit::Done {
-            print(&match arguments.engine() {
-                Engine::Stateright => report::too_large_for_stateright(&outcomes, &program()),
-                _ => report::larger(&outcomes, begun.elapsed(), &program()),
+        print(&report::text_of(method, variant, &outcomes, &program(), arguments.verbose))?;
+        let left_out = arguments.takes_the_table() && outcomes.len() < SCOPES.len();
+        if left_out && report::exit(variant, &outcomes) == Exit::Done {
+            print(&match method.engine {
+                Engine::Reduced => report::larger(&outcomes, begun.elapsed(), &program()),
+                engine => report::too_large_for(engine, &outcomes, &program()),
             })?;
         }
     }
     Ok(report::exit(variant, &outcomes))
 }
 
-/// Explores the scopes; a line of the table appears as soon as one ends.
+/// Explores the scopes. A line of the table appears as soon as its scope and those before it have ended.
 fn search(request: &Request, arguments: &Arguments) -> Result<Vec<Outcome>, Failure> {
     let progress = Arc::new(Progress::new(request.scopes.len()));
     stop_on_interrupt(&progress)?;
-    let table = report::Table::new(&request.scopes, columns());
+    let method = arguments.method();
+    let table = report::Table::new(&request.scopes, columns()).of(method.engine);
     if !arguments.json {
         print(&table.head())?;
     }
     let (line, begun) = (line(), Instant::now());
-    let tell = |outcome: &Outcome| {
-        if !arguments.json && outcome.begun() {
-            // A write error will recur later and is reported then.
-            let _ = line.suspend(|| print(&table.row(outcome)));
-        }
-    };
     let names: Vec<_> = request.scopes.iter().map(|scope| scope.name).collect();
+    let rows = Mutex::new(Rows::new(&names));
+    let tell = |outcome: &Outcome| {
+        let mut rows = rows.lock().expect("no panics while held");
+        rows.violated |= !outcome.holds();
+        let cut_short = method.stops_at_first && rows.violated && outcome.holds() && !outcome.complete();
+        let shown = !arguments.json && (outcome.begun() || !outcome.holds()) && !cut_short;
+        let due = rows.add(outcome.scope.name, if shown { table.row(outcome) } else { String::new() });
+        // A write error will recur later and is reported then.
+        let _ = line.suspend(|| print(&due));
+    };
     let as_published = request.variant == Variant::Correct && request.reductions == Reductions::ON;
-    let known: Option<usize> = names
-        .iter()
-        .map(|name| published::counts(name).filter(|_| as_published).map(|counts| counts.transitions))
-        .sum();
+    let known: Option<usize> =
+        names.iter().map(|name| size(method.engine, name).filter(|_| as_published)).sum();
+    let far = || far(method.engine, &progress, known, begun.elapsed());
     Ok(std::thread::scope(|threads| {
-        threads.spawn(|| show(&line, &names, &progress, || far(&progress, known, begun.elapsed())));
-        let outcomes = search::run_by(arguments.engine().into(), request, &progress, &tell);
+        threads.spawn(|| show(&line, &names, &progress, far));
+        let outcomes = search::run_by(method, request, &progress, &tell);
         progress.stop.store(true, Ordering::Relaxed);
         outcomes
     }))
 }
 
+/// Puts the lines of the table in the order of the scopes.
+struct Rows<'a> {
+    /// The scopes whose lines are not printed yet, and the lines of those that have ended.
+    waiting: VecDeque<(&'a str, Option<String>)>,
+    /// Whether a scope has ended with a violation.
+    violated: bool,
+}
+
+impl<'a> Rows<'a> {
+    fn new(names: &[&'a str]) -> Self {
+        Self { waiting: names.iter().map(|&name| (name, None)).collect(), violated: false }
+    }
+
+    /// Takes a scope's line, and returns the lines that can be printed now.
+    fn add(&mut self, name: &str, row: String) -> String {
+        if let Some(place) = self.waiting.iter_mut().find(|(scope, row)| *scope == name && row.is_none()) {
+            place.1 = Some(row);
+        }
+        let due = self.waiting.iter().take_while(|(_, row)| row.is_some()).count();
+        self.waiting.drain(..due).filter_map(|(_, row)| row).collect()
+    }
+}
+
+/// How many states or state sets an engine visits in a scope, if that is published.
+fn size(engine: Engine, scope: &str) -> Option<usize> {
+    match engine {
+        Engine::Reduced => published::state_sets(scope),
+        _ => published::counts(scope).map(|counts| counts.distinct),
+    }
+}
+
 /// Search progress, as a share of the total if that is known.
-fn far(progress: &Progress, known: Option<usize>, elapsed: Duration) -> String {
+fn far(engine: Engine, progress: &Progress, known: Option<usize>, elapsed: Duration) -> String {
     /// No time estimate below this share: small scopes take disproportionately long.
     const SHARE_MIN: f64 = 0.1;
-    let sum = |count: fn(&engine::Progress) -> &AtomicUsize| {
-        progress.searches.iter().map(|search| count(search).load(Ordering::Relaxed)).sum::<usize>()
-    };
+    let visited: usize = progress.searches.iter().map(|search| search.distinct.load(Ordering::Relaxed)).sum();
     let Some(known) = known else {
-        return format!("{} states", grouped(sum(|search| &search.distinct)));
+        return format!("{} {}", grouped(visited), engine.counts());
     };
-    let share = (sum(|search| &search.transitions) as f64 / known.max(1) as f64).min(1.0);
+    let share = (visited as f64 / known.max(1) as f64).min(1.0);
     let left = elapsed.mul_f64((1.0 - share) / share.max(SHARE_MIN));
     let left = if share < SHARE_MIN { String::new() } else { format!(", {} left", report::about(left)) };
     format!("{:.0} % of the states{left}", share * 100.0)
@@ -215,9 +260,15 @@ fn save_all(place: &Place, request: &Request, outcomes: &mut [Outcome]) -> Vec<S
 }
 
 impl Arguments {
-    /// Whether nothing was asked for but the default table.
-    fn is_plain(&self) -> bool {
-        !self.names_scopes() && self.variant.is_none() && !self.all && !self.deep
+    /// Whether the scopes come from the table of `check`.
+    fn takes_the_table(&self) -> bool {
+        !self.names_scopes() && self.variant.is_none() && !self.deep
+    }
+
+    fn method(&self) -> Method {
+        let mut method = Method::from(self.engine());
+        method.stops_at_first = !(self.keep_going || self.json || self.report.is_some());
+        method
     }
 
     fn names_scopes(&self) -> bool {
@@ -236,8 +287,12 @@ impl Arguments {
 
     /// Whether a scope of the table is explored when none is named.
     fn takes(&self, scope: &Scope) -> bool {
-        let is_small = || published::counts(scope.name).is_some_and(|it| it.distinct < STATERIGHT_STATES_MAX);
-        self.all || (!scope.large && (self.engine() != Engine::Stateright || is_small()))
+        let (engine, states) = (self.engine(), published::counts(scope.name).map(|counts| counts.distinct));
+        let most = if engine == Engine::Stateright { STATERIGHT_STATES_MAX } else { PLAIN_STATES_MAX };
+        match engine {
+            Engine::Reduced => self.all || !scope.large,
+            _ => states.is_some_and(|states| self.all || states < most),
+        }
     }
 
     fn scopes(&self, variant: Variant) -> Result<Vec<Scope>, Failure> {
@@ -254,12 +309,23 @@ impl Arguments {
 }
 
 fn list() -> String {
-    let mut text = String::from("Scopes:\n");
-    for scope in SCOPES {
-        let asked = if scope.large { " (--all)" } else { "" };
-        let _ = writeln!(text, "  {:<18} {}{asked}\n{:21}{}", scope.name, scope.purpose, "", scope.bounds());
+    let (default, large): (Vec<_>, Vec<_>) = SCOPES.iter().partition(|scope| !scope.large);
+    let tables = [
+        ("Scopes of check", default),
+        ("Added by check --all", large),
+        ("Scopes of check --deep", DEEP_SCOPES.iter().collect()),
+        ("Scopes of variants", VARIANT_SCOPES.iter().collect()),
+        ("Scopes that are compared with TLC", TLC_SCOPES.iter().collect()),
+    ];
+    let mut text = String::new();
+    for (title, scopes) in tables {
+        let _ = writeln!(text, "{title}:");
+        for scope in scopes {
+            let _ = writeln!(text, "  {:<18} {}\n{:21}{}", scope.name, scope.purpose, "", scope.bounds());
+        }
+        text += "\n";
     }
-    text += "\nVariants:\n";
+    text += "Variants:\n";
     for variant in variants::all() {
         let becomes = variant.falls.map_or_else(|| "is harmless".into(), |falls| format!("breaks '{falls}'"));
         let _ = writeln!(

@@ -1,7 +1,7 @@
 //! Scopes and variants by the names that people type.
 
 use model::exit::{Exit, Failure};
-use model::scope::{self, SCOPES, Scope};
+use model::scope::{self, Scope};
 use model::variants::{self, Description, Variant};
 
 /// The command that lists all scopes and variants.
@@ -9,7 +9,7 @@ const LIST: &str = "model check --list";
 
 /// The scope of that name.
 pub(crate) fn table_scope(name: &str) -> Result<Scope, Failure> {
-    let names = SCOPES.iter().map(|scope| scope.name);
+    let names = scope::all().map(|scope| scope.name);
     scope::named(name).cloned().ok_or_else(|| unknown("scope", name, names, LIST))
 }
 

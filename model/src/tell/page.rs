@@ -11,7 +11,7 @@ use std::fmt::Write;
 use std::time::SystemTime;
 
 use crate::exit::Exit;
-use crate::search::Outcome;
+use crate::search::{Engine, Outcome};
 use crate::system::branch_coverage::branches;
 use crate::system::properties::PROPERTIES;
 use crate::tell::diagram;
@@ -38,7 +38,12 @@ pub struct Checked<'a> {
 
 /// The report of `check`.
 pub fn check(checked: &Checked<'_>) -> String {
-    let mut sections = vec![("scopes", "Scopes", scopes(checked.outcomes))];
+    check_of(Engine::Plain, checked)
+}
+
+/// Like `check`, with the counts of this engine.
+pub fn check_of(engine: Engine, checked: &Checked<'_>) -> String {
+    let mut sections = vec![("scopes", "Scopes", scopes(engine, checked.outcomes))];
     if !checked.saved.is_empty() {
         sections.push(("counterexamples", "Counterexamples", counterexamples(checked.saved)));
     }
@@ -54,7 +59,7 @@ pub fn check(checked: &Checked<'_>) -> String {
     sections.push(("variants", "Variants", all_variants()));
     sections.push(("limits", "What this covers, and what not", limits()));
     sections.push(("errata", "Where the handlers differ from the thesis", errata()));
-    page(&title(checked.variant), &lead(checked), &sections)
+    page(&title(checked.variant), &lead(engine, checked), &sections)
 }
 
 fn title(variant: Variant) -> String {
@@ -65,16 +70,16 @@ fn title(variant: Variant) -> String {
 }
 
 /// The verdict, and the facts of the run.
-fn lead(checked: &Checked<'_>) -> String {
+fn lead(engine: Engine, checked: &Checked<'_>) -> String {
     let Checked { variant, outcomes, moment, .. } = *checked;
     let exit = report::exit(variant, outcomes);
     let good = exit == Exit::Done || (exit == Exit::Violated && variant != Variant::Correct);
     let class = if good { "good" } else { "bad" };
     let sum = |count: fn(&Outcome) -> usize| grouped(outcomes.iter().map(count).sum());
     let seconds: f64 = outcomes.iter().map(|outcome| outcome.elapsed.as_secs_f64()).sum();
-    let verdict = escaped(report::conclusion(variant, outcomes).trim());
+    let verdict = escaped(report::conclusion_of(engine, variant, outcomes).trim());
     let counts = [
-        ("Distinct states", sum(|outcome| outcome.distinct)),
+        (counted(engine), sum(|outcome| outcome.distinct)),
         ("Transitions", sum(|outcome| outcome.transitions)),
         ("Search time of all scopes", format!("{seconds:.1} s")),
         ("Exit code", (exit as u8).to_string()),
@@ -92,9 +97,23 @@ fn facts(moment: SystemTime, more: &[(&str, String)]) -> String {
     text + "</dl>\n"
 }
 
-fn scopes(outcomes: &[Outcome]) -> String {
-    let columns =
-        ["Scope", "Bounds", "States", "Distinct", "Depth", "Seconds", "Properties", "Probes", "Complete"];
+/// The heading for what an engine counts.
+fn counted(engine: Engine) -> &'static str {
+    if engine == Engine::Reduced { "State sets" } else { "Distinct states" }
+}
+
+fn scopes(engine: Engine, outcomes: &[Outcome]) -> String {
+    let columns = [
+        "Scope",
+        "Bounds",
+        "Transitions",
+        counted(engine),
+        "Depth",
+        "Seconds",
+        "Properties",
+        "Probes",
+        "Complete",
+    ];
     let row = |outcome: &Outcome| {
         let fell = !outcome.holds();
         let tested = || outcome.verdicts.iter().filter(|verdict| outcome.tests(verdict.name));
@@ -116,10 +135,14 @@ fn scopes(outcomes: &[Outcome]) -> String {
         ]
     };
     let rows: Vec<_> = outcomes.iter().map(row).collect();
-    format!(
-        "<p>A scope is a set of bounds within which every state is explored. States counts transitions, distinct different states, depth the longest of the shortest paths.</p>\n{}",
-        table("What was explored", &columns, &rows)
-    )
+    let intro = match engine {
+        Engine::Reduced => {
+            "A state set stands for many states; together they cover all. Depth is the longest chain of sets."
+        }
+        _ => "Depth is the length of the longest of the shortest paths.",
+    };
+    let table = table("What was explored", &columns, &rows);
+    format!("<p>A scope is a set of bounds within which every state is explored. {intro}</p>\n{table}")
 }
 
 fn held(outcomes: &[Outcome]) -> String {

@@ -2,7 +2,7 @@
 
 const README: &str = include_str!("../../README.md");
 
-/// A scope's state counts.
+/// The counts of a scope's plain search.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Counts {
     /// Transitions, and the initial state.
@@ -12,13 +12,24 @@ pub struct Counts {
     pub depth: usize,
 }
 
-/// The counts of the scope of that name, if they are published.
+/// The counts of the scope of that name, if the plain search can finish it.
 pub fn counts(scope: &str) -> Option<Counts> {
+    let [transitions, distinct, depth, _] = numbers(scope)?;
+    Some(Counts { transitions: transitions?, distinct: distinct?, depth: depth? })
+}
+
+/// About how many state sets the reduced search expands in the scope of that name.
+pub fn state_sets(scope: &str) -> Option<usize> {
+    numbers(scope)?[3]
+}
+
+/// The four numbers in a scope's row of the tables.
+fn numbers(scope: &str) -> Option<[Option<usize>; 4]> {
     let begins = format!("| `{scope}` |");
     let number = |cell: &str| cell.trim().replace(',', "").parse().ok();
     README.lines().filter(|line| line.starts_with(&begins)).find_map(|line| {
         let cells: Vec<_> = line.split('|').collect();
-        let [_, _, _, _, transitions, distinct, depth, ..] = cells[..] else { return None };
-        Some(Counts { transitions: number(transitions)?, distinct: number(distinct)?, depth: number(depth)? })
+        let [_, _, _, _, transitions, distinct, depth, sets, ..] = cells[..] else { return None };
+        Some([transitions, distinct, depth, sets].map(number)).filter(|numbers| numbers[3].is_some())
     })
 }

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 use crate::exit::Exit;
 use crate::scope::{SCOPES, Scope};
-use crate::search::{Counterexample, Outcome};
+use crate::search::{Counterexample, Engine, Method, Outcome};
 use crate::system::branch_coverage::{actions, branches};
 use crate::system::properties::{PROPERTIES, RECOVERABILITY};
 use crate::system::refinement::Guard;
@@ -119,19 +119,26 @@ pub struct Table {
     name: usize,
     /// How long a line may be, if there is a limit.
     line: Option<usize>,
+    engine: Engine,
 }
 
 impl Table {
     /// A table for these scopes, at most `line` columns wide.
     pub fn new(scopes: &[Scope], line: Option<usize>) -> Self {
         let name = scopes.iter().map(|scope| scope.name.len()).max();
-        Self { name: name.unwrap_or_default().max("scope".len()), line }
+        Self { name: name.unwrap_or_default().max("scope".len()), line, engine: Engine::Plain }
+    }
+
+    /// The same table for the counts of this engine.
+    #[must_use]
+    pub fn of(self, engine: Engine) -> Self {
+        Self { engine, ..self }
     }
 
     /// The names of the columns.
     pub fn head(&self) -> String {
         fitted(
-            &self.cells("scope", BOUNDS.map(String::from), "states", "seconds", "what it is for"),
+            &self.cells("scope", BOUNDS.map(String::from), self.engine.counts(), "seconds", "what it is for"),
             self.line,
         )
     }
@@ -192,23 +199,45 @@ pub fn fitted(line: &str, columns: Option<usize>) -> String {
 /// The text after the table: counterexamples and the conclusion; with `verbose`, also the checks that passed. `program` is how
 /// this program was called.
 pub fn text(variant: Variant, outcomes: &[Outcome], program: &str, verbose: bool) -> String {
+    text_of(Method::default(), variant, outcomes, program, verbose)
+}
+
+/// Like `text`, for a search by this method. If that stops at the first violation, one run is shown: the shortest.
+pub fn text_of(
+    method: Method,
+    variant: Variant,
+    outcomes: &[Outcome],
+    program: &str,
+    verbose: bool,
+) -> String {
     let mut text = String::from("\n");
     if verbose {
-        text += &outcomes.iter().filter(|outcome| outcome.begun()).map(details).collect::<String>();
-        text += &coverage(outcomes);
+        text += &outcomes
+            .iter()
+            .filter(|outcome| outcome.begun())
+            .map(|it| details(method.engine, it))
+            .collect::<String>();
+        text += &coverage(method.engine, outcomes);
     }
-    let found: Vec<_> = outcomes
+    let mut found: Vec<_> = outcomes
         .iter()
         .flat_map(|outcome| &outcome.verdicts)
         .filter_map(|it| it.counterexample.as_ref())
         .collect();
+    if method.stops_at_first {
+        found.sort_by_key(|found| found.steps());
+        found.truncate(1);
+    }
     for found in &found {
         text += &format!("{}\n", run(found));
     }
     for (of, what) in missed(variant, outcomes) {
         text += &format!("NEVER EXERCISED: {of}: {what}\n");
     }
-    text += &conclusion(variant, outcomes);
+    text += &conclusion_of(method.engine, variant, outcomes);
+    if method.stops_at_first && !found.is_empty() && variant.falls().is_none() {
+        text += "The check stopped at this violation. With --keep-going it looks for all others too.\n";
+    }
     for one in &found {
         let Some(file) = &one.file else { continue };
         if found.len() > 1 {
@@ -220,7 +249,7 @@ pub fn text(variant: Variant, outcomes: &[Outcome], program: &str, verbose: bool
 }
 
 /// How much of the handlers was exercised, and how far the counts can be trusted.
-fn coverage(outcomes: &[Outcome]) -> String {
+fn coverage(engine: Engine, outcomes: &[Outcome]) -> String {
     let exercised = exercised(outcomes);
     let count = |all: &mut dyn Iterator<Item = Branch>| {
         let all: Vec<_> = all.map(|branch| exercised.contains(&branch)).collect();
@@ -236,19 +265,26 @@ fn coverage(outcomes: &[Outcome]) -> String {
         let refusing = guards - idle_guards().len();
         text += &format!("Guards of that machine: {refusing} of {guards} refuse a forged step.\n");
     }
+    if engine == Engine::Reduced {
+        return text
+            + "State sets are told apart by 64-bit fingerprints; model/README.md gives the chance of a collision.\n\n";
+    }
     let chance: f64 = outcomes.iter().map(Outcome::collision_chance).sum();
     text + &format!("Chance that two states shared a fingerprint, and one was left out: {chance:.0e}.\n\n")
 }
 
-fn details(outcome: &Outcome) -> String {
+fn details(engine: Engine, outcome: &Outcome) -> String {
     const MIB: usize = 1 << 20;
     let mut text = format!("{}: {}\n", outcome.scope.name, outcome.scope.bounds());
-    let (states, depth) = (grouped(outcome.transitions), outcome.depth);
-    let (most, each) =
-        (grouped(outcome.peak_bytes.div_ceil(MIB)), outcome.peak_bytes / outcome.distinct.max(1));
-    text += &format!("  {states} transitions, {depth} deep; at most {most} MiB, {each} bytes a state\n");
+    let (distinct, transitions) = (grouped(outcome.distinct), grouped(outcome.transitions));
+    let (counted, depth, most) = (engine.counts(), outcome.depth, grouped(outcome.peak_bytes.div_ceil(MIB)));
+    text += &format!(
+        "  {distinct} {counted}, {transitions} transitions, {depth} deep; at most {most} MiB for them\n"
+    );
+    // A search may end at a violation.
+    let exhausted = outcome.complete() && outcome.holds();
     let (holds, missing) =
-        if outcome.complete() { ("holds", "NEVER REACHED") } else { ("holds so far", "not reached so far") };
+        if exhausted { ("holds", "NEVER REACHED") } else { ("holds so far", "not reached so far") };
     for verdict in &outcome.verdicts {
         let said = match (verdict.holds(), outcome.tests(verdict.name)) {
             (false, _) => "BROKEN",
@@ -301,7 +337,13 @@ fn quoted(word: &str) -> String {
 
 /// A summary in a sentence or two.
 pub fn conclusion(variant: Variant, outcomes: &[Outcome]) -> String {
-    let states = grouped(outcomes.iter().map(|outcome| outcome.distinct).sum());
+    conclusion_of(Engine::Plain, variant, outcomes)
+}
+
+/// Like `conclusion`, with the counts of this engine.
+pub fn conclusion_of(engine: Engine, variant: Variant, outcomes: &[Outcome]) -> String {
+    let states =
+        format!("{} {}", grouped(outcomes.iter().map(|outcome| outcome.distinct).sum()), engine.counts());
     match (exit(variant, outcomes), variant.description()) {
         (Exit::Violated, Some(Description { name, deviation, falls: Some(falls), .. })) => {
             format!("The variant {name} ({deviation}) breaks '{falls}', as it should.\n")
@@ -310,7 +352,7 @@ pub fn conclusion(variant: Variant, outcomes: &[Outcome]) -> String {
         (Exit::Incomplete, _) => {
             let done = outcomes.iter().filter(|outcome| outcome.complete()).count();
             format!(
-                "Not complete: {done} of {} scopes were explored to the end.\nEvery property holds in the {states} states \
+                "Not complete: {done} of {} scopes were explored to the end.\nEvery property holds in the {states} \
                  that were reached; nothing is said of others.\n",
                 outcomes.len()
             )
@@ -319,13 +361,14 @@ pub fn conclusion(variant: Variant, outcomes: &[Outcome]) -> String {
             format!("The variant {name} ({deviation}) breaks a property, and was taken for harmless.\n")
         }
         (Exit::Survived, _) => {
-            format!("The variant survived: in {states} states the check cannot see what it does wrong.\n")
+            format!("The variant survived: in {states} the check cannot see what it does wrong.\n")
         }
         (Exit::NotReached, _) => {
             "A probe or a branch was never reached, so a property may hold vacuously; or a state cannot recover.\n"
                 .into()
         }
-        _ => all_hold(outcomes, &format!("all {states} states")),
+        _ if engine == Engine::Reduced => all_hold(outcomes, &format!("every reachable state ({states})")),
+        _ => all_hold(outcomes, &format!("all {states}")),
     }
 }
 
@@ -354,9 +397,9 @@ fn all_hold(outcomes: &[Outcome], states: &str) -> String {
 
 /// The note on scopes too large for the default check, which took `elapsed`.
 pub fn larger(outcomes: &[Outcome], elapsed: Duration, program: &str) -> String {
-    let known = |scope: &Scope| published::counts(scope.name).map_or(0, |counts| counts.transitions);
+    let known = |scope: &Scope| published::state_sets(scope.name).unwrap_or(0);
     let rest: usize = left_out(outcomes).map(known).sum();
-    let done: usize = outcomes.iter().map(|outcome| outcome.transitions).sum();
+    let done: usize = outcomes.iter().map(|outcome| known(&outcome.scope)).sum();
     let more = about(elapsed.mul_f64(rest as f64 / done.max(1) as f64));
     let count = left_out(outcomes).count();
     format!(
@@ -365,14 +408,15 @@ pub fn larger(outcomes: &[Outcome], elapsed: Duration, program: &str) -> String 
     )
 }
 
-/// The note on the scopes that stateright's checker was not given.
-pub fn too_large_for_stateright(outcomes: &[Outcome], program: &str) -> String {
+/// The note on the scopes that an engine which visits single states was not given.
+pub fn too_large_for(engine: Engine, outcomes: &[Outcome], program: &str) -> String {
     let names: Vec<_> = left_out(outcomes).map(|scope| scope.name).collect();
     format!(
-        "Not explored, because stateright would take minutes or more: {}.\n\
-         One of them with stateright:      {program} check --engine stateright NAME\n\
-         All of them with our own search:  {program} check --all\n",
-        names.join(", ")
+        "Not explored, because this engine would take too long: {}.\n\
+         To try one all the same:    {program} check --engine {} NAME\n\
+         All, by the reduced search: {program} check --all\n",
+        names.join(", "),
+        engine.name()
     )
 }
 

@@ -58,7 +58,8 @@ pub fn candidates(system: &System) -> u8 {
 /// Explores a system, and shows each state set that it expands to `visit`. With `first` it ends at the first violation.
 ///
 /// In the result, `distinct` counts the state sets that were expanded, `transitions` their successors, and `depth` the longest
-/// chain of them. With one thread these are the same in every run.
+/// chain of them. With one thread these are the same in every run. If it ends as [`End::Broken`] without a run, a violation was
+/// found that no run of single states shows.
 pub fn search(
     system: &System,
     limits: &Limits<'_>,
@@ -95,13 +96,15 @@ pub fn search(
         worker.run();
     });
     let traced = search.traced(&mut worker.expander, start);
+    let (violated, broken) = (traced.len(), shorten::runs(system, traced, limits));
+    let end = search.end.get().copied().unwrap_or(End::Exhausted);
     Found {
-        end: search.end.get().copied().unwrap_or(End::Exhausted),
+        end: if violated > 0 && broken.is_empty() { End::Broken } else { end },
         transitions: progress.transitions.load(Ordering::Relaxed),
         distinct: search.links.count(),
         depth: search.depth.load(Ordering::Relaxed),
         peak_bytes: search.peak_bytes.load(Ordering::Relaxed),
-        broken: shorten::runs(system, traced, limits),
+        broken,
     }
 }
 

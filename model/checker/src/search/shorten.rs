@@ -7,7 +7,8 @@ use crate::system::{Action, System};
 const PLAIN_BYTES_MAX: usize = 96 << 20;
 
 /// Short runs that violate these properties, given by their bits: the shortest where the plain search finds them soon, and
-/// otherwise the given actions without those that are not needed.
+/// otherwise the given actions without those that are not needed. A property is left out if neither violates it, which takes
+/// handlers that break what the dropping of dead messages rests on.
 pub(super) fn runs(
     system: &System,
     found: Vec<(u32, Vec<Action>)>,
@@ -17,21 +18,14 @@ pub(super) fn runs(
     if until_broken == 0 {
         return Vec::new();
     }
-    let plain = |memory_bytes, until_broken| {
-        let limits = Limits { threads: 1, memory_bytes, until_broken, ..*limits };
-        engine::search(system, &limits, &Progress::default()).broken
+    let limits = Limits { threads: 1, memory_bytes: Some(PLAIN_BYTES_MAX), until_broken, ..*limits };
+    let mut shortest = engine::search(system, &limits, &Progress::default()).broken;
+    let run = |(bit, actions): (u32, Vec<Action>)| match shortest.iter().position(|(known, _)| *known == bit)
+    {
+        Some(at) => Some(shortest.swap_remove(at)),
+        None => Some((bit, minimal(system, bit as usize, &actions)?)),
     };
-    let take = |runs: &mut Vec<(u32, Path<System>)>, bit| {
-        runs.iter().position(|(known, _)| *known == bit).map(|at| runs.swap_remove(at).1)
-    };
-    let mut shortest = plain(Some(PLAIN_BYTES_MAX), until_broken);
-    let run = |(bit, actions): (u32, Vec<Action>)| {
-        let run = take(&mut shortest, bit).or_else(|| minimal(system, bit as usize, &actions));
-        // Handlers that break what dead messages rest on can make the actions fail in single states.
-        let run = run.or_else(|| take(&mut plain(limits.memory_bytes, 1 << bit), bit));
-        (bit, run.expect("a violation in a state set is one in a single state"))
-    };
-    found.into_iter().map(run).collect()
+    found.into_iter().filter_map(run).collect()
 }
 
 /// Leaves out actions until every one is needed.
