@@ -16,6 +16,7 @@ mod proof;
 mod prover;
 mod published;
 mod reads;
+mod reduced;
 mod reductions;
 mod refinement;
 mod releases;

@@ -311,7 +311,9 @@ fn search(
     let found = match method.engine {
         Engine::Plain => engine::search_until(&**system, &limits, first, counters),
         Engine::Stateright => reference::search(system, &limits, first, counters),
-        Engine::Reduced => reduced::search(system, &limits, first, counters, &|_, _| {}),
+        Engine::Reduced => {
+            reduced::search(system, &limits, reduced::Options { first, ..Default::default() }, counters)
+        }
     };
     let incomplete = match found.end {
         End::Interrupted => Some("it was interrupted"),

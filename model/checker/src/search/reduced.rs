@@ -38,8 +38,27 @@ use inspect::{Inspector, Violation, probe_with_others};
 use rows::Rows;
 use sets::{Sets, StateSet, fingerprint};
 
-/// A state set as a test sees it: the ghost, and the states of each server.
+/// Is shown a state set: its ghost, and the states of each server.
 pub type Visit<'a> = &'a (dyn Fn(GhostRef, &[&[NodeRef]]) + Sync);
+
+/// How to search.
+#[derive(Clone, Copy)]
+#[non_exhaustive]
+pub struct Options<'a> {
+    /// Whether the first violation ends the search.
+    pub first: bool,
+    /// After a violation the plain search may take this much memory to find a shortest run.
+    pub plain_bytes_max: usize,
+    /// Is shown each state set that is expanded.
+    pub visit: Option<Visit<'a>>,
+}
+
+impl Default for Options<'_> {
+    fn default() -> Self {
+        // Two to three million states, which take a few seconds.
+        Self { first: false, plain_bytes_max: 96 << 20, visit: None }
+    }
+}
 
 /// The parent of the first state set.
 const NO_PARENT: u32 = u32::MAX;
@@ -55,7 +74,7 @@ pub fn candidates(system: &System) -> u8 {
     if interchangeable { scope.views.min(scope.servers) } else { scope.servers }
 }
 
-/// Explores a system, and shows each state set that it expands to `visit`. With `first` it ends at the first violation.
+/// Explores a system.
 ///
 /// In the result, `distinct` counts the state sets that were expanded, `transitions` their successors, and `depth` the longest
 /// chain of them. With one thread these are the same in every run. If it ends as [`End::Broken`] without a run, a violation was
@@ -63,16 +82,14 @@ pub fn candidates(system: &System) -> u8 {
 pub fn search(
     system: &System,
     limits: &Limits<'_>,
-    first: bool,
+    options: Options<'_>,
     progress: &Progress,
-    visit: Visit<'_>,
 ) -> Found<System> {
     let search = Search {
         system,
         limits,
-        first,
+        options,
         progress,
-        visit,
         sets: Sets::default(),
         agenda: Agenda::default(),
         links: boxcar::Vec::new(),
@@ -96,7 +113,8 @@ pub fn search(
         worker.run();
     });
     let traced = search.traced(&mut worker.expander, start);
-    let (violated, broken) = (traced.len(), shorten::runs(system, traced, limits));
+    let plain = Limits { threads: 1, memory_bytes: Some(options.plain_bytes_max), ..*limits };
+    let (violated, broken) = (traced.len(), shorten::runs(system, traced, &plain));
     let end = search.end.get().copied().unwrap_or(End::Exhausted);
     Found {
         end: if violated > 0 && broken.is_empty() { End::Broken } else { end },
@@ -120,9 +138,8 @@ struct Link {
 struct Search<'a> {
     system: &'a System,
     limits: &'a Limits<'a>,
-    first: bool,
+    options: Options<'a>,
     progress: &'a Progress,
-    visit: Visit<'a>,
     sets: Sets,
     agenda: Agenda,
     links: boxcar::Vec<Link>,
@@ -153,7 +170,7 @@ impl Search<'_> {
             .expect("no panics while held")
             .push((link, Violation { properties, ..violation }));
         let wanted = self.limits.until_broken;
-        if self.first || (wanted != 0 && self.violated.load(Ordering::Relaxed) & wanted == wanted) {
+        if self.options.first || (wanted != 0 && self.violated.load(Ordering::Relaxed) & wanted == wanted) {
             self.finish(End::Broken);
         }
     }
@@ -270,17 +287,19 @@ impl<'a> Worker<'a> {
 
     /// Checks a saturated set and lists its successors. Returns its link.
     fn expand(&mut self, pending: &Pending, set: &StateSet) -> u32 {
-        let Search { system, links, visit, .. } = self.search;
+        let Search { system, links, options, .. } = self.search;
         let depth = links.get(pending.parent as usize).map_or(0, |parent| parent.depth) + 1;
         let link = links.push(Link { fingerprint: fingerprint(&pending.set), parent: pending.parent, depth });
         let link = u32::try_from(link).expect("there are fewer than 2^32 expansions");
         if depth as usize > self.search.depth.load(Ordering::Relaxed) {
             self.search.depth.fetch_max(depth as usize, Ordering::Relaxed);
         }
-        let closures = &self.expander.closures;
-        let nodes: [&[NodeRef]; SERVERS_MAX] =
-            std::array::from_fn(|at| closures.get(at).map_or(&[][..], |it| &it.nodes));
-        visit(set.ghost, &nodes[..closures.len()]);
+        if let Some(visit) = options.visit {
+            visit(
+                set.ghost,
+                &self.expander.closures.iter().map(|closure| &closure.nodes[..]).collect::<Vec<_>>(),
+            );
+        }
         if self.probing {
             probe_with_others(system, &self.expander, self.expander.example(set), set.ghost);
         }

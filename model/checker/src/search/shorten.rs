@@ -3,10 +3,7 @@
 use crate::search::engine::{self, Limits, Path, Progress};
 use crate::system::{Action, System};
 
-/// The plain search may take this much memory to find a shortest run: a few seconds' worth of states.
-const PLAIN_BYTES_MAX: usize = 96 << 20;
-
-/// Short runs that violate these properties, given by their bits: the shortest where the plain search finds them soon, and
+/// Short runs that violate these properties, given by their bits: the shortest where the plain search finds them within `limits`, and
 /// otherwise the given actions without those that are not needed. A property is left out if neither violates it, which takes
 /// handlers that break what the dropping of dead messages rests on.
 pub(super) fn runs(
@@ -18,7 +15,7 @@ pub(super) fn runs(
     if until_broken == 0 {
         return Vec::new();
     }
-    let limits = Limits { threads: 1, memory_bytes: Some(PLAIN_BYTES_MAX), until_broken, ..*limits };
+    let limits = Limits { until_broken, ..*limits };
     let mut shortest = engine::search(system, &limits, &Progress::default()).broken;
     let run = |(bit, actions): (u32, Vec<Action>)| match shortest.iter().position(|(known, _)| *known == bit)
     {

@@ -115,7 +115,7 @@ impl System {
             passed[place] = Some(local);
         }
         next.ghost = self.observer.after_tick(state.ghost, passed.into_iter().flatten());
-        (next.nodes != state.nodes).then_some(next)
+        (next != *state).then_some(next)
     }
 }
 
