@@ -1,22 +1,25 @@
 #!/usr/bin/env bash
 # The README's commands of `model`. Their JSON reports are judged, and not their exit codes alone.
 #
-#   ci/model.sh check           every scope holds, with the counts of model/README.md, and every variant falls
-#   ci/model.sh check --fast    without the scopes that take long, and those that only variants have
+#   ci/model.sh check           every scope holds, both searches have the counts of model/README.md, and every variant is found
+#   ci/model.sh check --fast    without the plain search, the scopes that take long, and those that only variants have
 #   ci/model.sh prove           z3 proves every obligation of the machines in spec/proof
 #   ci/model.sh prove --both    cvc5 too, and neither refutes one. Every guard, invariant and axiom is needed, as spec/PROOF.md says
-#   ci/model.sh stateright      stateright's search finds the same counts and equally long counterexamples as ours
+#   ci/model.sh stateright      stateright's search and the reduced one agree with the plain one, on every scope that it finishes
+#                               and every variant
 # shellcheck disable=SC2016 # the dollars in quotes are jq's
 source "$(dirname "$0")/env.sh"
 need jq
 
-readonly SCOPES_MIN=5 DISTINCT_MIN=1000000 KILLED_MIN=45 CONTROLS_MIN=3 OBLIGATIONS_MIN=500
+readonly SCOPES_MIN=5 DISTINCT_MIN=1000000 SETS_TOLERANCE=0.2 KILLED_MIN=45 CONTROLS_MIN=3 OBLIGATIONS_MIN=500
 # Obligations that one solver may leave to the other.
 readonly LEFT_MAX=10
 
-# The names of the deep scopes, from the page's table.
-deep() {
-    sed -n '/<!-- deep -->/,/<!-- \/deep -->/p' model/README.md | awk -F'`' '/^\| `/ { print $2 }'
+# The counts of the page's table of scopes, as a JSON object by name.
+published() {
+    sed -n '/<!-- scope-table -->/,/<!-- \/scope-table -->/p' model/README.md | tr -d '` ,' |
+        jq -Rnc '[inputs | split("|") | select(.[7] // "" | test("^[0-9]+$")) |
+            {key: .[1], value: {plain: [.[4:7][] | tonumber?], sets: (.[7] | tonumber)}}] | from_entries'
 }
 
 # demand WHAT FILTER: the filter must say true of the report of the command that ran last.
@@ -29,7 +32,7 @@ check() {
     [[ ${1:-} != --fast ]] || all=()
     code=0
     "$model" check "${all[@]}" --json >"$report" || code=$?
-    jq -r '.scopes[] | "\(.name): \(.states) states, \(.distinct) distinct, depth \(.depth), \(.seconds) s"' "$report"
+    jq -r '.scopes[] | "\(.name): \(.distinct) state sets, \(.seconds) s"' "$report"
 
     demand "it is the check of the correct rules, in schema 1" '.schema == 1 and .command == "check" and .variant == null'
     demand "every scope was exhausted" '.complete == true'
@@ -43,21 +46,19 @@ check() {
         'all(.scopes[]; (.bounds | type) == "object" and (.seconds | type) == "number")'
     demand "the scope agreement has 2 slots, 3 views, 2 updates and a crash" \
         '.scopes[] | select(.name == "agreement") | .bounds | .slots >= 2 and .views >= 3 and .updates >= 2 and .crashes >= 1'
-    demand "there are at least $DISTINCT_MIN distinct states" '([.scopes[].distinct] | add) >= '$DISTINCT_MIN
+    demand "there are at least $DISTINCT_MIN state sets" '([.scopes[].distinct] | add) >= '$DISTINCT_MIN
     demand "all is well" '.ok == true and all(.scopes[]; .ok != false)'
-    # "name states distinct depth", a scope a line, in any order.
-    published=$(sed -n '/<!-- scope-table -->/,/<!-- \/scope-table -->/p' model/README.md | tr -d '` ,' |
-        awk -F'|' '$5 ~ /^[0-9]+$/ { print $2, $5, $6, $7 }' | sort)
-    counted=$(jq -r '.scopes[] | "\(.name) \(.states) \(.distinct) \(.depth)"' "$report" | sort)
-    if [[ ${1:-} == --fast ]]; then
-        published=$(grep -F -f <(cut -d' ' -f1 <<<"$counted" | sed 's/$/ /') <<<"$published")
-    fi
-    if [[ $published != "$counted" ]]; then
-        diff <(echo "$published") <(echo "$counted") >&2 || true
-        fail "the counts (>) are not those of the table in model/README.md (<)"
-    fi
-
+    # How many sets are expanded depends a little on the order of the search.
+    demand "each scope has about as many state sets as model/README.md says" \
+        "$(published)"' as $published | all(.scopes[]; (.distinct / $published[.name].sets - 1 | fabs) <= '$SETS_TOLERANCE')'
     ((code == 0)) || fail "model check ended with exit code $code"
+
+    if [[ ${1:-} != --fast ]]; then
+        "$model" check --all --engine plain --json >"$report" || fail "model check --engine plain ended with exit code $?"
+        jq -r '.scopes[] | "\(.name): \(.states) transitions, \(.distinct) states, depth \(.depth), \(.seconds) s"' "$report"
+        demand "the plain search has exactly the counts of model/README.md" \
+            "$(published)"' as $published | (.scopes | length) >= 42 and all(.scopes[]; [.states, .distinct, .depth] == $published[.name].plain)'
+    fi
 
     code=0
     "$model" variants --json >"$report" || code=$?
@@ -74,13 +75,11 @@ check() {
     ((code == 0)) || fail "model variants ended with exit code $code"
 
     [[ ${1:-} != --fast ]] || return 0
-    # What falls in a scope proves something only if the rules as they are meant hold there. The default scopes are done; the
-    # deep ones take minutes and gigabytes, and are run by hand (model/README.md).
-    mapfile -t scopes < <(comm -13 <(awk '{ print $1 }' <<<"$counted" | cat - <(deep) | sort -u) \
-        <(jq -r '.variants[].scope' "$report" | sort -u))
+    # A violation in a scope proves something only if the correct rules hold there. The scopes of the table are done.
+    mapfile -t scopes < <(jq -r --argjson done "$(published)" '[.variants[].scope] | unique[] | select($done[.] == null)' "$report")
     code=0
     "$model" check "${scopes[@]}" --json >"$report" || code=$?
-    jq -r '.scopes[] | "\(.name): \(.distinct) distinct, depth \(.depth), \(.seconds) s"' "$report"
+    jq -r '.scopes[] | "\(.name): \(.distinct) state sets, \(.seconds) s"' "$report"
     demand "the correct rules hold in every scope of a variant" \
         '.complete == true and .ok == true and all(.scopes[]; all(.properties[]; .holds == true))'
     ((code == 0)) || fail "model check of the scopes of variants ended with exit code $code"
@@ -119,6 +118,6 @@ case ${1:-} in
         model=$(built model)
         "$@"
         ;;
-    stateright) cargo test --release --locked -p model --test all engine:: -- --ignored --nocapture ;;
+    stateright) cargo test --release --locked -p model --test all -- engine:: reduced:: --ignored --nocapture ;;
     *) fail "usage: ci/model.sh check [--fast] | prove [--both] | stateright" ;;
 esac

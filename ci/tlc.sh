@@ -76,7 +76,7 @@ scope() {
     local name=$1 configuration=spec/tla/$2 options=() dump=() against=() code=0 states distinct depth expected
     local log=$directory/$name.log report=$directory/$name.json projection=$directory/$name-projection.json
     [[ $3 == true ]] || options=(--no-reductions)
-    timed "$directory/model-time" "$model" check "$name" --json --workers "$WORKERS" "${options[@]}" >"$report" ||
+    timed "$directory/model-time" "$model" check "$name" --engine plain --json --workers "$WORKERS" "${options[@]}" >"$report" ||
         differ "$name: the model ended with exit code $?"
     expected=$(jq -r '.scopes[0] | "\(.states) \(.distinct) \(.depth)"' "$report")
     if (($(jq '.scopes[0].distinct' "$report") <= ONE_BY_ONE_MAX)); then
@@ -118,7 +118,7 @@ variant() {
     local name=$1 scope=$2 configuration=$directory/$1.cfg log=$directory/$1.log report=$directory/$1.json
     local code=0 fell steps seconds expected
     "$model" tlc "$scope" --variant "$name" --configuration >"$configuration"
-    "$model" check "$scope" --variant "$name" --json >"$report" || code=$?
+    "$model" check "$scope" --variant "$name" --engine plain --json >"$report" || code=$?
     ((code == VIOLATED_MODEL || code == 0)) || differ "$name: the model ended with exit code $code"
     # What falls, the steps to it, and the distinct states where nothing falls.
     expected=$(jq -r '.scopes[0] | [.properties[] | select(.holds | not)] as $fallen |

@@ -92,7 +92,7 @@ fn check_says_a_line_a_scope_and_a_verdict_and_the_rest_if_asked() {
     let brief = printed(&["check", "forwarding", "evicted"], Exit::Done);
     let lines: Vec<_> = brief.lines().collect();
     assert!(
-        lines.len() == 6 && lines[4].starts_with("Agreement and 8 more properties hold in all "),
+        lines.len() == 6 && lines[4].starts_with("Agreement and 8 more properties hold in every "),
         "{brief}"
     );
     assert!(lines[5].starts_with("Not applicable within these bounds: lease exclusivity, "), "{brief}");
@@ -100,7 +100,7 @@ fn check_says_a_line_a_scope_and_a_verdict_and_the_rest_if_asked() {
     assert_eq!(row.split_whitespace().skip(1).take(5).collect::<Vec<_>>(), ["3", "2", "1", "1", "no"]);
     let leased = printed(&["check", "members-lease"], Exit::Done);
     assert!(
-        leased.contains("\nAgreement, lease exclusivity and 11 more properties hold in all "),
+        leased.contains("\nAgreement, lease exclusivity and 11 more properties hold in every "),
         "{leased}"
     );
     let all = printed(&["check", "forwarding", "--verbose"], Exit::Done);
@@ -109,6 +109,28 @@ fn check_says_a_line_a_scope_and_a_verdict_and_the_rest_if_asked() {
         "{all}"
     );
     assert!(all.contains("  not applicable  lease exclusivity\n"), "{all}");
+}
+
+#[test]
+fn check_stops_at_the_first_violation_unless_it_is_to_go_on() {
+    // A promise with two votes never arrives, so some states cannot recover.
+    let file = directory("first").join("broken.toml");
+    std::fs::write(&file, "like = \"recovers\"\nmessage_max = 1\n").expect("it is writable");
+    let arguments = ["check", text(&file), "forwarding", "--threads", "1"];
+    let said = printed(&arguments, Exit::NotReached);
+    assert_eq!(said.matches("is violated after").count(), 1, "{said}");
+    assert!(said.contains("--keep-going") && !said.contains("\nforwarding "), "{said}");
+    let said = printed(&[&arguments[..], &["--keep-going"]].concat(), Exit::NotReached);
+    assert!(!said.contains("--keep-going") && said.contains("\nforwarding "), "{said}");
+    let report = json(&[&arguments[..], &["--json"]].concat(), Exit::NotReached);
+    assert_eq!((&report["complete"], &report["counts"]), (&json!(true), &json!("state sets")));
+}
+
+#[test]
+fn the_list_and_the_suggestions_know_every_scope() {
+    let list = printed(&["check", "--list"], Exit::Done);
+    assert!(model::scope::all().all(|scope| list.contains(&format!("\n  {} ", scope.name))), "{list}");
+    assert!(refused(&["check", "lease-restar"]).contains("did you mean 'lease-restart'"));
 }
 
 #[test]

@@ -4,7 +4,8 @@ use std::fmt::Write;
 
 use crate::pages;
 use crate::pages::part;
-use model::scope::{DEEP_SCOPES, SCOPES};
+use model::scope::{DEEP_SCOPES, FEATURES, SCOPES, Scope};
+use model::system::probes::LIMITS;
 use model::system::properties::PROPERTIES;
 
 const PATH: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/README.md");
@@ -20,32 +21,35 @@ fn the_tables_of_the_page_are_those_of_the_code() {
     let page = std::fs::read_to_string(PATH).expect("the page is there");
     let counts = |name: &str| {
         let row = part(&page, "scope-table").lines().find(|line| line.starts_with(&format!("| `{name}` |")));
-        let cells = row.unwrap_or("| | | | not counted | | |").split('|').skip(4).take(3);
+        let cells = row.unwrap_or("| | | | | | | not counted |").split('|').skip(4).take(4);
         cells.map(str::trim).collect::<Vec<_>>().join(" | ")
     };
     let mut table = String::from(
-        "| scope | what it is for | bounds | states | distinct | depth |\n| --- | --- | --- | ---: | ---: | ---: |\n",
+        "| scope | what it is for | bounds | transitions | states | depth | state sets |\n\
+         | --- | --- | --- | ---: | ---: | ---: | ---: |\n",
     );
     for scope in SCOPES {
         let (name, counts) = (scope.name, counts(scope.name));
-        let _ = writeln!(table, "| `{name}` | {} | {} | {counts} |", scope.purpose, scope.bounds());
+        let large = if scope.large { " (`--all`)" } else { "" };
+        let _ = writeln!(table, "| `{name}` | {}{large} | {} | {counts} |", scope.purpose, scope.bounds());
     }
     hold("scope-table", &table);
 
     let measured = |name: &str| {
         let row = part(&page, "deep").lines().find(|line| line.starts_with(&format!("| `{name}` |")));
-        let cells = row.unwrap_or("| | | | not measured | | | |").split('|').skip(4).take(5);
+        let cells = row.unwrap_or("| | | | not measured | | |").split('|').skip(4).take(3);
         cells.map(str::trim).collect::<Vec<_>>().join(" | ")
     };
     let mut table = String::from(
-        "| scope | what it is for | bounds | states | distinct | depth | seconds | bytes a state |\n\
-         | --- | --- | --- | ---: | ---: | ---: | ---: | ---: |\n",
+        "| scope | what it is for | bounds | state sets | seconds | MiB |\n\
+         | --- | --- | --- | ---: | ---: | ---: |\n",
     );
     for scope in DEEP_SCOPES {
         let (name, measured) = (scope.name, measured(scope.name));
         let _ = writeln!(table, "| `{name}` | {} | {} | {measured} |", scope.purpose, scope.bounds());
     }
     hold("deep", &table);
+    hold("pairs", &pairs());
 
     let mut table = String::from("| property | what it says |\n| --- | --- |\n");
     for property in PROPERTIES {
@@ -54,6 +58,44 @@ fn the_tables_of_the_page_are_those_of_the_code() {
     hold("properties", &table);
 
     hold("variants", &model::variants::table::markdown());
+}
+
+/// The first scope that must reach the probes of both features: one of the default check, if there is one.
+fn meeting(one: &str, other: &str) -> Option<&'static Scope> {
+    SCOPES.iter().find(|scope| scope.probes.contains(&one) && scope.probes.contains(&other))
+}
+
+/// The table of pairs. A cell has the number of a scope in the list below it.
+fn pairs() -> String {
+    let mut numbered: Vec<&Scope> = Vec::new();
+    let columns = &FEATURES[..FEATURES.len() - 1];
+    let mut table =
+        format!("| |{}\n", columns.iter().map(|(name, _)| format!(" {name} |")).collect::<String>());
+    let _ = writeln!(table, "| --- |{}", " ---: |".repeat(columns.len()));
+    for (row, (name, probe)) in FEATURES.iter().enumerate().skip(1) {
+        let _ = write!(table, "| {name} |");
+        for (other_name, other) in &FEATURES[..row] {
+            let scope =
+                meeting(probe, other).unwrap_or_else(|| panic!("{name} and {other_name} meet in no scope"));
+            let known = numbered.iter().position(|known| known.name == scope.name);
+            let place = known.unwrap_or_else(|| {
+                numbered.push(scope);
+                numbered.len() - 1
+            });
+            let _ = write!(table, " {}{} |", place + 1, if scope.large { "\\*" } else { "" });
+        }
+        let _ = writeln!(table, "{}", " |".repeat(columns.len() - row));
+    }
+    let names: Vec<_> =
+        (1..).zip(numbered).map(|(number, scope)| format!("{number}&nbsp;`{}`", scope.name)).collect();
+    format!("{table}\n{}.\n", names.join(", "))
+}
+
+#[test]
+fn every_limit_is_reached_in_a_scope_of_the_default_check() {
+    let is_required = |name: &&str| SCOPES.iter().any(|scope| !scope.large && scope.probes.contains(name));
+    let unreached: Vec<_> = LIMITS.iter().map(|probe| probe.name).filter(|name| !is_required(name)).collect();
+    assert_eq!(unreached, [crate::probes::BEYOND_SCOPES]);
 }
 
 /// The counterexample in the project's README is the one that its command finds, drawn by `replay --svg`.

@@ -9,6 +9,7 @@ use model::search::engine::{self, End, Limits, Space};
 use model::search::{self, Engine, Outcome, Progress, Request};
 use model::state::State;
 use model::system::System;
+use model::tell::published;
 use model::variants::{self, Description, Variant};
 use stateright::{Checker, Model};
 
@@ -126,7 +127,7 @@ fn both_searches_find_counterexamples_of_the_same_length() {
 #[test]
 #[ignore = "it takes long: ci/model.sh stateright"]
 fn both_searches_agree_on_every_scope_and_variant() {
-    for scope in SCOPES {
+    for scope in SCOPES.iter().filter(|scope| published::counts(scope.name).is_some()) {
         counted_alike(scope, &[2]);
         println!("scope {}: the same counts", scope.name);
     }

@@ -77,7 +77,7 @@ const REACHED_IN: &[(&str, &str)] = &[
 const PLAIN: &str = "servers=2; slots=1; views=1; updates=1; begun=true";
 
 /// It takes 33 gaps, which is more slots than a scope may have.
-const BEYOND_SCOPES: &str = "a server has more gaps than it asks about";
+pub(crate) const BEYOND_SCOPES: &str = "a server has more gaps than it asks about";
 
 /// [`PLAIN`] with other bounds, in TOML with semicolons between the lines.
 pub(crate) fn scope(bounds: &str) -> Scope {

@@ -1,7 +1,6 @@
 //! The counts that the README publishes, and the variants that must fall.
 
 use model::exit::Exit;
-use model::scope::VARIANT_SCOPES;
 use model::scope::{self, SCOPES, Scope};
 use model::search::{self, Outcome, Progress, Request};
 use model::tell::published::{self, Counts};
@@ -15,11 +14,20 @@ fn explore(scopes: Vec<Scope>, variant: Variant) -> Vec<Outcome> {
 
 #[test]
 fn no_two_scopes_have_one_name() {
-    let scopes = SCOPES.iter().chain(VARIANT_SCOPES);
+    let scopes = scope::all();
     let mut names: Vec<_> = scopes.map(|scope| scope.name).collect();
     names.sort_unstable();
     let twice = names.windows(2).find(|pair| pair[0] == pair[1]);
     assert_eq!(twice, None);
+}
+
+#[test]
+fn the_first_scope_is_the_projects_claim() {
+    let Scope { servers, views, slots, updates, begun, candidates, cut, probes, .. } = SCOPES[0];
+    assert_eq!((servers, views, slots, updates, begun, candidates, cut), (3, 2, 2, 2, false, None, None));
+    assert!(
+        probes.contains(&"the lease moves to another server") && probes.contains(&"a second slot is applied")
+    );
 }
 
 #[test]
@@ -30,8 +38,13 @@ fn large_scopes_come_last() {
 #[test]
 fn the_readme_publishes_the_counts_of_every_scope() {
     const SMALL: usize = 100_000;
+    let uncounted: Vec<_> =
+        SCOPES.iter().map(|scope| scope.name).filter(|name| published::state_sets(name).is_none()).collect();
+    assert_eq!(uncounted, [""; 0]);
     let published = |scope: &Scope| published::counts(scope.name).expect(scope.name);
-    let small = SCOPES.iter().filter(|scope| published(scope).distinct < SMALL);
+    let small = SCOPES
+        .iter()
+        .filter(|scope| published::counts(scope.name).is_some_and(|counts| counts.distinct < SMALL));
     let outcomes = explore(small.cloned().collect(), Variant::Correct);
     assert!(outcomes.len() >= 3, "only {} scopes are small", outcomes.len());
     for outcome in &outcomes {

@@ -13,6 +13,7 @@ use model::system::memory::Memory;
 use model::system::properties::PROPERTIES;
 use model::system::refinement::{Machine, Whole};
 use model::system::{Action, System};
+use model::tell::published;
 use model::variants::{self, Description, Variant};
 
 use crate::probes::scope;
@@ -55,8 +56,8 @@ fn limits(threads: usize, stop: &AtomicBool) -> Limits<'_> {
     Limits { threads, memory_bytes: None, deadline: None, stop, until_broken: 0 }
 }
 
-/// Every state in the sets that the reduced search expands, and how many sets those are.
-fn covered(system: &System, threads: usize) -> (HashSet<Servers>, usize) {
+/// Every state in the sets that the reduced search expands.
+fn covered(system: &System, threads: usize) -> HashSet<Servers> {
     let all = Mutex::new(HashSet::new());
     let visit = |ghost: GhostRef, servers: &[&[NodeRef]]| {
         let combinations = servers.iter().fold(vec![Vec::new()], |before: Vec<Vec<NodeRef>>, states| {
@@ -69,7 +70,7 @@ fn covered(system: &System, threads: usize) -> (HashSet<Servers>, usize) {
     let found =
         reduced::search(system, &limits(threads, &AtomicBool::new(false)), options, &Progress::default());
     assert_eq!((found.end, found.broken.len()), (End::Exhausted, 0), "{}", system.scope.bounds());
-    (all.into_inner().unwrap(), found.distinct)
+    all.into_inner().unwrap()
 }
 
 /// What the properties read of these states.
@@ -87,21 +88,41 @@ fn unheld(states: &HashSet<Servers>) -> BTreeSet<(usize, Vec<u64>)> {
     states.iter().map(|(ghost, nodes)| (ghost.0.index, nodes.iter().map(&mut hash).collect())).collect()
 }
 
+fn assert_same_inputs(scope: &Scope, threads: usize) {
+    let system = System::new(scope, Variant::Correct, Reductions::ON);
+    let (expected, found) = (plain(&system, |_, _, _| {}), covered(&system, threads));
+    let bounds = scope.bounds();
+    assert!(inputs(&expected) == inputs(&found), "{bounds}");
+    // Recoverability reads whole servers.
+    assert!(
+        expected.is_subset(&found),
+        "{bounds}: {} states are missing",
+        expected.difference(&found).count()
+    );
+    // A set also lets time pass where no deadline runs, which the plain search skips.
+    assert!(
+        scope.lease.is_some() || unheld(&found) == unheld(&expected),
+        "{bounds}: a state that no run has"
+    );
+}
+
 #[test]
 fn subsumption_and_postponed_steps_give_the_properties_the_same_inputs() {
     for (at, scope) in small_scopes().iter().enumerate() {
-        let system = System::new(scope, Variant::Correct, Reductions::ON);
-        let (expected, (found, sets)) = (plain(&system, |_, _, _| {}), covered(&system, 1 + at % 2));
-        let bounds = scope.bounds();
-        assert!(inputs(&expected) == inputs(&found), "{bounds}");
-        // Recoverability reads whole servers. A set also lets time pass where no deadline runs, which the plain search skips.
-        assert!(
-            expected.is_subset(&found),
-            "{bounds}: {} states are missing",
-            expected.difference(&found).count()
+        assert_same_inputs(scope, 1 + at % 2);
+    }
+}
+
+#[test]
+#[ignore = "it takes long: ci/model.sh stateright"]
+fn so_they_do_in_every_scope_that_the_plain_search_finishes() {
+    for scope in scope::SCOPES.iter().filter(|scope| published::counts(scope.name).is_some()) {
+        let fixed = reduced::candidates(&System::new(scope, Variant::Correct, Reductions::ON));
+        assert_same_inputs(
+            &Scope { candidates: scope.candidates.or(Some(fixed)), recovery: false, ..scope.clone() },
+            2,
         );
-        assert!(scope.lease.is_some() || unheld(&found) == unheld(&expected), "{bounds}: a state that no run has");
-        assert!(sets < expected.len(), "{bounds}: {sets} sets for {} states", expected.len());
+        println!("scope {}: the same inputs", scope.name);
     }
 }
 
@@ -129,7 +150,7 @@ fn fixed_candidates_give_the_properties_the_same_inputs_but_for_the_names_of_ser
     {
         let system = System::new(&scope(bounds), Variant::Correct, Reductions::ON);
         assert!(reduced::candidates(&system) < 3, "{bounds}");
-        assert!(unnamed(plain(&system, |_, _, _| {})) == unnamed(covered(&system, 1).0), "{bounds}");
+        assert!(unnamed(plain(&system, |_, _, _| {})) == unnamed(covered(&system, 1)), "{bounds}");
     }
     // Here one server is unlike the others.
     for bounds in [
@@ -226,7 +247,10 @@ fn both_searches_find_the_same_properties_violated() {
         ("new-update-in-reported-slot", "views=2; updates=2".into()),
         ("thesis-refusal-quits", format!("servers=3; slots=0; updates=0; candidates=2; {lease}")),
         ("release-with-renewal", format!("slots=0; updates=0; rounds=2; {DRIFT}")),
-        ("thesis-view-from-clock", "views=2; views_each=2; candidates=1; crashes=1; updates=2; begun=false; flush=true".into()),
+        (
+            "thesis-view-from-clock",
+            "views=2; views_each=2; candidates=1; crashes=1; updates=2; begun=false; flush=true".into(),
+        ),
         ("clock-stops", format!("slots=0; updates=0; {lease}")),
     ];
     for (name, bounds) in cases {

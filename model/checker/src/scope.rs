@@ -2,7 +2,11 @@
 
 mod deep;
 mod default;
+mod features;
 mod limits;
+mod pairs;
+mod queues;
+mod table;
 mod tlc;
 mod variants;
 
@@ -10,8 +14,9 @@ use serde::{Deserialize, Serialize};
 use spec::{Config, ConfigError, DiskLoss, Membership, Message, ServerId, ServerSet, SessionId, Slot, Span};
 
 pub use deep::DEEP_SCOPES;
-pub use default::SCOPES;
+pub use features::FEATURES;
 pub use limits::Limits;
+pub use table::SCOPES;
 pub use tlc::TLC_SCOPES;
 pub use variants::VARIANT_SCOPES;
 

@@ -265,6 +265,11 @@ impl Arguments {
         !self.names_scopes() && self.variant.is_none() && !self.deep
     }
 
+    fn is_variant_in_its_scope(&self) -> bool {
+        let variant = self.variant.as_deref().and_then(variants::named);
+        variant.is_some_and(|variant| !self.names_scopes() || self.scopes == [variant.scope])
+    }
+
     fn method(&self) -> Method {
         let mut method = Method::from(self.engine());
         method.stops_at_first = !(self.keep_going || self.json || self.report.is_some());
@@ -278,7 +283,7 @@ impl Arguments {
     fn engine(&self) -> Engine {
         match self.engine {
             // A variant's scope is small, and its counterexample must be a shortest one.
-            None if self.no_reductions || (self.variant.is_some() && !self.names_scopes()) => Engine::Plain,
+            None if self.no_reductions || self.is_variant_in_its_scope() => Engine::Plain,
             None | Some(EngineName::Reduced) => Engine::Reduced,
             Some(EngineName::Plain) => Engine::Plain,
             Some(EngineName::Stateright) => Engine::Stateright,

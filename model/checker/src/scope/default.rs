@@ -1,7 +1,11 @@
-//! The scopes of `check`. Together they take a few minutes, or one minute without the large ones.
+//! The scopes of `check` for the protocol's parts.
 
 use spec::ServerId;
 
+use super::features::{
+    CRASHES, DRIFT, FIVE_SERVERS, LATE_DISKS, LEASES, LOST_DISKS, MEMBERS, PARTS, PRE_VOTES, RETRIES, SLOTS,
+    SNAPSHOTS, VIEWS,
+};
 use super::{Clocks, ONE_PACE, OutOfBound, RESTART_CLOCKS, SHORT_CLOCKS, Scope};
 
 /// Five servers with some links cut, and the smallest bounds that show the consequences.
@@ -35,15 +39,31 @@ pub(super) const OUT_OF_BOUND: Scope = Scope {
     ..Scope::BASE
 };
 
-/// The scopes in the order `check` explores them: small ones first, for early results; then the longest, so that no thread is
-/// left finishing it alone; and the large ones only with `--all`.
-pub const SCOPES: &[Scope] = &[
+/// The project's central claim, and then a scope for each part of the protocol.
+pub(super) const PROTOCOL: &[Scope] = &[
+    Scope {
+        name: "paxos-lease",
+        purpose: "views, two slots and a lease that moves, all in one",
+        rounds: 1,
+        lease: Some(ONE_PACE),
+        probes: &[
+            LEASES,
+            SLOTS,
+            "the lease moves to another server",
+            "a lease read sees an update",
+            "a lease read must wait for older views",
+            "an older view completes a value under a lease",
+            "a new leader fills a hole",
+        ],
+        ..Scope::BASE
+    },
     Scope {
         name: "evicted",
         purpose: "there is room for one session only, and a client asks again",
         views: 1,
         retries: 1,
         sessions_max: Some(1),
+        probes: &[SLOTS, RETRIES, "an update of an evicted session is refused"],
         ..Scope::BASE
     },
     Scope {
@@ -71,6 +91,11 @@ pub const SCOPES: &[Scope] = &[
         flush: true,
         recovery: true,
         probes: &[
+            SLOTS,
+            CRASHES,
+            LATE_DISKS,
+            SNAPSHOTS,
+            MEMBERS,
             "a leader commits the change that removes it",
             "a change of the members makes votes behind it void",
             "a server votes that has joined",
@@ -91,6 +116,10 @@ pub const SCOPES: &[Scope] = &[
         flush: true,
         recovery: true,
         probes: &[
+            SLOTS,
+            VIEWS,
+            LATE_DISKS,
+            MEMBERS,
             "a leader that stays a member stands in the next epoch",
             "a change of the members makes votes behind it void",
             "a change of the members comes too late",
@@ -125,6 +154,9 @@ pub const SCOPES: &[Scope] = &[
         begun: true,
         candidates: Some(3),
         probes: &[
+            SLOTS,
+            VIEWS,
+            MEMBERS,
             "a leader commits the change that removes it",
             "a change of the members makes votes behind it void",
             "a server votes that has joined",
@@ -140,7 +172,13 @@ pub const SCOPES: &[Scope] = &[
         rounds: 1,
         begun: true,
         lease: Some(SHORT_CLOCKS),
-        probes: &["a leader commits the change that removes it", "a lease is acquired from other members"],
+        probes: &[
+            DRIFT,
+            SLOTS,
+            MEMBERS,
+            "a leader commits the change that removes it",
+            "a lease is acquired from other members",
+        ],
         ..Scope::BASE
     },
     Scope {
@@ -167,7 +205,7 @@ pub const SCOPES: &[Scope] = &[
         rounds: 1,
         rounds_together: Some(2),
         lease: Some(Clocks { lease_term: 4, grant_term: 4, slow: 2, fast: 2 }),
-        probes: &["a lease is acquired", "a leader with a lease prepares a higher view"],
+        probes: &[VIEWS, "a lease is acquired", "a leader with a lease prepares a higher view"],
         ..Scope::BASE
     },
     Scope {
@@ -195,6 +233,7 @@ pub const SCOPES: &[Scope] = &[
         slots: 3,
         retries: 1,
         one_client: true,
+        probes: &[SLOTS, RETRIES],
         ..Scope::BASE
     },
     Scope {
@@ -233,7 +272,7 @@ pub const SCOPES: &[Scope] = &[
         crashes: 1,
         crashes_together: Some(1),
         flush: true,
-        probes: &["a view is established", "a crash loses records"],
+        probes: &[CRASHES, LATE_DISKS, "a view is established", "a crash loses records"],
         ..Scope::BASE
     },
     Scope {
@@ -243,7 +282,7 @@ pub const SCOPES: &[Scope] = &[
         part_votes: Some(1),
         message_max: Some(1),
         recovery: true,
-        probes: &["a view is established", "a new leader proposes what an old one began"],
+        probes: &[SLOTS, PARTS, "a view is established", "a new leader proposes what an old one began"],
         ..Scope::BASE
     },
     Scope {
@@ -257,7 +296,7 @@ pub const SCOPES: &[Scope] = &[
         crashes_together: Some(2),
         lease: Some(SHORT_CLOCKS),
         restart_lease: Some(RESTART_CLOCKS),
-        probes: &["a lease is acquired", "a restarted grantor keeps a candidate out"],
+        probes: &[DRIFT, CRASHES, "a lease is acquired", "a restarted grantor keeps a candidate out"],
         ..Scope::BASE
     },
     Scope {
@@ -305,6 +344,8 @@ pub const SCOPES: &[Scope] = &[
         compactions: 1,
         recovery: true,
         probes: &[
+            SNAPSHOTS,
+            PRE_VOTES,
             "a snapshot is offered instead of a pre-vote",
             "a follower is brought up to date by a snapshot",
         ],
@@ -335,7 +376,7 @@ pub const SCOPES: &[Scope] = &[
         forward: true,
         flush: true,
         recovery: true,
-        probes: &["an update is forwarded", "a lease is acquired"],
+        probes: &[DRIFT, LATE_DISKS, "an update is forwarded", "a lease is acquired"],
         ..Scope::BASE
     },
     Scope {
@@ -346,6 +387,8 @@ pub const SCOPES: &[Scope] = &[
         rounds: 1,
         lease: Some(SHORT_CLOCKS),
         probes: &[
+            LEASES,
+            DRIFT,
             "a lease read sees an update",
             "a lease read must wait for older views",
             "an older view completes a value under a lease",
@@ -364,7 +407,7 @@ pub const SCOPES: &[Scope] = &[
         crashes: 1,
         crashes_together: Some(1),
         flush: true,
-        probes: &["a view is established", "a crash loses records"],
+        probes: &[CRASHES, LATE_DISKS, "a view is established", "a crash loses records"],
         ..Scope::BASE
     },
     Scope {
@@ -380,6 +423,8 @@ pub const SCOPES: &[Scope] = &[
         damages: 2,
         compactions: 1,
         probes: &[
+            SNAPSHOTS,
+            LOST_DISKS,
             "a server whose disk was damaged takes part again",
             "a server that lacks votes tells another what is chosen",
         ],
@@ -407,7 +452,7 @@ pub const SCOPES: &[Scope] = &[
         crashes_together: Some(1),
         recovery: true,
         one_fault: true,
-        probes: &["a view is established", "a restarted server votes"],
+        probes: &[VIEWS, CRASHES, "a view is established", "a restarted server votes"],
         ..Scope::BASE
     },
     Scope {
@@ -419,7 +464,14 @@ pub const SCOPES: &[Scope] = &[
         rounds: 2,
         rounds_together: Some(3),
         lease: Some(SHORT_CLOCKS),
-        probes: &["a lease is renewed", "the lease moves to another server", "a grant keeps a candidate out"],
+        probes: &[
+            LEASES,
+            DRIFT,
+            VIEWS,
+            "a lease is renewed",
+            "the lease moves to another server",
+            "a grant keeps a candidate out",
+        ],
         ..Scope::BASE
     },
     Scope {
@@ -445,6 +497,9 @@ pub const SCOPES: &[Scope] = &[
         crashes: 2,
         crashes_together: Some(3),
         probes: &[
+            SLOTS,
+            VIEWS,
+            CRASHES,
             "a view is established",
             "a new leader proposes what an old one began",
             "a new leader fills a hole",
@@ -466,6 +521,8 @@ pub const SCOPES: &[Scope] = &[
         compactions: 1,
         recovery: true,
         probes: &[
+            SLOTS,
+            CRASHES,
             "a server forgets its log",
             "a forgotten slot is asked for",
             "a forgotten slot is proposed",
@@ -479,31 +536,29 @@ pub const SCOPES: &[Scope] = &[
     },
     Scope {
         name: "five",
-        large: true,
         purpose: "five servers, of which some cannot reach each other: a view may pass a leader by unseen",
-        probes: &["a lease is acquired", "a lagging server is reconciled"],
+        probes: &[FIVE_SERVERS, "a lease is acquired", "a lagging server is reconciled"],
         ..FIVE
     },
     Scope {
         name: "recovery",
-        large: true,
         purpose: "from every state, without further faults, everything gets done",
         views: 3,
         crashes: 1,
         crashes_together: Some(1),
         recovery: true,
-        probes: &["a view is established", "a new leader fills a hole"],
+        probes: &[SLOTS, VIEWS, CRASHES, "a view is established", "a new leader fills a hole"],
         ..Scope::BASE
     },
     Scope {
         name: "flush",
-        large: true,
         purpose: "records reach the disk late, and a crash keeps any prefix of them",
         slots: 1,
         crashes: 1,
         crashes_together: Some(1),
         flush: true,
         probes: &[
+            CRASHES,
             "a view is established",
             "a crash loses records",
             "a crash keeps some of the records",
@@ -514,16 +569,14 @@ pub const SCOPES: &[Scope] = &[
     },
     Scope {
         name: "majorities",
-        large: true,
         purpose: "five servers and majorities of three",
         servers: 5,
         slots: 1,
-        probes: &["a view is established", "a new leader proposes what an old one began"],
+        probes: &[FIVE_SERVERS, "a view is established", "a new leader proposes what an old one began"],
         ..Scope::BASE
     },
     Scope {
         name: "lease",
-        large: true,
         purpose: "the lease moves between servers whose clocks drift, and its holder or a grantor restarts",
         slots: 0,
         updates: 0,
@@ -534,6 +587,9 @@ pub const SCOPES: &[Scope] = &[
         rounds_together: Some(2),
         lease: Some(SHORT_CLOCKS),
         probes: &[
+            DRIFT,
+            VIEWS,
+            CRASHES,
             "a lease is acquired",
             "a lease is renewed",
             "the lease moves to another server",
@@ -545,7 +601,6 @@ pub const SCOPES: &[Scope] = &[
     },
     Scope {
         name: "lease-recovery",
-        large: true,
         purpose: "from every state some server soon holds the lease, also after a restart and beside a lasting fault",
         slots: 0,
         updates: 0,
@@ -556,21 +611,24 @@ pub const SCOPES: &[Scope] = &[
         lease: Some(SHORT_CLOCKS),
         recovery: true,
         one_fault: true,
-        probes: &["a lease is acquired"],
+        probes: &[DRIFT, CRASHES, "a lease is acquired"],
         ..Scope::BASE
     },
     Scope {
         name: "retries",
-        large: true,
         purpose: "a client asks again, maybe elsewhere, and its update is decided in two slots",
         views: 3,
         retries: 1,
-        probes: &["an update is decided twice and applied once", "a retry is answered with the first result"],
+        probes: &[
+            SLOTS,
+            VIEWS,
+            "an update is decided twice and applied once",
+            "a retry is answered with the first result",
+        ],
         ..Scope::BASE
     },
     Scope {
         name: "stable",
-        large: true,
         purpose: "a leader with a lease is refused and prepares a higher view of its own; leaders resign",
         slots: 0,
         updates: 0,
@@ -581,6 +639,8 @@ pub const SCOPES: &[Scope] = &[
         resigns: 1,
         lease: Some(SHORT_CLOCKS),
         probes: &[
+            DRIFT,
+            VIEWS,
             "a lease is acquired",
             "a leader with a lease prepares a higher view",
             "a release ends a grant",
