@@ -187,7 +187,8 @@ impl Liveness {
     /// The requirement that is unmet at the deadline.
     pub fn attempt(&self, servers: &[NodeRef], chosen: &BTreeMap<Slot, Choice>) -> Result<(), Amiss> {
         for (ended, &network) in self.ends(servers).iter().zip(&self.networks) {
-            let lost = |settled: &Settled| chosen.iter().find(|&(&slot, &value)| !settled.holds(slot, value));
+            let lost =
+                |settled: &Settled| chosen.iter().find(|&(&slot, &value)| !self.keeps(settled, slot, value));
             let stuck = match ended {
                 Ok(settled) => lost(settled).map(|(&slot, _)| Stuck::Lost(slot)),
                 Err(stuck) => Some(*stuck),
@@ -195,6 +196,15 @@ impl Liveness {
             stuck.map_or(Ok(()), |stuck| Err(Amiss { stuck, network }))?;
         }
         Ok(())
+    }
+
+    /// Whether a chosen value is present. An update of an evicted session is not applied, so a snapshot keeps no trace of it.
+    fn keeps(&self, settled: &Settled, slot: Slot, value: Choice) -> bool {
+        let evicted =
+            self.scope.sessions_max.map_or(0, |most| self.scope.sessions().saturating_sub(most.into()));
+        let refused =
+            matches!(value, Choice::Update(value) if self.scope.request(value).0.0 <= Slot(evicted));
+        settled.holds(slot, value) || (refused && slot <= settled.base)
     }
 
     /// The result of each schedule for these servers, up to the first failure.

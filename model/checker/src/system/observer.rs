@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 use std::ops::Deref;
 
-use spec::{Command, Effect, Epoch, Message, Phase, Role, Rules, ServerId, ServerSet, Slot, View};
+use spec::{Command, Effect, Epoch, Leading, Message, Phase, Role, Rules, ServerId, ServerSet, Slot, View};
 
 use crate::scope::{Scope, Value};
 use crate::state::intern::{Interner, Memo};
@@ -335,12 +335,18 @@ fn unseats(was: &Node, input: Input, is: &Node) -> bool {
     was.holder && !by_its_own_will(was, input) && matches!(is.replica.role(), Role::Follower) && votes
 }
 
-/// Whether a leader may step down on this input: it crashed, was told to resign, or has stalled in a view that it prepared
-/// because the previous one stalled.
+/// Whether a leader may step down on this input: it crashed, was told to resign, or gives up when it is time to renew.
 fn by_its_own_will(was: &Node, input: Input) -> bool {
-    let stalled = matches!(was.replica.role(), Role::Leading(leading) if leading.stalled);
+    let gives_up = matches!(was.replica.role(), Role::Leading(leading) if may_give_up(leading));
     matches!(input, Input::Crash(_) | Input::Wipe | Input::Damage(_) | Input::Resign)
-        || (stalled && input == Input::Renew)
+        || (gives_up && input == Input::Renew)
+}
+
+/// Whether a leader has stalled in a view that it prepared because the previous one stalled, or has not been heard for a term's worth
+/// of requests. Here timers fire at any time, so its lease may still run then.
+fn may_give_up(leading: &Leading<Value>) -> bool {
+    const REQUESTS_IN_A_TERM: u64 = 3;
+    leading.stalled || leading.lease.requested.saturating_sub(leading.lease.confirmed) >= REQUESTS_IN_A_TERM
 }
 
 fn proposals(local: &Local) -> impl Iterator<Item = (View, Slot, &Command<Value>)> {

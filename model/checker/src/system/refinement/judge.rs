@@ -328,10 +328,11 @@ impl<'a> Judge<'a> {
     /// A Promise's reports must match the server's history, because the machine assumes that they do.
     fn reports(&self, view: View) -> Verdict {
         let Some(leader_committed) = self.step.heard_prepare(view) else { return Ok(()) };
-        let honest = self.step.sent().all(|(_, message)| match message {
+        let Step { was, is, input, local, flush, .. } = *self.step;
+        let honest = durability::sent(was, input, local, flush).iter().all(|sent| match sent.message {
             Message::Promise { view: of, committed, reports, above, up_to, .. } if *of == view => {
-                [self.step.was, self.step.is].into_iter().any(|node| {
-                    let history = node.replica.history();
+                // A sole voter commits both before and after its own Promise in one step, so neither end of the step need show it.
+                [was.replica.history(), &sent.disk.history, is.replica.history()].into_iter().any(|history| {
                     *committed == history.committed()
                         && reports.iter().all(|report| {
                             history.entry(report.slot).is_some_and(|entry| {
