@@ -5,20 +5,22 @@
 //! (swarm testing, Groce et al. 2012): one is full of crashes, the next has none and keeps renewing leases. Together they cover
 //! more than uniform walks do.
 
+mod bounds;
+
 use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 use spec::ServerId;
 
-use crate::scope::{CLOCKS, Reductions, SERVERS_MAX, Scope};
+use crate::scope::{Reductions, SERVERS_MAX, Scope};
 use crate::state::State;
 use crate::step::Input;
-use crate::system::probes::PROBES;
 use crate::system::properties::{PROPERTIES, RECOVERABILITY};
 use crate::system::{Action, System};
 use crate::tell::act::Act;
 use crate::tell::replay::{Run, perform};
 use crate::variants::Variant;
+pub use bounds::wide;
 
 /// The parameters of a simulation.
 #[derive(Clone)]
@@ -32,45 +34,9 @@ pub struct Plan {
     pub steps_max: usize,
 }
 
-/// The names of all probes.
-const ALL_PROBES: [&str; PROBES.len()] = {
-    let mut names = [""; PROBES.len()];
-    let mut place = 0;
-    while place < names.len() {
-        names[place] = PROBES[place].name;
-        place += 1;
-    }
-    names
-};
-
-/// Bounds for walks of `servers` servers that allow everything the handlers can do.
-pub fn wide(servers: u8) -> Scope {
-    Scope {
-        name: "simulation",
-        purpose: "random walks",
-        servers,
-        slots: 6,
-        views: 2 * servers,
-        views_each: 4,
-        updates: 4,
-        retries: 3,
-        crashes: 2,
-        rounds: 4,
-        resigns: 2,
-        reads: 4,
-        lease: Some(CLOCKS),
-        compactions: 3,
-        flush: true,
-        forward: true,
-        recovery: true,
-        probes: &ALL_PROBES,
-        ..Scope::custom()
-    }
-}
-
 /// The result of one walk.
 pub struct Walk {
-    /// The walk's bounds: the plan's, or tighter.
+    /// The walk's bounds: those that it drew from the plan's.
     pub scope: Scope,
     /// How many steps it took.
     pub steps: usize,
@@ -104,6 +70,15 @@ impl Random {
     /// A number below `end`, which is small, so that the bias does not matter.
     fn below(&mut self, end: usize) -> usize {
         usize::try_from(self.next() % end.max(1) as u64).unwrap_or(0)
+    }
+
+    fn one_in(&mut self, odds: usize) -> bool {
+        self.below(odds) == 0
+    }
+
+    /// A number from zero to `most`.
+    fn up_to(&mut self, most: u8) -> u8 {
+        u8::try_from(self.below(usize::from(most) + 1)).unwrap_or(0)
     }
 }
 
@@ -208,22 +183,6 @@ impl Taste {
 }
 
 impl Plan {
-    /// Draws a scope within the plan's bounds, with some features disabled.
-    fn draw(&self, random: &mut Random) -> Scope {
-        let mut scope = self.scope.clone();
-        scope.flush &= random.below(3) == 0;
-        scope.forward &= random.below(2) == 0;
-        scope.recovery &= random.below(4) == 0;
-        if random.below(3) == 0 {
-            (scope.updates, scope.slots, scope.retries) = (0, 0, 0);
-        }
-        scope.crashes = u8::try_from(random.below(usize::from(scope.crashes) + 1)).unwrap_or(0);
-        if random.below(4) == 0 {
-            (scope.lease, scope.rounds) = (None, scope.rounds.min(1));
-        }
-        scope
-    }
-
     fn system(&self, scope: &Scope) -> System {
         System::new(scope, self.variant, self.reductions)
     }
@@ -232,7 +191,7 @@ impl Plan {
 /// Walk `number` of a plan.
 pub fn walk(plan: &Plan, number: u64) -> Walk {
     let mut random = Random::new(plan.seed, number);
-    let scope = plan.draw(&mut random);
+    let scope = bounds::draw(&plan.scope, number, &mut random);
     let system = plan.system(&scope);
     let mut taste = Taste::draw(&mut random);
     let mut state = system.initial_state();

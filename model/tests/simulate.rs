@@ -1,11 +1,13 @@
 //! Random walks are deterministic per seed, pass under the correct rules, and catch variants. Minimised counterexamples still
 //! fail.
 
-use model::scope::Reductions;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use model::scope::{Reductions, Scope};
 use model::search::Counterexample;
 use model::simulate::{Batch, Plan, Walk, minimise, walk, wide};
+use model::system::probes::{FEATURES, PROBES};
 use model::system::properties::PROPERTIES;
 use model::tell::act::Act;
 use model::tell::replay::replay;
@@ -42,9 +44,33 @@ fn a_walk_follows_from_seed_and_number_alone() {
 
 #[test]
 fn walks_of_the_correct_rules_break_nothing_and_come_by_nearly_everything() {
-    let batch = Batch::run(&plan("correct"), 0..400);
-    assert_eq!((batch.walks, batch.failed), (400, None));
-    assert!(batch.reached.len() >= 25, "only {:?}", batch.reached);
+    let mut batch = Batch::run(&plan("correct"), 0..200);
+    // Three servers get further in as many steps, and the odd walks draw from all features.
+    let three = Plan { scope: wide(3), ..plan("correct") };
+    (1..1000).step_by(2).for_each(|number| batch.add(Batch::run(&three, number..number + 1)));
+    assert_eq!((batch.walks, batch.failed), (700, None));
+    let missed: Vec<_> =
+        PROBES.iter().map(|probe| probe.name).filter(|name| !batch.reached.contains(*name)).collect();
+    assert!(missed.len() <= PROBES.len() / 8, "not reached: {missed:#?}");
+    assert!(FEATURES.iter().all(|probe| !missed.contains(&probe.name)), "not reached: {missed:#?}");
+}
+
+#[test]
+fn walks_draw_valid_bounds_with_every_feature_and_limit() {
+    let plan = Plan { steps_max: 0, ..plan("correct") };
+    let mut set = BTreeSet::new();
+    let plain = serde_json::to_value(Scope::custom()).unwrap();
+    for scope in (0..400).map(|number| walk(&plan, number).scope) {
+        assert_eq!(scope.validate(), Ok(()), "{}", scope.bounds());
+        let bounds = serde_json::to_value(&scope).unwrap();
+        let limits = bounds["limits"].as_object().into_iter().flatten();
+        let differ =
+            bounds.as_object().unwrap().iter().chain(limits).filter(|(key, value)| plain[key] != **value);
+        set.extend(differ.map(|(key, _)| key.clone()));
+    }
+    let wanted = "founders change other_change learners quorums wipes damages out_of_bound pre_votes part_votes catch_up_max \
+                  sessions_max window window_values list_values slots_ahead_max waiting_max backoff reads recovery";
+    assert_eq!(wanted.split(' ').find(|key| !set.contains(*key)), None);
 }
 
 #[test]
