@@ -92,14 +92,15 @@ pub(crate) fn scope(bounds: &str) -> Scope {
 }
 
 /// The probes among these that a scope does not reach.
-fn missed(scope: Scope, probes: Vec<&'static str>) -> Vec<&'static str> {
-    let system = System::new(&Scope { probes: probes.leak(), ..scope }, Variant::Correct, Reductions::ON);
+fn missed(scope: &Scope, probes: Vec<&'static str>) -> Vec<&'static str> {
+    let system =
+        System::new(&Scope { probes: probes.leak(), ..scope.clone() }, Variant::Correct, Reductions::ON);
     let missed = || system.probes().into_iter().filter(|(_, reached)| !reached).map(|(name, _)| name);
     let (mut memory, mut queue) = (Memory::default(), VecDeque::from([system.initial_state()]));
     let mut seen: HashSet<State> = HashSet::new();
     while let Some(state) = queue.pop_front().filter(|_| missed().next().is_some()) {
         system.successors(&mut memory, &state, &mut |_, next| {
-            queue.extend(seen.insert(*next).then_some(*next))
+            queue.extend(seen.insert(*next).then_some(*next));
         });
     }
     missed().collect()
@@ -113,7 +114,7 @@ fn listed() -> impl Iterator<Item = &'static str> {
 fn each_is_reached_in_its_scope() {
     assert!(listed().filter(|name| *name != BEYOND_SCOPES).eq(REACHED_IN.iter().map(|(name, _)| *name)));
     let missed: Vec<_> =
-        REACHED_IN.iter().flat_map(|(name, bounds)| missed(scope(bounds), vec![name])).collect();
+        REACHED_IN.iter().flat_map(|(name, bounds)| missed(&scope(bounds), vec![name])).collect();
     assert_eq!(missed, [""; 0]);
 }
 
@@ -122,7 +123,7 @@ fn none_is_reached_without_its_feature_or_limit() {
     for bounds in
         ["servers=3; views=2; updates=2", "rounds=4", "begun=false; flush=true; forward=true; views=2"]
     {
-        assert_eq!(missed(scope(bounds), listed().collect()), listed().collect::<Vec<_>>(), "{bounds}");
+        assert_eq!(missed(&scope(bounds), listed().collect()), listed().collect::<Vec<_>>(), "{bounds}");
     }
 }
 

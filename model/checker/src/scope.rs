@@ -488,7 +488,9 @@ impl Scope {
             parts.push("the first of them established".into());
         }
         parts.extend(self.cut.map(|pairs| {
-            let pairs = pairs.map(|(one, other)| format!("{one}-{other}"));
+            // Fewer than three are written by repeating the last.
+            let mut pairs = pairs.map(|(one, other)| format!("{one}-{other}")).to_vec();
+            pairs.dedup();
             format!("cut off from each other {}", pairs.join(" "))
         }));
         parts.extend(self.candidates.map(|servers| format!("by the first {}", count(servers, "server"))));

@@ -1,16 +1,23 @@
 //! Named and custom scopes. A custom scope is a file that overrides another scope's bounds.
 
+mod allowed;
+mod probes;
+mod vacuity;
+
 use std::path::Path;
 
 use model::exit::{Exit, Failure};
-use model::scope::Scope;
-use serde_json::{Map, Value};
+use model::scope::{SHORT_CLOCKS, Scope};
+use serde_json::{Map, Value, json};
 use toml::de::DeTable;
 
 use super::names::table_scope;
 
 /// The key that names the base scope.
 const LIKE: &str = "like";
+
+/// Editors on Windows begin a file with it.
+const BYTE_ORDER_MARK: char = '\u{feff}';
 
 /// The scope of that name, or of that file.
 pub(crate) fn scope_named(name: &str) -> Result<Scope, Failure> {
@@ -20,17 +27,16 @@ pub(crate) fn scope_named(name: &str) -> Result<Scope, Failure> {
 /// The scope of a TOML file.
 ///
 /// # Errors
-/// If the file is unreadable or not a valid scope; the message gives the line.
+/// If the file is unreadable or not a valid scope, or has a bound without effect; the message gives the line.
 pub(crate) fn read(path: &Path) -> Result<Scope, Failure> {
     let text = std::fs::read_to_string(path)
         .map_err(|error| Failure::new(Exit::Runtime, format!("cannot read {}: {error}", path.display())))?;
-    let scope = parse(&text)
-        .and_then(|scope| scope.validate().map(|()| scope).map_err(|what| at_its_line(&text, &what)))
+    let scope = parse(text.trim_start_matches(BYTE_ORDER_MARK))
         .map_err(|what| Failure::new(Exit::Usage, format!("{}: {what}", path.display())))?;
     // Leaked: the scope is read once and lives until exit.
     let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned().leak();
     let purpose = scope.bounds().leak();
-    Ok(Scope { name, purpose, ..scope })
+    Ok(Scope { name, purpose, probes: probes::required(&scope).leak(), ..scope })
 }
 
 fn parse(text: &str) -> Result<Scope, String> {
@@ -40,12 +46,54 @@ fn parse(text: &str) -> Result<Scope, String> {
         Some(Value::String(name)) => table_scope(&name).map_err(|error| at_its_line(text, &error.message))?,
         Some(_) => return Err(at_its_line(text, "like must be the name of a scope, in quotes")),
     };
-    // Parsed separately because toml's error for a bad field shows the line.
-    toml::from_str::<Scope>(&without(text, LIKE)).map_err(|error| error.to_string())?;
+    // Parsed separately because toml's error for a bad field shows the line. The short forms are not those of `Scope`.
+    let is_short = |key: &&str| *key != "lease" || !given.get(*key).is_some_and(Value::is_object);
+    let plain = [LIKE, "cut", "lease"]
+        .into_iter()
+        .filter(is_short)
+        .fold(text.into(), |text: String, key| without(&text, key));
+    toml::from_str::<Scope>(&plain).map_err(|error| error.to_string())?;
+    let keys: Vec<_> = given.keys().cloned().collect();
+    let scope = overridden(&base, given).and_then(|scope| {
+        vacuity::check_first(&scope)?;
+        scope.validate()?;
+        vacuity::check(&scope, |key| keys.iter().any(|given| given == key))?;
+        Ok(scope)
+    });
+    scope.map_err(|what| at_its_line(text, &what))
+}
+
+/// The base scope with the given bounds in place of its own.
+fn overridden(base: &Scope, mut given: Map<String, Value>) -> Result<Scope, String> {
     let mut bounds = serde_json::to_value(base.unnamed()).expect("it has string keys only");
+    if let Some(pairs) = given.remove("cut") {
+        bounds["cut"] = json!(cut(pairs)?);
+    }
+    match given.remove("lease") {
+        None => {}
+        Some(Value::Bool(false)) => bounds["lease"] = Value::Null,
+        Some(Value::Bool(true)) => {
+            bounds["lease"] = json!(base.lease.unwrap_or(SHORT_CLOCKS));
+            bounds["rounds"] = base.rounds.max(1).into();
+        }
+        Some(clocks @ Value::Object(_)) => bounds["lease"] = clocks,
+        Some(_) => {
+            return Err("lease must be true, false or clocks such as { lease_term = 4, grant_term = 6, slow = 2, fast = 3 }".into());
+        }
+    }
+    if let Some(Value::Object(limits)) = given.remove("limits") {
+        limits.into_iter().for_each(|(name, limit)| bounds["limits"][name] = limit);
+    }
     bounds.as_object_mut().expect("it is a struct").extend(given);
-    let own: Scope = serde_json::from_value(bounds).map_err(|error| error.to_string())?;
-    Ok(Scope { probes: Scope::custom().probes, ..own })
+    serde_json::from_value(bounds).map_err(|error| error.to_string())
+}
+
+/// Up to three pairs of servers, as [`Scope::cut`] wants them: exactly three, each in ascending order.
+fn cut(pairs: Value) -> Result<Option<[(u8, u8); 3]>, String> {
+    let pairs = serde_json::from_value::<Vec<(u8, u8)>>(pairs).ok().filter(|pairs| pairs.len() <= 3);
+    let pairs = pairs.ok_or("cut must be up to three pairs of servers, such as [[0, 2], [1, 2]]")?;
+    let ascending = |(one, other): (u8, u8)| (one.min(other), one.max(other));
+    Ok(pairs.last().map(|last| std::array::from_fn(|place| ascending(*pairs.get(place).unwrap_or(last)))))
 }
 
 /// The text with blanks where that key and its value are.
@@ -56,7 +104,9 @@ fn without(text: &str, key: &str) -> String {
         || text.into(),
         |(key, value)| {
             let (from, to) = (key.span().start, value.span().end);
-            format!("{}{}{}", &text[..from], " ".repeat(to - from), &text[to..])
+            // A value may span lines, and later errors must keep theirs.
+            let blanks = text[from..to].replace(|letter| letter != '\n', " ");
+            format!("{}{blanks}{}", &text[..from], &text[to..])
         },
     )
 }
