@@ -67,3 +67,17 @@ fn a_message_is_covered_by_all_of_its_records_and_by_no_fewer() {
     let offer = Message::SnapshotOffer { slot };
     assert_eq!(missing(&sender, &Durable::default(), TO, &offer), Some(Missing::Snapshot(slot)));
 }
+
+#[test]
+fn a_disk_that_replaces_a_lost_one_answers_only_once_it_has_recovered() {
+    let sender = Stepper::new(scope("wipes=1"), Variant::Correct, true).first(ME);
+    let (view, slot) = (VIEW, SLOT);
+    let mut disk =
+        Durable::from_iter([Record::Recovering(1), Record::Vote { view, slot, command: Command::NoOp }]);
+    let lacks = |disk: &_| missing(&sender, disk, TO, &Message::Accept { view, slot });
+    assert_eq!(lacks(&disk), Some(Missing::Recovery(Slot::NONE)));
+    disk.apply(Record::Recovered { promised: view, attempted: view, grant_term: Span::ZERO });
+    assert_eq!(lacks(&disk), None);
+    disk.attempted.epoch = slot;
+    assert_eq!(lacks(&disk), Some(Missing::Recovery(Slot::NONE)), "it has recovered in another epoch");
+}

@@ -4,7 +4,7 @@ use super::features::{
     CRASHES, DAMAGED_DISKS, DRIFT, FIVE_SERVERS, FORWARDING, LATE_DISKS, LEASES, LOST_DISKS, MEMBERS, PARTS,
     PRE_VOTES, QUORUM_READS, RETRIES, SLOTS, SNAPSHOTS, VIEWS,
 };
-use super::{ONE_PACE, SHORT_CLOCKS, Scope};
+use super::{Clocks, ONE_PACE, SHORT_CLOCKS, Scope};
 
 pub(super) const PAIRS: &[Scope] = &[
     Scope {
@@ -333,6 +333,33 @@ pub(super) const PAIRS: &[Scope] = &[
         slots: 1,
         wipes: 1,
         probes: &[LOST_DISKS, "a new leader proposes what an old one began"],
+        ..Scope::BASE
+    },
+    Scope {
+        name: "lost-terms",
+        purpose: "a grantor loses its disk, and comes back with terms half as long",
+        begun: true,
+        candidates: Some(2),
+        slots: 0,
+        updates: 0,
+        rounds: 1,
+        lease: Some(Clocks { lease_term: 2, grant_term: 2, ..ONE_PACE }),
+        restart_lease: Some(ONE_PACE),
+        wipes: 1,
+        probes: &[LEASES, LOST_DISKS, "the lease moves to another server"],
+        ..Scope::BASE
+    },
+    Scope {
+        name: "lost-snapshot",
+        purpose: "a server loses its disk, and learns from a snapshot that the members have changed",
+        begun: true,
+        slots: 1,
+        updates: 0,
+        founders: Some(2),
+        change: Some((1, 2)),
+        compactions: 1,
+        wipes: 1,
+        probes: &[SNAPSHOTS, MEMBERS, LOST_DISKS],
         ..Scope::BASE
     },
     Scope {

@@ -1,9 +1,9 @@
 //! Scopes in which a limit of the handlers is reached, a queue fills, or something happens a second time.
 
 use super::features::{
-    CRASHES, FORWARDING, LOST_DISKS, MEMBERS, PARTS, QUORUM_READS, SLOTS, SNAPSHOTS, VIEWS,
+    CRASHES, FORWARDING, LEASES, LOST_DISKS, MEMBERS, PARTS, QUORUM_READS, SLOTS, SNAPSHOTS, VIEWS,
 };
-use super::{Limits, Scope};
+use super::{Limits, ONE_PACE, Scope};
 
 pub(super) const QUEUES: &[Scope] = &[
     Scope {
@@ -93,7 +93,7 @@ pub(super) const QUEUES: &[Scope] = &[
     },
     Scope {
         name: "bytes-ahead",
-        purpose: "an acceptor behind a gap runs out of room for votes",
+        purpose: "an acceptor behind a gap runs out of room for votes, and may be needed for a quorum",
         begun: true,
         views: 1,
         candidates: Some(1),
@@ -101,6 +101,7 @@ pub(super) const QUEUES: &[Scope] = &[
         updates: 4,
         limits: Limits { window_values: Some(1), ..Limits::NONE },
         recovery: true,
+        one_fault: true,
         probes: &[
             SLOTS,
             "a request waits for bytes of the window",
@@ -167,6 +168,20 @@ pub(super) const QUEUES: &[Scope] = &[
             "a leader that stalls again resigns",
             "a server leads a second view",
         ],
+        ..Scope::BASE
+    },
+    Scope {
+        name: "lease-rounds",
+        purpose: "more lease requests are unanswered than a leader remembers, and their grants come late",
+        servers: 2,
+        begun: true,
+        views: 1,
+        candidates: Some(1),
+        slots: 0,
+        updates: 0,
+        rounds: 6,
+        lease: Some(ONE_PACE),
+        probes: &[LEASES, "a lease request is given up for a newer one"],
         ..Scope::BASE
     },
     Scope {

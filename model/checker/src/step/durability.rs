@@ -6,7 +6,7 @@
 use std::fmt;
 
 use spec::{
-    Config, DiskLoss, Durable, Effect, Incarnation, Message, Report, ServerId, Slot, Span, View, When,
+    Config, DiskLoss, Durable, Effect, Incarnation, Message, Report, Rules, ServerId, Slot, Span, View, When,
 };
 
 use super::{Input, Local};
@@ -31,6 +31,8 @@ pub enum Missing {
     Incarnation(ServerId, Incarnation),
     /// The snapshot up to this slot.
     Snapshot(Slot),
+    /// The recovery, in the epoch of this name, of what an earlier disk said.
+    Recovery(Slot),
 }
 
 impl fmt::Display for Missing {
@@ -50,6 +52,9 @@ impl fmt::Display for Missing {
                 write!(f, "its disk does not know incarnation {incarnation} of server {server}")
             }
             Self::Snapshot(slot) => write!(f, "its disk holds no snapshot up to slot {slot}"),
+            Self::Recovery(epoch) => {
+                write!(f, "its disk replaces a lost one, and has not recovered in epoch {epoch}")
+            }
         }
     }
 }
@@ -133,7 +138,11 @@ fn implied(
     };
     match *message {
         // Grants are not written down: a restarted grantor waits for the term on its disk instead.
-        Message::Grant { .. } => needs(disk.grant_term >= grant_term, Missing::GrantTerm(disk.grant_term)),
+        Message::Grant { view, .. } => {
+            needs(disk.grant_term >= grant_term, Missing::GrantTerm(disk.grant_term))?;
+            speaks_for_voter(sender, disk, view)
+        }
+        Message::Promise { view, .. } | Message::Accept { view, .. } => speaks_for_voter(sender, disk, view),
         Message::DiskLoss(DiskLoss::Note(incarnation) | DiskLoss::Tell { incarnation, .. }) => {
             knows(me, incarnation)
         }
@@ -145,6 +154,19 @@ fn implied(
         }
         _ => Ok(()),
     }
+}
+
+/// Checks that a voter answers in `view` from the disk that its epoch names, or from one that has recovered in that epoch.
+/// *Acknowledged survives* counts on that.
+fn speaks_for_voter(sender: &Node, disk: &Durable<Value>, view: View) -> Result<(), Missing> {
+    // The variant's rules, so that one which changes them is shown by the harm that it does.
+    let (rules, epoch) = (sender.replica.rules().0, sender.replica.epoch());
+    let named = epoch.membership.incarnation(sender.replica.config().me).filter(|_| view.epoch == epoch.name);
+    if named.is_none_or(|named| rules.is_named(named, disk.incarnation)) {
+        return Ok(());
+    }
+    let recovered = !disk.recovering && rules.has_recovered(disk.attempted.epoch, epoch.name);
+    needs(rules.takes_part(!recovered), Missing::Recovery(epoch.name))
 }
 
 /// The disk of a server once the records that it has asked for so far are written.

@@ -68,7 +68,7 @@ pub const PROPERTIES: &[Property] = &[
     },
     Property {
         name: "covered by the disk",
-        says: "A message leaves only when its sender's disk holds all that it relies on: the view, the votes, the term of a grant, the incarnation.",
+        says: "A message leaves only when its sender's disk holds all that it relies on: the view, the votes, the term of a grant, the incarnation, the recovery of a lost disk.",
         holds: |seen| seen.ghost.stands(Broken::Uncovered),
     },
     Property {
