@@ -1,5 +1,5 @@
-//! Model checker speed: complete searches of two small scopes from scratch, by our engine and by stateright, and the cost of
-//! each phase of ours.
+//! Model checker speed: complete searches of two small scopes from scratch, by the plain search and by stateright, and the cost
+//! of each phase of the plain one. `engines.rs` adds the rows of the reduced search.
 //!
 //! - `SCOPE/own`, `SCOPE/stateright`: the search to its end, one thread, all properties; an element is a transition.
 //! - `SCOPE/handlers`: the first visit to each state, where the handlers run and their results are interned.
@@ -8,6 +8,7 @@
 //!
 //! Compare the phases with each other: they overlap in the processor, so their sum exceeds the time of a search.
 
+mod engines;
 mod harness;
 
 use std::sync::atomic::AtomicBool;
@@ -37,12 +38,16 @@ const PARTS: [(&str, &str); 7] = [
 ];
 
 fn main() {
-    harness::run(10, search);
+    if !engines::run_sample() {
+        harness::run(10, search);
+    }
 }
 
 fn search(criterion: &mut Criterion) {
     let mut group = criterion.benchmark_group("search");
     group.sampling_mode(SamplingMode::Flat);
+    // First, because the engines count different things, and a group's throughput cannot be unset.
+    engines::compare(&mut group);
     // Two leaders, two slots, two updates.
     explore(&mut group, "agreement-small", &Scope::custom());
     // Two leaders with a lease request each, and clocks that drift.
