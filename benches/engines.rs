@@ -31,7 +31,9 @@ pub(crate) fn compare(group: &mut BenchmarkGroup<'_, WallTime>) {
     }
     for (id, threads) in [("1 thread", 1), ("2 threads", 2)] {
         let id = BenchmarkId::new("paxos-lease", id);
-        group.bench_function(id, |bencher| bencher.iter(|| check(Engine::Reduced, named("paxos-lease"), threads)));
+        group.bench_function(id, |bencher| {
+            bencher.iter(|| check(Engine::Reduced, named("paxos-lease"), threads))
+        });
     }
     for engine in ENGINES.into_iter().filter(|_| env::var_os(TABLE).is_some()) {
         // A search never frees the states of servers, a gigabyte for the table. So each sample is a process.
@@ -45,7 +47,8 @@ pub(crate) fn compare(group: &mut BenchmarkGroup<'_, WallTime>) {
 
 /// Explores the table, if this process was started for that. Returns whether it was.
 pub(crate) fn run_sample() -> bool {
-    let asked = ENGINES.into_iter().find(|engine| env::var_os(SAMPLE).is_some_and(|name| name == engine.name()));
+    let asked =
+        ENGINES.into_iter().find(|engine| env::var_os(SAMPLE).is_some_and(|name| name == engine.name()));
     let scopes = SCOPES.iter().filter(|scope| published::counts(scope.name).is_some());
     asked.map(|engine| check(engine, scopes.cloned().collect(), 1)).is_some()
 }

@@ -12,12 +12,13 @@
 //! - [`search`] explores scopes exhaustively; [`simulate`] runs random walks in those that are too large.
 //! - [`tell`] presents the results as text, diagrams, files and tables.
 //!
-//! The layers up to [`search`] are in the folder `checker`. `check` uses the faster search there, or stateright's with
-//! `--engine stateright`; tests compare the two.
+//! The layers up to [`search`] are in the folder `checker`. `check` uses the reduced search there, or with `--engine` the plain one or
+//! stateright's; tests compare all three.
 //!
-//! **To follow a check**: `cmd/check.rs` calls `search.rs`, whose engine expands each state by `search/space.rs`. `system.rs` lists the actions, and
-//! `system/memory.rs` caches their results. `step.rs` computes a new one: `give` in `variants/boundary.rs` calls the handlers, with or without a mistake, and
-//! `step/run.rs` carries out their effects. `system/observer.rs` notes violations such as two values in one slot, and `system/properties.rs` reports them.
+//! **To follow a check**: `cmd/check.rs` calls `search.rs`. The plain engine is the easiest to read: it expands each state by `search/space.rs`.
+//! `system.rs` lists the actions, and `system/memory.rs` caches their results. `step.rs` computes a new one: `give` in `variants/boundary.rs` calls the
+//! handlers, with or without a mistake, and `step/run.rs` carries out their effects. `system/observer.rs` notes violations such as two values in one slot,
+//! and `system/properties.rs` reports them.
 //!
 //! [`proof`] proves a small [`machine`] for every size, by a solver; [`tlc`] compares the states with those of another checker.
 //!

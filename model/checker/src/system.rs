@@ -501,7 +501,7 @@ impl System {
         for server in self.servers() {
             let node = state.nodes[usize::from(server.0)];
             self.inputs(&state.ghost, &spent[..self.scope.servers.into()], server, node, &mut |input| {
-                actions.push(Action::At(server, input))
+                actions.push(Action::At(server, input));
             });
         }
         if self.scope.lease.is_some() {

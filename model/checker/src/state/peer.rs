@@ -67,9 +67,9 @@ impl<'a> Peer<'a> {
         self.0.replica.epoch().name
     }
 
-    /// The view that it has promised, on its disk or on the way there.
+    /// The view that it has promised durably. A promise that is on its way to the disk may yet be lost.
     pub(crate) fn promised(self) -> View {
-        self.0.replica.durable().promised
+        self.0.durable.promised
     }
 
     /// Its durable vote in a slot.

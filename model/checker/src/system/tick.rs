@@ -85,7 +85,7 @@ impl System {
         let (Some(clocks), me) = (self.scope.lease, node.replica.config().me) else { return };
         let failing = self.scope.out_of_bound.filter(|_| faulty);
         let mut add = |fast: bool, fault| {
-            add(fast, fault, Tick { fast: u8::from(fast) << me.0, fault }.step(me, clocks, failing))
+            add(fast, fault, Tick { fast: u8::from(fast) << me.0, fault }.step(me, clocks, failing));
         };
         match failing {
             Some(clock) if !self.tolerates(node, clock) => {}

@@ -11,7 +11,7 @@ use spec::ServerId;
 use super::closure::Step;
 use super::expand::Expander;
 use super::rows::Rows;
-use super::sets::{Aspect, Projection, StateSet, each_combination, fingerprint};
+use super::sets::{Aspect, LocalSet, Projection, StateSet, each_combination, fingerprint};
 use crate::scope::SERVERS_MAX;
 use crate::state::{GhostRef, MessageSet, NodeRef, Peer, State};
 use crate::system::properties::{REFINEMENT, place};
@@ -67,7 +67,7 @@ impl Inspector {
     fn states(&mut self, rows: &Rows<'_>, set: &StateSet, example: &State) {
         let Rows { system, sets, .. } = rows;
         let locals = || set.servers[..system.scope.servers.into()].iter().map(|&id| &sets[id]);
-        let facts = locals().map(|local| local.facts());
+        let facts = locals().map(LocalSet::facts);
         self.each_new(
             facts,
             fingerprint(&(0, set.ghost)),
