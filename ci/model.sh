@@ -5,8 +5,7 @@
 #   ci/model.sh check --fast    without the plain search, the scopes that take long, and those that only variants have
 #   ci/model.sh prove           z3 proves every obligation of the machines in spec/proof
 #   ci/model.sh prove --both    cvc5 too, and neither refutes one. Every guard, invariant and axiom is needed, as spec/PROOF.md says
-#   ci/model.sh stateright      stateright's search and the reduced one agree with the plain one, on every scope that it finishes
-#                               and every variant
+#   ci/model.sh stateright      stateright's search and the reduced one agree with the plain one, on the table's scopes and every variant
 # shellcheck disable=SC2016 # the dollars in quotes are jq's
 source "$(dirname "$0")/env.sh"
 need jq

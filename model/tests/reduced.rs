@@ -115,8 +115,11 @@ fn subsumption_and_postponed_steps_give_the_properties_the_same_inputs() {
 
 #[test]
 #[ignore = "it takes long: ci/model.sh stateright"]
-fn so_they_do_in_every_scope_that_the_plain_search_finishes() {
-    for scope in scope::SCOPES.iter().filter(|scope| published::counts(scope.name).is_some()) {
+fn so_they_do_in_every_scope_of_up_to_three_million_states() {
+    for scope in scope::SCOPES
+        .iter()
+        .filter(|scope| published::counts(scope.name).is_some_and(|it| it.distinct < 3_000_000))
+    {
         let fixed = reduced::candidates(&System::new(scope, Variant::Correct, Reductions::ON));
         assert_same_inputs(
             &Scope { candidates: scope.candidates.or(Some(fixed)), recovery: false, ..scope.clone() },

@@ -13,7 +13,7 @@ pub mod tick;
 
 use std::collections::BTreeSet;
 use std::sync::Mutex;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
 use spec::{Role, ServerId, ServerSet, Slot};
 
@@ -59,6 +59,8 @@ pub struct System {
     stepper: Stepper,
     machine: Machine,
     judged: Memo<Judged>,
+    /// How many steps `judged` holds.
+    steps: AtomicUsize,
     coverage: Coverage,
     observer: Observer,
     /// The cache for callers that take single steps.
@@ -91,6 +93,7 @@ impl System {
             stepper: Stepper::new(scope.clone(), variant, reductions.own_at_once && !scope.own_late),
             machine: Machine::new(&scope).without(guard),
             judged: Memo::default(),
+            steps: AtomicUsize::new(0),
             coverage: Coverage::default(),
             memory: Mutex::default(),
             observer: Observer::new(scope.clone(), variant),
@@ -145,6 +148,7 @@ impl System {
     /// Like `local`, given just the server's state.
     pub(crate) fn step(&self, node: NodeRef, input: Input) -> &'static Judged {
         self.judged.get(node, input.code(), || {
+            self.steps.fetch_add(1, Ordering::Relaxed);
             let (local, outcomes) = self.stepper.step(node, input);
             let judged = Judged::new(&self.machine, &node, input, local);
             if !judged.outside {
@@ -152,6 +156,13 @@ impl System {
             }
             judged
         })
+    }
+
+    /// The memory that the local states and their steps take, roughly. It is never freed.
+    pub(crate) fn bytes(&self) -> usize {
+        /// Measured in scopes of several kinds, with a step's share of the state that it leads to.
+        const STEP_BYTES: usize = 1400;
+        self.steps.load(Ordering::Relaxed) * STEP_BYTES
     }
 
     /// The rule outcomes of a step at one server, in call order.

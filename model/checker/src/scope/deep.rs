@@ -1,12 +1,32 @@
-//! The scopes of `check --deep`: wider than the default ones, up to hundreds of millions of states. They take minutes
-//! to the better part of an hour and gigabytes, so they are run one after the other, with every thread on the same one.
+//! The scopes of `check --deep`: wider than those of the table, up to a million state sets. The largest take minutes and a gigabyte, so
+//! they are run one after the other, with every thread on the same one.
 
 use spec::ServerId;
 
 use super::default::{FIVE, OUT_OF_BOUND};
+use super::features::{CRASHES, DRIFT, LATE_DISKS, LEASES, SLOTS};
 use super::{CLOCKS, ONE_PACE, OutOfBound, SHORT_CLOCKS, Scope};
 
-/// The deep scopes, the quickest first.
+/// The project's claim with drifting clocks, and a restart.
+const LEASE_CRASH: Scope =
+    Scope { rounds: 1, lease: Some(SHORT_CLOCKS), crashes: 1, crashes_together: Some(1), ..Scope::BASE };
+
+/// The same on disks that write late. With three servers that all reach each other, this is out of reach.
+const EVERYTHING: Scope = Scope {
+    flush: true,
+    probes: &[
+        LEASES,
+        DRIFT,
+        SLOTS,
+        CRASHES,
+        LATE_DISKS,
+        "the lease moves to another server",
+        "a crash loses records",
+    ],
+    ..LEASE_CRASH
+};
+
+/// The deep scopes.
 pub const DEEP_SCOPES: &[Scope] = &[
     Scope {
         name: "deep-lost-grant",
@@ -145,5 +165,24 @@ pub const DEEP_SCOPES: &[Scope] = &[
         purpose: "five servers: a slot is chosen and forgotten before the old leader hears of it",
         compactions: 1,
         ..FIVE
+    },
+    Scope {
+        name: "deep-lease-crash",
+        purpose: "views, two slots and a lease that moves, with clocks that drift, and any server restarts",
+        probes: &[LEASES, DRIFT, SLOTS, CRASHES, "the lease moves to another server"],
+        ..LEASE_CRASH
+    },
+    Scope {
+        name: "deep-everything-two",
+        purpose: "drift, two slots, a restart and late disks, with two servers",
+        servers: 2,
+        ..EVERYTHING
+    },
+    Scope {
+        name: "deep-everything",
+        purpose: "drift, two slots, a restart and late disks; the two leaders meet only at the third server",
+        candidates: Some(2),
+        cut: Some([(0, 1); 3]),
+        ..EVERYTHING
     },
 ];

@@ -326,11 +326,12 @@ impl<'a> Worker<'a> {
 
     /// Publishes counts and successors, and ends the search at a limit.
     fn hand_over(&mut self, part: &Part) {
-        let Search { agenda, progress, sets, links, limits, peak_bytes, .. } = self.search;
+        let Search { system, agenda, progress, sets, links, limits, peak_bytes, .. } = self.search;
         progress.transitions.fetch_add(std::mem::take(&mut self.transitions), Ordering::Relaxed);
         progress.distinct.fetch_add(std::mem::take(&mut self.expanded), Ordering::Relaxed);
         let held = agenda.add(self.outgoing.drain()) + part.pending.len() + part.expanded.len();
-        let bytes = held * size_of::<Pending>() + sets.bytes() + links.count() * size_of::<Link>();
+        let bytes =
+            held * size_of::<Pending>() + sets.bytes() + system.bytes() + links.count() * size_of::<Link>();
         peak_bytes.fetch_max(bytes, Ordering::Relaxed);
         if let Some(end) = limits.reached(bytes) {
             self.search.finish(end);
