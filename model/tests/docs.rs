@@ -41,7 +41,7 @@ fn the_tables_of_the_page_are_those_of_the_code() {
         cells.map(str::trim).collect::<Vec<_>>().join(" | ")
     };
     let mut table = String::from(
-        "| scope | what it is for | bounds | state sets | seconds | MiB |\n\
+        "| scope | what it is for | bounds | state sets | CPU seconds | MiB |\n\
          | --- | --- | --- | ---: | ---: | ---: |\n",
     );
     for scope in DEEP_SCOPES {

@@ -176,6 +176,7 @@ pub const DEEP_SCOPES: &[Scope] = &[
         name: "deep-everything-two",
         purpose: "drift, two slots, a restart and late disks, with two servers",
         servers: 2,
+        probes: &[LEASES, DRIFT, SLOTS, CRASHES, LATE_DISKS, "a crash loses records"],
         ..EVERYTHING
     },
     Scope {
