@@ -17,6 +17,10 @@ use spec::{Command, Message, ServerId, Slot};
 const REACHED_IN: &[(&str, &str)] = &[
     ("a second slot is applied", "slots=2; updates=2"),
     ("a server meets a third view", "servers=3; slots=0; updates=0; views=3"),
+    (
+        "a grant runs down on a fast clock",
+        "slots=0; updates=0; rounds=1; lease={lease_term=4, grant_term=6, slow=2, fast=3}",
+    ),
     ("a restarted server takes part", "crashes=1; views=2"),
     ("a change of the members takes effect", "change=[1,1]; updates=0"),
     ("three of five servers make a quorum", "servers=5"),
