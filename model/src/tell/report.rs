@@ -307,8 +307,11 @@ pub fn counterexample(found: &Counterexample, program: &str) -> String {
 /// The steps of a counterexample, and why its last state is wrong.
 fn run(found: &Counterexample) -> String {
     let (property, steps) = (found.property, steps(found));
-    let plural = if steps.len() == 1 { "" } else { "s" };
-    let mut text = format!("'{property}' is violated after {} step{plural}:\n\n", steps.len());
+    let mut text = match steps.len() {
+        0 => format!("'{property}' is violated in the initial state.\n"),
+        1 => format!("'{property}' is violated after 1 step:\n\n"),
+        count => format!("'{property}' is violated after {count} steps:\n\n"),
+    };
     for (number, step) in steps.iter().enumerate() {
         text += &format!("{:>3}. {}\n", number + 1, step.replace('\n', "\n   "));
     }
