@@ -42,7 +42,8 @@ fn found(arguments: &[&str], what: &str) -> Option<Value> {
 fn the_exported_page_reaches_as_many_states_as_the_check() {
     for scope in ["evicted", "every-message", "forwarding", "duel", "lease-moves"] {
         let Some(found) = found(&[scope], "all") else { return };
-        let checked = &json(&mut model(&["check", scope, "--engine", "plain", "--json"]), Exit::Done)["scopes"][0];
+        let checked =
+            &json(&mut model(&["check", scope, "--engine", "plain", "--json"]), Exit::Done)["scopes"][0];
         for count in ["distinct", "states", "depth"] {
             assert_eq!(found[count], checked[count], "{scope}: {count}");
         }

@@ -221,6 +221,7 @@ fn a_violation_in_a_set_is_traced_to_a_short_run() {
         "thesis-grant-forgotten",
         "thesis-shorter-term",
         "doubted-grants-count",
+        "clock-set-back", // Its runs have no end.
         "minority-vote-ignored",
         "accept-before-durable",
         "reported-votes-dropped",

@@ -317,6 +317,9 @@ fn search(
     };
     let incomplete = match found.end {
         End::Interrupted => Some("it was interrupted"),
+        End::Memory if limits.memory_bytes.is_none() => {
+            Some("a run, or the states of one server, seem to have no end; try --engine plain")
+        }
         End::Memory => Some("it would take more memory than it may"),
         End::Time => Some("its time was up"),
         End::Broken if found.broken.is_empty() => {

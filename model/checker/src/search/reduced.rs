@@ -1,15 +1,15 @@
 //! The reduced search: it covers every state that the plain search reaches, and visits sets of them.
 //!
 //! Servers meet only in the network, in the ghost and in the scope's bounds. Between such meetings each runs by itself, so a
-//! [`StateSet`] keeps a set of local states for each server and stands for all their combinations (decoupled search, Gnad and
-//! Hoffmann 2018). Three reductions work on it, each argued in `model/README.md`:
+//! *state set* (`sets.rs`) keeps a set of local states for each server and stands for all their combinations. Three reductions work
+//! on it, each argued in `model/README.md`:
 //!
-//! - **Postponed silent steps** ([`closure`]): a step that no other server can notice is not interleaved with theirs.
-//! - **Subsumption** ([`antichain`]): a set is skipped if another has its states and more messages.
+//! - **Postponed silent steps** (`closure.rs`): a step that no other server can notice is not interleaved with theirs.
+//! - **Subsumption** (`antichain.rs`): a set is skipped if another has its states and more messages.
 //! - **Fixed candidates** ([`candidates`]): of interchangeable servers, only the first few stand for election.
 //!
-//! [`expand`] computes successors from the [`rows`] of local transitions, [`inspect`] checks the properties, the [`agenda`] orders
-//! the work and shares it among threads, and [`trace`] turns a violation into a run.
+//! Each thread (`worker.rs`) takes work from `agenda.rs`, computes successors (`expand.rs`) from its tables of local transitions
+//! (`rows.rs`), and checks the properties (`inspect.rs`). `trace.rs` turns a violation into a run.
 
 mod agenda;
 mod antichain;
@@ -20,23 +20,20 @@ mod messages;
 mod rows;
 mod sets;
 mod trace;
+mod worker;
 
-use std::collections::BinaryHeap;
-use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Mutex, OnceLock};
 
-use foldhash::{HashMap, HashSet};
-
-use crate::scope::SERVERS_MAX;
-use crate::search::engine::{End, Found, Limits, Progress};
+use crate::search::engine::{self, End, Found, Limits, Progress};
 use crate::search::shorten;
 use crate::state::{GhostRef, NodeRef};
 use crate::system::{Action, System};
-use agenda::{Agenda, Part, PartId, Pending, rank};
+use agenda::{Agenda, Pending};
 use expand::Expander;
-use inspect::{Inspector, Violation, probe_with_others};
-use rows::Rows;
-use sets::{Sets, StateSet, fingerprint};
+use inspect::Violation;
+use sets::{Sets, StateSet};
+use worker::Worker;
 
 /// Is shown a state set: its ghost, and the states of each server.
 pub type Visit<'a> = &'a (dyn Fn(GhostRef, &[&[NodeRef]]) + Sync);
@@ -60,11 +57,11 @@ impl Default for Options<'_> {
     }
 }
 
+/// The memory for the plain search of a scope whose states seem to have no end, unless there is another limit.
+const UNBOUNDED_BYTES_MAX: usize = 256 << 20;
+
 /// The parent of the first state set.
 const NO_PARENT: u32 = u32::MAX;
-
-/// A thread reports its counts and successors, and looks at the limits, after so many expansions.
-const BATCH: usize = 256;
 
 /// How many servers stand for election. With `k` views at most `k` servers do, and where servers are interchangeable every run
 /// is, but for their names, one in which these are the first `k`.
@@ -96,6 +93,7 @@ pub fn search(
         violated: AtomicU64::new(0),
         violations: Mutex::default(),
         end: OnceLock::new(),
+        unbounded: AtomicBool::new(false),
         depth: AtomicUsize::new(0),
         peak_bytes: AtomicUsize::new(0),
     };
@@ -114,10 +112,19 @@ pub fn search(
     });
     let traced = search.traced(&mut worker.expander, start);
     let plain = Limits { threads: 1, memory_bytes: Some(options.plain_bytes_max), ..*limits };
-    let (violated, broken) = (traced.len(), shorten::runs(system, traced, &plain));
-    let end = search.end.get().copied().unwrap_or(End::Exhausted);
+    let (violated, mut broken) = (traced.len(), shorten::runs(system, traced, &plain));
+    let mut end = search.end.get().copied().unwrap_or(End::Exhausted);
+    if violated > 0 && broken.is_empty() {
+        end = End::Broken;
+    } else if violated == 0 && search.unbounded.load(Ordering::Relaxed) {
+        // Wrong handlers can have endless runs. A breadth-first search still gets to a violation that lies beside them.
+        let limits =
+            Limits { memory_bytes: Some(limits.memory_bytes.unwrap_or(UNBOUNDED_BYTES_MAX)), ..plain };
+        let found = engine::search_until(system, &limits, options.first, &Progress::default());
+        (end, broken) = (if found.end == End::Broken { End::Broken } else { end }, found.broken);
+    }
     Found {
-        end: if violated > 0 && broken.is_empty() { End::Broken } else { end },
+        end,
         transitions: progress.transitions.load(Ordering::Relaxed),
         distinct: search.links.count(),
         depth: search.depth.load(Ordering::Relaxed),
@@ -148,6 +155,8 @@ struct Search<'a> {
     /// The first violation of each, with the link of its state set.
     violations: Mutex<Vec<(u32, Violation)>>,
     end: OnceLock<End>,
+    /// Whether the states seem to have no end.
+    unbounded: AtomicBool,
     depth: AtomicUsize,
     peak_bytes: AtomicUsize,
 }
@@ -156,6 +165,12 @@ impl Search<'_> {
     fn finish(&self, end: End) {
         _ = self.end.set(end);
         self.agenda.close();
+    }
+
+    /// Ends a search that would stay in one part for ever.
+    fn give_up(&self) {
+        self.unbounded.store(true, Ordering::Relaxed);
+        self.finish(End::Memory);
     }
 
     /// Keeps a violation of properties that held so far, and ends the search if it has found what it looks for.
@@ -188,153 +203,5 @@ impl Search<'_> {
             traced.extend(bits.map(|bit| (bit, actions.clone())));
         }
         traced
-    }
-}
-
-/// One thread.
-struct Worker<'a> {
-    search: &'a Search<'a>,
-    expander: Expander<'a>,
-    inspector: Inspector,
-    /// Successors in other parts, not yet handed to the agenda.
-    outgoing: HashMap<PartId, Vec<Pending>>,
-    /// The fingerprints of the sets that were met during the work on the present part.
-    met: HashSet<u64>,
-    /// The rank and hash of each part, by its ghost and classes.
-    ranks: HashMap<(usize, [u64; SERVERS_MAX]), PartId>,
-    successors: Vec<StateSet>,
-    transitions: usize,
-    expanded: usize,
-    /// Whether a probe that looks at other servers is still to be reached.
-    probing: bool,
-}
-
-/// Closes the agenda if its thread panics.
-struct CloseOnPanic<'a>(&'a Agenda);
-
-impl Drop for CloseOnPanic<'_> {
-    fn drop(&mut self) {
-        if std::thread::panicking() {
-            self.0.close();
-        }
-    }
-}
-
-impl<'a> Worker<'a> {
-    fn new(search: &'a Search<'a>) -> Self {
-        Self {
-            search,
-            expander: Expander::new(Rows::new(search.system, &search.sets), candidates(search.system)),
-            inspector: Inspector::default(),
-            outgoing: HashMap::default(),
-            met: HashSet::default(),
-            ranks: HashMap::default(),
-            successors: Vec::new(),
-            transitions: 0,
-            expanded: 0,
-            probing: true,
-        }
-    }
-
-    fn run(&mut self) {
-        let agenda = &self.search.agenda;
-        let _guard = CloseOnPanic(agenda);
-        while let Some((id, mut part)) = agenda.take() {
-            self.probing = self.probing && self.search.system.awaits_probe_of_others();
-            self.exhaust(id, &mut part);
-            self.hand_over(&part);
-            agenda.give_back(id, part.expanded);
-        }
-    }
-
-    /// Expands the pending sets of a part, and their successors within it. The largest go first, as they may cover the others.
-    fn exhaust(&mut self, id: PartId, part: &mut Part) {
-        let sets = &self.search.sets;
-        let servers = usize::from(self.search.system.scope.servers);
-        let size = |set: &StateSet| {
-            (set.messages.len(), set.servers[..servers].iter().map(|&id| sets[id].nodes.len()).sum::<usize>())
-        };
-        self.met = HashSet::default();
-        part.pending.retain(|pending| self.met.insert(fingerprint(&pending.set)));
-        let mut queue: BinaryHeap<_> =
-            part.pending.iter().enumerate().map(|(at, it)| (size(&it.set), at)).collect();
-        while let Some((_, at)) = queue.pop().filter(|_| self.search.end.get().is_none()) {
-            let pending = part.pending[at];
-            if part.expanded.covers(sets, &pending.set) {
-                continue;
-            }
-            let set = self.expander.saturate(pending.set);
-            part.expanded.insert(sets, &set);
-            let parent = self.expand(&pending, &set);
-            for at in 0..self.successors.len() {
-                let next = Pending { set: self.successors[at], parent };
-                if !self.met.insert(fingerprint(&next.set)) {
-                    continue;
-                }
-                match self.part_of(&next.set, id.0) {
-                    same if same == id => {
-                        queue.push((size(&next.set), part.pending.len()));
-                        part.pending.push(next);
-                    }
-                    other => self.outgoing.entry(other).or_default().push(next),
-                }
-            }
-            if self.expanded >= BATCH {
-                self.hand_over(part);
-            }
-        }
-    }
-
-    /// Checks a saturated set and lists its successors. Returns its link.
-    fn expand(&mut self, pending: &Pending, set: &StateSet) -> u32 {
-        let Search { system, links, options, .. } = self.search;
-        let depth = links.get(pending.parent as usize).map_or(0, |parent| parent.depth) + 1;
-        let link = links.push(Link { fingerprint: fingerprint(&pending.set), parent: pending.parent, depth });
-        let link = u32::try_from(link).expect("there are fewer than 2^32 expansions");
-        if depth as usize > self.search.depth.load(Ordering::Relaxed) {
-            self.search.depth.fetch_max(depth as usize, Ordering::Relaxed);
-        }
-        if let Some(visit) = options.visit {
-            visit(
-                set.ghost,
-                &self.expander.closures.iter().map(|closure| &closure.nodes[..]).collect::<Vec<_>>(),
-            );
-        }
-        if self.probing {
-            probe_with_others(system, &self.expander, self.expander.example(set), set.ghost);
-        }
-        self.inspector.inspect(&mut self.expander, set);
-        self.inspector.violations.drain(..).for_each(|violation| self.search.report(link, violation));
-        self.successors.clear();
-        self.expander.successors(set, &mut |_, next| self.successors.push(next));
-        self.transitions += self.successors.len();
-        self.expanded += 1;
-        link
-    }
-
-    /// The part of a set that is reached from one of rank `least`. Ranks never fall, so the search ends even if [`rank`] does.
-    fn part_of(&mut self, set: &StateSet, least: u64) -> PartId {
-        let nodes = self.expander.example(set);
-        let classes = nodes.map(|node| self.expander.class(node));
-        let servers = &nodes[..self.expander.closures.len()];
-        let (rank, hash) = *self
-            .ranks
-            .entry((set.ghost.0.index, classes))
-            .or_insert_with(|| (rank(&set.ghost, servers), fingerprint(&(set.ghost, classes))));
-        (rank.max(least), hash)
-    }
-
-    /// Publishes counts and successors, and ends the search at a limit.
-    fn hand_over(&mut self, part: &Part) {
-        let Search { system, agenda, progress, sets, links, limits, peak_bytes, .. } = self.search;
-        progress.transitions.fetch_add(std::mem::take(&mut self.transitions), Ordering::Relaxed);
-        progress.distinct.fetch_add(std::mem::take(&mut self.expanded), Ordering::Relaxed);
-        let held = agenda.add(self.outgoing.drain()) + part.pending.len() + part.expanded.len();
-        let bytes =
-            held * size_of::<Pending>() + sets.bytes() + system.bytes() + links.count() * size_of::<Link>();
-        peak_bytes.fetch_max(bytes, Ordering::Relaxed);
-        if let Some(end) = limits.reached(bytes) {
-            self.search.finish(end);
-        }
     }
 }

@@ -14,6 +14,9 @@ use crate::state::{GhostRef, MessageSet, NodeRef, Spent, State};
 use crate::step::Input;
 use crate::system::observer::Judged;
 
+/// A closure is given up at this size. Handlers that count something without bound would never end it.
+const NODES_MAX: usize = 1 << 16;
+
 /// A step from the state at `from` in a [`Closure`].
 #[derive(Clone, Copy)]
 pub(super) struct Step {
@@ -83,7 +86,7 @@ impl<'a> Closer<'a> {
         }
         let inbox = context.set.messages.and(&self.rows.inbox[place]);
         let mut from = 0;
-        while let Some(&node) = closure.nodes.get(from) {
+        while let Some(&node) = closure.nodes.get(from).filter(|_| !closure.was_given_up()) {
             self.complete_row(context, server, node, &inbox);
             let first = closure.silent.len();
             let (row, ghosts, observer) =
@@ -164,6 +167,10 @@ impl<'a> Closer<'a> {
 }
 
 impl Closure {
+    pub(super) fn was_given_up(&self) -> bool {
+        self.nodes.len() > NODES_MAX
+    }
+
     fn clear(&mut self) {
         self.nodes.clear();
         self.silent.clear();

@@ -83,13 +83,16 @@ impl<'a> Expander<'a> {
         set.servers.map(|id| self.rows().sets[id].nodes[0])
     }
 
-    /// Takes all silent steps, and all that only add messages, until neither adds anything.
-    pub(super) fn saturate(&mut self, mut set: StateSet) -> StateSet {
+    /// Takes all silent steps, and all that only add messages, until neither adds anything. `None` if that seems to have no end.
+    pub(super) fn saturate(&mut self, mut set: StateSet) -> Option<StateSet> {
         loop {
             set = self.close(&set);
+            if self.closures.iter().any(Closure::was_given_up) {
+                return None;
+            }
             let free = self.free_messages(&set);
             if free.is_empty() {
-                return set;
+                return Some(set);
             }
             set.messages = set.messages.or(&free);
         }
