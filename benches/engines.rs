@@ -32,7 +32,7 @@ pub(crate) fn compare(group: &mut BenchmarkGroup<'_, WallTime>) {
     for (id, threads) in [("1 thread", 1), ("2 threads", 2)] {
         let id = BenchmarkId::new("paxos-lease", id);
         group.bench_function(id, |bencher| {
-            bencher.iter(|| check(Engine::Reduced, named("paxos-lease"), threads))
+            bencher.iter(|| check(Engine::Reduced, named("paxos-lease"), threads));
         });
     }
     for engine in ENGINES.into_iter().filter(|_| env::var_os(TABLE).is_some()) {
