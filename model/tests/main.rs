@@ -10,6 +10,7 @@ mod groups;
 mod help;
 mod html;
 mod layers;
+mod links;
 mod own;
 mod pages;
 mod probes;
