@@ -7,7 +7,6 @@
 mod link;
 mod multiplexer;
 mod poll;
-mod session;
 mod store;
 mod watch;
 
@@ -23,9 +22,9 @@ use spec::{Change, ServerId, Slot, Span};
 use thiserror::Error;
 use tokio::sync::oneshot;
 
+pub use leasehold_engine::session::{Operation, Outcome, Session};
 pub(crate) use link::Link;
 pub use poll::{groups, poll_group, poll_status, settings, successor};
-pub use session::{Operation, Outcome, Session};
 pub use store::StoreClient;
 pub use watch::Watch;
 

@@ -38,24 +38,42 @@
 //! # How to embed it
 //!
 //! Implement [`StateMachine`](state_machine::StateMachine), start a [`Node`] on each server, and
-//! propose and read through the node or a [`Client`](client::Client) anywhere:
+//! propose and read through the node or a [`Client`](client::Client) anywhere. Here are seats that can each be taken once. A
+//! malformed update also has a result, which is the same at every server.
 //!
 //! ```
+//! use std::collections::BTreeMap; // in an order that is the same everywhere
+//!
 //! use leasehold::config::NodeConfig;
-//! use leasehold::data;
 //! use leasehold::Node;
 //! use leasehold::spec::Slot;
-//! use leasehold::state_machine::StateMachine;
+//! use leasehold::state_machine::{NotASnapshot, StateMachine};
 //!
-//! struct Longest(usize);
+//! #[derive(Default)]
+//! struct Seats(BTreeMap<String, String>);
 //!
-//! impl StateMachine for Longest {
+//! impl StateMachine for Seats {
+//!     //! `SEAT NAME`: the name goes to the seat if it is free. The result is who has it.
 //!     fn apply(&mut self, _: Slot, update: &[u8]) -> Vec<u8> {
-//!         self.0 = self.0.max(update.len());
-//!         self.query(update)
+//!         let text = String::from_utf8_lossy(update);
+//!         let pair = text.split_once(' ').filter(|_| !text.contains('\0')); // it ends a pair in a snapshot
+//!         let Some((seat, name)) = pair else { return b"say SEAT NAME".into() };
+//!         self.0.entry(seat.into()).or_insert(name.into()).clone().into()
 //!     }
-//!     fn query(&self, _: &[u8]) -> Vec<u8> {
-//!         self.0.to_string().into()
+//!     fn query(&self, seat: &[u8]) -> Vec<u8> {
+//!         let name = self.0.get(&*String::from_utf8_lossy(seat));
+//!         name.map_or("free", |name| name).into()
+//!     }
+//!     fn snapshot(&self) -> Option<Vec<u8>> {
+//!         Some(self.0.iter().map(|(seat, name)| format!("{seat} {name}\0")).collect::<String>().into())
+//!     }
+//!     fn restore(&mut self, snapshot: &[u8]) -> Result<(), NotASnapshot> {
+//!         let text = std::str::from_utf8(snapshot).map_err(|error| NotASnapshot(error.to_string()))?;
+//!         let pairs = text.split_terminator('\0').map(|pair| pair.split_once(' '));
+//!         let pairs: Option<Vec<_>> = pairs.collect();
+//!         let pairs = pairs.ok_or_else(|| NotASnapshot("a seat without a name".into()))?;
+//!         self.0 = pairs.into_iter().map(|(seat, name)| (seat.into(), name.into())).collect();
+//!         Ok(())
 //!     }
 //! }
 //!
@@ -63,12 +81,16 @@
 //! let directory = tempfile::tempdir()?;
 //! let mut config = NodeConfig::new(0, directory.path().into(), vec!["127.0.0.1:0".parse()?]);
 //! config.lease_ms = 50; // A cluster of one server: this is how long it waits before it leads.
-//! data::init(&config)?; // Once: a server that finds no data does not take itself for new.
-//! let node = Node::start(&config, Longest(0))?;
-//! let (slot, result) = node.propose("consensus").wait()?; // or `.await?`, in any executor
-//! assert_eq!(result, b"9");
-//! assert!(node.learnt(slot).is_some());
+//! leasehold::data::init(&config)?; // Once, before a server's first start.
+//! let node = Node::start(&config, Seats::default())?;
+//! assert_eq!(node.propose("12a ann").wait()?.1, b"ann");
+//! assert_eq!(node.propose("12a bob").wait()?.1, b"ann", "it was taken");
+//! assert_eq!(node.read("12a").wait()?, b"ann");
 //! node.stop()?;
+//!
+//! let mut seats = Seats::default();
+//! seats.restore(&Seats([("1".into(), "eve".into())].into()).snapshot().unwrap())?;
+//! assert_eq!(seats.query(b"1"), b"eve");
 //! # Ok(())
 //! # }
 //! ```
@@ -96,25 +118,25 @@
 //! | what happens | file | functions |
 //! | --- | --- | --- |
 //! | The client's datagram is decrypted and unpacked. | `impl/transport/src/socket.rs` | `receive` |
-//! | Its request becomes an input of the handlers. | `impl/src/server.rs` | `step`, `on_datagram`, `on_request` |
-//! | Every input enters the handlers here, and their effects are carried out. | `impl/src/server/execute.rs` | `handle`, `execute` |
+//! | Its request becomes an input of the handlers. | `impl/engine/src/server.rs` | `step`, `on_datagram`, `on_request` |
+//! | Every input enters the handlers here, and their effects are carried out. | `impl/engine/src/server/execute.rs` | `handle`, `execute` |
 //! | The handler is found. | `spec/src/replica.rs` | `step`, `receive` |
 //! | The leader takes the update; a follower forwards it. | `spec/src/client.rs` | `submit` |
 //! | The leader proposes it to every server, itself included. | `spec/src/leader.rs` | `enqueue`, `propose_pending` |
-//! | The proposal is queued and sent, and becomes an input at each server. | `impl/src/server/endpoint.rs` | `send`, `flush` |
-//! | | `impl/src/server.rs` | `on_message`, `deliver_to_self` |
+//! | The proposal is queued and sent, and becomes an input at each server. | `impl/engine/src/server/endpoint.rs` | `send`, `flush` |
+//! | | `impl/engine/src/server.rs` | `on_message`, `deliver_to_self` |
 //! | Each server votes, if it may. | `spec/src/acceptor.rs` | `on_propose` |
 //! | | `spec/src/rules.rs` | `may_accept` |
-//! | Its *Accept* waits for the vote's record. | `impl/src/server/journal.rs` | `append`, `hold`, `begin_sync` |
-//! | The record is written and synced. | `impl/src/storage/wal.rs` | `append`, `begin_sync` |
-//! | | `impl/src/storage/wal/segment.rs` | `write` |
-//! | The *Accept* is sent. | `impl/src/server.rs` | `end_sync` |
+//! | Its *Accept* waits for the vote's record. | `impl/engine/src/server/journal.rs` | `append`, `hold`, `begin_sync` |
+//! | The record is written and synced. | `impl/engine/src/storage/wal.rs` | `append`, `begin_sync` |
+//! | | `impl/engine/src/storage/wal/segment.rs` | `write` |
+//! | The *Accept* is sent. | `impl/engine/src/server.rs` | `end_sync` |
 //! | A quorum has voted, so the update is committed. | `spec/src/leader.rs` | `on_accept`, `advance_committed`, `commit_chosen` |
 //! | | `spec/src/learner.rs` | `apply_committed` |
-//! | At the end of the step, the state machine applies it. | `impl/src/server.rs` | `apply_and_reply` |
-//! | | `impl/src/host.rs` | `deliver_queued` |
+//! | At the end of the step, the state machine applies it. | `impl/engine/src/server.rs` | `apply_and_reply` |
+//! | | `impl/engine/src/host.rs` | `deliver_queued` |
 //! | | `impl/src/kv/store.rs` | `apply` |
-//! | The client, which was noted when it asked, is answered. | `impl/src/host.rs` | `await_request`, `answer` |
+//! | The client, which was noted when it asked, is answered. | `impl/engine/src/host.rs` | `await_request`, `answer` |
 //!
 //! **A read** takes the same way in and out. `serve_reads` in `leader.rs` of `spec` answers it under the lease, without the disk.
 //!
@@ -134,44 +156,30 @@ extern crate self as leasehold;
 mod byte_string;
 pub mod cli;
 pub mod client;
-pub mod clock;
 mod cmd;
 pub mod config;
 pub mod data;
 pub mod exit;
 #[doc(hidden)]
 pub mod fuzzing;
-pub mod generation;
 mod handle;
-pub mod handlers;
-pub mod host;
 pub mod kv;
 mod listener;
 pub mod load;
-pub mod members;
 #[doc(hidden)]
 pub mod memory_log;
-pub mod names;
 pub mod node;
 pub mod page;
-mod panic_context;
-pub mod payload;
 pub mod pending;
 pub mod redis;
 pub mod refound;
-pub mod rng;
-pub mod server;
-pub mod settings;
 pub mod sim;
-pub mod state_machine;
-pub mod status;
 mod steward;
-pub mod storage;
-pub mod telemetry;
 pub mod testbed;
-pub mod timers;
-pub mod trace;
-pub mod wire;
 
+pub use leasehold_engine::{
+    clock, generation, handlers, host, members, names, payload, rng, server, settings, state_machine, status,
+    storage, telemetry, timers, trace, wire,
+};
 pub use node::Node;
 pub use spec;

@@ -48,6 +48,8 @@ mod snapshot_store;
 #[cfg(test)]
 pub(crate) mod tests;
 mod trace;
+#[cfg(test)]
+mod trace_tests;
 mod votes;
 mod world;
 

@@ -13,45 +13,15 @@ struct Package {
     layers: &'static [&'static [&'static str]],
 }
 
-const PACKAGES: &[Package] = &[CHECKER, MODEL, TRANSPORT, LEASEHOLD, BENCHES];
+const PACKAGES: &[Package] = &[CHECKER, MODEL, TRANSPORT, BENCHES];
+
+/// The cluster's crates. Cargo keeps the layers between them.
+const CLUSTER: &[&str] = &["src", "engine/src"];
 
 const TRANSPORT: Package = Package {
     source: concat!(env!("CARGO_MANIFEST_DIR"), "/../impl/transport/src"),
     roots: &["crate"],
     layers: &[&["datagram", "network"], &["secure"], &["socket"], &["lib"]],
-};
-
-const LEASEHOLD: Package = Package {
-    source: concat!(env!("CARGO_MANIFEST_DIR"), "/../impl/src"),
-    roots: &["crate", "leasehold"],
-    layers: &[
-        &[
-            "byte_string",
-            "clock",
-            "generation",
-            "listener",
-            "names",
-            "panic_context",
-            "payload",
-            "pending",
-            "rng",
-            "settings",
-            "state_machine",
-        ],
-        &["handlers", "members"],
-        &["kv", "status", "storage", "timers"],
-        &["exit", "telemetry", "trace"],
-        &["wire"],
-        &["client", "host", "refound"],
-        &["handle", "load", "server"],
-        &["config"],
-        &["data"],
-        &["memory_log", "page", "redis", "steward"],
-        &["fuzzing", "node", "testbed"],
-        &["cmd", "sim"],
-        &["cli"],
-        &["lib", "main"],
-    ],
 };
 
 const BENCHES: Package = Package {
@@ -101,7 +71,7 @@ fn a_module_knows_only_lower_layers() {
             let found = package.layers.iter().position(|layer| layer.contains(&module[0].as_str()));
             found.unwrap_or_else(|| panic!("{}: '{}' has no layer", package.source, module[0]))
         };
-        let graph = graph(package);
+        let graph = graph(package.source, package.roots);
         let upwards: Vec<_> = edges(&graph)
             .filter(|(from, to)| from[0] != to[0] && layer(from) <= layer(to))
             .map(|(from, to)| format!("{} knows {}", from.join("::"), to.join("::")))
@@ -112,8 +82,10 @@ fn a_module_knows_only_lower_layers() {
 
 #[test]
 fn no_file_knows_itself_by_way_of_others() {
-    for package in PACKAGES {
-        let mut graph = graph(package);
+    let cluster = CLUSTER.iter().map(|source| format!("{}/../impl/{source}", env!("CARGO_MANIFEST_DIR")));
+    let others = PACKAGES.iter().map(|package| (package.source.to_string(), package.roots));
+    for (source, roots) in cluster.map(|source| (source, &["crate", "leasehold"][..])).chain(others) {
+        let mut graph = graph(&source, roots);
         // Repeatedly remove modules with no dependencies or no dependants, until only cycles remain.
         loop {
             let known: BTreeSet<_> = graph.values().flatten().cloned().collect();
@@ -127,28 +99,8 @@ fn no_file_knows_itself_by_way_of_others() {
         }
         let left: Vec<_> =
             edges(&graph).map(|(from, to)| format!("{} knows {}", from.join("::"), to.join("::"))).collect();
-        assert!(left.is_empty(), "{}: these go round in circles:\n{}", package.source, left.join("\n"));
+        assert!(left.is_empty(), "{source}: these go round in circles:\n{}", left.join("\n"));
     }
-}
-
-#[test]
-fn the_guide_to_an_update_names_functions_that_exist_in_at_most_15_files() {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
-    let read =
-        |file: &str| fs::read_to_string(root.join(file)).unwrap_or_else(|error| panic!("{file}: {error}"));
-    let guide = read("impl/src/lib.rs");
-    let mut files = BTreeSet::new();
-    for row in guide.lines().filter(|line| line.starts_with("//! |")) {
-        let mut names = row.split('`').skip(1).step_by(2);
-        let Some(file) = names.next() else { continue };
-        let source = read(file);
-        for function in names {
-            let exists = ['(', '<'].iter().any(|next| source.contains(&format!("fn {function}{next}")));
-            assert!(exists, "{file} has no function {function}");
-        }
-        files.insert(file);
-    }
-    assert!((1..=15).contains(&files.len()), "{files:#?}");
 }
 
 /// The tests of a file that no `mod` names would never run, and nobody would notice.
@@ -171,15 +123,15 @@ fn edges(graph: &Graph) -> impl Iterator<Item = (&Module, &Module)> {
 }
 
 /// The file dependency graph. References between a module and its submodules are ignored.
-fn graph(package: &Package) -> Graph {
+fn graph(source: &str, roots: &[&str]) -> Graph {
     let mut files = BTreeMap::new();
-    read(Path::new(package.source), &mut Vec::new(), &mut files);
+    read(Path::new(source), &mut Vec::new(), &mut files);
     let within = |one: &Module, other: &Module| one.starts_with(other) || other.starts_with(one);
     let known = |module: &Module, text: &str| {
         let paths =
             text.lines().filter(|line| !line.trim_start().starts_with("//")).collect::<Vec<_>>().join("\n");
         let mut known = BTreeSet::new();
-        for path in named(&paths, module, package.roots) {
+        for path in named(&paths, module, roots) {
             let file = (1..=path.len()).rev().map(|length| path[..length].to_vec());
             known.extend(file.into_iter().find(|file| files.contains_key(file)));
         }

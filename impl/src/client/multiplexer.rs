@@ -11,8 +11,8 @@ use spec::{LocalTime, Span};
 use tokio::sync::oneshot;
 
 use super::link::Link;
-use super::session::{Operation, Session};
 use super::{ClientError, Completion, Done, span};
+use super::{Operation, Session};
 use crate::clock::millis;
 use crate::names::Address;
 use crate::rng::Rng;

@@ -1,6 +1,6 @@
 use super::*;
 use crate::storage::usage::BytesOnDisk;
-use crate::telemetry::{Event, Events, tests::report};
+use crate::telemetry::{Event, Events, sample::report};
 use spec::LocalTime;
 use std::io::{Read, Write};
 use std::net::TcpStream;

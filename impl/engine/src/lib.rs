@@ -1,0 +1,30 @@
+//! One Leasehold server, for any [state machine](state_machine::StateMachine). It feeds the handlers of [`spec`] their inputs and
+//! carries out their effects. It knows no key-value store, Redis, HTTP or configuration file, and decides nothing about the protocol.
+//!
+//! [`server`] is the loop. It stands on [`host`] (the state machine and its clients), [`storage`] (log and snapshots) and
+//! [`leasehold_transport`], and is generic over its [`clock`], its storage and its network, so that whole clusters of it also run in a
+//! simulation.
+//!
+//! Most programs want the package `leasehold` instead, which runs a server on a thread and re-exports these modules.
+
+#![warn(missing_docs)]
+
+pub mod clock;
+pub mod generation;
+pub mod handlers;
+pub mod host;
+pub mod members;
+pub mod names;
+mod panic_context;
+pub mod payload;
+pub mod rng;
+pub mod server;
+pub mod session;
+pub mod settings;
+pub mod state_machine;
+pub mod status;
+pub mod storage;
+pub mod telemetry;
+pub mod timers;
+pub mod trace;
+pub mod wire;

@@ -1,0 +1,113 @@
+//! The replicated state machine.
+
+use spec::{LocalTime, ServerId, Slot};
+use thiserror::Error;
+
+/// A deterministic state machine, one copy at each server.
+///
+/// Every copy is given the same updates in the same order, each of them once. So `apply` must depend on nothing
+/// but the state and its arguments: no clock, no randomness, no iteration order of a hash map. After a
+/// restart the server starts from an empty machine, restores its latest snapshot if it has one, and applies its
+/// log from there on again.
+///
+/// The front page of the package `leasehold` has a complete example, with snapshots.
+pub trait StateMachine {
+    /// Applies one update and returns its result, which the server keeps as the latest of the client's
+    /// session. An update that cannot be understood must still give the same result everywhere.
+    ///
+    /// `slot` rises from call to call, with gaps where the log holds no update.
+    fn apply(&mut self, slot: Slot, update: &[u8]) -> Vec<u8>;
+
+    /// Answers a query from the current state. The leader receives an empty query for each read that another server answers.
+    fn query(&self, query: &[u8]) -> Vec<u8>;
+
+    /// Whether this result means that the update changed nothing and its client will retry, possibly elsewhere. Clients that
+    /// follow the log do not see such an update.
+    fn was_refused(&self, result: &[u8]) -> bool {
+        let _ = result;
+        false
+    }
+
+    /// For machines that depend on time: called a few times a second at the leader, with its local clock, which is not comparable
+    /// between servers. Any returned bytes are proposed as an update, and the next call waits for its result. After a large
+    /// update (32 KiB) that call follows immediately, because more parts may remain.
+    ///
+    /// It may remember the time for its next call, but must change nothing else: only `apply` determines the state.
+    fn pass_time(&mut self, server: ServerId, now: LocalTime) -> Option<Vec<u8>> {
+        let _ = (server, now);
+        None
+    }
+
+    /// With one machine per group: the groups that should exist in addition to the configured ones, numbered after them. Each is
+    /// an encoded [`Foundation`](crate::members::Foundation), which names its servers. Only one machine may return any, and its
+    /// group must be on every server.
+    fn founded(&self) -> &[Vec<u8>] {
+        &[]
+    }
+
+    /// For the machine that implements `founded`: the groups to stop permanently, numbered relative to its own. Each comes with
+    /// the last slot of its log that changed anything, which is reported to its clients.
+    fn removed(&self) -> &[(u16, Slot)] {
+        &[]
+    }
+
+    /// Serialises the whole state for [`Self::restore`]. Equal states should give equal bytes, so that a snapshot transfer can
+    /// resume from another server's copy.
+    ///
+    /// Returning `None`, the default, also works, but logs are then never trimmed and each start applies the whole log. All
+    /// servers must run the same program, so either all take snapshots or none does.
+    fn snapshot(&self) -> Option<Vec<u8>> {
+        None
+    }
+
+    /// Replaces the state with the output of [`Self::snapshot`], taken at this server or another.
+    ///
+    /// # Errors
+    /// If the bytes are not a snapshot of this program. The server then stops without changing anything. The bytes have already
+    /// passed a checksum, so another program, or another version of this one, wrote them.
+    fn restore(&mut self, snapshot: &[u8]) -> Result<(), NotASnapshot> {
+        Err(NotASnapshot(format!(
+            "this program takes no snapshots, and was given one of {} bytes",
+            snapshot.len()
+        )))
+    }
+}
+
+impl<S: StateMachine + ?Sized> StateMachine for Box<S> {
+    fn apply(&mut self, slot: Slot, update: &[u8]) -> Vec<u8> {
+        (**self).apply(slot, update)
+    }
+
+    fn query(&self, query: &[u8]) -> Vec<u8> {
+        (**self).query(query)
+    }
+
+    fn was_refused(&self, result: &[u8]) -> bool {
+        (**self).was_refused(result)
+    }
+
+    fn pass_time(&mut self, server: ServerId, now: LocalTime) -> Option<Vec<u8>> {
+        (**self).pass_time(server, now)
+    }
+
+    fn founded(&self) -> &[Vec<u8>] {
+        (**self).founded()
+    }
+
+    fn removed(&self) -> &[(u16, Slot)] {
+        (**self).removed()
+    }
+
+    fn snapshot(&self) -> Option<Vec<u8>> {
+        (**self).snapshot()
+    }
+
+    fn restore(&mut self, snapshot: &[u8]) -> Result<(), NotASnapshot> {
+        (**self).restore(snapshot)
+    }
+}
+
+/// The reason why some bytes are not a valid snapshot of a state machine.
+#[derive(Clone, PartialEq, Eq, Debug, Error)]
+#[error("{0}")]
+pub struct NotASnapshot(pub String);

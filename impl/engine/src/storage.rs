@@ -1,0 +1,108 @@
+//! Storage for records and snapshots.
+
+use std::error::Error;
+use std::path::PathBuf;
+
+pub mod checkpoint;
+pub mod identity;
+pub mod snapshot;
+#[doc(hidden)]
+pub mod usage;
+pub mod wal;
+
+use spec::{Record, Slot};
+use thiserror::Error;
+
+use crate::payload::Payload;
+use crate::settings::Settings;
+use crate::storage::snapshot::Content;
+
+/// An append-only store of records, in order, shared by all groups of a node, and each group's snapshots.
+pub trait Storage {
+    /// Stores the settings under which all data here is written; durable on return. Called before the first sync of a record that
+    /// depends on them.
+    ///
+    /// # Errors
+    /// As [`Storage::begin_sync`].
+    fn note_settings(&mut self, settings: Settings) -> Result<(), StorageError>;
+
+    /// Appends a record. It is not durable until a sync that starts after this call has completed.
+    fn append(&mut self, group: u16, record: &Record<Payload>);
+
+    /// Starts a sync of all records appended so far. Only one sync is in flight at a time; [`Storage::end_sync`] reports its
+    /// completion. `overlaps` is a hint: if set, the sync should run in the background, otherwise complete before this returns.
+    ///
+    /// Afterwards the disk may eventually discard data that no restart needs. A [`Record::Snapshot`] comes with everything that
+    /// the group must keep from earlier records (see [`checkpoint`](crate::storage::checkpoint::checkpoint)), so records and
+    /// snapshots older than the second newest one may be removed.
+    ///
+    /// # Errors
+    /// [`StorageError::Full`] if the disk is full: no sync has started, the records stay buffered, and the call may be retried.
+    /// Any other error is fatal: it is unknown which records are durable, and a retry may falsely succeed, so the node
+    /// acknowledges nothing more and stops.
+    fn begin_sync(&mut self, overlaps: bool) -> Result<(), StorageError>;
+
+    /// Whether the latest sync has completed, making the records appended before it durable. Blocks if `waits` is set.
+    ///
+    /// # Errors
+    /// As [`Storage::begin_sync`], but never `Full`.
+    fn end_sync(&mut self, waits: bool) -> Result<bool, StorageError>;
+
+    /// Approximate number of bytes buffered for the next sync.
+    fn buffered_bytes(&self) -> usize;
+
+    /// Starts writing a snapshot durably, keeping the existing ones. The write should, but need not, run in the background;
+    /// [`Storage::end_snapshot`] reports its completion.
+    fn begin_snapshot(&mut self, group: u16, content: Content);
+
+    /// The next completed snapshot write, if any, in the order started. A failed write loses only that snapshot: existing
+    /// snapshots and the log are unaffected.
+    ///
+    /// # Errors
+    /// If the disk failed while removing obsolete data. The node then stops.
+    fn end_snapshot(&mut self) -> Result<Option<WrittenSnapshot>, StorageError>;
+
+    /// The slots of the group's snapshots, intact or not, newest first.
+    fn snapshots(&self, group: u16) -> Vec<Slot>;
+
+    /// Reads a snapshot.
+    ///
+    /// # Errors
+    /// If it is damaged, or cannot be read.
+    fn read_snapshot(&self, group: u16, slot: Slot) -> Result<Content, SnapshotError>;
+}
+
+/// The outcome of a snapshot write.
+#[derive(Debug)]
+pub struct WrittenSnapshot {
+    /// The snapshot's group.
+    pub group: u16,
+    /// The snapshot's content.
+    pub content: Content,
+    /// Whether it is durable, and if not, why.
+    pub result: Result<(), String>,
+}
+
+/// A disk failure.
+#[derive(Debug, Error)]
+pub enum StorageError {
+    /// It could not be written.
+    #[error("{0}. Nothing more is acknowledged, and this server stops")]
+    Failed(Box<dyn Error + Send + Sync>),
+    /// It is full. Nothing is lost or in doubt, and [`Storage::begin_sync`] may be tried again.
+    #[error("{0}")]
+    Full(String),
+    /// A simulated disk failed, or its power did.
+    #[error("the simulated disk failed")]
+    Simulated,
+}
+
+/// A snapshot that cannot be used. It is left as it is.
+#[derive(Debug, Error)]
+#[error("snapshot {}: {reason}", path.display())]
+pub struct SnapshotError {
+    /// Its file.
+    pub path: PathBuf,
+    /// Why it cannot be used.
+    pub reason: String,
+}

@@ -1,0 +1,467 @@
+//! The write-ahead log: a server's durable records, in the order in which its handlers emitted them.
+//!
+//! A log is a directory of numbered segments. The records of one [`Log::sync`] form one *frame*, under one checksum. A frame is
+//! atomic, and the next is written only once it is durable. This lets [`Log::open`] distinguish a torn write (removed and
+//! reported) from damage (never removed). Each checksum covers the cluster, server, segment and offset, and each frame refers to
+//! its predecessor, so a stale, misplaced or foreign block counts as damage too.
+//!
+//! Every frame of records is followed by a *summary* of all records so far: views, terms, and the highest slot. If the log is
+//! damaged, the next summary gives the state that the server must not forget, and the slots that it must relearn from its peers
+//! before it may vote. If no summary follows the damage, the log is rejected and left unchanged.
+//!
+//! Each group's [snapshots](crate::storage::snapshot) are stored next to the log. Whole segments before the second newest
+//! snapshot are removed. A log may use background threads: one syncs records, one preallocates the next segment, and one writes
+//! snapshots and removes the files that they make obsolete.
+//!
+//! A separate file stores the [settings](Settings) that the data was written with; a start with other settings is rejected.
+//!
+//! A log is created once, by [`Log::create`]: a directory without one is treated as a lost disk, and rejected. A log cannot
+//! detect that its newest frames have vanished, as on a disk that lies about syncs or in an old backup. The other servers can:
+//! see [`Opened::position`].
+
+mod begin;
+#[cfg(test)]
+mod crash_tests;
+mod damage;
+#[cfg(test)]
+mod damage_tests;
+mod direct;
+mod error;
+#[cfg(test)]
+mod faults;
+mod file;
+mod format;
+#[doc(hidden)]
+pub mod fuzzing;
+mod inspect;
+mod lock;
+#[cfg(test)]
+mod overlap_tests;
+mod preallocation;
+mod replay;
+mod segment;
+mod settings;
+mod snapshot_writer;
+#[cfg(test)]
+mod snapshot_writer_tests;
+mod snapshots;
+mod summary;
+#[cfg(test)]
+mod tests;
+#[cfg(test)]
+mod trim_tests;
+
+use std::fs::File;
+use std::io;
+use std::mem;
+use std::path::{Path, PathBuf};
+
+pub use begin::set_aside;
+pub use damage::DamagedRange;
+pub use error::{Damage, LogError};
+use format::{FRAME_HEADER_BYTES, FrameKind, Label, Position, SegmentHeader};
+pub use inspect::{Examination, examine};
+pub use lock::Holder;
+use preallocation::Preallocated;
+use replay::Replay;
+pub use replay::{SegmentState, SegmentSummary, TornTail};
+pub use segment::LogOptions;
+use segment::{Place, Segment, Write, Writer};
+pub use settings::SettingsError;
+#[doc(hidden)]
+pub use settings::{check_settings, noted as noted_settings};
+use snapshot_writer::SnapshotWriter;
+pub use snapshots::SnapshotSummary;
+use snapshots::{DataDir, Marks};
+use summary::Totals;
+#[doc(hidden)]
+pub use summary::stand_in;
+
+use spec::{Record, Slot};
+
+use crate::payload::Payload;
+use crate::settings::Settings;
+pub use crate::storage::identity::Identity;
+use crate::storage::snapshot::Content;
+use crate::storage::{SnapshotError, Storage, StorageError, WrittenSnapshot};
+
+/// The state recovered by [`Log::open`].
+#[derive(Default, Debug)]
+pub struct Opened {
+    /// Every record with its group, oldest first; durable by now.
+    pub records: Vec<(u16, spec::Record<Payload>)>,
+    /// A torn write that was removed.
+    pub torn: Option<TornTail>,
+    /// How often this directory was opened, this time included.
+    pub boots: u64,
+    /// Which of the server's disks this is: 0 for the first; for a later one, higher than any previously known incarnation.
+    pub incarnation: u64,
+    /// Number of records ever written, including trimmed ones. Never decreases.
+    pub position: u64,
+    /// Damaged ranges, oldest first. They are left unchanged.
+    pub damaged: Vec<DamagedRange>,
+}
+
+/// An open log. Holds the directory's lock until it is dropped.
+#[derive(Debug)]
+pub struct Log {
+    dir: PathBuf,
+    identity: Identity,
+    incarnation: u64,
+    options: LogOptions,
+    segment: Segment,
+    /// The next segment's file.
+    preallocated: Preallocated,
+    /// The log's position, excluding buffered records.
+    position: Position,
+    /// The next frame: room for its header, then the records that were appended since the last sync.
+    frame: Vec<u8>,
+    buffered_records: u64,
+    /// Running totals of all records, including buffered ones.
+    totals: Totals,
+    /// Locations of the snapshot records, including buffered ones.
+    marks: Marks,
+    /// Whether a snapshot record is buffered.
+    is_snapshot_buffered: bool,
+    /// The background writer, if enabled; see [`Log::write_behind`].
+    writer: Option<Writer>,
+    /// Whether a background write is in flight.
+    is_writing: bool,
+    /// The marks to trim up to once the write in flight completes.
+    trims: Option<Marks>,
+    /// Writes snapshots and removes obsolete files. Dropped before the lock, so its current job finishes under the lock.
+    snapshot_writer: SnapshotWriter,
+    /// The previous write's buffer, kept for its allocation.
+    former: Vec<u8>,
+    is_poisoned: bool,
+    _lock: File,
+}
+
+impl Log {
+    /// Creates a log in `dir`, and `dir` itself if needed. `incarnation` identifies the disk: 0 if the server never ran. The
+    /// remains of an interrupted attempt do not count as a log, and do not block a retry.
+    ///
+    /// # Errors
+    /// If `dir` already holds all or part of any server's log, or if the disk fails.
+    pub fn create(dir: &Path, identity: Identity, incarnation: u64) -> Result<(), LogError> {
+        begin::create(dir, identity, incarnation)
+    }
+
+    /// Opens the log in `dir` with the default [`LogOptions`].
+    ///
+    /// # Errors
+    /// As [`Log::open_with`].
+    pub fn open(dir: &Path, identity: Identity) -> Result<(Self, Opened), LogError> {
+        Self::open_with(dir, identity, LogOptions::default())
+    }
+
+    /// Opens the log in `dir`: reads it all into memory, removes a torn write, and durably increments the boot count. Damaged
+    /// records are replaced by ones that give the state the server must not forget and the slots it lacks.
+    ///
+    /// # Errors
+    /// If the log is missing, damaged with no later summary, another server's, in another format or in use, or if the disk fails.
+    /// Only the lock file has then been changed, unless a write failed.
+    pub fn open_with(
+        dir: &Path,
+        identity: Identity,
+        options: LogOptions,
+    ) -> Result<(Self, Opened), LogError> {
+        let no_log = || LogError::NotBegun { path: dir.to_owned() };
+        if !dir.is_dir() {
+            return Err(no_log());
+        }
+        let lock = lock::take(dir)?;
+        let replay = replay::replay(dir, identity)?;
+        if begin::is_no_log(&replay) {
+            return Err(no_log());
+        }
+        preallocation::remove_left(dir).map_err(LogError::disk(dir, 0, "remove an uninitialised segment"))?;
+        let mut log = Self {
+            dir: dir.to_owned(),
+            identity,
+            incarnation: replay.incarnation,
+            options,
+            segment: open_segment(dir, identity, &replay)?,
+            preallocated: Preallocated::None,
+            position: replay.position,
+            frame: vec![0; FRAME_HEADER_BYTES],
+            buffered_records: 0,
+            totals: replay.totals,
+            marks: replay.marks,
+            is_snapshot_buffered: false,
+            writer: None,
+            is_writing: false,
+            trims: None,
+            snapshot_writer: SnapshotWriter::new(DataDir { dir: dir.to_owned(), identity }),
+            former: Vec::new(),
+            is_poisoned: false,
+            _lock: lock,
+        };
+        let boots = log.position.boots + 1;
+        log.write_boot(boots)?;
+        let Replay { records, torn, incarnation, position, damaged, .. } = replay;
+        Ok((log, Opened { records, torn, boots, incarnation, position: position.records, damaged }))
+    }
+
+    /// Buffers a record after those appended before. No system call.
+    pub fn append(&mut self, group: u16, record: &spec::Record<Payload>) {
+        let frame = mem::take(&mut self.frame);
+        self.frame = postcard::to_extend(&(group, record), frame)
+            .expect("records are plain data, and writing them to memory cannot fail");
+        self.buffered_records += 1;
+        self.totals.add(group, record);
+        // If the frame ends up in the next segment, one more segment than necessary is kept.
+        self.marks.note(group, record, self.segment.number);
+        self.is_snapshot_buffered |= matches!(record, spec::Record::Snapshot(_));
+    }
+
+    /// Starts background threads for snapshots and for overlapping syncs. They call `wake` when a job completes.
+    ///
+    /// # Errors
+    /// If a thread cannot be spawned.
+    pub fn write_behind(&mut self, wake: impl Fn() + Clone + Send + 'static) -> io::Result<()> {
+        self.writer = Some(Writer::start(Box::new(wake.clone()))?);
+        self.snapshot_writer.start(Box::new(wake))
+    }
+
+    /// Makes every record that was appended so far durable, all at once; does nothing if there is none.
+    ///
+    /// # Errors
+    /// As [`Log::begin_sync`] and [`Log::end_sync`].
+    pub fn sync(&mut self) -> Result<(), LogError> {
+        self.begin_sync(false)?;
+        self.end_sync(true).map(|_| ())
+    }
+
+    /// Starts an atomic sync of all records appended so far, if any. The previous sync must have completed. The sync runs in the
+    /// background if `overlaps` is set and [`Log::write_behind`] was called; otherwise it completes before this returns.
+    ///
+    /// # Errors
+    /// [`LogError::NoRoom`] if the disk is full. No record was written, all are still buffered, and the call may be retried.
+    ///
+    /// If this or any earlier write or sync failed. The state on disk is then unknown, and a later success would prove nothing,
+    /// so the log accepts no more writes. Close and reopen it.
+    pub fn begin_sync(&mut self, overlaps: bool) -> Result<(), LogError> {
+        assert!(!self.is_writing, "one sync at a time");
+        self.check_poison()?;
+        if self.buffered_records == 0 {
+            return Ok(());
+        }
+        let place = self.prepare_write(self.position.boots)?;
+        self.trims = mem::take(&mut self.is_snapshot_buffered).then(|| self.marks.clone());
+        let Some(writer) = self.writer.as_ref().filter(|_| overlaps) else {
+            return self.write(place);
+        };
+        self.is_writing = true;
+        let mut next = mem::take(&mut self.former);
+        next.resize(FRAME_HEADER_BYTES, 0);
+        let frames = mem::replace(&mut self.frame, next);
+        writer.begin(Write { place, frames });
+        Ok(())
+    }
+
+    /// Whether the latest sync has completed. Blocks if `waits` is set. If the sync included a snapshot record, obsolete files
+    /// are then removed: in the background after [`Log::write_behind`], otherwise before this returns.
+    ///
+    /// # Errors
+    /// If the write or the sync failed, as [`Log::begin_sync`] says, or if something could not be removed, as
+    /// [`Log::end_snapshot`] says.
+    pub fn end_sync(&mut self, waits: bool) -> Result<bool, LogError> {
+        if self.is_writing {
+            let Some((Write { place, frames }, written)) =
+                self.writer.as_ref().and_then(|writer| writer.end(waits))
+            else {
+                return Ok(false);
+            };
+            self.former = frames;
+            self.former.clear();
+            self.is_writing = false;
+            written?;
+            self.segment.finish_write(place);
+            self.is_poisoned = false;
+        }
+        self.check_poison()?; // Trimming is safe only after a successful write.
+        if let Some(marks) = self.trims.take() {
+            self.snapshot_writer.trim(marks)?;
+        }
+        Ok(true)
+    }
+
+    /// Starts writing a group's snapshot durably: in the background after [`Log::write_behind`], otherwise synchronously.
+    pub fn begin_snapshot(&mut self, group: u16, content: Content) {
+        self.snapshot_writer.write(group, content);
+    }
+
+    /// The next completed snapshot write, if any, in the order started.
+    ///
+    /// # Errors
+    /// If an obsolete file could not be removed. The log is intact, but its state after a crash is unknown, so nothing more may
+    /// be removed. Close and reopen it.
+    pub fn end_snapshot(&mut self) -> Result<Option<WrittenSnapshot>, LogError> {
+        self.snapshot_writer.next()
+    }
+
+    /// The slots of a group's snapshots, intact or not, newest first.
+    #[must_use]
+    pub fn snapshots(&self, group: u16) -> Vec<Slot> {
+        let found = snapshots::snapshots_in(&self.dir).unwrap_or_default();
+        found.into_iter().rev().filter(|&(of, _)| of == group).map(|(_, slot)| slot).collect()
+    }
+
+    /// Reads a snapshot.
+    ///
+    /// # Errors
+    /// If it is damaged, or not this server's.
+    pub fn read_snapshot(&self, group: u16, slot: Slot) -> Result<Content, SnapshotError> {
+        let path = snapshots::snapshot_path(&self.dir, group, slot);
+        snapshots::read(&path, self.identity, group, slot).map_err(|reason| SnapshotError { path, reason })
+    }
+
+    fn check_poison(&self) -> Result<(), LogError> {
+        let Segment { file, offset, .. } = &self.segment;
+        if self.is_poisoned {
+            return Err(LogError::Poisoned { path: file.path.clone(), offset: *offset });
+        }
+        Ok(())
+    }
+
+    /// Number of bytes buffered for the next sync.
+    #[must_use]
+    pub fn buffered_bytes(&self) -> usize {
+        self.frame.len().saturating_sub(FRAME_HEADER_BYTES)
+    }
+
+    /// Durably writes any buffered records and a summary.
+    fn write_boot(&mut self, boots: u64) -> Result<(), LogError> {
+        let place = self.prepare_write(boots)?;
+        self.write(place)
+    }
+
+    /// Frames any buffered records and a summary, and returns where to write them. The log is poisoned until they are written.
+    fn prepare_write(&mut self, boots: u64) -> Result<Place, LogError> {
+        let buffered = self.frame.len();
+        let (records, summary) = self.close_write(boots);
+        if let Err(error) = self.make_room() {
+            self.is_poisoned = !matches!(error, LogError::NoRoom { .. });
+            self.frame.truncate(buffered);
+            return Err(error);
+        }
+        self.is_poisoned = true; // until the write succeeds
+        self.seal_write(records, summary);
+        self.position.boots = boots;
+        let place = self.segment.place(self.frame.len());
+        if self.writer.is_some() && self.segment.is_half_full(&self.options) {
+            self.preallocated.begin(&self.dir, self.options.segment_bytes);
+        }
+        Ok(place)
+    }
+
+    fn write(&mut self, mut place: Place) -> Result<(), LogError> {
+        place.write(&self.frame)?;
+        self.segment.finish_write(place);
+        self.is_poisoned = false;
+        self.frame.truncate(FRAME_HEADER_BYTES);
+        Ok(())
+    }
+
+    /// Pads the records' frame, if any, and appends the summary. Returns the lengths of the two bodies.
+    fn close_write(&mut self, boots: u64) -> (Option<u32>, u32) {
+        let records = (self.buffered_records > 0).then(|| format::pad(&mut self.frame, 0));
+        if records.is_none() {
+            self.frame.clear();
+        }
+        (records, self.totals.summary(boots, self.incarnation).write(&mut self.frame))
+    }
+
+    /// Rolls over to the next segment if this one is full, and ensures that the write will not extend the file.
+    fn make_room(&mut self) -> Result<(), LogError> {
+        if self.segment.is_full(self.frame.len(), &self.options) {
+            let header = SegmentHeader {
+                identity: self.identity,
+                incarnation: self.incarnation,
+                segment: self.segment.number + 1,
+                start: self.position,
+            };
+            self.segment = match self.preallocated.take() {
+                Some(file) => Segment::adopt(&self.dir, &header, file)?,
+                None => Segment::create(&self.dir, &header)?,
+            };
+        }
+        self.segment.fill_ahead(self.frame.len(), &self.options)
+    }
+
+    /// Writes the headers of the write's frames.
+    fn seal_write(&mut self, records: Option<u32>, summary: u32) {
+        let Segment { offset, seed, .. } = self.segment;
+        let mut rest = &mut self.frame[..];
+        let mut back = 0;
+        if let Some(body_bytes) = records {
+            let label = Label { kind: FrameKind::Records, body_bytes, back, offset, seed };
+            let (frame, behind) = rest.split_at_mut(format::frame_bytes(body_bytes as usize));
+            (back, rest) = (frame.len(), behind);
+            self.position.previous = format::seal(frame, &label, self.position);
+            self.position.records += mem::take(&mut self.buffered_records);
+        }
+        let label =
+            Label { kind: FrameKind::Summary, body_bytes: summary, back, offset: offset + back as u64, seed };
+        self.position.previous = format::seal(rest, &label, self.position);
+    }
+}
+
+/// Creates or reopens the last segment for writing.
+fn open_segment(dir: &Path, identity: Identity, replay: &Replay) -> Result<Segment, LogError> {
+    if replay.end == 0 {
+        let Replay { incarnation, segment, position: start, .. } = *replay;
+        let header = SegmentHeader { identity, incarnation, segment, start };
+        return Segment::create(dir, &header);
+    }
+    let Replay { segment, end, last_write, torn, .. } = replay;
+    Segment::reopen(dir, identity, *segment, *end as u64, last_write, torn.is_some())
+}
+
+impl From<LogError> for StorageError {
+    fn from(error: LogError) -> Self {
+        match error {
+            LogError::NoRoom { .. } => Self::Full(error.to_string()),
+            _ => Self::Failed(error.into()),
+        }
+    }
+}
+
+impl Storage for Log {
+    fn note_settings(&mut self, settings: Settings) -> Result<(), StorageError> {
+        Ok(settings::note(&self.dir, settings)?)
+    }
+
+    fn append(&mut self, group: u16, record: &Record<Payload>) {
+        Self::append(self, group, record);
+    }
+
+    fn begin_sync(&mut self, overlaps: bool) -> Result<(), StorageError> {
+        Ok(Self::begin_sync(self, overlaps)?)
+    }
+
+    fn end_sync(&mut self, waits: bool) -> Result<bool, StorageError> {
+        Ok(Self::end_sync(self, waits)?)
+    }
+
+    fn buffered_bytes(&self) -> usize {
+        Self::buffered_bytes(self)
+    }
+
+    fn begin_snapshot(&mut self, group: u16, content: Content) {
+        Self::begin_snapshot(self, group, content);
+    }
+
+    fn end_snapshot(&mut self) -> Result<Option<WrittenSnapshot>, StorageError> {
+        Ok(Self::end_snapshot(self)?)
+    }
+
+    fn snapshots(&self, group: u16) -> Vec<Slot> {
+        Self::snapshots(self, group)
+    }
+
+    fn read_snapshot(&self, group: u16, slot: Slot) -> Result<Content, SnapshotError> {
+        Self::read_snapshot(self, group, slot)
+    }
+}

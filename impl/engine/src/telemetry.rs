@@ -1,0 +1,26 @@
+//! A running server's telemetry: numbered events, counters, latencies, and peer status. The server collects it on its own thread,
+//! at a few comparisons per step; other threads read a [`LatestReport`].
+
+mod drops;
+mod events;
+mod heartbeats;
+mod histogram;
+mod history;
+mod latest_report;
+mod observer;
+mod report;
+#[doc(hidden)]
+pub mod sample;
+
+#[doc(hidden)]
+pub use drops::reason_name;
+pub use drops::{Drops, Reason};
+pub use events::{EVENTS_MAX, Event, EventCounts, Events, LoggedEvent};
+pub use heartbeats::{Echo, Heartbeat, PeerReport};
+pub(crate) use heartbeats::{Heartbeats, Reachability};
+pub use histogram::{BOUNDS_S, Histogram};
+pub use history::Work;
+pub use latest_report::LatestReport;
+pub(crate) use observer::Telemetry;
+pub use report::Report;
+pub(crate) use report::verdict;

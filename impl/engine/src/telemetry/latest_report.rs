@@ -1,0 +1,101 @@
+//! Publishes reports from a node's thread to other threads.
+
+use std::collections::VecDeque;
+use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use super::events::{EVENTS_MAX, Events, LoggedEvent};
+use super::report::Report;
+
+#[derive(Debug, Default)]
+struct Shown {
+    report: Option<Arc<Report>>,
+    /// Counts the reports.
+    edition: u64,
+    events: VecDeque<LoggedEvent>,
+    is_over: bool,
+}
+
+/// The latest report and events. The node never blocks on readers: if one holds the lock, the node retries later.
+#[derive(Debug, Default)]
+pub struct LatestReport {
+    shown: Mutex<Shown>,
+    changed: Condvar,
+}
+
+impl LatestReport {
+    /// Publishes a report and any new events. Returns false if that would block.
+    #[doc(hidden)]
+    pub fn publish(&self, report: Report, events: &Events) -> bool {
+        let Ok(mut shown) = self.shown.try_lock() else { return false };
+        let last = shown.events.back().map_or(0, |event| event.number);
+        shown.events.extend(events.after(last));
+        let surplus = shown.events.len().saturating_sub(EVENTS_MAX);
+        shown.events.drain(..surplus);
+        shown.report = Some(Arc::new(report));
+        shown.edition += 1;
+        self.changed.notify_all();
+        true
+    }
+
+    /// Ends publishing, and wakes all waiting readers.
+    #[doc(hidden)]
+    pub fn close(&self) {
+        self.lock().is_over = true;
+        self.changed.notify_all();
+    }
+
+    /// Whether publishing has ended.
+    pub fn is_over(&self) -> bool {
+        self.lock().is_over
+    }
+
+    /// The latest report; none before the first.
+    pub fn report(&self) -> Option<Arc<Report>> {
+        self.lock().report.clone()
+    }
+
+    /// Waits up to `timeout` for a report newer than `edition`. Returns its edition, the report, and the events after `event`.
+    pub fn next(
+        &self,
+        edition: u64,
+        event: u64,
+        timeout: Duration,
+    ) -> (u64, Option<Arc<Report>>, Vec<LoggedEvent>) {
+        let is_old = |shown: &mut Shown| shown.edition <= edition && !shown.is_over;
+        let waited = self.changed.wait_timeout_while(self.lock(), timeout, is_old);
+        let (shown, _) = waited.unwrap_or_else(PoisonError::into_inner);
+        let events = shown.events.iter().filter(|known| known.number > event).copied().collect();
+        (shown.edition, shown.report.clone(), events)
+    }
+
+    fn lock(&self) -> MutexGuard<'_, Shown> {
+        // Poisoning is harmless: the state is consistent wherever a panic could occur.
+        self.shown.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::telemetry::Event;
+    use crate::telemetry::sample::report;
+    use spec::LocalTime;
+
+    #[test]
+    fn whoever_comes_back_is_told_what_happened_meanwhile_and_nobody_delays_the_node() {
+        let (latest, mut events) = (LatestReport::default(), Events::new(LocalTime(0)));
+        for slots in 1..=5 {
+            events.note(Event::CatchingUp { slots }, LocalTime(0));
+            assert!(latest.publish(report(), &events));
+        }
+        let (edition, shown, missed) = latest.next(2, 3, Duration::ZERO);
+        assert_eq!((edition, shown.is_some()), (5, true));
+        assert_eq!(missed.iter().map(|event| event.number).collect::<Vec<_>>(), [4, 5]);
+        let looking = latest.lock();
+        assert!(!latest.publish(report(), &events));
+        drop(looking);
+        latest.close();
+        assert!(latest.next(5, 5, Duration::MAX).2.is_empty() && latest.is_over());
+    }
+}

@@ -1,0 +1,534 @@
+//! Replays one run of a server: feeds the recorded inputs to the handlers and compares their effects with the server's actions.
+//!
+//! Exactly the listed effects must be carried out, in order, before the next input. There are two exceptions: a held message is
+//! due exactly when its records become durable, and deliveries may wait until the server has done everything else.
+
+use std::borrow::Cow;
+use std::collections::{BTreeMap, VecDeque};
+use std::fmt::Debug;
+
+use spec::{
+    Delivery, Durable, Effect, Effects, Input, LocalTime, Message, Record, Role, ServerId, Slot, Span, Timer,
+    When,
+};
+
+use super::deeds::{Deed, Deeds};
+use super::judge::{Clocks, Fault, Judge, Lease};
+use super::series::Series;
+use super::{Entry, Start, State, Time};
+use crate::handlers::{Replica, Rules};
+use crate::payload::Payload;
+use crate::storage::checkpoint::checkpoint;
+
+/// Maximum length of a value in a report.
+const SHOWN_CHARACTERS: usize = 400;
+
+fn fault(expected: impl Into<String>, happened: impl Into<String>) -> Result<(), Fault> {
+    Err(Fault { expected: expected.into(), happened: happened.into() })
+}
+
+/// A value's `Debug` output, truncated.
+pub(super) fn words(value: &impl Debug) -> String {
+    let text = format!("{value:?}");
+    match text.char_indices().nth(SHOWN_CHARACTERS) {
+        Some((end, _)) => format!("{}…", &text[..end]),
+        None => text,
+    }
+}
+
+/// The state that a server's disk must hold at restart, by group.
+pub type Disk = BTreeMap<u16, Durable<Payload>>;
+
+/// The replay of a server from its start, or from the beginning of a file.
+#[derive(Debug)]
+pub struct ServerRun {
+    server: ServerId,
+    groups: BTreeMap<u16, Group>,
+    /// Effects due before the next input.
+    pub due: VecDeque<(u16, Effect<Payload>)>,
+    /// Held messages, each with the number of records that must be durable first.
+    waiting: VecDeque<(u64, (u16, Effect<Payload>))>,
+    /// Messages in flight from this server to itself.
+    own: VecDeque<(u16, Message<Payload>)>,
+    /// The latest time in the trace.
+    pub(super) latest: LocalTime,
+    /// The latest input, and its group.
+    pub(super) given: Option<(u16, Input<Payload>)>,
+    /// Records that were appended, and how many of them are durable.
+    appended: u64,
+    synced: u64,
+    /// Records that are not durable yet; `None` for those appended before the replay began.
+    unsynced: VecDeque<Option<(u16, Record<Payload>)>>,
+    /// The record count when the replay began. The disk's state is unknown until all of those are durable.
+    known_from: u64,
+    /// Whether the replay began with this file, and so trusts its head.
+    adopts: bool,
+    /// The state that the previous run made durable.
+    before: Disk,
+    effects: Effects<Payload>,
+    pub(super) clocks: Clocks,
+}
+
+#[derive(Debug)]
+struct Group {
+    replica: Replica,
+    /// The time of the latest input.
+    now: LocalTime,
+    timers: BTreeMap<Timer, LocalTime>,
+    /// The last slot of the latest snapshot whose record is in the log.
+    logged: Slot,
+    /// Pending deliveries to the state machine and clients.
+    deliveries: VecDeque<Delivery<Payload>>,
+    /// A lower bound on the state on disk.
+    disk: Durable<Payload>,
+    /// The last chosen slot reported to the judge.
+    judged: Slot,
+    lease: Option<Lease>,
+}
+
+impl Group {
+    fn new(replica: Replica, now: LocalTime, logged: Slot) -> Self {
+        let (disk, judged) = (replica.durable().clone(), replica.history().base());
+        let (timers, deliveries) = (BTreeMap::new(), VecDeque::new());
+        Self { replica, now, timers, logged, deliveries, disk, judged, lease: None }
+    }
+}
+
+impl ServerRun {
+    /// A run whose disk must hold at least `before` at the start.
+    pub fn new(server: ServerId, before: Disk) -> Self {
+        Self {
+            server,
+            groups: BTreeMap::new(),
+            due: VecDeque::new(),
+            waiting: VecDeque::new(),
+            own: VecDeque::new(),
+            latest: LocalTime(0),
+            given: None,
+            appended: 0,
+            synced: 0,
+            unsynced: VecDeque::new(),
+            known_from: 0,
+            adopts: false,
+            before,
+            effects: Effects::new(),
+            clocks: Clocks::default(),
+        }
+    }
+
+    /// Ends the run and returns the state that the disk must hold.
+    pub(super) fn end(mut self, judge: &mut Judge) -> Disk {
+        for group in self.groups.values_mut() {
+            if let Some(lease) = group.lease.take() {
+                judge.held(self.server, &lease, &self.clocks);
+            }
+        }
+        if self.synced < self.known_from {
+            return Disk::new();
+        }
+        self.groups.into_iter().map(|(id, group)| (id, group.disk)).collect()
+    }
+
+    /// Replays the next entry.
+    pub fn take(&mut self, entry: Entry<'_>, judge: &mut Judge) -> Result<(), Fault> {
+        match entry {
+            Entry::Clock { now, wall } => {
+                self.latest = now;
+                self.clocks.note(now, wall);
+                Ok(())
+            }
+            Entry::Start(start) => self.start(*start, judge),
+            Entry::Resume { appended, synced } => self.resume(appended, synced),
+            Entry::State(state) => self.adopt(*state, judge),
+            Entry::Held { group, to, message, records } => {
+                if self.adopts {
+                    let effect = Effect::Send { to, message: message.into_owned(), when: When::Durable };
+                    self.waiting.push_back((records, (group, effect)));
+                }
+                Ok(())
+            }
+            Entry::Input { group, time, input } => self.input(group, time, input.into_owned(), judge),
+            Entry::Next(command) => {
+                let series = self.given.as_ref().and_then(|(group, input)| Series::begun_by(*group, input));
+                let input = series.and_then(|series| series.input(command.map(Cow::into_owned)));
+                let Some((series, input)) = series.zip(input) else {
+                    return fault("a whole input", "it continues a series that has not begun");
+                };
+                self.input(series.group, Time { since: Span::ZERO, early: Span::ZERO }, input, judge)
+            }
+            Entry::Left { group } => {
+                if let Some(lease) = self.groups.remove(&group).and_then(|group| group.lease) {
+                    judge.held(self.server, &lease, &self.clocks);
+                }
+                Ok(())
+            }
+            Entry::Own { time } => {
+                while self.own.front().is_some_and(|(group, _)| !self.groups.contains_key(group)) {
+                    self.own.pop_front(); // The server has left that group since.
+                }
+                let Some((group, message)) = self.own.pop_front() else {
+                    return fault(
+                        "only messages that were sent",
+                        "this server received another one from itself",
+                    );
+                };
+                let incarnation =
+                    self.groups.get(&group).map_or(0, |group| group.replica.durable().incarnation);
+                self.input(group, time, Input::Receive { from: self.server, incarnation, message }, judge)
+            }
+            Entry::Did(deeds) => self.did(deeds),
+            Entry::Appended { group, record } => self.on_appended(group, record.into_owned()),
+            Entry::Synced { records } => self.on_synced(records),
+            Entry::PutOff { group, timer, until } => {
+                if let Some(group) = self.groups.get_mut(&group) {
+                    group.timers.insert(timer, until);
+                }
+                Ok(())
+            }
+            Entry::Delivered { group, deeds } => self.on_delivered(group, deeds),
+        }
+    }
+
+    fn start(&mut self, start: Start<'_>, judge: &mut Judge) -> Result<(), Fault> {
+        let Start { group: id, now, config, durable } = start;
+        self.latest = now;
+        let (config, durable) = (config.into_owned(), durable.into_owned());
+        if let Some(before) = self.before.remove(&id) {
+            covers(&durable, &before)?;
+        }
+        let replica = Replica::start(config, Rules::default(), durable, now, &mut self.effects);
+        let Ok(replica) = replica else {
+            return fault("a safe configuration", "the server's was unsafe");
+        };
+        let logged = replica.history().base();
+        self.groups.insert(id, Group::new(replica, now, logged));
+        self.list(id);
+        self.look_at(id, now, judge)
+    }
+
+    /// Starts a file. A replay that continues from the previous file already knows everything in its head.
+    fn resume(&mut self, appended: u64, synced: u64) -> Result<(), Fault> {
+        self.adopts = self.groups.is_empty();
+        if self.adopts {
+            (self.appended, self.synced, self.known_from) = (appended, synced, appended);
+            self.unsynced.extend((synced..appended).map(|_| None));
+        } else if (self.appended, self.synced) != (appended, synced) {
+            let ours = format!("{} records, {} of them durable", self.appended, self.synced);
+            return fault(ours, format!("the server counts {appended} and {synced}"));
+        }
+        Ok(())
+    }
+
+    fn adopt(&mut self, state: State<'_>, judge: &mut Judge) -> Result<(), Fault> {
+        let State { group: id, replica, timers, logged } = state;
+        if let Some(group) = self.groups.get(&id) {
+            if group.replica == *replica {
+                return Ok(());
+            }
+            let ours = format!("the state to which the inputs lead: {}", words(&group.replica));
+            return fault(ours, format!("the server has another: {}", words(&*replica)));
+        }
+        let mut group = Group::new(replica.into_owned(), LocalTime(i64::MIN), logged);
+        group.timers.extend(timers);
+        self.groups.insert(id, group);
+        self.look_at(id, LocalTime(i64::MIN), judge)
+    }
+
+    fn input(
+        &mut self,
+        id: u16,
+        Time { since, early }: Time,
+        input: Input<Payload>,
+        judge: &mut Judge,
+    ) -> Result<(), Fault> {
+        self.latest = self.latest + since;
+        self.given = Some((id, input.clone()));
+        self.is_all_done()?;
+        let now = self.latest;
+        let Some(group) = self.groups.get_mut(&id) else {
+            return fault("an input of a group that was started", format!("it is of group {id}"));
+        };
+        if early > Span::ZERO {
+            let early =
+                format!("the handlers were given a time that was read {} ns before it arrived", early.0);
+            return fault("a time that was read after the input arrived", early);
+        }
+        if now < group.now {
+            let back = format!(
+                "the handlers were given a time {} ns before that of the input before",
+                (group.now - now).0
+            );
+            return fault("times that never go back", back);
+        }
+        if let Input::Timeout(timer) = &input {
+            match group.timers.remove(timer) {
+                Some(due) if due <= now => {}
+                Some(due) => {
+                    let early = format!("it ran out {} ns too early", (due - now).0);
+                    return fault(format!("that the timer {timer:?} runs its full time"), early);
+                }
+                None => {
+                    return fault(
+                        "only timers that are armed",
+                        format!("the timer {timer:?} fired while not armed"),
+                    );
+                }
+            }
+        }
+        group.now = now;
+        group.replica.step(input, now, &mut self.effects);
+        self.list(id);
+        self.look_at(id, now, judge)
+    }
+
+    /// Fails if an effect is still due.
+    fn is_all_done(&self) -> Result<(), Fault> {
+        match self.due.front() {
+            Some(left) => fault(words_of(Some(left)), "the next input came, and it had not been done"),
+            None => Ok(()),
+        }
+    }
+
+    /// Sorts the handlers' effects into due effects, held messages and deliveries.
+    fn list(&mut self, id: u16) {
+        let Some(group) = self.groups.get_mut(&id) else { return };
+        let mut records = self.appended;
+        for effect in self.effects.drain() {
+            match effect {
+                // This record was already written with the snapshot file.
+                Effect::Persist(Record::Snapshot(snapshot)) if snapshot.slot <= group.logged => {}
+                Effect::Send { when: When::Durable, .. } if records > self.synced => {
+                    self.waiting.push_back((records, (id, effect)));
+                }
+                Effect::Deliver(delivery) => group.deliveries.push_back(delivery),
+                effect => {
+                    records += u64::from(matches!(effect, Effect::Persist(_)));
+                    self.due.push_back((id, effect));
+                }
+            }
+        }
+    }
+
+    /// Reports newly chosen slots and lease changes to the judge.
+    fn look_at(&mut self, id: u16, now: LocalTime, judge: &mut Judge) -> Result<(), Fault> {
+        let Some(group) = self.groups.get_mut(&id) else { return Ok(()) };
+        let history = group.replica.history();
+        let committed = history.committed();
+        if group.judged < committed {
+            for slot in (group.judged.max(history.base()).0 + 1..=committed.0).map(Slot) {
+                if let Some(command) = history.committed_command(slot) {
+                    judge.learnt(id, slot, command, self.server)?;
+                }
+            }
+            group.judged = committed;
+        }
+        let holds = match group.replica.role() {
+            Role::Leading(leading) if group.replica.holds_lease(now) => {
+                leading.lease.until.map(|until| (leading.view, until))
+            }
+            _ => None,
+        };
+        match (&mut group.lease, holds) {
+            (None, None) => {}
+            (Some(lease), Some((view, until))) if lease.view == view && now <= lease.until => {
+                lease.until = until;
+            }
+            (lease, _) => {
+                if let Some(mut over) = lease.take() {
+                    over.until = over.until.min(now);
+                    judge.held(self.server, &over, &self.clocks);
+                }
+                *lease = holds.map(|(view, until)| Lease { group: id, view, from: now, until });
+            }
+        }
+        Ok(())
+    }
+
+    /// Checks that `deeds` are the next effects due, and applies them.
+    fn did(&mut self, deeds: Deeds) -> Result<(), Fault> {
+        if !deeds.begin(self.due.iter().map(deed)) {
+            return Err(self.explain(deeds));
+        }
+        for (id, effect) in self.due.drain(..deeds.number as usize) {
+            match effect {
+                Effect::Persist(record) => {
+                    self.appended += 1;
+                    self.unsynced.push_back(Some((id, record)));
+                }
+                Effect::Send { to, message, .. } if to == self.server => self.own.push_back((id, message)),
+                Effect::Arm { timer, after, .. } => {
+                    if let Some(Group { now, timers, .. }) = self.groups.get_mut(&id) {
+                        let runs = timers.get(&timer).filter(|_| timer == Timer::CatchUp);
+                        // Re-arming `CatchUp` keeps its deadline. Other timers may expire a little later because of jitter.
+                        let until = runs.copied().unwrap_or(*now + after);
+                        timers.insert(timer, until);
+                    }
+                }
+                _ => {}
+            }
+        }
+        Ok(())
+    }
+
+    /// Guesses how the server deviated from the effects due.
+    fn explain(&self, deeds: Deeds) -> Fault {
+        let due: Vec<_> = self.due.iter().collect();
+        let waiting: Vec<_> = self.waiting.iter().map(|(_, message)| message).collect();
+        let begin = |some: [&[&(u16, Effect<Payload>)]; 3]| deeds.begin(some.concat().into_iter().map(deed));
+        for (from, (records, waits)) in self.waiting.iter().enumerate() {
+            let left = |at| {
+                [&waiting[from..=from], &waiting[from..]]
+                    .into_iter()
+                    .any(|some| begin([&due[..at], some, &due[at..]]))
+            };
+            if (0..=due.len()).any(left) {
+                let lacks = records - self.synced;
+                return Fault {
+                    expected: format!(
+                        "that it waits until record {records} is durable: {}",
+                        words_of(Some(waits))
+                    ),
+                    happened: format!("it was sent earlier: {lacks} records were not durable"),
+                };
+            }
+        }
+        for at in 0..due.len() {
+            let happened = if begin([&due[..at], &[], &due[at + 1..]]) {
+                "it was left out"
+            } else if begin([&due[..=at], &[due[at]], &due[at + 1..]]) {
+                "it was done twice"
+            } else {
+                continue;
+            };
+            return Fault { expected: words_of(Some(due[at])), happened: happened.into() };
+        }
+        let expected: Vec<_> = due.iter().take(3).map(|effect| words_of(Some(effect))).collect();
+        let happened = format!("{} things were done, but not these or not in this order", deeds.number);
+        Fault { expected: expected.join(", then "), happened }
+    }
+
+    /// Replays the append of a record from a handler or from the server itself. After a snapshot record, the earlier records that
+    /// must be kept become due.
+    fn on_appended(&mut self, id: u16, record: Record<Payload>) -> Result<(), Fault> {
+        let snapshot = match &record {
+            Record::Snapshot(snapshot) => Some(snapshot.slot),
+            _ => None,
+        };
+        match (self.due.pop_front(), self.groups.get_mut(&id), snapshot) {
+            (Some((of, Effect::Persist(listed))), Some(_), _) if of == id && listed == record => {}
+            (None, Some(group), Some(slot)) => {
+                let kept = checkpoint(group.replica.durable(), slot);
+                self.due.extend(kept.into_iter().map(|record| (id, Effect::Persist(record))));
+            }
+            (None, None, _) => {} // The server labels a new disk, or keeps required state of a group it has left.
+            (other, ..) => {
+                return fault(words_of(other.as_ref()), format!("it appended {} to the log", words(&record)));
+            }
+        }
+        if let (Some(group), Some(slot)) = (self.groups.get_mut(&id), snapshot) {
+            group.logged = group.logged.max(slot);
+        }
+        self.appended += 1;
+        self.unsynced.push_back(self.groups.contains_key(&id).then_some((id, record)));
+        Ok(())
+    }
+
+    fn on_synced(&mut self, records: u64) -> Result<(), Fault> {
+        if records > self.appended {
+            return fault(
+                format!("that at most {} records are durable", self.appended),
+                format!("{records} are"),
+            );
+        }
+        while self.synced < records {
+            self.synced += 1;
+            if let Some((id, record)) = self.unsynced.pop_front().flatten()
+                && let Some(group) = self.groups.get_mut(&id)
+            {
+                group.disk.apply(record);
+            }
+        }
+        let ready = self.waiting.partition_point(|(waits, _)| *waits <= records);
+        self.due.extend(self.waiting.drain(..ready).map(|(_, message)| message));
+        Ok(())
+    }
+
+    fn on_delivered(&mut self, id: u16, deeds: Deeds) -> Result<(), Fault> {
+        let Some(Group { deliveries, .. }) = self.groups.get_mut(&id) else {
+            return fault("a group that was started", format!("something was delivered in group {id}"));
+        };
+        if deeds.begin(deliveries.iter().map(|delivery| (id, Deed::Delivered(delivery)))) {
+            deliveries.drain(..deeds.number as usize);
+            return Ok(());
+        }
+        let expected: Vec<_> = deliveries.iter().take(deeds.number as usize).map(words).collect();
+        fault(
+            format!("in group {id} to apply or answer {}", expected.join(", then ")),
+            format!("{} others were applied or answered: one was left out, or came twice", deeds.number),
+        )
+    }
+}
+
+fn deed((group, effect): &(u16, Effect<Payload>)) -> (u16, Deed<'_>) {
+    (*group, effect.into())
+}
+
+/// Describes the next effect due.
+fn words_of(effect: Option<&(u16, Effect<Payload>)>) -> String {
+    match effect {
+        Some((group, effect)) => format!("in group {group}: {}", words(effect)),
+        None => "nothing: the handlers had listed no more".into(),
+    }
+}
+
+/// Checks that a disk still holds everything that was durable before.
+fn covers(found: &Durable<Payload>, before: &Durable<Payload>) -> Result<(), Fault> {
+    if found.incarnation > before.incarnation {
+        return Ok(()); // A new disk: the server recovers its promises from its peers.
+    }
+    let terms = |durable: &Durable<Payload>| {
+        [
+            ("promised view", format!("{}", durable.promised)),
+            ("attempted view", format!("{}", durable.attempted)),
+            ("longest grant", format!("{} ns", durable.grant_term.0)),
+        ]
+    };
+    let is_less = [
+        found.promised < before.promised,
+        found.attempted < before.attempted,
+        found.grant_term < before.grant_term,
+    ];
+    for ((is_less, (name, had)), (_, has)) in is_less.into_iter().zip(terms(before)).zip(terms(found)) {
+        if is_less {
+            return fault(
+                format!("that the disk still has what was durable before the restart: {name} {had}"),
+                format!("it has {has}"),
+            );
+        }
+    }
+    let noted = before.noted.iter().find(|&(server, noted)| found.noted.get(server) < Some(noted));
+    if let Some((server, incarnation)) = noted {
+        return fault(
+            format!("that the disk still knows incarnation {incarnation} of server {server}"),
+            "it does not",
+        );
+    }
+    // Slots that the disk reports as lacking are fetched again, as are the chosen slots after them.
+    let (known, is_whole) = (found.lacks.max(found.history.base()), found.lacks == Slot::NONE);
+    let lost = before.history.above(known).find(|(slot, entry)| {
+        found
+            .history
+            .entry(*slot)
+            .is_none_or(|found| !found.committed && (entry.committed && is_whole || found.view < entry.view))
+    });
+    match lost {
+        Some((slot, entry)) => fault(
+            format!(
+                "that the disk still has what was durable before the restart: in slot {slot} {}",
+                words(entry)
+            ),
+            format!("it has {}", found.history.entry(slot).map_or("nothing there".into(), words)),
+        ),
+        None => Ok(()),
+    }
+}

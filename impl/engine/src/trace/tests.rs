@@ -1,0 +1,47 @@
+//! What can be tested of traces without a cluster. The test kit plants faults in the traces of simulated ones.
+
+use spec::View;
+
+use super::judge::{Clocks, Judge, Lease};
+use super::*;
+use crate::clock::millis;
+
+#[test]
+fn two_servers_that_held_the_lease_at_once_are_found_and_a_handover_is_none() {
+    let held = |second_from_ms: i64| {
+        let mut judge = Judge::default();
+        for (server, from) in [(0, 0), (1, second_from_ms)] {
+            let mut clocks = Clocks::default();
+            clocks.note(LocalTime(1_000 * i64::from(server)), 0);
+            let from = LocalTime(1_000 * i64::from(server)) + millis(from);
+            let view = View::new(1, ServerId(server));
+            judge.held(ServerId(server), &Lease { group: 0, view, from, until: from + millis(250) }, &clocks);
+        }
+        judge.held_twice()
+    };
+    assert!(held(250).is_none() && held(210).is_none());
+    assert!(held(100).unwrap().happened.contains("150.0 ms more"));
+}
+
+#[test]
+fn a_disk_that_takes_no_trace_ends_the_trace_with_one_alarm() {
+    #[derive(Debug)]
+    struct Full;
+
+    impl Out for Full {
+        fn begin(&mut self, _: &Origin, _: u64) -> std::io::Result<()> {
+            Ok(())
+        }
+
+        fn write(&mut self, _: &[u8]) -> std::io::Result<()> {
+            Err(std::io::ErrorKind::StorageFull.into())
+        }
+    }
+
+    let origin = Origin { version: String::new(), cluster: 1, server: ServerId(0), generation: 1 };
+    let mut recorder = Recorder::new(origin, Full);
+    recorder.clocks((LocalTime(0), 0));
+    assert!(recorder.take_alarm().unwrap().contains("the server continues"));
+    recorder.clocks((LocalTime(1), 1));
+    assert_eq!((recorder.take_alarm(), recorder.begins_another()), (None, false));
+}
