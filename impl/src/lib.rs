@@ -135,7 +135,7 @@
 //! | | `spec/src/learner.rs` | `apply_committed` |
 //! | At the end of the step, the state machine applies it. | `impl/engine/src/server.rs` | `apply_and_reply` |
 //! | | `impl/engine/src/host.rs` | `deliver_queued` |
-//! | | `impl/src/kv/store.rs` | `apply` |
+//! | | `impl/store/src/kv/store.rs` | `apply` |
 //! | The client, which was noted when it asked, is answered. | `impl/engine/src/host.rs` | `await_request`, `answer` |
 //!
 //! **A read** takes the same way in and out. `serve_reads` in `leader.rs` of `spec` answers it under the lease, without the disk.
@@ -153,9 +153,7 @@
 // The subcommands name the library as any other program does.
 extern crate self as leasehold;
 
-mod byte_string;
 pub mod cli;
-pub mod client;
 mod cmd;
 pub mod config;
 pub mod data;
@@ -163,14 +161,12 @@ pub mod exit;
 #[doc(hidden)]
 pub mod fuzzing;
 mod handle;
-pub mod kv;
 mod listener;
 pub mod load;
 #[doc(hidden)]
 pub mod memory_log;
 pub mod node;
 pub mod page;
-pub mod pending;
 pub mod redis;
 pub mod refound;
 pub mod sim;
@@ -181,5 +177,6 @@ pub use leasehold_engine::{
     clock, generation, handlers, host, members, names, payload, rng, server, settings, state_machine, status,
     storage, telemetry, timers, trace, wire,
 };
+pub use leasehold_store::{client, kv, pending};
 pub use node::Node;
 pub use spec;

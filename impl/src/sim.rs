@@ -44,6 +44,8 @@ mod payers;
 pub(crate) mod payments;
 mod program;
 mod report;
+#[cfg(test)]
+mod router_tests;
 mod snapshot_store;
 #[cfg(test)]
 pub(crate) mod tests;

@@ -19,7 +19,8 @@ enum Answer<T, E> {
 
 impl<T, E> Pending<T, E> {
     /// Polls `future` once to start it. After that it progresses only while it is waited for.
-    pub(crate) fn begin(future: impl Future<Output = Result<T, E>> + Send + 'static) -> Self {
+    #[doc(hidden)]
+    pub fn begin(future: impl Future<Output = Result<T, E>> + Send + 'static) -> Self {
         let mut future = Box::pin(future);
         Self(match future.as_mut().poll(&mut Context::from_waker(Waker::noop())) {
             Poll::Ready(answer) => Answer::Here(Some(answer)),

@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use leasehold_engine::members::Foundation;
 use spec::shard::{DIRECTORY, GroupId, Move, Partition};
 use spec::{ServerSet, Slot};
 
 use super::{Client, ClientError, Pending};
 use crate::kv::router::{self, Router};
 use crate::kv::{Change, Outcome, Question, Reply, Step};
-use crate::members::Foundation;
 
 /// A client of the key-value store. If the store is sharded, each request goes to its key's group, and requests that span
 /// groups are atomic.

@@ -1,13 +1,13 @@
 use std::collections::BTreeMap;
 
+use leasehold_engine::clock::{NANOS_PER_MILLI, millis};
+use leasehold_engine::rng::Rng;
+use leasehold_engine::state_machine::StateMachine;
 use leasehold_transport::MESSAGE_BYTES_MAX;
 use spec::shard::{Move, TransactionId};
 use spec::{LocalTime, ServerId, Slot, Span};
 
 use super::*;
-use crate::clock::{NANOS_PER_MILLI, millis};
-use crate::rng::Rng;
-use crate::state_machine::StateMachine;
 
 fn apply(store: &mut Store, slot: u64, change: &Change) -> Reply {
     Reply::decode(&store.apply(Slot(slot), &change.encode())).unwrap()

@@ -4,15 +4,15 @@ use std::io;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::time::Duration;
 
+use leasehold_engine::clock::{BootClock, Clock, to_duration};
+use leasehold_engine::members::{Contact, Members, contacts};
+use leasehold_engine::names::{Address, Names, Resolver};
+use leasehold_engine::rng::Rng;
+use leasehold_engine::wire::{Answer, Request, Response};
 use leasehold_transport::{Network, Origin, Received, Refusal, Sender, Socket, Udp, Waker, decode};
 use spec::{LocalTime, ServerId, Slot, Span};
 
 use super::Destination;
-use crate::clock::{BootClock, Clock, to_duration};
-use crate::members::{Contact, Members, contacts};
-use crate::names::{Address, Names, Resolver};
-use crate::rng::Rng;
-use crate::wire::{Answer, Request, Response};
 
 /// Timeout for name resolution at start-up.
 const LOOK_UP_TIMEOUT: Duration = Duration::from_secs(3);
@@ -21,7 +21,7 @@ const LOOK_UP_TIMEOUT_FOR_MORE: Duration = Duration::from_millis(300);
 
 /// A client's socket.
 #[derive(Debug)]
-pub(crate) struct Link<N = Udp> {
+pub struct Link<N = Udp> {
     socket: Socket<N>,
     received: Received,
     /// The servers, and their IP addresses as far as they are known.
@@ -41,7 +41,8 @@ impl Link {
     }
 
     /// Like `to_any`, for callers that need all servers at once.
-    pub(crate) fn to_all(destination: &Destination) -> io::Result<Self> {
+    #[doc(hidden)]
+    pub fn to_all(destination: &Destination) -> io::Result<Self> {
         Self::new(destination, LOOK_UP_TIMEOUT)
     }
 
@@ -85,14 +86,16 @@ impl Link {
 
 impl<N: Network> Link<N> {
     /// Creates a link over any network, to servers at these addresses.
-    pub(crate) fn over(socket: Socket<N>, servers: &[SocketAddr]) -> Self {
+    #[doc(hidden)]
+    pub fn over(socket: Socket<N>, servers: &[SocketAddr]) -> Self {
         let servers = servers.iter().map(|&server| (server.into(), Some(server))).collect();
         let names = Names::of([], &Resolver::default(), None);
         Self { socket, received: Received::default(), servers, members: (Slot::NONE, Vec::new()), names }
     }
 
     /// The known addresses in server order, excluding removed servers.
-    pub(crate) fn addresses(&self) -> Vec<SocketAddr> {
+    #[doc(hidden)]
+    pub fn addresses(&self) -> Vec<SocketAddr> {
         let (_, members) = &self.members;
         self.known().filter(|at| members.is_empty() || members.contains(at)).collect()
     }
@@ -149,7 +152,8 @@ impl<N: Network> Link<N> {
         self.addresses() != before
     }
 
-    pub(crate) fn now(&self) -> LocalTime {
+    #[doc(hidden)]
+    pub fn now(&self) -> LocalTime {
         LocalTime(i64::try_from(self.socket.now().as_nanos()).unwrap_or(i64::MAX))
     }
 
@@ -159,22 +163,26 @@ impl<N: Network> Link<N> {
     }
 
     /// Queues a request to a group for [`Link::flush`].
-    pub(crate) fn push(&mut self, to: SocketAddr, group: u16, request: &Request) {
+    #[doc(hidden)]
+    pub fn push(&mut self, to: SocketAddr, group: u16, request: &Request) {
         self.socket.send(to, group, request);
     }
 
-    pub(crate) fn flush(&mut self) {
+    #[doc(hidden)]
+    pub fn flush(&mut self) {
         self.socket.flush();
     }
 
     /// Waits for a datagram, a wake-up or the deadline.
-    pub(crate) fn wait(&mut self, until: Option<LocalTime>) -> io::Result<()> {
+    #[doc(hidden)]
+    pub fn wait(&mut self, until: Option<LocalTime>) -> io::Result<()> {
         let wait = until.map(|until| to_duration((until - self.now()).max(Span::ZERO)));
         self.socket.wait(wait)
     }
 
     /// Returns the sender and responses of one datagram, or `None` if there was none.
-    pub(crate) fn receive(&mut self) -> io::Result<Option<(SocketAddr, Vec<Response>)>> {
+    #[doc(hidden)]
+    pub fn receive(&mut self) -> io::Result<Option<(SocketAddr, Vec<Response>)>> {
         if !self.socket.receive(&mut self.received)? {
             return Ok(None);
         }

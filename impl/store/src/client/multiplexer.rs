@@ -6,6 +6,10 @@ use std::net::SocketAddr;
 use std::sync::mpsc::{Receiver, TryRecvError};
 use std::time::Duration;
 
+use leasehold_engine::clock::millis;
+use leasehold_engine::names::Address;
+use leasehold_engine::rng::Rng;
+use leasehold_engine::wire::{Answer, Ask, GROUP, Request};
 use leasehold_transport::{Network, Udp};
 use spec::{LocalTime, Span};
 use tokio::sync::oneshot;
@@ -13,10 +17,6 @@ use tokio::sync::oneshot;
 use super::link::Link;
 use super::{ClientError, Completion, Done, span};
 use super::{Operation, Session};
-use crate::clock::millis;
-use crate::names::Address;
-use crate::rng::Rng;
-use crate::wire::{Answer, Ask, GROUP, Request};
 
 /// Maximum operations in flight per group. Each update in flight needs a session, and servers keep a limited number.
 const SESSIONS_MAX: usize = 64;
@@ -59,7 +59,7 @@ pub(super) enum Whom {
 
 /// All operations of a client.
 #[derive(Debug)]
-pub(crate) struct Multiplexer<N = Udp> {
+pub struct Multiplexer<N = Udp> {
     link: Link<N>,
     rng: Rng,
     orders: Receiver<Ordered>,
@@ -114,7 +114,8 @@ impl<N: Network> Multiplexer<N> {
     }
 
     /// Drains the order channel. Returns false once it is closed.
-    pub(crate) fn take_orders(&mut self) -> bool {
+    #[doc(hidden)]
+    pub fn take_orders(&mut self) -> bool {
         loop {
             match self.orders.try_recv() {
                 Ok(Ordered::Pause(length, done)) => self.pauses.push((self.link.now() + span(length), done)),
@@ -138,7 +139,8 @@ impl<N: Network> Multiplexer<N> {
     }
 
     /// Sends the requests that are due, waits, and handles the responses.
-    pub(crate) fn turn(&mut self) -> io::Result<()> {
+    #[doc(hidden)]
+    pub fn turn(&mut self) -> io::Result<()> {
         let now = self.link.now();
         for Lane { group, session, .. } in &mut self.lanes {
             while let Some((to, request)) = session.poll(now) {
@@ -194,7 +196,8 @@ impl<N: Network> Multiplexer<N> {
     }
 
     /// The next timer deadline, if any.
-    pub(crate) fn next_due(&self) -> Option<LocalTime> {
+    #[doc(hidden)]
+    pub fn next_due(&self) -> Option<LocalTime> {
         let lanes = self.lanes.iter().filter_map(|lane| {
             let deadline = lane.current.as_ref()?.deadline;
             Some(lane.session.next_send().map_or(deadline, |at| at.min(deadline)))

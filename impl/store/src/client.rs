@@ -17,25 +17,26 @@ use std::sync::mpsc::{self, Sender};
 use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
+use leasehold_engine::members::{self, Members};
+use leasehold_engine::names::{Address, Resolver};
+use leasehold_engine::payload::Payload;
+use leasehold_engine::rng::Rng;
+pub use leasehold_engine::session::{Operation, Outcome, Session};
+pub use leasehold_engine::wire::Event;
 use leasehold_transport::{Credentials, MESSAGE_BYTES_MAX, Network, Refusal, Waker};
 use spec::{Change, ServerId, Slot, Span};
 use thiserror::Error;
 use tokio::sync::oneshot;
 
-pub use leasehold_engine::session::{Operation, Outcome, Session};
-pub(crate) use link::Link;
+use crate::kv::router::{Groups, Router};
+#[doc(hidden)]
+pub use link::Link;
+#[doc(hidden)]
+pub use multiplexer::Multiplexer;
+use multiplexer::{Order, Ordered, Whom};
 pub use poll::{groups, poll_group, poll_status, settings, successor};
 pub use store::StoreClient;
 pub use watch::Watch;
-
-use crate::kv::router::{Groups, Router};
-use crate::members::{self, Members};
-use crate::names::{Address, Resolver};
-use crate::payload::Payload;
-use crate::rng::Rng;
-pub use crate::wire::Event;
-pub(crate) use multiplexer::Multiplexer;
-use multiplexer::{Order, Ordered, Whom};
 
 /// The result of an operation in flight. If this is dropped, the operation continues while a clone of the client exists.
 pub type Pending<T> = crate::pending::Pending<T, ClientError>;
@@ -235,7 +236,8 @@ impl Client {
     }
 
     /// Creates a client and its multiplexer. `waker` wakes the thread that runs the multiplexer, if that blocks.
-    pub(crate) fn over<N: Network>(
+    #[doc(hidden)]
+    pub fn over<N: Network>(
         link: Link<N>,
         waker: Option<Waker>,
         groups: u16,

@@ -22,7 +22,7 @@ const PAUSE: Duration = Duration::from_millis(1);
 const PAUSE_MAX: Duration = Duration::from_millis(20);
 
 /// Access to the groups, from a client or from a server that hosts them all. Requests are sent eagerly.
-pub(crate) trait Groups: Clone + Send + Sync + 'static {
+pub trait Groups: Clone + Send + Sync + 'static {
     type Error: Send + 'static;
     /// Proposes a change. Resolves to its slot and the store's reply.
     fn propose(&self, group: GroupId, change: Vec<u8>) -> Pending<(Slot, Vec<u8>), Self::Error>;
@@ -64,18 +64,18 @@ impl Directory {
 
 /// Routes keys to groups. Clones share the cached directory.
 #[derive(Clone, Debug)]
-pub(crate) struct Router<G> {
+pub struct Router<G> {
     groups: G,
     directory: Arc<RwLock<Directory>>,
 }
 
 /// A request for a page of at most `max` keys with a prefix, after a given key, with or without values.
 #[derive(Clone, Debug)]
-pub(crate) struct Scan {
-    pub(crate) prefix: Vec<u8>,
-    pub(crate) after: Option<Vec<u8>>,
-    pub(crate) max: u32,
-    pub(crate) values: bool,
+pub struct Scan {
+    pub prefix: Vec<u8>,
+    pub after: Option<Vec<u8>>,
+    pub max: u32,
+    pub values: bool,
 }
 
 /// Keys that were found, whether there are more, and how many the store holds in all.
@@ -83,7 +83,7 @@ pub(crate) type Page = (Vec<(Vec<u8>, Entry)>, bool, u64);
 
 /// A freeze of all groups.
 #[derive(Clone, Debug)]
-pub(crate) struct Frozen {
+pub struct Frozen {
     id: TransactionId,
     /// The slot at which each group is frozen.
     pub(crate) slots: BTreeMap<GroupId, Slot>,
@@ -98,7 +98,7 @@ struct Share {
 
 impl<G> Router<G> {
     /// A router that initially assumes `initial_groups` groups.
-    pub(crate) fn new(groups: G, initial_groups: u16) -> Self {
+    pub fn new(groups: G, initial_groups: u16) -> Self {
         let initial_groups = initial_groups.max(1);
         let directory = Directory { initial_groups, groups: initial_groups, ..Directory::default() };
         Self { groups, directory: Arc::new(RwLock::new(directory)) }
@@ -110,12 +110,12 @@ impl<G> Router<G> {
     }
 
     /// The underlying access to the groups.
-    pub(crate) fn reach(&self) -> &G {
+    pub fn reach(&self) -> &G {
         &self.groups
     }
 
     /// The known groups, excluding removed ones.
-    pub(crate) fn groups(&self) -> BTreeSet<GroupId> {
+    pub fn groups(&self) -> BTreeSet<GroupId> {
         self.read_directory(|it| (0..it.groups).filter(|group| !it.removed.contains(group)).collect())
     }
 
@@ -125,12 +125,12 @@ impl<G> Router<G> {
     }
 
     /// A key's group, according to the cached directory.
-    pub(crate) fn group_of(&self, key: &[u8]) -> GroupId {
+    pub fn group_of(&self, key: &[u8]) -> GroupId {
         self.read_directory(|directory| directory.group_of(key))
     }
 
     /// The group of these keys; none if they span several.
-    pub(crate) fn only_group<'a>(&self, keys: impl IntoIterator<Item = &'a [u8]>) -> Option<GroupId> {
+    pub fn only_group<'a>(&self, keys: impl IntoIterator<Item = &'a [u8]>) -> Option<GroupId> {
         self.read_directory(|directory| {
             let mut groups = keys.into_iter().map(|key| directory.group_of(key));
             let first = groups.next().unwrap_or(DIRECTORY);
@@ -146,7 +146,7 @@ impl<G> Router<G> {
 impl<G: Groups> Router<G> {
     /// Executes a change. Returns its revision and the store's reply. A cross-group change has no single revision: read its keys
     /// to get theirs.
-    pub(crate) async fn change(&self, change: Change) -> Result<(Slot, Reply), G::Error> {
+    pub async fn change(&self, change: Change) -> Result<(Slot, Reply), G::Error> {
         let mut waited = Duration::ZERO;
         loop {
             let (group, slot, reply) = match (self.only_group(change.named()), &change) {
@@ -166,7 +166,7 @@ impl<G: Groups> Router<G> {
     }
 
     /// Refreshes the directory and returns the owner of each partition.
-    pub(crate) async fn partitions(&self) -> Result<Vec<GroupId>, G::Error> {
+    pub async fn partitions(&self) -> Result<Vec<GroupId>, G::Error> {
         self.learn().await?;
         Ok(self.read_directory(|directory| {
             (0..partitions(directory.initial_groups)).map(|partition| directory.owner(partition)).collect()
@@ -174,7 +174,7 @@ impl<G: Groups> Router<G> {
     }
 
     /// Answers a question.
-    pub(crate) async fn ask(&self, question: Question) -> Result<Reply, G::Error> {
+    pub async fn ask(&self, question: Question) -> Result<Reply, G::Error> {
         let mut waited = Duration::ZERO;
         let keys: Vec<&[u8]> = match &question {
             Question::Get { key } => vec![key],
@@ -213,7 +213,7 @@ impl<G: Groups> Router<G> {
     }
 
     /// A page of keys from all groups. Each key is read at some point during the call.
-    pub(crate) async fn scan(&self, scan: Scan) -> Result<Page, G::Error> {
+    pub async fn scan(&self, scan: Scan) -> Result<Page, G::Error> {
         let mut waited = Duration::ZERO;
         let question = || {
             let Scan { prefix, after, max, values } = scan.clone();
@@ -291,7 +291,7 @@ impl<G: Groups> Router<G> {
     }
 
     /// Refreshes the directory. Returns whether it changed.
-    pub(crate) async fn learn(&self) -> Result<bool, G::Error> {
+    pub async fn learn(&self) -> Result<bool, G::Error> {
         let reply = self.question(DIRECTORY, Question::Directory.encode()).await?;
         let learnt = match reply {
             Reply::Directory { initial_groups, groups, moved, version, closed, removed } => {
@@ -339,7 +339,7 @@ impl<G: Groups> Router<G> {
     }
 
     /// Ends a transaction in a group. Returns whether it committed.
-    async fn end(
+    pub async fn end(
         &self,
         group: GroupId,
         id: TransactionId,
@@ -395,7 +395,7 @@ impl<G: Groups> Router<G> {
 
     /// Prepares each group's part, with the first as coordinator. If a group refuses, aborts and returns that group and its
     /// reply.
-    async fn prepare(
+    pub async fn prepare(
         &self,
         parts: Vec<(GroupId, Prepare)>,
     ) -> Result<Result<Prepared, (GroupId, Reply)>, G::Error> {
@@ -451,7 +451,7 @@ impl<G: Groups> Router<G> {
     }
 
     /// Blocks all changes until [`Self::thaw`], or until a waiter times out and aborts the freeze.
-    pub(crate) async fn freeze(&self) -> Result<Frozen, G::Error> {
+    pub async fn freeze(&self) -> Result<Frozen, G::Error> {
         let mut waited = Duration::ZERO;
         loop {
             self.learn().await?;
@@ -475,7 +475,7 @@ impl<G: Groups> Router<G> {
     }
 
     /// Ends a freeze. Returns whether it held throughout, so that nothing changed.
-    pub(crate) async fn thaw(&self, frozen: &Frozen) -> Result<bool, G::Error> {
+    pub async fn thaw(&self, frozen: &Frozen) -> Result<bool, G::Error> {
         let Frozen { id, slots } = frozen;
         let was_frozen = self.end(id.coordinator, *id, true, slots[&id.coordinator]).await?;
         let prepared =
@@ -485,11 +485,7 @@ impl<G: Groups> Router<G> {
     }
 
     /// Moves partitions between groups online. Returns false, and changes nothing, if there was a conflict.
-    pub(crate) async fn move_partitions(
-        &self,
-        partitions: &[Partition],
-        way: Move,
-    ) -> Result<bool, G::Error> {
+    pub async fn move_partitions(&self, partitions: &[Partition], way: Move) -> Result<bool, G::Error> {
         let moves: Vec<_> = partitions.iter().map(|&partition| (partition, way)).collect();
         let part = || Prepare { moves: moves.clone(), ..Prepare::default() };
         let groups: BTreeSet<_> = [DIRECTORY, way.from, way.to].into();
@@ -555,7 +551,7 @@ impl<G: Groups> Router<G> {
     }
 
     /// Founds a group with these members. Returns its number; none if all numbers are used.
-    pub(crate) async fn found(&self, foundation: Vec<u8>) -> Result<Option<GroupId>, G::Error> {
+    pub async fn found(&self, foundation: Vec<u8>) -> Result<Option<GroupId>, G::Error> {
         loop {
             let group = self.read_directory(|directory| directory.groups);
             let is_founded = self.regroup(Change::Found { group, foundation: foundation.clone() }).await?;
@@ -566,7 +562,7 @@ impl<G: Groups> Router<G> {
     }
 
     /// Removes a group. Returns false, and changes nothing, if it has partitions or is getting some.
-    pub(crate) async fn remove(&self, group: GroupId) -> Result<bool, G::Error> {
+    pub async fn remove(&self, group: GroupId) -> Result<bool, G::Error> {
         if !self.regroup(Change::Close(group)).await? {
             return Ok(false);
         }
@@ -598,11 +594,7 @@ impl<G: Groups> Router<G> {
 
     /// Ends abandoned transactions that a group prepared or coordinated. `known` holds those found by the previous call, which
     /// should be long ago.
-    pub(crate) async fn tend(
-        &self,
-        group: GroupId,
-        known: &mut BTreeSet<TransactionId>,
-    ) -> Result<(), G::Error> {
+    pub async fn tend(&self, group: GroupId, known: &mut BTreeSet<TransactionId>) -> Result<(), G::Error> {
         let (prepared, committed) = self.unfinished(group).await?;
         let mut found = BTreeSet::new();
         for (id, since) in prepared {
@@ -656,8 +648,8 @@ impl<G: Groups> Router<G> {
 type Unfinished = (Vec<(TransactionId, Slot)>, Vec<(Slot, Vec<GroupId>)>);
 
 /// A transaction prepared in all its groups.
-struct Prepared {
-    id: TransactionId,
+pub struct Prepared {
+    pub id: TransactionId,
     /// The slot in which each group prepared it.
     slots: BTreeMap<GroupId, Slot>,
     outcomes: BTreeMap<GroupId, Vec<Outcome>>,
@@ -679,6 +671,3 @@ fn decode_applied<G: Groups>(answer: Result<(Slot, Vec<u8>), G::Error>) -> Resul
     let slot = answer.as_ref().map_or(Slot::NONE, |&(slot, _)| slot);
     Ok((slot, decode::<G>(answer.map(|(_, reply)| reply))?))
 }
-
-#[cfg(test)]
-mod tests;

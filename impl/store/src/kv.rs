@@ -9,7 +9,8 @@
 mod lifetimes;
 mod reply;
 mod request;
-pub(crate) mod router;
+#[doc(hidden)]
+pub mod router;
 mod sharing;
 mod store;
 #[cfg(test)]

@@ -1,13 +1,18 @@
 //! A seeded simulation: groups process requests in any order and respond late or never, while partitions move and clients die.
 
+use std::collections::BTreeSet;
 use std::pin::Pin;
-use std::sync::Mutex;
+use std::sync::{Arc, Mutex};
 use std::task::{Context, Waker};
+use std::time::Duration;
 
+use spec::Slot;
+use spec::shard::{GroupId, Move};
 use tokio::sync::oneshot;
 
-use super::*;
-use crate::kv::Store;
+use crate::kv::router::*;
+use crate::kv::{Action, Prepare, Question, Reply, Step, Store};
+use crate::pending::Pending;
 use crate::rng::Rng;
 use crate::sim::payments::{self, Client, SharedCounts};
 use crate::state_machine::StateMachine;
@@ -225,7 +230,8 @@ fn a_group_is_removed_only_when_it_is_empty_and_nobody_waits_for_its_decisions()
     finish(&groups, &mut Rng::seeded(1), async {
         let key = half_finished(&router).await;
         assert_eq!(router.remove(1).await, Ok(false));
-        let all: Vec<_> = (1..partitions(GROUPS)).step_by(GROUPS.into()).collect();
+        let homes = router.partitions().await.unwrap();
+        let all: Vec<_> = (0..).zip(homes).filter(|&(_, group)| group == 1).map(|(it, _)| it).collect();
         assert_eq!(router.move_partitions(&all, Move { from: 1, to: 0 }).await, Ok(true));
         assert_eq!(router.remove(1).await, Err(Failed::Late));
         assert_eq!(router.move_partitions(&all, Move { from: 0, to: 1 }).await, Ok(false), "it is closed");
@@ -235,7 +241,7 @@ fn a_group_is_removed_only_when_it_is_empty_and_nobody_waits_for_its_decisions()
     groups.world(|world| {
         let (directory, mut restored) = (&world.stores[0].0, Store::shard(0, GROUPS));
         restored.restore(&directory.snapshot().unwrap()).unwrap();
-        assert_eq!(restored.sharing, directory.sharing);
+        assert_eq!(&restored, directory);
     });
 }
 

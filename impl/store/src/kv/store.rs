@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 
+use leasehold_engine::state_machine::{NotASnapshot, StateMachine};
 use leasehold_transport::MESSAGE_BYTES_MAX;
 use serde::{Deserialize, Serialize};
 use spec::shard::GroupId;
@@ -13,7 +14,6 @@ use super::request::{Action, Change, Condition, Guard, Key, Lifetime, Question, 
 use super::sharing::Sharing;
 use super::{Entry, Outcome, Reply, encode, partition_of};
 use crate::byte_string;
-use crate::state_machine::{NotASnapshot, StateMachine};
 
 /// About how many bytes one page of a list takes; a single pair always fits a message, because its update did.
 const PAGE_BYTES: usize = 128 * 1024;

@@ -2,13 +2,13 @@
 
 use std::collections::BTreeSet;
 
+use leasehold_engine::members::Foundation;
 use serde::{Deserialize, Serialize};
 use spec::Slot;
 use spec::shard::{DIRECTORY, Denial, GroupId, Partition, Shard, TransactionId};
 
 use super::request::Step;
 use super::{GROUPS_MAX, Reply, partition_of, partitions};
-use crate::members::Foundation;
 
 /// A store's cross-group state.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]

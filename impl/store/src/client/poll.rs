@@ -5,13 +5,13 @@ use std::io;
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use leasehold_engine::clock::millis;
+use leasehold_engine::names::Address;
+use leasehold_engine::status::{Standing, Status};
+use leasehold_engine::wire::{Answer, Ask, GROUP, Request, Settings};
 use spec::{ServerId, Span};
 
 use super::{Destination, Link, span};
-use crate::clock::millis;
-use crate::names::Address;
-use crate::status::{Standing, Status};
-use crate::wire::{Answer, Ask, GROUP, Request, Settings};
 
 /// Retransmission interval.
 const REPEAT_AFTER: Span = millis(100);
