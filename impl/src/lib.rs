@@ -155,28 +155,20 @@ extern crate self as leasehold;
 
 pub mod cli;
 mod cmd;
-pub mod config;
-pub mod data;
-pub mod exit;
 #[doc(hidden)]
 pub mod fuzzing;
-mod handle;
-mod listener;
 pub mod load;
-#[doc(hidden)]
-pub mod memory_log;
-pub mod node;
-pub mod page;
-pub mod redis;
-pub mod refound;
 pub mod sim;
-mod steward;
 pub mod testbed;
 
 pub use leasehold_engine::{
     clock, generation, handlers, host, members, names, payload, rng, server, settings, state_machine, status,
     storage, telemetry, timers, trace, wire,
 };
+pub use leasehold_node::frontend::{page, redis};
+#[doc(hidden)]
+pub use leasehold_node::memory_log;
+pub use leasehold_node::{config, data, exit, node, refound};
 pub use leasehold_store::{client, kv, pending};
 pub use node::Node;
 pub use spec;

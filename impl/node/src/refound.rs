@@ -8,19 +8,18 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use leasehold_engine::members::Foundation;
+use leasehold_engine::payload::Payload;
+use leasehold_engine::settings::Settings;
+use leasehold_engine::state_machine::{NotASnapshot, StateMachine};
+use leasehold_engine::storage::checkpoint;
+use leasehold_engine::storage::snapshot::{self, Content};
+use leasehold_engine::storage::wal::{self, Examination, Identity, LogError, SettingsError, examine};
 use spec::{
     Command, Config, Delivery, Durable, Effect, Effects, LocalTime, Paxos, Record, Replica, ServerId, Slot,
     Span,
 };
 use thiserror::Error;
-
-use crate::members::Foundation;
-use crate::payload::Payload;
-use crate::settings::Settings;
-use crate::state_machine::{NotASnapshot, StateMachine};
-use crate::storage::checkpoint;
-use crate::storage::snapshot::{self, Content};
-use crate::storage::wal::{self, Examination, Identity, LogError, SettingsError, examine};
 
 /// Why the disks cannot be used. Nothing was changed.
 #[derive(Debug, Error)]

@@ -9,6 +9,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
+use leasehold_engine::host::NodeError;
+use leasehold_store::kv::Reply;
+use leasehold_store::kv::router::Router;
 use leasehold_transport::Role;
 use thiserror::Error;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
@@ -23,11 +26,8 @@ use super::batches::{ANSWER_TIMEOUT, Batches};
 use super::resp::{error, ok};
 use super::{Cursors, Request, Session, credentials, decode};
 use crate::config::{NodeConfig, RedisClient, RedisTls};
+use crate::frontend::listener::{Door, Listener};
 use crate::handle::Handle;
-use crate::host::NodeError;
-use crate::kv::Reply;
-use crate::kv::router::Router;
-use crate::listener::{Door, Listener};
 
 /// Maximum concurrent connections.
 const CONNECTIONS_MAX: usize = 512;

@@ -9,6 +9,12 @@ use std::fs;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 
+use leasehold_engine::clock::millis;
+use leasehold_engine::names::{Address, Resolver};
+use leasehold_engine::server::SnapshotPolicy;
+use leasehold_engine::wire::Settings;
+use leasehold_store::client::Destination;
+use leasehold_store::kv::GROUPS_MAX;
 use leasehold_transport::{
     ClientKeys, Credentials, DATAGRAM_BYTES_DEFAULT, DATAGRAM_BYTES_LOOPBACK, Role, one_or_more,
 };
@@ -17,12 +23,6 @@ use serde::{Deserialize, Deserializer};
 use spec::{Config, ConfigError, ServerId, Span};
 use thiserror::Error;
 
-use crate::client::Destination;
-use crate::clock::millis;
-use crate::kv::GROUPS_MAX;
-use crate::names::{Address, Resolver};
-use crate::server::SnapshotPolicy;
-use crate::wire::Settings;
 pub use proportions::Warning;
 pub use redis::{RedisClient, RedisTls};
 use security::{Security, keys_of_servers};
@@ -33,7 +33,8 @@ pub const DEFAULT_CLUSTER: u64 = 1;
 /// The default maximum datagram size on a network: fits any MTU in use.
 pub const DEFAULT_DATAGRAM_BYTES: usize = DATAGRAM_BYTES_DEFAULT;
 /// The default lease term; also the basis for timeouts when leases are off.
-pub(crate) const LEASE_MS_DEFAULT: u32 = 250;
+#[doc(hidden)]
+pub const LEASE_MS_DEFAULT: u32 = 250;
 /// Bytes of values per catch-up message. Stays below the message size limit even with one more value of typical length.
 const LIST_BYTES: usize = 640 << 10;
 /// How many datagrams one part of a Promise takes: all of them must arrive.
@@ -59,7 +60,7 @@ pub struct NodeConfig {
     pub data: PathBuf,
     /// The addresses of all servers, by id: IP addresses or host names, with ports.
     pub servers: Vec<Address>,
-    /// The first `founders` servers founded the cluster; all by default. The others [join](crate::members) it while it runs. Must
+    /// The first `founders` servers founded the cluster; all by default. The others [join](leasehold_engine::members) it while it runs. Must
     /// be the same at every server and never change.
     pub founders: Option<u8>,
     /// The address to bind, if it is not this server's in `servers`.

@@ -4,7 +4,8 @@
 //! hyper implements HTTP. This module adds limits: on connections, on the time that a head, a body or a reader may take, and one
 //! request per connection, so that none sits idle.
 
-pub(crate) mod fuzzing;
+#[doc(hidden)]
+pub mod fuzzing;
 mod http;
 mod json;
 mod metrics;
@@ -24,18 +25,18 @@ use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper::{Method, Request, StatusCode};
 use hyper_util::rt::{TokioIo, TokioTimer};
+use leasehold_engine::names::Address;
+use leasehold_engine::status::Health;
+use leasehold_engine::storage::usage::{BytesOnDisk, bytes_on_disk};
+use leasehold_engine::telemetry::LatestReport;
+use leasehold_store::kv::router::Router;
 use thiserror::Error;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::sync::Semaphore;
 
 use crate::config::NodeConfig;
+use crate::frontend::listener::{Door, Listener};
 use crate::handle::Handle;
-use crate::kv::router::Router;
-use crate::listener::{Door, Listener};
-use crate::names::Address;
-use crate::status::Health;
-use crate::storage::usage::{BytesOnDisk, bytes_on_disk};
-use crate::telemetry::LatestReport;
 use http::Answer;
 use store::Store;
 
@@ -212,7 +213,7 @@ impl Site {
         }
     }
 
-    fn report(&self, show: impl Fn(&crate::telemetry::Report) -> Answer) -> Answer {
+    fn report(&self, show: impl Fn(&leasehold_engine::telemetry::Report) -> Answer) -> Answer {
         match self.latest.report() {
             Some(report) if !self.latest.is_over() => show(&report),
             _ => say_again("this server is starting or has stopped"),

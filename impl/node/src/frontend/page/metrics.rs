@@ -2,6 +2,10 @@
 
 use std::fmt::Error;
 
+use leasehold_engine::clock::Rates;
+use leasehold_engine::status::Standing;
+use leasehold_engine::storage::usage::BytesOnDisk;
+use leasehold_engine::telemetry::{BOUNDS_S, Histogram, PeerReport, Report, reason_name};
 use prometheus_client::collector::Collector;
 use prometheus_client::encoding::text::encode;
 use prometheus_client::encoding::{DescriptorEncoder, EncodeMetric, MetricEncoder, NoLabelSet};
@@ -12,10 +16,6 @@ use prometheus_client::metrics::info::Info;
 use prometheus_client::registry::{Registry, Unit};
 
 use super::json::{lag, to_seconds};
-use crate::clock::Rates;
-use crate::status::Standing;
-use crate::storage::usage::BytesOnDisk;
-use crate::telemetry::{BOUNDS_S, Histogram, PeerReport, Report, reason_name};
 
 /// The content type of `/metrics`.
 pub(super) const MEDIA_TYPE: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";

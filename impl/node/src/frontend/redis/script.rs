@@ -1,7 +1,7 @@
 //! The scripts of lock recipes. There is no Lua here, but redis-py and others release and renew locks with a few fixed scripts,
 //! each of which maps to one step on the store.
 
-use crate::kv::{Action, Condition, Lifetime, Step};
+use leasehold_store::kv::{Action, Condition, Lifetime, Step};
 
 use super::resp::{Frame, bulk};
 use super::task::{Task, count, integer, take};

@@ -4,9 +4,10 @@
 //! A listener has a [`Session`] for each connection, and runs this loop. `propose` and `read` stand for the node.
 //!
 //! ```
-//! # use leasehold::redis::{Request, Session, decode};
-//! # use leasehold::kv::{Change, Question, Reply, Store};
-//! # use leasehold::{spec::Slot, state_machine::StateMachine};
+//! # use leasehold_node::frontend::redis::{Request, Session, decode};
+//! # use leasehold_store::kv::{Change, Question, Reply, Store};
+//! # use leasehold_engine::state_machine::StateMachine;
+//! # use spec::Slot;
 //! # let mut store = Store::default();
 //! # let mut propose = |change: Change| Ok::<_, String>(store.change(Slot(1), &change));
 //! # let read = |question: Question| Ok::<_, String>(Reply::decode(&Store::default().query(&question.encode())).unwrap());

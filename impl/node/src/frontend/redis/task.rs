@@ -1,6 +1,6 @@
 //! The store steps that implement a command, and helpers for command parsers.
 
-use crate::kv::{Outcome, Step};
+use leasehold_store::kv::{Outcome, Step};
 
 use super::resp::{Arguments, Frame, number};
 

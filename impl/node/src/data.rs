@@ -10,14 +10,13 @@
 
 use std::path::PathBuf;
 
-use thiserror::Error;
-
+use leasehold_engine::generation::Generation;
+use leasehold_engine::storage::wal::{self, Log, LogError, examine};
 use spec::{ConfigError, Incarnation};
+use thiserror::Error;
 
 use crate::config::NodeConfig;
 use crate::exit::Exit;
-use crate::generation::Generation;
-use crate::storage::wal::{self, Log, LogError, examine};
 
 /// Why a directory was not initialised. Nothing was changed.
 #[derive(Debug, Error)]
@@ -135,8 +134,9 @@ fn identity(config: &NodeConfig) -> wal::Identity {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use std::fs;
+
+    use super::*;
 
     const WHEN: Recover = Recover { at_least: 1_000, force: false };
 

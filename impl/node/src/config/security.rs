@@ -4,14 +4,13 @@ use std::fmt;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
+use leasehold_engine::names::Address;
 use leasehold_transport::{
     ClientKeys, Credentials, KeyFileError, PrivateKey, PublicKey, Secret, one_or_more,
 };
 use serde::de::{self, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 use thiserror::Error;
-
-use crate::names::Address;
 
 /// Keys that one peer may have at once: an old and a new one.
 const KEYS_MAX: usize = 2;

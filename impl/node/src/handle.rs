@@ -3,15 +3,14 @@
 use std::sync::mpsc::{self, Sender};
 use std::time::Duration;
 
+use leasehold_engine::host::{Applied, Done, NodeError};
+use leasehold_engine::payload::Payload;
+use leasehold_engine::status::Status;
+use leasehold_store::client::REQUEST_BYTES_MAX;
+use leasehold_store::kv::router::Groups;
 use leasehold_transport::Waker;
 use spec::{Command, ServerId, Slot};
 use tokio::sync::oneshot;
-
-use crate::client::REQUEST_BYTES_MAX;
-use crate::host::{Applied, Done, NodeError};
-use crate::kv::router::Groups;
-use crate::payload::Payload;
-use crate::status::Status;
 
 /// A command for the server's thread, addressed to one of its groups.
 #[derive(Debug)]
@@ -26,7 +25,7 @@ pub(crate) enum Order {
 }
 
 /// A pending response. Dropping it cancels an update that is not yet in flight.
-pub type Pending<T> = crate::pending::Pending<T, NodeError>;
+pub type Pending<T> = leasehold_store::pending::Pending<T, NodeError>;
 
 /// A handle to a running server, usable from any thread. Clones refer to the same server, which only its
 /// [`Node`](crate::node::Node) can stop.

@@ -1,11 +1,11 @@
 use std::sync::Arc;
 
+use leasehold_engine::clock::millis;
+use leasehold_engine::state_machine::StateMachine;
+use leasehold_store::kv::{Reply, Store};
 use spec::{LocalTime, ServerId, Slot};
 
 use super::*;
-use crate::clock::millis;
-use crate::kv::{Reply, Store};
-use crate::state_machine::StateMachine;
 
 /// A store, and how many requests it has had.
 #[derive(Default)]

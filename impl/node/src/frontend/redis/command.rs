@@ -1,6 +1,6 @@
 //! Parses commands into steps on the store, and turns their outcomes into replies.
 
-use crate::kv::{Action, Condition, Entry, Lifetime, Outcome, Step};
+use leasehold_store::kv::{Action, Condition, Entry, Lifetime, Outcome, Step};
 
 use super::resp::{Arguments, Frame, array, bulk, error, number, ok, simple};
 use super::task::{Task, count, integer, take};

@@ -4,6 +4,8 @@ use std::collections::{BTreeMap, VecDeque};
 use std::fmt::Display;
 use std::sync::{Arc, Mutex, PoisonError};
 
+use leasehold_engine::rng::Rng;
+use leasehold_store::kv::{Action, Change, Condition, Guard, Outcome, Question, Reply, Step};
 use leasehold_transport::MESSAGE_BYTES_MAX;
 use redis_protocol::resp3::types::Resp3Frame;
 
@@ -11,8 +13,6 @@ use super::command::{Command, parse};
 use super::pattern;
 use super::resp::{Arguments, Frame, array, bulk, encode, error, number, ok, simple};
 use super::task::Task;
-use crate::kv::{Action, Change, Condition, Guard, Outcome, Question, Reply, Step};
-use crate::rng::Rng;
 
 /// The Redis version to report: its clients find most of what they expect.
 const REDIS_VERSION: &str = "7.4.0";

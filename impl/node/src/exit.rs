@@ -3,9 +3,8 @@
 use std::io::{self, Write};
 use std::process::ExitCode;
 
+use leasehold_engine::storage::wal::LogError;
 use thiserror::Error;
-
-use crate::storage::wal::LogError;
 
 /// How a command ends.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -100,7 +99,7 @@ mod tests {
 
     #[test]
     fn the_manual_lists_every_exit_code() {
-        let manual = include_str!("../../docs/operate.md");
+        let manual = include_str!("../../../docs/operate.md");
         let codes = [
             Exit::Done,
             Exit::Runtime,

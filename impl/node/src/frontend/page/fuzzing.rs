@@ -3,6 +3,9 @@
 use std::path::PathBuf;
 use std::sync::{Arc, mpsc};
 
+use leasehold_engine::telemetry::LatestReport;
+use leasehold_engine::wire::GROUP;
+use leasehold_store::kv::router::Router;
 use leasehold_transport::{Role, Udp};
 use tokio::io::{AsyncReadExt, AsyncWriteExt, duplex};
 use tokio::runtime;
@@ -10,9 +13,6 @@ use tokio::runtime;
 use super::Site;
 use crate::config::NodeConfig;
 use crate::handle::Handle;
-use crate::kv::router::Router;
-use crate::telemetry::LatestReport;
-use crate::wire::GROUP;
 
 /// Larger than any response of a page that has no report.
 const ROOM_BYTES: usize = 1 << 20;

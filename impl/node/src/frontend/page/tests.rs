@@ -1,13 +1,14 @@
-use super::*;
-use crate::storage::usage::BytesOnDisk;
-use crate::telemetry::{Event, Events, sample::report};
-use spec::LocalTime;
 use std::io::{Read, Write};
 use std::net::TcpStream;
 use std::{env, fs};
 
-use super::fuzzing::stopped_store;
+use leasehold_engine::storage::usage::BytesOnDisk;
+use leasehold_engine::telemetry::{Event, Events, sample::report};
 use leasehold_transport::Role;
+use spec::LocalTime;
+
+use super::fuzzing::stopped_store;
+use super::*;
 
 const DISK: BytesOnDisk = BytesOnDisk { log: 67_108_864, snapshots: 2_048 };
 
@@ -179,14 +180,14 @@ fn a_page_for_everybody_is_asked_for_by_name() {
 #[test]
 fn the_metrics_are_the_golden_ones() {
     let text = metrics::text(&report(), &DISK).replace(env!("CARGO_PKG_VERSION"), "VERSION");
-    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/golden/metrics.txt");
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/golden/metrics.txt");
     if env::var_os("UPDATE_GOLDEN").is_some() {
         fs::write(path, &text).unwrap();
     }
     assert_eq!(
         text,
         fs::read_to_string(path).unwrap(),
-        "UPDATE_GOLDEN=1 cargo test -p leasehold --lib page::"
+        "UPDATE_GOLDEN=1 cargo test -p leasehold-node page::"
     );
 }
 
@@ -212,7 +213,7 @@ fn families() -> Vec<(String, String, String)> {
 
 #[test]
 fn the_manual_has_every_metric() {
-    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/operate.md");
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/operate.md");
     let page = fs::read_to_string(path).unwrap();
     let (begin, end) = ("<!-- metrics -->\n", "<!-- /metrics -->");
     let (from, to) = (page.find(begin).unwrap() + begin.len(), page.find(end).unwrap());
@@ -222,7 +223,7 @@ fn the_manual_has_every_metric() {
     if env::var_os("UPDATE_DOCS").is_some() {
         fs::write(path, format!("{}{table}{}", &page[..from], &page[to..])).unwrap();
     } else {
-        assert_eq!(&page[from..to], table, "UPDATE_DOCS=1 cargo test -p leasehold --lib page::");
+        assert_eq!(&page[from..to], table, "UPDATE_DOCS=1 cargo test -p leasehold-node page::");
     }
 }
 
@@ -233,9 +234,10 @@ fn the_dashboard_and_the_alarms_ask_for_metrics_that_exist() {
         .into_iter()
         .flat_map(|(name, kind, _)| parts(&kind).into_iter().map(move |part| format!("{name}{part}")))
         .collect();
-    for text in
-        [include_str!("../../../docs/deploy/grafana.json"), include_str!("../../../docs/deploy/alerts.yml")]
-    {
+    for text in [
+        include_str!("../../../../../docs/deploy/grafana.json"),
+        include_str!("../../../../../docs/deploy/alerts.yml"),
+    ] {
         let words = text.split(|letter: char| !letter.is_alphanumeric() && letter != '_');
         let asked: Vec<_> = words.filter(|word| word.starts_with("leasehold_")).collect();
         assert!(asked.len() >= 6, "{asked:?}");

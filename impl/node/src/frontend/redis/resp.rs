@@ -1,10 +1,9 @@
 //! RESP, Redis' protocol: commands in, replies out.
 
+use leasehold_store::kv::STEPS_MAX;
 use leasehold_transport::MESSAGE_BYTES_MAX;
 use redis_protocol::resp2::{self, types::OwnedFrame as Resp2, types::RangeFrame, types::Resp2Frame};
 use redis_protocol::resp3::{self, types::Resp3Frame};
-
-use crate::kv::STEPS_MAX;
 
 /// A reply. A RESP2 client gets the closest equivalent.
 pub type Frame = redis_protocol::resp3::types::OwnedFrame;

@@ -1,12 +1,11 @@
 //! JSON for `/status.json` and for the page's script.
 
+use leasehold_engine::clock::to_millis;
+use leasehold_engine::names::Address;
+use leasehold_engine::status::Status;
+use leasehold_engine::telemetry::{BOUNDS_S, Drops, Histogram, LoggedEvent, PeerReport, Report, reason_name};
 use serde_json::{Value, json};
 use spec::Span;
-
-use crate::clock::to_millis;
-use crate::names::Address;
-use crate::status::Status;
-use crate::telemetry::{BOUNDS_S, Drops, Histogram, LoggedEvent, PeerReport, Report, reason_name};
 
 /// The version of the JSON schema.
 const SCHEMA: u32 = 1;

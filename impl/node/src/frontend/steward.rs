@@ -6,11 +6,11 @@ use std::io;
 use std::thread;
 use std::time::Duration;
 
+use leasehold_engine::status::Standing;
+use leasehold_store::kv::router::Router;
 use tokio::runtime;
 
 use crate::handle::Handle;
-use crate::kv::router::Router;
-use crate::status::Standing;
 
 /// Polling interval. An operation seen twice counts as abandoned: a transaction takes three round trips, and links may be slow.
 const LOOK_EVERY: Duration = Duration::from_secs(2);

@@ -10,17 +10,17 @@ use http_body_util::{BodyExt, LengthLimitError, Limited};
 use hyper::body::{Body as _, Incoming};
 use hyper::header::{ETAG, HeaderName, HeaderValue, IF_MATCH, IF_NONE_MATCH, ORIGIN};
 use hyper::{Method, Request, StatusCode};
+use leasehold_engine::host::NodeError;
+use leasehold_store::client::REQUEST_BYTES_MAX;
+use leasehold_store::kv::router::Router;
+use leasehold_store::kv::{Action, Change, Condition, Lifetime, Outcome, Question, Reply, Step};
 use leasehold_transport::Role;
 use percent_encoding::percent_decode_str;
 use spec::Slot;
 use tokio::time::timeout;
 
 use super::http::{self, Answer};
-use crate::client::REQUEST_BYTES_MAX;
 use crate::handle::Handle;
-use crate::host::NodeError;
-use crate::kv::router::Router;
-use crate::kv::{Action, Change, Condition, Lifetime, Outcome, Question, Reply, Step};
 
 /// Timeout for reading a request body.
 const BODY_TIMEOUT: Duration = Duration::from_secs(10);

@@ -5,15 +5,15 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
+use leasehold_engine::host::NodeError;
+use leasehold_store::kv::router::Router;
+use leasehold_store::kv::{Change, Question, Reply, Step};
 use spec::shard::GroupId;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
 use tokio::time::timeout;
 
 use super::{Request, session};
 use crate::handle::Handle;
-use crate::host::NodeError;
-use crate::kv::router::Router;
-use crate::kv::{Change, Question, Reply, Step};
 
 /// Timeout for the store's response. Most clients have a longer one, so they get to see the error.
 pub(super) const ANSWER_TIMEOUT: Duration = Duration::from_secs(2);
@@ -191,14 +191,14 @@ mod tests {
     use std::sync::mpsc;
     use std::thread;
 
+    use leasehold_engine::state_machine::StateMachine;
+    use leasehold_store::kv::{Action, Lifetime, Store};
     use leasehold_transport::Udp;
     use spec::Slot;
     use tokio::runtime;
 
     use super::*;
     use crate::handle::Order;
-    use crate::kv::{Action, Lifetime, Store};
-    use crate::state_machine::StateMachine;
 
     /// Sends requests concurrently to a store that ignores its first `unanswered` queries. Returns the responses.
     fn ask(requests: Vec<Request>, unanswered: usize) -> Vec<Answer> {

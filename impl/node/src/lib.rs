@@ -1,0 +1,17 @@
+//! A Leasehold server as a program runs it: on a thread of its own ([`node`]), from a configuration file ([`config`]) and a data
+//! directory ([`data`]), with [front ends](frontend) for HTTP and Redis' protocol.
+//!
+//! Most programs want the package `leasehold` instead, which re-exports these modules. Depend on this package to leave out the
+//! command line and the test kit.
+
+#![warn(missing_docs)]
+
+pub mod config;
+pub mod data;
+pub mod exit;
+pub mod frontend;
+mod handle;
+#[doc(hidden)]
+pub mod memory_log;
+pub mod node;
+pub mod refound;
