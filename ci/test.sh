@@ -31,7 +31,7 @@ for seed in ${PROPERTY_SEEDS:-1 2 3 4 5}; do
     echo "PROPERTY_SEED=$seed"
     PROPERTY_SEED=$seed PROPERTY_CASES=8000 cargo test --quiet --locked -p spec --test properties
 done
-SEEDS="${SEEDS:-1000}" cargo test -p leasehold --release --locked --lib --test all -- simulation:: kv::router
+SEEDS="${SEEDS:-1000}" cargo test -p leasehold -p leasehold-testkit --release --locked --lib --test all -- simulation:: sim::router
 
 need jq
 readonly VARIANTS=(quorum-half lowest-view grant-forgotten wiped-disk)

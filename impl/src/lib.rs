@@ -155,11 +155,6 @@ extern crate self as leasehold;
 
 pub mod cli;
 mod cmd;
-#[doc(hidden)]
-pub mod fuzzing;
-pub mod load;
-pub mod sim;
-pub mod testbed;
 
 pub use leasehold_engine::{
     clock, generation, handlers, host, members, names, payload, rng, server, settings, state_machine, status,
@@ -170,5 +165,8 @@ pub use leasehold_node::frontend::{page, redis};
 pub use leasehold_node::memory_log;
 pub use leasehold_node::{config, data, exit, node, refound};
 pub use leasehold_store::{client, kv, pending};
+#[doc(hidden)]
+pub use leasehold_testkit::fuzzing;
+pub use leasehold_testkit::{load, sim, testbed};
 pub use node::Node;
 pub use spec;

@@ -16,7 +16,7 @@ struct Package {
 const PACKAGES: &[Package] = &[CHECKER, MODEL, TRANSPORT, BENCHES];
 
 /// The cluster's crates. Cargo keeps the layers between them.
-const CLUSTER: &[&str] = &["src", "engine/src", "store/src", "node/src"];
+const CLUSTER: &[&str] = &["src", "engine/src", "store/src", "node/src", "testkit/src"];
 
 const TRANSPORT: Package = Package {
     source: concat!(env!("CARGO_MANIFEST_DIR"), "/../impl/transport/src"),

@@ -1,7 +1,7 @@
 //! The handlers of [`spec`] as servers run them, and their rules: [`Paxos`](spec::Paxos) in every released program.
 //!
 //! A test may build servers with the feature `variants`. Each then follows the rules of one of the model's variants, and injects
-//! that variant's faults at the handler boundary, to show which variants can be detected from outside (`examples/detection`). The
+//! that variant's faults at the handler boundary, to show which variants can be detected from outside (the example `detection`). The
 //! variant is chosen when a server starts.
 
 use spec::{Config, ConfigError, Durable, Effect, Effects, LocalTime};

@@ -1,0 +1,291 @@
+//! Runs of one fault each, to see what that fault does.
+
+use leasehold_engine::clock::millis;
+use leasehold_engine::server::GroupError;
+use leasehold_engine::trace::Memory;
+use leasehold_node::node::GROUP;
+use leasehold_store::kv::Store;
+use spec::{Record, ServerId, Slot, Snapshot, View};
+
+use super::fault::Fault;
+use super::world::{Machine, REST_WITHIN, World};
+use super::{Findings, Plan};
+
+/// How many of the first writes, syncs and sends of a server are tried.
+const OPERATIONS: u64 = 100;
+
+/// Cuts a server's power at each of its first operations, one run for each.
+fn cut_power_of(server: usize) -> Findings {
+    let mut sum = Findings::default();
+    for operations in 0..OPERATIONS {
+        let plan = Plan {
+            servers: 3,
+            loss_percent: 0,
+            duplicate_percent: 0,
+            faults_for: millis(2_500),
+            spares: 0,
+            ..Plan::of_seed(operations)
+        };
+        let mut world = World::new(plan);
+        world.next_fault = i64::MAX; // no other fault
+        world.servers[server].hardware.borrow_mut().power_for = Some(operations);
+        let findings = world.run();
+        sum.add(&findings.unwrap_or_else(|failure| panic!("server {server}, {operations}: {failure}")));
+    }
+    sum
+}
+
+#[test]
+fn power_may_fail_at_every_write_sync_and_send_of_any_server() {
+    let mut sum = Findings::default();
+    for thread in [0, 1, 2].map(|server| std::thread::spawn(move || cut_power_of(server))) {
+        sum.add(&thread.join().expect("every run passes"));
+    }
+    let faults = |fault| sum.faults.of(fault);
+    assert!(faults(Fault::PowerFailure) >= 250, "the power failed in most runs: {sum:?}");
+    assert!(faults(Fault::CutSync) > 10 && sum.records_lost > 10 && sum.acknowledged > 0, "{sum:?}");
+}
+
+/// The trace files (name and content) of each server after a fault-free run.
+pub(crate) fn traces(seed: u64, lasts_ms: i64) -> Vec<Vec<(String, Vec<u8>)>> {
+    let mut world = calm_of(seed, lasts_ms);
+    world.servers.iter_mut().for_each(|server| server.record = Memory::new(16 << 10));
+    run_until(&mut world, lasts_ms);
+    let take = |server: &mut Machine| {
+        server.process = None;
+        server.record.take()
+    };
+    world.servers.iter_mut().map(take).collect()
+}
+
+/// Runs until a server matching `holder` holds the lease. Returns it and the simulated time elapsed.
+fn until_holder(world: &mut World, holder: impl Fn(usize) -> bool) -> (usize, i64) {
+    let begun = world.now;
+    loop {
+        world.advance(false, false).unwrap();
+        match world.leader {
+            Some(leader) if holder(leader) => return (leader, world.now - begun),
+            _ => assert!(world.now - begun < REST_WITHIN.0, "nobody holds the lease"),
+        }
+    }
+}
+
+#[test]
+fn a_leader_hands_over_to_the_server_that_is_named_without_an_election_time_out() {
+    let mut world = World::new(Plan {
+        servers: 3,
+        clients: 0,
+        loss_percent: 0,
+        duplicate_percent: 0,
+        lease_ms: 600,
+        election_ms: 600,
+        spares: 0,
+        ..Plan::of_seed(1)
+    });
+    world.links.troubled = false;
+    let (first, _) = until_holder(&mut world, |_| true);
+    let heir = (first + 1) % 3;
+    let other = (first + 2) % 3;
+    let transfer = |world: &mut World, from: usize, to: usize| {
+        let process = world.servers[from].process.as_mut().unwrap();
+        process.transfer(GROUP, ServerId(u8::try_from(to).unwrap()))
+    };
+    assert!(!transfer(&mut world, other, heir), "only who leads can hand over");
+    assert!(!transfer(&mut world, first, first), "not to itself");
+    assert!(transfer(&mut world, first, heir));
+    let (next, took) = until_holder(&mut world, |leader| leader != first);
+    assert_eq!(next, heir);
+    assert!(took < millis(300).0, "half an election time-out is enough: {took} ns of simulated time");
+}
+
+/// A run of three servers with leases and no random faults.
+pub(super) fn calm(faults_for_ms: i64) -> World {
+    calm_of(1, faults_for_ms)
+}
+
+fn calm_of(seed: u64, faults_for_ms: i64) -> World {
+    let plan = Plan {
+        servers: 3,
+        phase2_quorum: None,
+        lease_ms: 600,
+        election_ms: 600,
+        sessions: 1000,
+        loss_percent: 0,
+        duplicate_percent: 0,
+        reads_percent: 40,
+        faults_last: millis(4_000),
+        faults_for: millis(faults_for_ms),
+        spares: 0,
+        ..Plan::of_seed(seed)
+    };
+    let mut world = World::new(plan);
+    world.next_fault = i64::MAX;
+    world.servers.iter().for_each(|server| server.hardware.borrow_mut().troubled = false);
+    world
+}
+
+#[test]
+fn updates_go_on_while_the_disk_of_the_leader_or_a_follower_hangs_for_a_while() {
+    for with_leader in [true, false] {
+        let mut world = calm(10_000);
+        run_until(&mut world, 5_000);
+        let leader = world.leader.expect("somebody leads");
+        let hanging = if with_leader { leader } else { (leader + 1) % 3 };
+        world.servers[hanging].hardware.borrow_mut().hangs_until = millis(8_000).0;
+        run_until(&mut world, 5_200);
+        let before = world.findings.acknowledged;
+        run_until(&mut world, 7_800);
+        let meanwhile = world.findings.acknowledged - before;
+        assert!(meanwhile > 5, "{meanwhile} updates; the leader's disk: {with_leader}");
+        let findings = world.run().unwrap();
+        // A leader that cannot write for a long time is replaced.
+        assert!(findings.leader_changes <= u64::from(with_leader), "{findings:?}");
+    }
+}
+
+/// One client of the leader, on sound links, that pauses for up to `think_ms` between updates.
+fn with_one_client(think_ms: i64) -> World {
+    let plan = Plan { clients: 1, reads_percent: 0, clients_think: millis(think_ms), ..calm(10_000).plan };
+    let mut world = World::new(Plan { datagram_bytes: 1_400, ..plan });
+    world.next_fault = i64::MAX;
+    world.links.troubled = false;
+    world.servers.iter().for_each(|server| server.hardware.borrow_mut().troubled = false);
+    run_until(&mut world, 3_000);
+    world
+}
+
+#[test]
+fn a_commit_notice_shares_the_datagram_of_the_next_proposal() {
+    let mut world = with_one_client(1);
+    let leader = world.leader.expect("somebody leads");
+    let counts = |world: &World| {
+        let status = world.servers[leader].process.as_ref().unwrap().status(GROUP).unwrap();
+        (status.committed.0, status.counters.datagrams_out)
+    };
+    let before = counts(&world);
+    run_until(&mut world, 4_000);
+    let after = counts(&world);
+    let (updates, datagrams) = (after.0 - before.0, after.1 - before.1);
+    // Two proposals and an answer; two notices of their own would make five.
+    assert!(updates > 100 && datagrams * 2 < updates * 7, "{datagrams} datagrams for {updates} updates");
+}
+
+#[test]
+fn followers_learn_the_last_update_without_waiting_for_the_next_renewal() {
+    let mut world = with_one_client(400);
+    let (before, mut equal_at) = (world.findings.acknowledged, world.now);
+    while world.now < millis(10_000).0 {
+        let committed =
+            |server: &Machine| Some(server.process.as_ref()?.replica(GROUP)?.history().committed());
+        let were_equal = world.servers.iter().all(|it| committed(it) == committed(&world.servers[0]));
+        world.advance(true, true).unwrap();
+        if were_equal {
+            equal_at = world.now;
+        }
+        assert!(world.now - equal_at < millis(5).0, "a server lags at {} ns of simulated time", world.now);
+    }
+    assert!(world.findings.acknowledged > before + 10);
+}
+
+fn has_snapshot_record(server: &Machine) -> bool {
+    let hardware = server.hardware.borrow();
+    hardware.durable.iter().any(|(_, record)| matches!(record, Record::Snapshot(_)))
+}
+
+#[test]
+fn a_snapshot_that_takes_long_to_write_holds_nobody_up() {
+    const TAKES_MS: i64 = 20_000;
+    let mut world = calm(3 * TAKES_MS);
+    world.plan.snapshot_slots = 20;
+    for server in &world.servers {
+        server.hardware.borrow_mut().snapshots.takes = Some(millis(TAKES_MS));
+    }
+    run_until(&mut world, TAKES_MS);
+    let acknowledged = world.findings.acknowledged;
+    assert!(acknowledged > 100, "updates go on: {acknowledged}");
+    for server in &world.servers {
+        let replica = server.process.as_ref().unwrap().replica(GROUP).unwrap();
+        assert!(replica.applied().0 > 100 && replica.history().base() == Slot::NONE);
+        assert_eq!(server.hardware.borrow().snapshots.under_way(), 1, "one at a time");
+        assert!(server.hardware.borrow().snapshots.slots(GROUP).is_empty());
+        assert!(!has_snapshot_record(server), "the record comes when the file is durable");
+    }
+    run_until(&mut world, 2 * TAKES_MS);
+    assert!(world.servers.iter().all(has_snapshot_record));
+    let findings = world.run().unwrap();
+    assert_eq!((findings.leader_changes, findings.snapshots_failed), (0, 0), "{findings:?}");
+    assert!((3..=9).contains(&findings.snapshots), "{findings:?}");
+}
+
+#[test]
+fn the_log_of_a_busy_group_is_trimmed_though_another_one_has_nothing_to_do() {
+    let plan = Plan { snapshot_slots: 20, faults_for: millis(30_000), ..calm(0).plan.with_shards() };
+    let mut world = World::new(plan);
+    world.next_fault = i64::MAX;
+    world.payers.clear();
+    let findings = world.run().unwrap();
+    assert!(findings.acknowledged > 200 && findings.records_trimmed > 500, "{findings:?}");
+}
+
+#[test]
+fn a_lone_server_whose_log_rests_on_a_snapshot_that_is_not_here_is_refused() {
+    let mut world = World::new(Plan { servers: 1, ..calm(0).plan });
+    run_until(&mut world, 1);
+    let server = world.servers[0].process.as_mut().unwrap();
+    let config = server.replica(GROUP).unwrap().config().clone();
+    let record = Record::Snapshot(Snapshot { slot: Slot(3), ..Snapshot::default() });
+    let added = server.add_group(1, config, [record], Box::new(Store::default()));
+    assert!(matches!(added, Err(GroupError::Lost { group: 1, slot: Slot(3), .. })));
+}
+
+/// The highest view that any server has promised.
+fn highest_view(world: &World) -> View {
+    let processes = world.servers.iter().filter_map(|server| server.process.as_ref());
+    processes
+        .filter_map(|process| Some(process.replica(GROUP)?.durable().promised))
+        .max()
+        .unwrap_or(View::NONE)
+}
+
+/// Lets time pass.
+pub(super) fn run_until(world: &mut World, ms: i64) {
+    while world.now < millis(ms).0 {
+        world.advance(true, true).unwrap();
+    }
+}
+
+#[test]
+fn a_flapping_link_to_the_leader_raises_at_most_two_views_each_time_that_it_comes_back() {
+    const FLAPS_FOR_MS: i64 = 60_000;
+    for period_ms in [50, 200, 450, 700, 1_500] {
+        let mut world = calm(5_000 + FLAPS_FOR_MS);
+        run_until(&mut world, 5_000);
+        let (leader, before) = (world.leader.expect("somebody leads"), highest_view(&world));
+        let (one, other) = (world.addresses[leader], world.addresses[(leader + 1) % 3]);
+        for link in [(one, other), (other, one)] {
+            world.links.flap(link, i64::MAX, millis(period_ms));
+        }
+        run_until(&mut world, 5_000 + FLAPS_FOR_MS);
+        let views = highest_view(&world).number - before.number;
+        // Each time the link comes back, the server may campaign once and the leader respond once, but at most once per election
+        // timeout.
+        let bound = 2 * u64::try_from(FLAPS_FOR_MS / (2 * period_ms).max(600)).unwrap_or(0);
+        println!("period {period_ms} ms: {views} views, at most {bound}");
+        assert!(views <= bound, "period {period_ms} ms: {views} views, more than {bound}");
+        let findings = world.run().unwrap();
+        assert_eq!(findings.leader_changes, 0, "the leader stays; period {period_ms} ms: {findings:?}");
+        assert!(findings.faults.of(Fault::Flapping) > 100, "{findings:?}");
+    }
+}
+
+#[test]
+fn datagrams_that_come_again_minutes_late_change_nothing() {
+    let mut plan =
+        Plan { replay_within: millis(300_000), faults_for: millis(300_000), spares: 0, ..Plan::of_seed(2) };
+    for seed in 0..2 {
+        // Without snapshots, the restarts of so long a run would take most of the time.
+        plan = Plan { seed, servers: 3, loss_percent: 2, snapshot_slots: 200, ..plan };
+        let findings = plan.run().unwrap();
+        assert!(findings.faults.of(Fault::Replay) > 30, "{findings:?}");
+    }
+}
