@@ -45,7 +45,7 @@ const TIME_UPDATE_LONG: usize = 32 * 1024;
 
 /// The origin of a request, to which the response goes.
 #[derive(Clone, Debug)]
-pub(crate) enum Asker {
+pub(crate) enum ReplyTo {
     /// A client, at the address that its request came from.
     Client {
         address: SocketAddr,
@@ -53,7 +53,7 @@ pub(crate) enum Asker {
         number: u64,
     },
     /// The local application, with the read's number.
-    Program(u64),
+    Local(u64),
     /// The application at another node that does not lead, with the read's number.
     Server(ServerId, u64),
 }
@@ -85,8 +85,8 @@ pub(crate) struct Host<S> {
     /// The latest result of each session, and its slot.
     results: BTreeMap<SessionId, (Slot, Payload)>,
     /// The origin of each pending request, and when it first arrived.
-    requests: HashMap<RequestId, (Asker, LocalTime)>,
-    reads: BTreeMap<ReadId, (Asker, Payload)>,
+    requests: HashMap<RequestId, (ReplyTo, LocalTime)>,
+    reads: BTreeMap<ReadId, (ReplyTo, Payload)>,
     last_read: ReadId,
     queued: Vec<Delivery<Payload>>,
     /// A snapshot for a [`Delivery::Restore`] to install.
@@ -96,7 +96,7 @@ pub(crate) struct Host<S> {
     feed: ChangeFeed,
     digest: Digest,
     proposals: LocalProposals,
-    questions: LocalReads,
+    local_reads: LocalReads,
     follower_reads: FollowerReads,
     /// When `pass_time` is next due, and the pending result of its last update.
     time: (LocalTime, Option<oneshot::Receiver<Result<Applied, NodeError>>>),
@@ -111,7 +111,7 @@ impl<S: StateMachine> Host<S> {
         group: u16,
         addresses: BTreeMap<ServerId, SocketAddr>,
         machine: S,
-        (proposals, questions, follower_reads): (LocalProposals, LocalReads, FollowerReads),
+        (proposals, local_reads, follower_reads): (LocalProposals, LocalReads, FollowerReads),
         incoming: Option<Content>,
     ) -> Self {
         Self {
@@ -128,7 +128,7 @@ impl<S: StateMachine> Host<S> {
             feed: ChangeFeed::default(),
             digest: Digest::default(),
             proposals,
-            questions,
+            local_reads,
             follower_reads,
             time: (LocalTime(i64::MIN), None),
             work: Work::default(),
@@ -164,8 +164,8 @@ impl<S: StateMachine> Host<S> {
     }
 
     /// The local application's reads.
-    pub(crate) fn questions(&mut self) -> &mut LocalReads {
-        &mut self.questions
+    pub(crate) fn local_reads(&mut self) -> &mut LocalReads {
+        &mut self.local_reads
     }
 
     /// The reads that this server serves while another leads.
@@ -193,7 +193,7 @@ impl<S: StateMachine> Host<S> {
 
     /// When the next local proposal or read is due.
     pub(crate) fn next(&self) -> Option<LocalTime> {
-        self.proposals.next().into_iter().chain(self.questions.next()).min()
+        self.proposals.next().into_iter().chain(self.local_reads.next()).min()
     }
 
     /// The hash that servers compare.
@@ -211,17 +211,17 @@ impl<S: StateMachine> Host<S> {
     }
 
     /// Registers a request's origin. A retry is answered at its latest source.
-    pub(crate) fn await_request(&mut self, request: RequestId, asker: Asker, now: LocalTime) {
+    pub(crate) fn await_request(&mut self, request: RequestId, reply_to: ReplyTo, now: LocalTime) {
         match self.requests.entry(request) {
-            Entry::Occupied(mut asked) => asked.get_mut().0 = asker,
-            Entry::Vacant(new) => _ = new.insert((asker, now)),
+            Entry::Occupied(mut asked) => asked.get_mut().0 = reply_to,
+            Entry::Vacant(new) => _ = new.insert((reply_to, now)),
         }
     }
 
     /// Registers a read and its origin.
-    pub(crate) fn await_read(&mut self, asker: Asker, query: Payload) -> ReadId {
+    pub(crate) fn await_read(&mut self, reply_to: ReplyTo, query: Payload) -> ReadId {
         self.last_read += 1;
-        self.reads.insert(self.last_read, (asker, query));
+        self.reads.insert(self.last_read, (reply_to, query));
         self.last_read
     }
 
@@ -311,7 +311,9 @@ impl<S: StateMachine> Host<S> {
             RequestId::Open { .. } | RequestId::Change { .. } => None,
         };
         self.proposals.on_outcome(request, outcome, kept, now);
-        let Some((Asker::Client { address, number }, since)) = self.requests.remove(&request) else { return };
+        let Some((ReplyTo::Client { address, number }, since)) = self.requests.remove(&request) else {
+            return;
+        };
         let answer = match outcome {
             Outcome::Opened(session) => Answer::Opened(session),
             Outcome::Applied => match kept {
@@ -370,33 +372,33 @@ impl<S: StateMachine> Host<S> {
 
     fn serve(&mut self, read: ReadId, now: LocalTime, replies: &mut Vec<Reply>) {
         self.work.reads += 1;
-        let Some((asker, query)) = self.reads.remove(&read) else { return };
-        match asker {
-            Asker::Client { address, number } => {
+        let Some((reply_to, query)) = self.reads.remove(&read) else { return };
+        match reply_to {
+            ReplyTo::Client { address, number } => {
                 let answer = self.value(&query);
                 replies.push(Reply::Client(address, self.group, Response { number, answer }));
             }
-            Asker::Server(server, number) => {
+            ReplyTo::Server(server, number) => {
                 let value = self.machine.query(&query.0).into();
                 replies.push(Reply::Server(server, self.group, number, Some(value)));
             }
-            Asker::Program(number) => {
-                self.questions.on_answer(number, Some(self.machine.query(&query.0)), now);
+            ReplyTo::Local(number) => {
+                self.local_reads.on_answer(number, Some(self.machine.query(&query.0)), now);
             }
         }
     }
 
     fn refuse(&mut self, read: ReadId, view: View, now: LocalTime, replies: &mut Vec<Reply>) {
-        let Some((asker, _)) = self.reads.remove(&read) else { return };
-        match asker {
-            Asker::Client { address, number } => {
+        let Some((reply_to, _)) = self.reads.remove(&read) else { return };
+        match reply_to {
+            ReplyTo::Client { address, number } => {
                 let answer = self.redirect(view);
                 replies.push(Reply::Client(address, self.group, Response { number, answer }));
             }
-            Asker::Server(server, number) => {
+            ReplyTo::Server(server, number) => {
                 replies.push(Reply::Server(server, self.group, number, None));
             }
-            Asker::Program(number) => self.questions.on_answer(number, None, now),
+            ReplyTo::Local(number) => self.local_reads.on_answer(number, None, now),
         }
     }
 }
@@ -432,8 +434,8 @@ mod tests {
         config.waiting_max = 0; // Every proposal completes at once.
         for (bytes, expected) in [(100, 1), (TIME_UPDATE_LONG, 3)] {
             let proposals = LocalProposals::new(Rng::seeded(1), &config);
-            let questions = LocalReads::new(1, &config);
-            let asked = (proposals, questions, FollowerReads::new(1));
+            let local_reads = LocalReads::new(1, &config);
+            let asked = (proposals, local_reads, FollowerReads::new(1));
             let mut host = Host::new(0, BTreeMap::new(), Timed(bytes, 0), asked, None);
             (0..3).for_each(|_| host.pass_time(ServerId(0), LocalTime(0)));
             assert_eq!(host.machine.1, expected, "{bytes} bytes");

@@ -1,41 +1,46 @@
 //! One server's single-threaded loop: it feeds inputs to the handlers and executes their effects. Generic over clock, storage and
 //! network, so that a whole cluster also runs in a simulation.
 //!
-//! [`Server::step`] defines the order. A step receives datagrams, runs the handlers, sends the messages that need no sync, writes
-//! all records in one batch, sends the messages whose records are durable, and only then applies and replies. Snapshots are
-//! written in the background, and a step picks up those that are durable.
+//! [`Server::step`] defines the order. A step gives the handlers datagrams, local requests and timers, sends the messages that need
+//! no sync, writes all records in one batch, sends the messages whose records are durable, and only then applies and replies.
+//! Snapshots are written in the background, and a step picks up those that are durable.
 //!
 //! A server hosts any number of groups over one socket and one log. A full disk is not fatal: the server gives up leadership and
 //! stands aside until there is space. Meanwhile the handlers get no input that they would have to persist, so memory does not
 //! grow; clients are redirected, and status requests are still answered.
 
 mod clocks;
-mod elsewhere;
 mod endpoint;
 mod error;
 mod execute;
 mod fencing;
 mod group;
+mod group_start;
+mod group_table;
 mod journal;
+mod membership;
 mod peers;
+mod remote_group;
+mod report;
+mod setup;
 mod snapshot_fetch;
+mod snapshot_io;
 mod snapshots;
+mod tracing;
 
-use std::collections::BTreeMap;
 use std::net::SocketAddr;
 
+use leasehold_transport::{self as transport, Network, Peer, Received, Socket, decode};
 use spec::{
-    Change, Command, Config, Effects, Input, LocalTime, Membership, Message, Record, Refusal, RequestId,
-    Role, ServerId, ServerSet, Slot, Span, Timer, View,
+    Change, Command, Config, Input, LocalTime, Membership, Message, Record, Refusal, RequestId, ServerId,
+    Slot, Span, Timer, View,
 };
 
 use crate::clock::{Clock, Steady};
 use crate::generation::Generation;
-use crate::handlers::{self, Replica, Rules};
-use crate::host::follower_reads::FollowerReads;
-use crate::host::local_proposals::LocalProposals;
-use crate::host::local_reads::{Leader, LocalReads};
-use crate::host::{Applied, Asker, Diverged, Done, Host, Reply, Work};
+use crate::handlers::Replica;
+use crate::host::local_reads::Leader;
+use crate::host::{Applied, Diverged, Done, Reply, ReplyTo};
 use crate::members::{Contact, Foundation, Members, contacts};
 use crate::names::Address;
 use crate::panic_context::PanicContext;
@@ -43,60 +48,31 @@ use crate::payload::Payload;
 use crate::rng::Rng;
 use crate::settings::Settings;
 use crate::state_machine::{NotASnapshot, StateMachine};
-use crate::status::{Counters, RecoveryProgress, Standing, Status};
-use crate::storage::checkpoint::{self, Start};
-use crate::storage::{Storage, WrittenSnapshot};
-use crate::telemetry::{Event, Events, Heartbeat, Histogram, Report, Telemetry, verdict};
+use crate::status::{Standing, Status};
+use crate::storage::{Storage, checkpoint};
+use crate::telemetry::{Event, Events, Heartbeat, Report, Telemetry, verdict};
 use crate::trace::{Origin as TraceOrigin, Out, Recorder};
-use crate::wire::{Answer, Ask, GROUP, PeerMessage, Request, Response, SnapshotAsk, SnapshotPiece};
+use crate::wire::{Answer, Ask, PeerMessage, Request, Response};
 #[doc(hidden)]
 pub use clocks::AGREE_FOR;
-use elsewhere::Elsewhere;
 use endpoint::Endpoint;
 pub use error::{GroupError, Stopped};
 use execute::Io;
 pub use fencing::FencedOff;
 use fencing::OwnStart;
 use group::Group;
+use group_start::GroupStart;
+use group_table::GroupTable;
 use journal::Begun;
-use leasehold_transport::{self as transport, Network, Peer, Received, Socket, decode};
+use membership::Roster;
 use peers::Peers;
-use snapshots::Origin;
+use remote_group::RemoteGroup;
+use report::Reporter;
+pub use setup::Setup;
 pub use snapshots::SnapshotPolicy;
 
 /// Maximum datagrams per step, so that timers and clients are not starved.
 const DATAGRAMS_PER_STEP_MAX: usize = 1024;
-
-/// A server's start-up parameters.
-#[derive(Clone, Debug)]
-pub struct Setup {
-    /// The cluster's id: datagrams of another are dropped.
-    pub cluster: u64,
-    /// This server.
-    pub server: ServerId,
-    /// Its disk's incarnation and boot count.
-    pub generation: Generation,
-    /// The number of records ever written to its log.
-    pub log_position: u64,
-    /// The servers' addresses, by id; none where [`Server::set_address`] will supply it later.
-    pub addresses: Vec<Option<SocketAddr>>,
-    /// Maximum datagram size.
-    pub datagram_bytes: usize,
-    /// The rules that its handlers follow.
-    pub rules: Rules,
-}
-
-impl Setup {
-    /// The origin in the header of this server's datagrams.
-    #[must_use]
-    pub fn origin(&self) -> transport::Origin {
-        transport::Origin {
-            cluster: self.cluster,
-            sender: transport::Sender::Server(self.server.0),
-            generation: self.generation.number(),
-        }
-    }
-}
 
 /// A server of one or more groups.
 #[derive(Debug)]
@@ -108,17 +84,10 @@ pub struct Server<C, D, N, S> {
     /// The latest datagram; kept to reuse its allocation.
     received: Received,
     peers: Peers,
-    groups: BTreeMap<u16, Group<S>>,
-    /// The number of groups in the configuration.
-    configured_groups: usize,
-    /// Groups hosted only on other servers, and removed groups.
-    elsewhere: BTreeMap<u16, Elsewhere>,
-    /// Total progress of the groups that this server has left, in thousandths of a snapshot interval.
-    progress_of_left_groups: u64,
+    groups: GroupTable<S>,
     replies: Vec<Reply>,
     /// Newly joined servers whose host names need resolving.
-    named: Vec<(ServerId, Address)>,
-    snapshot_policy: SnapshotPolicy,
+    unresolved: Vec<(ServerId, Address)>,
     telemetry: Telemetry,
     /// Non-fatal problems that have not been reported yet.
     alarms: Vec<String>,
@@ -137,8 +106,13 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         self.end_sync()?;
         self.receive()?;
         self.peers.check_own_start()?;
-        self.tell_extent();
+        self.send_log_extent();
+        self.io.endpoint.send_due(self.clock.now());
+        self.submit_local_reads();
+        self.forward_to_remote_groups();
         self.run_timers();
+        // After the timers, which may queue the state machine's own update for the time that has passed.
+        self.submit_local_updates();
         self.end_snapshots()?;
         self.deliver_to_self();
         self.flush();
@@ -146,14 +120,16 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         self.sync()?;
         self.apply_and_reply()?;
         self.compare_states()?;
-        self.leave_groups();
-        self.begin_snapshots();
+        self.groups.leave_removed(&mut self.io);
+        if !self.is_disk_full() {
+            snapshot_io::begin_due(&mut self.groups, &mut self.io, self.clock.now());
+        }
         self.observe();
         if self.send_heartbeat() {
             self.rebalance_leaders();
         }
         self.flush();
-        self.go_on_tracing();
+        tracing::advance(&mut self.io, &self.groups, &self.clock, &mut self.alarms);
         Ok(())
     }
 
@@ -177,7 +153,9 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         match received.sender {
             // A joining server may send before this one knows of it.
             transport::Sender::Server(id) if self.io.endpoint.address(ServerId(id)).is_none() => {}
-            transport::Sender::Server(id) if self.hears(ServerId(id), from, received.generation) => {
+            transport::Sender::Server(id)
+                if self.is_current_peer(ServerId(id), from, received.generation) =>
+            {
                 for (group, body) in received.messages() {
                     let message = || decode::<PeerMessage<Message<Payload>>>(body).ok();
                     let _context = PanicContext::new(|| (group, id, message()));
@@ -199,14 +177,14 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
 
     fn on_request(&mut self, id: u16, (address, peer): (SocketAddr, Peer), request: Request, now: LocalTime) {
         let (Request { number, ask }, is_disk_full) = (request, self.is_disk_full());
-        let Some(Group { host, replica, .. }) = self.groups.get_mut(&id) else {
-            match self.elsewhere.get_mut(&id).map(Elsewhere::redirect) {
+        let Some(Group { host, replica, .. }) = self.groups.get_mut(id) else {
+            match self.groups.remote_mut(id).map(RemoteGroup::redirect) {
                 Some(answer) => self.replies.push(Reply::Client(address, id, Response { number, answer })),
                 None => self.io.endpoint.drop_frame(),
             }
             return;
         };
-        let asker = Asker::Client { address, number };
+        let reply_to = ReplyTo::Client { address, number };
         let answer = match ask {
             Ask::Open { .. }
             | Ask::Update(_)
@@ -223,18 +201,18 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
             }
             Ask::Change(_) if !peer.may_operate() => Some(Answer::Forbidden),
             Ask::Open { nonce } => {
-                host.await_request(RequestId::Open { nonce }, asker, now);
+                host.await_request(RequestId::Open { nonce }, reply_to, now);
                 self.input_at(id, now, Input::Submit(Command::Open { nonce }));
                 None
             }
             Ask::Update(update) => {
                 let (session, sequence) = (update.session, update.sequence);
-                host.await_request(RequestId::Update { session, sequence }, asker, now);
+                host.await_request(RequestId::Update { session, sequence }, reply_to, now);
                 self.input_at(id, now, Input::Submit(Command::Update(update)));
                 None
             }
             Ask::Read(query) => {
-                self.read(id, asker, query, now);
+                self.read(id, reply_to, query, now);
                 None
             }
             Ask::ReadHere(query) => match replica.leader_hint().and_then(|it| self.io.endpoint.address(it)) {
@@ -245,7 +223,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
                     None
                 }
                 None => {
-                    self.read(id, asker, query, now); // This server leads, or knows no leader.
+                    self.read(id, reply_to, query, now); // This server leads, or knows no leader.
                     None
                 }
             },
@@ -256,7 +234,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
             Ask::Settings => self.settings_now().map(Answer::Settings),
             Ask::Transfer(to) => Some(self.on_transfer(id, to)),
             Ask::Members => self.members(id).map(Answer::Members),
-            Ask::Change(change) => self.on_change(id, change, asker, now),
+            Ask::Change(change) => self.on_change(id, change, reply_to, now),
         };
         self.replies.extend(answer.map(|answer| Reply::Client(address, id, Response { number, answer })));
     }
@@ -264,7 +242,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
     /// Like `input`, for one of several inputs that all arrived before `now` was read.
     fn input_at(&mut self, id: u16, now: LocalTime, input: Input<Payload>) {
         self.check_clock();
-        let Some(group) = self.groups.get_mut(&id) else { return self.io.endpoint.drop_frame() };
+        let Some(group) = self.groups.get_mut(id) else { return self.io.endpoint.drop_frame() };
         self.io.handle(group, input, now);
     }
 
@@ -278,15 +256,15 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
     }
 
     /// `now` must have been read after the request arrived.
-    fn read(&mut self, id: u16, asker: Asker, query: Payload, now: LocalTime) {
-        let Some(read) = self.groups.get_mut(&id).map(|group| group.host.await_read(asker, query)) else {
+    fn read(&mut self, id: u16, reply_to: ReplyTo, query: Payload, now: LocalTime) {
+        let Some(read) = self.groups.get_mut(id).map(|group| group.host.await_read(reply_to, query)) else {
             return;
         };
         self.input_at(id, now, Input::Read(read));
     }
 
     /// Whether a datagram really is from the current generation of server `id`.
-    fn hears(&mut self, id: ServerId, from: SocketAddr, generation: u64) -> bool {
+    fn is_current_peer(&mut self, id: ServerId, from: SocketAddr, generation: u64) -> bool {
         let Some(address) = self.io.endpoint.address(id) else { return false };
         let now = self.clock.now();
         if from != address {
@@ -311,11 +289,11 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
             Err(_) => return endpoint.drop_frame(),
         };
         let Some(incarnation) = peers.incarnation_of(from) else { return peers.ask(from, endpoint) };
-        if let Some(elsewhere) = self.elsewhere.get_mut(&group) {
+        if let Some(remote) = self.groups.remote_mut(group) {
             match message {
-                PeerMessage::Response(response) => elsewhere.on_response(response, now),
+                PeerMessage::Response(response) => remote.on_response(response, now),
                 // Protocol messages are sent only to members, and to servers that ask for them.
-                PeerMessage::Protocol(_) => elsewhere.call(),
+                PeerMessage::Protocol(_) => remote.note_addressed(),
                 _ => {}
             }
             return;
@@ -331,17 +309,35 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
                 self.input_at(group, now, Input::Receive { from, incarnation, message });
             }
             PeerMessage::TimeoutNow => self.campaign(group),
-            PeerMessage::SnapshotAsk(ask) => self.on_snapshot_ask(group, from, ask),
-            PeerMessage::SnapshotPiece(piece) => self.on_snapshot_piece(group, from, piece),
+            PeerMessage::SnapshotAsk(ask) => {
+                if let Some(group) = self.groups.get_mut(group) {
+                    snapshot_io::on_request(
+                        group,
+                        &mut self.io,
+                        (from, ask),
+                        self.setup.datagram_bytes,
+                        self.clock.now(),
+                    );
+                }
+            }
+            PeerMessage::SnapshotPiece(piece) => {
+                if let Some(group) = self.groups.get_mut(group) {
+                    self.alarms.extend(
+                        snapshot_io::on_piece(group, &mut self.io, (from, piece), self.clock.now()).err(),
+                    );
+                }
+            }
             PeerMessage::StateHash(report) => {
-                if let Some(group) = self.groups.get_mut(&group) {
+                if let Some(group) = self.groups.get_mut(group) {
                     group.host.digest().report(from, report);
                 }
             }
-            PeerMessage::Read { number, query } => self.read(group, Asker::Server(from, number), query, now),
+            PeerMessage::Read { number, query } => {
+                self.read(group, ReplyTo::Server(from, number), query, now)
+            }
             PeerMessage::ReadAnswer { number, value } => {
-                if let Some(group) = self.groups.get_mut(&group) {
-                    group.host.questions().on_answer(number, value.map(|value| value.0.to_vec()), now);
+                if let Some(group) = self.groups.get_mut(group) {
+                    group.host.local_reads().on_answer(number, value.map(|value| value.0.to_vec()), now);
                 }
             }
             PeerMessage::Request(request) => {
@@ -351,7 +347,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
                 }
             }
             PeerMessage::Response(Response { number, answer }) => {
-                let reads = self.groups.get_mut(&group).map(|group| group.host.follower_reads());
+                let reads = self.groups.get_mut(group).map(|group| group.host.follower_reads());
                 if let Some((address, number)) = reads.and_then(|reads| reads.on_answer(number, &answer)) {
                     self.replies.push(Reply::Client(address, group, Response { number, answer }));
                 }
@@ -361,6 +357,19 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
             | PeerMessage::LogExtent(_)
             | PeerMessage::Fenced(_) => {}
         }
+    }
+
+    /// Logs and installs the snapshots that have become durable.
+    fn end_snapshots(&mut self) -> Result<(), Stopped> {
+        while let Some(written) = self.io.journal.storage().end_snapshot()? {
+            let id = written.group;
+            match snapshot_io::on_written(&mut self.groups, &mut self.io, written, self.clock.now()) {
+                Ok(Some(snapshot)) => self.input(id, Input::Install(snapshot)),
+                Ok(None) => {}
+                Err(alarm) => self.alarms.push(alarm),
+            }
+        }
+        Ok(())
     }
 
     fn deliver_to_self(&mut self) {
@@ -385,7 +394,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
                 self.resign();
                 return Ok(());
             }
-            Begun::HasRoom => self.come_back(),
+            Begun::HasRoom => self.resume_after_full_disk(),
             Begun::Sync => {}
         }
         self.end_sync()
@@ -408,7 +417,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
     fn apply_and_reply(&mut self) -> Result<(), NotASnapshot> {
         self.follow_members();
         let now = self.clock.now();
-        for Group { host, replica, .. } in self.groups.values_mut() {
+        for Group { host, replica, .. } in self.groups.hosted_mut() {
             host.deliver_queued(replica, now, &mut self.replies, self.io.recorder())?;
         }
         for reply in self.replies.drain(..) {
@@ -443,42 +452,27 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         if self.io.is_due() {
             return Some(LocalTime(i64::MIN));
         }
-        let elsewhere = self.elsewhere.values().map(Elsewhere::next_send);
-        let network = [self.peers.next(), self.io.endpoint.next_due()];
-        self.groups.values().map(Group::next).chain(elsewhere).chain(network).flatten().min()
+        [self.groups.next_due(), self.peers.next(), self.io.endpoint.next_due()].into_iter().flatten().min()
     }
 
+    /// Gives the handlers their expired timers, and a leader's state machine the time.
     fn run_timers(&mut self) {
-        let now = self.clock.now();
-        self.io.endpoint.send_due(now);
-        self.ask_for_program(now);
-        for (&id, group) in &mut self.elsewhere {
-            for (to, request) in group.poll(now) {
-                self.io.endpoint.ask(to, id, request);
-            }
-        }
         if self.is_disk_full() {
             return;
         }
-        self.ask_for_snapshots(now);
-        for id in self.group_ids() {
-            while let Some(timer) = self.groups.get_mut(&id).and_then(|group| group.timers.take_due(now)) {
+        let now = self.clock.now();
+        snapshot_io::request_pieces(&mut self.groups, &mut self.io, now);
+        for id in self.groups.hosted_ids() {
+            while let Some(timer) = self.groups.get_mut(id).and_then(|group| group.timers.take_due(now)) {
                 let _context = PanicContext::new(|| (id, timer));
                 self.input(id, Input::Timeout(timer));
             }
-            if self.leads(id)
-                && let Some(group) = self.groups.get_mut(&id)
-            {
+            if let Some(group) = self.groups.get_mut(id).filter(|group| group.leads()) {
                 group.host.pass_time(self.setup.server, now);
                 if group.needs_a_slot() {
                     let nonce = self.io.rng().next_u64();
                     self.submit(id, Command::Open { nonce });
                 }
-            }
-            while let Some(command) =
-                self.groups.get_mut(&id).and_then(|group| group.host.proposals().take(now))
-            {
-                self.submit(id, command);
             }
         }
     }
@@ -489,14 +483,14 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         if by > Span::ZERO {
             self.peers.doubt_all_clocks();
             self.telemetry.note(Event::ClockWentBack { by }, self.clock.now());
-            self.tell_doubts();
+            self.input_suspect_clocks();
         }
     }
 
     /// Tells the handlers which servers' grants must not count towards a lease.
-    fn tell_doubts(&mut self) {
+    fn input_suspect_clocks(&mut self) {
         let (doubted, now) = (self.peers.doubted(), self.clock.now());
-        for group in self.groups.values_mut() {
+        for group in self.groups.hosted_mut() {
             self.io.handle(group, Input::Doubt(doubted), now);
         }
     }
@@ -506,31 +500,29 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
     }
 
     /// Resumes once the disk has space. Election timers restart as if the leader had just been heard.
-    fn come_back(&mut self) {
+    fn resume_after_full_disk(&mut self) {
         let now = self.clock.now();
         self.telemetry.note(Event::DiskHasRoom, now);
-        for Group { id, replica, timers, .. } in self.groups.values_mut() {
-            if !matches!(replica.role(), Role::Leading(_)) {
-                let config = replica.config();
-                let (after, spread) = (config.election_timeout, config.election_spread);
-                let until = timers.arm(Timer::Election, now, after, spread, self.io.rng());
-                if let Some(recorder) = self.io.recorder() {
-                    recorder.put_off(*id, Timer::Election, until);
-                }
+        for Group { id, replica, timers, .. } in self.groups.hosted_mut().filter(|group| !group.leads()) {
+            let config = replica.config();
+            let (after, spread) = (config.election_timeout, config.election_spread);
+            let until = timers.arm(Timer::Election, now, after, spread, self.io.rng());
+            if let Some(recorder) = self.io.recorder() {
+                recorder.put_off(*id, Timer::Election, until);
             }
         }
     }
 }
 
-/// The program that embeds the server.
+/// Local requests: those of the program that embeds the server, and of its front ends.
 impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
     /// Proposes an update for the embedding program. Several may be in flight, and are applied in any order. `done` gets the
     /// result once the update is learnt and applied here, which requires a reachable quorum. If the caller stops waiting, an
     /// update that is not yet in flight is dropped. The program must call [`Self::step`] afterwards.
     pub fn propose(&mut self, group: u16, value: Payload, done: Done<Applied>) {
-        if let Some(group) = self.groups.get_mut(&group) {
+        if let Some(group) = self.groups.get_mut(group) {
             group.host.proposals().push(value, done);
-        } else if let Some(group) = self.elsewhere.get_mut(&group) {
+        } else if let Some(group) = self.groups.remote_mut(group) {
             group.propose(value, done);
         }
     }
@@ -539,17 +531,33 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
     /// must call [`Self::step`] afterwards.
     pub fn query(&mut self, group: u16, query: Payload, done: Done<Vec<u8>>) {
         self.note_arrival();
-        if let Some(group) = self.groups.get_mut(&group) {
-            group.host.questions().push(query, done);
-        } else if let Some(group) = self.elsewhere.get_mut(&group) {
+        if let Some(group) = self.groups.get_mut(group) {
+            group.host.local_reads().push(query, done);
+        } else if let Some(group) = self.groups.remote_mut(group) {
             group.query(query, done);
         }
     }
 
-    /// Dispatches the embedding program's queries: locally if this server leads, else to the presumed leader, whose handlers
-    /// decide whether it may answer.
-    fn ask_for_program(&mut self, now: LocalTime) {
-        for id in self.group_ids() {
+    /// Gives the handlers the updates that [`Self::propose`] has queued, and those that are due for a retry.
+    fn submit_local_updates(&mut self) {
+        if self.is_disk_full() {
+            return;
+        }
+        let now = self.clock.now();
+        for id in self.groups.hosted_ids() {
+            while let Some(command) =
+                self.groups.get_mut(id).and_then(|group| group.host.proposals().take(now))
+            {
+                self.submit(id, command);
+            }
+        }
+    }
+
+    /// Dispatches the reads that [`Self::query`] has queued: to the handlers if this server leads, else to the presumed leader, whose
+    /// handlers decide whether it may answer.
+    fn submit_local_reads(&mut self) {
+        let now = self.clock.now();
+        for id in self.groups.hosted_ids() {
             let leads = self.leads(id);
             let hint = self.replica(id).and_then(Replica::leader_hint);
             let leader = match hint {
@@ -558,18 +566,28 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
                 None => Leader::Unknown,
             };
             while let Some((number, query)) =
-                self.groups.get_mut(&id).and_then(|group| group.host.questions().take(leader, now))
+                self.groups.get_mut(id).and_then(|group| group.host.local_reads().take(leader, now))
             {
                 match hint.filter(|_| !leads) {
                     Some(to) => self.io.endpoint.send(to, id, &PeerMessage::Read { number, query }),
-                    None => self.read(id, Asker::Program(number), query, now),
+                    None => self.read(id, ReplyTo::Local(number), query, now),
                 }
+            }
+        }
+    }
+
+    /// Sends the updates and reads for groups that are not hosted here to their servers.
+    fn forward_to_remote_groups(&mut self) {
+        let now = self.clock.now();
+        for (id, group) in self.groups.all_remote_mut() {
+            for (to, request) in group.poll(now) {
+                self.io.endpoint.ask(to, id, request);
             }
         }
     }
 }
 
-/// Starting: the server, then each of its groups. Leaving a group.
+/// Starting: the server, then each of its groups.
 impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
     /// A server without groups. The socket must use the setup's origin.
     pub fn new(setup: Setup, clock: C, storage: D, socket: Socket<N>, mut rng: Rng) -> Self {
@@ -583,13 +601,9 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
             io: Io::new(storage, endpoint, rng),
             received: Received::default(),
             peers: Peers::new(setup.server, servers, own),
-            groups: BTreeMap::new(),
-            configured_groups: 0,
-            elsewhere: BTreeMap::new(),
-            progress_of_left_groups: 0,
+            groups: GroupTable::new(),
             replies: Vec::new(),
-            named: Vec::new(),
-            snapshot_policy: SnapshotPolicy::default(),
+            unresolved: Vec::new(),
             telemetry: Telemetry::new(now),
             alarms: Vec::new(),
             setup,
@@ -599,7 +613,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
     /// Overrides the default snapshot policy.
     #[must_use]
     pub fn with_snapshots(mut self, policy: SnapshotPolicy) -> Self {
-        self.snapshot_policy = policy;
+        self.groups.set_snapshot_policy(policy);
         self
     }
 
@@ -620,9 +634,9 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         records: impl IntoIterator<Item = Record<Payload>>,
         machine: S,
     ) -> Result<(), GroupError> {
-        self.begin_group(id, config, None, records.into_iter().collect(), machine)?;
-        self.configured_groups = self.groups();
-        let settings = self.settings();
+        let records = records.into_iter().collect();
+        self.start_group(GroupStart { id, config, foundation: None, records, machine })?;
+        let settings = self.groups.mark_configured();
         self.peers.run_with(settings);
         self.io.journal.run_with(settings);
         Ok(())
@@ -640,69 +654,27 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         records: Vec<Record<Payload>>,
         machine: S,
     ) -> Result<(), GroupError> {
-        self.begin_group(id, config, Some(foundation), records, machine)
+        self.start_group(GroupStart { id, config, foundation: Some(foundation), records, machine })
     }
 
-    fn begin_group(
-        &mut self,
-        id: u16,
-        config: Config,
-        foundation: Option<&Foundation>,
-        mut records: Vec<Record<Payload>>,
-        machine: S,
-    ) -> Result<(), GroupError> {
+    fn start_group(&mut self, start: GroupStart<'_, S>) -> Result<(), GroupError> {
         // Sent first: peers may ignore all other messages until they have it.
-        self.tell_extent();
-        if let Some((epoch, tombstone)) = checkpoint::find_tombstone(&records, self.setup.server)
-            && !self.groups.is_empty()
+        self.send_log_extent();
+        if let Some((epoch, tombstone)) = checkpoint::find_tombstone(&start.records, self.setup.server)
+            && self.groups.first().is_some()
         {
-            self.keep_away(id, &epoch.membership, tombstone.clone());
+            self.groups.note_left(start.id, &epoch.membership, tombstone.clone(), &mut self.io);
             return Ok(());
         }
-        let now = self.clock.now();
-        let founded = foundation.map(|foundation| {
-            records.splice(..0, foundation.records(self.setup.server));
-            checkpoint::founded(foundation, &machine)
-        });
-        let Start { mut durable, content, alarms } =
-            checkpoint::start(self.io.journal.storage(), id, founded, &records);
-        let snapshot = content.as_ref().map(|content| &content.protocol);
-        let unlogged = snapshot.filter(|it| !checkpoint::is_logged(it.slot, &records)).cloned();
-        let slot = durable.lacks;
-        let members = durable.epoch.as_ref().map_or(config.servers, |epoch| epoch.membership.voters.len());
-        if slot > durable.history.committed() && members < 2 {
-            return Err(GroupError::Lost { group: id, slot, alarms: alarms.join("; ") });
-        }
-        self.alarms.extend(alarms);
-        let incarnation = self.setup.generation.incarnation();
-        if incarnation > durable.incarnation {
-            // The records do not mention this incarnation, so the earlier state is lost. No extra sync is needed: the disk itself
-            // stores its incarnation, and if this record is lost the next start gets here again.
-            let record = Record::Recovering(incarnation);
-            self.io.journal.append(id, &record);
-            durable.apply(record);
-        }
-        self.peers.know_incarnations(&durable.noted);
-        let proposals = LocalProposals::new(self.io.new_rng(), &config);
-        let random = self.io.new_rng().next_u64();
-        let (questions, reads) = (LocalReads::new(random, &config), FollowerReads::new(random));
-        if let Some(recorder) = self.io.recorder() {
-            recorder.start(id, now, &config, &durable);
-        }
-        let mut effects = Effects::new();
-        let (replica, listed) = handlers::start(self.setup.rules, config, durable, now, &mut effects)?;
-        let addresses = self.io.endpoint.addresses().clone();
-        let host = Host::new(id, addresses, machine, (proposals, questions, reads), content);
-        let mut group = Group::new(id, replica, host, now);
-        self.io.execute(listed, &mut group, now);
-        if let Some(snapshot) = unlogged {
-            // A crash may come between a snapshot's file and its record. If the file is damaged later, only the record tells this
-            // server that it has lost state and must not vote.
-            group.log_checkpoint(snapshot, self.total_progress(), &mut self.io.journal);
-        }
-        self.io.handle(&mut group, Input::Doubt(self.peers.doubted()), now);
-        self.groups.insert(id, group);
-        self.elsewhere.remove(&id); // The program is told that its forwarded updates may have been applied.
+        let (progress, now) = (self.groups.total_progress(), self.clock.now());
+        self.groups.host(start.run(
+            &self.setup,
+            &mut self.io,
+            &mut self.peers,
+            &mut self.alarms,
+            progress,
+            now,
+        )?);
         self.apply_and_reply()?;
         Ok(())
     }
@@ -710,158 +682,12 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
     /// The next group founded by a state machine that this server must start: it is a member, or was one, so that its disk
     /// `has_records` of the group.
     pub fn next_founded(&mut self, has_records: impl Fn(u16) -> bool) -> Option<(u16, Foundation)> {
-        let machines = self.groups.values().map(|group| group.host.machine());
-        let founded = machines.map(StateMachine::founded).find(|founded| !founded.is_empty())?;
-        for (id, foundation) in (u16::try_from(self.configured_groups).ok()?..).zip(founded) {
-            let elsewhere = self.elsewhere.get(&id);
-            if self.groups.contains_key(&id) || elsewhere.is_some_and(|group| !group.calls()) {
-                continue;
-            }
-            let foundation = Foundation::decode(foundation)?;
-            let members = foundation.members();
-            if elsewhere.is_some() || members.contains(self.setup.server) || has_records(id) {
-                return Some((id, foundation));
-            }
-            let rng = self.io.new_rng();
-            let group = Elsewhere::new(members, self.io.endpoint.addresses(), rng);
-            self.elsewhere.insert(id, group);
-        }
-        None
-    }
-
-    /// Stops removed groups, and groups that this server was removed from; never the first group, which every server hosts.
-    fn leave_groups(&mut self) {
-        let (mut removed, mut left) = (Vec::new(), Vec::new());
-        for (&id, Group { replica, host, .. }) in &self.groups {
-            removed.extend(host.machine().removed().iter().map(|&(group, last)| (id + group, last)));
-            if id != GROUP && replica.applied() > replica.epoch().name && replica.may_be_switched_off() {
-                left.push(id);
-            }
-        }
-        left.into_iter().for_each(|id| self.leave_group(id));
-        for (id, last) in removed {
-            self.leave_group(id);
-            if let Some(group) = self.elsewhere.get_mut(&id) {
-                group.remove(last);
-            }
-        }
-    }
-
-    fn leave_group(&mut self, id: u16) {
-        let Some(Group { replica, host, .. }) = self.groups.remove(&id) else { return };
-        self.progress_of_left_groups += progress(self.snapshot_policy, host.work());
-        if let Some(recorder) = self.io.recorder() {
-            recorder.left(id);
-        }
-        let tombstone = checkpoint::tombstone(replica.epoch(), replica.applied(), self.setup.server);
-        self.io.journal.append(id, &tombstone);
-        self.keep_away(id, &replica.epoch().membership, tombstone);
-    }
-
-    /// Notes a group that this server has left.
-    fn keep_away(&mut self, id: u16, membership: &Membership, tombstone: Record<Payload>) {
-        let (members, rng) = (membership.members().collect(), self.io.new_rng());
-        let group = Elsewhere::new(members, self.io.endpoint.addresses(), rng);
-        self.elsewhere.insert(id, group.keeping(tombstone));
+        self.groups.next_to_start(has_records, &mut self.io)
     }
 
     /// The number of groups, including removed ones and those hosted only on other servers.
     pub fn groups(&self) -> usize {
-        self.groups.len() + self.elsewhere.len()
-    }
-
-    fn group_ids(&self) -> Vec<u16> {
-        self.groups.keys().copied().collect()
-    }
-}
-
-/// Snapshots.
-impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
-    /// Starts a snapshot of each group that is due for one. All effects must have been executed.
-    fn begin_snapshots(&mut self) {
-        if self.is_disk_full() {
-            return;
-        }
-        let (policy, now, all) = (self.snapshot_policy, self.clock.now(), self.total_progress());
-        let groups = self.groups.len() as u64;
-        for group in self.groups.values_mut() {
-            if let Some(content) = group.snapshot_if_due(policy, now) {
-                self.io.journal.storage().begin_snapshot(group.id, content);
-            } else if groups > 1 {
-                group.unblock_trimming(policy, (all, groups), &mut self.io.journal);
-            }
-        }
-        for (&id, group) in &mut self.elsewhere {
-            group.log_again(all).iter().for_each(|record| self.io.journal.append(id, record));
-        }
-    }
-
-    /// Total progress of all groups since the start, in thousandths of a snapshot interval.
-    fn total_progress(&self) -> u64 {
-        let each = self.groups.values().map(|group| progress(self.snapshot_policy, group.host.work()));
-        self.progress_of_left_groups + each.sum::<u64>()
-    }
-
-    /// Logs and installs the snapshots that have become durable.
-    fn end_snapshots(&mut self) -> Result<(), Stopped> {
-        while let Some(WrittenSnapshot { group: id, content, result }) =
-            self.io.journal.storage().end_snapshot()?
-        {
-            let all = self.total_progress();
-            let Some(group) = self.groups.get_mut(&id) else { continue };
-            match group.log_snapshot(content, result, (self.clock.now(), all), &mut self.io.journal) {
-                Ok(Some(snapshot)) => {
-                    self.input(id, Input::Install(snapshot));
-                }
-                Ok(None) => {}
-                Err(alarm) => self.alarms.push(alarm),
-            }
-        }
-        Ok(())
-    }
-
-    /// Requests the missing parts of snapshots being fetched, when due.
-    fn ask_for_snapshots(&mut self, now: LocalTime) {
-        for Group { id, replica, sending, fetching, .. } in self.groups.values_mut() {
-            sending.forget_unused(now);
-            if let Some((to, ask)) = fetching.ask_if_due(replica.history().committed(), now) {
-                self.io.endpoint.send(to, *id, &PeerMessage::SnapshotAsk(ask));
-            }
-        }
-    }
-
-    /// Handles a peer's request for part of a snapshot.
-    fn on_snapshot_ask(&mut self, id: u16, from: ServerId, ask: SnapshotAsk) {
-        let Some(group) = self.groups.get_mut(&id) else { return };
-        let (storage, datagram_bytes) = (self.io.journal.storage(), self.setup.datagram_bytes);
-        match group.sending.pieces(id, ask, storage, datagram_bytes, self.clock.now()) {
-            Some(pieces) => {
-                for piece in pieces {
-                    self.io.endpoint.send(from, id, &PeerMessage::SnapshotPiece(piece));
-                }
-            }
-            None => group.snapshots.ask(ask.least, group.replica.applied()),
-        }
-    }
-
-    /// Handles a snapshot piece. A complete snapshot is written to disk before the handlers are told of it.
-    fn on_snapshot_piece(&mut self, id: u16, from: ServerId, piece: SnapshotPiece) {
-        let now = self.clock.now();
-        let Some(group) = self.groups.get_mut(&id) else { return };
-        match group.fetching.take(from, piece, now) {
-            Ok(Some(content)) if content.slot() > group.snapshots.logged() => {
-                group.snapshots.begin(Origin::Fetched);
-                self.io.journal.storage().begin_snapshot(id, content);
-            }
-            Ok(_) => {}
-            Err(altered) => self.alarms.push(altered.to_string()),
-        }
-    }
-
-    /// Whether the group is waiting for a fetched snapshot to be written to disk.
-    #[doc(hidden)]
-    pub fn waits_for_fetched(&self, group: u16) -> bool {
-        self.groups.get(&group).is_some_and(|group| group.snapshots.is_keeping_fetched())
+        self.groups.count()
     }
 }
 
@@ -875,11 +701,11 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         if to == Some(self.setup.server) {
             return Answer::Leading(self.setup.server);
         }
-        let (since, voters) = (self.lately(id), self.voters(id));
-        let is_alive = |to: &ServerId| {
-            voters.contains(*to) && since.is_some_and(|since| self.peers.is_alive(*to, id, since))
-        };
-        match to.map_or_else(|| self.successor(id), |to| Some(to).filter(is_alive)) {
+        let successor = self.roster(id).and_then(|roster| match to {
+            Some(to) => roster.is_live_voter(to).then_some(to),
+            None => roster.successor(),
+        });
+        match successor {
             Some(to) if self.transfer(id, to) => Answer::Transferred(to),
             _ => Answer::NoSuccessor,
         }
@@ -907,13 +733,13 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
 
     /// The best successor as leader of a group: the most up-to-date voter that was heard from recently, if any.
     pub fn successor(&self, group: u16) -> Option<ServerId> {
-        self.peers.furthest(self.voters(group), group, self.lately(group)?)
+        self.roster(group)?.successor()
     }
 
     /// Prepares to stop: gives up leadership and notifies the peers, so that they do not treat its silence as a fault.
     pub fn say_farewell(&mut self) {
         self.resign();
-        let Some(&group) = self.groups.keys().next() else { return };
+        let Some(group) = self.groups.first().map(|group| group.id) else { return };
         if let Some(status) = self.status(group) {
             let (status, now) = (Status { role: Standing::Stopped, ..status }, self.clock.now());
             self.peers.send_last_heartbeat(group, &status, now, &mut self.io.endpoint);
@@ -923,7 +749,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
 
     /// Gives up leading, so that another server can take over at once.
     fn resign(&mut self) {
-        for id in self.group_ids() {
+        for id in self.groups.hosted_ids() {
             let successor = self.successor(id);
             if !successor.is_some_and(|to| self.transfer(id, to)) {
                 self.input(id, Input::Resign);
@@ -935,20 +761,14 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
     /// Spreads leadership over the servers. Each group has a home server, determined by its id. Any other leader hands over once
     /// the home server has been back for a while and has almost caught up.
     fn rebalance_leaders(&mut self) {
-        if self.groups.len() < 2 {
+        if self.groups.hosted().len() < 2 {
             return;
         }
         let now = self.clock.now();
-        for id in self.group_ids() {
-            let voters = self.voters(id);
-            let place = usize::from(id) % usize::from(voters.len().max(1));
-            let home = voters.iter().nth(place).filter(|home| *home != self.setup.server && self.leads(id));
-            let is_ready =
-                |home: &ServerId| self.members(id).is_some_and(|members| members.ready.contains(*home));
-            let ready = home.filter(is_ready);
-            let Some(group) = self.groups.get_mut(&id) else { continue };
-            if group.may_go_home(ready.is_some(), now)
-                && let Some(home) = ready
+        for id in self.groups.hosted_ids() {
+            let home = self.roster(id).and_then(|roster| roster.waiting_home());
+            if self.groups.get_mut(id).is_some_and(|group| group.may_go_home(home.is_some(), now))
+                && let Some(home) = home
             {
                 self.transfer(id, home);
             }
@@ -963,14 +783,14 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
     }
 
     fn leads(&self, group: u16) -> bool {
-        self.replica(group).is_some_and(|replica| matches!(replica.role(), Role::Leading(_)))
+        self.groups.get(group).is_some_and(Group::leads)
     }
 }
 
 /// The other servers: members, addresses, settings and state hashes.
 impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
     /// Handles a client's request for a membership change.
-    fn on_change(&mut self, id: u16, change: Change, asker: Asker, now: LocalTime) -> Option<Answer> {
+    fn on_change(&mut self, id: u16, change: Change, reply_to: ReplyTo, now: LocalTime) -> Option<Answer> {
         if !self.leads(id) {
             return Some(self.redirect(id));
         }
@@ -978,7 +798,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         if let Err(refusal) = self.change_members(id, change) {
             return Some(Answer::Refused(refusal));
         }
-        self.groups.get_mut(&id)?.host.await_request(request, asker, now);
+        self.groups.get_mut(id)?.host.await_request(request, reply_to, now);
         None
     }
 
@@ -987,44 +807,28 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
     /// # Errors
     /// The reason for refusing. Nothing was changed.
     pub fn change_members(&mut self, group: u16, change: Change) -> Result<(), Refusal> {
-        let members = self.members(group).filter(|members| members.are_leaders());
-        let Some((members, replica)) = members.zip(self.replica(group)) else { return Ok(()) };
-        let change = Change { membership: replica.with_disks(change.membership), ..change };
-        let request = RequestId::Change { nonce: change.nonce };
-        let is_new = change.replaces == members.epoch.name && !replica.waiting().any(|it| it == request);
-        match members.epoch.refuses(&change.membership, members.ready).filter(|_| is_new) {
-            Some(refusal) => Err(refusal),
-            None => {
-                self.submit(group, Command::Change(Box::new(change)));
-                Ok(())
-            }
-        }
+        let Some(roster) = self.roster(group).filter(|roster| roster.members().are_leaders()) else {
+            return Ok(());
+        };
+        let change = roster.check(change)?;
+        self.submit(group, Command::Change(Box::new(change)));
+        Ok(())
     }
 
     /// A group's members, as known to this server.
     pub fn members(&self, group: u16) -> Option<Box<Members>> {
-        let (replica, server, leads) = (self.replica(group)?, self.setup.server, self.leads(group));
-        let committed = replica.history().committed();
-        let mut epoch = replica.epoch().clone();
-        epoch.membership = replica.with_disks(epoch.membership);
-        let least = Slot(committed.0.saturating_sub(replica.config().window as u64));
-        let mut ready = self.peers.who_has(least, group, self.lately(group)?);
-        ready.insert(server);
-        let all: ServerSet = epoch.membership.members().collect();
-        let addresses = self.io.endpoint.addresses().iter().filter(|(server, _)| all.contains(**server));
-        let addresses = addresses.map(|(&server, &address)| (server, address)).collect();
-        let leader = if leads { Some(server) } else { replica.leader_hint() };
-        Some(Box::new(Members { epoch, addresses, committed, server, leader, ready }))
+        Some(Box::new(self.roster(group)?.members()))
     }
 
-    fn voters(&self, group: u16) -> ServerSet {
-        self.replica(group).map_or(ServerSet::EMPTY, |replica| replica.epoch().membership.voters)
+    fn roster(&self, group: u16) -> Option<Roster<'_, S>> {
+        let (addresses, now) = (self.io.endpoint.addresses(), self.clock.now());
+        Some(Roster { group: self.groups.get(group)?, peers: &self.peers, addresses, now })
     }
 
     /// Applies membership changes. A new member's address and keys come from the change, unless this server's configuration file
     /// lists that member.
     fn follow_members(&mut self) {
-        let news: Vec<_> = self.groups.values_mut().filter_map(Group::new_epoch).map(contacts).collect();
+        let news: Vec<_> = self.groups.hosted_mut().filter_map(Group::new_epoch).map(contacts).collect();
         if news.is_empty() {
             return;
         }
@@ -1034,32 +838,30 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
             self.io.endpoint.set_keys(server, keys);
             match address.ip() {
                 Some(address) => self.set_address(server, address),
-                None => self.named.push((server, address)),
+                None => self.unresolved.push((server, address)),
             }
         }
-        let memberships = self.groups.values().map(|group| &group.replica.epoch().membership);
+        let memberships = self.groups.hosted().map(|group| &group.replica.epoch().membership);
         self.peers.set_members(memberships.flat_map(Membership::members).collect());
     }
 
     /// Sets a peer's address.
     pub fn set_address(&mut self, server: ServerId, address: SocketAddr) {
         self.io.endpoint.set_address(server, address);
-        self.groups.values_mut().for_each(|group| group.host.set_address(server, address));
-        let (addresses, now) = (self.io.endpoint.addresses(), self.clock.now());
-        self.elsewhere.values_mut().for_each(|group| group.set_addresses(addresses, now));
+        self.groups.set_address(server, self.io.endpoint.addresses(), self.clock.now());
     }
 
     /// Takes the newly joined servers that have host names. The caller resolves them and calls [`Self::set_address`].
     pub fn take_named(&mut self) -> Vec<(ServerId, Address)> {
-        std::mem::take(&mut self.named)
+        std::mem::take(&mut self.unresolved)
     }
 
     fn on_heartbeat(&mut self, from: ServerId, heartbeat: Heartbeat) {
         let now = self.clock.now();
-        let bound_ppm = self.groups.values().map(|group| group.replica.config().drift_ppm).min();
+        let bound_ppm = self.groups.hosted().map(|group| group.replica.config().drift_ppm).min();
         if let Some(found) = self.peers.on_heartbeat(from, heartbeat, bound_ppm, now) {
             self.telemetry.note(found, now);
-            self.tell_doubts();
+            self.input_suspect_clocks();
         }
     }
 
@@ -1069,40 +871,22 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         self.peers.is_silent(server, self.clock.now())
     }
 
-    /// The liveness cut-off: a live server has been heard from since this time, unless two renewals were lost.
-    fn lately(&self, group: u16) -> Option<LocalTime> {
-        let Span(timeout) = self.replica(group)?.config().election_timeout;
-        Some(self.clock.now() - Span(timeout))
-    }
-
-    /// The settings that all servers must share: those of the first group, and the number of groups.
-    fn settings(&self) -> Settings {
-        let config = self.groups.values().next().expect("a group was added").replica.config();
-        Settings {
-            servers: config.servers,
-            phase1_quorum: config.phase1_quorum,
-            phase2_quorum: config.phase2_quorum,
-            groups: u16::try_from(self.configured_groups).unwrap_or(u16::MAX),
-            sessions: config.sessions_max as u64,
-        }
-    }
-
-    /// Like `settings`, with the first group's current membership.
+    /// The settings that all servers share, with the first group's current membership.
     fn settings_now(&self) -> Option<Settings> {
         let Membership { voters, phase1_quorum, phase2_quorum, .. } =
-            self.groups.values().next()?.replica.epoch().membership;
+            self.groups.first()?.replica.epoch().membership;
         Some(Settings { servers: voters.len(), phase1_quorum, phase2_quorum, ..self.peers.settings()? })
     }
 
     /// Sends the log's extent to the peers, when due.
-    fn tell_extent(&mut self) {
+    fn send_log_extent(&mut self) {
         let durable = self.io.journal.counts().durable;
         self.peers.tell_extent(durable, self.clock.now(), &mut self.io.endpoint);
     }
 
     /// Sends any new state hash to the peers, and checks the hashes that they sent.
     fn compare_states(&mut self) -> Result<(), Diverged> {
-        for (&id, Group { host, replica, .. }) in &mut self.groups {
+        for &mut Group { id, ref mut host, ref replica, .. } in self.groups.hosted_mut() {
             let (digest, membership) = (host.digest(), &replica.epoch().membership);
             digest.check(id, membership.members().count())?;
             for hash in digest.take_news() {
@@ -1135,99 +919,29 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
             recorder.arrived(self.clock.now());
         }
     }
-
-    /// Writes the trace, if any, when due. Starts a new file once the current one is long enough.
-    fn go_on_tracing(&mut self) {
-        let Some(recorder) = self.io.recorder() else { return };
-        if recorder.is_due(self.clock.now()) {
-            recorder.clocks(self.clock.both());
-            self.alarms.extend(recorder.take_alarm());
-        }
-        if self.io.own_messages() == 0
-            && let Some(recorder) = self.io.recorder()
-            && recorder.begins_another()
-        {
-            let waiting: Vec<_> =
-                self.io.journal.waiting().map(|(records, held)| (records, held.clone())).collect();
-            let Some(recorder) = self.io.recorder() else { return };
-            recorder.clocks(self.clock.both());
-            for Group { id, replica, timers, snapshots, .. } in self.groups.values() {
-                recorder.state(*id, replica, timers.running().collect(), snapshots.logged());
-            }
-            for (records, (group, to, message)) in waiting {
-                recorder.held(group, to, &message, records as u64);
-            }
-            recorder.end_head();
-        }
-    }
 }
 
 /// Status and telemetry.
 impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
     /// This server's status in a group.
     pub fn status(&self, group: u16) -> Option<Status> {
-        let replica = self.replica(group)?;
-        let now = self.clock.now();
-        let groups = u16::try_from(self.groups()).unwrap_or(u16::MAX);
-        let status = Status::of(replica, now, self.setup.generation, self.counters(), groups);
-        let membership = &replica.epoch().membership;
-        let is_isolated = status.role == Standing::Leading
-            && status.lease_remaining_ms.is_none()
-            && self.peers.hears_fewer_than(membership.phase2_quorum, membership.voters, now);
-        let role = if is_isolated { Standing::Isolated } else { status.role };
-        let (disk_full, clocks_apart) = (self.is_disk_full(), self.clocks_apart());
-        Some(Status { role, disk_full, clocks_apart, recovery: self.recovery(), ..status })
-    }
-
-    /// The counters of all components, summed over all groups.
-    fn counters(&self) -> Counters {
-        let (mut counters, written) = (self.io.endpoint.counters(), self.io.journal.counts());
-        (counters.records, counters.syncs) = (written.records, written.syncs);
-        for group in self.groups.values() {
-            let (work, snapshots) = (group.host.work(), group.snapshots.counts());
-            counters.applied += work.applied;
-            counters.reads += work.reads;
-            counters.snapshots += snapshots.taken;
-            counters.snapshots_fetched += snapshots.fetched;
-            counters.snapshots_failed += snapshots.failed;
-        }
-        counters
-    }
-
-    /// Recovery progress of the first group that may not vote; none if all may.
-    fn recovery(&self) -> Option<RecoveryProgress> {
-        self.groups.values().find_map(|group| RecoveryProgress::of(&group.replica))
+        self.reporter().status(group)
     }
 
     /// This server's status, counters and knowledge of its peers; none if it has no group.
     pub fn report(&self) -> Option<Report> {
-        let (&id, group) = self.groups.first_key_value()?;
-        let now = self.clock.now();
-        Some(Report {
-            cluster: self.setup.cluster,
-            uptime: now - self.telemetry.events().started(),
-            lease_term: group.replica.config().lease_term,
-            status: self.status(id)?,
-            peers: self.peers.reports(now, self.io.endpoint.addresses()),
-            event_counts: self.telemetry.event_counts(),
-            drops: self.io.endpoint.drops(),
-            syncs: *self.telemetry.syncs(),
-            updates: self.updates(),
-            history: self.telemetry.history(),
-        })
+        self.reporter().report(&self.telemetry)
     }
 
-    /// The latency of client updates, over all groups.
-    fn updates(&self) -> Histogram {
-        let mut updates = Histogram::default();
-        self.groups.values().for_each(|group| updates.add(group.host.waited()));
-        updates
+    fn reporter(&self) -> Reporter<'_, D, N, S> {
+        let Self { setup, io, peers, groups, .. } = self;
+        Reporter { setup, io, peers, groups, now: self.clock.now() }
     }
 
     /// Records this step's changes in the telemetry.
     fn observe(&mut self) {
-        let Some(group) = self.groups.values().next() else { return };
-        let (now, recovery) = (self.clock.now(), self.recovery());
+        let Some(group) = self.groups.first() else { return };
+        let (now, recovery) = (self.clock.now(), report::recovery(&self.groups));
         self.telemetry.note_recovery(recovery, now);
         self.telemetry.note_replica(&group.replica, now);
         if self.peers.has_heartbeats() {
@@ -1242,7 +956,8 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
 
     /// Sends this server's status to its peers, when due. Returns whether it did.
     fn send_heartbeat(&mut self) -> bool {
-        let (Some(&id), now) = (self.groups.keys().next(), self.clock.now()) else { return false };
+        let Some(id) = self.groups.first().map(|group| group.id) else { return false };
+        let now = self.clock.now();
         let Some(changes) = self.peers.begin_heartbeat(now) else { return false };
         let Some(status) = self.status(id) else { return false };
         // Peers have no reason to contact a removed server.
@@ -1252,7 +967,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         self.peers.send_heartbeat(id, &status, now, &mut self.io.endpoint);
         let peers = self.peers.reports(now, self.io.endpoint.addresses());
         self.telemetry.note_verdict(verdict(&status, &peers), now);
-        self.telemetry.note_work(status.counters.applied, self.updates(), now);
+        self.telemetry.note_work(status.counters.applied, report::update_latency(&self.groups), now);
         true
     }
 
@@ -1278,12 +993,12 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
 
     /// A group's replica.
     pub fn replica(&self, group: u16) -> Option<&Replica> {
-        self.groups.get(&group).map(|group| &group.replica)
+        self.groups.get(group).map(|group| &group.replica)
     }
 
     /// A group's state machine.
     pub fn machine(&self, group: u16) -> Option<&S> {
-        self.groups.get(&group).map(|group| group.host.machine())
+        self.groups.get(group).map(|group| group.host.machine())
     }
 
     /// The command that this server knows to be chosen for a slot.
@@ -1293,8 +1008,14 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
 
     /// Whether every group's state is complete: none is still repairing a damaged disk or recovering from a lost one.
     pub fn has_state(&self) -> bool {
-        let mut replicas = self.groups.values().map(|group| &group.replica);
+        let mut replicas = self.groups.hosted().map(|group| &group.replica);
         replicas.all(|replica| replica.repairing().is_none() && replica.recovering().is_none())
+    }
+
+    /// Whether the group is waiting for a fetched snapshot to be written to disk.
+    #[doc(hidden)]
+    pub fn waits_for_fetched(&self, group: u16) -> bool {
+        self.groups.get(group).is_some_and(|group| group.snapshots.is_keeping_fetched())
     }
 
     /// The servers whose clocks are known to be out of step with this one.
@@ -1308,9 +1029,4 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
     pub fn holds_lease(&self, group: u16, shown: LocalTime) -> bool {
         self.replica(group).is_some_and(|replica| replica.holds_lease(self.clock.above(shown)))
     }
-}
-
-/// A group's progress, in thousandths of a snapshot interval.
-fn progress(policy: SnapshotPolicy, work: Work) -> u64 {
-    policy.progress(work.applied, work.applied_bytes)
 }

@@ -1,6 +1,6 @@
 //! One Paxos group at a server: its replica, its timers, its state machine, and its snapshots.
 
-use spec::{Durable, Epoch, LocalTime, Record, Slot, Snapshot, Span};
+use spec::{Durable, Epoch, LocalTime, Record, Role, Slot, Snapshot, Span};
 
 use super::journal::Journal;
 use super::snapshot_fetch::{Fetch, Sending};
@@ -56,6 +56,10 @@ impl<S: StateMachine> Group<S> {
             asked_slot: None,
             leads_for_another: None,
         }
+    }
+
+    pub(super) fn leads(&self) -> bool {
+        matches!(self.replica.role(), Role::Leading(_))
     }
 
     /// The epoch, if it has changed since the last call.

@@ -23,7 +23,7 @@ const WAITING_MAX: usize = 10_000;
 const LOGGED_EVERY: u64 = 1000;
 
 #[derive(Debug)]
-pub(super) struct Elsewhere {
+pub(super) struct RemoteGroup {
     members: ServerSet,
     /// The members' known addresses.
     addresses: Vec<SocketAddr>,
@@ -36,34 +36,34 @@ pub(super) struct Elsewhere {
     /// Round-robin index for redirects.
     next: usize,
     /// Whether the group has addressed this server as a member.
-    calls: bool,
+    is_addressed: bool,
     /// If the group is removed: the last slot that changed anything.
     removed: Option<Slot>,
     rng: Rng,
     lanes: Vec<Lane>,
-    waiting: VecDeque<Asked>,
+    waiting: VecDeque<LocalRequest>,
 }
 
 /// A session and its request in flight.
 #[derive(Debug)]
 struct Lane {
     session: Session,
-    waits: Option<Waits>,
+    responder: Option<Responder>,
 }
 
 /// A request from the embedding program.
 #[derive(Debug)]
-struct Asked(Operation, Waits);
+struct LocalRequest(Operation, Responder);
 
 /// The channel for a request's response.
 #[derive(Debug)]
-enum Waits {
+enum Responder {
     Update(Done<Applied>),
     Query(Done<Vec<u8>>),
 }
 
-impl Waits {
-    fn is_over(&self) -> bool {
+impl Responder {
+    fn is_closed(&self) -> bool {
         match self {
             Self::Update(done) => done.is_closed(),
             Self::Query(done) => done.is_closed(),
@@ -73,7 +73,7 @@ impl Waits {
     /// Sends the result. The caller may have stopped waiting.
     fn end(self, ended: Result<Outcome, NodeError>) {
         match (self, ended) {
-            (waits, Ok(Outcome::Removed(_))) => waits.end(Err(NodeError::Removed)),
+            (responder, Ok(Outcome::Removed(_))) => responder.end(Err(NodeError::Removed)),
             (Self::Update(done), Ok(Outcome::Applied { slot, result })) => {
                 let _ = done.send(Ok((slot, result.0.to_vec())));
             }
@@ -90,7 +90,7 @@ impl Waits {
     }
 }
 
-impl Elsewhere {
+impl RemoteGroup {
     /// A group hosted on `members`.
     pub(super) fn new(members: ServerSet, all: &BTreeMap<ServerId, SocketAddr>, rng: Rng) -> Self {
         let mut group = Self {
@@ -100,7 +100,7 @@ impl Elsewhere {
             tombstone: None,
             logged_at: 0,
             next: 0,
-            calls: false,
+            is_addressed: false,
             removed: None,
             rng,
             lanes: Vec::new(),
@@ -112,7 +112,7 @@ impl Elsewhere {
 
     /// Sets the tombstone that the log must keep.
     #[must_use]
-    pub(super) fn keeping(self, tombstone: Record<Payload>) -> Self {
+    pub(super) fn with_tombstone(self, tombstone: Record<Payload>) -> Self {
         Self { tombstone: Some(tombstone), ..self }
     }
 
@@ -140,13 +140,13 @@ impl Elsewhere {
     }
 
     /// Notes that a peer addressed this server as a member. Ignored after a removal: the message or its sender is out of date.
-    pub(super) fn call(&mut self) {
-        self.calls = self.tombstone.is_none() && self.removed.is_none();
+    pub(super) fn note_addressed(&mut self) {
+        self.is_addressed = self.tombstone.is_none() && self.removed.is_none();
     }
 
     /// Whether this server should host the group too.
-    pub(super) fn calls(&self) -> bool {
-        self.calls
+    pub(super) fn is_addressed(&self) -> bool {
+        self.is_addressed
     }
 
     /// The response to a client that asks here for this group.
@@ -162,27 +162,28 @@ impl Elsewhere {
 
     /// Queues an update from the embedding program.
     pub(super) fn propose(&mut self, update: Payload, done: Done<Applied>) {
-        self.ask(Asked(Operation::Propose(update), Waits::Update(done)));
+        self.enqueue(LocalRequest(Operation::Propose(update), Responder::Update(done)));
     }
 
     /// Queues a query from the embedding program.
     pub(super) fn query(&mut self, query: Payload, done: Done<Vec<u8>>) {
-        self.ask(Asked(Operation::Read(query), Waits::Query(done)));
+        self.enqueue(LocalRequest(Operation::Read(query), Responder::Query(done)));
     }
 
-    fn ask(&mut self, asked: Asked) {
+    fn enqueue(&mut self, request: LocalRequest) {
         if self.removed.is_some() {
-            asked.1.end(Err(NodeError::Removed));
+            request.1.end(Err(NodeError::Removed));
         } else if self.waiting.len() < WAITING_MAX {
-            self.waiting.push_back(asked);
+            self.waiting.push_back(request);
         } else {
-            asked.1.end(Err(NodeError::Busy));
+            request.1.end(Err(NodeError::Busy));
         }
     }
 
     /// When the next send is due.
     pub(super) fn next_send(&self) -> Option<LocalTime> {
-        let is_free = self.lanes.len() < SESSIONS_MAX || self.lanes.iter().any(|lane| lane.waits.is_none());
+        let is_free =
+            self.lanes.len() < SESSIONS_MAX || self.lanes.iter().any(|lane| lane.responder.is_none());
         let begins = is_free && !self.waiting.is_empty() && !self.servers.is_empty();
         let sends = self.lanes.iter().filter_map(|lane| lane.session.next_send());
         sends.chain(begins.then_some(LocalTime(i64::MIN))).min()
@@ -190,34 +191,34 @@ impl Elsewhere {
 
     /// The requests to send at `now`, with their destinations.
     pub(super) fn poll(&mut self, now: LocalTime) -> Vec<(SocketAddr, Request)> {
-        for Lane { session, waits } in &mut self.lanes {
+        for Lane { session, responder } in &mut self.lanes {
             // An update in flight may be applied even if its caller has gone.
-            if session.unsettled().is_none() && waits.as_ref().is_some_and(Waits::is_over) {
+            if session.unsettled().is_none() && responder.as_ref().is_some_and(Responder::is_closed) {
                 session.give_up();
-                *waits = None;
+                *responder = None;
             }
         }
         while !self.servers.is_empty()
             && !self.waiting.is_empty()
             && let Some(place) = self.free_lane()
-            && let Some(Asked(operation, waits)) = self.waiting.pop_front()
+            && let Some(LocalRequest(operation, responder)) = self.waiting.pop_front()
         {
             let lane = &mut self.lanes[place];
             lane.session.begin(operation, now);
-            lane.waits = Some(waits);
+            lane.responder = Some(responder);
         }
         self.lanes.iter_mut().filter_map(|lane| lane.session.poll(now)).collect()
     }
 
     fn free_lane(&mut self) -> Option<usize> {
-        let free = self.lanes.iter().position(|lane| lane.waits.is_none());
+        let free = self.lanes.iter().position(|lane| lane.responder.is_none());
         free.or_else(|| {
             let place = self.lanes.len();
             (place < SESSIONS_MAX).then(|| {
                 let rng = Rng::seeded(self.rng.next_u64());
                 let mut session = Session::new(self.servers.clone(), rng).at_place(place);
                 self.addresses.first().into_iter().for_each(|&member| session.prefer(member));
-                self.lanes.push(Lane { session, waits: None });
+                self.lanes.push(Lane { session, responder: None });
                 place
             })
         })
@@ -227,9 +228,9 @@ impl Elsewhere {
     pub(super) fn on_response(&mut self, response: Response, now: LocalTime) {
         let Some(lane) = self.lanes.get_mut(Session::place_of(response.number)) else { return };
         if let Some(outcome) = lane.session.on_response(response, now)
-            && let Some(waits) = lane.waits.take()
+            && let Some(responder) = lane.responder.take()
         {
-            waits.end(Ok(outcome));
+            responder.end(Ok(outcome));
         }
     }
 }
@@ -249,9 +250,9 @@ mod tests {
     }
 
     /// A group hosted on servers 1 and 2 of four, as seen by server 0.
-    fn group() -> Elsewhere {
+    fn group() -> RemoteGroup {
         let all = (1..4).map(|server| (ServerId(server), address(server))).collect();
-        Elsewhere::new([ServerId(1), ServerId(2)].into_iter().collect(), &all, Rng::seeded(1))
+        RemoteGroup::new([ServerId(1), ServerId(2)].into_iter().collect(), &all, Rng::seeded(1))
     }
 
     #[test]

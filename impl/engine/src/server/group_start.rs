@@ -1,0 +1,90 @@
+//! Starts a group from its snapshot and records: after a crash, after a stop, or for the first time.
+
+use leasehold_transport::Network;
+use spec::{Config, Effects, Input, LocalTime, Record};
+
+use super::error::GroupError;
+use super::execute::Io;
+use super::group::Group;
+use super::peers::Peers;
+use super::setup::Setup;
+use crate::handlers;
+use crate::host::Host;
+use crate::host::follower_reads::FollowerReads;
+use crate::host::local_proposals::LocalProposals;
+use crate::host::local_reads::LocalReads;
+use crate::members::Foundation;
+use crate::payload::Payload;
+use crate::state_machine::StateMachine;
+use crate::storage::Storage;
+use crate::storage::checkpoint::{self, Start};
+
+/// What a group starts from.
+pub(super) struct GroupStart<'a, S> {
+    pub(super) id: u16,
+    pub(super) config: Config,
+    /// Its initial members and state, if it was created at run time.
+    pub(super) foundation: Option<&'a Foundation>,
+    /// Its durable records, oldest first.
+    pub(super) records: Vec<Record<Payload>>,
+    /// Its empty state machine.
+    pub(super) machine: S,
+}
+
+impl<S: StateMachine> GroupStart<'_, S> {
+    /// Starts the handlers and executes their first effects. The group's committed updates are queued, and not applied yet.
+    /// `progress` is that of all other groups.
+    pub(super) fn run<D: Storage, N: Network>(
+        self,
+        setup: &Setup,
+        io: &mut Io<D, N>,
+        peers: &mut Peers,
+        alarms: &mut Vec<String>,
+        progress: u64,
+        now: LocalTime,
+    ) -> Result<Group<S>, GroupError> {
+        let Self { id, config, foundation, mut records, machine } = self;
+        let founded = foundation.map(|foundation| {
+            records.splice(..0, foundation.records(setup.server));
+            checkpoint::founded(foundation, &machine)
+        });
+        let Start { mut durable, content, alarms: damage } =
+            checkpoint::start(io.journal.storage(), id, founded, &records);
+        let snapshot = content.as_ref().map(|content| &content.protocol);
+        let unlogged = snapshot.filter(|it| !checkpoint::is_logged(it.slot, &records)).cloned();
+        let slot = durable.lacks;
+        let members = durable.epoch.as_ref().map_or(config.servers, |epoch| epoch.membership.voters.len());
+        if slot > durable.history.committed() && members < 2 {
+            return Err(GroupError::Lost { group: id, slot, alarms: damage.join("; ") });
+        }
+        alarms.extend(damage);
+        let incarnation = setup.generation.incarnation();
+        if incarnation > durable.incarnation {
+            // The records do not mention this incarnation, so the earlier state is lost. No extra sync is needed: the disk itself
+            // stores its incarnation, and if this record is lost the next start gets here again.
+            let record = Record::Recovering(incarnation);
+            io.journal.append(id, &record);
+            durable.apply(record);
+        }
+        peers.know_incarnations(&durable.noted);
+        let proposals = LocalProposals::new(io.new_rng(), &config);
+        let random = io.new_rng().next_u64();
+        let (local_reads, follower_reads) = (LocalReads::new(random, &config), FollowerReads::new(random));
+        if let Some(recorder) = io.recorder() {
+            recorder.start(id, now, &config, &durable);
+        }
+        let mut effects = Effects::new();
+        let (replica, listed) = handlers::start(setup.rules, config, durable, now, &mut effects)?;
+        let addresses = io.endpoint.addresses().clone();
+        let host = Host::new(id, addresses, machine, (proposals, local_reads, follower_reads), content);
+        let mut group = Group::new(id, replica, host, now);
+        io.execute(listed, &mut group, now);
+        if let Some(snapshot) = unlogged {
+            // A crash may come between a snapshot's file and its record. If the file is damaged later, only the record tells this
+            // server that it has lost state and must not vote.
+            group.log_checkpoint(snapshot, progress, &mut io.journal);
+        }
+        io.handle(&mut group, Input::Doubt(peers.doubted()), now);
+        Ok(group)
+    }
+}

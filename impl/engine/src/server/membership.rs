@@ -1,0 +1,82 @@
+//! A group's members as this server sees them: who is up and up to date, who could lead next, and whether a change is safe.
+//! Nothing here changes the server.
+
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
+
+use spec::{Change, LocalTime, Refusal, RequestId, ServerId, ServerSet, Slot};
+
+use super::group::Group;
+use super::peers::Peers;
+use crate::members::Members;
+use crate::state_machine::StateMachine;
+
+/// One group and what is known of its servers, at one moment.
+pub(super) struct Roster<'a, S> {
+    pub(super) group: &'a Group<S>,
+    pub(super) peers: &'a Peers,
+    pub(super) addresses: &'a BTreeMap<ServerId, SocketAddr>,
+    pub(super) now: LocalTime,
+}
+
+impl<S: StateMachine> Roster<'_, S> {
+    pub(super) fn members(&self) -> Members {
+        let replica = &self.group.replica;
+        let (server, committed) = (replica.config().me, replica.history().committed());
+        let mut epoch = replica.epoch().clone();
+        epoch.membership = replica.with_disks(epoch.membership);
+        let all: ServerSet = epoch.membership.members().collect();
+        let addresses = self.addresses.iter().filter(|(server, _)| all.contains(**server));
+        let addresses = addresses.map(|(&server, &address)| (server, address)).collect();
+        let leader = if self.group.leads() { Some(server) } else { replica.leader_hint() };
+        Members { epoch, addresses, committed, server, leader, ready: self.ready() }
+    }
+
+    /// The change to propose, with the members' disks filled in.
+    ///
+    /// # Errors
+    /// The reason for refusing it.
+    pub(super) fn check(&self, change: Change) -> Result<Change, Refusal> {
+        let (replica, Members { epoch, ready, .. }) = (&self.group.replica, self.members());
+        let change = Change { membership: replica.with_disks(change.membership), ..change };
+        let request = RequestId::Change { nonce: change.nonce };
+        let is_new = change.replaces == epoch.name && !replica.waiting().any(|it| it == request);
+        epoch.refuses(&change.membership, ready).filter(|_| is_new).map_or(Ok(change), Err)
+    }
+
+    /// The best successor as leader: the most up-to-date voter that was heard from recently, if any.
+    pub(super) fn successor(&self) -> Option<ServerId> {
+        self.peers.furthest(self.voters(), self.group.id, self.alive_since())
+    }
+
+    pub(super) fn is_live_voter(&self, server: ServerId) -> bool {
+        self.voters().contains(server) && self.peers.is_alive(server, self.group.id, self.alive_since())
+    }
+
+    /// The group's home server, if this server leads in its place and it is ready to take over. The group's id determines it, which
+    /// spreads leadership over the servers.
+    pub(super) fn waiting_home(&self) -> Option<ServerId> {
+        let voters = self.voters();
+        let home = voters.iter().nth(usize::from(self.group.id) % usize::from(voters.len().max(1)))?;
+        let is_another = home != self.group.replica.config().me;
+        (is_another && self.group.leads() && self.ready().contains(home)).then_some(home)
+    }
+
+    /// This server, and those that are alive and at most a window behind it.
+    fn ready(&self) -> ServerSet {
+        let replica = &self.group.replica;
+        let least = Slot(replica.history().committed().0.saturating_sub(replica.config().window as u64));
+        let mut ready = self.peers.who_has(least, self.group.id, self.alive_since());
+        ready.insert(replica.config().me);
+        ready
+    }
+
+    fn voters(&self) -> ServerSet {
+        self.group.replica.epoch().membership.voters
+    }
+
+    /// A live server has been heard from since this time, unless two renewals were lost.
+    fn alive_since(&self) -> LocalTime {
+        self.now - self.group.replica.config().election_timeout
+    }
+}

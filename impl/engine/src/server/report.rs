@@ -1,0 +1,84 @@
+//! Builds a server's status and report from its parts. Nothing here changes the server.
+
+use leasehold_transport::Network;
+use spec::LocalTime;
+
+use super::execute::Io;
+use super::group_table::GroupTable;
+use super::peers::Peers;
+use super::setup::Setup;
+use crate::state_machine::StateMachine;
+use crate::status::{Counters, RecoveryProgress, Standing, Status};
+use crate::storage::Storage;
+use crate::telemetry::{Histogram, Report, Telemetry};
+
+/// A server's parts, at one moment.
+pub(super) struct Reporter<'a, D, N, S> {
+    pub(super) setup: &'a Setup,
+    pub(super) io: &'a Io<D, N>,
+    pub(super) peers: &'a Peers,
+    pub(super) groups: &'a GroupTable<S>,
+    pub(super) now: LocalTime,
+}
+
+impl<D: Storage, N: Network, S: StateMachine> Reporter<'_, D, N, S> {
+    pub(super) fn status(&self, group: u16) -> Option<Status> {
+        let replica = &self.groups.get(group)?.replica;
+        let groups = u16::try_from(self.groups.count()).unwrap_or(u16::MAX);
+        let status = Status::of(replica, self.now, self.setup.generation, self.counters(), groups);
+        let membership = &replica.epoch().membership;
+        let is_isolated = status.role == Standing::Leading
+            && status.lease_remaining_ms.is_none()
+            && self.peers.hears_fewer_than(membership.phase2_quorum, membership.voters, self.now);
+        Some(Status {
+            role: if is_isolated { Standing::Isolated } else { status.role },
+            disk_full: self.io.journal.full_until().is_some(),
+            clocks_apart: self.peers.clocks_apart(),
+            recovery: recovery(self.groups),
+            ..status
+        })
+    }
+
+    pub(super) fn report(&self, telemetry: &Telemetry) -> Option<Report> {
+        let group = self.groups.first()?;
+        Some(Report {
+            cluster: self.setup.cluster,
+            uptime: self.now - telemetry.events().started(),
+            lease_term: group.replica.config().lease_term,
+            status: self.status(group.id)?,
+            peers: self.peers.reports(self.now, self.io.endpoint.addresses()),
+            event_counts: telemetry.event_counts(),
+            drops: self.io.endpoint.drops(),
+            syncs: *telemetry.syncs(),
+            updates: update_latency(self.groups),
+            history: telemetry.history(),
+        })
+    }
+
+    /// The counters of all components, summed over all groups.
+    fn counters(&self) -> Counters {
+        let (mut counters, written) = (self.io.endpoint.counters(), self.io.journal.counts());
+        (counters.records, counters.syncs) = (written.records, written.syncs);
+        for group in self.groups.hosted() {
+            let (work, snapshots) = (group.host.work(), group.snapshots.counts());
+            counters.applied += work.applied;
+            counters.reads += work.reads;
+            counters.snapshots += snapshots.taken;
+            counters.snapshots_fetched += snapshots.fetched;
+            counters.snapshots_failed += snapshots.failed;
+        }
+        counters
+    }
+}
+
+/// Recovery progress of the first group that may not vote; none if all may.
+pub(super) fn recovery<S: StateMachine>(groups: &GroupTable<S>) -> Option<RecoveryProgress> {
+    groups.hosted().find_map(|group| RecoveryProgress::of(&group.replica))
+}
+
+/// The latency of client updates, over all groups.
+pub(super) fn update_latency<S: StateMachine>(groups: &GroupTable<S>) -> Histogram {
+    let mut updates = Histogram::default();
+    groups.hosted().for_each(|group| updates.add(group.host.waited()));
+    updates
+}
