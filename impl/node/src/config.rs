@@ -44,8 +44,8 @@ const PARTS_PER_MILLION: i64 = 1_000_000;
 /// Placeholder server id in a client's file. No server has it, so no server can start with such a file.
 const A_CLIENT: u8 = u8::MAX;
 
-/// A node's configuration, in TOML. All servers of a cluster share everything but `server` and `data`; clients need only the
-/// shared settings.
+/// A node's configuration, in TOML. The servers of a cluster share the settings of the protocol. Each has its own `server`, `data`,
+/// `listen`, `key`, `trace` and front ends. Clients need only the shared settings.
 #[derive(Clone, PartialEq, Eq, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct NodeConfig {

@@ -12,9 +12,9 @@ use leasehold_transport::Waker;
 use spec::{Command, ServerId, Slot};
 use tokio::sync::oneshot;
 
-/// A command for the server's thread, addressed to one of its groups.
+/// A request to the server's thread, addressed to one of its groups.
 #[derive(Debug)]
-pub(crate) enum Order {
+pub(crate) enum LocalRequest {
     Propose(u16, Payload, Done<Applied>),
     Read(u16, Payload, Done<Vec<u8>>),
     Status(u16, Sender<Status>),
@@ -32,13 +32,13 @@ pub type Pending<T> = leasehold_store::pending::Pending<T, NodeError>;
 #[derive(Clone, Debug)]
 pub struct Handle {
     group: u16,
-    orders: Sender<Order>,
+    requests: Sender<LocalRequest>,
     waker: Waker,
 }
 
 impl Handle {
-    pub(crate) fn new(group: u16, orders: Sender<Order>, waker: Waker) -> Self {
-        Self { group, orders, waker }
+    pub(crate) fn new(group: u16, requests: Sender<LocalRequest>, waker: Waker) -> Self {
+        Self { group, requests, waker }
     }
 
     /// A handle to another of the server's groups; the default is the first.
@@ -53,26 +53,26 @@ impl Handle {
     /// Many updates can be in flight, and they may be applied in any order. To order two, await the first before proposing the
     /// second.
     pub fn propose(&self, update: impl Into<Vec<u8>>) -> Pending<Applied> {
-        self.request(update.into(), || NodeError::OutcomeUnknown, Order::Propose)
+        self.begin(update.into(), || NodeError::OutcomeUnknown, LocalRequest::Propose)
     }
 
     /// Queries the state machine. The response reflects every update acknowledged by any server before the call: it comes from
     /// the leader, to which this server forwards the query if necessary.
     pub fn read(&self, query: impl Into<Vec<u8>>) -> Pending<Vec<u8>> {
-        self.request(query.into(), || NodeError::Stopped, Order::Read)
+        self.begin(query.into(), || NodeError::Stopped, LocalRequest::Read)
     }
 
-    fn request<T: Send + 'static>(
+    fn begin<T: Send + 'static>(
         &self,
         bytes: Vec<u8>,
         if_stopped: fn() -> NodeError,
-        order: impl FnOnce(u16, Payload, Done<T>) -> Order,
+        request: impl FnOnce(u16, Payload, Done<T>) -> LocalRequest,
     ) -> Pending<T> {
         let (done, answer) = oneshot::channel();
         if bytes.len() > REQUEST_BYTES_MAX {
             let _ = done.send(Err(NodeError::TooLong { bytes: bytes.len(), max: REQUEST_BYTES_MAX }));
         } else {
-            self.order(order(self.group, bytes.into(), done));
+            self.send(request(self.group, bytes.into(), done));
         }
         Pending::begin(async move { answer.await.unwrap_or_else(|_| Err(if_stopped())) })
     }
@@ -80,36 +80,36 @@ impl Handle {
     /// The server's status; none if it has stopped.
     #[must_use]
     pub fn status(&self) -> Option<Status> {
-        self.ask(|done| Order::Status(self.group, done))
+        self.ask(|done| LocalRequest::Status(self.group, done))
     }
 
     /// The command chosen for a slot, if this server knows it.
     #[must_use]
     pub fn learnt(&self, slot: Slot) -> Option<Command<Payload>> {
-        self.ask(|done| Order::Learnt(self.group, slot, done)).flatten()
+        self.ask(|done| LocalRequest::Learnt(self.group, slot, done)).flatten()
     }
 
     /// Transfers leadership to `to`, or by default to the most up-to-date server. Returns false if this server does not lead, or
     /// has heard from no possible successor.
     #[must_use]
     pub fn transfer(&self, to: Option<ServerId>) -> bool {
-        self.ask(|done| Order::Transfer(self.group, to, done)).unwrap_or(false)
+        self.ask(|done| LocalRequest::Transfer(self.group, to, done)).unwrap_or(false)
     }
 
     /// Stands for election at once. Deposes a leader that has no lease; otherwise waits for the lease to expire.
     pub fn campaign(&self) {
-        self.order(Order::Campaign(self.group));
+        self.send(LocalRequest::Campaign(self.group));
     }
 
     /// Makes a request that the node's thread answers immediately; none if it has stopped.
-    fn ask<T>(&self, order: impl FnOnce(Sender<T>) -> Order) -> Option<T> {
+    fn ask<T>(&self, request: impl FnOnce(Sender<T>) -> LocalRequest) -> Option<T> {
         let (done, answer) = mpsc::channel();
-        self.order(order(done));
+        self.send(request(done));
         answer.recv().ok()
     }
 
-    pub(crate) fn order(&self, order: Order) {
-        let _ = self.orders.send(order); // A stopped node drops the order, which the waiting caller notices.
+    pub(crate) fn send(&self, request: LocalRequest) {
+        let _ = self.requests.send(request); // A stopped node drops the request, which the waiting caller notices.
         self.waker.wake();
     }
 }

@@ -65,7 +65,7 @@ pub use fault::{Class, Fault, FaultCounts};
 use inject::{DUELS, LASTING, STRIKES, with_bad_clocks};
 use world::World;
 
-/// The number of clients of a sharded store. The first acts as the servers' stewards, and the last as an operator.
+/// The number of clients of a sharded store. The first acts as the servers' transaction resolvers, and the last as an operator.
 const PAYERS: u8 = 6;
 
 /// The parameters of a run.

@@ -18,7 +18,7 @@ const READER_TIMEOUT_MS: u32 = 5_000;
 const PAUSE: Duration = Duration::from_millis(100);
 
 /// A listener's configuration.
-pub(crate) struct Door {
+pub(crate) struct ListenerConfig {
     /// The name of its thread.
     pub(crate) name: &'static str,
     pub(crate) address: SocketAddr,
@@ -42,20 +42,23 @@ impl Listener {
     ///
     /// # Errors
     /// If the address cannot be bound.
-    pub(crate) fn start<F>(door: Door, serve: impl Fn(TcpStream) -> F + Send + 'static) -> io::Result<Self>
+    pub(crate) fn start<F>(
+        config: ListenerConfig,
+        serve: impl Fn(TcpStream) -> F + Send + 'static,
+    ) -> io::Result<Self>
     where
         F: Future<Output = ()> + Send + 'static,
     {
         let runtime = runtime::Builder::new_current_thread().enable_all().build()?;
-        let listener = runtime.block_on(TcpListener::bind(door.address))?;
+        let listener = runtime.block_on(TcpListener::bind(config.address))?;
         let address = listener.local_addr()?;
         let (end, ended) = oneshot::channel();
-        let name = door.name.into();
+        let name = config.name.into();
         let run = move || {
             runtime.block_on(async {
                 tokio::select! {
                     _ = ended => {}
-                    () = accept_all(&listener, &door, serve) => {}
+                    () = accept_all(&listener, &config, serve) => {}
                 }
             });
             runtime.shutdown_background(); // Dropping the runtime would wait for blocking tasks.
@@ -79,18 +82,18 @@ impl Drop for Listener {
     }
 }
 
-async fn accept_all<F>(listener: &TcpListener, door: &Door, serve: impl Fn(TcpStream) -> F)
+async fn accept_all<F>(listener: &TcpListener, config: &ListenerConfig, serve: impl Fn(TcpStream) -> F)
 where
     F: Future<Output = ()> + Send + 'static,
 {
-    let room = Arc::new(Semaphore::new(door.connections_max));
+    let permits = Arc::new(Semaphore::new(config.connections_max));
     loop {
         let Ok((connection, _)) = listener.accept().await else {
             tokio::time::sleep(PAUSE).await;
             continue;
         };
-        let Ok(place) = Arc::clone(&room).try_acquire_owned() else {
-            let _ = connection.try_write(door.refusal.as_bytes()); // It fits the buffer of a new connection.
+        let Ok(permit) = Arc::clone(&permits).try_acquire_owned() else {
+            let _ = connection.try_write(config.refusal.as_bytes()); // It fits the buffer of a new connection.
             continue;
         };
         // If these fail, responses are slower, and a stalled reader keeps its permit.
@@ -99,7 +102,7 @@ where
         let served = serve(connection);
         tokio::spawn(async move {
             served.await;
-            drop(place);
+            drop(permit);
         });
     }
 }

@@ -35,7 +35,7 @@ use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::sync::Semaphore;
 
 use crate::config::NodeConfig;
-use crate::frontend::listener::{Door, Listener};
+use crate::frontend::listener::{Listener, ListenerConfig};
 use crate::handle::Handle;
 use http::Answer;
 use store::Store;
@@ -120,13 +120,14 @@ impl Page {
     ) -> Result<Option<Self>, PageError> {
         let Some(address) = Self::wanted(config)? else { return Ok(None) };
         let site = Arc::new(Site::new(latest, config, store));
-        let door = Door {
+        let listener_config = ListenerConfig {
             name: "page",
             address,
             connections_max: CONNECTIONS_MAX,
             refusal: "HTTP/1.1 503 Service Unavailable\r\nConnection: close\r\nContent-Length: 0\r\n\r\n",
         };
-        let listener = Listener::start(door, move |connection| Arc::clone(&site).serve(connection));
+        let listener =
+            Listener::start(listener_config, move |connection| Arc::clone(&site).serve(connection));
         listener.map(|listener| Some(Self(listener))).map_err(|source| PageError::Bind { address, source })
     }
 

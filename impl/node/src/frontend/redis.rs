@@ -33,17 +33,17 @@
 
 mod batches;
 mod command;
-mod door;
 mod pattern;
 mod resp;
 mod script;
+mod server;
 mod session;
 mod task;
 #[cfg(test)]
 mod tests;
 
 pub use command::credentials;
-pub use door::RedisError;
-pub(crate) use door::{Plan, Redis};
 pub use resp::{Arguments, Frame, decode};
+pub use server::RedisError;
+pub(crate) use server::{Plan, Redis};
 pub use session::{Cursors, Request, Session};

@@ -198,7 +198,7 @@ mod tests {
     use tokio::runtime;
 
     use super::*;
-    use crate::handle::Order;
+    use crate::handle::LocalRequest;
 
     /// Sends requests concurrently to a store that ignores its first `unanswered` queries. Returns the responses.
     fn ask(requests: Vec<Request>, unanswered: usize) -> Vec<Answer> {
@@ -209,12 +209,12 @@ mod tests {
             let (mut store, mut slot, mut forgotten) = (Store::default(), 0, Vec::new());
             for order in taken {
                 match order {
-                    Order::Propose(_, update, done) => {
+                    LocalRequest::Propose(_, update, done) => {
                         slot += 1;
                         done.send(Ok((Slot(slot), store.apply(Slot(slot), &update.0)))).unwrap();
                     }
-                    Order::Read(_, _, done) if forgotten.len() < unanswered => forgotten.push(done),
-                    Order::Read(_, query, done) => done.send(Ok(store.query(&query.0))).unwrap(),
+                    LocalRequest::Read(_, _, done) if forgotten.len() < unanswered => forgotten.push(done),
+                    LocalRequest::Read(_, query, done) => done.send(Ok(store.query(&query.0))).unwrap(),
                     _ => unreachable!("a door asks nothing else"),
                 }
             }

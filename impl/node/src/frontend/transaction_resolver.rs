@@ -12,26 +12,29 @@ use tokio::runtime;
 
 use crate::handle::Handle;
 
-/// Polling interval. An operation seen twice counts as abandoned: a transaction takes three round trips, and links may be slow.
-const LOOK_EVERY: Duration = Duration::from_secs(2);
+/// An operation seen twice counts as abandoned: a transaction takes three round trips, and links may be slow.
+const POLL_INTERVAL: Duration = Duration::from_secs(2);
 
-/// Looks after the groups that this server leads, on a thread of its own, until the server stops.
+/// Resolves them in the groups that this server leads, on a thread of its own, until the server stops.
 ///
 /// # Errors
 /// If the thread cannot be spawned.
 pub(crate) fn start(store: Router<Handle>) -> io::Result<()> {
     let runtime = runtime::Builder::new_current_thread().enable_time().build()?;
-    thread::Builder::new().name("steward".into()).spawn(move || runtime.block_on(look_after(store))).map(drop)
+    thread::Builder::new()
+        .name("resolver".into())
+        .spawn(move || runtime.block_on(resolve_abandoned(store)))
+        .map(drop)
 }
 
-async fn look_after(store: Router<Handle>) {
+async fn resolve_abandoned(store: Router<Handle>) {
     let mut known = BTreeMap::<_, BTreeSet<_>>::new();
     loop {
-        tokio::time::sleep(LOOK_EVERY).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
         if store.reach().status().is_none() {
             return;
         }
-        let _ = tokio::time::timeout(LOOK_EVERY, store.learn()).await;
+        let _ = tokio::time::timeout(POLL_INTERVAL, store.learn()).await;
         for group in store.groups() {
             let status = store.reach().group(group).status(); // None if the group is not on this server.
             if status.is_none_or(|status| status.role != Standing::Leading) {
@@ -40,7 +43,7 @@ async fn look_after(store: Router<Handle>) {
             }
             // After a timeout, the next round retries.
             let _ =
-                tokio::time::timeout(LOOK_EVERY, store.tend(group, known.entry(group).or_default())).await;
+                tokio::time::timeout(POLL_INTERVAL, store.tend(group, known.entry(group).or_default())).await;
         }
     }
 }

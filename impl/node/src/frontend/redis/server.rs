@@ -26,19 +26,18 @@ use super::batches::{ANSWER_TIMEOUT, Batches};
 use super::resp::{error, ok};
 use super::{Cursors, Request, Session, credentials, decode};
 use crate::config::{NodeConfig, RedisClient, RedisTls};
-use crate::frontend::listener::{Door, Listener};
+use crate::frontend::listener::{Listener, ListenerConfig};
 use crate::handle::Handle;
 
 /// Maximum concurrent connections.
 const CONNECTIONS_MAX: usize = 512;
 /// Timeout for authenticating, and for completing a partly sent command.
-const HURRY: Duration = Duration::from_secs(10);
-/// Idle timeout.
-const IDLE: Duration = Duration::from_secs(3600);
+const COMMAND_TIMEOUT: Duration = Duration::from_secs(10);
+const IDLE_TIMEOUT: Duration = Duration::from_secs(3600);
 /// Delay after a wrong password, to slow down guessing.
-const PENALTY: Duration = Duration::from_secs(1);
+const WRONG_PASSWORD_DELAY: Duration = Duration::from_secs(1);
 /// Maximum bytes of an incomplete command from an unauthenticated client.
-const STRANGERS_BYTES_MAX: usize = 16 * 1024;
+const UNAUTHENTICATED_BYTES_MAX: usize = 16 * 1024;
 /// The size of a read, and the approximate size of a write.
 const CHUNK_BYTES: usize = 64 * 1024;
 
@@ -78,7 +77,7 @@ pub enum RedisError {
 }
 
 /// State shared by all connections.
-struct House {
+struct Shared {
     batches: Batches,
     clients: Vec<RedisClient>,
     tls: Option<TlsAcceptor>,
@@ -122,20 +121,21 @@ impl Plan {
     /// If the address cannot be bound.
     pub(crate) fn start(self, config: &NodeConfig, store: Router<Handle>) -> Result<Redis, RedisError> {
         let Self { address, tls } = self;
-        let house = Arc::new(House {
+        let shared = Arc::new(Shared {
             batches: Batches::new(store),
             clients: config.redis_clients.clone(),
             tls,
             cursors: Arc::default(),
             connections: AtomicU64::new(0),
         });
-        let door = Door {
+        let listener_config = ListenerConfig {
             name: "redis",
             address,
             connections_max: CONNECTIONS_MAX,
             refusal: "-ERR max number of clients reached\r\n",
         };
-        let listener = Listener::start(door, move |connection| Arc::clone(&house).serve(connection));
+        let listener =
+            Listener::start(listener_config, move |connection| Arc::clone(&shared).serve(connection));
         listener.map(Redis).map_err(|source| RedisError::Bind { address, source })
     }
 }
@@ -166,12 +166,12 @@ impl Redis {
     }
 }
 
-impl House {
+impl Shared {
     async fn serve(self: Arc<Self>, connection: TcpStream) {
         // Errors are ignored: the client is gone either way.
         let _ = match &self.tls {
             None => self.talk(connection).await,
-            Some(tls) => match timeout(HURRY, tls.accept(connection)).await {
+            Some(tls) => match timeout(COMMAND_TIMEOUT, tls.accept(connection)).await {
                 Ok(Ok(connection)) => self.talk(connection).await,
                 _ => Ok(()),
             },
@@ -189,9 +189,9 @@ impl House {
         let (mut received, mut out) = (Vec::new(), Vec::new());
         loop {
             let wait = match is_known {
-                true if received.is_empty() => IDLE,
-                true => HURRY,
-                false => HURRY.saturating_sub(begun.elapsed()),
+                true if received.is_empty() => IDLE_TIMEOUT,
+                true => COMMAND_TIMEOUT,
+                false => COMMAND_TIMEOUT.saturating_sub(begun.elapsed()),
             };
             received.reserve(CHUNK_BYTES);
             if !matches!(timeout(wait, connection.read_buf(&mut received)).await, Ok(Ok(1..))) {
@@ -199,7 +199,7 @@ impl House {
             }
             let (mut taken, mut refused) = (0, None);
             while refused.is_none() && !session.is_over() {
-                if !is_known && begun.elapsed() >= HURRY {
+                if !is_known && begun.elapsed() >= COMMAND_TIMEOUT {
                     return Ok(()); // Even if commands are buffered: connections are scarce.
                 }
                 match decode(&received[taken..]) {
@@ -213,7 +213,7 @@ impl House {
                             _ => session.say(error("NOAUTH Authentication required.")),
                         }
                     }
-                    Ok(None) if !is_known && received.len() - taken > STRANGERS_BYTES_MAX => {
+                    Ok(None) if !is_known && received.len() - taken > UNAUTHENTICATED_BYTES_MAX => {
                         refused = Some("ERR Protocol error: unauthenticated bulk length".into());
                     }
                     Ok(None) => break,
@@ -246,7 +246,7 @@ impl House {
         let is_meant =
             |client: &&RedisClient| client.name.as_bytes() == name && client.has_password(password);
         let Some(client) = self.clients.iter().find(is_meant) else {
-            tokio::time::sleep(PENALTY).await;
+            tokio::time::sleep(WRONG_PASSWORD_DELAY).await;
             session.say(error("WRONGPASS invalid username-password pair"));
             return false;
         };

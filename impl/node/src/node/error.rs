@@ -1,0 +1,87 @@
+//! Why a node could not start.
+
+use std::io;
+use std::net::SocketAddr;
+
+use leasehold_engine::server::GroupError;
+use leasehold_engine::storage::wal::{LogError, SettingsError};
+use spec::ConfigError;
+use thiserror::Error;
+
+use crate::config::SecurityError;
+use crate::exit::Exit;
+use crate::frontend::page::PageError;
+use crate::frontend::redis::RedisError;
+
+/// Why a node could not start. Nothing was sent.
+#[derive(Debug, Error)]
+pub enum StartError {
+    /// The configuration is not a safe one.
+    #[error("the configuration cannot be used: {0}")]
+    Config(#[from] ConfigError),
+    /// The log cannot be used.
+    #[error(transparent)]
+    Log(#[from] LogError),
+    /// The data was created with different settings.
+    #[error(transparent)]
+    Settings(#[from] SettingsError),
+    /// The program gives one state machine, and the configuration has more groups.
+    #[error(
+        "the configuration has groups = {0}, and this program replicates one state machine: configure groups = 1"
+    )]
+    OneMachine(u16),
+    /// A group cannot be started from the log.
+    #[error(transparent)]
+    Group(#[from] GroupError),
+    /// The address cannot be bound.
+    #[error("cannot bind {address}: {source}. Is this server running already?")]
+    Bind {
+        /// The address.
+        address: SocketAddr,
+        /// The cause.
+        source: io::Error,
+    },
+    /// The status page cannot be served.
+    #[error(transparent)]
+    Page(#[from] PageError),
+    /// Redis' protocol cannot be served.
+    #[error(transparent)]
+    Redis(#[from] RedisError),
+    /// The state machine is not the key-value store.
+    #[error(
+        "`redis` and `page_store` are for the key-value store, and this program replicates something else: leave them out"
+    )]
+    NotTheStore,
+    /// The network cannot be secured, or must not be left open.
+    #[error(transparent)]
+    Security(#[from] SecurityError),
+    /// A thread cannot be spawned.
+    #[error("cannot start a thread: {0}")]
+    Thread(io::Error),
+}
+
+impl StartError {
+    /// The exit code of a command that ends with this error.
+    #[must_use]
+    pub fn exit(&self) -> Exit {
+        match self {
+            Self::Config(_)
+            | Self::Group(GroupError::Config(_))
+            | Self::Security(_)
+            | Self::NotTheStore
+            | Self::OneMachine(_)
+            | Self::Settings(SettingsError::Changed { .. })
+            | Self::Page(PageError::Public(_) | PageError::OpenStore(_)) => Exit::Usage,
+            Self::Redis(RedisError::Bind { .. }) => Exit::Runtime,
+            Self::Redis(_) => Exit::Usage,
+            Self::Log(error) => Exit::of_log(error),
+            Self::Settings(SettingsError::Disk(error)) => Exit::of_log(error),
+            Self::Settings(SettingsError::Damaged(_)) | Self::Group(GroupError::Lost { .. }) => {
+                Exit::DamagedData
+            }
+            Self::Group(GroupError::State(_)) | Self::Bind { .. } | Self::Page(_) | Self::Thread(_) => {
+                Exit::Runtime
+            }
+        }
+    }
+}

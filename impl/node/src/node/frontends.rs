@@ -1,0 +1,89 @@
+//! Starts a node's front ends. This is the only place where a node knows of the key-value store.
+
+use std::any::TypeId;
+use std::net::SocketAddr;
+use std::sync::Arc;
+
+use leasehold_engine::telemetry::LatestReport;
+use leasehold_store::kv::Store;
+use leasehold_store::kv::router::Router;
+
+use super::error::StartError;
+use super::notice::Notice;
+use crate::config::NodeConfig;
+use crate::frontend::page::Page;
+use crate::frontend::redis::{self, Redis};
+use crate::frontend::transaction_resolver;
+use crate::handle::Handle;
+
+/// The front ends' validated configuration. No port is bound yet.
+pub(super) struct FrontendPlan {
+    redis: Option<redis::Plan>,
+    /// Whether a front end serves the key-value store.
+    needs_store: bool,
+    is_store: bool,
+}
+
+impl FrontendPlan {
+    pub(super) fn of(config: &NodeConfig) -> Result<Self, StartError> {
+        Page::wanted(config)?;
+        let redis = redis::Plan::of(config)?;
+        Ok(Self { needs_store: redis.is_some() || config.page_store.is_some(), redis, is_store: false })
+    }
+
+    /// Checks the plan against the type of the state machine. Only the type tells the store from any other machine: `Node::start`
+    /// takes them all alike.
+    pub(super) fn for_machine(self, machine: TypeId) -> Result<Self, StartError> {
+        let is_store = machine == TypeId::of::<Store>();
+        if self.needs_store && !is_store {
+            return Err(StartError::NotTheStore);
+        }
+        Ok(Self { is_store, ..self })
+    }
+
+    /// Binds the ports and starts the listeners.
+    pub(super) fn start(
+        self,
+        config: &NodeConfig,
+        handle: &Handle,
+        latest: &Arc<LatestReport>,
+    ) -> Result<(Frontends, PendingResolver), StartError> {
+        let store = Router::new(handle.clone(), config.groups);
+        let page = Page::start(config, Arc::clone(latest), &store)?;
+        let redis = self.redis.map(|redis| redis.start(config, store.clone())).transpose()?;
+        Ok((Frontends { page, redis }, PendingResolver(self.is_store.then_some(store))))
+    }
+}
+
+/// The running listeners. Dropping this stops them.
+#[derive(Debug)]
+pub(super) struct Frontends {
+    page: Option<Page>,
+    redis: Option<Redis>,
+}
+
+impl Frontends {
+    pub(super) fn page(&self) -> Option<SocketAddr> {
+        self.page.as_ref().map(Page::address)
+    }
+
+    pub(super) fn redis(&self) -> Option<SocketAddr> {
+        self.redis.as_ref().map(Redis::address)
+    }
+
+    /// A notice for each address that is served.
+    pub(super) fn notices(&self) -> impl Iterator<Item = Notice> {
+        self.page().map(Notice::Page).into_iter().chain(self.redis().map(Notice::Redis))
+    }
+}
+
+/// The resolver of abandoned transactions, before it runs. A store needs one only once it has several groups.
+pub(super) struct PendingResolver(Option<Router<Handle>>);
+
+impl PendingResolver {
+    /// Starts the resolver if it is needed and does not run yet. Returns an alarm if that fails.
+    pub(super) fn start_if_needed(&mut self, groups: usize) -> Option<Notice> {
+        let error = transaction_resolver::start(self.0.take_if(|_| groups > 1)?).err()?;
+        Some(Notice::Alarm(format!("cannot start the thread that ends abandoned transactions: {error}")))
+    }
+}
