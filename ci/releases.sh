@@ -41,11 +41,11 @@ record_programs() {
     chmod +x "$directory/rustdoc"
     rm -rf "$json"
     RUSTDOC=$directory/rustdoc cargo doc --quiet --locked --workspace --no-deps --lib
-    record_paths "$json" "$of_impl" spec leasehold_transport leasehold
+    record_paths "$json" "$of_impl" spec leasehold_{transport,engine,store,node,testkit} leasehold
     record_paths "$json" "$of_model" model_checker model
     rm -r "$json"
 
-    cp -r impl/examples/. "$of_impl"
+    cp -r impl/examples/. impl/testkit/programs/. "$of_impl"
     local example name
     for example in "$of_impl"/*.rs "$of_impl"/*/main.rs; do
         name=$(basename "${example%/main.rs}" .rs)
@@ -64,7 +64,7 @@ record_paths() {
     for crate in "${@:3}"; do
         ci/releases/paths.py "$1" "$crate" >"$2/${crate}_paths.rs"
         # With that feature, which is for tests, `handlers::Rules` is another type.
-        [[ $crate != leasehold ]] || echo '#[cfg(not(feature = "variants"))]' >>"$2/mod.rs"
+        [[ $crate != leasehold && $crate != leasehold_engine && $crate != leasehold_testkit ]] || echo '#[cfg(not(feature = "variants"))]' >>"$2/mod.rs"
         echo "mod ${crate}_paths;" >>"$2/mod.rs"
     done
 }

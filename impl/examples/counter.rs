@@ -4,13 +4,9 @@
 
 use std::error::Error;
 
-use leasehold::Node;
-use leasehold::client::Client;
-use leasehold::config::NodeConfig;
-use leasehold::data;
 use leasehold::spec::Slot;
-use leasehold::state_machine::StateMachine;
 use leasehold::testbed::free_addresses;
+use leasehold::{Client, Node, NodeConfig, StateMachine, data};
 
 /// Adds numbers up.
 #[derive(Default)]

@@ -2,7 +2,7 @@
 //! replicate a state machine of your own.
 //!
 //! ```
-//! use leasehold::{client::Client, config::NodeConfig, data, kv::Store, Node, testbed::free_addresses};
+//! use leasehold::{Client, Node, NodeConfig, Store, data, testbed::free_addresses};
 //!
 //! # fn main() -> Result<(), Box<dyn std::error::Error>> {
 //! // A cluster of one server. It comes from a file in service: `NodeConfig::load`.
@@ -33,21 +33,20 @@
 //! - a client that has no answer in time is told that the outcome is *unknown*, never that it failed.
 //!
 //! Agreement rests on no clock. Reads under a lease rest on the clocks' rates only, within
-//! [`drift_ppm`](config::NodeConfig::drift_ppm).
+//! [`drift_ppm`](NodeConfig::drift_ppm).
 //!
 //! # How to embed it
 //!
-//! Implement [`StateMachine`](state_machine::StateMachine), start a [`Node`] on each server, and
-//! propose and read through the node or a [`Client`](client::Client) anywhere. Here are seats that can each be taken once. A
+//! Implement [`StateMachine`], start a [`Node`] on each server, and
+//! propose and read through the node or a [`Client`] anywhere. Here are seats that can each be taken once. A
 //! malformed update also has a result, which is the same at every server.
 //!
 //! ```
 //! use std::collections::BTreeMap; // in an order that is the same everywhere
 //!
-//! use leasehold::config::NodeConfig;
-//! use leasehold::Node;
 //! use leasehold::spec::Slot;
-//! use leasehold::state_machine::{NotASnapshot, StateMachine};
+//! use leasehold::state_machine::NotASnapshot;
+//! use leasehold::{Node, NodeConfig, StateMachine};
 //!
 //! #[derive(Default)]
 //! struct Seats(BTreeMap<String, String>);
@@ -106,67 +105,48 @@
 //! opt-level = 3
 //! ```
 //!
-//! # How it works
+//! # How it is built
 //!
-//! The program `leasehold` stands on [`node`], a server's thread and its handle; that on [`server`], the loop; and that on [`host`]
-//! (state machine and clients), [`storage`] (log and snapshots) and [`leasehold_transport`]. Each knows only what is beneath it, and decides
-//! nothing about the protocol, which is [`spec`]'s. [`server`] is generic over its [`clock`], its [`storage`] and its [network](leasehold_transport::Network), so
-//! [`sim`] runs whole clusters of it under faults in one thread.
+//! This package is the command `leasehold`, and a facade over four crates. Depend on one of them to compile less:
 //!
-//! **To follow one update**, read these functions. A node's thread calls `Server::step` again and again, which says what happens when.
-//!
-//! | what happens | file | functions |
+//! | crate | holds | leaves out |
 //! | --- | --- | --- |
-//! | The client's datagram is decrypted and unpacked. | `impl/transport/src/socket.rs` | `receive` |
-//! | Its request becomes an input of the handlers. | `impl/engine/src/server.rs` | `step`, `on_datagram`, `on_request` |
-//! | Every input enters the handlers here, and their effects are carried out. | `impl/engine/src/server/execute.rs` | `handle`, `execute` |
-//! | The handler is found. | `spec/src/replica.rs` | `step`, `receive` |
-//! | The leader takes the update; a follower forwards it. | `spec/src/client.rs` | `submit` |
-//! | The leader proposes it to every server, itself included. | `spec/src/leader.rs` | `enqueue`, `propose_pending` |
-//! | The proposal is queued and sent, and becomes an input at each server. | `impl/engine/src/server/endpoint.rs` | `send`, `flush` |
-//! | | `impl/engine/src/server.rs` | `on_message`, `deliver_to_self` |
-//! | Each server votes, if it may. | `spec/src/acceptor.rs` | `on_propose` |
-//! | | `spec/src/rules.rs` | `may_accept` |
-//! | Its *Accept* waits for the vote's record. | `impl/engine/src/server/journal.rs` | `append`, `hold`, `begin_sync` |
-//! | The record is written and synced. | `impl/engine/src/storage/wal.rs` | `append`, `begin_sync` |
-//! | | `impl/engine/src/storage/wal/segment.rs` | `write` |
-//! | The *Accept* is sent. | `impl/engine/src/server.rs` | `end_sync` |
-//! | A quorum has voted, so the update is committed. | `spec/src/leader.rs` | `on_accept`, `advance_committed`, `commit_chosen` |
-//! | | `spec/src/learner.rs` | `apply_committed` |
-//! | At the end of the step, the state machine applies it. | `impl/engine/src/server.rs` | `apply_and_reply` |
-//! | | `impl/engine/src/host.rs` | `deliver_queued` |
-//! | | `impl/store/src/kv/store.rs` | `apply` |
-//! | The client, which was noted when it asked, is answered. | `impl/engine/src/host.rs` | `await_request`, `answer` |
+//! | [`leasehold_engine`] | one server for any state machine: the loop, the log, snapshots, telemetry, traces | threads, configuration, the store, hyper, rustls, clap |
+//! | [`leasehold_store`] | [`kv`] and [`client`] | the node, hyper, rustls, clap |
+//! | [`leasehold_node`] | [`node`], [`config`], [`data`], and the front ends for HTTP and Redis | the test kit, clap |
+//! | [`leasehold_testkit`] | the simulation, [local clusters](testbed) and the load generator | clap |
 //!
-//! **A read** takes the same way in and out. `serve_reads` in `leader.rs` of `spec` answers it under the lease, without the disk.
-//!
-//! **To follow a start**, after a crash or not, begin at `start_with_machines` in `node.rs`. `Log::open_with` replays the log and cuts off a torn
-//! write. `begin_group` in `server.rs` has `storage/checkpoint.rs` rebuild the durable state from snapshot and records. `Replica::start` begins
-//! as a follower, assumes that its last grant still runs, and has the committed updates applied again.
-//!
-//! **A new command of the store** begins at [`kv::Change`], which says where it goes.
-//!
-//! Where several groups share the key-value store, `kv/router.rs` finds the one to ask, and `kv/transaction.rs` does what they do together.
+//! Their modules also resolve here, as `leasehold::server` for instance; this page lists
+//! only those that an embedder needs. `docs/architecture.md` in the repository follows an update and a read through the code.
 
 #![warn(missing_docs)]
 
 // The subcommands name the library as any other program does.
 extern crate self as leasehold;
 
+#[doc(hidden)]
 pub mod cli;
 mod cmd;
 
-pub use leasehold_engine::{
-    clock, generation, handlers, host, members, names, payload, rng, server, settings, state_machine, status,
-    storage, telemetry, timers, trace, wire,
-};
-pub use leasehold_node::frontend::{page, redis};
-#[doc(hidden)]
-pub use leasehold_node::memory_log;
-pub use leasehold_node::{config, data, exit, node, refound};
-pub use leasehold_store::{client, kv, pending};
-#[doc(hidden)]
-pub use leasehold_testkit::fuzzing;
-pub use leasehold_testkit::{load, sim, testbed};
-pub use node::Node;
+#[doc(inline)]
+pub use leasehold_engine::{state_machine, state_machine::StateMachine, status};
+#[doc(inline)]
+pub use leasehold_node::{config, config::NodeConfig, data, node, node::Node};
+#[doc(inline)]
+pub use leasehold_store::{client, client::Client, kv, kv::Store};
+#[doc(inline)]
+pub use leasehold_testkit::testbed;
 pub use spec;
+
+// Released paths. They are documented in the crates that define them.
+#[doc(hidden)]
+pub use {
+    leasehold_engine::{
+        clock, generation, handlers, host, members, names, payload, rng, server, settings, storage,
+        telemetry, timers, trace, wire,
+    },
+    leasehold_node::frontend::{page, redis},
+    leasehold_node::{exit, memory_log, refound},
+    leasehold_store::pending,
+    leasehold_testkit::{fuzzing, load, sim},
+};
