@@ -1,5 +1,6 @@
 //! All model tests in one binary, to save link time. `cargo test -p model --test all tlc::` runs one file's tests.
 
+mod architecture;
 mod command;
 mod docs;
 mod durability;
