@@ -2,8 +2,8 @@
 # What can be said of the code without running it: its format, what packages may use, lints, documentation, and that `spec` needs no
 # operating system.
 #
-# `spec` may use serde only; `model` and `leasehold` not each other, but for tests that ask for it; no direct dependency has two
-# versions; nothing needs a later Rust than the workspace says.
+# `spec` may use serde only; `model` and `leasehold` not each other, but for tests that ask for it; the engine no library of a front
+# end; no direct dependency has two versions; nothing needs a later Rust than the workspace says.
 # shellcheck disable=SC2016 # the dollars in quotes are jq's
 source "$(dirname "$0")/env.sh"
 need jq
@@ -35,8 +35,10 @@ none "spec depends on more than serde" \
 none "the transport depends on another package of the workspace" \
     "$MEMBERS"'[] | select(.name == "leasehold-transport") | .dependencies[] | select(.path != null) | .name'
 none "model and leasehold depend on each other" \
-    "$MEMBERS"'[] | select(.name == "model" or .name == "leasehold") | .name as $name | .dependencies[]
-     | select((.name == "model" or .name == "leasehold") and (.optional | not)) | "\($name) -> \(.name)"'
+    "$MEMBERS"'[] | select(.name | test("^(model|leasehold)")) | .name as $name | .dependencies[]
+     | select((.name | test("^(model|leasehold)")) and .name[:5] != $name[:5] and (.optional | not)) | "\($name) -> \(.name)"'
+heavy=$(cargo tree --locked --package leasehold-engine --prefix none | grep -E '^(hyper|rustls|clap|redis-protocol) ' || true)
+[[ -z $heavy ]] || fail "the engine depends on what only front ends and commands need:"$'\n'"$heavy"
 none "direct dependencies in several versions" \
     '([.packages[] | {name, version}] | group_by(.name) | map(select(length > 1))) as $twice
      | ('"$MEMBERS"' | map(.dependencies[].name) | unique) as $direct

@@ -145,6 +145,8 @@ pub mod rules;
 mod session;
 pub mod shard;
 mod snapshot;
+#[doc(hidden)]
+pub mod sources;
 #[cfg(test)]
 mod testing;
 mod time;

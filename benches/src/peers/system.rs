@@ -17,8 +17,6 @@ use others::Other;
 
 /// How many servers each system has.
 pub(super) const SERVERS: u8 = 3;
-/// The lock file of the peers' workspace, for their versions.
-const LOCK: &str = include_str!("../../peers/Cargo.lock");
 
 /// What is measured.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, ValueEnum)]
@@ -102,11 +100,11 @@ impl System {
         match self {
             Self::Leasehold | Self::LeaseholdKeys => Ok(env!("CARGO_PKG_VERSION").into()),
             Self::Etcd => etcd_version(),
-            Self::Openraft => Ok(locked("openraft")),
+            Self::Openraft => locked("openraft"),
             Self::Omnipaxos => Ok(format!(
                 "{}, omnipaxos_storage {}, {}",
-                locked("omnipaxos"),
-                locked("omnipaxos_storage"),
+                locked("omnipaxos")?,
+                locked("omnipaxos_storage")?,
                 others::rocksdb()
             )),
         }
@@ -125,10 +123,14 @@ impl System {
 }
 
 /// The version of a crate in the peers' lock file.
-fn locked(name: &str) -> String {
+fn locked(name: &str) -> Result<String, Failure> {
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/peers/Cargo.lock");
+    let lock = std::fs::read_to_string(path).map_err(|error| {
+        Failure::usage(format!("{path}: {error}. The peers are built from a clone of the repository"))
+    })?;
     let named = format!("name = \"{name}\"\nversion = \"");
-    let version = LOCK.split_once(&named).and_then(|(_, rest)| rest.split_once('"'));
-    version.expect("the lock names what the peers depend on").0.to_owned()
+    let version = lock.split_once(&named).and_then(|(_, rest)| rest.split_once('"'));
+    Ok(version.expect("the lock names what the peers depend on").0.to_owned())
 }
 
 fn etcd_version() -> Result<String, Failure> {
@@ -207,7 +209,7 @@ mod tests {
     #[test]
     fn the_versions_of_crates_are_those_of_the_lock() {
         for name in ["openraft", "omnipaxos", "omnipaxos_storage"] {
-            let version = locked(name);
+            let version = locked(name).unwrap();
             assert_eq!(version.split('.').count(), 3, "{name} {version}");
         }
     }

@@ -11,11 +11,7 @@ use ast::Machine;
 use sexpr::Wrong;
 
 /// The path and contents of each file of `spec/proof`, embedded at build time.
-pub const SOURCES: &[(&str, &str)] = &[
-    ("spec/proof/leasehold.machine", include_str!("../../../spec/proof/leasehold.machine")),
-    ("spec/proof/recover.machine", include_str!("../../../spec/proof/recover.machine")),
-    ("spec/proof/clocks.machine", include_str!("../../../spec/proof/clocks.machine")),
-];
+pub const SOURCES: &[(&str, &str)] = spec::sources::MACHINES;
 
 /// All machines, in the order of [`SOURCES`].
 ///

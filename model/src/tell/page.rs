@@ -22,7 +22,7 @@ use crate::tell::report::{self, grouped, sentence};
 use crate::tell::saved::Saved;
 use crate::variants::Variant;
 
-const ERRATA: &str = include_str!("../../../spec/ERRATA.md");
+const ERRATA: &str = spec::sources::ERRATA;
 const README: &str = include_str!("../../README.md");
 
 /// The data for a report.

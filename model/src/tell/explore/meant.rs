@@ -12,7 +12,7 @@ use crate::tell::why::Steps;
 use crate::tell::words;
 use crate::variants::rules::Branch;
 
-const RULES: &str = include_str!("../../../../spec/src/rules.rs");
+const RULES: &str = spec::sources::RULES;
 
 /// The steps at which the correct rules differ in this run, and how far it gets under them.
 pub(super) fn meant((system, run): (&System, &Steps), meant: &System) -> Value {

@@ -1,0 +1,95 @@
+#!/usr/bin/env bash
+# What a user gets without this checkout. Every library and both commands are packaged, and built from the packages alone. `cargo install
+# --git` installs the commands. The README's program embeds a node through a git dependency. Everything runs outside the checkout.
+#
+# Git gives what is committed, so commit first.
+# shellcheck disable=SC2016 # the dollars in quotes are jq's
+source "$(dirname "$0")/env.sh"
+need jq
+
+readonly CHECKOUT=$PWD REPOSITORY=file://$PWD
+# Kept between runs, so that other people's crates are compiled once.
+CARGO_TARGET_DIR=$(realpath -m "${CARGO_TARGET_DIR:-target}")
+export CARGO_TARGET_DIR
+work=$(mktemp -d)
+server=
+trap '[[ -z $server ]] || kill "$server"; rm -rf "$work"' EXIT
+
+# The README's block in that language, from its section on installing.
+readme_block() {
+    sed -n '/^## Install and embed/,$p' "$CHECKOUT/README.md" | sed -n "/^\`\`\`$1/,/^\`\`\`/{/^\`\`\`/!p}" | sed "s,REPOSITORY,$REPOSITORY,"
+}
+
+# try_commands DIRECTORY: the programs there check a scope, explain and report a counterexample, and keep a key.
+try_commands() {
+    local bin=$1 code=0
+    cd "$(mktemp -d -p "$work")"
+    "$bin/model" check quorum
+    "$bin/model" check --variant grant-forgotten --report report.html >said || code=$?
+    ((code == 10)) && grep -q 'lease exclusivity' said report.html || fail "model does not find the variant: exit code $code"
+
+    printf '%s\n' 'server = 0' 'data = "data"' "servers = [\"127.0.0.1:$((20000 + RANDOM % 10000))\"]" 'insecure = true' >leasehold.toml
+    "$bin/leasehold" init --config leasehold.toml
+    "$bin/leasehold" node --config leasehold.toml 2>log &
+    server=$!
+    "$bin/leasehold" kv --config leasehold.toml put colour blue
+    [[ $("$bin/leasehold" kv --config leasehold.toml get colour) == blue ]] || fail "the server does not return the key: $(cat log)"
+    kill "$server"
+    wait "$server"
+    server=
+    cd "$CHECKOUT"
+}
+
+from_packages() {
+    local name version lacking packages=()
+    lacking=$(cargo metadata --format-version 1 --no-deps | jq -r '.packages[] | select(.name != "benches")
+        | select([.description, .license, .readme, .rust_version, .keywords[0], .categories[0]] | any(. == null)) | .name')
+    [[ -z $lacking ]] || fail "metadata is missing in: $lacking"
+    # Cargo's own verification would compile most dependencies again for each package. They are built together below instead.
+    cargo package --workspace --exclude benches --no-verify --quiet
+
+    mkdir "$work/packages"
+    while read -r name version; do
+        tar --extract --file "$CARGO_TARGET_DIR/package/$name-$version.crate" --directory "$work/packages"
+        mv "$work/packages/$name-$version" "$work/packages/$name"
+        [[ -s $work/packages/$name/LICENSE-MIT && -s $work/packages/$name/README.md ]] || fail "$name lacks its licence or README"
+        packages+=("$name")
+    done < <(cargo metadata --format-version 1 --no-deps | jq -r '.packages[] | select(.name != "benches") | "\(.name) \(.version)"')
+    {
+        printf '[workspace]\nresolver = "3"\nmembers = [%s]\n' "$(printf '"%s",' "${packages[@]}")"
+        printf '[profile.dev]\ndebug = false\n[patch.crates-io]\n'
+        for name in "${packages[@]}"; do
+            echo "$name = { path = \"$name\" }"
+        done
+    } >"$work/packages/Cargo.toml"
+    cp Cargo.lock "$work/packages"
+    (cd "$work/packages" && cargo build --quiet --workspace --target-dir "$CARGO_TARGET_DIR/packages")
+    try_commands "$CARGO_TARGET_DIR/packages/debug"
+    echo "${#packages[@]} packages build from their own files"
+}
+
+installed() {
+    (cd "$work" && CARGO_INSTALL_ROOT=$work/installed bash -euc "$(readme_block sh)")
+    try_commands "$work/installed/bin"
+    echo "cargo install --git installs both commands"
+}
+
+embedded() {
+    mkdir -p "$work/count/src"
+    cd "$work/count"
+    printf '[package]\nname = "count"\nedition = "2024"\n[profile.dev]\ndebug = false\n%s\n' "$(readme_block toml)" >Cargo.toml
+    readme_block rust >src/main.rs
+    for run in 1 2; do
+        [[ $(cargo run --quiet --target-dir "$CARGO_TARGET_DIR/packages") == "run number $run" ]] || fail "the README's program miscounts"
+    done
+    cd "$CHECKOUT"
+    echo "the README's program embeds a node, and finds its state again"
+}
+
+# Each of the three may be named alone.
+parts=("$@")
+((${#parts[@]})) || parts=(from_packages installed embedded)
+for part in "${parts[@]}"; do
+    [[ $part =~ ^(from_packages|installed|embedded)$ ]] || fail "usage: ci/packages.sh [from_packages | installed | embedded]..."
+    "$part"
+done
