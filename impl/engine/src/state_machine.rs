@@ -1,5 +1,8 @@
 //! The replicated state machine.
 
+use std::any::Any;
+use std::io::{self, BufRead, Write};
+
 use spec::{LocalTime, ServerId, Slot};
 use thiserror::Error;
 
@@ -11,6 +14,10 @@ use thiserror::Error;
 /// log from there on again.
 ///
 /// The front page of the package `leasehold` has a complete example, with snapshots.
+///
+/// Every method runs on the thread that renews the lease. [`Self::snapshot`] and [`Self::restore`] are enough while they take a small
+/// part of a lease, and the server raises an alarm if they take half. A larger state also implements [`Self::freeze`],
+/// [`Self::loader`] and [`Self::install`], which move that work to other threads.
 pub trait StateMachine {
     /// Applies one update and returns its result, which the server keeps as the latest of the client's
     /// session. An update that cannot be understood must still give the same result everywhere.
@@ -71,7 +78,38 @@ pub trait StateMachine {
             snapshot.len()
         )))
     }
+
+    /// A view of the present state that later updates do not change. Another thread makes it write the bytes that [`Self::snapshot`]
+    /// would return now. Making the view should take constant time, as the clone of a persistent map does.
+    ///
+    /// If this returns `None`, the default, the server calls [`Self::snapshot`] instead.
+    fn freeze(&self) -> Option<Frozen> {
+        None
+    }
+
+    /// A function with which another thread reads a snapshot, to its end, into a new state for [`Self::install`].
+    ///
+    /// If this returns `None`, the default, the server calls [`Self::restore`] instead.
+    fn loader(&self) -> Option<Loader> {
+        None
+    }
+
+    /// Replaces the state with one that a [loader](Self::loader) has made. Swap the two: whatever is left in `loaded` is freed on
+    /// another thread.
+    ///
+    /// # Errors
+    /// If `loaded` is not what this machine's loader makes. The server then stops.
+    fn install(&mut self, loaded: &mut (dyn Any + Send)) -> Result<(), NotASnapshot> {
+        let _ = loaded;
+        Err(NotASnapshot("this program implements `loader`, and must implement `install` too".into()))
+    }
 }
+
+/// Writes a state as it was when it was [frozen](StateMachine::freeze). The writer is buffered.
+pub type Frozen = Box<dyn FnOnce(&mut dyn Write) -> io::Result<()> + Send>;
+
+/// Reads a snapshot into a new state, for [`StateMachine::install`]. The bytes have passed a checksum.
+pub type Loader = Box<dyn FnOnce(&mut dyn BufRead) -> Result<Box<dyn Any + Send>, NotASnapshot> + Send>;
 
 impl<S: StateMachine + ?Sized> StateMachine for Box<S> {
     fn apply(&mut self, slot: Slot, update: &[u8]) -> Vec<u8> {
@@ -104,6 +142,18 @@ impl<S: StateMachine + ?Sized> StateMachine for Box<S> {
 
     fn restore(&mut self, snapshot: &[u8]) -> Result<(), NotASnapshot> {
         (**self).restore(snapshot)
+    }
+
+    fn freeze(&self) -> Option<Frozen> {
+        (**self).freeze()
+    }
+
+    fn loader(&self) -> Option<Loader> {
+        (**self).loader()
+    }
+
+    fn install(&mut self, loaded: &mut (dyn Any + Send)) -> Result<(), NotASnapshot> {
+        (**self).install(loaded)
     }
 }
 
