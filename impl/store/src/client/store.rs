@@ -169,6 +169,16 @@ impl StoreClient {
         Pending::begin(async move { router.move_partitions(&partitions, way).await })
     }
 
+    /// Makes every later revision, in every group, higher than `at_least`, so that a store which is restored from a backup
+    /// repeats no revision or fencing token of the lost one. Call it before the keys are written. Calling it again does no harm.
+    ///
+    /// Revisions are then no longer log slots, which [`Client::watch`] and [`Client::propose`] go on using. A value of 2⁴⁸ or more
+    /// is refused as [`ClientError::Unexpected`].
+    pub fn raise_revisions(&self, at_least: Slot) -> Pending<()> {
+        let router = self.0.clone();
+        Pending::begin(async move { router.raise_revisions(at_least).await })
+    }
+
     fn order<T: 'static>(
         &self,
         change: Change,

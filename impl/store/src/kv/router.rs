@@ -10,6 +10,7 @@ use std::time::Duration;
 use spec::Slot;
 use spec::shard::{DIRECTORY, GroupId, Move, Partition, TransactionId};
 
+use super::transaction::AHEAD_MAX;
 use super::{
     Action, Change, Entry, Guard, Lifetime, Outcome, Prepare, Question, Reply, Step, partition_of, partitions,
 };
@@ -530,9 +531,7 @@ impl<G: Groups> Router<G> {
             }
             let Reply::Scanned { entries, more, .. } = reply else { return Err(G::unexpected()) };
             after = entries.last().map(|(key, _)| key.clone());
-            if entries.is_empty() {
-                return Ok(true);
-            }
+            // Sent even if it is empty: a key that is absent now may have had revisions, which must not repeat.
             let steps = entries.into_iter().map(|(key, Entry { value, lives_ms, .. })| {
                 let lifetime = lives_ms.map_or(Lifetime::Endless, Lifetime::Millis);
                 Step::new(key, Action::Put { value, lifetime })
@@ -546,6 +545,34 @@ impl<G: Groups> Router<G> {
                     self.give_up(prepared).await;
                     return Ok(false);
                 }
+            }
+        }
+    }
+
+    /// Raises every group's revisions above `at_least`.
+    pub async fn raise_revisions(&self, at_least: Slot) -> Result<(), G::Error> {
+        if at_least.0 >= AHEAD_MAX {
+            return Err(G::unexpected());
+        }
+        // The directory goes first. It takes part in every move, so groups that are founded later inherit its revisions.
+        self.raise_group(DIRECTORY, at_least.next()).await?;
+        self.learn().await?;
+        for group in self.groups().into_iter().filter(|&group| group != DIRECTORY) {
+            self.raise_group(group, at_least.next()).await?;
+        }
+        Ok(())
+    }
+
+    /// Commits an empty transaction with the bound that a move carries. Every release with groups applies that alike.
+    async fn raise_group(&self, group: GroupId, above: Slot) -> Result<(), G::Error> {
+        let mut waited = Duration::ZERO;
+        loop {
+            match self.prepare(vec![(group, Prepare { above, ..Prepare::default() })]).await? {
+                Ok(Prepared { id, .. }) if self.end(group, id, true, id.slot).await? => return Ok(()),
+                Ok(_) => self.rest(TIMEOUT, &mut waited).await?, // A waiter has aborted it.
+                Err((_, REMOVED)) => return Ok(()),
+                Err((_, reply)) if self.heed(group, &reply, &mut waited).await? => {}
+                Err(_) => return Err(G::unexpected()),
             }
         }
     }
@@ -671,3 +698,6 @@ fn decode_applied<G: Groups>(answer: Result<(Slot, Vec<u8>), G::Error>) -> Resul
     let slot = answer.as_ref().map_or(Slot::NONE, |&(slot, _)| slot);
     Ok((slot, decode::<G>(answer.map(|(_, reply)| reply))?))
 }
+
+#[cfg(test)]
+mod tests;

@@ -11,7 +11,7 @@ use super::store::Store;
 use super::{Reply, partition_of};
 
 /// Caps the revision offset above any real slot count, so that revisions keep increasing whatever a client sends.
-const AHEAD_MAX: u64 = 1 << 48;
+pub(super) const AHEAD_MAX: u64 = 1 << 48;
 
 impl Store {
     /// Prepares this group's part of a transaction, unless there is a conflict.
