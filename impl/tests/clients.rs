@@ -267,7 +267,7 @@ fn pairs_of_any_bytes_are_imported_listed_exported_and_watched() {
 
     let (code, _, said) = kv(&["import", "--skip", "1"], &format!("broken\n{lines}{{\"key\":1}}\n"));
     assert_eq!(code, 2, "{said}");
-    assert!(said.contains("line 5: ") && said.contains("--skip 4"), "{said}");
+    assert!(said.contains("line 5: ") && said.contains("Nothing was imported"), "{said}");
     let (code, out, said) = kv(&["--json", "get", "--stale", "a"], "");
     assert!(code == 0 && out.contains("\"stale\":true") && said.contains("as of slot"), "{out}{said}");
 }

@@ -1,6 +1,7 @@
 //! All integration tests, in one binary to save link time. `cargo test -p leasehold --test all recovery::` runs one file's tests.
 //! Ignored tests need other programs or the whole machine; `ci/test.sh --slow` runs them.
 
+mod backup;
 mod bench;
 mod campaign;
 mod clients;

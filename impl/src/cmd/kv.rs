@@ -1,27 +1,30 @@
 //! `leasehold kv`: the key-value store's client.
 
+mod backup;
 pub(super) mod export;
 mod feed;
 mod import;
+mod list;
+mod output;
 mod single;
+mod spill;
 mod text;
 mod watch;
 
 use std::ffi::OsString;
-use std::fs::File;
-use std::io::{self, BufReader, BufWriter, Write};
 use std::os::unix::ffi::OsStringExt;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::{Args, Subcommand};
-use leasehold::client::{Client, ClientError, StoreClient};
+use leasehold::client::{Client, ClientError};
 use leasehold::exit::{Exit, Failure};
 use leasehold::kv::{Action, Condition, Lifetime, Reply, Step, Store};
 use leasehold::names::Address;
 use leasehold::spec::Slot;
 
 use super::Servers;
+use list::Format;
 
 const EXAMPLES: &str = "\
 Examples:
@@ -32,12 +35,12 @@ Examples:
   leasehold kv --config 0.toml put --if-equal ann --ttl 30 lock ann   renew it for 30 seconds
   leasehold kv --config 0.toml delete --if-equal ann lock             release it
   leasehold kv --config 0.toml list --prefix user/
-  leasehold kv --config 0.toml export >backup.jsonl
+  leasehold kv --config 0.toml export --to backup.jsonl
   leasehold kv --config 1.toml import backup.jsonl
   leasehold kv --config 0.toml watch --prefix user/
 
 Keys and values may be any bytes. `list` shows non-UTF-8 bytes as \\xNN; JSON uses hexadecimal, under key_hex and
-value_hex. --json also prints a key's revision: the slot of its last change, which increases with each change.
+value_hex. --json also prints a key's revision, which increases with each change.
 
 Exit codes: 0 done · 1 no such key, or the condition failed: nothing was changed · 24 outcome unknown (no answer in time)";
 
@@ -135,7 +138,7 @@ enum Operation {
         #[arg(long, value_name = "MS", value_parser = clap::value_parser!(u64).range(10..))]
         moments: Option<u64>,
     },
-    /// Import key-value pairs as JSON lines from a file or standard input
+    /// Import a backup or JSON lines. Nothing is written unless the whole input is intact
     Import {
         /// The file; - is standard input
         #[arg(default_value = "-")]
@@ -149,6 +152,10 @@ enum Operation {
         /// Only keys with this prefix
         #[arg(long, default_value = "", hide_default_value = true)]
         prefix: OsString,
+        /// Write a backup, whose count and checksum `import` checks. The file is replaced only on success; - is standard
+        /// output
+        #[arg(long, value_name = "FILE")]
+        to: Option<PathBuf>,
     },
 }
 
@@ -161,9 +168,15 @@ pub(crate) fn run(arguments: Arguments) -> Result<Exit, Failure> {
         single::change(&store, Step::new(key.into_vec(), action).only_if(condition), done, arguments.json)
     };
     match arguments.operation {
-        Operation::List { prefix } => print_pairs(&store, prefix, arguments.json),
-        Operation::Export { prefix } => print_pairs(&store, prefix, true),
-        Operation::Import { file, skip } => import_file(&store, &file, skip),
+        Operation::List { prefix } => {
+            list::print(&store, &prefix.into_vec(), if arguments.json { Format::Json } else { Format::Text })
+        }
+        Operation::Export { prefix, to } => match to {
+            None => list::print(&store, &prefix.into_vec(), Format::Json),
+            Some(to) if to == Path::new("-") => list::print(&store, &prefix.into_vec(), Format::Backup),
+            Some(to) => list::back_up(&store, &prefix.into_vec(), &to),
+        },
+        Operation::Import { file, skip } => import::run(&store, &file, skip),
         Operation::Watch { prefix, from, count, moments } => {
             let (prefix, from) = (prefix.into_vec(), from.into_iter().map(Slot).collect());
             let moments = moments.map(Duration::from_millis);
@@ -195,47 +208,16 @@ pub(crate) fn run(arguments: Arguments) -> Result<Exit, Failure> {
     }
 }
 
-/// Prints the keys with a prefix as they were at one moment.
-fn print_pairs(store: &StoreClient, prefix: OsString, json: bool) -> Result<Exit, Failure> {
-    let prefix = prefix.into_vec();
-    let (slots, is_one_moment, pairs) = export::export(store, &prefix)?;
-    let count = write_pairs(&pairs, json)?;
-    let slots: Vec<_> = slots.iter().map(ToString::to_string).collect();
-    let apart = match is_one_moment {
-        true => "",
-        false => ", each group at a different time: a single point in time needs write access",
-    };
-    eprintln!("{count} keys as of slot {}{apart}", slots.join(", "));
-    Ok(Exit::Done)
-}
-
-/// Writes all pairs of a store in key order and returns their count.
-pub(super) fn write_pairs(pairs: &Store, json: bool) -> Result<u64, Failure> {
-    let mut out = BufWriter::new(io::stdout().lock());
-    let mut count = 0;
+/// Prints all pairs of a store as a plain export, and returns their count.
+pub(super) fn write_pairs(pairs: &Store) -> Result<u64, Failure> {
+    let (mut lines, mut count) = (output::Lines::new(output::stdout()?), 0);
     for (key, value, lives_ms) in pairs.entries() {
-        let line = match json {
-            true => text::pair(key, value, lives_ms).to_string(),
-            false => format!("{}\t{}", text::escaped(key), text::escaped(value)),
-        };
-        writeln!(out, "{line}").map_err(|error| Failure::stdout(&error))?;
+        let line = text::pair(key, value, lives_ms).to_string();
+        lines.push(line.as_bytes()).map_err(|error| Failure::stdout(&error))?;
         count += 1;
     }
-    out.flush().map_err(|error| Failure::stdout(&error))?;
+    lines.finish().map_err(|error| Failure::stdout(&error))?;
     Ok(count)
-}
-
-fn import_file(store: &StoreClient, file: &Path, skip: u64) -> Result<Exit, Failure> {
-    let imported = if file == Path::new("-") {
-        import::import(store, io::stdin().lock(), skip)
-    } else {
-        let opened =
-            File::open(file).map_err(|error| Failure::runtime(format!("{}: {error}", file.display())))?;
-        import::import(store, BufReader::new(opened), skip)
-            .map_err(|Failure { exit, message }| Failure::new(exit, format!("{}, {message}", file.display())))
-    }?;
-    eprintln!("{imported} pairs imported");
-    Ok(Exit::Done)
 }
 
 /// The failure for a request that the store rejected.

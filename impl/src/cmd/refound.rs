@@ -67,7 +67,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
     end_all(&mut stores);
     let mut pairs = Store::default();
     stores.into_values().for_each(|store| pairs.merge(store, |_| true));
-    let count = kv::write_pairs(&pairs, true)?;
+    let count = kv::write_pairs(&pairs)?;
     eprintln!(
         "{count} keys. Import them into a new cluster, and never start the servers of the old one again"
     );

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use leasehold::client::{Client, ClientError, Event, Watch};
 use leasehold::kv::{Change, Prepare};
-use leasehold::spec::shard::{GroupId, TransactionId};
+use leasehold::spec::shard::{GroupId, Move, Partition, TransactionId};
 use leasehold::spec::{Command, Slot};
 
 /// The changes of one group, from a slot on.
@@ -20,8 +20,8 @@ pub(super) struct Feed {
 pub(super) struct Done {
     pub(super) slot: Slot,
     pub(super) change: Change,
-    /// Whether the keys merely moved here from another group.
-    pub(super) is_move: bool,
+    /// The partitions that moved. If there are any, the keys merely came here from another group.
+    pub(super) moves: Vec<(Partition, Move)>,
 }
 
 impl Feed {
@@ -45,7 +45,7 @@ impl Feed {
                 None
             }
             Some(Change::Forget(_)) | None => None,
-            Some(change) => Some(Done { slot, change, is_move: false }),
+            Some(change) => Some(Done { slot, change, moves: Vec::new() }),
         };
         Ok((true, done))
     }
@@ -69,9 +69,9 @@ impl Feed {
         if !commit || parts.is_empty() {
             return Ok(None);
         }
-        let is_move = parts.iter().any(|part| !part.moves.is_empty());
+        let moves = parts.first().map(|part| part.moves.clone()).unwrap_or_default(); // Every part lists them all.
         let steps = parts.into_iter().flat_map(|part| part.steps).collect();
-        Ok(Some(Done { slot, change: Change::steps(steps), is_move }))
+        Ok(Some(Done { slot, change: Change::steps(steps), moves }))
     }
 
     /// Fetches the parts that were prepared before this feed started; empty if the transaction ended before `slot`.

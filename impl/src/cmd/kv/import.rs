@@ -1,105 +1,298 @@
-//! `kv import`: puts pairs from JSON lines, many at once.
+//! `kv import`: checks the whole input, raises the store's revisions if this is a restore, and puts the pairs in batches.
 
-use std::collections::{BTreeSet, VecDeque};
-use std::io::{BufRead, IsTerminal, stderr};
+use std::collections::{BTreeMap, VecDeque};
+use std::fs::File;
+use std::io::{self, BufReader, IsTerminal, Read, Seek, stderr};
+use std::path::Path;
+use std::time::{Duration, SystemTime};
 
-use leasehold::client::{Pending, StoreClient};
-use leasehold::exit::Failure;
-use leasehold::kv::{Action, Lifetime, Outcome, Step};
+use leasehold::client::{ClientError, REQUEST_BYTES_MAX, StoreClient};
+use leasehold::exit::{Exit, Failure};
+use leasehold::kv::{Action, Change, Lifetime, Outcome, Question, Reply, STEPS_MAX, Step};
 use leasehold::spec::Slot;
+use leasehold::spec::shard::GroupId;
 
-use super::{failure, text};
+use super::text::Pair;
+use super::{backup, export, failure, refused};
 
-/// Maximum puts in flight.
-const PUTS_MAX: usize = 32;
-const PROGRESS_EVERY: u64 = 1000;
+/// About how many bytes a batch has. Applying one delays a server's other work by a millisecond or so.
+const BATCH_BYTES: usize = 128 * 1024;
+/// The most that a step takes beyond its key and value.
+const STEP_BYTES: usize = 20;
+/// Maximum batches in flight.
+const BATCHES_MAX: usize = 4;
+/// The Unix time from which [`first_revision`] counts: the start of 2025.
+const REVISIONS_BEGIN: Duration = Duration::from_secs(1_735_689_600);
+/// The time that [`first_revision`] allows for one revision. It leaves room below [`REVISIONS_END`] for 35 years.
+const REVISION_TIME: Duration = Duration::from_micros(4);
+/// More revisions than a cluster gives out between a backup and its loss: a million a second for twelve days.
+const REVISIONS_UNSEEN: u64 = 1 << 40;
+/// Servers raise their revisions to less than this.
+const REVISIONS_END: u64 = 1 << 48;
+
+/// Imports the pairs after the first `skip` lines of a file, or of standard input if it is `-`.
+pub(super) fn run(store: &StoreClient, path: &Path, skip: u64) -> Result<Exit, Failure> {
+    let name = if path == Path::new("-") { String::new() } else { format!("{}, ", path.display()) };
+    let untouched =
+        |Failure { exit, message }| Failure::new(exit, format!("{message}. Nothing was imported"));
+    let named = |Failure { exit, message }| Failure::new(exit, format!("{name}{message}"));
+    let file = open(path).map_err(untouched)?;
+    let Checked { revision, is_sorted } = check(&file, skip).map_err(named).map_err(untouched)?;
+    let first = raise_revisions(store, revision).map_err(untouched)?;
+    let mut import = Import::new(store, skip, is_sorted);
+    import.put_all(&file).map_err(|Failure { exit, message }| {
+        let Import { done, imported, .. } = import;
+        let hint = format!(
+            "Every line up to {done} is imported, {imported} in this run; later ones may be too. Continue with --skip {done}"
+        );
+        Failure::new(exit, format!("{name}{message}. {hint}"))
+    })?;
+    match (revision, import.imported, skip) {
+        (Some(_), 0, 0) => eprintln!("0 pairs imported: the backup is whole, but empty"),
+        (_, imported, _) => eprintln!("{imported} pairs imported"),
+    }
+    if let Some(first) = first.filter(|_| revision.is_some()) {
+        eprintln!("revisions go on above {first}");
+    }
+    Ok(Exit::Done)
+}
+
+/// The input as a file that can be read twice.
+fn open(path: &Path) -> Result<File, Failure> {
+    let mut input: Box<dyn Read> = if path == Path::new("-") {
+        Box::new(io::stdin().lock())
+    } else {
+        let failed = |error| Failure::runtime(format!("{}: {error}", path.display()));
+        let file = File::open(path).map_err(failed)?;
+        let kind = file.metadata().map_err(failed)?.file_type();
+        if kind.is_dir() {
+            return Err(Failure::usage(format!(
+                "{} is a directory: name the file of an export",
+                path.display()
+            )));
+        }
+        if kind.is_file() {
+            return Ok(file);
+        }
+        Box::new(file)
+    };
+    let copied = tempfile::tempfile().and_then(|mut copy| io::copy(&mut input, &mut copy).map(|_| copy));
+    copied.map_err(|error| {
+        Failure::runtime(format!(
+            "cannot copy the input to {}, to check it first: {error}. Name a file, or another directory in TMPDIR",
+            std::env::temp_dir().display()
+        ))
+    })
+}
+
+fn read(
+    mut file: &File,
+    skip: u64,
+    each: impl FnMut(u64, Pair) -> Result<(), Failure>,
+) -> Result<Option<Slot>, Failure> {
+    file.rewind().map_err(Failure::runtime)?;
+    backup::read(BufReader::with_capacity(BATCH_BYTES, file), skip, each)
+}
+
+/// What is known of an input that can be imported.
+struct Checked {
+    /// The highest revision, if it is a backup.
+    revision: Option<Slot>,
+    /// Whether its keys ascend, so that none comes twice.
+    is_sorted: bool,
+}
+
+fn check(file: &File, skip: u64) -> Result<Checked, Failure> {
+    let (mut last, mut is_sorted) = (None, true);
+    let revision = read(file, skip, |line, pair| {
+        if bytes_of(&pair) > REQUEST_BYTES_MAX {
+            let bytes = change(vec![step(pair.clone())]).encode().len();
+            if bytes > REQUEST_BYTES_MAX {
+                return Err(Failure::usage(format!(
+                    "line {line}: the pair takes {bytes} bytes, and the limit is {REQUEST_BYTES_MAX}"
+                )));
+            }
+        }
+        let key = Some(pair.0);
+        is_sorted &= last < key;
+        last = key;
+        Ok(())
+    })?;
+    Ok(Checked { revision, is_sorted })
+}
+
+/// Clients may hold revisions of the cluster that the input came from, so a restore must not give them out again. A backup is
+/// always restored; a plain export is taken to be if the store is empty. Returns the revision that all later ones are above.
+fn raise_revisions(store: &StoreClient, highest: Option<Slot>) -> Result<Option<Slot>, Failure> {
+    store.partitions().wait().map_err(|error| failure(&error))?;
+    if highest.is_none() && !is_empty(store)? {
+        return Ok(None);
+    }
+    let now = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
+    let first = first_revision(highest.unwrap_or(Slot::NONE), now);
+    if first.0 >= REVISIONS_END {
+        return Err(Failure::usage(
+            "the backup's revisions are too high to go on above them. To begin with lower ones, import it without its first \
+             and last line",
+        ));
+    }
+    store.raise_revisions(first).wait().map_err(|error| failure(&error))?;
+    Ok(Some(first))
+}
+
+/// Where a restored store's revisions begin, at this Unix time.
+///
+/// The backup's highest revision is not enough: the lost cluster went on after the backup, and so did any that was restored from
+/// it before. The clock is above all of those, as long as no group averages more than a slot in [`REVISION_TIME`]. If the clock
+/// is evidently wrong, a wide margin has to do.
+fn first_revision(highest: Slot, now: Duration) -> Slot {
+    let by_clock = now.saturating_sub(REVISIONS_BEGIN).as_micros() / REVISION_TIME.as_micros();
+    let plausible = highest.0.max(REVISIONS_UNSEEN)..REVISIONS_END;
+    let by_clock = u64::try_from(by_clock).ok().filter(|revision| plausible.contains(revision));
+    Slot(by_clock.unwrap_or(highest.0.saturating_add(REVISIONS_UNSEEN)))
+}
+
+fn is_empty(store: &StoreClient) -> Result<bool, Failure> {
+    let count = Question::Scan { prefix: Vec::new(), after: None, max: 0, values: false };
+    for (_, client) in store.shards() {
+        match export::ask(&client, &count)?.1 {
+            Reply::Scanned { total: 0, .. } => {}
+            Reply::Scanned { .. } => return Ok(false),
+            other => return Err(refused(&other)),
+        }
+    }
+    Ok(true)
+}
 
 /// An import in progress.
 struct Import<'a> {
     store: &'a StoreClient,
-    /// Puts in flight, in line order.
-    under_way: VecDeque<Put>,
-    keys: BTreeSet<Vec<u8>>,
-    /// All lines up to this one were read.
-    read: u64,
-    /// The first line whose put failed.
-    failed: Option<u64>,
-    imported: u64,
-}
-
-struct Put {
-    line: u64,
-    key: Vec<u8>,
-    ended: Pending<(Slot, Vec<Outcome>)>,
-}
-
-/// Puts every pair after the first `skip` lines and returns their count. A failure reports how far the import got.
-pub(super) fn import(store: &StoreClient, lines: impl BufRead, skip: u64) -> Result<u64, Failure> {
-    let (under_way, keys) = (VecDeque::new(), BTreeSet::new());
-    let mut import = Import { store, under_way, keys, read: 0, failed: None, imported: 0 };
-    match import.run(lines, skip) {
-        Ok(()) => Ok(import.imported),
-        Err(Failure { exit, message }) => {
-            let done = import.done().max(skip);
-            let hint = format!(
-                "Every line up to {done} is imported, {} in this run; later ones may be too. Continue with --skip {done}",
-                import.imported
-            );
-            Err(Failure::new(exit, format!("{message}. {hint}")))
-        }
-    }
-}
-
-impl Import<'_> {
+    groups: Vec<GroupId>,
+    /// The batch that is being filled.
+    next: Batch,
+    /// The last line and number of pairs of each batch in flight, oldest first, and what waits for each group's part of it.
+    under_way: VecDeque<(u64, usize, Vec<Wait>)>,
+    batches_max: usize,
     /// All lines up to this one are imported.
-    fn done(&self) -> u64 {
-        let first = self.failed.or_else(|| self.under_way.front().map(|put| put.line));
-        first.map_or(self.read, |line| line - 1)
+    done: u64,
+    imported: usize,
+}
+
+/// The steps of consecutive lines, by group: a change within one group needs no transaction.
+#[derive(Default)]
+struct Batch {
+    steps: BTreeMap<GroupId, Vec<Step>>,
+    pairs: usize,
+    bytes: usize,
+    last_line: u64,
+}
+
+type Wait = Box<dyn FnOnce() -> Result<(), ClientError>>;
+
+impl<'a> Import<'a> {
+    fn new(store: &'a StoreClient, skip: u64, is_sorted: bool) -> Self {
+        // Two puts of one key must not overtake each other.
+        let batches_max = if is_sorted { BATCHES_MAX } else { 1 };
+        let (groups, next) = (store.shards().map(|(group, _)| group).collect(), Batch::default());
+        Self { store, groups, next, under_way: VecDeque::new(), batches_max, done: skip, imported: 0 }
     }
 
-    fn run(&mut self, lines: impl BufRead, skip: u64) -> Result<(), Failure> {
-        let mut ended = self.begin_all(lines, skip);
-        // Wait for puts in flight even after a bad line, so that the reported progress is accurate.
+    fn put_all(&mut self, file: &File) -> Result<(), Failure> {
+        read(file, self.done, |line, pair| self.push(line, pair))?;
+        self.send()?;
         while !self.under_way.is_empty() {
-            let next = self.end_one();
-            ended = ended.and(next);
-        }
-        ended
-    }
-
-    fn begin_all(&mut self, lines: impl BufRead, skip: u64) -> Result<(), Failure> {
-        for (number, line) in (1..).zip(lines.lines()) {
-            let bad = |reason: String| Failure::usage(format!("line {number}: {reason}"));
-            let line = line.map_err(|error| bad(error.to_string()))?;
-            if number > skip && !line.trim().is_empty() {
-                let (key, value, ttl_ms) = text::parse_pair(&line).map_err(bad)?;
-                // Two puts of one key must not overtake each other.
-                while self.under_way.len() >= PUTS_MAX || self.keys.contains(&key) {
-                    self.end_one()?;
-                }
-                let lifetime = ttl_ms.map_or(Lifetime::Endless, Lifetime::Millis);
-                let ended = self.store.steps(vec![Step::new(key.clone(), Action::Put { value, lifetime })]);
-                self.keys.insert(key.clone());
-                self.under_way.push_back(Put { line: number, key, ended });
-            }
-            self.read = number;
+            self.await_oldest()?;
         }
         Ok(())
     }
 
-    /// Waits for the oldest put in flight.
-    fn end_one(&mut self) -> Result<(), Failure> {
-        let Some(Put { line, key, ended }) = self.under_way.pop_front() else { return Ok(()) };
-        self.keys.remove(&key);
-        ended.wait().map_err(|error| {
-            self.failed.get_or_insert(line);
+    fn push(&mut self, line: u64, pair: Pair) -> Result<(), Failure> {
+        if self.next.pairs == STEPS_MAX || self.next.bytes + bytes_of(&pair) > BATCH_BYTES {
+            self.send()?;
+        }
+        let group = self.groups.iter().copied().find(|&group| self.store.is_in(group, &pair.0));
+        let Batch { steps, pairs, bytes, last_line } = &mut self.next;
+        (*pairs, *bytes, *last_line) = (*pairs + 1, *bytes + bytes_of(&pair), line);
+        steps.entry(group.unwrap_or_default()).or_default().push(step(pair));
+        Ok(())
+    }
+
+    fn send(&mut self) -> Result<(), Failure> {
+        let Batch { steps, pairs, last_line, .. } = std::mem::take(&mut self.next);
+        if pairs == 0 {
+            return Ok(());
+        }
+        if self.under_way.len() == self.batches_max {
+            self.await_oldest()?;
+        }
+        let parts = steps.into_values().map(|steps| put(self.store, steps)).collect();
+        self.under_way.push_back((last_line, pairs, parts));
+        Ok(())
+    }
+
+    fn await_oldest(&mut self) -> Result<(), Failure> {
+        let Some((last_line, pairs, parts)) = self.under_way.pop_front() else { return Ok(()) };
+        parts.into_iter().try_for_each(|wait| wait()).map_err(|error| {
             let Failure { exit, message } = failure(&error);
-            Failure::new(exit, format!("line {line}: {message}"))
+            Failure::new(exit, format!("the batch of lines {} to {last_line}: {message}", self.done + 1))
         })?;
-        self.imported += 1;
-        if self.imported.is_multiple_of(PROGRESS_EVERY) && stderr().is_terminal() {
-            eprint!("\r{} imported", self.imported);
+        (self.done, self.imported) = (last_line, self.imported + pairs);
+        if stderr().is_terminal() {
+            eprint!("{} imported\r", self.imported);
         }
         Ok(())
+    }
+}
+
+/// Sends one group's part of a batch.
+fn put(store: &StoreClient, steps: Vec<Step>) -> Wait {
+    match change(steps) {
+        Change::Put { key, value } => {
+            let sent = store.put(key, value);
+            Box::new(|| sent.wait())
+        }
+        Change::Transaction { steps, .. } => {
+            let sent = store.steps(steps);
+            Box::new(|| {
+                let is_done = sent.wait()?.1.iter().all(|outcome| *outcome == Outcome::Done);
+                if is_done { Ok(()) } else { Err(ClientError::Unexpected) }
+            })
+        }
+        _ => unreachable!("`change` makes no other"),
+    }
+}
+
+/// The shortest change with these puts: the largest pairs fit only a plain put.
+fn change(mut steps: Vec<Step>) -> Change {
+    match &mut steps[..] {
+        [Step { key, action: Action::Put { value, lifetime: Lifetime::Endless }, .. }] => {
+            Change::Put { key: std::mem::take(key), value: std::mem::take(value) }
+        }
+        _ => Change::steps(steps),
+    }
+}
+
+fn step((key, value, ttl_ms): Pair) -> Step {
+    Step::new(key, Action::Put { value, lifetime: ttl_ms.map_or(Lifetime::Endless, Lifetime::Millis) })
+}
+
+fn bytes_of((key, value, _): &Pair) -> usize {
+    key.len() + value.len() + STEP_BYTES
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_restore_begins_above_what_any_earlier_cluster_gave_out_even_if_the_clock_is_wrong() {
+        let (day, per_day) = (Duration::from_secs(86_400), 86_400 * 200_000);
+        let first = first_revision(Slot(500), REVISIONS_BEGIN + 400 * day);
+        assert!(first.0 > 500 + per_day);
+        let from_the_same_backup = first_revision(Slot(500), REVISIONS_BEGIN + 401 * day);
+        assert!(from_the_same_backup.0 > first.0 + per_day);
+        for wrong in [Duration::ZERO, Duration::MAX] {
+            assert!((first.0 + per_day..REVISIONS_END).contains(&first_revision(first, wrong).0));
+        }
     }
 }

@@ -1,7 +1,8 @@
 //! Keys and values as text: escaped for people, as JSON for programs. Both take any bytes.
 
-use std::fmt::Write;
+use std::fmt::{self, Write};
 
+use serde::de::{Deserialize, Deserializer, MapAccess, Visitor};
 use serde_json::{Map, Value};
 
 /// Renders any bytes as one line: UTF-8 is kept, except for characters that would break the line or the terminal.
@@ -65,12 +66,47 @@ pub(super) fn pair(key: &[u8], value: &[u8], ttl_ms: Option<u64>) -> Value {
 }
 
 /// Key, value, and lifetime in milliseconds if it expires.
-type Pair = (Vec<u8>, Vec<u8>, Option<u64>);
+pub(super) type Pair = (Vec<u8>, Vec<u8>, Option<u64>);
+
+/// A JSON object, and the first field that it has twice. A [`Map`] alone would keep the last value and say nothing.
+#[derive(Default)]
+struct Fields {
+    object: Map<String, Value>,
+    repeated: Option<String>,
+}
+
+impl<'de> Deserialize<'de> for Fields {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        deserializer.deserialize_map(Self::default())
+    }
+}
+
+impl<'de> Visitor<'de> for Fields {
+    type Value = Self;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("an object")
+    }
+
+    fn visit_map<A: MapAccess<'de>>(mut self, mut fields: A) -> Result<Self, A::Error> {
+        while let Some((name, value)) = fields.next_entry::<String, Value>()? {
+            if self.object.contains_key(&name) {
+                self.repeated.get_or_insert(name);
+            } else {
+                self.object.insert(name, value);
+            }
+        }
+        Ok(self)
+    }
+}
 
 /// Reads a line of an export.
-pub(super) fn parse_pair(line: &str) -> Result<Pair, String> {
-    let mut object: Map<String, Value> =
-        serde_json::from_str(line).map_err(|error| format!("not a JSON object: {error}"))?;
+pub(super) fn parse_pair(line: &[u8]) -> Result<Pair, String> {
+    let Fields { mut object, repeated } =
+        serde_json::from_slice(line).map_err(|error| format!("not a JSON object in UTF-8: {error}"))?;
+    if let Some(name) = repeated {
+        return Err(format!("`{name}` is given twice"));
+    }
     let (key, value) = (take(&mut object, "key")?, take(&mut object, "value")?);
     let ttl_ms = match object.remove("ttl_ms") {
         None => None,
@@ -94,7 +130,7 @@ mod tests {
             for (value, ttl_ms) in [(&b""[..], None), (b"v", Some(5)), (b"\x80", Some(u64::MAX))] {
                 let line = pair(key, value, ttl_ms).to_string();
                 assert!(!line.contains('\n'));
-                assert_eq!(parse_pair(&line), Ok((key.into(), value.into(), ttl_ms)), "{line}");
+                assert_eq!(parse_pair(line.as_bytes()), Ok((key.into(), value.into(), ttl_ms)), "{line}");
             }
         }
     }
@@ -105,6 +141,7 @@ mod tests {
             ("", "not a JSON object"),
             ("[]", "not a JSON object"),
             (r#"{"value":"v"}"#, "neither `key` nor `key_hex`"),
+            (r#"{"key":"k","value":"v","key":"l"}"#, "`key` is given twice"),
             (r#"{"key":1,"value":"v"}"#, "not a string"),
             (r#"{"key":"k","key_hex":"00","value":"v"}"#, "both"),
             (r#"{"key_hex":"0","value":"v"}"#, "not hexadecimal"),
@@ -112,7 +149,7 @@ mod tests {
             (r#"{"key":"k","value":"v","ttl":"1"}"#, "`ttl` is unknown"),
             (r#"{"key":"k","value":"v","ttl_ms":-1}"#, "`ttl_ms` is not a number"),
         ] {
-            let error = parse_pair(line).unwrap_err();
+            let error = parse_pair(line.as_bytes()).unwrap_err();
             assert!(error.contains(reason), "{line}: {error}");
         }
     }

@@ -14,6 +14,7 @@ use leasehold::spec::merge::{Cuts, Merge};
 use leasehold::spec::shard::GroupId;
 use serde_json::{Map, Value, json};
 
+use super::export::last_slot;
 use super::feed::{Done, Feed};
 use super::{failure, text};
 use crate::cmd::{JSON_SCHEMA, on_interrupt};
@@ -25,6 +26,9 @@ const REST: Duration = Duration::from_millis(20);
 
 /// How often to check for new groups.
 const LOOK_FOR_GROUPS: Duration = Duration::from_secs(1);
+
+/// What to do when a watch cannot go on.
+const START_ANEW: &str = "Read the state with `leasehold kv export`, which says as of which slot, and watch from the slot after that";
 
 /// The options of a watch.
 pub(super) struct Wanted {
@@ -93,8 +97,17 @@ impl<'a> Watcher<'a> {
         store.partitions().wait().map_err(|error| failure(&error))?;
         let clients: Vec<_> = store.shards().collect();
         let from = match wanted.from.len() {
-            0 => clients.iter().map(|(_, client)| now(client)).collect::<Result<_, _>>()?,
-            given if given == clients.len() => wanted.from.clone(),
+            0 => clients
+                .iter()
+                .map(|(_, client)| last_slot(client).map(Slot::next))
+                .collect::<Result<_, _>>()?,
+            given if given == clients.len() => {
+                clients
+                    .iter()
+                    .zip(&wanted.from)
+                    .try_for_each(|((_, client), &first)| check_start(client, first))?;
+                wanted.from.clone()
+            }
             given => {
                 let groups = clients.len();
                 let message =
@@ -184,10 +197,15 @@ impl<'a> Watcher<'a> {
                 self.removed.insert(group);
                 return Ok(false);
             }
-            Err(ClientError::Removed(_)) => {
+            Err(ClientError::Compacted { asked, first }) => {
                 let message = format!(
-                    "group {group} was removed before all its changes were read: read the state again and watch from there"
+                    "slot {asked} is no longer in the log, which begins at slot {first}: changes were missed. {START_ANEW}"
                 );
+                return Err(Failure::runtime(message).into());
+            }
+            Err(ClientError::Removed(_)) => {
+                let message =
+                    format!("group {group} was removed before all its changes were read. {START_ANEW}");
                 return Err(Failure::runtime(message).into());
             }
             Err(error) => {
@@ -195,7 +213,7 @@ impl<'a> Watcher<'a> {
                 return Err(Failure::new(exit, format!("{message}. Resume with --from {next}")).into());
             }
         };
-        if let Some(Done { slot, change, is_move: false }) = done {
+        if let Some(Done { slot, change, .. }) = done.filter(|done| done.moves.is_empty()) {
             for mut line in lines(slot, &change, &self.wanted.prefix) {
                 if self.feeds.len() + self.removed.len() > 1 {
                     line["group"] = group.into();
@@ -215,10 +233,21 @@ fn print(line: &Value) -> Result<(), End> {
     })
 }
 
-/// A group's next slot.
-fn now(client: &Client) -> Result<Slot, Failure> {
-    let now = client.read_as_of(Question::Get { key: Vec::new() }.encode()).wait();
-    Ok(now.map_err(|error| failure(&error))?.0.next())
+/// Refuses a start beyond the log's end, from which a watch would silently skip all changes until the log gets there.
+fn check_start(client: &Client, first: Slot) -> Result<(), Failure> {
+    // Any server can tell that a slot exists, even without a quorum. Only the leader can tell that it does not.
+    let seen = client.read_stale(Question::Read(Vec::new()).encode(), None).wait();
+    if first <= seen.map_err(|error| failure(&error))?.as_of.next() {
+        return Ok(());
+    }
+    let last = last_slot(client)?;
+    if first <= last.next() {
+        return Ok(());
+    }
+    Err(Failure::usage(format!(
+        "--from {first} is beyond the log, which ends at slot {last}. It may be a revision, or a slot of the cluster \
+         that this one was restored from. {START_ANEW}"
+    )))
 }
 
 /// One line for each affected key that has the prefix.

@@ -11,12 +11,19 @@ use std::time::{Duration, Instant};
 use spec::Slot;
 
 use super::multiplexer::Whom;
-use super::{Client, ClientError, Completion, Event, Operation, Outcome, refused};
+use super::{Client, ClientError, Completion, Event, Operation, Outcome, Pending, refused};
 
 /// Polling interval while there are no new events.
 const REST: Duration = Duration::from_millis(20);
 /// Empty responses before switching servers, in case this one is cut off from the others.
 const IDLE_ANSWERS_MAX: u32 = 16;
+
+/// An answer with this many bytes or slots suggests that more are waiting.
+const LARGE_BYTES: usize = 16 * 1024;
+const LARGE_SLOTS: usize = 256;
+/// Limits on what is asked for at once. The socket's buffer must hold the answers.
+const REQUESTS_MAX: usize = 8;
+const IN_FLIGHT_BYTES: usize = 384 * 1024;
 
 /// A stream of learnt commands, starting at a slot. Created by [`Client::watch`].
 #[derive(Debug)]
@@ -25,11 +32,14 @@ pub struct Watch {
     next: Slot,
     events: VecDeque<Event>,
     idle: u32,
+    /// How many requests to send at once, and how many slots apart. With one answer a round trip, a watch of a busy group would
+    /// fall behind until the log is trimmed.
+    ahead: (usize, usize),
 }
 
 impl Watch {
     pub(super) fn new(client: Client, first: Slot) -> Self {
-        Self { client, next: first.max(Slot(1)), events: VecDeque::new(), idle: 0 }
+        Self { client, next: first.max(Slot(1)), events: VecDeque::new(), idle: 0, ahead: (1, 1) }
     }
 
     /// The slot of the next event: where to resume.
@@ -61,21 +71,41 @@ impl Watch {
 
     fn ask(&mut self) -> Result<(), ClientError> {
         let whom = if self.idle < IDLE_ANSWERS_MAX { Whom::Any } else { Whom::Next };
-        let asked = self.client.begin_at(
-            whom,
-            Operation::Since(self.next),
-            |Completion { outcome, .. }| match outcome {
-                Outcome::Since(events) => Ok(Ok(events)),
-                Outcome::Compacted(first) => Ok(Err(first)),
-                other => Err(refused(&other)),
-            },
-        );
+        let (requests, stride) = std::mem::replace(&mut self.ahead, (1, 1));
+        let asked = self.since(whom, self.next);
+        let later = (1..requests).map(|place| Slot(self.next.0.saturating_add((place * stride) as u64)));
+        let later: Vec<_> = later.map(|first| self.since(Whom::Any, first)).collect();
         let events = asked.wait()?.map_err(|first| ClientError::Compacted { asked: self.next, first })?;
         let is_idle = events.is_empty() && self.idle < IDLE_ANSWERS_MAX;
         self.idle = if is_idle { self.idle + 1 } else { 0 };
+        self.ahead = ahead(&events);
         self.events = gapless(self.next, events);
+        for asked in later {
+            // What is missing or fails here is asked for again, and then reported.
+            let (Some(last), Ok(Ok(mut events))) = (self.events.back(), asked.wait()) else { break };
+            events.retain(|event| event.slot > last.slot);
+            self.events.extend(gapless(last.slot.next(), events));
+        }
         Ok(())
     }
+
+    /// Asks for the events from `first` on. The inner error is the slot at which the log begins.
+    fn since(&self, whom: Whom, first: Slot) -> Pending<Result<Vec<Event>, Slot>> {
+        self.client.begin_at(whom, Operation::Since(first), |Completion { outcome, .. }| match outcome {
+            Outcome::Since(events) => Ok(Ok(events)),
+            Outcome::Compacted(first) => Ok(Err(first)),
+            other => Err(refused(&other)),
+        })
+    }
+}
+
+/// How many requests to send after this answer, and how many slots apart. They overlap a little, because commands differ in size.
+fn ahead(events: &[Event]) -> (usize, usize) {
+    let bytes: usize = events.iter().map(|event| event.command.size_bytes()).sum();
+    if bytes < LARGE_BYTES && events.len() < LARGE_SLOTS {
+        return (1, 1);
+    }
+    ((IN_FLIGHT_BYTES / bytes.max(1)).clamp(1, REQUESTS_MAX), events.len() - events.len() / 8)
 }
 
 /// The consecutive events that start at `next`. A server of this release sends no others.
