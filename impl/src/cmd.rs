@@ -17,6 +17,7 @@ pub(crate) mod recover;
 pub(crate) mod refound;
 pub(crate) mod shell;
 pub(crate) mod status;
+mod supply;
 pub(crate) mod transfer;
 pub(crate) mod verify;
 

@@ -144,6 +144,20 @@ fn a_dead_server_is_replaced_while_the_cluster_runs_and_the_others_keep_their_fi
 }
 
 #[test]
+fn a_mistyped_address_is_named_and_can_be_corrected() {
+    let mut cluster = Cluster::start();
+    cluster.begin(3);
+    let silent = std::net::UdpSocket::bind("127.0.0.1:0").unwrap();
+    let wrong = silent.local_addr().unwrap();
+    cluster.write("client", &[&cluster.addresses[..FOUNDERS], &[wrong]].concat());
+    cluster.assert_says("--timeout-ms 300 add 3", 1, &["server 3 joined without a vote", &wrong.to_string()]);
+    cluster.write("client", &cluster.addresses);
+    cluster.assert_says("add 3", 0, &["the members are servers 0, 1, 2, 3 now"]);
+    cluster.assert_says("list", 0, &[&cluster.addresses[3].to_string()]);
+    cluster.assert_says("replace 2 64", 2, &["none is used twice", "kv export --to"]);
+}
+
+#[test]
 fn a_learner_answers_by_itself_and_nobody_waits_for_it_until_it_gets_a_vote() {
     let mut cluster = Cluster::start();
     let client = cluster.client();

@@ -15,7 +15,7 @@ use leasehold::spec::shard::{DIRECTORY, GroupId, Move, Partition};
 use leasehold::spec::{ServerId, ServerSet};
 use serde_json::json;
 
-use super::{JSON_SCHEMA, Servers, check_group, kv, members};
+use super::{JSON_SCHEMA, Servers, check_group, kv, members, supply};
 
 const EXAMPLES: &str = "\
 Examples:
@@ -91,6 +91,7 @@ pub(crate) fn run(arguments: Arguments) -> Result<Exit, Failure> {
                     "group {group} exists, but has no keys yet: `leasehold groups spread` gives it its share"
                 );
             }
+            supply::of_group_numbers(group + 1).inspect(|warning| eprintln!("{warning}"));
             Ok(Exit::Done)
         }
         Action::Spread { over } => {
@@ -131,7 +132,7 @@ fn voters(client: &Client, at: &[ServerId]) -> Result<Option<ServerSet>, Failure
 pub(super) fn add(store: &StoreClient, voters: Option<ServerSet>) -> Result<GroupId, Failure> {
     store.add_group(voters).wait().map_err(|error| kv::failure(&error))?.ok_or_else(|| {
         Failure::runtime(format!(
-            "a cluster can have at most {GROUPS_MAX} groups, including removed ones. Nothing was changed"
+            "a cluster can have at most {GROUPS_MAX} groups, including removed ones, whose numbers are not used again. Nothing was changed. {}", supply::WAY_OUT
         ))
     })
 }

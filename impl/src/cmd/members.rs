@@ -9,19 +9,24 @@ use std::time::{Duration, Instant};
 use clap::{Args, Subcommand};
 use comfy_table::Table;
 use comfy_table::presets::NOTHING;
-use leasehold::client::{Client, ClientError, Destination};
+use leasehold::client::{Client, ClientError, Destination, TIMEOUT};
 use leasehold::exit::{Exit, Failure, print};
 use leasehold::members::{Contact, Contacts, Members, name};
+use leasehold::names::Address;
 use leasehold::rng::Rng;
 use leasehold::spec::{Refusal, SERVERS_MAX, ServerId, ServerSet};
+use leasehold::wire::GROUP;
 use serde_json::{Value, json};
 
-use super::{Found, JSON_SCHEMA, Servers, kv};
+use super::{Found, JSON_SCHEMA, Servers, kv, supply};
 
 /// How often to check whether a server has caught up.
 const LOOK_EVERY: Duration = Duration::from_millis(100);
 /// The time within which a new leader hears from every live server.
 const HEARD_WITHIN: Duration = Duration::from_secs(2);
+
+/// How long a new server may take to catch up, by default.
+const CATCH_UP_WITHIN: Duration = Duration::from_secs(60);
 
 const EXAMPLES: &str = "\
 Examples:
@@ -35,9 +40,9 @@ Examples:
 
 A new server takes the next id. In its configuration and this client's, append its address to `servers` and its public
 key to `server_keys`, and set `founders` to the original number of servers. The other servers' files need no change.
-Then run `leasehold init` on the new server, and start it.
+Then run `leasehold init` on the new server, and start it. If its address was wrong, correct it and rerun the command.
 
-Exit codes: 0 done · 1 the change was rejected or superseded (it had no effect), or a server has not caught up yet ·
+Exit codes: 0 done · 1 a step was rejected or superseded (the error lists those done before it), or a server has not caught up yet ·
 2 no such server · 24 outcome unknown (no answer in time)";
 
 #[derive(Args, Debug)]
@@ -48,9 +53,10 @@ pub(crate) struct Arguments {
     /// Only this group (default: all groups)
     #[arg(long, global = true, value_name = "N")]
     group: Option<u16>,
-    /// How long to wait for a new server to catch up, in milliseconds
-    #[arg(long, default_value_t = 60_000, value_name = "MS")]
-    timeout_ms: u64,
+    /// How long to wait for a new server to catch up, in milliseconds (default: 60000). If given, also for each answer, in
+    /// place of 5000, if it is longer
+    #[arg(long, value_name = "MS")]
+    timeout_ms: Option<u64>,
     /// Show the result without changing anything
     #[arg(long, global = true)]
     dry_run: bool,
@@ -98,8 +104,12 @@ enum Action {
 }
 
 pub(super) fn id(text: &str) -> Result<ServerId, String> {
-    let id = text.parse().ok().filter(|id| *id < SERVERS_MAX);
-    id.map(ServerId).ok_or_else(|| format!("a server's id is a number from 0 to {}", SERVERS_MAX - 1))
+    let ids = format!("a server's id is a number from 0 to {}", SERVERS_MAX - 1);
+    match text.parse() {
+        Ok(id) if id < SERVERS_MAX => Ok(ServerId(id)),
+        Ok(SERVERS_MAX) => Err(format!("{ids}, and none is used twice. {}", supply::WAY_OUT)),
+        _ => Err(ids),
+    }
 }
 
 fn set(servers: &[ServerId]) -> ServerSet {
@@ -158,19 +168,26 @@ struct Target {
 }
 
 pub(crate) fn run(arguments: Arguments) -> Result<Exit, Failure> {
-    let timeout = Duration::from_millis(arguments.timeout_ms);
+    let given = arguments.timeout_ms.map(Duration::from_millis);
+    // A short wait for a new server must not leave the outcome of a change unknown.
+    let (timeout, patience) = (given.unwrap_or(CATCH_UP_WITHIN), given.unwrap_or(TIMEOUT).max(TIMEOUT));
     let found = arguments.servers.find(timeout)?;
-    let client = Client::connect(&found.destination).map_err(Failure::runtime)?;
+    let client = Client::connect(&found.destination).map_err(Failure::runtime)?.with_timeout(patience);
     let groups = groups(&client, &found.groups(arguments.group, timeout)?, &arguments.action)?;
     if arguments.dry_run {
         return dry_run(&client, &groups, &arguments.action, arguments.json);
     }
-    let until = Instant::now() + timeout;
-    let known = client.members().wait().map_err(|error| kv::failure(&error))?;
-    let groups = groups
-        .into_iter()
-        .map(|group| change(&client.in_group(group), &arguments.action, (&found, &known), until));
-    let (groups, gone): (Vec<_>, Vec<_>) = groups.collect::<Result<Vec<_>, _>>()?.into_iter().unzip();
+    let (until, mut done) = (Instant::now() + timeout, Vec::new());
+    let changed = groups.iter().map(|&group| {
+        let of = if groups.len() > 1 { format!(" in group {group}") } else { String::new() };
+        change(&client.in_group(group), &arguments.action, &found, until, |step| done.push(step + &of))
+    });
+    let changed = changed.collect::<Result<Vec<_>, _>>().map_err(|failure| after(&done, failure))?;
+    let (groups, gone): (Vec<_>, Vec<_>) = changed.into_iter().unzip();
+    if let Some(Members { epoch, .. }) = groups.first() {
+        let removed = epoch.removed.iter().map(|server| server.0).max();
+        supply::of_server_ids(&epoch.membership, removed).inspect(|warning| eprintln!("{warning}"));
+    }
     if arguments.json {
         let members: Vec<_> = groups.iter().map(object).collect();
         print(&json!({"schema": JSON_SCHEMA, "command": "members", "groups": members}))?;
@@ -187,6 +204,15 @@ pub(crate) fn run(arguments: Arguments) -> Result<Exit, Failure> {
         }
     }
     Ok(Exit::Done)
+}
+
+/// A failure as it is true of the whole command, whose earlier steps are `done`.
+fn after(done: &[String], failure: Failure) -> Failure {
+    if done.is_empty() {
+        return failure;
+    }
+    let message = failure.message.replace("othing was changed", "othing more was changed");
+    Failure::new(failure.exit, format!("{}. Then: {message}", done.join("; ")))
 }
 
 /// The groups that the action applies to. If there are none, returns the first group, which will report why.
@@ -232,13 +258,14 @@ fn dry_run(client: &Client, groups: &[u16], action: &Action, json: bool) -> Resu
     Ok(Exit::Done)
 }
 
-/// Performs the remaining steps of the action in one group. Returns the new members and the removed servers. `known` holds the
-/// members of the first group, whose contacts every server has.
+/// Performs the remaining steps of the action in one group. Returns the new members and the removed servers. `note_done` is told
+/// of each step that took effect.
 fn change(
     client: &Client,
     action: &Action,
-    (found, known): (&Found, &Members),
+    found: &Found,
     until: Instant,
+    mut note_done: impl FnMut(String),
 ) -> Result<(Members, ServerSet), Failure> {
     let failed = |error| kv::failure(&error);
     let (mut is_told, mut has_handed_over, mut gone) = (false, false, ServerSet::EMPTY);
@@ -247,7 +274,8 @@ fn change(
         let members = client.members().wait().map_err(failed)?;
         let membership = &members.epoch.membership;
         let Target { voters, learners, joining, leaving } = action.target(&members)?;
-        if (voters, learners) == (membership.voters, membership.learners) {
+        let moved = corrected(&members, joining, leaving, found)?;
+        if moved.is_empty() && (voters, learners) == (membership.voters, membership.learners) {
             if gone.is_empty() || members.may_removed_go() || Instant::now() >= until {
                 return Ok((members, gone));
             }
@@ -257,9 +285,15 @@ fn change(
         let all = membership.members().collect();
         let new = joining.without(all);
         gone = gone.union(leaving.intersection(all));
-        let (voters, learners, contacts) = if !new.is_empty() {
-            let contacts = contacts_of(new, known, |new| contacts(&members, new, leaving, found))?;
-            (membership.voters, membership.learners.union(new), contacts)
+        let (voters, learners, contacts, step) = if !new.is_empty() {
+            let known = client.in_group(GROUP).members().wait().map_err(failed)?;
+            let contacts = contacts_of(new, &known, |new| contacts(&members, new, leaving, found))?;
+            let step = format!("{} joined without a vote", name(new));
+            (membership.voters, membership.learners.union(new), contacts, step)
+        } else if !moved.is_empty() {
+            let step =
+                format!("{} got the address and keys in this file", name(moved.keys().copied().collect()));
+            (membership.voters, membership.learners, moved, step)
         } else if joining.without(members.ready).without(membership.voters).is_empty() {
             let heirs = voters.intersection(members.ready).intersection(membership.voters);
             if let Some(heir) = heirs.iter().next().filter(|_| leaving.contains(members.server))
@@ -270,9 +304,14 @@ fn change(
                 begun = Instant::now();
                 continue;
             }
-            (voters, learners, Contacts::new())
+            (
+                voters,
+                learners,
+                Contacts::new(),
+                format!("the members became {}", name(voters.union(learners))),
+            )
         } else {
-            await_ready(&members, joining, until, &mut is_told)?;
+            await_ready(&members, joining, found, until, &mut is_told)?;
             continue;
         };
         let change = members.change(voters, learners, contacts, Rng::from_system().next_u64());
@@ -280,23 +319,47 @@ fn change(
             Err(ClientError::NotTheseMembers(Refusal::Missing(_))) if begun.elapsed() < HEARD_WITHIN => {
                 sleep(LOOK_EVERY);
             }
-            ended => ended.map_err(failed)?,
+            ended => ended.map(|()| note_done(step)).map_err(failed)?,
         }
     }
+}
+
+/// The contacts in the client's file of the silent learners among `joining` that joined with others, perhaps by a typing error.
+fn corrected(
+    members: &Members,
+    joining: ServerSet,
+    leaving: ServerSet,
+    found: &Found,
+) -> Result<Contacts, Failure> {
+    let stored = leasehold::members::contacts(&members.epoch);
+    let silent = joining.intersection(members.epoch.membership.learners).without(members.ready);
+    let is_in_file =
+        |server: &ServerId| found.is_in_order && usize::from(server.0) < found.destination.servers.len();
+    let silent = silent.iter().filter(|server| stored.contains_key(server)).filter(is_in_file).collect();
+    let mut wanted = contacts(members, silent, leaving.union(silent), found)?;
+    // A client's file may list an old key beside the new one, or only one of the two.
+    wanted.retain(|server, Contact { address, keys }| {
+        let stored = &stored[server];
+        *address != stored.address || !(keys.is_empty() || keys.iter().any(|key| stored.keys.contains(key)))
+    });
+    Ok(wanted)
 }
 
 /// Gives servers that join some time to catch up.
 fn await_ready(
     members: &Members,
     joining: ServerSet,
+    found: &Found,
     until: Instant,
     is_told: &mut bool,
 ) -> Result<(), Failure> {
     let lagging = name(joining.without(members.ready));
     if Instant::now() >= until {
+        let addresses: String =
+            joining.without(members.ready).iter().map(|it| whereabouts(members, it, found)).collect();
         return Err(Failure::runtime(format!(
-            "{lagging} has not caught up yet, and cannot vote until it has. Is it running? Check its log. The cluster \
-             sends it what it lacks; rerun this command to continue"
+            "{lagging} has not caught up yet, and cannot vote until it has. {addresses}Is it running there? Check its log. \
+             The cluster sends it what it lacks; rerun this command to continue, if need be with the address corrected"
         )));
     }
     if !std::mem::replace(is_told, true) {
@@ -304,6 +367,21 @@ fn await_ready(
     }
     sleep(LOOK_EVERY);
     Ok(())
+}
+
+/// A sentence on where the leader looks for a server, and where the client's file has it if that is elsewhere.
+fn whereabouts(members: &Members, server: ServerId, found: &Found) -> String {
+    let Some(&used) = members.addresses.get(&server) else {
+        return format!("The leader cannot resolve the name of server {server}. ");
+    };
+    let in_file = found.destination.servers.get(usize::from(server.0)).filter(|_| found.is_in_order);
+    match in_file.and_then(Address::ip).filter(|&address| address != used) {
+        Some(in_file) => format!(
+            "The leader looks for server {server} at {used}, and this file has {in_file}: correct `servers` in each file that \
+             is wrong, and restart its server. "
+        ),
+        None => format!("The leader looks for server {server} at {used}. "),
+    }
 }
 
 /// The contacts of joining servers: from the first group if they are members of it, otherwise from `others`.
@@ -381,4 +459,17 @@ fn object(members: &Members) -> Value {
     };
     let all: Vec<_> = membership.members().map(member).collect();
     json!({"epoch": members.epoch.name, "members": all})
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_failure_after_a_step_that_took_effect_does_not_say_that_nothing_was_changed() {
+        let said = |done: &[String]| after(done, kv::failure(&ClientError::NoAnswer(TIMEOUT))).message;
+        assert!(said(&[]).contains("nothing was changed"));
+        let said = said(&["server 3 joined without a vote".into()]);
+        assert!(said.starts_with("server 3 joined") && said.contains("nothing more was changed"), "{said}");
+    }
 }
