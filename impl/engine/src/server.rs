@@ -18,6 +18,8 @@ mod group;
 mod group_start;
 mod group_table;
 mod journal;
+mod lag;
+mod lineage;
 mod membership;
 mod peers;
 mod remote_group;
@@ -49,7 +51,7 @@ use crate::rng::Rng;
 use crate::settings::Settings;
 use crate::state_machine::{NotASnapshot, StateMachine};
 use crate::status::{Standing, Status};
-use crate::storage::{Storage, checkpoint};
+use crate::storage::{Storage, StorageError, checkpoint};
 use crate::telemetry::{Event, Events, Heartbeat, Report, Telemetry, verdict};
 use crate::trace::{Origin as TraceOrigin, Out, Recorder};
 use crate::wire::{Answer, Ask, PeerMessage, Request, Response};
@@ -64,6 +66,8 @@ use group::Group;
 use group_start::GroupStart;
 use group_table::GroupTable;
 use journal::Begun;
+use lineage::Lineage;
+pub use lineage::OtherCluster;
 use membership::Roster;
 use peers::Peers;
 use remote_group::RemoteGroup;
@@ -118,6 +122,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         self.flush();
         // Sync before replying: the other servers are waiting for these records, and more clients are waiting for those servers.
         self.sync()?;
+        self.tend_lineage()?;
         self.apply_and_reply()?;
         self.compare_states()?;
         self.groups.leave_removed(&mut self.io);
@@ -153,10 +158,8 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         match received.sender {
             // A joining server may send before this one knows of it.
             transport::Sender::Server(id) if self.io.endpoint.address(ServerId(id)).is_none() => {}
-            transport::Sender::Server(id)
-                if self.is_current_peer(ServerId(id), from, received.generation) =>
-            {
-                for (group, body) in received.messages() {
+            transport::Sender::Server(id) if self.is_current_peer(ServerId(id), received) => {
+                for (group, body) in received.messages().filter(|(_, body)| !Lineage::is_claim(body)) {
                     let message = || decode::<PeerMessage<Message<Payload>>>(body).ok();
                     let _context = PanicContext::new(|| (group, id, message()));
                     self.on_message(group, ServerId(id), body, now);
@@ -263,16 +266,18 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         self.input_at(id, now, Input::Read(read));
     }
 
-    /// Whether a datagram really is from the current generation of server `id`.
-    fn is_current_peer(&mut self, id: ServerId, from: SocketAddr, generation: u64) -> bool {
+    /// Whether a datagram really is from the current generation of this cluster's server `id`.
+    fn is_current_peer(&mut self, id: ServerId, received: &Received) -> bool {
         let Some(address) = self.io.endpoint.address(id) else { return false };
-        let now = self.clock.now();
-        if from != address {
-            self.telemetry.note_twin(id, from, now);
+        let (now, generation) = (self.clock.now(), Generation::of_number(received.generation));
+        if received.from != address {
+            self.telemetry.note_twin(id, received.from, now);
         }
-        id != self.setup.server
-            && from == address
-            && self.peers.hears(id, Generation::of_number(generation), now, &mut self.io.endpoint)
+        if id == self.setup.server || received.from != address {
+            return false;
+        }
+        self.alarms.extend(self.peers.on_claims(id, received));
+        !self.peers.lineage().is_foreign(id) && self.peers.hears(id, generation, now, &mut self.io.endpoint)
     }
 
     fn on_message(&mut self, group: u16, from: ServerId, body: &[u8], now: LocalTime) {
@@ -594,13 +599,14 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         let clock = Steady::new(clock);
         let now = clock.now();
         let own = OwnStart::new(setup.generation, setup.log_position, rng.next_u64(), now);
+        let lineage = storage.lineage().map_or_else(Lineage::default, Lineage::kept);
         let endpoint = Endpoint::new(setup.server, &setup.addresses, socket);
         let servers = (0..).map(ServerId).zip(&setup.addresses).map(|(server, _)| server).collect();
         Self {
             clock,
             io: Io::new(storage, endpoint, rng),
             received: Received::default(),
-            peers: Peers::new(setup.server, servers, own),
+            peers: Peers::new(setup.server, servers, own, lineage),
             groups: GroupTable::new(),
             replies: Vec::new(),
             unresolved: Vec::new(),
@@ -878,6 +884,19 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         Some(Settings { servers: voters.len(), phase1_quorum, phase2_quorum, ..self.peers.settings()? })
     }
 
+    /// Stores the cluster's lineage once it is known. Fails if this server turns out to be of another cluster.
+    fn tend_lineage(&mut self) -> Result<(), StorageError> {
+        let Some(Group { replica, .. }) = self.groups.first() else { return Ok(()) };
+        if let Some(lineage) = self.peers.lineage().find(replica) {
+            match self.io.journal.storage().note_lineage(lineage) {
+                // Without room it is found again at the next start.
+                Ok(()) | Err(StorageError::Full(_)) => self.peers.set_lineage(lineage, &mut self.io.endpoint),
+                Err(error) => return Err(error),
+            }
+        }
+        self.peers.lineage().check(replica)
+    }
+
     /// Sends the log's extent to the peers, when due.
     fn send_log_extent(&mut self) {
         let durable = self.io.journal.counts().durable;
@@ -966,7 +985,8 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         }
         self.peers.send_heartbeat(id, &status, now, &mut self.io.endpoint);
         let peers = self.peers.reports(now, self.io.endpoint.addresses());
-        self.telemetry.note_verdict(verdict(&status, &peers), now);
+        self.peers.note_chosen(&status, now);
+        self.telemetry.note_verdict(verdict(&status, &peers, self.peers.catching_up(&status, now)), now);
         self.telemetry.note_work(status.counters.applied, report::update_latency(&self.groups), now);
         true
     }

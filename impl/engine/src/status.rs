@@ -4,12 +4,15 @@ mod verdict;
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use spec::{Incarnation, Membership, Recovering, Role, ServerId, ServerSet, Slot, View};
+use spec::{Incarnation, Membership, Recovering, Role, ServerId, ServerSet, Slot, Span, View};
 
-use crate::clock::to_millis;
+use crate::clock::{millis, to_millis};
 use crate::generation::Generation;
 use crate::handlers::Replica;
 pub use verdict::{Health, Verdict};
+
+/// A server that lacks a chosen slot for this long is catching up.
+pub const CATCHING_UP_AFTER: Span = millis(500);
 
 /// One server's state, as it sees it.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]

@@ -26,6 +26,20 @@ pub trait Storage {
     /// As [`Storage::begin_sync`].
     fn note_settings(&mut self, settings: Settings) -> Result<(), StorageError>;
 
+    /// The number that tells this cluster from others with the same id, as [`Storage::note_lineage`] stored it before this start:
+    /// `Some(None)` if it has not. By default `None`: this storage keeps none, and servers do not compare theirs.
+    fn lineage(&self) -> Option<Option<u64>> {
+        None
+    }
+
+    /// Stores that number; durable on return.
+    ///
+    /// # Errors
+    /// As [`Storage::begin_sync`].
+    fn note_lineage(&mut self, _lineage: u64) -> Result<(), StorageError> {
+        Ok(())
+    }
+
     /// Appends a record. It is not durable until a sync that starts after this call has completed.
     fn append(&mut self, group: u16, record: &Record<Payload>);
 

@@ -15,7 +15,8 @@ use leasehold::exit::{Exit, Failure};
 use leasehold::kv::Store;
 use leasehold::memory_log::{self, MemoryLog};
 use leasehold::node::Node;
-use leasehold::server::Stopped;
+use leasehold::server::{OtherCluster, Stopped};
+use leasehold::storage::StorageError;
 use tracing::{info, warn};
 
 /// How often to check for shutdown.
@@ -106,6 +107,9 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
     }
     node.stop().map_err(|error| {
         let exit = match error {
+            Stopped::Disk(StorageError::Failed(ref cause)) if cause.is::<OtherCluster>() => {
+                Exit::WrongIdentity
+            }
             Stopped::Disk(_) => Exit::Disk,
             Stopped::Diverged(_) => Exit::DamagedData,
             Stopped::FencedOff(_) => Exit::RecoverNeeded,

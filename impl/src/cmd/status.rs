@@ -1,5 +1,7 @@
 //! `leasehold status`: the health of the cluster and the status of each server.
 
+mod readiness;
+
 use std::io::{self, ErrorKind, IsTerminal, Write};
 use std::sync::mpsc::RecvTimeoutError;
 use std::time::Duration;
@@ -10,11 +12,11 @@ use comfy_table::presets::NOTHING;
 use leasehold::client::{Client, poll_status};
 use leasehold::exit::{Exit, Failure, print};
 use leasehold::names::Address;
-use leasehold::spec::Membership;
+use leasehold::spec::{Membership, ServerId};
 use leasehold::status::{Health, Status, Verdict};
 use serde_json::{Value, json};
 
-use super::{Found, JSON_SCHEMA, Servers};
+use super::{Found, JSON_SCHEMA, Servers, supply};
 
 const EXAMPLES: &str = "\
 Examples:
@@ -23,6 +25,7 @@ Examples:
   leasehold status --config 0.toml --watch
 
 The first line says whether the cluster works. It is based on the servers that you list, so list all of them.
+`all well` means that every voter of every group is up and has caught up: of three or more, any one may be stopped now.
 
 Exit codes: 0 writes are answered, or --watch was stopped · 1 writes wait, or no server answered";
 
@@ -82,6 +85,8 @@ fn watch(found: &Found, timeout: Duration, every: Duration, json: bool) -> Resul
 struct Look {
     servers: Vec<Server>,
     verdict: Verdict,
+    /// What needs no haste, but should be known.
+    warnings: Vec<String>,
 }
 
 /// One server: its id if known, whether it is a member, and its status if it responded.
@@ -96,7 +101,7 @@ impl Look {
     fn take(found: &Found, timeout: Duration) -> Result<Self, Failure> {
         let Found { destination, is_in_order, .. } = found;
         let mut heard = poll_status(destination, timeout).map_err(Failure::runtime)?;
-        let in_file = heard.len();
+        let (in_file, mut destination) = (heard.len(), destination.clone());
         let answers = heard.iter().filter_map(|(_, status)| status.as_ref());
         let latest = answers.max_by_key(|status| status.epoch).map(|status| status.membership.clone());
         let is_member = |id: u8| {
@@ -105,20 +110,25 @@ impl Look {
         if *is_in_order && latest.iter().flat_map(Membership::members).any(|it| usize::from(it.0) >= in_file)
         {
             // Others have joined since the file was written.
-            let client = Client::connect(destination).map_err(Failure::runtime)?.with_timeout(timeout);
-            let mut destination = destination.clone();
+            let client = Client::connect(&destination).map_err(Failure::runtime)?.with_timeout(timeout);
             if let Ok(members) = client.members().wait() {
                 members.add_to(&mut destination.servers, &mut destination.credentials);
                 heard = poll_status(&destination, timeout).map_err(Failure::runtime)?;
             }
         }
-        let verdict = Verdict::of(heard.len(), heard.iter().filter_map(|(_, status)| status.as_ref()));
+        let statuses: Vec<_> = heard.iter().filter_map(|(_, status)| status.clone()).collect();
+        let answered = statuses.iter().map(|status| ServerId(status.server)).collect();
+        let unready = readiness::unready(&destination, &statuses, timeout)?;
+        let verdict = Verdict::of(heard.len(), &statuses).with_unready(unready, answered);
+        let ids = latest.as_ref().and_then(|membership| supply::of_server_ids(membership, None));
+        let groups = statuses.iter().map(|status| status.groups).max().and_then(supply::of_group_numbers);
+        let warnings = ids.into_iter().chain(groups).collect();
         let servers = (0..).zip(heard).map(|(place, (address, status))| {
             let is_in_order = *is_in_order && usize::from(place) < in_file;
             let id = status.as_ref().map(|status| status.server).or(is_in_order.then_some(place));
             Server { id, address, is_member: id.is_none_or(&is_member), status }
         });
-        Ok(Self { servers: servers.collect(), verdict })
+        Ok(Self { servers: servers.collect(), verdict, warnings })
     }
 
     fn text(&self) -> String {
@@ -128,12 +138,12 @@ impl Look {
         self.servers.iter().for_each(|server| _ = table.add_row(server.row()));
         let text = format!("{}\n\n{}", self.verdict, table.trim_fmt());
         let notes = self.servers.iter().filter_map(|server| server.status.as_ref()).flat_map(notes);
-        notes.fold(text, |text, note| text + "\n" + &note)
+        notes.chain(self.warnings.iter().cloned()).fold(text, |text, note| text + "\n" + &note)
     }
 
     fn object(&self) -> Value {
         let servers: Vec<_> = self.servers.iter().map(Server::object).collect();
-        json!({"schema": JSON_SCHEMA, "command": "status", "verdict": self.verdict, "servers": servers})
+        json!({"schema": JSON_SCHEMA, "command": "status", "verdict": self.verdict, "servers": servers, "warnings": self.warnings})
     }
 }
 

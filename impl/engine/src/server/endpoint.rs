@@ -8,6 +8,7 @@ use std::net::SocketAddr;
 use leasehold_transport::{Network, PublicKey, Received, Socket};
 use spec::{LocalTime, Message, ServerId, Span};
 
+use super::lineage::Claim;
 use crate::clock::{millis, to_duration};
 use crate::payload::Payload;
 use crate::status::Counters;
@@ -133,6 +134,15 @@ impl<N: Network> Endpoint<N> {
     /// Sends a peer a message that is not specific to a group.
     pub(super) fn tell(&mut self, to: ServerId, message: &PeerMessage<&Message<Payload>>) {
         self.send(to, GROUP, message);
+    }
+
+    /// Tells a peer this server's lineage, at the start of a datagram, so that the next short message shares it.
+    pub(super) fn tell_lineage(&mut self, to: ServerId, claim: Claim) {
+        if let Some(address) = self.address(to) {
+            self.send_deferred(|it| it.to == address);
+            self.socket.flush();
+            self.socket.send(address, GROUP, &claim);
+        }
     }
 
     /// Answers a client of a group, which may be another server.

@@ -12,6 +12,8 @@ use spec::{Incarnation, LocalTime, Message, ServerId, ServerSet, Slot};
 use super::clocks::{Finding, PeerClock};
 use super::endpoint::Endpoint;
 use super::fencing::{Fence, FencedOff, OwnStart};
+use super::lag::Chosen;
+use super::lineage::{self, Lineage};
 use crate::clock::Pace;
 use crate::generation::Generation;
 use crate::payload::Payload;
@@ -19,7 +21,7 @@ use crate::settings::Settings;
 use crate::status::Status;
 use crate::telemetry::{Event, Heartbeat, Heartbeats, PeerReport, Reachability};
 use crate::wire::{Fenced, LogExtent, PeerMessage};
-use leasehold_transport::Network;
+use leasehold_transport::{Network, Received};
 
 #[derive(Debug, Default)]
 struct Peer {
@@ -59,12 +61,24 @@ pub(super) struct Peers {
     introduced: bool,
     /// None if heartbeats are off.
     heartbeats: Option<Heartbeats>,
+    chosen: Chosen,
+    lineage: Lineage,
 }
 
 impl Peers {
-    pub(super) fn new(me: ServerId, members: ServerSet, own: OwnStart) -> Self {
+    pub(super) fn new(me: ServerId, members: ServerSet, own: OwnStart, lineage: Lineage) -> Self {
         let (peers, others) = (Vec::new(), ServerSet::EMPTY);
-        let mut peers = Self { me, peers, others, own, settings: None, introduced: false, heartbeats: None };
+        let mut peers = Self {
+            me,
+            peers,
+            others,
+            own,
+            settings: None,
+            introduced: false,
+            heartbeats: None,
+            chosen: Chosen::default(),
+            lineage,
+        };
         peers.set_members(members);
         peers
     }
@@ -126,6 +140,31 @@ impl Peers {
         }
     }
 
+    /// Takes the lineage that a peer claims in a datagram. Returns an alarm if it is newly found to be of another cluster.
+    pub(super) fn on_claims(&mut self, from: ServerId, received: &Received) -> Option<String> {
+        let is_found = self.lineage.hear(from, received);
+        // What it said before must not be held against the server that takes its place.
+        *self.get_mut(from).filter(|_| is_found)? = Peer::default();
+        Some(lineage::complaint(from))
+    }
+
+    pub(super) fn lineage(&self) -> &Lineage {
+        &self.lineage
+    }
+
+    /// Takes this server's lineage, once it is stored, and tells the peers.
+    pub(super) fn set_lineage(&mut self, lineage: u64, endpoint: &mut Endpoint<impl Network>) {
+        self.lineage.set(lineage);
+        self.others().for_each(|(peer, _)| self.tell_settings(peer, true, endpoint));
+    }
+
+    /// Precedes settings and log extents, in the same datagram: a peer accepts no votes or promises before it has those.
+    fn tell_lineage(&self, to: ServerId, endpoint: &mut Endpoint<impl Network>) {
+        if let Some(claim) = self.lineage.claim() {
+            endpoint.tell_lineage(to, claim);
+        }
+    }
+
     /// A peer's incarnation, if its messages are accepted.
     pub(super) fn incarnation_of(&self, server: ServerId) -> Option<Incarnation> {
         self.get(server)?.fence.incarnation()
@@ -159,7 +198,10 @@ impl Peers {
         endpoint: &mut Endpoint<impl Network>,
     ) {
         if let Some(extent) = self.own.tell(durable_records, now) {
-            self.others().for_each(|(to, _)| endpoint.tell(to, &PeerMessage::LogExtent(extent)));
+            for (to, _) in self.others() {
+                self.tell_lineage(to, endpoint);
+                endpoint.tell(to, &PeerMessage::LogExtent(extent));
+            }
         }
     }
 
@@ -187,6 +229,7 @@ impl Peers {
 
     fn tell_settings(&self, to: ServerId, asks: bool, endpoint: &mut Endpoint<impl Network>) {
         if let Some(settings) = self.settings {
+            self.tell_lineage(to, endpoint);
             endpoint.tell(to, &PeerMessage::Settings { settings, asks });
         }
     }
@@ -386,6 +429,19 @@ impl Peers {
         server != self.me && self.get(server).is_some_and(|peer| !peer.reachability.is_heard(now))
     }
 
+    /// Notes how far the log goes, by this server's status and its peers'. Called at each heartbeat.
+    pub(super) fn note_chosen(&mut self, own: &Status, now: LocalTime) {
+        self.chosen.note(own.committed.max(self.furthest_committed()), now);
+    }
+
+    /// The voters that are catching up, given this server's status. A peer is judged as of its last heartbeat.
+    pub(super) fn catching_up(&self, own: &Status, now: LocalTime) -> ServerSet {
+        let peers = self.others().filter_map(|(server, peer)| Some((server, peer.reachability.applied()?)));
+        let all = peers.chain([(self.me, (own.applied, now))]);
+        let behind = all.filter(|&(_, (applied, at))| self.chosen.is_ahead_of(applied, at));
+        behind.map(|(server, _)| server).filter(|&server| own.membership.voters.contains(server)).collect()
+    }
+
     /// The highest slot that any peer reports as chosen.
     pub(super) fn furthest_committed(&self) -> Slot {
         let committed = self.others().filter_map(|(_, peer)| peer.reachability.committed());
@@ -403,7 +459,8 @@ mod tests {
     fn the_successor_is_who_has_most_of_those_that_are_heard_of() {
         let own = OwnStart::new(Generation::default(), 0, 0, LocalTime(0));
         let all = (0..4).map(ServerId).collect();
-        let (mut peers, view) = (Peers::new(ServerId(0), all, own), View::new(1, ServerId(0)));
+        let (mut peers, view) =
+            (Peers::new(ServerId(0), all, own, Lineage::default()), View::new(1, ServerId(0)));
         for (server, slot, at) in [(1, 9, 1), (2, 5, 7), (3, 7, 8)] {
             let message = Message::Accept { view, slot: Slot(slot) };
             peers.note_progress(ServerId(server), 0, &message, LocalTime(at));

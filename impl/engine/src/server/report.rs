@@ -41,11 +41,13 @@ impl<D: Storage, N: Network, S: StateMachine> Reporter<'_, D, N, S> {
 
     pub(super) fn report(&self, telemetry: &Telemetry) -> Option<Report> {
         let group = self.groups.first()?;
+        let status = self.status(group.id)?;
         Some(Report {
             cluster: self.setup.cluster,
             uptime: self.now - telemetry.events().started(),
             lease_term: group.replica.config().lease_term,
-            status: self.status(group.id)?,
+            catching_up: self.peers.catching_up(&status, self.now),
+            status,
             peers: self.peers.reports(self.now, self.io.endpoint.addresses()),
             event_counts: telemetry.event_counts(),
             drops: self.io.endpoint.drops(),

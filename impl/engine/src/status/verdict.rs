@@ -12,12 +12,14 @@ use super::{Standing, Status};
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Verdict {
     finding: Finding,
-    /// How many servers it has.
-    servers: u8,
-    /// Servers that do not answer.
-    down: u8,
-    /// Servers that answer but do not vote.
-    idle: u8,
+    /// Its voters.
+    servers: ServerSet,
+    /// Voters that do not answer.
+    down: ServerSet,
+    /// Voters that answer but do not vote.
+    idle: ServerSet,
+    /// Voters that vote, but lack chosen slots.
+    catching_up: ServerSet,
     /// Servers that see clocks out of step.
     apart: u8,
 }
@@ -37,7 +39,7 @@ enum Finding {
 /// How well a cluster works.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Health {
-    /// All is well.
+    /// All is well: every voter is up, votes, and has caught up.
     Well,
     /// It works, but needs attention.
     Impaired,
@@ -62,39 +64,59 @@ impl Health {
 
 impl Verdict {
     /// A removed server's verdict on its former cluster.
-    pub const OF_REMOVED: Self = Self { finding: Finding::Removed, servers: 0, down: 0, idle: 0, apart: 0 };
+    pub const OF_REMOVED: Self = Self {
+        finding: Finding::Removed,
+        servers: ServerSet::EMPTY,
+        down: ServerSet::EMPTY,
+        idle: ServerSet::EMPTY,
+        catching_up: ServerSet::EMPTY,
+        apart: 0,
+    };
 
     /// The verdict after querying `asked` servers and receiving `answers`. Only voters of the latest reported epoch count.
+    /// One round of answers cannot show who is catching up; [`Self::with_unready`] adds that.
     pub fn of<'a>(asked: usize, answers: impl IntoIterator<Item = &'a Status>) -> Self {
         let mut answers: Vec<_> = answers.into_iter().collect();
         let latest = answers.iter().max_by_key(|status| status.epoch).map(|status| status.membership.clone());
         let Membership { voters, phase1_quorum, phase2_quorum, .. } =
             latest.unwrap_or_else(|| Membership::of(ServerSet::EMPTY));
         answers.retain(|status| voters.contains(ServerId(status.server)));
-        let count = |is: fn(&Status) -> bool| {
-            let those = answers.iter().filter(|status| is(status)).count();
-            u8::try_from(those).unwrap_or(u8::MAX)
+        let those = |is: fn(&Status) -> bool| -> ServerSet {
+            answers.iter().filter(|status| is(status)).map(|status| ServerId(status.server)).collect()
         };
-        let (servers, answered, voting) = (voters.len(), count(|_| true), count(Status::votes));
-        let has_leader = count(|status| status.role == Standing::Leading) > 0;
+        let (answered, voting) = (those(|_| true), those(Status::votes));
+        let has_leader = !those(|status| status.role == Standing::Leading).is_empty();
         let needed = match has_leader {
             true => phase2_quorum,
             false => phase1_quorum.max(phase2_quorum),
         };
         let finding = match u8::try_from(asked) {
-            _ if answered == 0 => Finding::NoAnswer,
-            Ok(asked) if asked < servers => Finding::TooFewAsked(asked),
-            _ if voting < needed => Finding::NoQuorum,
+            _ if answered.is_empty() => Finding::NoAnswer,
+            Ok(asked) if asked < voters.len() => Finding::TooFewAsked(asked),
+            _ if voting.len() < needed => Finding::NoQuorum,
             _ if !has_leader => Finding::NoLeader,
             _ => Finding::Works,
         };
         Self {
             finding,
-            servers,
-            down: servers.saturating_sub(answered),
-            idle: answered - voting,
-            apart: count(|status| !status.clocks_apart.is_empty()),
+            servers: voters,
+            down: voters.without(answered),
+            idle: answered.without(voting),
+            catching_up: ServerSet::EMPTY,
+            apart: those(|status| !status.clocks_apart.is_empty()).len(),
         }
+    }
+
+    /// Adds voters, of any group, that could not stand in for a stopped server. Those that have `answered` are catching up, unless
+    /// they have another fault already; the others are down.
+    #[must_use]
+    pub fn with_unready(self, unready: ServerSet, answered: ServerSet) -> Self {
+        if self.finding != Finding::Works {
+            return self; // Nobody can catch up then.
+        }
+        let down = self.down.union(unready.without(answered));
+        let catching_up = self.catching_up.union(unready).without(down).without(self.idle);
+        Self { servers: self.servers.union(unready), down, catching_up, ..self }
     }
 
     /// The verdict's severity.
@@ -116,10 +138,15 @@ impl Verdict {
 
     fn faults(&self) -> String {
         let mut faults = String::new();
-        let all = [(self.down, "down"), (self.idle, "not voting"), (self.apart, "seeing clocks out of step")];
+        let all = [
+            (self.down.len(), "down"),
+            (self.idle.len(), "not voting"),
+            (self.catching_up.len(), "catching up"),
+            (self.apart, "seeing clocks out of step"),
+        ];
         for (number, are) in all.into_iter().filter(|(number, _)| *number > 0) {
             if faults.is_empty() {
-                faults = format!("{number} of {} servers {are}", self.servers);
+                faults = format!("{number} of {} servers {are}", self.servers.len());
             } else {
                 faults += &format!(", {number} {are}");
             }
@@ -141,7 +168,7 @@ impl fmt::Display for Verdict {
             Finding::NoAnswer => f.write_str("no server answers"),
             Finding::Removed => f.write_str("removed: ask the current members"),
             Finding::TooFewAsked(asked) => {
-                write!(f, "only {asked} of {} servers asked: name all of them", self.servers)
+                write!(f, "only {asked} of {} servers asked: name all of them", self.servers.len())
             }
         }
     }
@@ -205,6 +232,22 @@ mod tests {
         let apart = [0, 1, 2].map(|server| Status { server, ..status() });
         let apart = Verdict::of(3, &apart);
         assert_eq!(apart.to_string(), "3 of 3 servers seeing clocks out of step");
+    }
+
+    #[test]
+    fn all_is_not_well_while_a_voter_of_any_group_is_catching_up_and_no_server_counts_twice() {
+        let set = |servers: &[u8]| servers.iter().copied().map(ServerId).collect();
+        for (roles, unready, text) in [
+            ([Leading, Follower, Follower], &[][..], "all well"),
+            ([Leading, Follower, Follower], &[2], "1 of 3 servers catching up"),
+            ([Leading, Follower, Recovering], &[1, 2], "1 of 3 servers not voting, 1 catching up"),
+            ([Leading, Follower, Follower], &[3], "1 of 4 servers down"),
+        ] {
+            let verdict =
+                Verdict::of(3, &answers(&first(3), &roles)).with_unready(set(unready), set(&[0, 1, 2]));
+            assert_eq!(verdict.to_string(), text);
+            assert_eq!(verdict.health() == Health::Well, unready.is_empty());
+        }
     }
 
     #[test]

@@ -34,6 +34,7 @@ mod format;
 #[doc(hidden)]
 pub mod fuzzing;
 mod inspect;
+mod lineage;
 mod lock;
 #[cfg(test)]
 mod overlap_tests;
@@ -431,6 +432,14 @@ impl From<LogError> for StorageError {
 impl Storage for Log {
     fn note_settings(&mut self, settings: Settings) -> Result<(), StorageError> {
         Ok(settings::note(&self.dir, settings)?)
+    }
+
+    fn lineage(&self) -> Option<Option<u64>> {
+        Some(lineage::read(&self.dir))
+    }
+
+    fn note_lineage(&mut self, lineage: u64) -> Result<(), StorageError> {
+        Ok(lineage::note(&self.dir, lineage)?)
     }
 
     fn append(&mut self, group: u16, record: &Record<Payload>) {

@@ -120,6 +120,11 @@ impl Reachability {
         self.status.as_ref().map(|status| status.committed)
     }
 
+    /// The last slot that the peer has applied, and when it said so.
+    pub(crate) fn applied(&self) -> Option<(Slot, LocalTime)> {
+        self.status.as_ref().map(|status| status.applied).zip(self.heard)
+    }
+
     /// A report on the peer, without its address and clock.
     pub(crate) fn report(&self, server: ServerId, now: LocalTime) -> PeerReport {
         let heard = self.heard.map(|heard| now - heard);

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use spec::Span;
+use spec::{ServerSet, Span};
 
 use super::drops::Drops;
 use super::events::EventCounts;
@@ -24,6 +24,8 @@ pub struct Report {
     pub status: Status,
     /// Its information about its peers.
     pub peers: Vec<PeerReport>,
+    /// The voters of the first group, perhaps including this one, that have lacked a chosen slot for a while.
+    pub catching_up: ServerSet,
     /// Event counts since it started.
     pub event_counts: EventCounts,
     /// Dropped datagrams, by reason.
@@ -40,17 +42,17 @@ impl Report {
     /// Whether the cluster works, as this server sees it.
     #[must_use]
     pub fn verdict(&self) -> Verdict {
-        verdict(&self.status, &self.peers)
+        verdict(&self.status, &self.peers, self.catching_up)
     }
 }
 
 /// The cluster's health as seen by a server with this status and these peer reports.
-pub(crate) fn verdict(status: &Status, peers: &[PeerReport]) -> Verdict {
+pub(crate) fn verdict(status: &Status, peers: &[PeerReport], catching_up: ServerSet) -> Verdict {
     if status.role == Standing::Removed {
         return Verdict::OF_REMOVED;
     }
     let heard = peers.iter().filter(|peer| peer.is_heard()).flat_map(|peer| &peer.status);
-    Verdict::of(peers.len() + 1, heard.chain([status]))
+    Verdict::of(peers.len() + 1, heard.chain([status])).with_unready(catching_up, catching_up)
 }
 
 #[cfg(test)]
@@ -61,7 +63,7 @@ mod tests {
 
     #[test]
     fn a_server_that_was_removed_raises_no_alarm_about_those_that_tell_it_nothing() {
-        let verdict = verdict(&Status { role: Standing::Removed, ..status() }, &[]);
+        let verdict = verdict(&Status { role: Standing::Removed, ..status() }, &[], ServerSet::EMPTY);
         assert_eq!(
             (verdict.health(), verdict.to_string()),
             (Health::Unknown, "removed: ask the current members".into())

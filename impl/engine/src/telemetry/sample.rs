@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use leasehold_transport as transport;
-use spec::{Membership, ServerId, Slot, Span, View};
+use spec::{Membership, ServerId, ServerSet, Slot, Span, View};
 
 use super::{Drops, EventCounts, Histogram, PeerReport, Report, Work};
 use crate::clock::{Pace, Rates, millis};
@@ -50,6 +50,7 @@ pub fn report() -> Report {
         lease_term: millis(600),
         status: status(),
         peers: vec![peer(1, Some(millis(20))), peer(2, None)],
+        catching_up: ServerSet::EMPTY,
         event_counts: EventCounts { view_changes: 4, leases_renewed: 5, ..EventCounts::default() },
         drops: Drops::of(&transport::Counters::default(), 6, 8),
         syncs: histogram,

@@ -10,7 +10,7 @@ use super::format::{Position, SegmentHeader};
 use super::replay::Replay;
 use super::segment::{self, Segment, path_of, segments_in, sync_directory};
 use super::snapshots::snapshots_in;
-use super::{file, lock, replay};
+use super::{file, lineage, lock, replay};
 use crate::storage::identity::Identity;
 
 /// Implements [`Log::create`](super::Log::create).
@@ -24,6 +24,7 @@ pub(super) fn create(dir: &Path, identity: Identity, incarnation: u64) -> Result
             return Err(LogError::Begun { path: dir.to_owned(), found });
         }
     }
+    lineage::forget(dir)?;
     let header = SegmentHeader { identity, incarnation, segment: 1, start: Position::default() };
     Segment::create(dir, &header).map(drop)
 }

@@ -94,10 +94,14 @@ fn read<T>(path: &Path, parse: impl Fn(&str) -> Option<T>) -> Result<Option<T>, 
     }
 }
 
-/// Durably stores the settings for `dir`. Uses a temporary file, so that a crash leaves all or nothing.
+/// Durably stores the settings for `dir`.
 pub(super) fn note(dir: &Path, settings: Settings) -> Result<(), LogError> {
-    let (path, beside) = (dir.join(FILE), dir.join("settings.new"));
-    let text = toml::to_string(&settings).expect("settings are a table of numbers");
+    write(dir, FILE, &toml::to_string(&settings).expect("settings are a table of numbers"))
+}
+
+/// Durably writes a small file. Uses a temporary one, so that a crash leaves all or nothing.
+pub(super) fn write(dir: &Path, name: &str, text: &str) -> Result<(), LogError> {
+    let (path, beside) = (dir.join(name), dir.join(name).with_extension("new"));
     if fs::read(&path).is_ok_and(|there| there == text.as_bytes()) {
         return sync_directory(dir); // Its writer may have died before syncing the directory.
     }

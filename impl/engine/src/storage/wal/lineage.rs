@@ -1,0 +1,53 @@
+//! A file that stores the number which tells a cluster from others with the same id. Earlier releases ignore it.
+
+use std::fs;
+use std::io::ErrorKind;
+use std::path::Path;
+
+use super::error::LogError;
+use super::settings;
+
+const FILE: &str = "lineage";
+
+/// With a checksum, because a wrong number would shut a server out of its own cluster.
+fn text(lineage: u64) -> String {
+    format!("{lineage:016x} {:08x}\n", crc32c::crc32c(&lineage.to_le_bytes()))
+}
+
+/// The stored lineage. A missing or damaged file gives none, and the server learns it again.
+pub(super) fn read(dir: &Path) -> Option<u64> {
+    let found = fs::read_to_string(dir.join(FILE)).ok()?;
+    u64::from_str_radix(found.get(..16)?, 16).ok().filter(|&lineage| text(lineage) == found)
+}
+
+pub(super) fn note(dir: &Path, lineage: u64) -> Result<(), LogError> {
+    settings::write(dir, FILE, &text(lineage))
+}
+
+/// Removes the file that an earlier log may have left behind.
+pub(super) fn forget(dir: &Path) -> Result<(), LogError> {
+    let path = dir.join(FILE);
+    match fs::remove_file(&path) {
+        Err(error) if error.kind() != ErrorKind::NotFound => {
+            Err(LogError::disk(&path, 0, "remove the file")(error))
+        }
+        _ => Ok(()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::storage::wal::{Identity, Log};
+
+    #[test]
+    fn a_lineage_is_kept_unless_it_is_damaged_or_a_new_log_is_begun() {
+        let dir = tempfile::tempdir().unwrap();
+        note(dir.path(), 7).unwrap();
+        assert_eq!(read(dir.path()), Some(7));
+        Log::create(dir.path(), Identity { cluster: 1, server: 0 }, 0).unwrap();
+        assert_eq!(read(dir.path()), None);
+        fs::write(dir.path().join(FILE), text(7).replacen('0', "1", 1)).unwrap();
+        assert_eq!(read(dir.path()), None);
+    }
+}

@@ -1,0 +1,52 @@
+//! Two clusters with the same id and addresses do not mix.
+
+use std::fs;
+use std::process::Command;
+
+use crate::support::{Cluster, PROGRAM, assert_there, put, wait_for, wait_until};
+use leasehold::status::Status;
+use leasehold::testbed::free_addresses;
+
+#[test]
+fn a_server_left_over_from_an_earlier_cluster_stops_and_can_be_recovered_into_the_new_one() {
+    let mut old = Cluster::start();
+    let client = old.client();
+    (100..200).for_each(|index| put(&client, index));
+    old.await_equal();
+    (0..3).for_each(|server| old.kill(server));
+    let mut new = Cluster::new(old.addresses().into(), false, |_| String::new());
+    (0..2).for_each(|server| new.launch(server));
+    let client = new.client();
+    put(&client, 0);
+    wait_until("both have learnt it", || {
+        (0..2).all(|server| new.directory().join(format!("{server}/lineage")).exists())
+    });
+
+    old.launch(2);
+    let ended = wait_for("it stops", || old.process(2).unwrap().try_wait().unwrap());
+    assert_eq!(ended.code(), Some(21), "{}", old.said(2));
+    assert!(old.said(2).contains("another cluster than that of servers 0, 1"), "{}", old.said(2));
+    put(&client, 1);
+    assert_eq!(client.store().get("k100").wait().unwrap(), None);
+
+    fs::remove_dir_all(new.directory().join("2")).unwrap();
+    let recovered = Command::new(PROGRAM).args(["recover", "--config"]).arg(new.config_path(2)).output();
+    assert!(recovered.unwrap().status.success());
+    new.launch(2);
+    new.await_status(2, Status::votes);
+    new.kill(0);
+    put(&client, 2);
+    (0..3).for_each(|index| assert_there(&client, index));
+}
+
+#[test]
+fn a_server_that_catches_up_by_a_snapshot_takes_its_leaders_lineage() {
+    let addresses = free_addresses(3).unwrap();
+    let mut cluster = Cluster::new(addresses, false, |_| "snapshot_slots = 16\n".into());
+    (0..2).for_each(|server| cluster.launch(server));
+    let client = cluster.client();
+    (0..200).for_each(|index| put(&client, index));
+    cluster.launch(2);
+    let stored = |server: u8| fs::read(cluster.directory().join(format!("{server}/lineage"))).ok();
+    assert_eq!(Some(wait_for("it has a lineage", || stored(2))), stored(0));
+}
