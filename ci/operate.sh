@@ -96,9 +96,9 @@ END
 } >"$work/page.sh"
 cd "$work/checkout" || exit
 timeout 300 bash "$work/page.sh" </dev/null 2>&1 | tee "$work/said" || fail "a command of docs/operate.md failed"
-grep -qx 'the backup is whole' "$work/said" || fail "the backup was not compared"
+grep -qx 'the backup is whole' "$work/said" || fail "the backup was not restored"
 grep -qx 'the members are servers 0, 1, 3 now' "$work/said" || fail "server 2 was not replaced"
-(($(grep -cx 'all well' "$work/said") >= 3)) || fail "the upgrade did not wait until all was well"
+(($(grep -cx 'all well' "$work/said") >= 4)) || fail "the upgrade did not wait until all was well"
 
 echo "the unit, the alarms and the configuration of Prometheus"
 ssh 10.0.0.1 'systemd-analyze verify /etc/systemd/system/leasehold.service'
