@@ -39,6 +39,8 @@ pub(crate) fn run(samples: usize, groups: impl FnOnce(&mut Criterion)) {
         .warm_up_time(Duration::from_millis(500))
         .measurement_time(Duration::from_secs(3))
         .sample_size(samples)
+        // With the default of 100,000, analysis and plots take longer than the measurement.
+        .nresamples(5_000)
         .configure_from_args();
     groups(&mut criterion);
     criterion.final_summary();
