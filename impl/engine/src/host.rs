@@ -21,8 +21,8 @@ use crate::clock::millis;
 use crate::handlers::Replica;
 use crate::panic_context::PanicContext;
 use crate::payload::Payload;
-use crate::state_machine::{NotASnapshot, StateMachine};
-use crate::storage::snapshot::Content;
+use crate::state_machine::{Frozen, NotASnapshot, StateMachine};
+use crate::storage::snapshot::{Content, State};
 use crate::telemetry::Histogram;
 use crate::trace::Recorder;
 use crate::wire::{Answer, Response};
@@ -90,7 +90,9 @@ pub(crate) struct Host<S> {
     last_read: ReadId,
     queued: Vec<Delivery<Payload>>,
     /// A snapshot for a [`Delivery::Restore`] to install.
-    incoming: Option<Content>,
+    incoming: Option<(Content, State)>,
+    /// States that were replaced or never used, for another thread to free.
+    obsolete: Vec<State>,
     /// The slot of the restored snapshot; the state machine already reflects everything up to it.
     restored: Slot,
     feed: ChangeFeed,
@@ -112,7 +114,7 @@ impl<S: StateMachine> Host<S> {
         addresses: BTreeMap<ServerId, SocketAddr>,
         machine: S,
         (proposals, local_reads, follower_reads): (LocalProposals, LocalReads, FollowerReads),
-        incoming: Option<Content>,
+        incoming: Option<(Content, State)>,
     ) -> Self {
         Self {
             group,
@@ -124,6 +126,7 @@ impl<S: StateMachine> Host<S> {
             last_read: 0,
             queued: Vec::new(),
             incoming,
+            obsolete: Vec::new(),
             restored: Slot::NONE,
             feed: ChangeFeed::default(),
             digest: Digest::default(),
@@ -137,21 +140,34 @@ impl<S: StateMachine> Host<S> {
     }
 
     /// Keeps a received snapshot for the handlers to restore, if it is ahead of the replica.
-    pub(crate) fn offer_state(&mut self, content: Content, replica: &Replica) {
-        if content.slot() > replica.applied() {
-            self.incoming = Some(content);
-        }
+    pub(crate) fn offer_state(&mut self, head: Content, state: State, replica: &Replica) {
+        let unused = if head.slot() > replica.applied() {
+            self.incoming.replace((head, state))
+        } else {
+            Some((head, state))
+        };
+        self.obsolete.extend(unused.map(|(_, state)| state));
     }
 
-    /// Snapshots the state, results and sessions, once everything is applied; none if the state machine provides no snapshot.
-    pub(crate) fn snapshot(&self, replica: &Replica) -> Option<Content> {
-        let state = self.machine.snapshot()?.into();
-        Some(Content {
-            protocol: replica.snapshot(),
-            results: self.results.clone(),
-            chain: self.digest.chain(),
-            state,
-        })
+    /// Whether the next deliveries may call [`StateMachine::restore`], which takes as long as the state is large.
+    pub(crate) fn may_restore_from_bytes(&self) -> bool {
+        matches!(self.incoming, Some((_, State::Bytes(_))))
+    }
+
+    /// A state that is no longer needed.
+    pub(crate) fn take_obsolete(&mut self) -> Option<State> {
+        self.obsolete.pop()
+    }
+
+    /// A snapshot's head and state, once everything is applied; none if the state machine provides no snapshot.
+    pub(crate) fn snapshot(&self, replica: &Replica) -> Option<(Content, Frozen)> {
+        let serialised = || {
+            let bytes = self.machine.snapshot()?;
+            Some::<Frozen>(Box::new(move |out| out.write_all(&bytes)))
+        };
+        let state = self.machine.freeze().or_else(serialised)?;
+        let (results, chain) = (self.results.clone(), self.digest.chain());
+        Some((Content { protocol: replica.snapshot(), results, chain, ..Content::default() }, state))
     }
 
     pub(crate) fn machine(&self) -> &S {
@@ -287,8 +303,9 @@ impl<S: StateMachine> Host<S> {
     }
 
     fn restore(&mut self) -> Result<(), NotASnapshot> {
-        let Some(content) = self.incoming.take() else { return Ok(()) };
-        self.machine.restore(&content.state.0)?;
+        let Some((content, mut state)) = self.incoming.take() else { return Ok(()) };
+        state.move_into(&mut self.machine)?;
+        self.obsolete.push(state);
         self.restored = content.slot();
         self.proposals.on_restore();
         self.digest.restore(content.chain, content.slot());

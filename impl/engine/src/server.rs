@@ -27,6 +27,8 @@ mod report;
 mod setup;
 mod snapshot_fetch;
 mod snapshot_io;
+mod snapshot_receive;
+mod snapshot_send;
 mod snapshots;
 mod tracing;
 
@@ -51,7 +53,7 @@ use crate::rng::Rng;
 use crate::settings::Settings;
 use crate::state_machine::{NotASnapshot, StateMachine};
 use crate::status::{Standing, Status};
-use crate::storage::{Storage, StorageError, checkpoint};
+use crate::storage::{Storage, StorageError, checkpoint, task};
 use crate::telemetry::{Event, Events, Heartbeat, Report, Telemetry, verdict};
 use crate::trace::{Origin as TraceOrigin, Out, Recorder};
 use crate::wire::{Answer, Ask, PeerMessage, Request, Response};
@@ -117,7 +119,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         self.run_timers();
         // After the timers, which may queue the state machine's own update for the time that has passed.
         self.submit_local_updates();
-        self.end_snapshots()?;
+        self.advance_snapshots()?;
         self.deliver_to_self();
         self.flush();
         // Sync before replying: the other servers are waiting for these records, and more clients are waiting for those servers.
@@ -127,7 +129,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         self.compare_states()?;
         self.groups.leave_removed(&mut self.io);
         if !self.is_disk_full() {
-            snapshot_io::begin_due(&mut self.groups, &mut self.io, self.clock.now());
+            snapshot_io::begin_due(&mut self.groups, &mut self.io, &self.clock, &mut self.alarms);
         }
         self.observe();
         if self.send_heartbeat() {
@@ -316,20 +318,12 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
             PeerMessage::TimeoutNow => self.campaign(group),
             PeerMessage::SnapshotAsk(ask) => {
                 if let Some(group) = self.groups.get_mut(group) {
-                    snapshot_io::on_request(
-                        group,
-                        &mut self.io,
-                        (from, ask),
-                        self.setup.datagram_bytes,
-                        self.clock.now(),
-                    );
+                    group.sending.on_request(from, ask, now);
                 }
             }
             PeerMessage::SnapshotPiece(piece) => {
                 if let Some(group) = self.groups.get_mut(group) {
-                    self.alarms.extend(
-                        snapshot_io::on_piece(group, &mut self.io, (from, piece), self.clock.now()).err(),
-                    );
+                    group.fetching.on_piece(from, piece, now);
                 }
             }
             PeerMessage::StateHash(report) => {
@@ -364,12 +358,25 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         }
     }
 
-    /// Logs and installs the snapshots that have become durable.
-    fn end_snapshots(&mut self) -> Result<(), Stopped> {
+    /// Picks up what has been done for snapshots in the background, and has the handlers drop some of the values that they cover.
+    fn advance_snapshots(&mut self) -> Result<(), Stopped> {
+        self.end_snapshot_writes()?;
+        let Self { groups, io, setup, alarms, clock, .. } = self;
+        snapshot_io::advance_transfers(groups, io, setup.datagram_bytes, alarms, clock.now())?;
+        let policy = self.groups.snapshot_policy();
+        let next = |group: &Group<S>| Some((group.id, group.next_compaction(policy)?));
+        let compaction = self.groups.hosted().find_map(next);
+        if let Some((id, snapshot)) = compaction {
+            self.input(id, Input::Install(snapshot));
+        }
+        Ok(())
+    }
+
+    fn end_snapshot_writes(&mut self) -> Result<(), Stopped> {
         while let Some(written) = self.io.journal.storage().end_snapshot()? {
             let id = written.group;
             match snapshot_io::on_written(&mut self.groups, &mut self.io, written, self.clock.now()) {
-                Ok(Some(snapshot)) => self.input(id, Input::Install(snapshot)),
+                Ok(Some(fetched)) => self.input(id, Input::Install(fetched)),
                 Ok(None) => {}
                 Err(alarm) => self.alarms.push(alarm),
             }
@@ -422,8 +429,19 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
     fn apply_and_reply(&mut self) -> Result<(), NotASnapshot> {
         self.follow_members();
         let now = self.clock.now();
-        for Group { host, replica, .. } in self.groups.hosted_mut() {
-            host.deliver_queued(replica, now, &mut self.replies, self.io.recorder())?;
+        for group in self.groups.hosted_mut() {
+            let begun = group.host.may_restore_from_bytes().then(|| self.clock.now());
+            group.host.deliver_queued(&group.replica, now, &mut self.replies, self.io.recorder())?;
+            if let Some(begun) = begun {
+                self.alarms.extend(group.alarm_if_slow(
+                    "restore",
+                    "`loader` and `install`",
+                    self.clock.now() - begun,
+                ));
+            }
+            while let Some(state) = group.host.take_obsolete() {
+                task::discard(self.io.journal.storage(), state);
+            }
         }
         for reply in self.replies.drain(..) {
             match reply {
@@ -466,7 +484,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
             return;
         }
         let now = self.clock.now();
-        snapshot_io::request_pieces(&mut self.groups, &mut self.io, now);
+        snapshot_io::run_timers(&mut self.groups, &mut self.io, now);
         for id in self.groups.hosted_ids() {
             while let Some(timer) = self.groups.get_mut(id).and_then(|group| group.timers.take_due(now)) {
                 let _context = PanicContext::new(|| (id, timer));

@@ -1,11 +1,14 @@
 //! Storage for records and snapshots.
 
 use std::error::Error;
+use std::io;
 use std::path::PathBuf;
 
+mod blob;
 pub mod checkpoint;
 pub mod identity;
 pub mod snapshot;
+pub(crate) mod task;
 #[doc(hidden)]
 pub mod usage;
 pub mod wal;
@@ -15,9 +18,16 @@ use thiserror::Error;
 
 use crate::payload::Payload;
 use crate::settings::Settings;
-use crate::storage::snapshot::Content;
+use crate::state_machine::Frozen;
+use crate::storage::snapshot::{Body, Content};
+pub use blob::Blob;
+
+/// Work for [`Storage::spawn`].
+pub type Work = Box<dyn FnOnce() + Send>;
 
 /// An append-only store of records, in order, shared by all groups of a node, and each group's snapshots.
+///
+/// The provided methods keep snapshots in memory and work on the caller's thread. A storage for large states overrides all four.
 pub trait Storage {
     /// Stores the settings under which all data here is written; durable on return. Called before the first sync of a record that
     /// depends on them.
@@ -84,6 +94,40 @@ pub trait Storage {
     /// # Errors
     /// If it is damaged, or cannot be read.
     fn read_snapshot(&self, group: u16, slot: Slot) -> Result<Content, SnapshotError>;
+
+    /// Like [`Storage::begin_snapshot`], for a state that is still to be serialised. `head` is the content without the state, and is
+    /// what [`Storage::end_snapshot`] may return.
+    ///
+    /// # Errors
+    /// If `state` fails before this returns. No write has begun then.
+    fn begin_frozen_snapshot(&mut self, group: u16, head: Content, state: Frozen) -> io::Result<()> {
+        let mut bytes = Vec::new();
+        state(&mut bytes)?;
+        self.begin_snapshot(group, Content { state: bytes.into(), ..head });
+        Ok(())
+    }
+
+    /// Opens a snapshot. This should not read its body, which the caller checks.
+    ///
+    /// # Errors
+    /// If it is known to be damaged, or cannot be opened.
+    fn open_snapshot(&self, group: u16, slot: Slot) -> Result<Body, SnapshotError> {
+        let body = self.read_snapshot(group, slot)?.encode();
+        Ok(Body::in_memory(body, slot, format!("of group {group} up to slot {slot}")))
+    }
+
+    /// Empty room for a snapshot that is arriving. It need not survive a crash, and is freed when the blob is dropped.
+    ///
+    /// # Errors
+    /// If there is none.
+    fn scratch(&mut self) -> io::Result<Blob> {
+        Ok(Blob::in_memory(Vec::new()))
+    }
+
+    /// Runs work on snapshots, in the order given. It should run in the background, and the server be woken after it.
+    fn spawn(&mut self, work: Work) {
+        work();
+    }
 }
 
 /// The outcome of a snapshot write.

@@ -38,6 +38,7 @@ mod hardware;
 mod inject;
 mod judge;
 mod keys;
+mod ledger;
 mod links;
 mod members;
 mod payers;
@@ -47,6 +48,9 @@ mod report;
 #[cfg(test)]
 mod router_tests;
 mod snapshot_store;
+#[cfg(test)]
+mod snapshot_tests;
+mod state_cost;
 #[cfg(test)]
 pub(crate) mod tests;
 mod trace;

@@ -3,17 +3,23 @@
 use spec::{Durable, Epoch, LocalTime, Record, Role, Slot, Snapshot, Span};
 
 use super::journal::Journal;
-use super::snapshot_fetch::{Fetch, Sending};
-use super::snapshots::{INTERVALS_PUT_OFF_MAX, Origin, Progress, SnapshotPolicy};
-use crate::clock::millis;
+use super::snapshot_fetch::Fetch;
+use super::snapshot_receive::Receiving;
+use super::snapshot_send::Sending;
+use super::snapshots::{Origin, Progress, SnapshotPolicy};
+use crate::clock::{millis, to_millis};
 use crate::handlers::Replica;
 use crate::host::Host;
-use crate::state_machine::StateMachine;
+use crate::state_machine::{Frozen, StateMachine};
 use crate::storage::Storage;
 use crate::storage::checkpoint::checkpoint;
-use crate::storage::snapshot::Content;
+use crate::storage::snapshot::{Content, State};
+use crate::storage::task::discard;
 use crate::timers::Timers;
 
+/// The most slots and bytes that the handlers drop in one step.
+const DROPPED_SLOTS_MAX: u64 = 4096;
+const DROPPED_BYTES_MAX: usize = 4 << 20;
 /// How long a home server must be ready before it gets the leadership back, so that a flapping server does not lead.
 const HOME_AFTER: Span = millis(5_000);
 
@@ -31,6 +37,9 @@ pub(super) struct Group<S> {
     pub(super) sending: Sending,
     /// The snapshot that is fetched from another server.
     pub(super) fetching: Fetch,
+    pub(super) receiving: Receiving,
+    /// The state of a fetched snapshot, while its file is being written.
+    pub(super) fetched: Option<State>,
     /// The epoch whose members are known to the rest of the server.
     known_epoch: Option<Slot>,
     /// The epoch for which this server has asked for a slot.
@@ -40,8 +49,7 @@ pub(super) struct Group<S> {
 }
 
 impl<S: StateMachine> Group<S> {
-    pub(super) fn new(id: u16, replica: Replica, host: Host<S>, now: LocalTime) -> Self {
-        let snapshots = Progress::since(replica.history().base());
+    pub(super) fn new(id: u16, replica: Replica, host: Host<S>, snapshots: Progress, now: LocalTime) -> Self {
         let (timers, sending, fetching) = (Timers::default(), Sending::default(), Fetch::default());
         Self {
             id,
@@ -52,6 +60,8 @@ impl<S: StateMachine> Group<S> {
             snapshots,
             sending,
             fetching,
+            receiving: Receiving::default(),
+            fetched: None,
             known_epoch: None,
             asked_slot: None,
             leads_for_another: None,
@@ -70,7 +80,8 @@ impl<S: StateMachine> Group<S> {
 
     /// The next deadline.
     pub(super) fn next(&self) -> Option<LocalTime> {
-        let next = [self.timers.next(), self.host.next(), self.sending.next(), self.fetching.next()];
+        let drops = self.snapshots.released(self.replica.history().base()).map(|_| LocalTime(i64::MIN));
+        let next = [drops, self.timers.next(), self.host.next(), self.sending.next(), self.fetching.next()];
         next.into_iter().flatten().min()
     }
 
@@ -89,20 +100,56 @@ impl<S: StateMachine> Group<S> {
         since.is_some() && self.leads_for_another.is_none()
     }
 
-    /// A snapshot of the state, if one is due. All effects must have been executed.
-    pub(super) fn snapshot_if_due(&mut self, policy: SnapshotPolicy, now: LocalTime) -> Option<Content> {
+    /// The head and state of a snapshot, if one is due. All effects must have been executed.
+    pub(super) fn snapshot_if_due(
+        &mut self,
+        policy: SnapshotPolicy,
+        now: LocalTime,
+    ) -> Option<(Content, Frozen)> {
         let Self { replica, host, snapshots, .. } = self;
-        let intervals = if self.sending.is_in_use(now) { INTERVALS_PUT_OFF_MAX } else { 1 };
+        let is_sending = self.sending.is_in_use(now);
         let (applied, applied_bytes) = (replica.applied(), host.work().applied_bytes);
+        if !is_sending {
+            snapshots.release_if_due(applied, applied_bytes, policy);
+        }
         let policy = snapshots.in_turn(policy, replica.config().me, &replica.epoch().membership);
         snapshots.note_repair(replica.repairing().is_some());
-        if !snapshots.is_due(applied, applied_bytes, policy, intervals) {
+        if !snapshots.is_due(applied, applied_bytes, policy, is_sending) {
             return None;
         }
         snapshots.begin_try(applied, applied_bytes);
-        let content = host.snapshot(replica)?;
-        snapshots.begin(Origin::Own);
-        Some(content)
+        host.snapshot(replica)
+    }
+
+    /// An alarm, if a method of the state machine has held up the server for half a lease. `instead` names what avoids that.
+    pub(super) fn alarm_if_slow(&self, method: &str, instead: &str, took: Span) -> Option<String> {
+        let config = self.replica.config();
+        let lease = if config.lease_term > Span::ZERO { config.lease_term } else { config.election_timeout };
+        (took.times(2) >= lease).then(|| {
+            format!(
+                "this server stood still for {:.0} ms in the `{method}` of group {}; from about {:.0} ms on, that unseats a leader. \
+                 If the machine was not overloaded, let the state machine implement {instead}, or raise `lease_ms`",
+                to_millis(took),
+                self.id,
+                to_millis(lease)
+            )
+        })
+    }
+
+    /// What to install so that the handlers drop the next values that a snapshot covers. Its slot may be below that snapshot's, which
+    /// is then the one on disk. Nobody sees the difference: the handlers read its sessions and epoch only at a start, from the disk.
+    pub(super) fn next_compaction(&self, policy: SnapshotPolicy) -> Option<Snapshot> {
+        let history = self.replica.history();
+        let released = self.snapshots.released(history.base())?;
+        // Short intervals are divided too, so that tests take the path that a large state takes.
+        let slots = usize::try_from((policy.slots / 4).clamp(1, DROPPED_SLOTS_MAX)).unwrap_or(1);
+        let mut bytes = 0;
+        let last = history.above(history.base()).enumerate().find(|(count, (_, entry))| {
+            bytes += entry.command.size_bytes();
+            count + 1 >= slots || bytes >= DROPPED_BYTES_MAX
+        });
+        let slot = last.map_or(released.slot, |(_, (slot, _))| slot.min(released.slot));
+        Some(Snapshot { slot, ..released.clone() })
     }
 
     /// Logs a new checkpoint if this group keeps the log from being trimmed and the checkpoint is small.
@@ -118,9 +165,13 @@ impl<S: StateMachine> Group<S> {
         {
             return;
         }
+        if snapshots.is_unwritten() {
+            snapshots.note_checkpoint(all.0);
+            return snapshots.ask_now();
+        }
         let Durable { history, sessions, epoch, .. } = replica.durable();
         let known = Snapshot { slot: history.base(), sessions: sessions.clone(), epoch: epoch.clone() };
-        let latest = snapshots.held_back().filter(|latest| latest.slot > known.slot).cloned();
+        let latest = snapshots.latest().filter(|latest| latest.slot > known.slot).cloned();
         self.log_checkpoint(latest.unwrap_or(known), all.0, journal);
     }
 
@@ -139,35 +190,50 @@ impl<S: StateMachine> Group<S> {
         }
     }
 
-    /// Finishes a snapshot write, and logs its record if it is durable. Returns the snapshot for the handlers to install.
+    /// Notes that the write of this server's own snapshot has begun, and logs its record if that is safe already.
+    pub(super) fn on_snapshot_begun<D: Storage>(
+        &mut self,
+        snapshot: Snapshot,
+        all: u64,
+        journal: &mut Journal<D>,
+    ) {
+        self.snapshots.begin(Origin::Own);
+        if !self.snapshots.is_unwritten() && snapshot.slot > self.snapshots.logged() {
+            self.snapshots.note_logged(snapshot.slot);
+            self.log_checkpoint(snapshot, all, journal);
+        }
+    }
+
+    /// Finishes a snapshot write, and logs its record if that is still to be done. Returns a fetched snapshot, for the handlers to
+    /// install.
     ///
     /// # Errors
     /// An alarm, if it could not be written.
-    pub(super) fn log_snapshot<D: Storage>(
+    pub(super) fn on_snapshot_written<D: Storage>(
         &mut self,
-        content: Content,
+        head: Content,
         written: Result<(), String>,
         (now, all): (LocalTime, u64),
         journal: &mut Journal<D>,
     ) -> Result<Option<Snapshot>, String> {
-        let Some(origin) = self.snapshots.end(written.is_ok(), now) else { return Ok(None) };
-        let slot = content.slot();
-        written.map_err(|reason| match origin {
-            Origin::Own => {
-                format!("no snapshot up to slot {slot} was taken, so the log is kept and grows: {reason}")
-            }
-            Origin::Fetched => format!("a snapshot that was fetched could not be kept: {reason}"),
-        })?;
-        if slot <= self.snapshots.logged() {
-            return Ok(None); // A local snapshot at least as recent came first; this one is deleted along with it.
+        let Some(origin) = self.snapshots.end() else { return Ok(None) };
+        let (snapshot, logged) = (head.protocol.clone(), self.snapshots.logged());
+        let state = self.fetched.take_if(|_| origin == Origin::Fetched);
+        // A later snapshot came first; this one is deleted along with it.
+        let is_obsolete = snapshot.slot < logged || snapshot.slot == logged && !self.snapshots.is_unwritten();
+        if written.is_err() || is_obsolete {
+            state.into_iter().for_each(|state| discard(journal.storage(), state));
+            return written
+                .map(|()| None)
+                .map_err(|reason| self.snapshots.fail(origin, snapshot.slot, &reason, now));
         }
-        let snapshot = content.protocol.clone();
-        self.snapshots.note_logged(slot, origin);
-        self.log_checkpoint(snapshot.clone(), all, journal);
-        if origin == Origin::Own {
-            return Ok(self.snapshots.hold_back(snapshot));
+        if snapshot.slot > logged {
+            self.snapshots.note_logged(snapshot.slot);
+            self.log_checkpoint(snapshot.clone(), all, journal);
         }
-        self.host.offer_state(content, &self.replica);
+        self.snapshots.note_durable(&snapshot, origin);
+        let Some(state) = state else { return Ok(None) };
+        self.host.offer_state(head, state, &self.replica);
         Ok(Some(snapshot))
     }
 }

@@ -8,6 +8,7 @@ use super::execute::Io;
 use super::group::Group;
 use super::peers::Peers;
 use super::setup::Setup;
+use super::snapshots::Progress;
 use crate::handlers;
 use crate::host::Host;
 use crate::host::follower_reads::FollowerReads;
@@ -18,6 +19,7 @@ use crate::payload::Payload;
 use crate::state_machine::StateMachine;
 use crate::storage::Storage;
 use crate::storage::checkpoint::{self, Start};
+use crate::storage::snapshot::Verified;
 
 /// What a group starts from.
 pub(super) struct GroupStart<'a, S> {
@@ -48,16 +50,22 @@ impl<S: StateMachine> GroupStart<'_, S> {
             records.splice(..0, foundation.records(setup.server));
             checkpoint::founded(foundation, &machine)
         });
-        let Start { mut durable, content, alarms: damage } =
-            checkpoint::start(io.journal.storage(), id, founded, &records);
-        let snapshot = content.as_ref().map(|content| &content.protocol);
-        let unlogged = snapshot.filter(|it| !checkpoint::is_logged(it.slot, &records)).cloned();
+        let Start { mut durable, snapshot, alarms: damage } =
+            checkpoint::start(io.journal.storage(), id, founded.as_ref(), &records);
+        let protocol = snapshot.as_ref().map(|snapshot| &snapshot.head.protocol);
+        let unlogged = protocol.filter(|it| !checkpoint::is_logged(it.slot, &records)).cloned();
         let slot = durable.lacks;
         let members = durable.epoch.as_ref().map_or(config.servers, |epoch| epoch.membership.voters.len());
         if slot > durable.history.committed() && members < 2 {
             return Err(GroupError::Lost { group: id, slot, alarms: damage.join("; ") });
         }
         alarms.extend(damage);
+        let progress_of_snapshots = Progress::since(durable.history.base())
+            .with_size(snapshot.as_ref().map_or(0, |snapshot| snapshot.body.edition().bytes))
+            .with_unwritten(checkpoint::is_logged(durable.history.base().next(), &records));
+        drop(records); // Before the state is loaded, to lower the peak of memory.
+        let load = |snapshot: Verified| snapshot.load(machine.loader()).map(|state| (snapshot.head, state));
+        let incoming = snapshot.map(load).transpose()?;
         let incarnation = setup.generation.incarnation();
         if incarnation > durable.incarnation {
             // The records do not mention this incarnation, so the earlier state is lost. No extra sync is needed: the disk itself
@@ -76,8 +84,8 @@ impl<S: StateMachine> GroupStart<'_, S> {
         let mut effects = Effects::new();
         let (replica, listed) = handlers::start(setup.rules, config, durable, now, &mut effects)?;
         let addresses = io.endpoint.addresses().clone();
-        let host = Host::new(id, addresses, machine, (proposals, local_reads, follower_reads), content);
-        let mut group = Group::new(id, replica, host, now);
+        let host = Host::new(id, addresses, machine, (proposals, local_reads, follower_reads), incoming);
+        let mut group = Group::new(id, replica, host, progress_of_snapshots, now);
         io.execute(listed, &mut group, now);
         if let Some(snapshot) = unlogged {
             // A crash may come between a snapshot's file and its record. If the file is damaged later, only the record tells this

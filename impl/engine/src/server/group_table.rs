@@ -14,6 +14,7 @@ use crate::members::Foundation;
 use crate::payload::Payload;
 use crate::settings::Settings;
 use crate::state_machine::StateMachine;
+use crate::storage::task::discard;
 use crate::storage::{Storage, checkpoint};
 use crate::wire::GROUP;
 
@@ -189,6 +190,11 @@ impl<S: StateMachine> GroupTable<S> {
         let tombstone = checkpoint::tombstone(replica.epoch(), replica.applied(), io.endpoint.me());
         io.journal.append(id, &tombstone);
         self.note_left(id, &replica.epoch().membership, tombstone, io);
+        // A frozen view shares the machine's state and outlives it, so that the state is freed in the background too.
+        let Group { replica, host, sending, receiving, fetched, .. } = group;
+        let state = host.machine().freeze();
+        drop(host);
+        discard(io.journal.storage(), (replica, state, sending, receiving, fetched));
     }
 
     /// Notes a group that this server has left, and must never host again.

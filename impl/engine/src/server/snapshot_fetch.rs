@@ -1,97 +1,31 @@
-//! Snapshot transfer. The lagging server requests one window of bytes at a time, and the next once that is complete. So the
+//! The receiver's side of a snapshot transfer. The lagging server requests one window of bytes at a time, and the next once that is complete. So the
 //! transfer never outruns either side or the network, and lost, late or duplicate pieces are harmless. Received bytes are kept if
 //! either side stalls, the source restarts, or another source with the same snapshot takes over.
 
 use std::collections::BTreeMap;
 
 use spec::{LocalTime, ServerId, Slot, Span};
-use thiserror::Error;
 
 use crate::clock::millis;
 use crate::payload::Payload;
-use crate::storage::Storage;
-use crate::storage::snapshot::Content;
 use crate::wire::{Edition, SnapshotAsk, SnapshotPiece};
 
 /// Bytes per request.
-const WINDOW_BYTES: u64 = 64 << 10;
-/// Space reserved in a piece's datagram for everything but its data.
-const OVERHEAD_BYTES: usize = 160;
-const PIECE_BYTES_MAX: usize = 16 << 10;
-/// Maximum size of a fetched snapshot.
-const SNAPSHOT_BYTES_MAX: u64 = 8 << 30;
+pub(super) const WINDOW_BYTES: u64 = 64 << 10;
+/// No more is requested while this many bytes wait for the disk.
+const WAITING_BYTES_MAX: u64 = 64 * WINDOW_BYTES;
 /// Retransmission timeout.
 const ASK_AGAIN_AFTER: Span = millis(50);
 /// Timeout after which a silent source is replaced.
 const SILENT_MAX: Span = millis(1_000);
-/// After a request, a snapshot stays in memory and the next is postponed for this long plus twice the transfer time so far: the
-/// receiver has to write it, restore it and learn the slots after it.
-const KEPT_FOR_MIN: Span = millis(500);
-/// Upper limit on that time.
-const KEPT_FOR_MAX: Span = millis(5_000);
 
-/// The snapshot that others are fetching from here.
-#[derive(Debug, Default)]
-pub(super) struct Sending {
-    current: Option<(Edition, Payload)>,
-    /// The time of the first request after an idle period.
-    since: Option<LocalTime>,
-    until: Option<LocalTime>,
-}
-
-impl Sending {
-    pub(super) fn is_in_use(&self, now: LocalTime) -> bool {
-        self.until.is_some_and(|until| now < until)
-    }
-
-    /// Notes a request, which extends the time that the snapshot is kept.
-    fn note_ask(&mut self, now: LocalTime) {
-        let on_its_way = now - *self.since.get_or_insert(now);
-        let kept_for = KEPT_FOR_MIN.0.saturating_add(on_its_way.times(2).0);
-        self.until = Some(now + Span(kept_for).min(KEPT_FOR_MAX));
-    }
-
-    /// When the snapshot may be dropped from memory.
-    pub(super) fn next(&self) -> Option<LocalTime> {
-        self.until
-    }
-
-    /// Drops the snapshot from memory once requests have stopped.
-    pub(super) fn forget_unused(&mut self, now: LocalTime) {
-        if !self.is_in_use(now) {
-            *self = Self::default();
-        }
-    }
-
-    /// The requested pieces, each sized to fit `datagram_bytes`; none if the group has no such snapshot.
-    pub(super) fn pieces(
-        &mut self,
-        group: u16,
-        ask: SnapshotAsk,
-        storage: &impl Storage,
-        datagram_bytes: usize,
-        now: LocalTime,
-    ) -> Option<Vec<SnapshotPiece>> {
-        if self.current.as_ref().is_none_or(|(edition, _)| edition.slot < ask.least) {
-            let slots = storage.snapshots(group).into_iter().filter(|&slot| slot >= ask.least);
-            let content = slots.filter_map(|slot| storage.read_snapshot(group, slot).ok()).next()?;
-            let body = Payload::from(content.encode());
-            let checksum = crc32c::crc32c(&body.0);
-            let edition = Edition { slot: content.slot(), bytes: body.0.len() as u64, checksum };
-            self.current = Some((edition, body));
-        }
-        self.note_ask(now);
-        let (edition, body) = self.current.clone()?;
-        let offset = if ask.edition == Some(edition) { ask.offset } else { 0 };
-        let piece_bytes = datagram_bytes.saturating_sub(OVERHEAD_BYTES).clamp(64, PIECE_BYTES_MAX);
-        let start = usize::try_from(offset.min(edition.bytes)).unwrap_or(body.0.len());
-        let end = usize::try_from((offset + WINDOW_BYTES).min(edition.bytes)).unwrap_or(body.0.len());
-        let pieces = (start..end).step_by(piece_bytes).map(|at| {
-            let bytes = Payload::from(&body.0[at..(at + piece_bytes).min(end)]);
-            SnapshotPiece { edition, offset: at as u64, bytes }
-        });
-        Some(pieces.collect())
-    }
+/// What has arrived of a snapshot.
+#[derive(PartialEq, Eq, Debug)]
+pub(super) enum Received {
+    /// The next bytes. The offset is 0 again if the source has changed to another snapshot.
+    Bytes { offset: u64, bytes: Vec<u8> },
+    /// All bytes have been handed over, and the fetch is over. They are not checked yet.
+    End { from: ServerId, edition: Edition },
 }
 
 /// The snapshot that this server is fetching, if any.
@@ -125,31 +59,43 @@ impl Fetch {
             self.0 = None;
             return None;
         }
-        Some((fetching.from, fetching.ask(now)))
+        let ask = fetching.ask(now);
+        (!fetching.is_complete() && !fetching.is_backed_up()).then_some((fetching.from, ask))
     }
 
-    /// Takes a piece. Returns the snapshot once it is complete.
-    ///
-    /// # Errors
-    /// If the snapshot is corrupt.
-    pub(super) fn take(
-        &mut self,
-        from: ServerId,
-        piece: SnapshotPiece,
-        now: LocalTime,
-    ) -> Result<Option<Content>, Altered> {
-        if !self.0.as_mut().is_some_and(|fetching| fetching.take(from, piece, now)) {
-            return Ok(None);
+    pub(super) fn is_active(&self) -> bool {
+        self.0.is_some()
+    }
+
+    pub(super) fn cancel(&mut self) {
+        self.0 = None;
+    }
+
+    pub(super) fn on_piece(&mut self, from: ServerId, piece: SnapshotPiece, now: LocalTime) {
+        if let Some(fetching) = &mut self.0 {
+            fetching.take(from, piece, now);
         }
-        self.0.take().and_then(Fetching::finish).map(Some).ok_or(Altered { from })
     }
-}
 
-/// A fetched snapshot is corrupt.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Error)]
-#[error("a snapshot from server {from} arrived corrupt, and will be fetched again if still needed")]
-pub(super) struct Altered {
-    from: ServerId,
+    /// Hands over what has arrived, a window or more at a time.
+    pub(super) fn take_received(&mut self, now: LocalTime) -> Option<Received> {
+        let fetching = self.0.as_mut()?;
+        let length = fetching.received.len() as u64;
+        if fetching.is_complete() && length == 0 {
+            let Fetching { from, edition, .. } = self.0.take()?;
+            return Some(Received::End { from, edition: edition? });
+        }
+        if length < WINDOW_BYTES && !fetching.is_complete() {
+            return None;
+        }
+        if fetching.is_backed_up() {
+            // The source was silent only because it was not asked.
+            (fetching.ask_at, fetching.heard_at) = (now, now);
+        }
+        let offset = fetching.handed_over;
+        fetching.handed_over += length;
+        Some(Received::Bytes { offset, bytes: std::mem::take(&mut fetching.received) })
+    }
 }
 
 /// The state of a fetch in progress.
@@ -161,6 +107,8 @@ struct Fetching {
     /// The lowest acceptable slot.
     least: Slot,
     edition: Option<Edition>,
+    /// How many bytes were handed over, and those after them.
+    handed_over: u64,
     received: Vec<u8>,
     /// Pieces that arrived out of order.
     early: BTreeMap<u64, Payload>,
@@ -177,6 +125,7 @@ impl Fetching {
             has_answered: false,
             least,
             edition: None,
+            handed_over: 0,
             received: Vec::new(),
             early: BTreeMap::new(),
             ask_at: now,
@@ -186,53 +135,57 @@ impl Fetching {
     }
 
     fn ask(&mut self, now: LocalTime) -> SnapshotAsk {
-        let offset = self.received.len() as u64;
+        let offset = self.offset();
         self.ask_at = now + ASK_AGAIN_AFTER;
         self.window_end = offset + WINDOW_BYTES;
         SnapshotAsk { least: self.least, edition: self.edition, offset }
+    }
+
+    /// How many bytes have arrived in order.
+    fn offset(&self) -> u64 {
+        self.handed_over + self.received.len() as u64
+    }
+
+    fn is_complete(&self) -> bool {
+        self.edition.is_some_and(|edition| edition.bytes == self.offset())
+    }
+
+    fn is_backed_up(&self) -> bool {
+        self.received.len() as u64 >= WAITING_BYTES_MAX
     }
 
     fn is_silent(&self, now: LocalTime) -> bool {
         now - self.heard_at > SILENT_MAX
     }
 
-    /// Takes a piece. Returns whether the snapshot is complete.
-    fn take(&mut self, from: ServerId, piece: SnapshotPiece, now: LocalTime) -> bool {
+    fn take(&mut self, from: ServerId, piece: SnapshotPiece, now: LocalTime) {
         let SnapshotPiece { edition, offset, bytes } = piece;
         let is_older = self.has_answered && self.edition.is_some_and(|current| edition.slot < current.slot);
-        if from != self.from || edition.slot < self.least || is_older || edition.bytes > SNAPSHOT_BYTES_MAX {
-            return false;
+        if from != self.from || edition.slot < self.least || is_older {
+            return;
         }
         if self.edition != Some(edition) {
             // The source has a different snapshot now, so start again.
             self.edition = Some(edition);
+            self.handed_over = 0;
             self.received.clear();
             self.early.clear();
         }
         (self.heard_at, self.has_answered) = (now, true);
-        let have = self.received.len() as u64;
+        let have = self.offset();
         let end = offset.saturating_add(bytes.0.len() as u64);
         if offset < have || end > (have + WINDOW_BYTES * 2).min(edition.bytes) {
-            return false;
+            return;
         }
         self.early.insert(offset, bytes);
-        while let Some(next) = self.early.remove(&(self.received.len() as u64)) {
+        while let Some(next) = self.early.remove(&self.offset()) {
             self.received.extend_from_slice(&next.0);
         }
-        let have = self.received.len() as u64;
+        let have = self.offset();
         self.early.retain(|&offset, _| offset > have);
         if have >= self.window_end {
             self.ask_at = now;
         }
-        have == edition.bytes
-    }
-
-    /// The received snapshot, if its checksum matches.
-    fn finish(self) -> Option<Content> {
-        let edition = self.edition?;
-        let is_whole = crc32c::crc32c(&self.received) == edition.checksum;
-        let content = Content::decode(&self.received).ok().filter(|content| content.slot() == edition.slot);
-        content.filter(|_| is_whole)
     }
 }
 
@@ -242,6 +195,7 @@ mod tests {
     use spec::Snapshot;
 
     use super::*;
+    use crate::storage::snapshot::Content;
 
     const SOURCE: ServerId = ServerId(1);
     const NOW: LocalTime = LocalTime(0);
@@ -282,7 +236,8 @@ mod tests {
                 for _ in 0..flying.len() {
                     let at = usize::try_from(rng.below(flying.len() as u64)).unwrap();
                     let piece = if rng.percent(20) { flying[at].clone() } else { flying.swap_remove(at) };
-                    complete = fetching.take(SOURCE, piece, NOW);
+                    fetching.take(SOURCE, piece, NOW);
+                    complete = fetching.is_complete();
                     assert!(fetching.early.len() as u64 <= WINDOW_BYTES * 2 / 1_000 + 1, "memory is bounded");
                     if complete || flying.is_empty() || rng.percent(5) {
                         break;
@@ -293,7 +248,6 @@ mod tests {
                 }
             }
             assert_eq!(fetching.received, body);
-            assert_eq!(fetching.finish().unwrap(), content());
         }
     }
 
@@ -325,11 +279,13 @@ mod tests {
         fetch.want(SOURCE, Slot(8), NOW, true);
         let (_, ask) = fetch.ask_if_due(Slot(3), NOW).unwrap();
         for piece in pieces(&newer, ask) {
-            assert_eq!(fetch.take(SOURCE, piece, NOW), Ok(None));
+            fetch.on_piece(SOURCE, piece, NOW);
         }
+        assert!(matches!(fetch.take_received(NOW), Some(Received::Bytes { offset: 0, .. })));
 
         let (other, mut later) = (ServerId(2), NOW + SILENT_MAX + Span(1));
         fetch.want(other, Slot(5), later, true);
+        let mut body = Vec::new();
         for _ in 0..100 {
             let (from, ask) = fetch.ask_if_due(Slot(3), later).unwrap();
             assert_eq!((from, ask.least), (other, Slot(5)));
@@ -337,10 +293,14 @@ mod tests {
             let goes_on = ask.edition.is_some_and(|edition| edition.slot == older.slot());
             let ask = SnapshotAsk { offset: if goes_on { ask.offset } else { 0 }, ..ask };
             for piece in pieces(&older, ask) {
-                if let Some(content) = fetch.take(other, piece, later).unwrap() {
-                    assert_eq!(content, older);
-                    return;
-                }
+                fetch.on_piece(other, piece, later);
+            }
+            while let Some(received) = fetch.take_received(later) {
+                let Received::Bytes { offset, bytes } = received else {
+                    return assert_eq!(Content::decode(&body).unwrap(), older);
+                };
+                assert_eq!(offset, body.len() as u64);
+                body.extend(bytes);
             }
             later = later + ASK_AGAIN_AFTER;
         }
@@ -348,26 +308,16 @@ mod tests {
     }
 
     #[test]
-    fn a_snapshot_is_kept_for_longer_the_longer_it_has_been_on_its_way() {
-        let kept_for = |asks: &[i64]| {
-            let mut sending = Sending::default();
-            let at = |ask: &i64| NOW + millis(*ask);
-            asks.iter().for_each(|ask| sending.note_ask(at(ask)));
-            sending.next().unwrap() - at(asks.last().unwrap())
-        };
-        assert_eq!(kept_for(&[0]), millis(500));
-        assert_eq!(kept_for(&[0, 100, 250]), millis(1_000));
-        assert_eq!(kept_for(&[0, 60_000]), millis(5_000));
-    }
-
-    #[test]
-    fn a_snapshot_that_is_not_what_was_sent_is_not_taken() {
-        let mut body = content().encode();
-        let sent = edition(&body);
-        body[1_000] ^= 1;
-        let mut fetching = Fetching::new(SOURCE, Slot(5), NOW);
-        (fetching.edition, fetching.received) = (Some(sent), body);
-        assert_eq!(fetching.finish(), None);
+    fn a_snapshot_of_any_size_is_fetched_and_a_slow_disk_holds_the_requests_back() {
+        let edition = Edition { slot: Slot(9), bytes: 100 << 30, checksum: 0 };
+        let mut fetch = Fetch::default();
+        fetch.want(SOURCE, Slot(5), NOW, true);
+        while let Some((_, SnapshotAsk { offset, .. })) = fetch.ask_if_due(Slot(3), NOW) {
+            assert!(offset < WAITING_BYTES_MAX, "memory is bounded");
+            fetch.on_piece(SOURCE, SnapshotPiece { edition, offset, bytes: vec![0; 64 << 10].into() }, NOW);
+        }
+        assert!(fetch.take_received(NOW).is_some());
+        assert_eq!(fetch.ask_if_due(Slot(3), NOW).unwrap().1.offset, WAITING_BYTES_MAX);
     }
 
     #[test]
@@ -380,7 +330,6 @@ mod tests {
         let mut fetching = Fetching::new(SOURCE, Slot(5), NOW);
         fetching.take(ServerId(2), piece(6, 0, 1_000), NOW);
         fetching.take(SOURCE, piece(4, 0, 1_000), NOW);
-        fetching.take(SOURCE, piece(6, 0, u64::MAX), NOW);
         fetching.take(SOURCE, piece(6, WINDOW_BYTES * 3, WINDOW_BYTES * 4), NOW);
         fetching.take(SOURCE, piece(6, u64::MAX, WINDOW_BYTES * 4), NOW);
         assert!(fetching.received.is_empty() && fetching.early.is_empty());

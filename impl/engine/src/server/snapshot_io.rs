@@ -1,28 +1,43 @@
-//! Moves snapshots between the groups, the disk and the peers. `snapshots.rs` decides when one is due, and `snapshot_fetch.rs` how it
-//! travels.
+//! Moves snapshots between the groups, the disk and the peers. Whatever takes time in proportion to the state is handed to the
+//! storage's threads here. `snapshots.rs` decides when one is due.
 
 use leasehold_transport::Network;
-use spec::{LocalTime, ServerId, Snapshot};
+use spec::{LocalTime, Snapshot};
 
 use super::execute::Io;
 use super::group::Group;
 use super::group_table::GroupTable;
+use super::snapshot_fetch::Received;
+use super::snapshot_receive::Failure;
+use super::snapshot_send::Served;
 use super::snapshots::Origin;
-use crate::state_machine::StateMachine;
+use crate::clock::{Clock, Steady};
+use crate::state_machine::{NotASnapshot, StateMachine};
+use crate::storage::task::discard;
 use crate::storage::{Storage, WrittenSnapshot};
-use crate::wire::{PeerMessage, SnapshotAsk, SnapshotPiece};
+use crate::wire::PeerMessage;
 
 /// Starts a snapshot of each group that is due for one. All effects must have been executed.
-pub(super) fn begin_due<D: Storage, N: Network, S: StateMachine>(
+pub(super) fn begin_due<C: Clock, D: Storage, N: Network, S: StateMachine>(
     groups: &mut GroupTable<S>,
     io: &mut Io<D, N>,
-    now: LocalTime,
+    clock: &Steady<C>,
+    alarms: &mut Vec<String>,
 ) {
     let (policy, all, hosted) =
         (groups.snapshot_policy(), groups.total_progress(), groups.hosted().len() as u64);
+    let mut now = clock.now();
     for group in groups.hosted_mut() {
-        if let Some(content) = group.snapshot_if_due(policy, now) {
-            io.journal.storage().begin_snapshot(group.id, content);
+        if let Some((head, state)) = group.snapshot_if_due(policy, now) {
+            let begun = std::mem::replace(&mut now, clock.now());
+            alarms.extend(group.alarm_if_slow("snapshot", "`freeze`", now - begun));
+            let (snapshot, state) = (head.protocol.clone(), group.snapshots.measure(state));
+            match io.journal.storage().begin_frozen_snapshot(group.id, head, state) {
+                Ok(()) => group.on_snapshot_begun(snapshot, all, &mut io.journal),
+                Err(error) => {
+                    alarms.push(group.snapshots.fail(Origin::Own, snapshot.slot, &error.to_string(), now))
+                }
+            }
         } else if hosted > 1 {
             group.unblock_trimming(policy, (all, hosted), &mut io.journal);
         }
@@ -32,7 +47,7 @@ pub(super) fn begin_due<D: Storage, N: Network, S: StateMachine>(
     }
 }
 
-/// Logs a snapshot whose write has ended. Returns a snapshot for the group's handlers to install, if there is one.
+/// Notes the end of a snapshot's write. Returns a fetched snapshot, for the group's handlers to install.
 ///
 /// # Errors
 /// An alarm, if it could not be written.
@@ -44,55 +59,98 @@ pub(super) fn on_written<D: Storage, N: Network, S: StateMachine>(
 ) -> Result<Option<Snapshot>, String> {
     let all = groups.total_progress();
     let Some(group) = groups.get_mut(group) else { return Ok(None) };
-    group.log_snapshot(content, result, (now, all), &mut io.journal)
+    group.on_snapshot_written(content, result, (now, all), &mut io.journal)
 }
 
-/// Requests the missing parts of snapshots being fetched, when due.
-pub(super) fn request_pieces<D: Storage, N: Network, S: StateMachine>(
+/// Requests the missing parts of snapshots being fetched, when due, and closes those that nobody fetches any more.
+pub(super) fn run_timers<D: Storage, N: Network, S: StateMachine>(
     groups: &mut GroupTable<S>,
     io: &mut Io<D, N>,
     now: LocalTime,
 ) {
-    for Group { id, replica, sending, fetching, .. } in groups.hosted_mut() {
-        sending.forget_unused(now);
+    for Group { id, replica, sending, fetching, receiving, .. } in groups.hosted_mut() {
+        sending.forget_unused(io.journal.storage(), now);
         if let Some((to, ask)) = fetching.ask_if_due(replica.history().committed(), now) {
             io.endpoint.send(to, *id, &PeerMessage::SnapshotAsk(ask));
+        } else if !fetching.is_active() {
+            receiving.cancel(io.journal.storage());
         }
     }
 }
 
-/// Handles a peer's request for part of a snapshot.
-pub(super) fn on_request<D: Storage, N: Network, S: StateMachine>(
-    group: &mut Group<S>,
-    io: &mut Io<D, N>,
-    (from, ask): (ServerId, SnapshotAsk),
-    datagram_bytes: usize,
-    now: LocalTime,
-) {
-    match group.sending.pieces(group.id, ask, io.journal.storage(), datagram_bytes, now) {
-        Some(pieces) => {
-            for piece in pieces {
-                io.endpoint.send(from, group.id, &PeerMessage::SnapshotPiece(piece));
-            }
-        }
-        None => group.snapshots.ask(ask.least, group.replica.applied()),
-    }
-}
-
-/// Handles a snapshot piece. A complete snapshot is written to disk before the handlers are told of it.
+/// Takes each transfer as far as the work in the background allows.
 ///
 /// # Errors
-/// An alarm, if the snapshot was altered on its way.
-pub(super) fn on_piece<D: Storage, N: Network, S: StateMachine>(
-    group: &mut Group<S>,
+/// If the state machine rejects an intact snapshot.
+pub(super) fn advance_transfers<D: Storage, N: Network, S: StateMachine>(
+    groups: &mut GroupTable<S>,
     io: &mut Io<D, N>,
-    (from, piece): (ServerId, SnapshotPiece),
+    datagram_bytes: usize,
+    alarms: &mut Vec<String>,
     now: LocalTime,
-) -> Result<(), String> {
-    let whole = group.fetching.take(from, piece, now).map_err(|altered| altered.to_string())?;
-    if let Some(content) = whole.filter(|content| content.slot() > group.snapshots.logged()) {
-        group.snapshots.begin(Origin::Fetched);
-        io.journal.storage().begin_snapshot(group.id, content);
+) -> Result<(), NotASnapshot> {
+    for group in groups.hosted_mut() {
+        for served in group.sending.serve(group.id, io.journal.storage(), datagram_bytes) {
+            match served {
+                Served::Pieces(to, pieces) => {
+                    for piece in pieces {
+                        io.endpoint.send(to, group.id, &PeerMessage::SnapshotPiece(piece));
+                    }
+                }
+                Served::Missing(least) => group.snapshots.ask(least, group.replica.applied()),
+            }
+        }
+        let storage = io.journal.storage();
+        match receive(group, storage, now) {
+            Ok(()) => {}
+            Err(Failure::Rejected(error)) => return Err(error),
+            Err(Failure::Corrupt(from)) => {
+                alarms.push(format!(
+                    "a snapshot from server {from} arrived corrupt, and will be fetched again if still needed"
+                ));
+            }
+            Err(Failure::Disk(reason)) => {
+                group.fetching.cancel();
+                group.receiving.cancel(storage);
+                alarms.push(group.snapshots.fail(Origin::Fetched, spec::Slot::NONE, &reason, now));
+            }
+        }
     }
+    Ok(())
+}
+
+/// Stores what has arrived of a fetched snapshot, loads it once it is whole, and then starts to write it.
+fn receive<S: StateMachine>(
+    group: &mut Group<S>,
+    storage: &mut impl Storage,
+    now: LocalTime,
+) -> Result<(), Failure> {
+    while group.receiving.is_ready()?
+        && let Some(received) = group.fetching.take_received(now)
+    {
+        match received {
+            Received::Bytes { offset, bytes } => group.receiving.write(storage, offset, bytes)?,
+            Received::End { from, edition } => {
+                group.snapshots.set_loading(true);
+                group.receiving.load(storage, from, edition, group.host.machine().loader());
+            }
+        }
+    }
+    let Some(loaded) = group.receiving.take_loaded() else { return Ok(()) };
+    group.snapshots.set_loading(false);
+    let (verified, state) = loaded?;
+    if verified.head.slot() <= group.snapshots.logged() {
+        discard(storage, (verified, state));
+        return Ok(());
+    }
+    let (head, copy) = (verified.head.clone(), group.snapshots.measure(verified.state()));
+    // Dropped before the copy starts, so that the scratch file is closed by the thread that copies it.
+    drop(verified);
+    if let Err(error) = storage.begin_frozen_snapshot(group.id, head, copy) {
+        discard(storage, state);
+        return Err(error.into());
+    }
+    group.snapshots.begin(Origin::Fetched);
+    group.fetched = Some(state);
     Ok(())
 }

@@ -1,24 +1,40 @@
 //! Scheduling and progress of a group's snapshots.
 //!
-//! The content is captured between two updates and written in the background. A snapshot's record is logged as soon as its file
-//! is durable, with the state that must be kept from earlier records. The handlers drop the values that it covers only when the
-//! next one is taken, so that a slightly lagging server can catch up without a snapshot.
+//! The state is frozen between two updates and written in the background. The next snapshot is due after the policy's interval, but
+//! not before the log since the last one is about as large as that: so the bytes written for an update do not grow with the state.
+//!
+//! A snapshot's record comes with a checkpoint, which repeats the votes above the snapshot. The record is logged when the write
+//! begins, because there are few such votes then. That is safe: a start that finds no file for the record begins at the snapshot
+//! before, which is kept until a further record is logged. So after a write that failed or was cut short, no further record is logged
+//! until its file is durable.
+//!
+//! The handlers drop the values that a snapshot covers one interval later, so that a slightly lagging server can catch up without a
+//! snapshot. They drop a few thousand at a time, because freeing millions would stall the server.
 //!
 //! Groups share a log, which starts at the oldest record that any of them needs. So a quiet group logs a checkpoint now and then;
 //! otherwise the log would never be trimmed.
 
 use std::collections::VecDeque;
+use std::io::{self, Write};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use spec::{LocalTime, Membership, ServerId, Slot, Snapshot, Span};
 
 use crate::clock::millis;
+use crate::state_machine::Frozen;
 
-/// While a snapshot is being sent, the next is postponed for at most this many intervals.
-pub(super) const INTERVALS_PUT_OFF_MAX: u64 = 8;
+/// While a snapshot is being sent, the next is postponed for at most this many intervals, or until the log is twice its size.
+const INTERVALS_PUT_OFF_MAX: u64 = 8;
+/// A state up to this size follows the policy alone: its snapshots cost little, however often they are taken.
+const SMALL_STATE_BYTES: u64 = 1 << 20;
+/// About what a slot takes in memory beside its update.
+const SLOT_BYTES: u64 = 112;
 /// Back-off after a fetched snapshot could not be written: the disk may be full, and would reject the next one too.
 const FETCHED_AGAIN_AFTER: Span = millis(1_000);
 
-/// When a group's state machine is to be written to a snapshot.
+/// When a group's state machine is to be written to a snapshot, at the earliest. A state above 1 MiB also waits until the log since
+/// its last snapshot is about as large as it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct SnapshotPolicy {
     /// After this many slots.
@@ -34,6 +50,10 @@ impl SnapshotPolicy {
         let (before, servers) = (before as u64, (servers as u64).max(1));
         let part = |interval: u64| (interval / servers).saturating_mul(servers.saturating_sub(before)).max(1);
         Self { slots: part(self.slots), bytes: part(self.bytes) }
+    }
+
+    fn is_reached(self, slots: u64, bytes: u64, intervals: u64) -> bool {
+        slots >= self.slots.saturating_mul(intervals) || bytes >= self.bytes.saturating_mul(intervals)
     }
 
     /// Converts slots and bytes to thousandths of a snapshot interval.
@@ -69,8 +89,16 @@ pub(super) struct Progress {
     is_asked_for: bool,
     /// Whether the server was repairing lost data at the last check.
     is_repairing: bool,
+    /// Whether the latest record is of a snapshot whose file is not durable.
+    is_unwritten: bool,
+    /// The size of the latest state that was written or read. The writing thread sets it.
+    state_bytes: Arc<AtomicU64>,
     /// A snapshot that the handlers are not told of yet.
     held_back: Option<Snapshot>,
+    /// The snapshot up to which the handlers are dropping values.
+    released: Option<Snapshot>,
+    /// Whether a fetched snapshot is being checked and loaded.
+    is_loading: bool,
     /// The snapshots being written, oldest first.
     writing: VecDeque<Origin>,
     /// No fetch starts before this time.
@@ -99,6 +127,33 @@ impl Progress {
         Self { tried: base, logged: base, ..Self::default() }
     }
 
+    /// Notes the size of that snapshot.
+    pub(super) fn with_size(self, bytes: u64) -> Self {
+        Self { state_bytes: Arc::new(bytes.into()), ..self }
+    }
+
+    /// Notes whether the log has the record of a later snapshot, whose file is missing or damaged.
+    pub(super) fn with_unwritten(self, is_unwritten: bool) -> Self {
+        Self { is_unwritten, ..self }
+    }
+
+    /// Whether the latest record has no file. No other may be logged then before its own file is durable: the disk would discard the
+    /// last snapshot that there is.
+    pub(super) fn is_unwritten(&self) -> bool {
+        self.is_unwritten
+    }
+
+    /// Has a state report its size when it is written.
+    pub(super) fn measure(&self, state: Frozen) -> Frozen {
+        let state_bytes = Arc::clone(&self.state_bytes);
+        Box::new(move |out| {
+            let mut counted = Counted(out, 0);
+            state(&mut counted)?;
+            state_bytes.store(counted.1, Ordering::Relaxed);
+            Ok(())
+        })
+    }
+
     pub(super) fn logged(&self) -> Slot {
         self.logged
     }
@@ -114,9 +169,18 @@ impl Progress {
         self.is_asked_for = applied >= least && !is_coming;
     }
 
-    /// Whether a fetched snapshot is being written.
+    /// Schedules a snapshot at once.
+    pub(super) fn ask_now(&mut self) {
+        self.is_asked_for = true;
+    }
+
+    pub(super) fn set_loading(&mut self, is_loading: bool) {
+        self.is_loading = is_loading;
+    }
+
+    /// Whether a fetched snapshot is being loaded or written.
     pub(super) fn is_keeping_fetched(&self) -> bool {
-        self.writing.contains(&Origin::Fetched)
+        self.is_loading || self.writing.contains(&Origin::Fetched)
     }
 
     /// Whether a fetch may start: not while a fetched snapshot is being written, nor just after that failed.
@@ -141,21 +205,42 @@ impl Progress {
         if self.has_tried { policy } else { policy.first(before.count(), servers.count()) }
     }
 
-    /// Whether a snapshot is due, given the slots and bytes applied.
+    /// Whether a snapshot is due, given the slots and bytes applied, and whether the latest one is being sent to a peer.
     pub(super) fn is_due(
         &self,
         applied: Slot,
         applied_bytes: u64,
         policy: SnapshotPolicy,
-        intervals: u64,
+        is_sending: bool,
     ) -> bool {
         if !self.writing.is_empty() {
             return false;
         }
-        let slots = applied.0.saturating_sub(self.tried.0);
-        let bytes = applied_bytes - self.tried_bytes;
-        let is_far = |so_far: u64, interval: u64| so_far >= interval.saturating_mul(intervals);
-        slots > 0 && (self.is_asked_for || is_far(slots, policy.slots) || is_far(bytes, policy.bytes))
+        let (slots, bytes) = self.since_try(applied, applied_bytes);
+        let (intervals, sizes) = if is_sending { (INTERVALS_PUT_OFF_MAX, 2) } else { (1, 1) };
+        let state = self.state_bytes.load(Ordering::Relaxed);
+        let is_worth_it = state <= SMALL_STATE_BYTES || bytes + slots * SLOT_BYTES >= state * sizes;
+        let is_far = policy.is_reached(slots, bytes, intervals) && is_worth_it;
+        (slots > 0 || self.is_unwritten) && (self.is_asked_for || is_far)
+    }
+
+    /// The slots and bytes applied since the latest attempt.
+    fn since_try(&self, applied: Slot, applied_bytes: u64) -> (u64, u64) {
+        (applied.0.saturating_sub(self.tried.0), applied_bytes - self.tried_bytes)
+    }
+
+    /// Lets the handlers drop what the latest snapshot covers, once the log after it is an interval long. A large state's next
+    /// snapshot comes much later, and the memory is not held until then.
+    pub(super) fn release_if_due(&mut self, applied: Slot, applied_bytes: u64, policy: SnapshotPolicy) {
+        let (slots, bytes) = self.since_try(applied, applied_bytes);
+        if self.held_back.is_some() && policy.is_reached(slots, bytes, 1) {
+            self.released = self.held_back.take();
+        }
+    }
+
+    /// The snapshot up to which the handlers may drop values, if their history's `base` is still below it.
+    pub(super) fn released(&self, base: Slot) -> Option<&Snapshot> {
+        self.released.as_ref().filter(|released| released.slot > base)
     }
 
     /// Whether this group keeps the log from being trimmed, and its checkpoint would be small. `all` is the total
@@ -177,9 +262,9 @@ impl Progress {
         self.logged_at = all;
     }
 
-    /// The latest snapshot, if the handlers do not know of it yet.
-    pub(super) fn held_back(&self) -> Option<&Snapshot> {
-        self.held_back.as_ref()
+    /// The latest snapshot of this server's own since its start.
+    pub(super) fn latest(&self) -> Option<&Snapshot> {
+        self.held_back.as_ref().or(self.released.as_ref())
     }
 
     /// Notes a snapshot attempt, whether or not it succeeds.
@@ -194,27 +279,52 @@ impl Progress {
     }
 
     /// Ends the oldest snapshot write and returns its origin.
-    pub(super) fn end(&mut self, is_written: bool, now: LocalTime) -> Option<Origin> {
-        self.counts.failed += u64::from(!is_written);
-        let origin = self.writing.pop_front()?;
-        if origin == Origin::Fetched {
-            self.fetches_from = (!is_written).then_some(now + FETCHED_AGAIN_AFTER);
-        }
-        Some(origin)
+    pub(super) fn end(&mut self) -> Option<Origin> {
+        self.writing.pop_front()
     }
 
-    /// Notes that a snapshot's record is logged.
-    pub(super) fn note_logged(&mut self, slot: Slot, origin: Origin) {
-        (self.logged, self.tried) = (slot, self.tried.max(slot));
+    /// Notes that a snapshot up to `slot` was not written. Returns the alarm.
+    pub(super) fn fail(&mut self, origin: Origin, slot: Slot, reason: &str, now: LocalTime) -> String {
+        self.counts.failed += 1;
         match origin {
-            Origin::Own => self.counts.taken += 1,
+            Origin::Own => {
+                format!("no snapshot up to slot {slot} was taken, so the log is kept and grows: {reason}")
+            }
+            Origin::Fetched => {
+                self.fetches_from = Some(now + FETCHED_AGAIN_AFTER);
+                format!("a snapshot that was fetched could not be kept: {reason}")
+            }
+        }
+    }
+
+    /// Notes that a snapshot's record is logged. Its file counts as missing until [`Self::note_durable`].
+    pub(super) fn note_logged(&mut self, slot: Slot) {
+        (self.logged, self.tried, self.is_unwritten) = (slot, self.tried.max(slot), true);
+    }
+
+    /// Notes that the file of the latest record is durable.
+    pub(super) fn note_durable(&mut self, snapshot: &Snapshot, origin: Origin) {
+        self.is_unwritten = false;
+        match origin {
+            Origin::Own => {
+                self.counts.taken += 1;
+                self.released = self.held_back.replace(snapshot.clone()).or(self.released.take());
+            }
             Origin::Fetched => self.counts.fetched += 1,
         }
     }
+}
 
-    /// Holds this snapshot back from the handlers, and returns the previous one for them to install.
-    pub(super) fn hold_back(&mut self, snapshot: Snapshot) -> Option<Snapshot> {
-        self.held_back.replace(snapshot)
+/// Counts the bytes that it passes on.
+struct Counted<'a>(&'a mut dyn Write, u64);
+
+impl Write for Counted<'_> {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.0.write(bytes).inspect(|&written| self.1 += written as u64)
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        self.0.flush()
     }
 }
 
@@ -226,14 +336,37 @@ mod tests {
     fn while_a_snapshot_is_being_written_no_other_of_the_group_is_begun() {
         let policy = SnapshotPolicy { slots: 10, bytes: 1_000 };
         let mut progress = Progress::since(Slot(20));
-        assert!(!progress.is_due(Slot(29), 0, policy, 1) && progress.is_due(Slot(30), 0, policy, 1));
+        assert!(!progress.is_due(Slot(29), 0, policy, false) && progress.is_due(Slot(30), 0, policy, false));
         progress.begin(Origin::Own);
         progress.ask(Slot(20), Slot(50));
         assert!(!progress.is_asked_for, "the one that is being written will do");
         progress.ask(Slot(25), Slot(50));
-        assert!(progress.is_asked_for && !progress.is_due(Slot(50), 5_000, policy, 1));
-        assert_eq!(progress.end(true, LocalTime(0)), Some(Origin::Own));
-        assert!(progress.is_due(Slot(50), 5_000, policy, 1));
+        assert!(progress.is_asked_for && !progress.is_due(Slot(50), 5_000, policy, false));
+        assert_eq!(progress.end(), Some(Origin::Own));
+        assert!(progress.is_due(Slot(50), 5_000, policy, false));
+    }
+
+    #[test]
+    fn a_large_state_waits_for_a_log_of_its_own_size_but_its_old_log_does_not() {
+        const MIB: u64 = 1 << 20;
+        let (policy, mut progress) = (SnapshotPolicy::default(), Progress::since(Slot::NONE));
+        let state =
+            progress.measure(Box::new(|out| (0..640).try_for_each(|_| out.write_all(&vec![0; 1 << 20]))));
+        state(&mut io::sink()).unwrap();
+        progress.begin_try(Slot(10), 0);
+        progress.note_durable(&Snapshot { slot: Slot(10), ..Snapshot::default() }, Origin::Own);
+        let is_due = |mib, is_sending| progress.is_due(Slot(20), mib * MIB, policy, is_sending);
+        assert_eq!([64, 639, 640].map(|mib| is_due(mib, false)), [false, false, true]);
+        assert_eq!([1279, 1280].map(|mib| is_due(mib, true)), [false, true]);
+        assert!(
+            progress.is_due(Slot(7_000_000), MIB, policy, false),
+            "slots take memory however short they are"
+        );
+        let released = [63, 64].map(|mib| {
+            progress.release_if_due(Slot(20), mib * MIB, policy);
+            progress.released(Slot::NONE).is_some()
+        });
+        assert_eq!(released, [false, true]);
     }
 
     #[test]
@@ -243,7 +376,8 @@ mod tests {
         assert!(progress.may_fetch(now));
         progress.begin(Origin::Fetched);
         assert!(!progress.may_fetch(now + FETCHED_AGAIN_AFTER), "it is being written");
-        progress.end(false, now);
+        progress.end();
+        progress.fail(Origin::Fetched, Slot(30), "full", now);
         assert!(!progress.may_fetch(now) && progress.may_fetch(now + FETCHED_AGAIN_AFTER));
     }
 

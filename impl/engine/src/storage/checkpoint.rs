@@ -3,7 +3,7 @@
 use spec::{Durable, Epoch, Record, ServerId, Slot, Snapshot, View};
 
 use super::Storage;
-use super::snapshot::Content;
+use super::snapshot::{Content, Verified};
 use crate::members::Foundation;
 use crate::panic_context::PanicContext;
 use crate::payload::Payload;
@@ -80,7 +80,7 @@ pub fn find_tombstone(records: &[Record<Payload>], me: ServerId) -> Option<(&Epo
 pub(crate) struct Start {
     pub(crate) durable: Durable<Payload>,
     /// The snapshot at the history's base, if there is one.
-    pub(crate) content: Option<Content>,
+    pub(crate) snapshot: Option<Verified>,
     /// Warnings about unusable snapshots.
     pub(crate) alarms: Vec<String>,
 }
@@ -90,23 +90,24 @@ pub(crate) struct Start {
 pub(crate) fn start(
     storage: &impl Storage,
     group: u16,
-    founded: Option<Content>,
+    founded: Option<&Content>,
     records: &[Record<Payload>],
 ) -> Start {
     let mut alarms = Vec::new();
-    let kept = storage.snapshots(group).into_iter().map(|slot| storage.read_snapshot(group, slot));
-    for content in kept.chain(founded.map(Ok)) {
-        match content {
-            Ok(content) => {
-                if let Some(durable) = replay(Some(content.protocol.clone()), records) {
-                    return Start { durable, content: Some(content), alarms };
+    let open = |slot| storage.open_snapshot(group, slot).map_err(|error| error.to_string())?.verify();
+    let kept = storage.snapshots(group).into_iter().map(open);
+    for snapshot in kept.chain(founded.map(Verified::of).map(Ok)) {
+        match snapshot {
+            Ok(snapshot) => {
+                if let Some(durable) = replay(Some(snapshot.head.protocol.clone()), records) {
+                    return Start { durable, snapshot: Some(snapshot), alarms };
                 }
             }
             Err(error) => alarms.push(format!("{error}. It is left as it is, and not used")),
         }
     }
     if let Some(durable) = replay(None, records) {
-        return Start { durable, content: None, alarms };
+        return Start { durable, snapshot: None, alarms };
     }
     // The votes above the snapshot survive. The slots that it covered must be relearnt before the server participates.
     if alarms.is_empty() {
@@ -114,7 +115,7 @@ pub(crate) fn start(
     }
     let mut durable: Durable<Payload> = records.iter().cloned().collect();
     durable.apply(Record::Lacks { up_to: Slot::NONE, snapshot: true });
-    Start { durable, content: None, alarms }
+    Start { durable, snapshot: None, alarms }
 }
 
 /// A group's state at start-up, for storage tests.
@@ -124,8 +125,8 @@ pub(crate) fn start_of(
     group: u16,
     records: &[Record<Payload>],
 ) -> (Durable<Payload>, Option<Content>) {
-    let Start { durable, content, .. } = start(storage, group, None, records);
-    (durable, content)
+    let Start { durable, snapshot, .. } = start(storage, group, None, records);
+    (durable, snapshot.map(|snapshot| storage.read_snapshot(group, snapshot.head.slot()).unwrap()))
 }
 
 /// Applies the records on top of a snapshot. None if they depend on a later snapshot: skipping it would treat votes in the slots

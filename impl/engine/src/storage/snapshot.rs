@@ -3,6 +3,8 @@
 //! A file is a header of 64 bytes and a body, the [`Content`] in `postcard`. Numbers are little endian, checksums
 //! are CRC32C. Only the body is sent between servers: the header names its server, while the body is the same everywhere.
 
+pub(crate) mod stream;
+
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
@@ -11,6 +13,9 @@ use thiserror::Error;
 
 use crate::payload::Payload;
 use crate::storage::identity::Identity;
+use crate::wire::Edition;
+pub use stream::Body;
+pub(crate) use stream::{State, Verified};
 
 /// The format version. Other versions are rejected.
 pub const VERSION: u32 = 1;
@@ -87,15 +92,20 @@ pub enum Unusable {
 /// The header of a snapshot's file.
 #[must_use]
 pub fn header(identity: Identity, group: u16, slot: Slot, body: &[u8]) -> [u8; HEADER_BYTES] {
+    header_of(identity, group, Edition { slot, bytes: body.len() as u64, checksum: crc32c::crc32c(body) })
+}
+
+/// The header for a body with this slot, length and checksum.
+pub(crate) fn header_of(identity: Identity, group: u16, body: Edition) -> [u8; HEADER_BYTES] {
     let mut bytes = [0; HEADER_BYTES];
     bytes[..8].copy_from_slice(&MAGIC);
     bytes[8..12].copy_from_slice(&VERSION.to_le_bytes());
     bytes[12] = identity.server;
     bytes[14..16].copy_from_slice(&group.to_le_bytes());
     bytes[16..24].copy_from_slice(&identity.cluster.to_le_bytes());
-    bytes[24..32].copy_from_slice(&slot.0.to_le_bytes());
-    bytes[32..40].copy_from_slice(&(body.len() as u64).to_le_bytes());
-    bytes[56..60].copy_from_slice(&crc32c::crc32c(body).to_le_bytes());
+    bytes[24..32].copy_from_slice(&body.slot.0.to_le_bytes());
+    bytes[32..40].copy_from_slice(&body.bytes.to_le_bytes());
+    bytes[56..60].copy_from_slice(&body.checksum.to_le_bytes());
     let checksum = crc32c::crc32c(&bytes[..60]);
     bytes[60..].copy_from_slice(&checksum.to_le_bytes());
     bytes
@@ -106,34 +116,43 @@ pub fn header(identity: Identity, group: u16, slot: Slot, body: &[u8]) -> [u8; H
 /// # Errors
 /// If any part of the file fails validation.
 pub fn read(identity: Identity, group: u16, slot: Slot, file: &[u8]) -> Result<Content, Unusable> {
-    let found = file.len() as u64;
-    let Some((head, body)) = file.split_first_chunk::<HEADER_BYTES>() else {
-        return Err(Unusable::Length { found, expected: HEADER_BYTES as u64 });
-    };
-    let (mut version, mut checksum, mut length) = ([0; 4], [0; 4], [0; 8]);
-    version.copy_from_slice(&head[8..12]);
-    checksum.copy_from_slice(&head[60..]);
-    length.copy_from_slice(&head[32..40]);
-    let version = u32::from_le_bytes(version);
-    if head[..8] == MAGIC && version != VERSION {
-        return Err(Unusable::Version(version));
-    }
-    if crc32c::crc32c(&head[..60]) != u32::from_le_bytes(checksum) {
-        return Err(Unusable::Header);
-    }
-    let expected = u64::from_le_bytes(length).saturating_add(HEADER_BYTES as u64);
-    if found != expected {
-        return Err(Unusable::Length { found, expected });
-    }
-    let own = header(identity, group, slot, body);
-    if head[56..60] != own[56..60] {
+    let (head, body) = file.split_at(file.len().min(HEADER_BYTES));
+    if read_header(identity, group, slot, head, file.len() as u64)?.checksum != crc32c::crc32c(body) {
         return Err(Unusable::Body);
-    }
-    if *head != own {
-        return Err(Unusable::Foreign(format!("not group {group} of {identity} at slot {slot}")));
     }
     let content = Content::decode(body)?;
     if content.slot() == slot { Ok(content) } else { Err(Unusable::Undecodable) }
+}
+
+/// Validates the header of a file of `found` bytes. Returns what it says of the body.
+pub(crate) fn read_header(
+    identity: Identity,
+    group: u16,
+    slot: Slot,
+    head: &[u8],
+    found: u64,
+) -> Result<Edition, Unusable> {
+    let Some(head) = head.first_chunk::<HEADER_BYTES>() else {
+        return Err(Unusable::Length { found, expected: HEADER_BYTES as u64 });
+    };
+    let number_at = |at: usize| u32::from_le_bytes(std::array::from_fn(|index| head[at + index]));
+    let version = number_at(8);
+    if head[..8] == MAGIC && version != VERSION {
+        return Err(Unusable::Version(version));
+    }
+    if crc32c::crc32c(&head[..60]) != number_at(60) {
+        return Err(Unusable::Header);
+    }
+    let bytes = u64::from_le_bytes(std::array::from_fn(|index| head[32 + index]));
+    let expected = bytes.saturating_add(HEADER_BYTES as u64);
+    if found != expected {
+        return Err(Unusable::Length { found, expected });
+    }
+    let body = Edition { slot, bytes, checksum: number_at(56) };
+    if *head != header_of(identity, group, body) {
+        return Err(Unusable::Foreign(format!("not group {group} of {identity} at slot {slot}")));
+    }
+    Ok(body)
 }
 
 #[cfg(test)]

@@ -19,6 +19,7 @@
 //! detect that its newest frames have vanished, as on a disk that lies about syncs or in an old backup. The other servers can:
 //! see [`Opened::position`].
 
+mod background;
 mod begin;
 #[cfg(test)]
 mod crash_tests;
@@ -57,6 +58,7 @@ use std::io;
 use std::mem;
 use std::path::{Path, PathBuf};
 
+use background::Background;
 pub use begin::set_aside;
 pub use damage::DamagedRange;
 pub use error::{Damage, LogError};
@@ -82,9 +84,10 @@ use spec::{Record, Slot};
 
 use crate::payload::Payload;
 use crate::settings::Settings;
+use crate::state_machine::Frozen;
 pub use crate::storage::identity::Identity;
-use crate::storage::snapshot::Content;
-use crate::storage::{SnapshotError, Storage, StorageError, WrittenSnapshot};
+use crate::storage::snapshot::{Body, Content};
+use crate::storage::{Blob, SnapshotError, Storage, StorageError, Work, WrittenSnapshot};
 
 /// The state recovered by [`Log::open`].
 #[derive(Default, Debug)]
@@ -132,6 +135,8 @@ pub struct Log {
     trims: Option<Marks>,
     /// Writes snapshots and removes obsolete files. Dropped before the lock, so its current job finishes under the lock.
     snapshot_writer: SnapshotWriter,
+    /// None until [`Log::write_behind`].
+    background: Option<Background>,
     /// The previous write's buffer, kept for its allocation.
     former: Vec<u8>,
     is_poisoned: bool,
@@ -189,6 +194,7 @@ impl Log {
             buffered_records: 0,
             totals: replay.totals,
             marks: replay.marks,
+            background: None,
             is_snapshot_buffered: false,
             writer: None,
             is_writing: false,
@@ -222,6 +228,7 @@ impl Log {
     /// If a thread cannot be spawned.
     pub fn write_behind(&mut self, wake: impl Fn() + Clone + Send + 'static) -> io::Result<()> {
         self.writer = Some(Writer::start(Box::new(wake.clone()))?);
+        self.background = Some(Background::start(Box::new(wake.clone()))?);
         self.snapshot_writer.start(Box::new(wake))
     }
 
@@ -299,6 +306,7 @@ impl Log {
     /// If an obsolete file could not be removed. The log is intact, but its state after a crash is unknown, so nothing more may
     /// be removed. Close and reopen it.
     pub fn end_snapshot(&mut self) -> Result<Option<WrittenSnapshot>, LogError> {
+        self.background.iter().for_each(Background::check);
         self.snapshot_writer.next()
     }
 
@@ -472,5 +480,27 @@ impl Storage for Log {
 
     fn read_snapshot(&self, group: u16, slot: Slot) -> Result<Content, SnapshotError> {
         Self::read_snapshot(self, group, slot)
+    }
+
+    fn begin_frozen_snapshot(&mut self, group: u16, head: Content, state: Frozen) -> io::Result<()> {
+        self.snapshot_writer.write_frozen(group, head, state);
+        Ok(())
+    }
+
+    fn open_snapshot(&self, group: u16, slot: Slot) -> Result<Body, SnapshotError> {
+        let path = snapshots::snapshot_path(&self.dir, group, slot);
+        snapshots::open(&path, self.identity, group, slot).map_err(|reason| SnapshotError { path, reason })
+    }
+
+    /// A file without a name, so that a crash leaves nothing behind.
+    fn scratch(&mut self) -> io::Result<Blob> {
+        Ok(Blob::in_file(tempfile::tempfile_in(&self.dir)?, 0))
+    }
+
+    fn spawn(&mut self, work: Work) {
+        match &self.background {
+            Some(background) => background.spawn(work),
+            None => work(),
+        }
     }
 }

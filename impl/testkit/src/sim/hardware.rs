@@ -11,16 +11,22 @@ use leasehold_engine::clock::{Clock, millis, since_ever};
 use leasehold_engine::payload::Payload;
 use leasehold_engine::rng::Rng;
 use leasehold_engine::settings::Settings;
+use leasehold_engine::state_machine::Frozen;
 use leasehold_engine::storage::checkpoint::is_logged;
-use leasehold_engine::storage::snapshot::Content;
+use leasehold_engine::storage::snapshot::{Body, Content};
 use leasehold_engine::storage::wal;
-use leasehold_engine::storage::{SnapshotError, Storage, StorageError, WrittenSnapshot};
+use leasehold_engine::storage::{SnapshotError, Storage, StorageError, Work, WrittenSnapshot};
 use leasehold_transport::Network;
 use spec::{Durable, Incarnation, LocalTime, Record, Slot, Span};
 
 use super::fault::{Fault, FaultCounts};
 use super::snapshot_store::SnapshotStore;
+use super::state_cost::StateCost;
 
+/// The size that the state counts as, unless a test sets another.
+const STATE_BYTES: i64 = 1 << 20;
+/// How long work waits for the background thread, at most.
+const HANDOVER_MAX: Span = millis(2);
 /// How much faster one clock may run than another, in millionths.
 pub(super) const DRIFT_PPM: u32 = 10_000;
 /// Maximum datagrams queued at a network card; further ones are dropped.
@@ -79,6 +85,7 @@ pub(super) struct Hardware {
     /// The number of records ever made durable on this disk.
     pub(super) position: u64,
     pub(super) snapshots: SnapshotStore,
+    pub(super) cost: StateCost,
     pub(super) arrived: VecDeque<(SocketAddr, Vec<u8>)>,
     pub(super) sent: Vec<Sent>,
     /// Whether slow syncs and process pauses are injected.
@@ -130,6 +137,7 @@ impl Hardware {
             syncing: None,
             position: 0,
             snapshots: SnapshotStore::default(),
+            cost: StateCost::of_bytes(STATE_BYTES),
             arrived: VecDeque::new(),
             sent: Vec::new(),
             troubled: true,
@@ -220,7 +228,7 @@ impl Hardware {
         self.records_lost += self.written.len() as u64;
         self.written.clear();
         self.syncing = None;
-        self.snapshots.crash(&mut self.rng);
+        self.snapshots.crash(&mut self.rng, &self.cost);
         self.arrived.clear();
         self.power_for = None;
         self.dead = true;
@@ -482,13 +490,29 @@ impl Storage for SimDisk {
         (hardware.written.len() - syncing) * RECORD_BYTES
     }
 
-    fn begin_snapshot(&mut self, group: u16, content: Content) {
+    fn begin_snapshot(&mut self, group: u16, mut content: Content) {
+        self.0.borrow().cost.charge_pass(); // The caller has made a whole copy.
+        let state = std::mem::take(&mut content.state);
+        let _ = self.begin_frozen_snapshot(group, content, Box::new(move |out| out.write_all(&state.0)));
+    }
+
+    fn begin_frozen_snapshot(&mut self, group: u16, head: Content, state: Frozen) -> io::Result<()> {
         let mut hardware = self.0.borrow_mut();
         if hardware.spend_power() {
             let longest =
                 if hardware.troubled && hardware.rng.percent(10) { STALL_MAX } else { SNAPSHOT_TIME_MAX };
             let (now, takes) = (hardware.world + hardware.ahead.0, hardware.rng.up_to(longest));
-            hardware.snapshots.begin(group, content, now, takes);
+            let takes = Span(takes.0 + hardware.cost.pass().0);
+            hardware.snapshots.begin(group, head, state, now, takes);
+        }
+        Ok(())
+    }
+
+    fn spawn(&mut self, work: Work) {
+        let mut hardware = self.0.borrow_mut();
+        let at = hardware.world + hardware.ahead.0 + hardware.rng.up_to(HANDOVER_MAX).0;
+        if !hardware.dead {
+            hardware.snapshots.spawn(work, at);
         }
     }
 
@@ -496,7 +520,9 @@ impl Storage for SimDisk {
         let mut hardware = self.0.borrow_mut();
         let is_full = hardware.troubled && hardware.world < hardware.full_until;
         let now = hardware.world + hardware.ahead.0;
-        Ok(hardware.snapshots.end(now, is_full.then_some("the simulated disk is full")))
+        let Hardware { snapshots, cost, .. } = &mut *hardware;
+        snapshots.work(now, cost);
+        Ok(snapshots.end(now, is_full.then_some("the simulated disk is full"), cost))
     }
 
     fn snapshots(&self, group: u16) -> Vec<Slot> {
@@ -504,7 +530,12 @@ impl Storage for SimDisk {
     }
 
     fn read_snapshot(&self, group: u16, slot: Slot) -> Result<Content, SnapshotError> {
+        self.0.borrow().cost.charge_pass();
         self.0.borrow().snapshots.read(group, slot)
+    }
+
+    fn open_snapshot(&self, group: u16, slot: Slot) -> Result<Body, SnapshotError> {
+        Ok(self.0.borrow().snapshots.open(group, slot))
     }
 }
 

@@ -1,13 +1,7 @@
-//! The simulation's state machine, and the judge that checks what it and the clients observe in every run.
-//!
-//! The state machine is a ledger: an update appends its number and returns its position; a query returns the length. So a
-//! response reveals what preceded it, and histories are easy to check.
+//! Checks what the [ledgers](super::ledger) and the clients observe, in every run.
 
-use std::cell::RefCell;
 use std::collections::BTreeMap;
-use std::rc::Rc;
 
-use leasehold_engine::state_machine::{NotASnapshot, StateMachine};
 use spec::Slot;
 
 /// The updates applied on any server, and the responses to clients.
@@ -52,7 +46,7 @@ impl Judge {
         }
     }
 
-    fn applied(&mut self, slot: Slot, update: u64, place: u64) {
+    pub(super) fn applied(&mut self, slot: Slot, update: u64, place: u64) {
         let (in_slot, in_place) = *self.slots.entry(slot).or_insert((update, place));
         if in_slot != update {
             self.complain(|| format!("slot {slot} was applied as update {in_slot} and as update {update}"));
@@ -105,44 +99,6 @@ impl Judge {
                 format!("update {update} was acknowledged in slot {slot}; server {server} ends at {applied}")
             });
         }
-    }
-}
-
-/// The ledger at one server.
-#[derive(Debug)]
-pub(super) struct Ledger {
-    judge: Rc<RefCell<Judge>>,
-    length: u64,
-}
-
-impl Ledger {
-    pub(super) fn new(judge: Rc<RefCell<Judge>>) -> Self {
-        Self { judge, length: 0 }
-    }
-}
-
-impl StateMachine for Ledger {
-    fn apply(&mut self, slot: Slot, update: &[u8]) -> Vec<u8> {
-        self.length += 1;
-        match read_number(update) {
-            Some(number) => self.judge.borrow_mut().applied(slot, number, self.length),
-            None => self.judge.borrow_mut().complain(|| format!("slot {slot} holds what nobody proposed")),
-        }
-        self.length.to_le_bytes().to_vec()
-    }
-
-    fn query(&self, _: &[u8]) -> Vec<u8> {
-        self.length.to_le_bytes().to_vec()
-    }
-
-    fn snapshot(&self) -> Option<Vec<u8>> {
-        Some(self.length.to_le_bytes().to_vec())
-    }
-
-    fn restore(&mut self, snapshot: &[u8]) -> Result<(), NotASnapshot> {
-        let length = snapshot.try_into().map_err(|_| NotASnapshot("no ledger".into()))?;
-        self.length = u64::from_le_bytes(length);
-        Ok(())
     }
 }
 

@@ -187,36 +187,6 @@ fn followers_learn_the_last_update_without_waiting_for_the_next_renewal() {
     assert!(world.findings.acknowledged > before + 10);
 }
 
-fn has_snapshot_record(server: &Machine) -> bool {
-    let hardware = server.hardware.borrow();
-    hardware.durable.iter().any(|(_, record)| matches!(record, Record::Snapshot(_)))
-}
-
-#[test]
-fn a_snapshot_that_takes_long_to_write_holds_nobody_up() {
-    const TAKES_MS: i64 = 20_000;
-    let mut world = calm(3 * TAKES_MS);
-    world.plan.snapshot_slots = 20;
-    for server in &world.servers {
-        server.hardware.borrow_mut().snapshots.takes = Some(millis(TAKES_MS));
-    }
-    run_until(&mut world, TAKES_MS);
-    let acknowledged = world.findings.acknowledged;
-    assert!(acknowledged > 100, "updates go on: {acknowledged}");
-    for server in &world.servers {
-        let replica = server.process.as_ref().unwrap().replica(GROUP).unwrap();
-        assert!(replica.applied().0 > 100 && replica.history().base() == Slot::NONE);
-        assert_eq!(server.hardware.borrow().snapshots.under_way(), 1, "one at a time");
-        assert!(server.hardware.borrow().snapshots.slots(GROUP).is_empty());
-        assert!(!has_snapshot_record(server), "the record comes when the file is durable");
-    }
-    run_until(&mut world, 2 * TAKES_MS);
-    assert!(world.servers.iter().all(has_snapshot_record));
-    let findings = world.run().unwrap();
-    assert_eq!((findings.leader_changes, findings.snapshots_failed), (0, 0), "{findings:?}");
-    assert!((3..=9).contains(&findings.snapshots), "{findings:?}");
-}
-
 #[test]
 fn the_log_of_a_busy_group_is_trimmed_though_another_one_has_nothing_to_do() {
     let plan = Plan { snapshot_slots: 20, faults_for: millis(30_000), ..calm(0).plan.with_shards() };

@@ -23,8 +23,9 @@ use spec::{Config, LocalTime, Record, ServerId, Slot, Span};
 use super::client::Client;
 use super::fault::Fault;
 use super::hardware::{DRIFT_PPM, Hardware, SimClock, SimDisk, SimNetwork};
-use super::judge::{Judge, Ledger};
+use super::judge::Judge;
 use super::keys::{self, Keys};
+use super::ledger::Ledger;
 use super::links::Links;
 use super::payers::Payer;
 use super::payments::{self, SharedCounts};
@@ -61,6 +62,8 @@ pub(super) struct Machine {
     of_founded: BTreeMap<u16, Vec<Record<Payload>>>,
     pub(super) boots: u64,
     pub(super) busy_until: i64,
+    /// Until then it is busy with its own state. That is no fault, so the fault budget does not excuse it.
+    pub(super) computes_until: i64,
     pub(super) starts_at: i64,
     /// The order to carry out at its next step.
     pub(super) order: Option<Order>,
@@ -93,6 +96,8 @@ pub(super) enum Order {
 
 pub(super) struct World {
     pub(super) plan: Plan,
+    /// Whether the ledgers let other threads write and read their state.
+    pub(super) streams: bool,
     pub(super) rng: Rng,
     pub(super) now: i64,
     pub(super) servers: Vec<Machine>,
@@ -132,6 +137,7 @@ impl World {
             of_founded: BTreeMap::new(),
             boots: 0,
             busy_until: 0,
+            computes_until: 0,
             starts_at: 0,
             order: None,
         };
@@ -150,6 +156,7 @@ impl World {
         let payers = (0..if plan.shards > 0 { PAYERS } else { 0 }).map(payer).collect();
         let next_fault = rng.up_to(plan.fault_every).0;
         Self {
+            streams: plan.seed.is_multiple_of(2),
             links: Links::new(&plan, Rng::seeded(rng.next_u64())),
             trace: Trace::default(),
             votes: Votes::new(all, plan.phase2_quorum.unwrap_or(plan.servers / 2 + 1)),
@@ -339,7 +346,11 @@ impl World {
         for group in GROUP..self.plan.groups() {
             let records = records.iter().filter(|(of, _)| *of == group).map(|(_, record)| record.clone());
             let machine: Box<dyn StateMachine> = match group {
-                GROUP => Box::new(Ledger::new(Rc::clone(&self.judge))),
+                GROUP => Box::new(Ledger::new(
+                    Rc::clone(&self.judge),
+                    server.hardware.borrow().cost.clone(),
+                    self.streams,
+                )),
                 _ => Box::new(Store::shard(group - 1, self.plan.shards)),
             };
             let added = process.add_group(group, protocol.clone(), records, machine);
@@ -359,6 +370,7 @@ impl World {
             server.of_founded.entry(group).or_default().push(record);
         }
         (server.deadline, server.process) = (process.next_deadline(), Some(process));
+        server.hardware.borrow().cost.take(); // A start is as slow as a longer outage.
         server.busy_until = self.now + server.hardware.borrow().ahead.0;
         self.trace.note(self.now, Event::Started { server: index, boots: server.boots });
         Ok(())
@@ -403,7 +415,9 @@ impl World {
         server.deadline = process.next_deadline();
         let (sent, dead) = {
             let mut hardware = server.hardware.borrow_mut();
-            server.busy_until = self.now + hardware.ahead.0;
+            let computed = hardware.cost.take();
+            server.computes_until = self.now + computed.0;
+            server.busy_until = server.computes_until + hardware.ahead.0;
             (std::mem::take(&mut hardware.sent), hardware.dead)
         };
         self.look_at_votes(index);

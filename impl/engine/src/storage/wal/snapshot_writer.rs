@@ -9,11 +9,14 @@ use std::{fmt, io};
 use super::error::LogError;
 use super::segment::Wake;
 use super::snapshots::{self, DataDir, Marks};
+use crate::state_machine::Frozen;
 use crate::storage::WrittenSnapshot;
 use crate::storage::snapshot::Content;
 
 enum Job {
     Write(u16, Content),
+    /// Write a snapshot from its head and its state.
+    WriteFrozen(u16, Content, Frozen),
     /// Remove the segments and snapshots before these marks.
     Trim(Marks),
 }
@@ -30,9 +33,15 @@ impl DataDir {
         WrittenSnapshot { group, content, result: result.map_err(|error| error.to_string()) }
     }
 
+    fn write_frozen(&self, group: u16, head: Content, state: Frozen) -> WrittenSnapshot {
+        let result = snapshots::write_frozen(self, group, &head, state);
+        WrittenSnapshot { group, content: head, result: result.map_err(|error| error.to_string()) }
+    }
+
     fn carry_out(&self, job: Job) -> Done {
         match job {
             Job::Write(group, content) => Done::Written(self.write(group, content)),
+            Job::WriteFrozen(group, head, state) => Done::Written(self.write_frozen(group, head, state)),
             Job::Trim(marks) => Done::Trimmed(snapshots::trim(&self.dir, &marks)),
         }
     }
@@ -63,6 +72,13 @@ impl SnapshotWriter {
         match &self.worker {
             Some(worker) => worker.submit(Job::Write(group, content)),
             None => self.written.push_back(self.directory.write(group, content)),
+        }
+    }
+
+    pub(super) fn write_frozen(&mut self, group: u16, head: Content, state: Frozen) {
+        match &self.worker {
+            Some(worker) => worker.submit(Job::WriteFrozen(group, head, state)),
+            None => self.written.push_back(self.directory.write_frozen(group, head, state)),
         }
     }
 

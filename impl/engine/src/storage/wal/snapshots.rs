@@ -5,7 +5,8 @@
 //! newer one is damaged, the older one and the log make up for it.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs;
+use std::fs::{self, File};
+use std::io::Read;
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 
@@ -15,11 +16,15 @@ use super::error::LogError;
 use super::file::{self, DataFile};
 use super::segment::{path_of, segments_in, sync_directory};
 use crate::payload::Payload;
+use crate::state_machine::Frozen;
+use crate::storage::Blob;
 use crate::storage::identity::Identity;
-use crate::storage::snapshot::{self, Content};
+use crate::storage::snapshot::{self, Body, Content, HEADER_BYTES, stream};
 
 /// Number of snapshots kept per group.
 const KEPT: usize = 2;
+/// A file is synced whenever it has grown by this much. One sync of a whole large file would hold up the log's for as long as it takes.
+const SYNC_EVERY_BYTES: u64 = 4 << 20;
 
 /// A data directory and its owner.
 #[derive(Clone, Debug)]
@@ -93,10 +98,48 @@ pub struct SnapshotSummary {
 /// # Errors
 /// If a system call fails. A partial file keeps its temporary name, and the next attempt overwrites it.
 pub(super) fn write(directory: &DataDir, group: u16, slot: Slot, body: &[u8]) -> Result<(), LogError> {
+    write_file(directory, group, slot, |file| {
+        let (path, header) = (&file.path, snapshot::header(directory.identity, group, slot, body));
+        file.write_all_at(&header, 0).map_err(LogError::disk(path, 0, "write the snapshot"))?;
+        let offset = header.len() as u64;
+        file.write_all_at(body, offset).map_err(LogError::disk(path, offset, "write the snapshot"))
+    })
+}
+
+/// Like [`write`], for a state that is serialised as it is written.
+pub(super) fn write_frozen(
+    directory: &DataDir,
+    group: u16,
+    head: &Content,
+    state: Frozen,
+) -> Result<(), LogError> {
+    write_file(directory, group, head.slot(), |file| {
+        let (mut at, mut synced) = (0, 0);
+        let body = stream::write(head, state, |bytes, offset| {
+            at = HEADER_BYTES as u64 + offset;
+            file.write_all_at(bytes, at)?;
+            if at >= synced + SYNC_EVERY_BYTES {
+                synced = at;
+                file.sync()?;
+            }
+            Ok(())
+        });
+        let body = body.map_err(LogError::disk(&file.path, at, "write the snapshot"))?;
+        let header = snapshot::header_of(directory.identity, group, body);
+        file.write_all_at(&header, 0).map_err(LogError::disk(&file.path, 0, "write the snapshot"))
+    })
+}
+
+/// Has `fill` write a snapshot's file under its temporary name, and puts it in place.
+fn write_file(
+    directory: &DataDir,
+    group: u16,
+    slot: Slot,
+    fill: impl FnOnce(&DataFile) -> Result<(), LogError>,
+) -> Result<(), LogError> {
     let path = snapshot_path(&directory.dir, group, slot);
     let unfinished = directory.dir.join(format!("{group}.unfinished"));
-    let header = snapshot::header(directory.identity, group, slot, body);
-    let written = write_unfinished(&unfinished, &header, body).and_then(|()| {
+    let written = write_unfinished(&unfinished, fill).and_then(|()| {
         file::rename(&unfinished, &path).map_err(LogError::disk(&path, 0, "rename the snapshot into place"))
     });
     if let Err(error) = written {
@@ -107,11 +150,12 @@ pub(super) fn write(directory: &DataDir, group: u16, slot: Slot, body: &[u8]) ->
     sync_directory(&directory.dir)
 }
 
-fn write_unfinished(path: &Path, header: &[u8], body: &[u8]) -> Result<(), LogError> {
+fn write_unfinished(
+    path: &Path,
+    fill: impl FnOnce(&DataFile) -> Result<(), LogError>,
+) -> Result<(), LogError> {
     let file = DataFile::create(path.to_owned()).map_err(LogError::disk(path, 0, "create the snapshot"))?;
-    file.write_all_at(header, 0).map_err(LogError::disk(path, 0, "write the snapshot"))?;
-    let offset = header.len() as u64;
-    file.write_all_at(body, offset).map_err(LogError::disk(path, offset, "write the snapshot"))?;
+    fill(&file)?;
     file.sync().map_err(LogError::disk(path, 0, "sync the snapshot"))
 }
 
@@ -137,6 +181,19 @@ fn remove(dir: &Path, path: &Path) -> Result<(), LogError> {
 pub(super) fn read(path: &Path, identity: Identity, group: u16, slot: Slot) -> Result<Content, String> {
     let file = fs::read(path).map_err(|error| error.to_string())?;
     snapshot::read(identity, group, slot, &file).map_err(|error| error.to_string())
+}
+
+/// Opens a snapshot and checks its header.
+pub(super) fn open(path: &Path, identity: Identity, group: u16, slot: Slot) -> Result<Body, String> {
+    let mut head = Vec::new();
+    let opened = File::open(path).and_then(|file| {
+        (&file).take(HEADER_BYTES as u64).read_to_end(&mut head)?;
+        Ok((file.metadata()?.len(), file))
+    });
+    let (length, file) = opened.map_err(|error| error.to_string())?;
+    let body =
+        snapshot::read_header(identity, group, slot, &head, length).map_err(|error| error.to_string())?;
+    Ok(Body::new(Blob::in_file(file, HEADER_BYTES as u64), body, path.display().to_string()))
 }
 
 /// Describes the snapshots in `dir`, and whether `identity` could use each.

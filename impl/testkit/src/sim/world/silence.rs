@@ -126,7 +126,9 @@ impl Machine {
             && replica.repairing().is_none()
             && !process.waits_for_fetched(GROUP);
         let soon = now + BUSY_MAX.0;
-        takes_part && self.busy_until <= soon && self.hardware.borrow().is_well(now, soon)
+        takes_part
+            && self.busy_until <= soon + (self.computes_until - now).max(0)
+            && self.hardware.borrow().is_well(now, soon)
     }
 }
 

@@ -1,0 +1,87 @@
+//! What becomes of a fetched snapshot's bytes, all in the background: they are collected in a scratch file, checked, and loaded
+//! into a new state. The server then writes the snapshot like one of its own, and only then tells the handlers.
+
+use std::io;
+
+use spec::ServerId;
+
+use crate::state_machine::{Loader, NotASnapshot};
+use crate::storage::snapshot::{Body, State, Verified};
+use crate::storage::task::{Task, discard};
+use crate::storage::{Blob, Storage};
+use crate::wire::Edition;
+
+/// Why a fetched snapshot is of no use.
+#[derive(Debug)]
+pub(super) enum Failure {
+    /// The disk did not take it.
+    Disk(String),
+    /// It is not what this server sent.
+    Corrupt(ServerId),
+    /// The state machine rejects it.
+    Rejected(NotASnapshot),
+}
+
+impl From<io::Error> for Failure {
+    fn from(error: io::Error) -> Self {
+        Self::Disk(error.to_string())
+    }
+}
+
+/// The bytes of the snapshot that is being fetched.
+#[derive(Debug, Default)]
+pub(super) struct Receiving {
+    scratch: Option<Blob>,
+    writing: Option<Task<io::Result<()>>>,
+    loading: Option<Task<Result<(Verified, State), Failure>>>,
+}
+
+impl Receiving {
+    /// Whether the latest write has ended, so that [`Self::write`] or [`Self::load`] may be called.
+    pub(super) fn is_ready(&mut self) -> io::Result<bool> {
+        Task::take_ended(&mut self.writing).transpose()?;
+        Ok(self.writing.is_none())
+    }
+
+    pub(super) fn write(
+        &mut self,
+        storage: &mut impl Storage,
+        offset: u64,
+        bytes: Vec<u8>,
+    ) -> io::Result<()> {
+        let scratch = self.scratch.take().map_or_else(|| storage.scratch(), Ok)?;
+        self.scratch = Some(scratch.clone());
+        self.writing = Some(Task::spawn(storage, move || scratch.write_all_at(&bytes, offset)));
+        Ok(())
+    }
+
+    /// Starts to check and load what was written, which should be `edition` as server `from` has it.
+    pub(super) fn load(
+        &mut self,
+        storage: &mut impl Storage,
+        from: ServerId,
+        edition: Edition,
+        loader: Option<Loader>,
+    ) {
+        let scratch = self.scratch.take().unwrap_or_else(|| Blob::in_memory(Vec::new()));
+        let body = Body::new(scratch, edition, format!("the copy from server {from}"));
+        self.loading = Some(Task::spawn(storage, move || {
+            let verified = body.verify().map_err(|_| Failure::Corrupt(from))?;
+            let state = verified.load(loader).map_err(Failure::Rejected)?;
+            Ok((verified, state))
+        }));
+    }
+
+    /// The result of [`Self::load`], once there is one.
+    pub(super) fn take_loaded(&mut self) -> Option<Result<(Verified, State), Failure>> {
+        Task::take_ended(&mut self.loading)
+    }
+
+    /// Gives up what was written.
+    pub(super) fn cancel(&mut self, storage: &mut impl Storage) {
+        self.writing = None;
+        if let Some(scratch) = self.scratch.take() {
+            discard(storage, scratch);
+        }
+    }
+}
