@@ -1,6 +1,7 @@
 //! Whole-cluster experiments, which complement the microbenchmarks: `cargo run --release -p benches -- --help`.
 
 mod figures;
+mod large_store;
 mod peers;
 mod plot;
 mod servers;
@@ -32,6 +33,8 @@ enum Command {
     Peers(peers::Arguments),
     /// Rerun the papers' experiments, and plot the results beside the published numbers
     Figures(figures::Arguments),
+    /// Measure what the size of the store costs: pauses, memory, disk traffic, backups, throughput
+    LargeStore(large_store::Arguments),
     /// Run one server of a cluster under test
     #[command(hide = true)]
     Node(servers::Arguments),
@@ -41,6 +44,7 @@ fn main() -> ExitCode {
     let ended = match Cli::parse().command {
         Command::Peers(arguments) => peers::run(&arguments),
         Command::Figures(arguments) => figures::run(&arguments),
+        Command::LargeStore(arguments) => large_store::run(&arguments),
         Command::Node(arguments) => servers::serve(&arguments),
     };
     match ended {
