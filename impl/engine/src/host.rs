@@ -9,6 +9,7 @@ mod error;
 pub(crate) mod follower_reads;
 pub(crate) mod local_proposals;
 pub(crate) mod local_reads;
+mod results;
 
 use std::collections::hash_map::Entry;
 use std::collections::{BTreeMap, HashMap};
@@ -34,6 +35,7 @@ use follower_reads::FollowerReads;
 pub use local_proposals::Applied;
 use local_proposals::LocalProposals;
 use local_reads::LocalReads;
+use results::Results;
 
 /// The response channel to the embedding application.
 pub type Done<T> = oneshot::Sender<Result<T, NodeError>>;
@@ -82,8 +84,7 @@ pub(crate) struct Host<S> {
     /// The known server addresses, for redirects.
     addresses: BTreeMap<ServerId, SocketAddr>,
     machine: S,
-    /// The latest result of each session, and its slot.
-    results: BTreeMap<SessionId, (Slot, Payload)>,
+    results: Results,
     /// The origin of each pending request, and when it first arrived.
     requests: HashMap<RequestId, (ReplyTo, LocalTime)>,
     reads: BTreeMap<ReadId, (ReplyTo, Payload)>,
@@ -120,7 +121,7 @@ impl<S: StateMachine> Host<S> {
             group,
             addresses,
             machine,
-            results: BTreeMap::new(),
+            results: Results::default(),
             requests: HashMap::new(),
             reads: BTreeMap::new(),
             last_read: 0,
@@ -166,7 +167,7 @@ impl<S: StateMachine> Host<S> {
             Some::<Frozen>(Box::new(move |out| out.write_all(&bytes)))
         };
         let state = self.machine.freeze().or_else(serialised)?;
-        let (results, chain) = (self.results.clone(), self.digest.chain());
+        let (results, chain) = (self.results.all().clone(), self.digest.chain());
         Some((Content { protocol: replica.snapshot(), results, chain, ..Content::default() }, state))
     }
 
@@ -265,7 +266,7 @@ impl<S: StateMachine> Host<S> {
             match delivery {
                 Delivery::Apply { slot, .. } if slot <= self.restored => self.feed.note(slot),
                 Delivery::Apply { slot, session, value, .. } => self.apply(slot, session, &value),
-                Delivery::Evict(session) => _ = self.results.remove(&session),
+                Delivery::Evict(session) => self.results.remove(session),
                 Delivery::Restore(_) => self.restore()?,
                 Delivery::Answer { request, outcome } => self.answer(request, outcome, replica, now, replies),
                 Delivery::Serve(read) => self.serve(read, now, replies),
@@ -290,11 +291,7 @@ impl<S: StateMachine> Host<S> {
         let result = self.machine.apply(slot, &value.0);
         let was_refused = self.machine.was_refused(&result);
         self.digest.applied(slot, &value.0, &result);
-        let (at, kept) = self.results.entry(session).or_default();
-        *at = slot;
-        if *kept.0 != *result {
-            *kept = result.into(); // Most results equal the previous one and need no allocation.
-        }
+        self.results.keep(session, slot, result);
         if !was_refused {
             self.feed.note(slot);
         }
@@ -310,7 +307,7 @@ impl<S: StateMachine> Host<S> {
         self.proposals.on_restore();
         self.digest.restore(content.chain, content.slot());
         self.feed.advance(content.slot(), content.slot()); // Discards the feed's earlier slots.
-        self.results = content.results;
+        self.results = Results::restored(content.results);
         Ok(())
     }
 
@@ -324,7 +321,7 @@ impl<S: StateMachine> Host<S> {
         replies: &mut Vec<Reply>,
     ) {
         let kept = match request {
-            RequestId::Update { session, .. } => self.results.get(&session),
+            RequestId::Update { session, .. } => self.results.all().get(&session),
             RequestId::Open { .. } | RequestId::Change { .. } => None,
         };
         self.proposals.on_outcome(request, outcome, kept, now);
@@ -335,7 +332,7 @@ impl<S: StateMachine> Host<S> {
             Outcome::Opened(session) => Answer::Opened(session),
             Outcome::Applied => match kept {
                 Some((slot, result)) => Answer::Applied { slot: *slot, result: result.clone() },
-                // The state comes from a later snapshot, in which the session was evicted.
+                // The result was large and has been dropped, or the state comes from a later snapshot without the session.
                 None => Answer::NoSession,
             },
             Outcome::NoSession => Answer::NoSession,

@@ -1,0 +1,96 @@
+//! The latest result of each session, kept for a client that asks again.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use spec::{SessionId, Slot};
+
+use crate::payload::Payload;
+
+/// A result up to this size is kept as long as its session.
+const SMALL_BYTES: usize = 1024;
+/// The total size of the larger ones. Beyond it the oldest are dropped, and a client that asks for one of those again is told that
+/// the outcome is unknown. Its update is still not applied twice.
+const LARGE_BYTES_MAX: usize = 32 << 20;
+
+/// Each session's result and its slot, as a snapshot holds them.
+pub(super) type BySession = BTreeMap<SessionId, (Slot, Payload)>;
+
+#[derive(Debug, Default)]
+pub(super) struct Results {
+    all: BySession,
+    /// The large results, oldest first.
+    large: BTreeSet<(Slot, SessionId)>,
+    large_bytes: usize,
+}
+
+impl Results {
+    pub(super) fn restored(all: BySession) -> Self {
+        let mut results = Self::default();
+        for (&session, (slot, result)) in &all {
+            results.count(session, *slot, result.0.len());
+        }
+        results.all = all;
+        results
+    }
+
+    pub(super) fn all(&self) -> &BySession {
+        &self.all
+    }
+
+    pub(super) fn keep(&mut self, session: SessionId, slot: Slot, result: Vec<u8>) {
+        let (at, kept) = self.all.entry(session).or_default();
+        let (former, bytes) = ((std::mem::replace(at, slot), kept.0.len()), result.len());
+        if *kept.0 != *result {
+            *kept = result.into(); // Most results equal the previous one and need no allocation.
+        }
+        self.discount(session, former.0, former.1);
+        self.count(session, slot, bytes);
+        // The newest stays whatever its size: its client has not been answered yet.
+        while self.large_bytes > LARGE_BYTES_MAX
+            && let Some(&(_, oldest)) = self.large.first().filter(|&&(at, _)| at < slot)
+        {
+            self.remove(oldest);
+        }
+    }
+
+    pub(super) fn remove(&mut self, session: SessionId) {
+        if let Some((slot, result)) = self.all.remove(&session) {
+            self.discount(session, slot, result.0.len());
+        }
+    }
+
+    fn count(&mut self, session: SessionId, slot: Slot, bytes: usize) {
+        if bytes > SMALL_BYTES {
+            self.large.insert((slot, session));
+            self.large_bytes += bytes;
+        }
+    }
+
+    fn discount(&mut self, session: SessionId, slot: Slot, bytes: usize) {
+        if bytes > SMALL_BYTES {
+            self.large.remove(&(slot, session));
+            self.large_bytes -= bytes;
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_oldest_large_results_go_and_a_restored_server_drops_the_same() {
+        let session = |number| SessionId(Slot(number));
+        let mut results = Results::default();
+        results.keep(session(1), Slot(1), b"small".into());
+        (2..40).for_each(|slot| results.keep(session(2), Slot(slot), vec![0; 1 << 20]));
+        assert_eq!(results.large_bytes, 1 << 20, "a session has one result");
+        (40..60).for_each(|slot| results.keep(session(slot), Slot(slot), vec![0; 1 << 20]));
+        let mut restored = Results::restored(results.all().clone());
+        for results in [&mut results, &mut restored] {
+            (60..100).for_each(|slot| results.keep(session(slot), Slot(slot), vec![0; 1 << 20]));
+            let kept: Vec<_> = results.all().keys().copied().collect();
+            assert_eq!(kept, [1].into_iter().chain(68..100).map(session).collect::<Vec<_>>());
+        }
+    }
+}
