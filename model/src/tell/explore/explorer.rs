@@ -28,10 +28,11 @@ use crate::tell::why::{Steps, why};
 /// The memory that *Run to completion* may take.
 const MEMORY_BYTES_MAX: usize = 4 << 30;
 
-/// The Explorer's list of steps begins with two entries that are no steps. This numbers it as our explanations do.
+/// The Explorer's list of steps begins with two entries that are no steps. This numbers it as our explanations do, and keeps
+/// a wide diagram beside the list.
 const NUMBERING: (&str, &str) = (
     r#"<ol class="path-list""#,
-    r#"<style>.path-list li:first-child { list-style: none }</style><ol start="-1" class="path-list""#,
+    r#"<style>.path-list li:first-child { list-style: none } .main-flex-right { min-width: 0 }</style><ol start="-1" class="path-list""#,
 );
 
 /// The run for a stateright path: the index of the initial state, then each action's index among those offered. As in the
