@@ -118,6 +118,11 @@ impl Look {
         }
         let statuses: Vec<_> = heard.iter().filter_map(|(_, status)| status.clone()).collect();
         let answered = statuses.iter().map(|status| ServerId(status.server)).collect();
+        // Further polls need not wait again for those that are down. Host names must keep their places, beside their keys.
+        if heard.iter().all(|(address, _)| address.ip().is_some()) {
+            let up = heard.iter().filter(|(_, status)| status.is_some());
+            destination.servers = up.map(|(address, _)| address.clone()).collect();
+        }
         let unready = readiness::unready(&destination, &statuses, timeout)?;
         let verdict = Verdict::of(heard.len(), &statuses).with_unready(unready, answered);
         let ids = latest.as_ref().and_then(|membership| supply::of_server_ids(membership, None));

@@ -122,7 +122,7 @@ pub(super) fn read(
     }
     let Trailer { crc32c, keys } = summary.trailer();
     let fault = match (header, trailer) {
-        _ if is_empty => "the input is empty. Did the export fail?".into(),
+        _ if is_empty => "the input is empty, as a failed export leaves it: use another copy".into(),
         (None, _) => return Ok(None),
         (Some(_), None) => format!("the backup is cut short after {keys} keys: use another copy"),
         (Some(_), Some(last)) if last.keys != keys => {

@@ -29,7 +29,7 @@ pub(super) fn unready(
         behind(&statuses, answered, to_duration(CATCHING_UP_AFTER), poll)
     };
     let groups = first.iter().map(|status| status.groups).max().unwrap_or(0);
-    // At once, because each poll waits for the servers that are down.
+    // At once, because each poll may wait for servers that are down.
     thread::scope(|scope| {
         let polls: Vec<_> = (0..groups).map(|group| scope.spawn(move || in_group(group))).collect();
         let mut found = polls.into_iter().map(|poll| poll.join().expect("a poll does not panic"));
