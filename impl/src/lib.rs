@@ -111,7 +111,7 @@
 //!
 //! | crate | holds | leaves out |
 //! | --- | --- | --- |
-//! | [`leasehold_engine`] | one server for any state machine: the loop, the log, snapshots, telemetry, traces | threads, configuration, the store, hyper, rustls, clap |
+//! | [`leasehold_engine`] | one server for any state machine: the loop, the log, snapshots, telemetry, traces | the server's thread, configuration, the store, hyper, rustls, clap |
 //! | [`leasehold_store`] | [`kv`] and [`client`] | the node, hyper, rustls, clap |
 //! | [`leasehold_node`] | [`node`], [`config`], [`data`], and the front ends for HTTP and Redis | the test kit, clap |
 //! | [`leasehold_testkit`] | the simulation, [local clusters](testbed) and the load generator | clap |
