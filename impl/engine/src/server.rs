@@ -484,7 +484,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
             return;
         }
         let now = self.clock.now();
-        snapshot_io::run_timers(&mut self.groups, &mut self.io, now);
+        snapshot_io::request_pieces(&mut self.groups, &mut self.io, now);
         for id in self.groups.hosted_ids() {
             while let Some(timer) = self.groups.get_mut(id).and_then(|group| group.timers.take_due(now)) {
                 let _context = PanicContext::new(|| (id, timer));

@@ -68,7 +68,8 @@ struct Group {
 }
 
 impl Group {
-    fn of(durable: &Durable<Payload>) -> Self {
+    /// `files` are the slots of the group's snapshots. The log may name a later one, whose write has not ended.
+    fn of(durable: &Durable<Payload>, files: impl Iterator<Item = Slot>) -> Self {
         let history = &durable.history;
         let committed = history.committed();
         Self {
@@ -77,7 +78,7 @@ impl Group {
             grant_term: durable.grant_term,
             committed,
             votes_above: history.above(committed).filter(|(_, entry)| entry.view > View::NONE).count(),
-            snapshot: history.base(),
+            snapshot: files.filter(|&slot| slot <= history.base()).max().unwrap_or(Slot::NONE),
             voters: members::latest(durable).map(|(_, membership)| membership.voters),
         }
     }
@@ -99,7 +100,8 @@ fn diagnose(arguments: &Arguments, mut found: Examination) -> Diagnosis<'_> {
     for (group, record) in found.records.drain(..) {
         durable.entry(group).or_default().apply(record);
     }
-    let groups = durable.iter().map(|(&id, durable)| (id, Group::of(durable))).collect();
+    let files = |id| found.snapshots.iter().filter(move |file| file.group == id).map(|file| file.slot);
+    let groups = durable.iter().map(|(&id, durable)| (id, Group::of(durable, files(id)))).collect();
     let advice = advice::about(arguments, &found);
     let differs = found.identity.is_some_and(|identity| {
         arguments.cluster.is_some_and(|cluster| cluster != identity.cluster)

@@ -152,7 +152,7 @@ impl<S: StateMachine> Group<S> {
         Some(Snapshot { slot, ..released.clone() })
     }
 
-    /// Logs a new checkpoint if this group keeps the log from being trimmed and the checkpoint is small.
+    /// Logs a new checkpoint if this group keeps the log from being trimmed, or asks for a snapshot where a checkpoint will not do.
     pub(super) fn unblock_trimming<D: Storage>(
         &mut self,
         policy: SnapshotPolicy,
@@ -165,7 +165,10 @@ impl<S: StateMachine> Group<S> {
         {
             return;
         }
-        if snapshots.is_unwritten() {
+        // A large state's log may be many intervals long, which is too much to repeat.
+        if snapshots.is_unwritten()
+            || snapshots.is_an_interval_behind(replica.applied(), host.work().applied_bytes, policy)
+        {
             snapshots.note_checkpoint(all.0);
             return snapshots.ask_now();
         }

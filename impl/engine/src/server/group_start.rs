@@ -86,6 +86,13 @@ impl<S: StateMachine> GroupStart<'_, S> {
         let addresses = io.endpoint.addresses().clone();
         let host = Host::new(id, addresses, machine, (proposals, local_reads, follower_reads), incoming);
         let mut group = Group::new(id, replica, host, progress_of_snapshots, now);
+        if group.snapshots.is_unwritten()
+            && group.replica.repairing().is_none()
+            && group.replica.recovering().is_none()
+        {
+            // Earlier releases count on a file for every record, so the directory should soon have one again.
+            group.snapshots.ask_now();
+        }
         io.execute(listed, &mut group, now);
         if let Some(snapshot) = unlogged {
             // A crash may come between a snapshot's file and its record. If the file is damaged later, only the record tells this

@@ -62,14 +62,13 @@ pub(super) fn on_written<D: Storage, N: Network, S: StateMachine>(
     group.on_snapshot_written(content, result, (now, all), &mut io.journal)
 }
 
-/// Requests the missing parts of snapshots being fetched, when due, and closes those that nobody fetches any more.
-pub(super) fn run_timers<D: Storage, N: Network, S: StateMachine>(
+/// Requests the missing parts of snapshots being fetched, when due.
+pub(super) fn request_pieces<D: Storage, N: Network, S: StateMachine>(
     groups: &mut GroupTable<S>,
     io: &mut Io<D, N>,
     now: LocalTime,
 ) {
-    for Group { id, replica, sending, fetching, receiving, .. } in groups.hosted_mut() {
-        sending.forget_unused(io.journal.storage(), now);
+    for Group { id, replica, fetching, receiving, .. } in groups.hosted_mut() {
         if let Some((to, ask)) = fetching.ask_if_due(replica.history().committed(), now) {
             io.endpoint.send(to, *id, &PeerMessage::SnapshotAsk(ask));
         } else if !fetching.is_active() {
@@ -90,6 +89,7 @@ pub(super) fn advance_transfers<D: Storage, N: Network, S: StateMachine>(
     now: LocalTime,
 ) -> Result<(), NotASnapshot> {
     for group in groups.hosted_mut() {
+        group.sending.forget_unused(io.journal.storage(), now);
         for served in group.sending.serve(group.id, io.journal.storage(), datagram_bytes) {
             match served {
                 Served::Pieces(to, pieces) => {
@@ -100,8 +100,15 @@ pub(super) fn advance_transfers<D: Storage, N: Network, S: StateMachine>(
                 Served::Missing(least) => group.snapshots.ask(least, group.replica.applied()),
             }
         }
+        // What has arrived so far may be what fills the disk.
+        let has_no_room = io.journal.full_until().is_some() && group.fetching.is_active();
         let storage = io.journal.storage();
-        match receive(group, storage, now) {
+        let received = if has_no_room {
+            Err(Failure::Disk("the disk is full".into()))
+        } else {
+            receive(group, storage, now)
+        };
+        match received {
             Ok(()) => {}
             Err(Failure::Rejected(error)) => return Err(error),
             Err(Failure::Corrupt(from)) => {

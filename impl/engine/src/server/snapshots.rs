@@ -232,10 +232,20 @@ impl Progress {
     /// Lets the handlers drop what the latest snapshot covers, once the log after it is an interval long. A large state's next
     /// snapshot comes much later, and the memory is not held until then.
     pub(super) fn release_if_due(&mut self, applied: Slot, applied_bytes: u64, policy: SnapshotPolicy) {
-        let (slots, bytes) = self.since_try(applied, applied_bytes);
-        if self.held_back.is_some() && policy.is_reached(slots, bytes, 1) {
+        if self.held_back.is_some() && self.is_an_interval_behind(applied, applied_bytes, policy) {
             self.released = self.held_back.take();
         }
+    }
+
+    /// Whether the log since the latest attempt is an interval long.
+    pub(super) fn is_an_interval_behind(
+        &self,
+        applied: Slot,
+        applied_bytes: u64,
+        policy: SnapshotPolicy,
+    ) -> bool {
+        let (slots, bytes) = self.since_try(applied, applied_bytes);
+        policy.is_reached(slots, bytes, 1)
     }
 
     /// The snapshot up to which the handlers may drop values, if their history's `base` is still below it.

@@ -138,7 +138,13 @@ pub fn replay(snapshot: Option<Snapshot>, records: &[Record<Payload>]) -> Option
     for (number, record) in (1_u64..).zip(records) {
         let _context = PanicContext::new(|| (number, record));
         match record {
-            Record::Snapshot(later) if later.slot > durable.history.committed() => return None,
+            Record::Snapshot(later) if later.slot > durable.history.committed() => {
+                if durable.lacks <= durable.history.committed() {
+                    return None;
+                }
+                // The log is damaged before this record, so the server relearns slots anyway. It need not lose this snapshot too.
+                durable.apply(Record::Lacks { up_to: later.slot, snapshot: false });
+            }
             Record::Snapshot(_) => {}
             Record::Vote { slot, .. } | Record::Learnt { slot, .. }
                 if slot.0 > durable.history.last().0.saturating_add(GAP_SLOTS_MAX) =>
@@ -226,5 +232,17 @@ mod tests {
         assert_eq!(replay(Some(snapshot(1)), &with(2)).unwrap().history.committed(), Slot(2));
         assert!(replay(None, &with(2)).is_some(), "the log has everything");
         assert_eq!(replay(Some(snapshot(1)), &with(5)), None, "slot 3 is in the newer snapshot only");
+    }
+
+    #[test]
+    fn damage_before_the_record_of_an_unwritten_snapshot_costs_votes_and_not_the_older_snapshot() {
+        let damage = Record::Lacks { up_to: Slot(3), snapshot: false };
+        let records = [damage, vote(4), Record::Snapshot(snapshot(5)), vote(6), Record::Committed(Slot(6))];
+        let durable = replay(Some(snapshot(2)), &records).unwrap();
+        assert_eq!(
+            (durable.history.base(), durable.history.committed(), durable.lacks),
+            (Slot(2), Slot(2), Slot(5))
+        );
+        assert_eq!(durable.history.above(Slot(2)).map(|(slot, _)| slot).collect::<Vec<_>>(), [Slot(6)]);
     }
 }

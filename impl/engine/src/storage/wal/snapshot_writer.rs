@@ -123,8 +123,16 @@ impl Worker {
         let (jobs, to_do) = mpsc::channel();
         let (tell, done) = mpsc::channel();
         let run = move || {
+            let mut has_failed = false;
             for job in to_do {
-                if tell.send(directory.carry_out(job)).is_err() {
+                // A record is logged when its write begins, so these marks may count a snapshot that is not there. Trimming by
+                // them would leave a single snapshot.
+                if has_failed && matches!(job, Job::Trim(_)) {
+                    continue;
+                }
+                let done = directory.carry_out(job);
+                has_failed = matches!(&done, Done::Written(written) if written.result.is_err());
+                if tell.send(done).is_err() {
                     return;
                 }
                 wake();
