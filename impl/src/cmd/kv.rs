@@ -244,6 +244,7 @@ pub(super) fn failure(error: &ClientError) -> Failure {
         | ClientError::Compacted { .. }
         | ClientError::Unexpected
         | ClientError::Closed
+        | ClientError::OverQuota
         | ClientError::NoOperator
         | ClientError::Superseded
         | ClientError::NotTheseMembers(_)

@@ -168,6 +168,11 @@ pub enum ClientError {
     /// The socket failed earlier.
     #[error("this client's socket failed earlier, and nothing more was sent: create a new client")]
     Closed,
+    /// The change would grow the key-value store beyond its quota.
+    #[error(
+        "the store's quota is exceeded; nothing was changed. Delete keys, or raise the quota with `leasehold quota --set SIZE`"
+    )]
+    OverQuota,
 }
 
 /// The maximum length of an update or query. It leaves room for the rest of the message.

@@ -6,12 +6,20 @@
 //! A key with a lifetime lives at least that long by the leader's clock, and at most half a second longer unless the leader
 //! changes.
 
+#[doc(hidden)]
+pub mod control;
+mod leaf;
 mod lifetimes;
+mod query;
+mod quota;
+mod record;
+mod records;
 mod reply;
 mod request;
 #[doc(hidden)]
 pub mod router;
 mod sharing;
+mod snapshot;
 mod store;
 #[cfg(test)]
 mod tests;
@@ -20,6 +28,7 @@ mod transaction;
 use serde::Serialize;
 use spec::shard::Partition;
 
+pub use quota::Usage;
 pub use reply::{Entry, Outcome, Reply};
 pub use request::{
     Action, Change, Condition, Guard, Key, Lifetime, Prepare, Question, STEPS_MAX, Step, Tick,

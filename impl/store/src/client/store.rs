@@ -9,7 +9,7 @@ use spec::{ServerSet, Slot};
 
 use super::{Client, ClientError, Pending};
 use crate::kv::router::{self, Router};
-use crate::kv::{Change, Outcome, Question, Reply, Step};
+use crate::kv::{Change, Outcome, Question, Reply, Step, Usage};
 
 /// A client of the key-value store. If the store is sharded, each request goes to its key's group, and requests that span
 /// groups are atomic.
@@ -179,6 +179,19 @@ impl StoreClient {
         Pending::begin(async move { router.raise_revisions(at_least).await })
     }
 
+    /// Fetches the size and quota of each group.
+    pub fn usage(&self) -> Pending<BTreeMap<GroupId, Usage>> {
+        let router = self.0.clone();
+        Pending::begin(async move { router.usage().await })
+    }
+
+    /// Sets the quota of the whole store, in bytes. It may be less than the store holds. Returns false, and changes nothing, if the
+    /// store has no quota yet because a server is down or runs a release without quotas.
+    pub fn set_quota(&self, bytes: u64) -> Pending<bool> {
+        let router = self.0.clone();
+        Pending::begin(async move { router.set_quota(bytes).await })
+    }
+
     fn order<T: 'static>(
         &self,
         change: Change,
@@ -186,8 +199,10 @@ impl StoreClient {
     ) -> Pending<T> {
         let router = self.0.clone();
         Pending::begin(async move {
-            let (revision, reply) = router.change(change).await?;
-            read(revision, reply)
+            match router.change(change).await? {
+                (_, router::OVER_QUOTA) => Err(ClientError::OverQuota),
+                (revision, reply) => read(revision, reply),
+            }
         })
     }
 

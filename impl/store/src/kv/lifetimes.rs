@@ -18,9 +18,12 @@ use super::request::Lifetime;
 const NANOS_PER_MILLI: u64 = 1_000_000;
 /// One tick counts an hour at most, because any writer can send one and the clock never goes back.
 const TICK_NANOS_MAX: u64 = 3_600_000 * NANOS_PER_MILLI;
-/// Limits on the expired keys in one tick: count and approximate bytes. The rest go in the next tick.
-const EXPIRED_MAX: usize = 16_384;
+/// The most keys that one tick removes, and about the most lifetimes that it starts. The rest go in the next tick.
+pub(super) const TICK_KEYS_MAX: usize = 4096;
+/// About the most bytes of expired keys in one tick.
 const EXPIRED_BYTES_MAX: usize = 256 * 1024;
+/// What an expiring key costs in the index, beside a copy of the key.
+pub(super) const EXPIRY_OVERHEAD: u64 = 128;
 
 /// A key's expiry time. Lifetimes that have not started sort first, then the others by time.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
@@ -50,11 +53,13 @@ pub(super) struct Lifetimes {
     /// The slot of the last tick counted.
     tick: Slot,
     ends: BTreeSet<(End, Vec<u8>)>,
+    /// The size of `ends`.
+    bytes: u64,
 }
 
 impl Lifetimes {
     pub(super) fn new(now: u64, tick: Slot) -> Self {
-        Self { now, tick, ends: BTreeSet::new() }
+        Self { now, tick, ends: BTreeSet::new(), bytes: 0 }
     }
 
     /// The clock's value, and the slot of the last tick.
@@ -67,30 +72,39 @@ impl Lifetimes {
         self.ends.is_empty()
     }
 
+    /// The size of the index of expiring keys, as the quota counts it.
+    pub(super) fn bytes(&self) -> u64 {
+        self.bytes
+    }
+
     pub(super) fn add(&mut self, key: &[u8], end: End) {
-        self.ends.insert((end, key.to_vec()));
+        if self.ends.insert((end, key.to_vec())) {
+            self.bytes += key.len() as u64 + EXPIRY_OVERHEAD;
+        }
     }
 
     pub(super) fn remove(&mut self, key: &[u8], end: End) {
-        self.ends.remove(&(end, key.to_vec()));
+        if self.ends.remove(&(end, key.to_vec())) {
+            self.bytes -= key.len() as u64 + EXPIRY_OVERHEAD;
+        }
     }
 
-    /// Sets a key's lifetime at `slot`, updating its expiry time `end`.
-    pub(super) fn change(&mut self, key: &[u8], end: &mut Option<Box<End>>, lifetime: Lifetime, slot: Slot) {
-        let new = match (lifetime, end.as_deref()) {
-            (Lifetime::Endless | Lifetime::Kept | Lifetime::MillisMore(_), None)
-            | (Lifetime::Kept, Some(_)) => return,
-            (Lifetime::Endless, Some(_)) => None,
-            (Lifetime::Millis(millis), _) => Some(End::Later { slot, nanos: nanos(millis) }),
-            (Lifetime::MillisMore(millis), Some(end)) => Some(end.put_off(nanos(millis))),
+    /// Sets the lifetime of a key that expires at `old`, in `slot`. Returns its new expiry time.
+    pub(super) fn change(
+        &mut self,
+        key: &[u8],
+        old: Option<End>,
+        lifetime: Lifetime,
+        slot: Slot,
+    ) -> Option<End> {
+        let new = match lifetime {
+            Lifetime::Kept => return old,
+            Lifetime::Endless => None,
+            Lifetime::Millis(millis) => Some(End::Later { slot, nanos: nanos(millis) }),
+            Lifetime::MillisMore(millis) => old.map(|end| end.put_off(nanos(millis))),
         };
-        if let Some(old) = end.take() {
-            self.remove(key, *old);
-        }
-        *end = new.map(Box::new);
-        if let Some(new) = new {
-            self.add(key, new);
-        }
+        old.into_iter().for_each(|old| self.remove(key, old));
+        new.inspect(|&new| self.add(key, new))
     }
 
     /// The remaining lifetime, in milliseconds.
@@ -113,12 +127,22 @@ impl Lifetimes {
         matches!(end, End::At(at) if at <= self.now)
     }
 
-    /// The last slot that set a lifetime which has not started yet.
+    /// The slots that set the lifetimes which have not started yet, in order.
+    fn pending(&self) -> impl DoubleEndedIterator<Item = Slot> {
+        let pending = self.ends.range(..(End::FIRST, Vec::new()));
+        pending.filter_map(|(end, _)| if let End::Later { slot, .. } = end { Some(*slot) } else { None })
+    }
+
+    /// The slot up to which the next tick starts lifetimes.
     pub(super) fn seen(&self) -> Slot {
-        match self.ends.range(..(End::FIRST, Vec::new())).next_back() {
-            Some((End::Later { slot, .. }, _)) => *slot,
-            _ => Slot::NONE,
-        }
+        self.pending().take(TICK_KEYS_MAX).max().unwrap_or(Slot::NONE)
+    }
+
+    /// Whether a tick that starts lifetimes up to `seen`, and removes `expired` keys after `passed`, leaves work for another.
+    pub(super) fn has_more(&self, seen: Slot, passed: Span, expired: usize) -> bool {
+        let then = End::At(self.now.saturating_add(length(passed)));
+        let next = self.ends.range((End::FIRST, Vec::new())..).nth(expired);
+        self.pending().next_back() > Some(seen) || next.is_some_and(|(end, _)| *end <= then)
     }
 
     /// The keys that will have expired after `passed`, as many as fit one tick.
@@ -132,7 +156,7 @@ impl Lifetimes {
                 bytes += key.len();
                 *end <= then && (is_first || bytes <= EXPIRED_BYTES_MAX)
             })
-            .take(EXPIRED_MAX)
+            .take(TICK_KEYS_MAX)
             .map(|(_, key)| key.as_slice())
     }
 
@@ -151,7 +175,7 @@ impl Lifetimes {
         }
         let (_, key) = self.ends.pop_first()?;
         let end = End::At(self.now.saturating_add(nanos));
-        self.add(&key, end);
+        self.ends.insert((end, key.clone()));
         Some((key, end))
     }
 }

@@ -44,7 +44,8 @@ pub enum Reply {
         /// How many shards there are.
         shards: u16,
     },
-    /// There are too many steps, or they read too much for one reply; nothing changed.
+    /// There are too many steps, they read too much for one reply, or the store would exceed its quota; nothing changed. A
+    /// [`StoreClient`](crate::client::StoreClient) reports the last as an error of its own.
     TooMuch,
     /// Scan: keys and their entries.
     Scanned {

@@ -164,7 +164,8 @@ pub enum Condition<B = Vec<u8>> {
     Absent,
     /// It has this value.
     Equals(#[serde(with = "byte_string")] B),
-    /// It has a value and has not changed after this slot: the revision of a read, or the slot of a change.
+    /// It has a value and has not changed after this slot: the revision of a read, or that of a change. It does not hold
+    /// for a revision that the store has not reached.
     UnchangedSince(Slot),
 }
 

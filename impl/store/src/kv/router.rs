@@ -10,9 +10,11 @@ use std::time::Duration;
 use spec::Slot;
 use spec::shard::{DIRECTORY, GroupId, Move, Partition, TransactionId};
 
+use super::control::{Control, Inquiry, Report, Trailer};
 use super::transaction::AHEAD_MAX;
 use super::{
-    Action, Change, Entry, Guard, Lifetime, Outcome, Prepare, Question, Reply, Step, partition_of, partitions,
+    Action, Change, Condition, Entry, Guard, Lifetime, Outcome, Prepare, Question, Reply, Step, Usage,
+    partition_of, partitions,
 };
 use crate::pending::Pending;
 
@@ -146,7 +148,7 @@ impl<G> Router<G> {
 
 impl<G: Groups> Router<G> {
     /// Executes a change. Returns its revision and the store's reply. A cross-group change has no single revision: read its keys
-    /// to get theirs.
+    /// to get theirs. A change that the quota refuses gets [`OVER_QUOTA`].
     pub async fn change(&self, change: Change) -> Result<(Slot, Reply), G::Error> {
         let mut waited = Duration::ZERO;
         loop {
@@ -214,7 +216,20 @@ impl<G: Groups> Router<G> {
     }
 
     /// A page of keys from all groups. Each key is read at some point during the call.
-    pub async fn scan(&self, scan: Scan) -> Result<Page, G::Error> {
+    pub async fn scan(&self, mut scan: Scan) -> Result<Page, G::Error> {
+        loop {
+            let (mut entries, more, total) = self.scan_once(&scan).await?;
+            let last = entries.last().map(|(key, _)| key.clone());
+            entries.retain(|(_, entry)| entry.lives_ms != Some(0));
+            if !entries.is_empty() || !more || last.is_none() {
+                return Ok((entries, more, total));
+            }
+            scan.after = last;
+        }
+    }
+
+    /// Like [`Self::scan`], with the expired keys at which groups have ended their pages.
+    async fn scan_once(&self, scan: &Scan) -> Result<Page, G::Error> {
         let mut waited = Duration::ZERO;
         let question = || {
             let Scan { prefix, after, max, values } = scan.clone();
@@ -270,6 +285,7 @@ impl<G: Groups> Router<G> {
     /// Handles a denial. Returns whether to retry the request.
     async fn heed(&self, group: GroupId, reply: &Reply, waited: &mut Duration) -> Result<bool, G::Error> {
         match *reply {
+            OVER_QUOTA => return Ok(false),
             Reply::Elsewhere { .. } | Reply::Apart { .. } => {
                 if !self.learn().await? {
                     self.rest(PAUSE, waited).await?; // The partition is still moving.
@@ -487,6 +503,7 @@ impl<G: Groups> Router<G> {
 
     /// Moves partitions between groups online. Returns false, and changes nothing, if there was a conflict.
     pub async fn move_partitions(&self, partitions: &[Partition], way: Move) -> Result<bool, G::Error> {
+        self.learn().await?; // A key's partition depends on the initial number of groups.
         let moves: Vec<_> = partitions.iter().map(|&partition| (partition, way)).collect();
         let part = || Prepare { moves: moves.clone(), ..Prepare::default() };
         let groups: BTreeSet<_> = [DIRECTORY, way.from, way.to].into();
@@ -522,31 +539,103 @@ impl<G: Groups> Router<G> {
         prepared: &Prepared,
         part: &impl Fn() -> Prepare,
     ) -> Result<bool, G::Error> {
-        let mut after = None;
+        let initial_groups = self.read_directory(|directory| directory.initial_groups);
+        let (id, mut after) = (Some(prepared.id), None);
         loop {
-            let question = Question::Partitions { partitions: partitions.to_vec(), after };
-            let reply = self.question(way.from, question.encode()).await?;
+            let reply = self.contents(way.from, partitions, after).await?;
             if reply == REMOVED {
                 return Ok(false); // This move was aborted, and another one has emptied the group.
             }
-            let Reply::Scanned { entries, more, .. } = reply else { return Err(G::unexpected()) };
+            let Reply::Scanned { mut entries, more, .. } = reply else { return Err(G::unexpected()) };
             after = entries.last().map(|(key, _)| key.clone());
-            // Sent even if it is empty: a key that is absent now may have had revisions, which must not repeat.
+            entries.pop_if(|(key, _)| !partitions.contains(&partition_of(key, initial_groups)));
+            if entries.is_empty() && more {
+                continue;
+            }
+            // The old group is told which keys leave, so that it need not search for them. Guards do that and change nothing.
+            let guards =
+                entries.iter().map(|(key, _)| Guard { key: key.clone(), condition: Condition::Always });
+            let leaving = Prepare { id, guards: guards.collect(), ..part() };
             let steps = entries.into_iter().map(|(key, Entry { value, lives_ms, .. })| {
                 let lifetime = lives_ms.map_or(Lifetime::Endless, Lifetime::Millis);
                 Step::new(key, Action::Put { value, lifetime })
             });
-            let content =
-                Prepare { id: Some(prepared.id), steps: steps.collect(), above: prepared.revision, ..part() };
-            match self.propose(way.to, Change::Prepare(content).encode()).await? {
-                (_, Reply::Prepared { .. }) if more => {}
-                (_, Reply::Prepared { .. }) => return Ok(true),
-                _ => {
-                    self.give_up(prepared).await;
-                    return Ok(false);
-                }
+            // Sent even if it is empty: a key that is absent now may have had revisions, which must not repeat.
+            let content = Prepare { id, steps: steps.collect(), above: prepared.revision, ..part() };
+            let asked = [(way.from, leaving), (way.to, content)]
+                .map(|(group, part)| self.groups.propose(group, Change::Prepare(part).encode()));
+            let mut is_prepared = true;
+            for answer in asked {
+                is_prepared &= matches!(decode_applied::<G>(answer.await)?, (_, Reply::Prepared { .. }));
+            }
+            if !is_prepared {
+                self.give_up(prepared).await;
+            }
+            if !is_prepared || !more {
+                return Ok(is_prepared);
             }
         }
+    }
+
+    /// A page of some partitions' contents. Its last key may be of another partition.
+    async fn contents(
+        &self,
+        group: GroupId,
+        partitions: &[Partition],
+        after: Option<Vec<u8>>,
+    ) -> Result<Reply, G::Error> {
+        let inquiry = Inquiry::Partitions { partitions: partitions.to_vec(), after: after.clone() };
+        match self.question(group, inquiry.encode()).await? {
+            // From an earlier release.
+            Reply::Malformed => {
+                self.question(group, Question::Partitions { partitions: partitions.to_vec(), after }.encode())
+                    .await
+            }
+            reply => Ok(reply),
+        }
+    }
+
+    /// The size and quota of each group.
+    pub async fn usage(&self) -> Result<BTreeMap<GroupId, Usage>, G::Error> {
+        self.learn().await?;
+        let mut usage = BTreeMap::new();
+        for group in self.groups() {
+            usage.extend(self.report(group).await?.map(|report| (group, report.usage())));
+        }
+        Ok(usage)
+    }
+
+    /// None if the group was removed.
+    async fn report(&self, group: GroupId) -> Result<Option<Report>, G::Error> {
+        match self.question(group, Inquiry::Report.encode()).await? {
+            REMOVED => Ok(None),
+            reply => Report::of(&reply).map(Some).ok_or_else(G::unexpected),
+        }
+    }
+
+    /// Sets the quota in every group. Returns false, and changes nothing, if the store gets no first quota within the timeout.
+    pub async fn set_quota(&self, bytes: u64) -> Result<bool, G::Error> {
+        let mut waited = Duration::ZERO;
+        let quota = loop {
+            // A new cluster needs a moment for its roll call.
+            let (_, reply) = self.propose(DIRECTORY, Control::Set(bytes).encode()).await?;
+            if reply != Reply::Malformed {
+                break self
+                    .report(DIRECTORY)
+                    .await?
+                    .and_then(|report| report.quota)
+                    .ok_or_else(G::unexpected)?;
+            }
+            if self.rest(TIMEOUT / 4, &mut waited).await.is_err() {
+                return Ok(false);
+            }
+        };
+        // The groups' leaders would do this by themselves, a little later.
+        self.learn().await?;
+        for group in self.groups().into_iter().filter(|&group| group != DIRECTORY) {
+            self.propose(group, Control::Adopt(quota).encode()).await?;
+        }
+        Ok(true)
     }
 
     /// Raises every group's revisions above `at_least`.
@@ -563,11 +652,11 @@ impl<G: Groups> Router<G> {
         Ok(())
     }
 
-    /// Commits an empty transaction with the bound that a move carries. Every release with groups applies that alike.
+    /// Commits a freeze with the bound that a move carries. Every release with groups applies that alike.
     async fn raise_group(&self, group: GroupId, above: Slot) -> Result<(), G::Error> {
         let mut waited = Duration::ZERO;
         loop {
-            match self.prepare(vec![(group, Prepare { above, ..Prepare::default() })]).await? {
+            match self.prepare(vec![(group, Prepare { above, freezes: true, ..Prepare::default() })]).await? {
                 Ok(Prepared { id, .. }) if self.end(group, id, true, id.slot).await? => return Ok(()),
                 Ok(_) => self.rest(TIMEOUT, &mut waited).await?, // A waiter has aborted it.
                 Err((_, REMOVED)) => return Ok(()),
@@ -687,16 +776,25 @@ pub struct Prepared {
 /// The stand-in reply for a removed group: all keys are elsewhere, and any transaction still waiting for it was aborted.
 const REMOVED: Reply = Reply::Elsewhere { shards: 0 };
 
+/// The stand-in reply for a change that would grow the store beyond its quota, and changed nothing. No store has no groups, so no
+/// store gives this reply itself.
+pub const OVER_QUOTA: Reply = Reply::Apart { shards: 0 };
+
 fn decode<G: Groups>(answer: Result<Vec<u8>, G::Error>) -> Result<Reply, G::Error> {
-    match answer {
-        Err(error) if G::is_removed(&error) => Ok(REMOVED),
-        answer => Reply::decode(&answer?).map_err(|_| G::unexpected()),
-    }
+    decode_applied::<G>(answer.map(|reply| (Slot::NONE, reply))).map(|(_, reply)| reply)
 }
 
+/// Decodes a result. Its slot is replaced by its revision if the store has added that.
 fn decode_applied<G: Groups>(answer: Result<(Slot, Vec<u8>), G::Error>) -> Result<(Slot, Reply), G::Error> {
-    let slot = answer.as_ref().map_or(Slot::NONE, |&(slot, _)| slot);
-    Ok((slot, decode::<G>(answer.map(|(_, reply)| reply))?))
+    let (slot, reply) = match answer {
+        Err(error) if G::is_removed(&error) => return Ok((Slot::NONE, REMOVED)),
+        answer => answer?,
+    };
+    Ok(match Trailer::split(&reply).ok_or_else(G::unexpected)? {
+        (reply, None) => (slot, reply),
+        (reply, Some(Trailer::Revision(revision))) => (revision, reply),
+        (_, Some(Trailer::OverQuota)) => (slot, OVER_QUOTA),
+    })
 }
 
 #[cfg(test)]

@@ -1,54 +1,54 @@
-//! The store as a state machine.
+//! The store as a state machine, and what each change does to it.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::ops::Bound;
+use std::any::Any;
+use std::collections::BTreeMap;
 
-use leasehold_engine::state_machine::{NotASnapshot, StateMachine};
+use leasehold_engine::state_machine::{Frozen, Loader, NotASnapshot, StateMachine};
 use leasehold_transport::MESSAGE_BYTES_MAX;
-use serde::{Deserialize, Serialize};
 use spec::shard::GroupId;
 use spec::{LocalTime, ServerId, Slot};
 
-use super::lifetimes::{End, Lifetimes, Stopwatch};
-use super::request::{Action, Change, Condition, Guard, Key, Lifetime, Question, STEPS_MAX, Step, Tick};
+use super::control::{Control, Inquiry, RollCall, Trailer};
+use super::lifetimes::{Lifetimes, Stopwatch};
+use super::quota::{OverQuota, Quota};
+use super::record::Record;
+use super::records::Records;
+use super::request::{Action, Change, Condition, Guard, Key, Lifetime, STEPS_MAX, Step, Tick};
 use super::sharing::Sharing;
-use super::{Entry, Outcome, Reply, encode, partition_of};
-use crate::byte_string;
+use super::snapshot::Snapshot;
+use super::{Entry, Outcome, Reply, encode};
 
-/// About how many bytes one page of a list takes; a single pair always fits a message, because its update did.
-const PAGE_BYTES: usize = 128 * 1024;
 /// Maximum encoding overhead of a pair.
-const ENTRY_BYTES: usize = 32;
+pub(super) const ENTRY_BYTES: usize = 32;
 /// Maximum size of an outcome without a pair: its tag and a number.
 const OUTCOME_BYTES: usize = 11;
 /// Maximum total bytes read by a transaction, so that the reply fits one message.
-const READ_BYTES_MAX: usize = MESSAGE_BYTES_MAX - 512;
+pub(super) const READ_BYTES_MAX: usize = MESSAGE_BYTES_MAX - 512;
 /// Maximum size of a pair after an append, so that it still fits an update.
 const APPENDED_BYTES_MAX: usize = MESSAGE_BYTES_MAX - 2048;
 /// Maximum length of a number: that of `i64::MIN`.
-const NUMBER_BYTES_MAX: usize = "-9223372036854775808".len();
-
-/// A key's value and metadata.
-#[derive(Clone, PartialEq, Eq, Debug)]
-struct Record {
-    value: Vec<u8>,
-    /// The slot of the last change, if that is after [`Store::since`].
-    revision: Slot,
-    /// The expiry time, if any. Boxed to save space, because few keys expire.
-    end: Option<Box<End>>,
-}
+pub(super) const NUMBER_BYTES_MAX: usize = "-9223372036854775808".len();
+/// After an update of this size from [`StateMachine::pass_time`], the server asks for the next at once.
+pub(super) const LONG_TICK_BYTES: usize = 32 * 1024;
 
 /// The store at one server, or one group's shard of it.
 #[derive(Clone, Default, PartialEq, Eq, Debug)]
 pub struct Store {
-    records: BTreeMap<Vec<u8>, Record>,
-    lifetimes: Lifetimes,
+    pub(super) records: Records,
+    pub(super) lifetimes: Lifetimes,
     stopwatch: Stopwatch,
     pub(super) sharing: Sharing,
-    /// The slot of the first transaction, where revisions start. Earlier snapshots have no revisions, so a server that restored
-    /// one and a server that replayed the log hold different values. No later operation may expose the difference.
+    /// The lowest revision: at first the slot of the first transaction. Earlier snapshots have no revisions, so a server that
+    /// restored one and a server that replayed the log hold different values. No later operation may expose the difference.
     since: Slot,
+    pub(super) quota: Option<Quota>,
+    /// This group's part of the quota.
+    pub(super) share: Option<u64>,
+    pub(super) roll_call: RollCall,
 }
+
+/// The records that some keys had, to roll back to.
+type Undo<'a> = BTreeMap<&'a [u8], Option<Record>>;
 
 impl Store {
     /// One group's shard of a store founded with `initial_groups` groups.
@@ -57,19 +57,36 @@ impl Store {
         Self { sharing: Sharing::new(group, initial_groups), ..Self::default() }
     }
 
-    /// Applies the change in `slot`.
+    /// Applies the change in `slot`. If it would exceed the quota, the reply is [`Reply::TooMuch`].
     pub fn change<B: AsRef<[u8]>>(&mut self, slot: Slot, change: &Change<B>) -> Reply {
+        self.change_within_quota(slot, change).unwrap_or(Reply::TooMuch)
+    }
+
+    fn change_within_quota<B: AsRef<[u8]>>(
+        &mut self,
+        slot: Slot,
+        change: &Change<B>,
+    ) -> Result<Reply, OverQuota> {
         if !matches!(change, Change::Prepare(_))
             && let Some(refused) = self.sharing.denial(change.named(), true)
         {
-            return refused;
+            return Ok(refused);
         }
-        match change {
+        if !self.may_exceed_quota(change) {
+            return self.execute(slot, change);
+        }
+        let (undo, before) = (self.undo(change.keys()), self.records.bytes());
+        let reply = self.execute(slot, change)?;
+        self.check_quota(before).map(|()| reply).inspect_err(|_| self.roll_back(undo))
+    }
+
+    fn execute<B: AsRef<[u8]>>(&mut self, slot: Slot, change: &Change<B>) -> Result<Reply, OverQuota> {
+        Ok(match change {
             Change::Put { key, value } => {
                 let is_new = !self.put(slot, key.as_ref(), value.as_ref(), Lifetime::Endless);
                 if is_new { Reply::Created } else { Reply::Replaced }
             }
-            Change::Delete { key } if self.remove(key.as_ref()) => Reply::Deleted,
+            Change::Delete { key } if self.delete(key.as_ref()) => Reply::Deleted,
             Change::Delete { .. } => Reply::NotFound,
             Change::Swap { key, expected, value } => match self.value(key.as_ref()) {
                 Some(found) if found == expected.as_ref() => {
@@ -100,7 +117,7 @@ impl Store {
                 // Nobody reads this reply. It matches that of releases without ticks, so that they do not diverge.
                 Reply::Malformed
             }
-            Change::Prepare(asked) => self.prepare(slot, asked),
+            Change::Prepare(asked) => self.prepare(slot, asked)?,
             Change::End { id, commit, .. } => self.end(slot, *id, *commit),
             Change::Forget(slots) => {
                 slots.iter().for_each(|slot| self.sharing.shard.forget(*slot));
@@ -109,7 +126,7 @@ impl Store {
             Change::Found { group, foundation } => self.regroup(slot, |it| it.found(*group, foundation)),
             Change::Close(group) => self.regroup(slot, |it| it.close(*group)),
             Change::Remove { group, last } => self.regroup(slot, |it| it.remove(*group, *last)),
-        }
+        })
     }
 
     /// Tries to change the set of groups.
@@ -129,40 +146,92 @@ impl Store {
         }
     }
 
-    /// A key's revision, identical at all servers.
-    fn revision(&self, record: &Record) -> Slot {
-        record.revision.max(self.since)
+    /// Whether results may differ from those of releases without quotas. A quota shows that no server runs one of those.
+    fn is_strict(&self) -> bool {
+        self.quota.is_some()
     }
 
-    fn value(&self, key: &[u8]) -> Option<&[u8]> {
-        self.records.get(key).map(|record| record.value.as_slice())
+    /// Gives every key at least this revision.
+    pub(super) fn raise_lowest_revision(&mut self, revision: Slot) {
+        if self.is_strict() {
+            self.since = self.since.max(revision);
+        }
+    }
+
+    /// A key's revision, identical at all servers.
+    fn revision(&self, record: &Record) -> Slot {
+        record.revision().max(self.since)
+    }
+
+    /// Whether a condition in `slot` names a revision that this store has not reached, so that it must be another store's.
+    pub(super) fn is_foreign<B>(&self, slot: Slot, condition: &Condition<B>) -> bool {
+        self.is_strict()
+            && matches!(condition, Condition::UnchangedSince(it) if *it >= self.sharing.revision(slot))
+    }
+
+    /// Whether a key is gone for clients, and only waits for a tick to remove it.
+    pub(super) fn is_expired(&self, record: &Record) -> bool {
+        self.is_strict() && is_expired(record, &self.lifetimes, &self.sharing)
+    }
+
+    /// A key's record, as clients see it.
+    fn record(&self, key: &[u8]) -> Option<&Record> {
+        self.records.get(key).filter(|record| !self.is_expired(record))
+    }
+
+    pub(super) fn value(&self, key: &[u8]) -> Option<&[u8]> {
+        self.record(key).map(Record::value)
     }
 
     /// Sets a key's value. Returns whether the key existed.
     fn put(&mut self, slot: Slot, key: &[u8], value: &[u8], lifetime: Lifetime) -> bool {
-        let Some(record) = self.records.get_mut(key) else {
-            let revision = self.sharing.revision(slot);
-            let mut record = Record { value: value.to_vec(), revision, end: None };
-            self.lifetimes.change(key, &mut record.end, lifetime, slot);
-            self.records.insert(key.to_vec(), record);
-            return false;
-        };
-        record.value.clear(); // Reuses the allocation.
-        record.value.extend_from_slice(value);
-        record.revision = self.sharing.revision(slot);
-        if record.end.is_some() || lifetime != Lifetime::Endless {
-            self.lifetimes.change(key, &mut record.end, lifetime, slot);
-        }
-        true
+        let (is_strict, mut existed) = (self.is_strict(), false);
+        let Self { records, lifetimes, sharing, .. } = self;
+        records.put(key, |old| {
+            existed = old.is_some_and(|old| !(is_strict && is_expired(old, lifetimes, sharing)));
+            let mut end = old.and_then(Record::end);
+            if let Some(over) = end.take_if(|_| !existed) {
+                lifetimes.remove(key, over);
+            }
+            Record::new(key, value, (sharing.revision(slot), lifetimes.change(key, end, lifetime, slot)))
+        });
+        existed
     }
 
-    /// Removes a key. Returns whether it existed.
-    fn remove(&mut self, key: &[u8]) -> bool {
-        let Some(record) = self.records.remove(key) else { return false };
-        if let Some(end) = record.end {
-            self.lifetimes.remove(key, *end);
+    /// Removes a key. Returns whether it existed for clients.
+    fn delete(&mut self, key: &[u8]) -> bool {
+        self.remove(key).is_some_and(|record| !self.is_expired(&record))
+    }
+
+    pub(super) fn remove(&mut self, key: &[u8]) -> Option<Record> {
+        let record = self.records.remove(key)?;
+        if let Some(end) = record.end() {
+            self.lifetimes.remove(key, end);
         }
-        true
+        Some(record)
+    }
+
+    /// Adds a record, in place of the one that its key has.
+    fn insert(&mut self, record: &Record) {
+        self.remove(record.key());
+        if let Some(end) = record.end() {
+            self.lifetimes.add(record.key(), end);
+        }
+        self.records.put(record.key(), |_| record.clone());
+    }
+
+    fn undo<'a>(&self, keys: impl Iterator<Item = &'a [u8]>) -> Undo<'a> {
+        // A transaction with more steps is refused before it changes anything.
+        keys.take(STEPS_MAX).map(|key| (key, self.records.get(key).cloned())).collect()
+    }
+
+    fn roll_back(&mut self, undo: Undo<'_>) {
+        for (key, record) in undo {
+            match record {
+                Some(record) => self.insert(&record),
+                None => _ = self.remove(key),
+            }
+        }
     }
 
     fn transaction<B: AsRef<[u8]>>(&mut self, slot: Slot, guards: &[Guard<B>], steps: &[Step<B>]) -> Reply {
@@ -170,21 +239,18 @@ impl Store {
         if guards.len() + steps.len() > STEPS_MAX {
             return Reply::TooMuch;
         }
-        if let Some(unmet) = guards.iter().position(|guard| !self.holds(&guard.key, &guard.condition)) {
+        if let Some(unmet) = guards.iter().position(|guard| !self.holds(slot, &guard.key, &guard.condition)) {
             return Reply::Unmet(u32::try_from(unmet).expect("there are few guards"));
         }
         // The size of the reads is known only as the steps run, so keep the old records for rollback.
         let may_end_early = steps.iter().any(|step| matches!(step.action, Action::Get));
-        let (mut before, mut outcomes, mut bytes) = (BTreeMap::new(), Vec::with_capacity(steps.len()), 0);
+        let undo = if may_end_early { self.undo(written(steps)) } else { Undo::new() };
+        let (mut outcomes, mut bytes) = (Vec::with_capacity(steps.len()), 0);
         for step in steps {
-            let key = step.key.as_ref();
-            if may_end_early && !step.only_reads() {
-                before.entry(key).or_insert_with(|| self.records.get(key).cloned());
-            }
-            let outcome = if step.only_reads() { self.read(step) } else { self.carry_out(slot, step) };
+            let outcome = self.carry_out(slot, step);
             bytes += size(&outcome);
             if bytes > READ_BYTES_MAX {
-                before.into_iter().for_each(|(key, record)| self.put_back(key, record));
+                self.roll_back(undo);
                 return Reply::TooMuch;
             }
             outcomes.push(outcome);
@@ -196,62 +262,53 @@ impl Store {
     }
 
     /// Runs a transaction and rolls it back. The only lasting effect is that of `note_transaction`.
-    pub(super) fn try_out(&mut self, slot: Slot, guards: &[Guard], steps: &[Step]) -> Reply {
-        let keys = steps.iter().filter(|step| !step.only_reads()).map(|step| &step.key);
-        let before: BTreeMap<_, _> = keys.map(|key| (key, self.records.get(key).cloned())).collect();
+    pub(super) fn try_out(
+        &mut self,
+        slot: Slot,
+        guards: &[Guard],
+        steps: &[Step],
+    ) -> Result<Reply, OverQuota> {
+        let (undo, before) = (self.undo(written(steps)), self.records.bytes());
         let reply = self.transaction(slot, guards, steps);
-        before.into_iter().for_each(|(key, record)| self.put_back(key, record));
-        reply
+        let checked = self.check_quota(before);
+        self.roll_back(undo);
+        checked.map(|()| reply)
     }
 
-    /// Removes all keys that match `leaves`.
-    pub(super) fn remove_all(&mut self, leaves: impl Fn(&[u8]) -> bool) {
-        let lifetimes = &mut self.lifetimes;
-        self.records.retain(|key, record| {
-            let leaves = leaves(key);
-            if let (true, Some(end)) = (leaves, &record.end) {
-                lifetimes.remove(key, **end);
-            }
-            !leaves
-        });
+    /// Runs steps that were tried out. They must have the outcomes that their client was told, also if a key has expired since.
+    pub(super) fn commit(&mut self, slot: Slot, steps: &[Step]) {
+        let quota = self.quota.take(); // So the store is not strict meanwhile.
+        steps.iter().for_each(|step| _ = self.carry_out(slot, step));
+        self.quota = quota;
     }
 
-    fn put_back(&mut self, key: &[u8], record: Option<Record>) {
-        self.remove(key);
-        if let Some(record) = record {
-            if let Some(end) = &record.end {
-                self.lifetimes.add(key, **end);
-            }
-            self.records.insert(key.to_vec(), record);
-        }
-    }
-
-    fn holds<B: AsRef<[u8]>>(&self, key: &B, condition: &Condition<B>) -> bool {
-        let record = || self.records.get(key.as_ref());
+    fn holds<B: AsRef<[u8]>>(&self, slot: Slot, key: &B, condition: &Condition<B>) -> bool {
+        let record = || self.record(key.as_ref());
         match condition {
             Condition::Always => true,
             Condition::Exists => record().is_some(),
             Condition::Absent => record().is_none(),
-            Condition::Equals(value) => record().is_some_and(|record| record.value == value.as_ref()),
-            Condition::UnchangedSince(slot) => record().is_some_and(|record| self.revision(record) <= *slot),
+            Condition::Equals(value) => record().is_some_and(|record| record.value() == value.as_ref()),
+            Condition::UnchangedSince(_) if self.is_foreign(slot, condition) => false,
+            Condition::UnchangedSince(since) => {
+                record().is_some_and(|record| self.revision(record) <= *since)
+            }
         }
     }
 
-    pub(super) fn carry_out<B: AsRef<[u8]>>(&mut self, slot: Slot, step: &Step<B>) -> Outcome {
-        if !self.holds(&step.key, &step.condition) {
-            return Outcome::Unmet;
-        }
-        let key = step.key.as_ref();
+    fn carry_out<B: AsRef<[u8]>>(&mut self, slot: Slot, step: &Step<B>) -> Outcome {
+        let (key, revision) = (step.key.as_ref(), self.sharing.revision(slot));
         match &step.action {
-            Action::Get | Action::Look => self.read(step),
+            Action::Get | Action::Look => self.read(slot, step),
+            _ if !self.holds(slot, &step.key, &step.condition) => Outcome::Unmet,
             Action::Put { value, lifetime } => {
                 self.put(slot, key, value.as_ref(), *lifetime);
                 Outcome::Done
             }
-            Action::Delete if self.remove(key) => Outcome::Done,
+            Action::Delete if self.delete(key) => Outcome::Done,
             Action::Delete => Outcome::NotFound,
             Action::Add(by) => {
-                let number = self.records.get(key).map_or(Some(0), |record| number(&record.value));
+                let number = self.value(key).map_or(Some(0), number);
                 let Some(sum) = number.and_then(|number| number.checked_add(*by)) else {
                     return Outcome::NotANumber;
                 };
@@ -259,43 +316,40 @@ impl Store {
                 Outcome::Number(sum)
             }
             Action::Append(tail) => {
-                let tail = tail.as_ref();
-                let length = self.value(key).map_or(0, <[u8]>::len) + tail.len();
+                let (tail, old) = (tail.as_ref(), self.value(key).map(<[u8]>::len));
+                let length = old.unwrap_or(0) + tail.len();
                 if key.len() + length > APPENDED_BYTES_MAX {
                     return Outcome::TooLong;
                 }
-                if let Some(record) = self.records.get_mut(key) {
-                    record.value.extend_from_slice(tail);
-                    record.revision = self.sharing.revision(slot);
-                } else {
-                    self.put(slot, key, tail, Lifetime::Endless);
+                match old {
+                    Some(_) => self.records.update(key, |record| record.append(tail, revision)),
+                    None => _ = self.put(slot, key, tail, Lifetime::Endless),
                 }
                 Outcome::Number(i64::try_from(length).expect("it fits a message"))
             }
             Action::Live(lifetime) => {
-                let Some(record) = self.records.get_mut(key) else { return Outcome::NotFound };
-                record.revision = self.sharing.revision(slot);
-                self.lifetimes.change(key, &mut record.end, *lifetime, slot);
+                let Some(end) = self.record(key).map(Record::end) else { return Outcome::NotFound };
+                let end = self.lifetimes.change(key, end, *lifetime, slot);
+                self.records.update(key, |record| record.set_metadata((revision, end)));
                 Outcome::Done
             }
         }
     }
 
-    fn read<B: AsRef<[u8]>>(&self, step: &Step<B>) -> Outcome {
-        if !self.holds(&step.key, &step.condition) {
+    pub(super) fn read<B: AsRef<[u8]>>(&self, slot: Slot, step: &Step<B>) -> Outcome {
+        if !self.holds(slot, &step.key, &step.condition) {
             return Outcome::Unmet;
         }
-        let found = self.records.get(step.key.as_ref());
-        found.map_or(Outcome::NotFound, |record| {
+        self.record(step.key.as_ref()).map_or(Outcome::NotFound, |record| {
             Outcome::Found(self.entry(record, matches!(step.action, Action::Get)))
         })
     }
 
-    fn entry(&self, record: &Record, with_value: bool) -> Entry {
+    pub(super) fn entry(&self, record: &Record, with_value: bool) -> Entry {
         Entry {
-            value: if with_value { record.value.clone() } else { Vec::new() },
+            value: if with_value { record.value().to_vec() } else { Vec::new() },
             revision: self.revision(record),
-            lives_ms: record.end.as_deref().map(|end| self.lifetimes.left(*end)),
+            lives_ms: record.end().map(|end| self.lifetimes.left(end)),
         }
     }
 
@@ -307,143 +361,67 @@ impl Store {
         self.lifetimes.tick(slot, tick.passed);
         self.stopwatch.counts(tick.server, slot);
         while let Some((key, end)) = self.lifetimes.begin_next(tick.seen) {
-            if let Some(record) = self.records.get_mut(&key) {
-                record.end = Some(Box::new(end));
-            }
+            self.records.update(&key, |record| record.set_metadata((record.revision(), Some(end))));
         }
         for Key(key) in &tick.expired {
-            let end = self.records.get(key.as_ref()).and_then(|record| record.end.as_deref());
-            let is_over = end.is_some_and(|end| self.lifetimes.is_over(*end));
+            let end = self.records.get(key.as_ref()).and_then(Record::end);
+            let is_over = end.is_some_and(|end| self.lifetimes.is_over(end));
             if is_over && !self.sharing.is_locked(key.as_ref()) {
                 self.remove(key.as_ref());
             }
         }
     }
 
-    fn answer(&self, question: &Question) -> Reply {
-        match question {
-            Question::Get { key } => self.sharing.denial([key.as_slice()], false).unwrap_or_else(|| {
-                self.records.get(key).map_or(Reply::NotFound, |record| Reply::Found(record.value.clone()))
-            }),
-            Question::List { prefix, after } => {
-                let of_record = |record: &Record| record.value.clone();
-                let page = self.page(prefix, after.as_deref(), usize::MAX, of_record, Vec::len);
-                page.map_or_else(|locked| locked, |(entries, more)| Reply::Listed { entries, more })
-            }
-            Question::Read(steps) => self.read_all(steps),
-            Question::Scan { prefix, after, max, values } => {
-                let max = usize::try_from(*max).unwrap_or(usize::MAX);
-                let of_record = |record: &Record| self.entry(record, *values);
-                let bytes = |entry: &Entry| entry.value.len();
-                let page = self.page(prefix, after.as_deref(), max, of_record, bytes);
-                let total = self.records.len() as u64;
-                page.map_or_else(|locked| locked, |(entries, more)| Reply::Scanned { entries, more, total })
-            }
-            Question::Directory => self.sharing.directory(),
-            Question::Decision(slot) => Reply::Decided(self.sharing.shard.decision(*slot)),
-            Question::Unfinished => self.sharing.unfinished(),
-            Question::Partitions { partitions, after } => {
-                let (initial_groups, partitions) =
-                    (self.sharing.shard.initial_groups(), partitions.iter().collect::<BTreeSet<_>>());
-                let from = after.as_deref().map_or(Bound::Unbounded, Bound::Excluded);
-                let range = self.records.range::<[u8], _>((from, Bound::Unbounded));
-                let range = range.filter(|(key, _)| partitions.contains(&partition_of(key, initial_groups)));
-                let of_record = |record: &Record| self.entry(record, true);
-                let (entries, more) = fill(range, usize::MAX, of_record, |entry| entry.value.len());
-                Reply::Scanned { entries, more, total: self.records.len() as u64 }
-            }
-        }
-    }
-
-    fn read_all(&self, steps: &[Step]) -> Reply {
-        if steps.len() > STEPS_MAX {
-            return Reply::TooMuch;
-        }
-        if !steps.iter().all(Step::only_reads) {
-            return Reply::Malformed;
-        }
-        if let Some(refused) = self.sharing.denial(steps.iter().map(|step| step.key.as_slice()), false) {
-            return refused;
-        }
-        let (mut outcomes, mut bytes) = (Vec::with_capacity(steps.len()), 0);
-        for step in steps {
-            let outcome = self.read(step);
-            bytes += size(&outcome);
-            if bytes > READ_BYTES_MAX {
-                return Reply::TooMuch;
-            }
-            outcomes.push(outcome);
-        }
-        Reply::Outcomes(outcomes)
-    }
-
-    /// A page of keys with a prefix, as many as fit one reply, and whether more follow. The page ends before the first key locked
-    /// by a transaction.
-    fn page<T>(
-        &self,
-        prefix: &[u8],
-        after: Option<&[u8]>,
-        max: usize,
-        tell: impl Fn(&Record) -> T,
-        bytes_of: impl Fn(&T) -> usize,
-    ) -> Result<Page<T>, Reply> {
-        let from = match after {
-            Some(after) if after >= prefix => Bound::Excluded(after),
-            _ => Bound::Included(prefix),
-        };
-        let range = self.records.range::<[u8], _>((from, Bound::Unbounded));
-        let range = range.take_while(|(key, _)| key.starts_with(prefix));
-        let Some((locked, reply)) = self.sharing.first_locked(prefix, after) else {
-            return Ok(fill(range, max, tell, bytes_of));
-        };
-        let (entries, _) = fill(range.take_while(|(key, _)| key.as_slice() < locked), max, tell, bytes_of);
-        if entries.is_empty() { Err(reply) } else { Ok((entries, true)) }
-    }
-
     /// Adds the keys of another group's store that match `is_kept`.
     pub fn merge(&mut self, other: Self, is_kept: impl Fn(&[u8]) -> bool) {
-        for (key, mut record) in other.records.into_iter().filter(|(key, _)| is_kept(key)) {
-            if let Some(end) = &mut record.end {
-                **end = self.lifetimes.adopt(**end, &other.lifetimes);
+        let Self { records, lifetimes, .. } = other;
+        for mut record in records.iter().filter(|record| is_kept(record.key())).cloned() {
+            if let Some(end) = record.end() {
+                record.set_metadata((record.revision(), Some(self.lifetimes.adopt(end, &lifetimes))));
             }
-            self.records.insert(key, record);
+            self.insert(&record);
         }
     }
 
     /// All entries in key order: key, value, and remaining lifetime in milliseconds if it expires.
     pub fn entries(&self) -> impl Iterator<Item = (&[u8], &[u8], Option<u64>)> {
-        let left = |record: &Record| record.end.as_deref().map(|end| self.lifetimes.left(*end));
-        self.records.iter().map(move |(key, record)| (key.as_slice(), record.value.as_slice(), left(record)))
+        let records = self.records.iter().filter(|record| !self.is_expired(record));
+        records.map(|record| (record.key(), record.value(), record.end().map(|end| self.lifetimes.left(end))))
+    }
+
+    /// The replicated state. It shares the records, and leaves out the index of expiring keys.
+    fn to_snapshot(&self) -> Snapshot {
+        let (records, sharing) = (self.records.clone(), self.sharing.clone());
+        Snapshot { records, since: self.since, clock: self.lifetimes.clock(), sharing, quota: self.quota }
+    }
+
+    fn from_snapshot(Snapshot { records, since, clock: (now, tick), sharing, quota }: Snapshot) -> Self {
+        let mut lifetimes = Lifetimes::new(now, tick);
+        for record in records.iter() {
+            record.end().into_iter().for_each(|end| lifetimes.add(record.key(), end));
+        }
+        let mut store = Self { records, lifetimes, sharing, since, quota, ..Self::default() };
+        store.update_share();
+        store
+    }
+
+    /// The cross-group state with which this store began.
+    fn initial_sharing(&self) -> Sharing {
+        Sharing::new(self.sharing.shard.group(), self.sharing.shard.initial_groups())
     }
 }
 
-/// Keys with their data, and whether more follow.
-type Page<T> = (Vec<(Vec<u8>, T)>, bool);
+/// Whether a record's time is up. A key that a transaction has locked stays until that ends.
+fn is_expired(record: &Record, lifetimes: &Lifetimes, sharing: &Sharing) -> bool {
+    record.end().is_some_and(|end| lifetimes.left(end) == 0) && !sharing.is_locked(record.key())
+}
 
-/// Collects as many records as fit one reply.
-fn fill<'a, T>(
-    records: impl Iterator<Item = (&'a Vec<u8>, &'a Record)>,
-    max: usize,
-    tell: impl Fn(&Record) -> T,
-    bytes_of: impl Fn(&T) -> usize,
-) -> Page<T> {
-    let (mut entries, mut bytes) = (Vec::new(), 0);
-    for (key, record) in records {
-        if entries.len() >= max {
-            return (entries, true);
-        }
-        let told = tell(record);
-        bytes += key.len() + bytes_of(&told) + ENTRY_BYTES;
-        if bytes > PAGE_BYTES && !entries.is_empty() {
-            return (entries, true);
-        }
-        entries.push((key.clone(), told));
-    }
-    (entries, false)
+fn written<B: AsRef<[u8]>>(steps: &[Step<B>]) -> impl Iterator<Item = &[u8]> {
+    steps.iter().filter(|step| !step.only_reads()).map(|step| step.key.as_ref())
 }
 
 /// An upper bound on an outcome's encoded size.
-fn size(outcome: &Outcome) -> usize {
+pub(super) fn size(outcome: &Outcome) -> usize {
     if let Outcome::Found(entry) = outcome { entry.value.len() + ENTRY_BYTES } else { OUTCOME_BYTES }
 }
 
@@ -456,8 +434,18 @@ fn number(value: &[u8]) -> Option<i64> {
 
 impl StateMachine for Store {
     fn apply(&mut self, slot: Slot, update: &[u8]) -> Vec<u8> {
-        let change = postcard::from_bytes::<Change<&[u8]>>(update);
-        change.map_or(Reply::Malformed, |change| self.change(slot, &change)).encode()
+        let Ok(change) = postcard::from_bytes::<Change<&[u8]>>(update) else {
+            return Control::decode(update).map_or(Reply::Malformed, |it| self.control(slot, it)).encode();
+        };
+        match self.change_within_quota(slot, &change) {
+            Ok(reply @ (Reply::Created | Reply::Replaced | Reply::Swapped | Reply::Deleted))
+                if self.sharing.ahead > 0 && self.is_strict() =>
+            {
+                Trailer::Revision(self.sharing.revision(slot)).after(&reply)
+            }
+            Ok(reply) => reply.encode(),
+            Err(OverQuota) => Trailer::OverQuota.after(&Reply::TooMuch),
+        }
     }
 
     fn founded(&self) -> &[Vec<u8>] {
@@ -469,17 +457,25 @@ impl StateMachine for Store {
     }
 
     fn was_refused(&self, result: &[u8]) -> bool {
-        let refused = || {
-            matches!(
-                Reply::decode(result),
-                Ok(Reply::Locked { .. } | Reply::Elsewhere { .. } | Reply::Apart { .. })
+        // Without other groups only the quota refuses, and no longer result needs decoding.
+        if self.sharing.shard.is_whole() && result.len() != 2 {
+            return false;
+        }
+        matches!(
+            Trailer::split(result),
+            Some(
+                (Reply::Locked { .. } | Reply::Elsewhere { .. } | Reply::Apart { .. }, _)
+                    | (_, Some(Trailer::OverQuota))
             )
-        };
-        !self.sharing.shard.is_whole() && refused()
+        )
     }
 
     fn query(&self, query: &[u8]) -> Vec<u8> {
-        postcard::from_bytes(query).map_or(Reply::Malformed, |question| self.answer(&question)).encode()
+        match postcard::from_bytes(query) {
+            Ok(question) => self.answer(&question),
+            Err(_) => Inquiry::decode(query).map_or(Reply::Malformed, |inquiry| self.inquire(&inquiry)),
+        }
+        .encode()
     }
 
     fn pass_time(&mut self, server: ServerId, now: LocalTime) -> Option<Vec<u8>> {
@@ -489,135 +485,42 @@ impl StateMachine for Store {
             return None;
         }
         self.stopwatch.propose(server, now);
-        let expired = self.lifetimes.over_after(passed).map(Key).collect();
+        let expired: Vec<_> = self.lifetimes.over_after(passed).map(Key).collect();
         let seen = self.lifetimes.seen();
-        Some(encode(&Change::Tick(Tick { server, after, passed, seen, expired })))
+        let is_partial = self.lifetimes.has_more(seen, passed, expired.len());
+        let mut tick = encode(&Change::Tick(Tick { server, after, passed, seen, expired }));
+        if is_partial && tick.len() < LONG_TICK_BYTES {
+            tick.resize(LONG_TICK_BYTES, 0); // Every release ignores what follows a change.
+        }
+        Some(tick)
     }
 
     fn snapshot(&self) -> Option<Vec<u8>> {
-        if self.since == Slot::NONE {
-            let pairs = self.records.iter().map(|(key, record)| Pair { key, value: &record.value });
-            return Some(encode(&pairs.collect::<Vec<_>>()));
-        }
-        let (now, tick) = self.lifetimes.clock();
-        let records = self.records.iter().map(|(key, record)| {
-            let end = record.end.as_deref().copied();
-            Saved { key, value: &record.value, revision: self.revision(record), end }
-        });
-        let records = records.collect();
-        let format = match &self.sharing {
-            sharing if sharing.is_new() => FORMAT_ALONE,
-            sharing if sharing.retired.closed.is_empty() => FORMAT_SHARED,
-            _ => FORMAT,
-        };
-        let mut image = encode(&Image { pairs: u64::MAX, format, since: self.since, now, tick, records });
-        if format >= FORMAT_SHARED {
-            image.extend(encode(&self.sharing));
-        }
-        if format == FORMAT {
-            image.extend(encode(&self.sharing.retired));
-        }
-        Some(image)
+        let mut bytes = Vec::new();
+        self.to_snapshot().write(&mut bytes).expect("a vector takes all bytes");
+        Some(bytes)
     }
 
-    fn restore(&mut self, snapshot: &[u8]) -> Result<(), NotASnapshot> {
-        let (Image { since, now, tick, records, .. }, sharing) = Image::read(snapshot)?;
-        let (group, initial_groups) = (self.sharing.shard.group(), self.sharing.shard.initial_groups());
-        let sharing = sharing.unwrap_or_else(|| Sharing::new(group, initial_groups));
-        if (sharing.shard.group(), sharing.shard.initial_groups()) != (group, initial_groups) {
-            return Err(NotASnapshot(format!(
-                "the store of group {}, not of {group}",
-                sharing.shard.group()
-            )));
-        }
-        let record = |saved: Saved<'_>| {
-            let (value, end) = (saved.value.to_vec(), saved.end.map(Box::new));
-            (saved.key.to_vec(), Record { value, revision: saved.revision, end })
-        };
-        self.records = records.into_iter().map(record).collect();
-        self.sharing = sharing;
-        self.since = since;
-        self.lifetimes = Lifetimes::new(now, tick);
-        for (key, record) in &self.records {
-            if let Some(end) = &record.end {
-                self.lifetimes.add(key, **end);
-            }
-        }
+    fn restore(&mut self, mut snapshot: &[u8]) -> Result<(), NotASnapshot> {
+        self.install(&mut Self::from_snapshot(Snapshot::read(&mut snapshot, self.initial_sharing())?))
+    }
+
+    fn freeze(&self) -> Option<Frozen> {
+        let snapshot = self.to_snapshot();
+        Some(Box::new(move |to| snapshot.write(to)))
+    }
+
+    fn loader(&self) -> Option<Loader> {
+        let initial = self.initial_sharing();
+        Some(Box::new(|from| Ok(Box::new(Self::from_snapshot(Snapshot::read(from, initial)?)))))
+    }
+
+    fn install(&mut self, loaded: &mut (dyn Any + Send)) -> Result<(), NotASnapshot> {
+        let loaded: &mut Self =
+            loaded.downcast_mut().ok_or_else(|| NotASnapshot("not a key-value store".into()))?;
+        std::mem::swap(self, loaded);
+        // The stopwatch is this server's own, and notices by itself if the last tick is now another.
+        std::mem::swap(&mut self.stopwatch, &mut loaded.stopwatch);
         Ok(())
-    }
-}
-
-/// The current snapshot format. Later formats cannot be read.
-const FORMAT: u8 = 3;
-/// The format used if no group was ever closed.
-const FORMAT_SHARED: u8 = 2;
-/// The format without the trailing cross-group state.
-const FORMAT_ALONE: u8 = 1;
-/// The prefix of a versioned snapshot: [`Image::pairs`].
-const NO_PAIRS: [u8; 10] = [255, 255, 255, 255, 255, 255, 255, 255, 255, 1];
-
-/// A snapshot of a store that has seen a transaction. Earlier snapshots are lists of [`Pair`]s, which every release reads.
-#[derive(Serialize, Deserialize)]
-struct Image<'a> {
-    /// An impossible count, so that a release expecting a list of pairs sees a corrupt snapshot, not an empty one.
-    pairs: u64,
-    format: u8,
-    since: Slot,
-    now: u64,
-    tick: Slot,
-    #[serde(borrow)]
-    records: Vec<Saved<'a>>,
-}
-
-/// A key's record in a snapshot.
-#[derive(Serialize, Deserialize)]
-struct Saved<'a> {
-    #[serde(with = "byte_string", borrow)]
-    key: &'a [u8],
-    #[serde(with = "byte_string", borrow)]
-    value: &'a [u8],
-    revision: Slot,
-    end: Option<End>,
-}
-
-/// Like `Saved`, for snapshots from before the first transaction.
-#[derive(Serialize, Deserialize)]
-struct Pair<'a> {
-    #[serde(with = "byte_string", borrow)]
-    key: &'a [u8],
-    #[serde(with = "byte_string", borrow)]
-    value: &'a [u8],
-}
-
-impl<'a> Image<'a> {
-    fn read(snapshot: &'a [u8]) -> Result<(Self, Option<Sharing>), NotASnapshot> {
-        let no_store = |error| NotASnapshot(format!("not a key-value store: {error}"));
-        match snapshot.strip_prefix(&NO_PAIRS) {
-            Some([FORMAT_ALONE, ..]) => {
-                postcard::from_bytes(snapshot).map(|image| (image, None)).map_err(no_store)
-            }
-            Some([format @ (FORMAT_SHARED | FORMAT), ..]) => {
-                let (image, rest) = postcard::take_from_bytes(snapshot).map_err(no_store)?;
-                let (mut sharing, rest) = postcard::take_from_bytes::<Sharing>(rest).map_err(no_store)?;
-                if *format == FORMAT {
-                    sharing.retired = postcard::from_bytes(rest).map_err(no_store)?;
-                }
-                Ok((image, Some(sharing)))
-            }
-            Some([format, ..]) => {
-                Err(NotASnapshot(format!("a key-value store of a later release, in format {format}")))
-            }
-            _ => {
-                let (pairs, rest) = postcard::take_from_bytes::<Vec<Pair<'a>>>(snapshot).map_err(no_store)?;
-                if !rest.is_empty() {
-                    return Err(NotASnapshot(format!("not a key-value store: {} extra bytes", rest.len())));
-                }
-                let saved = |Pair { key, value }| Saved { key, value, revision: Slot::NONE, end: None };
-                let records = pairs.into_iter().map(saved).collect();
-                let (since, tick) = (Slot::NONE, Slot::NONE);
-                let image = Self { pairs: u64::MAX, format: FORMAT_ALONE, since, now: 0, tick, records };
-                Ok((image, None))
-            }
-        }
     }
 }

@@ -9,6 +9,9 @@ use spec::{LocalTime, ServerId, Slot, Span};
 
 use super::*;
 
+mod limits;
+mod snapshots;
+
 fn apply(store: &mut Store, slot: u64, change: &Change) -> Reply {
     Reply::decode(&store.apply(Slot(slot), &change.encode())).unwrap()
 }
@@ -263,8 +266,8 @@ fn a_restored_store_is_the_one_that_the_snapshot_was_taken_of() {
     assert_eq!(restored, store);
     restored.restore(&Store::default().snapshot().unwrap()).unwrap();
     assert_eq!(restored, Store::default());
-    let later = restored.restore(&[&[255; 9][..], &[1, 4]].concat()).unwrap_err();
-    assert!(later.to_string().contains("later release, in format 4"), "{later}");
+    let later = restored.restore(&[&[255; 9][..], &[1, 5]].concat()).unwrap_err();
+    assert!(later.to_string().contains("later release, in format 5"), "{later}");
 }
 
 #[test]

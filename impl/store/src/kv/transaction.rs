@@ -3,27 +3,40 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use spec::Slot;
-use spec::shard::{Denial, GroupId, Part, Partition, TransactionId};
+use spec::shard::{Denial, GroupId, Move, Part, Partition, TransactionId};
 
-use super::request::{Guard, Prepare, Step};
+use super::Reply;
+use super::quota::OverQuota;
+use super::record::Record;
+use super::request::{Condition, Guard, Prepare, Step};
 use super::sharing::Portion;
 use super::store::Store;
-use super::{Reply, partition_of};
 
 /// Caps the revision offset above any real slot count, so that revisions keep increasing whatever a client sends.
 pub(super) const AHEAD_MAX: u64 = 1 << 48;
 
 impl Store {
     /// Prepares this group's part of a transaction, unless there is a conflict.
-    pub(super) fn prepare<B: AsRef<[u8]>>(&mut self, slot: Slot, asked: &Prepare<B>) -> Reply {
+    pub(super) fn prepare<B: AsRef<[u8]>>(
+        &mut self,
+        slot: Slot,
+        asked: &Prepare<B>,
+    ) -> Result<Reply, OverQuota> {
         self.note_transaction(slot);
         if asked.moves.iter().any(|(_, way)| self.sharing.retired.closed.contains(&way.to)) {
-            return Reply::Elsewhere { shards: self.sharing.shard.initial_groups() };
+            return Ok(Reply::Elsewhere { shards: self.sharing.shard.initial_groups() });
         }
-        let (guards, steps) =
+        let (guards, mut steps) =
             (owned(&asked.guards), asked.steps.iter().map(Step::to_owned).collect::<Vec<_>>());
+        for step in steps.iter_mut().filter(|step| self.is_foreign(slot, &step.condition)) {
+            // No key meets this, also if the store reaches that revision before the commit.
+            step.condition = Condition::UnchangedSince(Slot::NONE);
+        }
         let mut keys = BTreeMap::<Partition, BTreeSet<Vec<u8>>>::new();
         for key in guards.iter().map(|guard| &guard.key).chain(steps.iter().map(|step| &step.key)) {
+            if self.records.get(key).is_some_and(|record| self.is_expired(record)) {
+                self.remove(key); // The lock would bring it back.
+            }
             keys.entry(self.sharing.partition(key)).or_default().insert(key.clone());
         }
         let part = Part {
@@ -40,17 +53,18 @@ impl Store {
         };
         let id = match prepared {
             Ok(id) => id,
-            Err(Denial::Locked(id)) => return self.sharing.locked(id),
-            Err(Denial::Elsewhere) => return Reply::Elsewhere { shards: shard.initial_groups() },
-            Err(Denial::Over) => return Reply::Decided(Some(false)),
+            Err(Denial::Locked(id)) => return Ok(self.sharing.locked(id)),
+            Err(Denial::Elsewhere) => return Ok(Reply::Elsewhere { shards: shard.initial_groups() }),
+            Err(Denial::Over) => return Ok(Reply::Decided(Some(false))),
         };
         let tried = match asked.moves.is_empty() {
             true => self.try_out(slot, &guards, &steps),
-            false => Reply::Outcomes(Vec::new()), // Incoming keys do not belong to this group yet.
+            // Incoming keys do not belong to this group yet. They bring their share of the quota with them.
+            false => Ok(Reply::Outcomes(Vec::new())),
         };
         match tried {
-            Reply::Outcomes(outcomes) | Reply::Revised { outcomes, .. } => {
-                Reply::Prepared { revision: self.sharing.revision(slot), outcomes }
+            Ok(Reply::Outcomes(outcomes) | Reply::Revised { outcomes, .. }) => {
+                Ok(Reply::Prepared { revision: self.sharing.revision(slot), outcomes })
             }
             refused => {
                 self.sharing.shard.drop_part(id);
@@ -66,26 +80,42 @@ impl Store {
             true => shard.decide(id.slot, commit),
             false => (commit, shard.finish(id, commit)),
         };
-        if let Some(Part { moves, work, .. }) = part {
-            let (own, initial_groups) = (shard.group(), shard.initial_groups());
-            let leaves = |key: &[u8]| {
-                moves
-                    .get(&partition_of(key, initial_groups))
-                    .is_some_and(|way| way.from == own && way.to != own)
-            };
-            if moves.values().any(|way| way.from == own && way.to != own) {
-                self.remove_all(leaves);
-            }
-            if !moves.is_empty() {
+        if let Some(part) = part {
+            if !part.moves.is_empty() {
+                self.remove_moved(&part);
                 self.sharing.version = slot;
+                self.update_share();
             }
-            for Portion { steps, above, .. } in work {
+            for Portion { steps, above, .. } in part.work {
                 let ahead = above.0.saturating_sub(slot.0).min(AHEAD_MAX);
                 self.sharing.ahead = self.sharing.ahead.max(ahead);
-                steps.iter().for_each(|step| _ = self.carry_out(slot, step));
+                // A freeze excludes other transactions, whose conditions on revisions would otherwise change before they commit.
+                if part.freezes {
+                    self.raise_lowest_revision(above.min(self.sharing.revision(slot)));
+                }
+                self.commit(slot, &steps);
             }
         }
         Reply::Decided(Some(committed))
+    }
+
+    /// Removes the keys of the partitions that a committed transaction has moved away.
+    fn remove_moved(&mut self, part: &Part<Vec<u8>, Portion>) {
+        let own = self.sharing.shard.group();
+        let is_out = |way: &Move| way.from == own && way.to != own;
+        let leaves = |partition: &Partition| part.moves.get(partition).is_some_and(is_out);
+        let keys: Vec<Vec<u8>> = if part.work.len() > 1 {
+            // The router has named every key that it copied, in further prepares.
+            let named = part.keys.iter().filter(|(partition, _)| leaves(partition));
+            named.flat_map(|(_, keys)| keys).cloned().collect()
+        } else if part.moves.values().any(is_out) {
+            // The router of an earlier release names none, so the whole store is searched.
+            let keys = self.records.iter().map(Record::key);
+            keys.filter(|key| leaves(&self.sharing.partition(key))).map(<[u8]>::to_vec).collect()
+        } else {
+            Vec::new()
+        };
+        keys.iter().for_each(|key| _ = self.remove(key));
     }
 }
 

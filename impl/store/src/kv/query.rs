@@ -1,0 +1,146 @@
+//! The store's answers to questions.
+
+use std::collections::BTreeSet;
+use std::ops::Bound;
+
+use spec::Slot;
+use spec::shard::Partition;
+
+use super::control::Inquiry;
+use super::record::Record;
+use super::request::{Question, STEPS_MAX, Step};
+use super::store::{ENTRY_BYTES, READ_BYTES_MAX, Store, size};
+use super::{Reply, encode};
+
+/// About how many bytes one page of a list takes; a single pair always fits a message, because its update did.
+const PAGE_BYTES: usize = 128 * 1024;
+/// The most keys that one page passes over, so that it takes a few milliseconds in a store of any size.
+pub(super) const SKIPPED_MAX: usize = 16_384;
+
+/// Keys with their data, and whether more follow.
+type Page<T> = (Vec<(Vec<u8>, T)>, bool);
+
+impl Store {
+    pub(super) fn answer(&self, question: &Question) -> Reply {
+        match question {
+            Question::Get { key } => self.sharing.denial([key.as_slice()], false).unwrap_or_else(|| {
+                self.value(key).map_or(Reply::NotFound, |value| Reply::Found(value.to_vec()))
+            }),
+            Question::List { prefix, after } => {
+                let of_record = |record: &Record| record.value().to_vec();
+                let page = self.page(prefix, after.as_deref(), usize::MAX, of_record, Vec::len);
+                page.map_or_else(|locked| locked, |(entries, more)| Reply::Listed { entries, more })
+            }
+            Question::Read(steps) => self.read_all(steps),
+            Question::Scan { prefix, after, max, values } => {
+                let max = usize::try_from(*max).unwrap_or(usize::MAX);
+                let of_record = |record: &Record| self.entry(record, *values);
+                let page = self.page(prefix, after.as_deref(), max, of_record, |entry| entry.value.len());
+                let total = self.records.len();
+                page.map_or_else(|locked| locked, |(entries, more)| Reply::Scanned { entries, more, total })
+            }
+            Question::Directory => self.sharing.directory(),
+            Question::Decision(slot) => Reply::Decided(self.sharing.shard.decision(*slot)),
+            Question::Unfinished => self.sharing.unfinished(),
+            // Its callers take every key of the page for one of these partitions.
+            Question::Partitions { partitions, after } => {
+                self.contents(partitions, after.as_deref(), usize::MAX)
+            }
+        }
+    }
+
+    pub(super) fn inquire(&self, inquiry: &Inquiry) -> Reply {
+        match inquiry {
+            Inquiry::Report => Reply::Found(encode(&self.report())),
+            Inquiry::Partitions { partitions, after } => {
+                self.contents(partitions, after.as_deref(), SKIPPED_MAX)
+            }
+        }
+    }
+
+    fn read_all(&self, steps: &[Step]) -> Reply {
+        if steps.len() > STEPS_MAX {
+            return Reply::TooMuch;
+        }
+        if !steps.iter().all(Step::only_reads) {
+            return Reply::Malformed;
+        }
+        if let Some(refused) = self.sharing.denial(steps.iter().map(|step| step.key.as_slice()), false) {
+            return refused;
+        }
+        let (mut outcomes, mut bytes) = (Vec::with_capacity(steps.len()), 0);
+        for step in steps {
+            let outcome = self.read(Slot::LAST, step);
+            bytes += size(&outcome);
+            if bytes > READ_BYTES_MAX {
+                return Reply::TooMuch;
+            }
+            outcomes.push(outcome);
+        }
+        Reply::Outcomes(outcomes)
+    }
+
+    /// A page of the keys in some partitions.
+    fn contents(&self, partitions: &[Partition], after: Option<&[u8]>, skipped_max: usize) -> Reply {
+        let partitions: BTreeSet<_> = partitions.iter().collect();
+        let is_wanted = |record: &Record| partitions.contains(&self.sharing.partition(record.key()));
+        let records = self.records.from(after.map_or(Bound::Unbounded, Bound::Excluded));
+        let of_record = |record: &Record| self.entry(record, true);
+        let (entries, more) =
+            fill(records, (is_wanted, skipped_max), usize::MAX, of_record, |entry| entry.value.len());
+        Reply::Scanned { entries, more, total: self.records.len() }
+    }
+
+    /// A page of keys with a prefix, as many as fit one reply, and whether more follow. The page ends before the first key locked
+    /// by a transaction. After very many expired keys it ends with one of them, so that the next page has a place to begin.
+    fn page<T>(
+        &self,
+        prefix: &[u8],
+        after: Option<&[u8]>,
+        max: usize,
+        tell: impl Fn(&Record) -> T,
+        bytes_of: impl Fn(&T) -> usize,
+    ) -> Result<Page<T>, Reply> {
+        let from = match after {
+            Some(after) if after >= prefix => Bound::Excluded(after),
+            _ => Bound::Included(prefix),
+        };
+        let records = self.records.from(from).take_while(|record| record.key().starts_with(prefix));
+        let filter = (|record: &Record| !self.is_expired(record), SKIPPED_MAX);
+        let Some((locked, reply)) = self.sharing.first_locked(prefix, after) else {
+            return Ok(fill(records, filter, max, tell, bytes_of));
+        };
+        let (entries, _) =
+            fill(records.take_while(|record| record.key() < locked), filter, max, tell, bytes_of);
+        if entries.is_empty() { Err(reply) } else { Ok((entries, true)) }
+    }
+}
+
+/// Collects as many wanted records as fit one reply. The unwanted record that follows `skipped_max` others ends the page.
+fn fill<'a, T>(
+    records: impl Iterator<Item = &'a Record>,
+    (is_wanted, skipped_max): (impl Fn(&Record) -> bool, usize),
+    max: usize,
+    tell: impl Fn(&Record) -> T,
+    bytes_of: impl Fn(&T) -> usize,
+) -> Page<T> {
+    let (mut entries, mut bytes, mut skipped) = (Vec::new(), 0, 0);
+    for record in records {
+        if entries.len() >= max || skipped > skipped_max {
+            return (entries, true);
+        }
+        if !is_wanted(record) {
+            skipped += 1;
+            if skipped <= skipped_max {
+                continue;
+            }
+        }
+        let told = tell(record);
+        bytes += record.key().len() + bytes_of(&told) + ENTRY_BYTES;
+        if bytes > PAGE_BYTES && !entries.is_empty() {
+            return (entries, true);
+        }
+        entries.push((record.key().to_vec(), told));
+    }
+    (entries, false)
+}

@@ -1,0 +1,155 @@
+//! A key with its value and metadata, in as little memory as is practical. Clones share their bytes.
+
+use std::fmt::{self, Debug, Formatter};
+use std::sync::Arc;
+
+use spec::Slot;
+
+use super::lifetimes::End;
+
+/// A packed record is copied whenever its revision or expiry time changes, so only short values are packed.
+const PACKED_VALUE_BYTES_MAX: usize = 1024;
+/// The longest encoding of a [`Metadata`]: three numbers and two tags.
+const METADATA_BYTES_MAX: usize = 32;
+const PACKED_BYTES_MAX: usize = 1 + u8::MAX as usize + METADATA_BYTES_MAX + PACKED_VALUE_BYTES_MAX;
+
+/// The revision of a key's last change, and its expiry time.
+pub(super) type Metadata = (Slot, Option<End>);
+
+/// A key, its value and its [`Metadata`].
+#[derive(Clone)]
+pub(super) struct Record(Layout);
+
+#[derive(Clone)]
+enum Layout {
+    /// One allocation: the key's length in a byte, the key, the metadata in `postcard`, and the value.
+    Packed(Arc<[u8]>),
+    Large(Arc<Large>),
+}
+
+#[derive(Clone)]
+struct Large {
+    key: Box<[u8]>,
+    metadata: Metadata,
+    /// Shared on its own, so that new metadata does not copy it while a snapshot is written.
+    value: Arc<Vec<u8>>,
+}
+
+impl Record {
+    pub(super) fn new(key: &[u8], value: &[u8], metadata: Metadata) -> Self {
+        let (Ok(key_bytes), ..=PACKED_VALUE_BYTES_MAX) = (u8::try_from(key.len()), value.len()) else {
+            let large = Large { key: key.into(), metadata, value: Arc::new(value.to_vec()) };
+            return Self(Layout::Large(Arc::new(large)));
+        };
+        let mut packed = [0; PACKED_BYTES_MAX];
+        packed[0] = key_bytes;
+        packed[1..=key.len()].copy_from_slice(key);
+        let mut end = 1 + key.len();
+        end += postcard::to_slice(&metadata, &mut packed[end..]).expect("there is room for it").len();
+        packed[end..end + value.len()].copy_from_slice(value);
+        Self(Layout::Packed(packed[..end + value.len()].into()))
+    }
+
+    pub(super) fn key(&self) -> &[u8] {
+        match &self.0 {
+            Layout::Packed(packed) => &packed[1..=usize::from(packed[0])],
+            Layout::Large(large) => &large.key,
+        }
+    }
+
+    /// The metadata and the value.
+    pub(super) fn content(&self) -> (Metadata, &[u8]) {
+        match &self.0 {
+            Layout::Packed(packed) => postcard::take_from_bytes(&packed[1 + usize::from(packed[0])..])
+                .expect("`new` has encoded it"),
+            Layout::Large(large) => (large.metadata, &large.value),
+        }
+    }
+
+    pub(super) fn value(&self) -> &[u8] {
+        self.content().1
+    }
+
+    pub(super) fn revision(&self) -> Slot {
+        self.content().0.0
+    }
+
+    pub(super) fn end(&self) -> Option<End> {
+        self.content().0.1
+    }
+
+    pub(super) fn set_metadata(&mut self, metadata: Metadata) {
+        match &mut self.0 {
+            Layout::Packed(_) => *self = Self::new(self.key(), self.value(), metadata),
+            Layout::Large(large) => Arc::make_mut(large).metadata = metadata,
+        }
+    }
+
+    /// Appends to the value, in amortised time of the tail's length.
+    pub(super) fn append(&mut self, tail: &[u8], revision: Slot) {
+        let Layout::Large(large) = &mut self.0 else {
+            *self = Self::new(self.key(), &[self.value(), tail].concat(), (revision, self.end()));
+            return;
+        };
+        let large = Arc::make_mut(large);
+        large.metadata.0 = revision;
+        let value = Arc::make_mut(&mut large.value);
+        if value.capacity() - value.len() < tail.len() {
+            // Doubling would take twice the memory that the quota counts.
+            value.reserve_exact(tail.len().max(value.len() / 8));
+        }
+        value.extend_from_slice(tail);
+    }
+
+    /// The bytes that are allocated for the value, or for the whole of a packed record.
+    #[cfg(test)]
+    pub(super) fn capacity(&self) -> usize {
+        match &self.0 {
+            Layout::Packed(packed) => packed.len(),
+            Layout::Large(large) => large.value.capacity(),
+        }
+    }
+}
+
+impl PartialEq for Record {
+    fn eq(&self, other: &Self) -> bool {
+        self.key() == other.key() && self.content() == other.content()
+    }
+}
+
+impl Eq for Record {}
+
+impl Debug for Record {
+    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("Record").field(&self.key()).field(&self.content()).finish()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_record_keeps_its_parts_at_every_size_and_through_changes() {
+        let longest = (Slot(u64::MAX), Some(End::Later { slot: Slot(u64::MAX), nanos: u64::MAX }));
+        for (key, value) in [(0, 0), (255, 1024), (256, 0), (0, 1025), (1, 1023)] {
+            let (key, mut value) = (vec![b'k'; key], vec![b'v'; value]);
+            let mut record = Record::new(&key, &value, longest);
+            let earlier = record.clone();
+            record.set_metadata((Slot(1), Some(End::At(7))));
+            record.append(b"tail", Slot(2));
+            assert_eq!((earlier.key(), earlier.content()), (&key[..], (longest, &value[..])));
+            value.extend(b"tail");
+            assert_eq!(
+                (record.key(), record.content()),
+                (&key[..], ((Slot(2), Some(End::At(7))), &value[..]))
+            );
+        }
+    }
+
+    #[test]
+    fn a_short_pair_takes_a_pointer_and_six_bytes_more() {
+        let record = Record::new(&[0; 14], &[0; 100], (Slot(200_000_000), None));
+        assert_eq!((size_of::<Record>(), record.capacity()), (size_of::<&[u8]>(), 114 + 6));
+    }
+}

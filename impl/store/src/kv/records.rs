@@ -1,0 +1,206 @@
+//! The store's records in key order, as a persistent map: a clone takes constant time, and a change copies only what it touches.
+//!
+//! The records are in sorted runs, *leaves*, and an [`OrdMap`] finds the leaf. An `OrdMap` of the records themselves would take more
+//! memory, because keys that arrive in order leave its nodes half empty. It would also keep removed values alive, because its inner
+//! nodes hold clones of its keys.
+
+use std::fmt::{self, Debug, Formatter};
+use std::ops::Bound;
+use std::sync::Arc;
+
+use imbl::OrdMap;
+
+use super::leaf::{LEAF_MAX, Leaf, Separator};
+use super::record::Record;
+
+/// A shorter leaf joins the one before it.
+const LEAF_MIN: usize = LEAF_MAX / 4;
+/// What a record costs beside its key and value: its metadata, the allocator's overhead, and its place in a leaf.
+pub(super) const RECORD_OVERHEAD: u64 = 64;
+
+type Leaves = OrdMap<Separator, Arc<Leaf>>;
+
+#[derive(Clone)]
+pub(super) struct Records {
+    /// The first leaf, whose separator is empty, always exists.
+    leaves: Leaves,
+    len: u64,
+    bytes: u64,
+}
+
+impl Default for Records {
+    fn default() -> Self {
+        Self { leaves: OrdMap::unit(Separator::new(&[]), Arc::default()), len: 0, bytes: 0 }
+    }
+}
+
+impl Records {
+    pub(super) fn len(&self) -> u64 {
+        self.len
+    }
+
+    /// The size of all keys and values, with [`RECORD_OVERHEAD`] for each.
+    pub(super) fn bytes(&self) -> u64 {
+        self.bytes
+    }
+
+    pub(super) fn get(&self, key: &[u8]) -> Option<&Record> {
+        let (_, leaf) = self.leaves.get_prev(key)?;
+        leaf.find(key).map(|at| &leaf.records()[at])
+    }
+
+    /// Sets a key's record to what `new` makes of the present one.
+    pub(super) fn put(&mut self, key: &[u8], new: impl FnOnce(Option<&Record>) -> Record) {
+        let leaf = leaf_of(&mut self.leaves, key);
+        if let Some(at) = leaf.find(key) {
+            let old = leaf.record_mut(at);
+            let record = new(Some(old));
+            self.bytes = self.bytes + size(&record) - size(old);
+            *old = record;
+            return;
+        }
+        let record = new(None);
+        self.len += 1;
+        self.bytes += size(&record);
+        let upper = leaf.insert(record);
+        self.add_leaf(upper);
+    }
+
+    fn add_leaf(&mut self, new: Option<(Separator, Leaf)>) {
+        if let Some((separator, leaf)) = new {
+            self.leaves.insert(separator, Arc::new(leaf));
+        }
+    }
+
+    /// Changes a key's value or metadata in place, if it has a record.
+    pub(super) fn update(&mut self, key: &[u8], change: impl FnOnce(&mut Record)) {
+        let leaf = leaf_of(&mut self.leaves, key);
+        let Some(record) = leaf.find(key).map(|at| leaf.record_mut(at)) else { return };
+        self.bytes -= size(record);
+        change(record);
+        self.bytes += size(record);
+    }
+
+    pub(super) fn remove(&mut self, key: &[u8]) -> Option<Record> {
+        let leaf = leaf_of(&mut self.leaves, key);
+        let record = leaf.remove(leaf.find(key)?);
+        self.len -= 1;
+        self.bytes -= size(&record);
+        if leaf.records().len() < LEAF_MIN {
+            self.join_previous(key);
+        }
+        Some(record)
+    }
+
+    /// Moves the records of a key's leaf to the leaf before it, if there is one.
+    fn join_previous(&mut self, key: &[u8]) {
+        let separator = self.leaves.get_prev(key).map(|(separator, _)| separator.clone());
+        let short = separator.filter(|it| !it.bytes().is_empty()).and_then(|it| self.leaves.remove(&it));
+        for record in short.iter().flat_map(|leaf| leaf.records()) {
+            let upper = leaf_of(&mut self.leaves, record.key()).insert(record.clone());
+            self.add_leaf(upper);
+        }
+    }
+
+    pub(super) fn iter(&self) -> impl Iterator<Item = &Record> {
+        self.leaves.values().flat_map(|leaf| leaf.records())
+    }
+
+    /// The records from a bound on.
+    pub(super) fn from<'a>(&'a self, from: Bound<&[u8]>) -> impl Iterator<Item = &'a Record> + use<'a> {
+        let key = if let Bound::Included(key) | Bound::Excluded(key) = from { key } else { &[] };
+        let (separator, leaf) = self.leaves.get_prev(key).expect("no key is before the first leaf");
+        let at = match (from, leaf.find(key)) {
+            (Bound::Excluded(_), Some(at)) => at + 1,
+            _ => leaf.rank(key),
+        };
+        let later = self.leaves.range::<_, [u8]>((Bound::Excluded(separator.bytes()), Bound::Unbounded));
+        leaf.records()[at..].iter().chain(later.flat_map(|(_, leaf)| leaf.records()))
+    }
+}
+
+/// The leaf where a key belongs, copied first if a clone of the map shares it.
+fn leaf_of<'a>(leaves: &'a mut Leaves, key: &[u8]) -> &'a mut Leaf {
+    Arc::make_mut(leaves.get_prev_mut(key).expect("no key is before the first leaf").1)
+}
+
+fn size(record: &Record) -> u64 {
+    (record.key().len() + record.value().len()) as u64 + RECORD_OVERHEAD
+}
+
+impl PartialEq for Records {
+    fn eq(&self, other: &Self) -> bool {
+        (self.len, self.bytes) == (other.len, other.bytes) && self.iter().eq(other.iter())
+    }
+}
+
+impl Eq for Records {}
+
+impl Debug for Records {
+    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        f.debug_list().entries(self.iter()).finish()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeMap;
+
+    use leasehold_engine::rng::Rng;
+    use spec::Slot;
+
+    use super::*;
+
+    fn put(records: &mut Records, key: &[u8], value: &[u8]) {
+        records.put(key, |_| Record::new(key, value, (Slot(1), None)));
+    }
+
+    fn assert_same(records: &Records, model: &BTreeMap<Vec<u8>, Vec<u8>>) {
+        let pairs = model.iter().map(|(key, value)| (&key[..], &value[..]));
+        assert!(records.iter().map(|record| (record.key(), record.value())).eq(pairs.clone()));
+        let bytes = pairs.map(|(key, value)| (key.len() + value.len()) as u64 + RECORD_OVERHEAD).sum();
+        assert_eq!((records.len(), records.bytes()), (model.len() as u64, bytes));
+        assert!(
+            records.leaves.values().skip(1).all(|leaf| (LEAF_MIN..LEAF_MAX).contains(&leaf.records().len()))
+        );
+    }
+
+    #[test]
+    fn it_behaves_as_an_ordered_map_and_its_clones_stay_as_they_were() {
+        let mut rng = Rng::seeded(1);
+        let (mut records, mut model, mut clones) = (Records::default(), BTreeMap::new(), Vec::new());
+        for round in 0..120_000 {
+            // Keys are prefixes of each other, and one is empty. The map grows and shrinks in turns.
+            let number = rng.below(6000);
+            let prefix = if number % 3 == 1 { "too long for an inline separator" } else { "" };
+            let key = [prefix, number.to_string().trim_start_matches('0')].concat().into_bytes();
+            if rng.below(10) < if round / 20_000 % 2 == 0 { 8 } else { 1 } {
+                let value = vec![b'v'; round % 7];
+                put(&mut records, &key, &value);
+                model.insert(key.clone(), value);
+            } else {
+                assert_eq!(records.remove(&key).map(|record| record.value().to_vec()), model.remove(&key));
+            }
+            assert_eq!(records.get(&key).map(Record::value), model.get(&key).map(Vec::as_slice));
+            for from in [Bound::Included(&key[..]), Bound::Excluded(&key[..])] {
+                let expected = model.range::<[u8], _>((from, Bound::Unbounded)).map(|(key, _)| &key[..]);
+                assert!(records.from(from).map(Record::key).take(3).eq(expected.take(3)), "{from:?}");
+            }
+            if round % 5000 == 0 {
+                clones.push((records.clone(), model.clone()));
+            }
+        }
+        clones.iter().for_each(|(records, model)| assert_same(records, model));
+    }
+
+    #[test]
+    fn a_change_copies_one_leaf_and_keys_that_arrive_in_order_waste_no_room() {
+        let mut records = Records::default();
+        (0..10_000_u32).for_each(|key| put(&mut records, &key.to_be_bytes(), b"v"));
+        assert!(records.leaves.values().map(|leaf| leaf.capacity()).sum::<usize>() < 10_100);
+        let clone = records.clone();
+        put(&mut records, &5000_u32.to_be_bytes(), b"w");
+        let leaves = records.leaves.values().zip(clone.leaves.values());
+        assert_eq!(leaves.filter(|(one, other)| !Arc::ptr_eq(one, other)).count(), 1);
+    }
+}
