@@ -46,3 +46,20 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} is sent datagrams that are not authentic"
+      - alert: LeaseholdStoreNearlyFull
+        expr: max by (job, group) (leasehold_store_size_bytes / leasehold_store_quota_bytes) > 0.8
+        labels: {severity: warning}
+        annotations:
+          summary: "group {{ $labels.group }} has filled 80% of its quota; see docs/limits.md"
+      - alert: LeaseholdNoQuota
+        expr: count by (job) (leasehold_store_size_bytes > 0 unless leasehold_store_quota_bytes)
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: the store has no quota, because a server is down or runs an earlier release; see docs/limits.md
+      - alert: LeaseholdMemoryNearlyFull
+        expr: leasehold_memory_resident_bytes / leasehold_memory_limit_bytes > 0.9
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} occupies 90% of the memory that it may have; see docs/limits.md"

@@ -51,6 +51,8 @@ enum Command {
     Members(cmd::members::Arguments),
     /// List, add and remove groups, and rebalance keys while the cluster runs
     Groups(cmd::groups::Arguments),
+    /// Show how full the store is, and set its quota
+    Quota(cmd::quota::Arguments),
     /// Check a node's configuration file
     #[command(subcommand)]
     Config(cmd::config::Action),
@@ -92,6 +94,7 @@ pub fn run(name: &'static str) -> ExitCode {
         Command::Transfer(arguments) => cmd::transfer::run(arguments),
         Command::Members(arguments) => cmd::members::run(arguments),
         Command::Groups(arguments) => cmd::groups::run(arguments),
+        Command::Quota(arguments) => cmd::quota::run(arguments),
         Command::Config(action) => cmd::config::run(&action),
         Command::Bench(arguments) => cmd::bench::run(&arguments),
         Command::Keygen(arguments) => cmd::keygen::run(&arguments),

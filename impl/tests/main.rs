@@ -26,6 +26,7 @@ mod options;
 mod partitions;
 mod platform;
 mod processes;
+mod quota;
 mod recovery;
 mod redis;
 mod redis_clients;

@@ -6,7 +6,7 @@ use std::path::Path;
 use std::thread::sleep;
 use std::time::Duration;
 
-use crate::support::{Cluster, assert_there, configs, put};
+use crate::support::{Cluster, assert_there, configs, connect, put, wait_until};
 use leasehold::client::Client;
 use leasehold::exit::Exit;
 use leasehold::kv::{Change, Store};
@@ -125,17 +125,20 @@ fn a_single_server_that_lost_votes_is_refused_for_nobody_else_knows_them() {
     let data = tempfile::tempdir().unwrap();
     let config = configs(data.path(), 1).remove(0);
     let node = Node::start(&config, Store::default()).unwrap();
-    for value in ["first", "second"] {
-        let change = Change::Put { key: "k".into(), value: value.into() };
-        node.propose(change.encode()).wait().unwrap();
-    }
+    let put =
+        |value: &str| node.propose(Change::Put { key: "k".into(), value: value.into() }.encode()).wait();
+    put("first").unwrap();
+    // The server's own updates, which set the quota, must come before the last slot.
+    let store = connect(&config.destination(None).unwrap()).store();
+    wait_until("there is a quota", || store.usage().wait().unwrap()[&0].quota.is_some());
+    let (last, _) = put("second").unwrap();
     node.stop().unwrap();
     let path = config.data.join("00000001.log");
     let bytes = fs::read(&path).unwrap();
     flip_at(&path, bytes.windows(6).position(|window| window == b"second").unwrap() as u64);
     let refused = Node::start(&config, Store::default()).unwrap_err();
     assert_eq!(refused.exit(), Exit::DamagedData, "{refused}");
-    assert!(refused.to_string().contains("slots up to 3"), "{refused}");
+    assert!(refused.to_string().contains(&format!("slots up to {last}:")), "{refused}");
 }
 
 #[test]

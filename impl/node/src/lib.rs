@@ -11,6 +11,7 @@ pub mod data;
 pub mod exit;
 pub mod frontend;
 mod handle;
+mod memory;
 #[doc(hidden)]
 pub mod memory_log;
 pub mod node;

@@ -3,6 +3,7 @@
 mod error;
 mod frontends;
 mod notice;
+mod quota_keeper;
 mod server_thread;
 
 use std::any::TypeId;
@@ -31,6 +32,7 @@ pub use crate::handle::{Handle, Pending};
 pub use error::StartError;
 use frontends::{FrontendPlan, Frontends};
 pub use notice::Notice;
+pub(crate) use quota_keeper::LatestUsage;
 use server_thread::{GroupStarter, Machine, Machines, Notify, ServerThread};
 
 /// The validated configuration, computed before the log or a socket is opened.
@@ -143,7 +145,8 @@ impl Node {
         let (address, waker) = (socket.address().map_err(unbound)?, socket.waker());
         let ((sender, requests), latest) = (mpsc::channel(), Arc::default());
         let handle = Handle::new(GROUP, sender, waker.clone());
-        let (frontends, resolver) = frontends.start(config, &handle, &latest)?;
+        let (usage, keeper) = frontends.quota_keeper(config);
+        let (frontends, resolver) = frontends.start(config, &handle, &latest, usage)?;
         log.write_behind(move || waker.wake()).map_err(StartError::Thread)?;
         notices_of_log(&opened).for_each(|notice| notify(&notice));
 
@@ -161,7 +164,7 @@ impl Node {
 
         let others = (0..).map(ServerId).zip(&config.servers).filter(|(id, _)| id.0 != config.server);
         let names = Names::of(others, &config.resolver, Some(bind.is_ipv6()));
-        let server = ServerThread { server, groups, names, requests, latest, notify };
+        let server = ServerThread { server, groups, names, keeper, requests, latest, notify };
         let thread = thread::Builder::new().name(format!("server {}", config.server));
         let thread = thread.spawn(move || server.run()).map_err(StartError::Thread)?;
         Ok(Self { handle, address, frontends, thread: Some(thread) })

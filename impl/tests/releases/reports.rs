@@ -28,6 +28,7 @@ fn await_report(command: &mut Command, is_whole: fn(&Value) -> bool) -> Value {
 fn the_reports_of_kv_keep_their_keys() {
     let (here, mut facts) = (Installation::empty(), Facts::default());
     let _server = here.start_alone("");
+    let mut revision = Value::Null;
     for (line, code) in [
         ("put k v --ttl 100000", 0),
         ("get k", 0),
@@ -39,7 +40,11 @@ fn the_reports_of_kv_keep_their_keys() {
         ("add n 2", 0),
         ("delete n", 0),
     ] {
-        facts.note_json(&format!("kv {line}"), &report(&mut here.client(&format!("kv --json {line}")), code));
+        // The record's 1000 stands for a revision that is met. One that the store has not reached is refused.
+        let run = line.replace("--if-revision 1000", &format!("--if-revision {revision}"));
+        let report = report(&mut here.client(&format!("kv --json {run}")), code);
+        facts.note_json(&format!("kv {line}"), &report);
+        revision = report["revision"].clone();
     }
     let bytes = OsStr::from_bytes(b"\xff");
     stdout_of(here.client("kv put").args([bytes, bytes]));

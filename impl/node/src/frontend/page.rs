@@ -37,6 +37,8 @@ use tokio::sync::Semaphore;
 use crate::config::NodeConfig;
 use crate::frontend::listener::{Listener, ListenerConfig};
 use crate::handle::Handle;
+use crate::memory;
+use crate::node::LatestUsage;
 use http::Answer;
 use store::Store;
 
@@ -79,6 +81,8 @@ pub enum PageError {
 #[derive(Debug)]
 struct Site {
     latest: Arc<LatestReport>,
+    usage: LatestUsage,
+    memory_limit: u64,
     hosts: Vec<String>,
     servers: Vec<Address>,
     /// The server's data directory, whose size the page reports.
@@ -116,10 +120,12 @@ impl Page {
     pub(crate) fn start(
         config: &NodeConfig,
         latest: Arc<LatestReport>,
+        usage: LatestUsage,
         store: &Router<Handle>,
     ) -> Result<Option<Self>, PageError> {
         let Some(address) = Self::wanted(config)? else { return Ok(None) };
-        let site = Arc::new(Site::new(latest, config, store));
+        let memory_limit = memory::Limits::of_this_process().lowest();
+        let site = Arc::new(Site { usage, memory_limit, ..Site::new(latest, config, store) });
         let listener_config = ListenerConfig {
             name: "page",
             address,
@@ -143,6 +149,8 @@ impl Site {
         let store = |role| Store { groups: store.clone(), role };
         Self {
             latest,
+            usage: LatestUsage::default(),
+            memory_limit: 0,
             hosts: config.page_hosts.clone(),
             servers: config.servers.clone(),
             data: config.data.clone(),
@@ -201,8 +209,13 @@ impl Site {
                 self.report(|report| http::answer("application/json", json::history(report).to_string()))
             }
             "/metrics" => {
-                let on_disk = self.bytes_on_disk().await.unwrap_or_default();
-                self.report(|report| http::answer(metrics::MEDIA_TYPE, metrics::text(report, &on_disk)))
+                let sizes = metrics::Sizes {
+                    disk: self.bytes_on_disk().await.unwrap_or_default(),
+                    store: self.usage.get(),
+                    memory: memory::resident_bytes().unwrap_or(0),
+                    memory_limit: self.memory_limit,
+                };
+                self.report(|report| http::answer(metrics::MEDIA_TYPE, metrics::text(report, &sizes)))
             }
             "/health" => self.report(|report| {
                 let verdict = report.verdict();

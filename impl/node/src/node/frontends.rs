@@ -1,4 +1,4 @@
-//! Starts a node's front ends. This is the only place where a node knows of the key-value store.
+//! Starts a node's front ends. This is the only place that decides whether a node serves the key-value store.
 
 use std::any::TypeId;
 use std::net::SocketAddr;
@@ -7,14 +7,17 @@ use std::sync::Arc;
 use leasehold_engine::telemetry::LatestReport;
 use leasehold_store::kv::Store;
 use leasehold_store::kv::router::Router;
+use spec::ServerId;
 
 use super::error::StartError;
 use super::notice::Notice;
+use super::quota_keeper::{LatestUsage, QuotaKeeper};
 use crate::config::NodeConfig;
 use crate::frontend::page::Page;
 use crate::frontend::redis::{self, Redis};
 use crate::frontend::transaction_resolver;
 use crate::handle::Handle;
+use crate::memory::Limits;
 
 /// The front ends' validated configuration. No port is bound yet.
 pub(super) struct FrontendPlan {
@@ -41,15 +44,24 @@ impl FrontendPlan {
         Ok(Self { is_store, ..self })
     }
 
+    /// The keeper of the quota, if the state machine is the store; and where it publishes the store's usage.
+    pub(super) fn quota_keeper(&self, config: &NodeConfig) -> (LatestUsage, Option<QuotaKeeper>) {
+        let usage = LatestUsage::default();
+        let keeper = || QuotaKeeper::new(ServerId(config.server), Limits::of_this_process(), usage.clone());
+        let keeper = self.is_store.then(keeper);
+        (usage, keeper)
+    }
+
     /// Binds the ports and starts the listeners.
     pub(super) fn start(
         self,
         config: &NodeConfig,
         handle: &Handle,
         latest: &Arc<LatestReport>,
+        usage: LatestUsage,
     ) -> Result<(Frontends, PendingResolver), StartError> {
         let store = Router::new(handle.clone(), config.groups);
-        let page = Page::start(config, Arc::clone(latest), &store)?;
+        let page = Page::start(config, Arc::clone(latest), usage, &store)?;
         let redis = self.redis.map(|redis| redis.start(config, store.clone())).transpose()?;
         Ok((Frontends { page, redis }, PendingResolver(self.is_store.then_some(store))))
     }

@@ -1,5 +1,5 @@
 //! The thread that owns a node's server. Between two steps it takes the handles' requests, resolves host names, starts new groups,
-//! and tells the program and the front ends what happened.
+//! tends the store's quota, and tells the program and the front ends what happened.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -18,6 +18,7 @@ use spec::{Config, Record, Span};
 use super::error::StartError;
 use super::frontends::PendingResolver;
 use super::notice::Notice;
+use super::quota_keeper::QuotaKeeper;
 use crate::handle::LocalRequest;
 
 /// Minimum interval between published reports. Heartbeats keep the actual interval close to it.
@@ -82,6 +83,8 @@ pub(super) struct ServerThread {
     pub(super) server: NodeServer,
     pub(super) groups: GroupStarter,
     pub(super) names: Names,
+    /// None if the state machine is not the key-value store.
+    pub(super) keeper: Option<QuotaKeeper>,
     pub(super) requests: Receiver<LocalRequest>,
     pub(super) latest: Arc<LatestReport>,
     pub(super) notify: Notify,
@@ -100,6 +103,12 @@ impl ServerThread {
         while self.take_requests() {
             self.resolve_names();
             self.groups.start_created(&mut self.server)?.iter().for_each(&mut self.notify);
+            if let Some(keeper) = &mut self.keeper {
+                keeper
+                    .tend(&mut self.server)
+                    .into_iter()
+                    .for_each(|alarm| (self.notify)(&Notice::Alarm(alarm)));
+            }
             self.server.step()?;
             self.server.take_named().iter().for_each(|(id, address)| self.names.add(*id, address));
             self.send_notices(&mut last_event);

@@ -1,11 +1,13 @@
 //! `/metrics`, in the text format of OpenMetrics. The names are those of the table in `docs/operate.md`.
 
+use std::collections::BTreeMap;
 use std::fmt::Error;
 
 use leasehold_engine::clock::Rates;
 use leasehold_engine::status::Standing;
 use leasehold_engine::storage::usage::BytesOnDisk;
 use leasehold_engine::telemetry::{BOUNDS_S, Histogram, PeerReport, Report, reason_name};
+use leasehold_store::kv::Usage;
 use prometheus_client::collector::Collector;
 use prometheus_client::encoding::text::encode;
 use prometheus_client::encoding::{DescriptorEncoder, EncodeMetric, MetricEncoder, NoLabelSet};
@@ -14,6 +16,7 @@ use prometheus_client::metrics::counter::ConstCounter;
 use prometheus_client::metrics::gauge::ConstGauge;
 use prometheus_client::metrics::info::Info;
 use prometheus_client::registry::{Registry, Unit};
+use spec::shard::GroupId;
 
 use super::json::{lag, to_seconds};
 
@@ -26,10 +29,20 @@ const RATIO_DEPRECATED: &str = "ratios";
 /// The prefix of every metric name.
 const PREFIX: &str = "leasehold";
 
-/// All metrics of a report.
-pub(super) fn text(report: &Report, disk: &BytesOnDisk) -> String {
+/// What a server holds, which its report does not say.
+#[derive(Clone, Debug)]
+pub(super) struct Sizes {
+    pub(super) disk: BytesOnDisk,
+    pub(super) store: BTreeMap<GroupId, Usage>,
+    /// The process' resident memory, and the lowest limit on it, in bytes.
+    pub(super) memory: u64,
+    pub(super) memory_limit: u64,
+}
+
+/// All metrics.
+pub(super) fn text(report: &Report, sizes: &Sizes) -> String {
     let mut registry = Registry::with_prefix(PREFIX);
-    registry.register_collector(Box::new(Scrape(report.clone(), *disk)));
+    registry.register_collector(Box::new(Scrape(report.clone(), sizes.clone())));
     let mut text = String::new();
     // Writing to a string does not fail.
     let _ = encode(&mut text, &registry);
@@ -37,7 +50,7 @@ pub(super) fn text(report: &Report, disk: &BytesOnDisk) -> String {
 }
 
 #[derive(Debug)]
-struct Scrape(Report, BytesOnDisk);
+struct Scrape(Report, Sizes);
 
 /// One metric of a family: its labels, and its value.
 type Labelled<L, T> = (L, T);
@@ -47,7 +60,8 @@ impl Collector for Scrape {
         let (report, to) = (&self.0, &mut to);
         health(report, to)?;
         state(report, to)?;
-        disk(report, self.1, to)?;
+        disk(report, self.1.disk, to)?;
+        store(&self.1, to)?;
         counters(report, to)?;
         peers(report, to)?;
         let drops = report.drops.iter().map(|(reason, count)| ([("reason", reason_name(reason))], count));
@@ -98,6 +112,33 @@ fn disk(report: &Report, on_disk: BytesOnDisk, to: &mut DescriptorEncoder<'_>) -
     let rows =
         [("log", "The size of the log on disk", on_disk.log), ("snapshots", snapshots, on_disk.snapshots)];
     gauges(to, Some(&Unit::Bytes), rows)
+}
+
+fn store(sizes: &Sizes, to: &mut DescriptorEncoder<'_>) -> Result<(), Error> {
+    let bytes = Some(&Unit::Bytes);
+    let of = |value: fn(&Usage) -> Option<u64>| {
+        sizes
+            .store
+            .iter()
+            .filter_map(move |(group, usage)| Some(([("group", group.to_string())], gauge(value(usage)?))))
+    };
+    family(to, "store_keys", "The keys that the group holds", None, of(|it| Some(it.keys)), ConstGauge::new)?;
+    let size = "What the group holds, as its quota counts it";
+    family(to, "store_size", size, bytes, of(|it| Some(it.bytes)), ConstGauge::new)?;
+    let quota = "The group's share of the quota; absent while there is no quota";
+    family(to, "store_quota", quota, bytes, of(|it| it.share), ConstGauge::new)?;
+    let limit =
+        "The lowest limit on the process' memory at its start: the machine's, a control group's, or a ulimit";
+    let rows = [
+        ("memory_resident", "The memory that the process occupies", gauge(sizes.memory)),
+        ("memory_limit", limit, gauge(sizes.memory_limit)),
+    ];
+    gauges(to, bytes, rows)
+}
+
+/// The library encodes no gauge above `i64::MAX`.
+fn gauge(value: u64) -> i64 {
+    i64::try_from(value).unwrap_or(i64::MAX)
 }
 
 fn state(report: &Report, to: &mut DescriptorEncoder<'_>) -> Result<(), Error> {

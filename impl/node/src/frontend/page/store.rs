@@ -11,8 +11,8 @@ use hyper::body::{Body as _, Incoming};
 use hyper::header::{ETAG, HeaderName, HeaderValue, IF_MATCH, IF_NONE_MATCH, ORIGIN};
 use hyper::{Method, Request, StatusCode};
 use leasehold_engine::host::NodeError;
-use leasehold_store::client::REQUEST_BYTES_MAX;
-use leasehold_store::kv::router::Router;
+use leasehold_store::client::{ClientError, REQUEST_BYTES_MAX};
+use leasehold_store::kv::router::{OVER_QUOTA, Router};
 use leasehold_store::kv::{Action, Change, Condition, Lifetime, Outcome, Question, Reply, Step};
 use leasehold_transport::Role;
 use percent_encoding::percent_decode_str;
@@ -147,6 +147,7 @@ fn revision(slot: Slot) -> HeaderValue {
 fn outcome(reply: Reply) -> Result<Outcome, Answer> {
     match reply {
         Reply::Outcomes(mut outcomes) if outcomes.len() == 1 => Ok(outcomes.remove(0)),
+        OVER_QUOTA => Err(http::say(StatusCode::INSUFFICIENT_STORAGE, &ClientError::OverQuota.to_string())),
         _ => Err(http::say(
             StatusCode::INTERNAL_SERVER_ERROR,
             "the servers run a release that does not support this; nothing was changed",

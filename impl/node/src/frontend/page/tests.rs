@@ -4,13 +4,19 @@ use std::{env, fs};
 
 use leasehold_engine::storage::usage::BytesOnDisk;
 use leasehold_engine::telemetry::{Event, Events, sample::report};
+use leasehold_store::kv::Usage;
 use leasehold_transport::Role;
 use spec::LocalTime;
 
 use super::fuzzing::stopped_store;
 use super::*;
 
-const DISK: BytesOnDisk = BytesOnDisk { log: 67_108_864, snapshots: 2_048 };
+fn sizes() -> metrics::Sizes {
+    let mut usage = Usage::default();
+    (usage.keys, usage.bytes, usage.share) = (12, 1_900, Some(1 << 30));
+    let (disk, store) = (BytesOnDisk { log: 67_108_864, snapshots: 2_048 }, [(0, usage)].into());
+    metrics::Sizes { disk, store, memory: 50_000_000, memory_limit: 1 << 33 }
+}
 
 fn latest() -> Arc<LatestReport> {
     let (latest, mut events) = (LatestReport::default(), Events::new(LocalTime(0)));
@@ -25,7 +31,7 @@ fn page(latest: Arc<LatestReport>) -> Page {
     let mut config = NodeConfig::new(0, "unused".into(), servers);
     config.page = Some(([127, 0, 0, 1], 0).into());
     config.page_hosts = vec!["status.example".into()];
-    Page::start(&config, latest, &stopped_store()).unwrap().unwrap()
+    Page::start(&config, latest, LatestUsage::default(), &stopped_store()).unwrap().unwrap()
 }
 
 /// Sends bytes and reads until the connection ends.
@@ -166,20 +172,20 @@ fn a_stream_that_is_taken_up_again_misses_nothing_and_repeats_nothing() {
 #[test]
 fn a_page_for_everybody_is_asked_for_by_name() {
     let mut config = NodeConfig::new(0, "unused".into(), vec![]);
-    assert!(Page::start(&config, latest(), &stopped_store()).unwrap().is_none());
+    assert!(Page::start(&config, latest(), LatestUsage::default(), &stopped_store()).unwrap().is_none());
     config.page = Some(([0, 0, 0, 0], 0).into());
-    let refused = Page::start(&config, latest(), &stopped_store()).unwrap_err();
+    let refused = Page::start(&config, latest(), LatestUsage::default(), &stopped_store()).unwrap_err();
     assert!(refused.to_string().contains("page_public = true"), "{refused}");
     config.page_public = true;
-    assert!(Page::start(&config, latest(), &stopped_store()).unwrap().is_some());
+    assert!(Page::start(&config, latest(), LatestUsage::default(), &stopped_store()).unwrap().is_some());
     config.page_store = Some(Role::ReadOnly);
-    let refused = Page::start(&config, latest(), &stopped_store()).unwrap_err();
+    let refused = Page::start(&config, latest(), LatestUsage::default(), &stopped_store()).unwrap_err();
     assert!(refused.to_string().contains("page_store"), "{refused}");
 }
 
 #[test]
 fn the_metrics_are_the_golden_ones() {
-    let text = metrics::text(&report(), &DISK).replace(env!("CARGO_PKG_VERSION"), "VERSION");
+    let text = metrics::text(&report(), &sizes()).replace(env!("CARGO_PKG_VERSION"), "VERSION");
     let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/golden/metrics.txt");
     if env::var_os("UPDATE_GOLDEN").is_some() {
         fs::write(path, &text).unwrap();
@@ -193,7 +199,7 @@ fn the_metrics_are_the_golden_ones() {
 
 /// The families of the golden metrics: name as it is queried, kind, help.
 fn families() -> Vec<(String, String, String)> {
-    let text = metrics::text(&report(), &DISK);
+    let text = metrics::text(&report(), &sizes());
     let help = |name: &str| {
         let prefix = format!("# HELP {name} ");
         text.lines().find_map(|line| line.strip_prefix(&prefix)).unwrap().trim_end_matches('.').to_owned()

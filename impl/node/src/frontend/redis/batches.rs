@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use leasehold_engine::host::NodeError;
-use leasehold_store::kv::router::Router;
+use leasehold_store::kv::router::{OVER_QUOTA, Router};
 use leasehold_store::kv::{Change, Question, Reply, Step};
 use spec::shard::GroupId;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
@@ -147,8 +147,8 @@ async fn carry_out_together(
                 let _ = done.send(Ok(Reply::Outcomes(outcomes.by_ref().take(count).collect())));
             }
         }
-        // The batch, or one request in it, is too large. Nothing was applied.
-        Ok(Reply::TooMuch) | Err(NodeError::TooLong { .. }) => {
+        // The batch, or one request in it, is too large for a message or for the quota. Nothing was applied.
+        Ok(Reply::TooMuch | OVER_QUOTA) | Err(NodeError::TooLong { .. }) => {
             for (waiting, _) in joined {
                 tokio::spawn(carry_out_alone(store.clone(), waiting));
             }

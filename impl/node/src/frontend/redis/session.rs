@@ -5,6 +5,7 @@ use std::fmt::Display;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use leasehold_engine::rng::Rng;
+use leasehold_store::kv::router::OVER_QUOTA;
 use leasehold_store::kv::{Action, Change, Condition, Guard, Outcome, Question, Reply, Step};
 use leasehold_transport::MESSAGE_BYTES_MAX;
 use redis_protocol::resp3::types::Resp3Frame;
@@ -344,8 +345,8 @@ impl Session {
                 let mut outcomes = &mut outcomes[..];
                 tasks.iter().for_each(|task| self.write(task.say(&mut outcomes), out));
             }
-            // The batch is too large. Nothing was applied, so retry in halves.
-            (UnderWay::Tasks(tasks), Reply::TooMuch) if tasks.len() > 1 => {
+            // The batch is too large for a reply or for the quota. Nothing was applied, so retry in halves.
+            (UnderWay::Tasks(tasks), Reply::TooMuch | OVER_QUOTA) if tasks.len() > 1 => {
                 self.joined_max = tasks.iter().map(|task| task.steps.len()).sum::<usize>() / 2;
                 for task in tasks.into_iter().rev() {
                     self.waiting.push_front(Waiting::Command(Command::Task(task)));
@@ -487,7 +488,10 @@ fn info(keys: u64) -> String {
 
 /// The error message for a reply that does not answer the request.
 fn refusal(reply: &Reply) -> &'static str {
-    match reply {
+    match *reply {
+        OVER_QUOTA => {
+            "OOM the store's quota is exceeded. Nothing was changed. Delete keys, or raise the quota with `leasehold quota --set SIZE`"
+        }
         Reply::TooMuch => {
             "ERR the answer would be longer than 1 MiB, or there are too many keys. Nothing was changed"
         }

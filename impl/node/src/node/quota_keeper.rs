@@ -1,0 +1,247 @@
+//! Gives the key-value store its first quota, spreads the quota to every group, and warns before it is reached.
+//!
+//! Servers of a release without quotas would diverge from a store that has one. So the first group's leader calls the roll through
+//! the log, in updates that change nothing in any release. Each server answers with the quota that its memory allows. Once all have,
+//! the leader sets the lowest.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex, PoisonError};
+
+use leasehold_engine::clock::millis;
+use leasehold_engine::host::{Applied, NodeError};
+use leasehold_engine::rng::Rng;
+use leasehold_engine::state_machine::StateMachine;
+use leasehold_engine::status::Standing;
+use leasehold_store::kv::control::{Control, Inquiry, Report};
+use leasehold_store::kv::{GROUPS_MAX, Reply, Usage};
+use spec::shard::{DIRECTORY, GroupId};
+use spec::{LocalTime, ServerId, Slot, Span};
+use tokio::sync::oneshot::{self, Receiver, error::TryRecvError};
+
+use super::server_thread::NodeServer;
+use crate::memory::{DEFAULT_QUOTA_MAX, Limits};
+
+/// How often the stores are looked at.
+const LOOK_INTERVAL: Span = millis(50);
+/// For so long after the first write, a server without a quota looks after every step, so that a new cluster's first clients find one.
+const EAGER_FOR: Span = millis(5000);
+/// How long a roll call waits for every server before the next begins.
+const CALL_INTERVAL: Span = millis(5000);
+/// After so many roll calls without a full answer, the leader raises an alarm.
+const CALLS_BEFORE_ALARM: u32 = 12;
+/// An alarm is raised when a group has filled so much of its share, and again only after it was below the lower mark.
+const ALARM_PERCENT: u128 = 80;
+const CALM_PERCENT: u128 = 70;
+
+/// The usage of each group at this server, for the page. Empty if the state machine is not the store.
+#[derive(Clone, Default, Debug)]
+pub(crate) struct LatestUsage(Arc<Mutex<BTreeMap<GroupId, Usage>>>);
+
+impl LatestUsage {
+    pub(crate) fn get(&self) -> BTreeMap<GroupId, Usage> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    fn set(&self, usage: BTreeMap<GroupId, Usage>) {
+        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = usage;
+    }
+}
+
+pub(super) struct QuotaKeeper {
+    me: ServerId,
+    /// The largest quota that fits this server's memory.
+    affords: u64,
+    latest: LatestUsage,
+    look_at: LocalTime,
+    eager_until: Option<LocalTime>,
+    /// The update in flight in each group.
+    proposed: BTreeMap<GroupId, Receiver<Result<Applied, NodeError>>>,
+    /// This server's latest roll call, and when it is given up. Answers to another call may be from before a downgrade.
+    call: Option<(u64, LocalTime)>,
+    calls: u32,
+    /// The groups, and the quota, about which an alarm was raised.
+    nearly_full: BTreeSet<GroupId>,
+    unaffordable: Option<u64>,
+}
+
+impl QuotaKeeper {
+    pub(super) fn new(me: ServerId, limits: Limits, latest: LatestUsage) -> Self {
+        let (proposed, nearly_full) = Default::default();
+        let (affords, look_at) = (limits.affordable_quota(), LocalTime(i64::MIN));
+        Self {
+            me,
+            affords,
+            latest,
+            look_at,
+            eager_until: None,
+            proposed,
+            call: None,
+            calls: 0,
+            nearly_full,
+            unaffordable: None,
+        }
+    }
+
+    /// Does what is due. Returns alarms.
+    pub(super) fn tend(&mut self, server: &mut NodeServer) -> Vec<String> {
+        let now = server.now();
+        if now < self.look_at {
+            return Vec::new();
+        }
+        let report = |group| {
+            Report::of(&Reply::decode(&server.machine(group)?.query(&Inquiry::Report.encode())).ok()?)
+        };
+        let reports: BTreeMap<_, _> =
+            (0..GROUPS_MAX).filter_map(|group| Some((group, report(group)?))).collect();
+        // A new cluster's settings may be corrected until its log holds something, so the first write must be a client's.
+        let has_log = |&group| server.replica(group).is_some_and(|it| it.history().committed() > Slot::NONE);
+        let is_used = reports.keys().any(has_log);
+        let is_eager = (!is_used || now < *self.eager_until.get_or_insert(now + EAGER_FOR))
+            && reports.get(&DIRECTORY).is_some_and(|directory| directory.quota.is_none());
+        self.look_at = if is_eager { now } else { now + LOOK_INTERVAL };
+        let usage = reports.iter().map(|(&group, report)| (group, report.usage())).collect();
+        let mut alarms = self.alarms(&usage);
+        self.latest.set(usage);
+        self.proposed.retain(|_, result| result.try_recv() == Err(TryRecvError::Empty));
+        match reports.get(&DIRECTORY).map(|directory| directory.quota) {
+            Some(Some(quota)) => {
+                for (&group, report) in &reports {
+                    if report.quota.is_none_or(|own| own.version < quota.version) && leads(server, group) {
+                        self.propose(server, group, Control::Adopt(quota));
+                    }
+                }
+            }
+            Some(None) if is_used && self.proposed.is_empty() => {
+                alarms.extend(self.call_the_roll(server, &reports))
+            }
+            _ => {}
+        }
+        alarms
+    }
+
+    /// Takes this server's next step towards the first quota. Returns an alarm if that takes long.
+    fn call_the_roll(
+        &mut self,
+        server: &mut NodeServer,
+        reports: &BTreeMap<GroupId, Report>,
+    ) -> Option<String> {
+        let roll = &reports[&DIRECTORY].roll_call;
+        let now = server.now();
+        if !leads(server, DIRECTORY) {
+            self.call = None;
+            let call = roll.call.filter(|_| !roll.present.contains_key(&self.me))?;
+            let affords = self.affords;
+            self.propose(server, DIRECTORY, Control::Present { call, server: self.me, affords });
+            return None;
+        }
+        // The first group is on every server.
+        let members = server.members(DIRECTORY)?.epoch.membership;
+        let absent: Vec<_> =
+            members.members().filter(|id| *id != self.me && !roll.present.contains_key(id)).collect();
+        match self.call {
+            Some((call, _)) if roll.call == Some(call) && absent.is_empty() => {
+                let affords = roll.present.values().copied().fold(self.affords, u64::min);
+                self.propose(server, DIRECTORY, Control::Begin(first_quota(affords, reports.values())));
+                None
+            }
+            Some((_, until)) if now < until => None,
+            _ => {
+                let call = Rng::from_system().next_u64();
+                self.call = Some((call, now + CALL_INTERVAL));
+                self.calls = self.calls.saturating_add(1);
+                self.propose(server, DIRECTORY, Control::Call(call));
+                let absent = absent.iter().map(|id| id.0.to_string()).collect::<Vec<_>>().join(", ");
+                (self.calls == CALLS_BEFORE_ALARM).then(|| {
+                    format!(
+                        "the store has no quota, so it can outgrow the servers' memory. It gets one when these servers are up \
+                         and run this release, or are removed: {absent}"
+                    )
+                })
+            }
+        }
+    }
+
+    fn propose(&mut self, server: &mut NodeServer, group: GroupId, control: Control) {
+        self.proposed.entry(group).or_insert_with(|| {
+            let (done, result) = oneshot::channel();
+            server.propose(group, control.encode().into(), done);
+            result
+        });
+    }
+
+    fn alarms(&mut self, usage: &BTreeMap<GroupId, Usage>) -> Vec<String> {
+        let mut alarms = Vec::new();
+        for (&group, &Usage { bytes, share, .. }) in usage {
+            let Some(share) = share else { continue };
+            let is_above = |percent| u128::from(bytes) * 100 > u128::from(share) * percent;
+            if !is_above(CALM_PERCENT) {
+                self.nearly_full.remove(&group);
+            } else if is_above(ALARM_PERCENT) && self.nearly_full.insert(group) {
+                alarms.push(format!(
+                    "the store is nearly full: group {group} holds {bytes} bytes, and its quota is {share}. Beyond that, writes \
+                     that grow it are refused. Delete keys, or raise the quota with `leasehold quota --set SIZE`"
+                ));
+            }
+        }
+        let shares = usage.values().filter_map(|usage| usage.share).fold(0, u64::saturating_add);
+        let quota = usage.get(&DIRECTORY).and_then(|usage| usage.quota);
+        if shares > self.affords && std::mem::replace(&mut self.unaffordable, quota) != quota {
+            alarms.push(format!(
+                "the quota lets the groups at this server hold {shares} bytes, and its memory is safe for {}. Give it more \
+                 memory, or lower the quota with `leasehold quota --set SIZE`",
+                self.affords
+            ));
+        }
+        alarms
+    }
+}
+
+fn leads(server: &NodeServer, group: GroupId) -> bool {
+    server.status(group).is_some_and(|status| status.role == Standing::Leading)
+}
+
+/// What the servers can afford; or a quarter more than the store holds, so that an upgrade does not stop its writers. The groups at
+/// this server stand for the others.
+fn first_quota<'a>(affords: u64, reports: impl Iterator<Item = &'a Report>) -> u64 {
+    let (mut bytes, mut own, mut all) = (0_u64, 0, 0);
+    for report in reports {
+        (bytes, own, all) =
+            (bytes + report.bytes, own + u64::from(report.partitions.0), u64::from(report.partitions.1));
+    }
+    let held = bytes.saturating_mul(all).checked_div(own).unwrap_or(0);
+    affords.min(DEFAULT_QUOTA_MAX).max(held.saturating_add(held / 4))
+}
+
+#[cfg(test)]
+mod tests {
+    use leasehold_store::kv::{Change, Store};
+
+    use super::*;
+
+    /// The report of a store with this quota and one key that counts for `bytes`.
+    fn report(mut store: Store, quota: u64, bytes: usize) -> Report {
+        store.change(Slot(1), &Change::Put { key: Vec::new(), value: vec![0; bytes - 64] });
+        store.apply(Slot(2), &Control::Begin(quota).encode());
+        Report::of(&Reply::decode(&store.query(&Inquiry::Report.encode())).unwrap()).unwrap()
+    }
+
+    #[test]
+    fn the_first_quota_leaves_room_for_what_the_store_holds() {
+        let half = report(Store::shard(0, 2), 0, 400);
+        let first = |affords| first_quota(affords, [&half].into_iter());
+        assert_eq!([first(10), first(5000), first(u64::MAX)], [1000, 5000, DEFAULT_QUOTA_MAX]);
+    }
+
+    #[test]
+    fn an_alarm_comes_once_before_the_quota_is_reached_and_once_for_a_quota_that_does_not_fit() {
+        let mut keeper = QuotaKeeper::new(ServerId(0), Limits::of_this_process(), LatestUsage::default());
+        keeper.affords = 1000;
+        let mut alarms =
+            |quota, bytes| keeper.alarms(&[(0, report(Store::default(), quota, bytes).usage())].into());
+        assert_eq!(
+            [800, 801, 990, 750, 801, 700, 801].map(|bytes| alarms(1000, bytes).len()),
+            [0, 1, 0, 0, 0, 0, 1]
+        );
+        assert!(alarms(2000, 100)[0].contains("its memory is safe for 1000") && alarms(2000, 100).is_empty());
+    }
+}

@@ -1,0 +1,97 @@
+//! The store's quota on real servers.
+
+use std::io::{Read, Write};
+use std::net::{SocketAddr, TcpStream};
+use std::process::{Command, Output};
+
+use leasehold::client::ClientError;
+use leasehold::spec::shard::Move;
+use leasehold::testbed::free_addresses;
+
+use crate::support::{Cluster, PROGRAM, TIMEOUT, wait_for, wait_until};
+
+/// Sends a request that ends the connection, and returns the whole response.
+fn exchange(address: SocketAddr, request: &str) -> String {
+    let mut stream = wait_for("the port is open", || TcpStream::connect(address).ok());
+    stream.set_read_timeout(Some(TIMEOUT)).unwrap();
+    stream.write_all(request.as_bytes()).unwrap();
+    let mut response = String::new();
+    stream.read_to_string(&mut response).unwrap();
+    response
+}
+
+fn http(page: SocketAddr, request: &str, body: &str) -> String {
+    exchange(
+        page,
+        &format!("{request} HTTP/1.1\r\nHost: localhost\r\nContent-Length: {}\r\n\r\n{body}", body.len()),
+    )
+}
+
+fn leasehold(cluster: &Cluster, words: &str) -> Output {
+    let (command, words) = words.split_once(' ').unwrap();
+    let mut program = Command::new(PROGRAM);
+    program.args([command, "--timeout-ms", "60000", "--config"]).arg(cluster.client_config_path());
+    program.args(words.split(' ')).output().unwrap()
+}
+
+#[test]
+fn beyond_the_quota_every_port_refuses_growth_by_name_and_serves_reads_and_deletions() {
+    let ports = free_addresses(2).unwrap();
+    let (redis, page) = (ports[0], ports[1]);
+    let settings = format!("redis = \"{redis}\"\npage = \"{page}\"\npage_store = \"read-write\"\n");
+    let cluster =
+        Cluster::start_at(
+            free_addresses(3).unwrap(),
+            |id| if id == 0 { settings.clone() } else { String::new() },
+        );
+    let store = cluster.client().store();
+    assert!(leasehold(&cluster, "quota --set 1kB").status.success());
+    store.put("a", "v".repeat(900)).wait().unwrap();
+
+    assert!(matches!(store.put("b", "v").wait(), Err(ClientError::OverQuota)));
+    let refused = leasehold(&cluster, "kv put b v");
+    assert_eq!(refused.status.code(), Some(1));
+    assert!(String::from_utf8_lossy(&refused.stderr).contains("quota is exceeded"), "{refused:?}");
+    let response = http(page, "PUT /kv/b", "v");
+    assert!(response.starts_with("HTTP/1.1 507") && response.contains("quota"), "{response}");
+    let pipeline =
+        exchange(redis, "STRLEN a\r\nSET b v\r\nEXISTS b\r\nMULTI\r\nSET b v\r\nSET a w\r\nEXEC\r\nQUIT\r\n");
+    let replies: Vec<_> = pipeline.lines().map(|line| line.split(' ').next().unwrap()).collect();
+    assert_eq!(replies, [":900", "-OOM", ":0", "+OK", "+QUEUED", "+QUEUED", "*2", "+OK", "+OK", "+OK"]);
+
+    store.put("a", "v".repeat(800)).wait().unwrap();
+    wait_until("every server warns", || {
+        (0..3).all(|id| cluster.said(id).contains("the store is nearly full"))
+    });
+    assert!(store.delete("a").wait().unwrap());
+    let metrics =
+        ["keys{group=\"0\"} 1\n", "size_bytes{group=\"0\"} 66\n", "quota_bytes{group=\"0\"} 1000\n"];
+    wait_until("the metrics show it", || {
+        let text = http(page, "GET /metrics", "");
+        metrics.iter().all(|metric| text.contains(&format!("leasehold_store_{metric}")))
+    });
+    let report: serde_json::Value =
+        serde_json::from_slice(&leasehold(&cluster, "quota --json").stdout).unwrap();
+    assert_eq!((&report["quota_bytes"], &report["groups"][0]["bytes"]), (&1000.into(), &66.into()));
+}
+
+#[test]
+fn the_first_quota_waits_for_every_server_and_reaches_groups_that_are_added_later() {
+    let mut cluster = Cluster::new(free_addresses(3).unwrap(), false, |_| String::new());
+    (0..2).for_each(|server| cluster.launch(server));
+    let store = cluster.client().store();
+    store.put("k", "v").wait().unwrap();
+    let impatient = cluster.client().with_timeout(TIMEOUT / 30).store();
+    assert!(!wait_for("the leader answers", || impatient.set_quota(4096).wait().ok()));
+    assert_eq!(store.usage().wait().unwrap()[&0].quota, None);
+
+    cluster.launch(2);
+    let default = wait_for("there is a quota", || store.usage().wait().unwrap()[&0].quota);
+    assert!(default >= 16 << 20, "{default}");
+    assert!(store.set_quota(4_096_000).wait().unwrap());
+    let group = store.add_group(None).wait().unwrap().unwrap();
+    wait_until("a partition moves", || {
+        store.move_partitions(vec![7], Move { from: 0, to: group }).wait().unwrap()
+    });
+    wait_until("the new group has its share", || store.usage().wait().unwrap()[&group].share == Some(1000));
+}
