@@ -9,7 +9,7 @@ need jq
 
 readonly CHECKOUT=$PWD REPOSITORY=file://$PWD
 # Kept between runs, so that other people's crates are compiled once.
-CARGO_TARGET_DIR=$(realpath -m "${CARGO_TARGET_DIR:-target}")
+CARGO_TARGET_DIR=$(realpath -m "${CARGO_TARGET_DIR:-target}/packages")
 export CARGO_TARGET_DIR
 work=$(mktemp -d)
 server=
@@ -63,8 +63,8 @@ from_packages() {
         done
     } >"$work/packages/Cargo.toml"
     cp Cargo.lock "$work/packages"
-    (cd "$work/packages" && cargo build --quiet --workspace --target-dir "$CARGO_TARGET_DIR/packages")
-    try_commands "$CARGO_TARGET_DIR/packages/debug"
+    (cd "$work/packages" && cargo build --quiet --workspace)
+    try_commands "$CARGO_TARGET_DIR/debug"
     echo "${#packages[@]} packages build from their own files"
 }
 
@@ -80,7 +80,7 @@ embedded() {
     printf '[package]\nname = "count"\nedition = "2024"\n[profile.dev]\ndebug = false\n%s\n' "$(readme_block toml)" >Cargo.toml
     readme_block rust >src/main.rs
     for run in 1 2; do
-        [[ $(cargo run --quiet --target-dir "$CARGO_TARGET_DIR/packages") == "run number $run" ]] || fail "the README's program miscounts"
+        [[ $(cargo run --quiet) == "run number $run" ]] || fail "the README's program miscounts"
     done
     cd "$CHECKOUT"
     echo "the README's program embeds a node, and finds its state again"
@@ -91,5 +91,7 @@ parts=("$@")
 ((${#parts[@]})) || parts=(from_packages installed embedded)
 for part in "${parts[@]}"; do
     [[ $part =~ ^(from_packages|installed|embedded)$ ]] || fail "usage: ci/packages.sh [from_packages | installed | embedded]..."
+    # Cargo takes packaged sources and those from git for unchanged, and would reuse our crates of an earlier commit.
+    rm -rf "$CARGO_TARGET_DIR"/*/.fingerprint/{spec,model,leasehold,cluster}-*
     "$part"
 done

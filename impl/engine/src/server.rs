@@ -332,7 +332,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
                 }
             }
             PeerMessage::Read { number, query } => {
-                self.read(group, ReplyTo::Server(from, number), query, now)
+                self.read(group, ReplyTo::Server(from, number), query, now);
             }
             PeerMessage::ReadAnswer { number, value } => {
                 if let Some(group) = self.groups.get_mut(group) {

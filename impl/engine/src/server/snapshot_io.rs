@@ -35,7 +35,7 @@ pub(super) fn begin_due<C: Clock, D: Storage, N: Network, S: StateMachine>(
             match io.journal.storage().begin_frozen_snapshot(group.id, head, state) {
                 Ok(()) => group.on_snapshot_begun(snapshot, all, &mut io.journal),
                 Err(error) => {
-                    alarms.push(group.snapshots.fail(Origin::Own, snapshot.slot, &error.to_string(), now))
+                    alarms.push(group.snapshots.fail(Origin::Own, snapshot.slot, &error.to_string(), now));
                 }
             }
         } else if hosted > 1 {

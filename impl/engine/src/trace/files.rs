@@ -200,7 +200,7 @@ impl<'a> Frames<'a> {
     }
 
     /// The entries of the next frame; none at the end, or where a crash cut a write short.
-    pub fn next(&mut self) -> Result<Option<&'a [u8]>, Unreadable> {
+    pub fn next_body(&mut self) -> Result<Option<&'a [u8]>, Unreadable> {
         let rest = &self.file[self.at..];
         let Some((header, rest)) = rest.split_first_chunk::<FRAME_HEADER_BYTES>() else { return Ok(None) };
         let [length, checksum] = [&header[..4], &header[4..]]

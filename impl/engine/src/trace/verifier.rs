@@ -60,7 +60,7 @@ impl Verifier {
     /// If the file cannot be read to its end. Entries before the damage still count.
     pub fn read(&mut self, name: &str, file: &[u8]) -> Result<(), Unreadable> {
         let mut frames = Frames::new(file)?;
-        let Some(mut body) = frames.next()? else { return Ok(()) };
+        let Some(mut body) = frames.next_body()? else { return Ok(()) };
         let Some((origin, number)) = frames.entry::<(Origin, u64)>(&mut body)? else { return Ok(()) };
         if origin.version != env!("CARGO_PKG_VERSION") {
             return Err(Unreadable::Version(origin.version));
@@ -115,7 +115,7 @@ impl Verifier {
                     verdict.violations.push(violation(server, id, name, inputs, fault));
                 }
             }
-            match frames.next()? {
+            match frames.next_body()? {
                 Some(next) if !server.has_failed => body = next,
                 _ => break,
             }

@@ -112,7 +112,7 @@ impl QuotaKeeper {
                 }
             }
             Some(None) if is_used && self.proposed.is_empty() => {
-                alarms.extend(self.call_the_roll(server, &reports))
+                alarms.extend(self.call_the_roll(server, &reports));
             }
             _ => {}
         }

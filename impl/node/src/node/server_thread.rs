@@ -133,7 +133,9 @@ impl ServerThread {
                 Ok(LocalRequest::Propose(group, value, done)) => server.propose(group, value, done),
                 Ok(LocalRequest::Read(group, query, done)) => server.query(group, query, done),
                 Ok(LocalRequest::Status(group, done)) => {
-                    _ = server.status(group).map(|status| done.send(status).ok())
+                    if let Some(status) = server.status(group) {
+                        let _ = done.send(status);
+                    }
                 }
                 Ok(LocalRequest::Learnt(group, slot, done)) => _ = done.send(server.learnt(group, slot)),
                 Ok(LocalRequest::Transfer(group, to, done)) => {

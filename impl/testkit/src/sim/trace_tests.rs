@@ -24,14 +24,14 @@ struct Opened {
 impl Opened {
     fn new((name, file): (String, Vec<u8>)) -> Self {
         let mut frames = Frames::new(&file).unwrap();
-        let mut body = frames.next().unwrap().unwrap();
+        let mut body = frames.next_body().unwrap().unwrap();
         let origin = frames.entry(&mut body).unwrap().unwrap();
         let mut entries = Vec::new();
         loop {
             while let Some(entry) = frames.entry(&mut body).unwrap() {
                 entries.push(entry);
             }
-            let Some(next) = frames.next().unwrap() else { break };
+            let Some(next) = frames.next_body().unwrap() else { break };
             body = next;
         }
         Self { name, origin, entries }
