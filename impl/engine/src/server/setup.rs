@@ -19,7 +19,7 @@ pub struct Setup {
     pub generation: Generation,
     /// The number of records ever written to its log.
     pub log_position: u64,
-    /// The servers' addresses, by id; none where [`Server::set_address`] will supply it later.
+    /// The servers' addresses, by id; none where [`Server::set_address`](super::Server::set_address) will supply it later.
     pub addresses: Vec<Option<SocketAddr>>,
     /// Maximum datagram size.
     pub datagram_bytes: usize,
