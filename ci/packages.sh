@@ -25,8 +25,9 @@ try_commands() {
     local bin=$1 code=0
     cd "$(mktemp -d -p "$work")"
     "$bin/model" check quorum
-    "$bin/model" check --variant grant-forgotten --report report.html >said || code=$?
-    ((code == 10)) && grep -q 'lease exclusivity' said report.html || fail "model does not find the variant: exit code $code"
+    "$bin/model" check --variant grant-forgotten --report report >said || code=$?
+    ((code == 10)) && grep -q 'lease exclusivity' said && grep -q 'lease exclusivity' report/check.html ||
+        fail "model does not find the variant: exit code $code"
 
     printf '%s\n' 'server = 0' 'data = "data"' "servers = [\"127.0.0.1:$((20000 + RANDOM % 10000))\"]" 'insecure = true' >leasehold.toml
     "$bin/leasehold" init --config leasehold.toml
