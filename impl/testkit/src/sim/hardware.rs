@@ -25,6 +25,7 @@ use super::state_cost::StateCost;
 
 /// The size that the state counts as, unless a test sets another.
 const STATE_BYTES: i64 = 1 << 20;
+const SNAPSHOT_FAILS_PERCENT: u64 = 3;
 /// How long work waits for the background thread, at most.
 const HANDOVER_MAX: Span = millis(2);
 /// How much faster one clock may run than another, in millionths.
@@ -520,8 +521,11 @@ impl Storage for SimDisk {
         let mut hardware = self.0.borrow_mut();
         let is_full = hardware.troubled && hardware.world < hardware.full_until;
         let now = hardware.world + hardware.ahead.0;
-        let Hardware { snapshots, cost, .. } = &mut *hardware;
+        let Hardware { snapshots, cost, rng, troubled, .. } = &mut *hardware;
         snapshots.work(now, cost);
+        // A snapshot is much larger than a sync, so the disk may have room for the log and none for it.
+        let is_full =
+            is_full || *troubled && snapshots.is_write_due(now) && rng.percent(SNAPSHOT_FAILS_PERCENT);
         Ok(snapshots.end(now, is_full.then_some("the simulated disk is full"), cost))
     }
 

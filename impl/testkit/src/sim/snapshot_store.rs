@@ -63,10 +63,13 @@ impl SnapshotStore {
         }
     }
 
+    pub(super) fn is_write_due(&self, now: i64) -> bool {
+        self.writing.front().is_some_and(|write| write.ends <= now)
+    }
+
     /// Completes the next write if it is due. If `fails` is set, the write fails with that reason.
     pub(super) fn end(&mut self, now: i64, fails: Option<&str>, cost: &StateCost) -> Option<WrittenSnapshot> {
-        self.writing.front().filter(|write| write.ends <= now)?;
-        let write = self.writing.pop_front()?;
+        let write = self.is_write_due(now).then(|| self.writing.pop_front())??;
         let (group, content) = (write.group, write.head.clone());
         if fails.is_none() {
             self.keep(write, cost);
