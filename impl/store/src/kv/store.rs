@@ -1,5 +1,7 @@
 //! The store as a state machine, and what each change does to it.
 
+mod admission;
+
 use std::any::Any;
 use std::collections::BTreeMap;
 
