@@ -25,7 +25,7 @@ use super::state_cost::StateCost;
 
 /// The size that the state counts as, unless a test sets another.
 const STATE_BYTES: i64 = 1 << 20;
-const SNAPSHOT_FAILS_PERCENT: u64 = 3;
+const SNAPSHOT_FAILS_PERCENT: u64 = 5;
 /// How long work waits for the background thread, at most.
 const HANDOVER_MAX: Span = millis(2);
 /// How much faster one clock may run than another, in millionths.
