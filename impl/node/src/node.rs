@@ -5,6 +5,7 @@ mod frontends;
 mod notice;
 mod quota_keeper;
 mod server_thread;
+mod server_type;
 
 use std::any::TypeId;
 use std::net::SocketAddr;
@@ -33,7 +34,8 @@ pub use error::StartError;
 use frontends::{FrontendPlan, Frontends};
 pub use notice::Notice;
 pub(crate) use quota_keeper::LatestUsage;
-use server_thread::{GroupStarter, Machine, Machines, Notify, ServerThread};
+use server_thread::{GroupStarter, Machines, Notify, ServerThread};
+use server_type::Machine;
 
 /// The validated configuration, computed before the log or a socket is opened.
 struct Plan {

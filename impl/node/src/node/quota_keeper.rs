@@ -18,7 +18,7 @@ use spec::shard::{DIRECTORY, GroupId};
 use spec::{LocalTime, ServerId, Slot, Span};
 use tokio::sync::oneshot::{self, Receiver, error::TryRecvError};
 
-use super::server_thread::NodeServer;
+use super::server_type::NodeServer;
 use crate::memory::{DEFAULT_QUOTA_MAX, Limits};
 
 /// How often the stores are looked at.

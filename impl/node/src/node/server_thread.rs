@@ -5,31 +5,26 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, TryRecvError};
 
-use leasehold_engine::clock::{BootClock, millis};
+use leasehold_engine::clock::millis;
 use leasehold_engine::names::Names;
 use leasehold_engine::payload::Payload;
-use leasehold_engine::server::{GroupError, Server, Stopped};
-use leasehold_engine::state_machine::StateMachine;
-use leasehold_engine::storage::wal::Log;
+use leasehold_engine::server::{GroupError, Stopped};
 use leasehold_engine::telemetry::LatestReport;
-use leasehold_transport::Udp;
 use spec::{Config, Record, Span};
 
 use super::error::StartError;
 use super::frontends::PendingResolver;
 use super::notice::Notice;
 use super::quota_keeper::QuotaKeeper;
+use super::server_type::{Machine, NodeServer};
 use crate::handle::LocalRequest;
 
 /// Minimum interval between published reports. Heartbeats keep the actual interval close to it.
 const PUBLISH_INTERVAL: Span = millis(100);
 
-/// Boxed, so that the server is compiled once, here, and not again in every program that embeds one.
-pub(super) type Machine = Box<dyn StateMachine + Send>;
 /// Makes the empty state machine of a group; none if the program has no more.
 pub(super) type Machines = Box<dyn FnMut(u16) -> Option<Machine> + Send>;
 pub(super) type Notify = Box<dyn FnMut(&Notice) + Send>;
-pub(super) type NodeServer = Server<BootClock, Log, Udp, Machine>;
 
 /// Starts a server's groups: those of the configuration at once, and the others as they are created.
 pub(super) struct GroupStarter {
