@@ -95,3 +95,17 @@ fn the_first_quota_waits_for_every_server_and_reaches_groups_that_are_added_late
     });
     wait_until("the new group has its share", || store.usage().wait().unwrap()[&group].share == Some(1000));
 }
+
+#[test]
+fn an_import_that_meets_the_quota_says_how_far_it_came_and_not_that_nothing_was_changed() {
+    let cluster = Cluster::start_at(free_addresses(3).unwrap(), |_| String::new());
+    assert!(leasehold(&cluster, "quota --set 300kB").status.success());
+    let line = |key| format!("{{\"key\":\"{key:04}\",\"value\":\"{}\"}}\n", "v".repeat(1000));
+    let file = cluster.directory().join("pairs");
+    std::fs::write(&file, (0..600).map(line).collect::<String>()).unwrap();
+    let refused = leasehold(&cluster, &format!("kv import {}", file.display()));
+    let said = String::from_utf8_lossy(&refused.stderr).to_lowercase();
+    assert!(cluster.client().store().usage().wait().unwrap()[&0].keys > 0, "{said}");
+    assert!(said.contains("quota is exceeded") && said.contains("continue with --skip"), "{said}");
+    assert!(!refused.status.success() && !said.contains("nothing was"), "{said}");
+}

@@ -234,6 +234,8 @@ impl<'a> Import<'a> {
         let Some((last_line, pairs, parts)) = self.under_way.pop_front() else { return Ok(()) };
         parts.into_iter().try_for_each(|wait| wait()).map_err(|error| {
             let Failure { exit, message } = failure(&error);
+            // The client says this of one request. It is not true of the command, nor of a batch for several groups.
+            let message = message.replace("; nothing was changed", "");
             Failure::new(exit, format!("the batch of lines {} to {last_line}: {message}", self.done + 1))
         })?;
         (self.done, self.imported) = (last_line, self.imported + pairs);
