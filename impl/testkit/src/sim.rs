@@ -14,6 +14,7 @@
 //!
 //! In some runs the membership changes too: spare servers join, and others leave.
 //!
+//! The world is apart from what runs in it (`sim/workload.rs`). By default that is a ledger (`sim/ledger.rs`).
 //! [`Plan::with_shards`] adds a key-value store of several groups, with its own clients (`sim/payments.rs`).
 //!
 //! [`Findings`] are gathered throughout. The run fails, reporting its last events, as soon as
@@ -28,6 +29,7 @@
 //! - nobody is answered for two seconds although a majority can talk (`sim/world/silence.rs` says what that means),
 //! - or the cluster does not settle after the faults.
 
+mod application;
 mod card;
 mod client;
 #[cfg(test)]
@@ -40,13 +42,16 @@ mod judge;
 mod keys;
 mod ledger;
 mod links;
+mod machine;
 mod members;
 mod payers;
 pub(crate) mod payments;
 mod program;
 mod report;
+mod requests;
 #[cfg(test)]
 mod router_tests;
+mod sharded;
 mod snapshot_store;
 #[cfg(test)]
 mod snapshot_tests;
@@ -57,6 +62,7 @@ mod trace;
 #[cfg(test)]
 mod trace_tests;
 mod votes;
+mod workload;
 mod world;
 
 use leasehold_engine::clock::millis;
@@ -67,10 +73,10 @@ use spec::Span;
 
 pub use fault::{Class, Fault, FaultCounts};
 use inject::{DUELS, LASTING, STRIKES, with_bad_clocks};
-use world::World;
-
-/// The number of clients of a sharded store. The first acts as the servers' transaction resolvers, and the last as an operator.
-const PAYERS: u8 = 6;
+use ledger::Ledger;
+use requests::Requests;
+use sharded::Sharded;
+use world::{Faults, World};
 
 /// The parameters of a run.
 #[derive(Clone, Debug)]
@@ -234,7 +240,15 @@ impl Plan {
     /// # Errors
     /// Says what went wrong, and when.
     pub fn run(&self) -> Result<Findings, String> {
-        World::new(self.clone()).run()
+        if self.shards == 0 { self.ledger_world().run() } else { self.sharded_world().run() }
+    }
+
+    fn ledger_world(&self) -> World<Requests<Ledger>> {
+        World::new(self.clone(), Requests::<Ledger>::layout(self), Faults::default(), Ledger::workload)
+    }
+
+    fn sharded_world(&self) -> World<Sharded> {
+        World::new(self.clone(), Sharded::layout(self), Faults::default(), Sharded::new)
     }
 }
 

@@ -8,6 +8,8 @@ use std::time::Duration;
 
 use leasehold_transport::Network;
 
+use super::links::Flight;
+
 /// The clock's reading when the world starts, so that keys have a non-zero age from the first moment.
 const BEGAN: Duration = Duration::from_secs(86_400);
 
@@ -34,9 +36,9 @@ impl Card {
         (traffic.now, traffic.arrived) = (now, Some(mail));
     }
 
-    /// Takes the datagrams sent since the last call.
-    pub(super) fn take_sent(&self) -> Vec<Mail> {
-        std::mem::take(&mut self.0.borrow_mut().sent)
+    /// Takes the datagrams sent since the last call, as coming from `from`.
+    pub(super) fn take_sent(&self, from: SocketAddr) -> Vec<Flight> {
+        self.0.borrow_mut().sent.drain(..).map(|(to, datagram)| (from, to, datagram)).collect()
     }
 
     /// Converts a reading of this clock to world time.

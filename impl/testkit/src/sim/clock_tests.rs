@@ -7,8 +7,7 @@ use spec::Span;
 
 use super::fault::Fault;
 use super::hardware::STAND_STILL_PPM;
-use super::tests::{calm, run_until};
-use super::world::World;
+use super::tests::{World, calm, run_until};
 
 /// When the clock goes wrong.
 const WRONG_AT_MS: i64 = 3_000;

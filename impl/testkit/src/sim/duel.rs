@@ -14,9 +14,10 @@ use leasehold_engine::clock::millis;
 use leasehold_node::node::GROUP;
 use spec::{Role, ServerId, Span};
 
-use super::client::Pace;
 use super::fault::Fault;
-use super::world::{Duel, Order, World};
+use super::machine::Order;
+use super::workload::{Pace, Workload};
+use super::world::{Duel, World};
 
 /// How long a duel lasts, at most: more than two leases.
 const LASTS_MAX: Span = millis(600);
@@ -38,7 +39,7 @@ const FALTERS_FOR: i64 = 4;
 /// The chance that a leader hands over on its turn.
 const GIVES_WAY_PERCENT: u64 = 30;
 
-impl World {
+impl<W: Workload> World<W> {
     pub(super) fn begin_duel(&mut self) {
         if self.duel.is_some() || self.rush_ends.is_some() || self.servers.len() < 2 {
             return;
@@ -52,7 +53,7 @@ impl World {
         let last_view = self.highest_view() + VIEWS_MAX;
         self.duel = Some(Duel { next: self.now, until, gap, leaves_out, last_view, death });
         self.findings.faults.count(Fault::Duel);
-        self.clients.iter_mut().for_each(|client| client.go_at(Pace::Fast, self.now));
+        self.workload.set_pace(Pace::Fast, self.now);
         if let Some(leader) = self.leading().filter(|_| !leaves_out && self.rng.percent(50)) {
             self.cut_off(leader, until);
         }
@@ -60,7 +61,7 @@ impl World {
 
     pub(super) fn end_duel(&mut self) {
         if self.duel.take().is_some() {
-            self.clients.iter_mut().for_each(|client| client.go_at(Pace::Usual, self.now));
+            self.workload.set_pace(Pace::Usual, self.now);
         }
     }
 

@@ -139,6 +139,22 @@ impl Fault {
     }
 }
 
+/// The kinds of fault that may occur in a run.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) struct FaultSet(u64);
+
+impl FaultSet {
+    pub(super) fn contains(self, fault: Fault) -> bool {
+        self.0 >> fault as u8 & 1 == 1
+    }
+}
+
+impl FromIterator<Fault> for FaultSet {
+    fn from_iter<I: IntoIterator<Item = Fault>>(faults: I) -> Self {
+        Self(faults.into_iter().fold(0, |set, fault| set | 1 << fault as u8))
+    }
+}
+
 /// How often each kind has struck.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 pub struct FaultCounts([u64; Fault::ALL.len()]);

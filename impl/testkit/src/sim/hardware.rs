@@ -19,7 +19,7 @@ use leasehold_engine::storage::{SnapshotError, Storage, StorageError, Work, Writ
 use leasehold_transport::Network;
 use spec::{Durable, Incarnation, LocalTime, Record, Slot, Span};
 
-use super::fault::{Fault, FaultCounts};
+use super::fault::{Fault, FaultCounts, FaultSet};
 use super::snapshot_store::SnapshotStore;
 use super::state_cost::StateCost;
 
@@ -91,6 +91,7 @@ pub(super) struct Hardware {
     pub(super) sent: Vec<Sent>,
     /// Whether slow syncs and process pauses are injected.
     pub(super) troubled: bool,
+    kinds: FaultSet,
     /// The number of writes and sends left before the power fails.
     pub(super) power_for: Option<u64>,
     /// Whether the power has failed since the server was started.
@@ -118,7 +119,7 @@ pub(super) struct Hardware {
 }
 
 impl Hardware {
-    pub(super) fn new(mut rng: Rng, groups: u16) -> Self {
+    pub(super) fn new(mut rng: Rng, groups: u16, kinds: FaultSet) -> Self {
         let clock_ppm = some_ppm(&mut rng);
         let clock_showed = i64::try_from(rng.below(1 << 40)).unwrap_or(0);
         Self {
@@ -142,6 +143,7 @@ impl Hardware {
             arrived: VecDeque::new(),
             sent: Vec::new(),
             troubled: true,
+            kinds,
             power_for: None,
             dead: false,
             asleep_until: 0,
@@ -339,12 +341,17 @@ impl Hardware {
         })
     }
 
+    /// Whether a kind of fault may strike by chance now.
+    fn suffers(&self, fault: Fault) -> bool {
+        self.troubled && self.kinds.contains(fault)
+    }
+
     /// How long the next sync takes at most.
     fn longest_sync(&mut self) -> Span {
         if self.troubled && std::mem::take(&mut self.stalls) {
             self.faults.count(Fault::Stall);
             STALL_MAX
-        } else if self.troubled && self.rng.percent(1) {
+        } else if self.suffers(Fault::SlowSync) && self.rng.percent(1) {
             self.faults.count(Fault::SlowSync);
             SLOW_SYNC_TIME_MAX
         } else {
@@ -354,7 +361,7 @@ impl Hardware {
 
     /// Whether the card currently rejects sends.
     fn refuses_to_send(&mut self, at: i64) -> bool {
-        if self.troubled && self.rng.below(CLOGGED_ONCE_IN) == 0 {
+        if self.suffers(Fault::Unsent) && self.rng.below(CLOGGED_ONCE_IN) == 0 {
             self.clogged_until = at + self.rng.up_to(CLOGGED_MAX).0;
         }
         let refuses = self.troubled && at < self.clogged_until;
@@ -375,7 +382,7 @@ impl Hardware {
             Some(left) => *left -= 1,
             None => {}
         }
-        if self.troubled && self.rng.below(20_000) == 0 {
+        if self.suffers(Fault::Pause) && self.rng.below(20_000) == 0 {
             self.faults.count(Fault::Pause);
             self.ahead = Span(self.ahead.0 + self.rng.up_to(PAUSE_MAX).0);
         }
@@ -500,8 +507,11 @@ impl Storage for SimDisk {
     fn begin_frozen_snapshot(&mut self, group: u16, head: Content, state: Frozen) -> io::Result<()> {
         let mut hardware = self.0.borrow_mut();
         if hardware.spend_power() {
-            let longest =
-                if hardware.troubled && hardware.rng.percent(10) { STALL_MAX } else { SNAPSHOT_TIME_MAX };
+            let longest = if hardware.suffers(Fault::Stall) && hardware.rng.percent(10) {
+                STALL_MAX
+            } else {
+                SNAPSHOT_TIME_MAX
+            };
             let (now, takes) = (hardware.world + hardware.ahead.0, hardware.rng.up_to(longest));
             let takes = Span(takes.0 + hardware.cost.pass().0);
             hardware.snapshots.begin(group, head, state, now, takes);
@@ -521,11 +531,12 @@ impl Storage for SimDisk {
         let mut hardware = self.0.borrow_mut();
         let is_full = hardware.troubled && hardware.world < hardware.full_until;
         let now = hardware.world + hardware.ahead.0;
-        let Hardware { snapshots, cost, rng, troubled, .. } = &mut *hardware;
+        let may_fail = hardware.suffers(Fault::Full);
+        let Hardware { snapshots, cost, rng, .. } = &mut *hardware;
         snapshots.work(now, cost);
         // A snapshot is much larger than a sync, so the disk may have room for the log and none for it.
         let is_full =
-            is_full || *troubled && snapshots.is_write_due(now) && rng.percent(SNAPSHOT_FAILS_PERCENT);
+            is_full || may_fail && snapshots.is_write_due(now) && rng.percent(SNAPSHOT_FAILS_PERCENT);
         Ok(snapshots.end(now, is_full.then_some("the simulated disk is full"), cost))
     }
 

@@ -6,10 +6,11 @@ use leasehold_engine::clock::millis;
 use leasehold_node::node::GROUP;
 use spec::{Role, Span};
 
-use super::client::Pace;
 use super::fault::Fault;
+use super::machine::Order;
 use super::trace::Event;
-use super::world::{DOWN_MAX, Order, World};
+use super::workload::{Pace, Workload};
+use super::world::{DOWN_MAX, Strike, World};
 
 /// The length of the rush before the leader dies.
 const RUSH: Span = millis(200);
@@ -81,20 +82,20 @@ pub(super) fn with_bad_clocks() -> Vec<Fault> {
     STRIKES.into_iter().chain(bad).collect()
 }
 
-impl World {
+impl<W: Workload> World<W> {
     /// Injects a fault, if one is due.
     pub(super) fn inject(&mut self) {
         if self.rush_ends.take_if(|at| *at <= self.now).is_some() {
             self.end_rush();
         }
         self.go_on_duelling();
-        if self.now < self.next_fault {
+        let Some(strike) = self.next_strike().filter(|strike| self.faults.kinds.contains(strike.fault))
+        else {
             return;
-        }
-        self.next_fault = self.now + self.rng.up_to(self.plan.fault_every.times(2)).0;
-        let server = self.any(self.servers.len());
-        let which = self.any(self.plan.strikes.len());
-        let fault = self.plan.strikes[which];
+        };
+        let Strike { fault, server, .. } = strike;
+        self.rng = strike.rng.clone();
+        self.struck.push(strike);
         self.trace.note(self.now, Event::Strikes { fault, server });
         match fault {
             Fault::PowerFailure => self.end(server, fault, DOWN_MAX),
@@ -113,6 +114,20 @@ impl World {
         }
     }
 
+    /// The strike that is due: from the script if there is one, and otherwise by chance.
+    fn next_strike(&mut self) -> Option<Strike> {
+        if let Some(script) = &mut self.faults.script {
+            return if script.front()?.at <= self.now { script.pop_front() } else { None };
+        }
+        if self.now < self.next_fault || self.plan.strikes.is_empty() {
+            return None;
+        }
+        self.next_fault = self.now + self.rng.up_to(self.plan.fault_every.times(2)).0;
+        let server = self.any(self.servers.len());
+        let which = self.any(self.plan.strikes.len());
+        Some(Strike { at: self.now, fault: self.plan.strikes[which], server, rng: self.rng.clone() })
+    }
+
     pub(super) fn any(&mut self, count: usize) -> usize {
         usize::try_from(self.rng.below(count as u64)).unwrap_or(0)
     }
@@ -122,7 +137,7 @@ impl World {
     }
 
     pub(super) fn end(&mut self, index: usize, fault: Fault, down: Span) {
-        if self.servers[index].process.is_some() {
+        if self.servers[index].process.is_some() && self.faults.kinds.contains(fault) {
             self.servers[index].hardware.borrow_mut().crash(fault);
             self.go_down(index, down);
         }
@@ -138,16 +153,12 @@ impl World {
                 self.links.clog((other, leader), ends - RUSH_UNHEARD.0, ends);
             }
         }
-        for client in &mut self.clients {
-            client.go_at(Pace::Rush(self.plan.rush_bytes), self.now);
-        }
+        self.workload.set_pace(Pace::Rush(self.plan.rush_bytes), self.now);
     }
 
     /// Kills the leader mid-rush and keeps it down. If enough servers remain, another may go deaf too.
     fn end_rush(&mut self) {
-        for client in &mut self.clients {
-            client.go_at(Pace::Usual, self.now);
-        }
+        self.workload.set_pace(Pace::Usual, self.now);
         if let Some(leader) = self.leading() {
             self.end(leader, Fault::BusyDeath, DOWN_MAX);
             self.servers[leader].starts_at = self.lasting(self.plan.faults_last);
@@ -230,8 +241,7 @@ impl World {
                 self.links.cut(link, until, fault);
             }
             Fault::Deaf | Fault::Mute => {
-                let clients = self.clients.iter().map(|client| client.address);
-                for other in others.into_iter().chain(clients) {
+                for other in others.into_iter().chain(self.workload.clients()) {
                     let link = if fault == Fault::Mute { (one, other) } else { (other, one) };
                     self.links.cut(link, until, fault);
                 }

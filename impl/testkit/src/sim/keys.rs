@@ -9,7 +9,6 @@ use leasehold_transport::{
     Socket,
 };
 
-use super::PAYERS;
 use super::Plan;
 
 /// Keys expire fast enough to be renewed many times in a run.
@@ -32,15 +31,14 @@ pub(super) struct Keys {
 
 impl Keys {
     /// The keys of a run; none if it uses no keys.
-    pub(super) fn of(plan: &Plan, addresses: &[SocketAddr]) -> Option<Self> {
+    pub(super) fn of(plan: &Plan, addresses: &[SocketAddr], clients: u8) -> Option<Self> {
         if !plan.keys {
             return None;
         }
         // A separate generator, so that the run's random sequence is the same with and without keys.
         let mut entropy = Entropy::seeded(plan.seed.rotate_left(32));
         let mut make = |count: u8| (0..count).map(|_| PrivateKey::generate(&mut entropy)).collect::<Vec<_>>();
-        let payers = if plan.shards > 0 { PAYERS } else { 0 };
-        let (servers, clients) = (make(plan.servers + plan.spares), make(plan.clients + payers));
+        let (servers, clients) = (make(plan.servers + plan.spares), make(clients));
         let known_servers = addresses.iter().zip(&servers).map(|(&at, key)| (Some(at), vec![key.public()]));
         let known_clients = clients.iter().enumerate().map(|(index, key)| ClientKeys {
             name: index.to_string(),

@@ -1,82 +1,109 @@
-//! The simulation's state machine. An update appends its number and returns its position; a query returns the length. So a response
-//! reveals what preceded it, and histories are easy to check.
+//! The application that tests consensus. An update appends its number and returns its position; a query returns the length. So a
+//! response reveals what preceded it, and histories are easy to check.
 
-use std::any::Any;
+mod history;
+mod machine;
+
 use std::cell::RefCell;
-use std::io::BufRead;
+use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use leasehold_engine::state_machine::{Frozen, Loader, NotASnapshot, StateMachine};
+use leasehold_engine::rng::Rng;
+use leasehold_engine::state_machine::StateMachine;
+use leasehold_node::node::GROUP;
 use spec::Slot;
 
-use super::judge::{Judge, read_number};
+use super::application::{Answer, Application, Caller};
+use super::machine::{Machine, there};
+use super::requests::Requests;
 use super::state_cost::StateCost;
+use super::workload::Wiring;
+use history::{History, read_number};
+use machine::LedgerMachine;
 
-/// The ledger at one server. It keeps only its length, and pays for passes over its state as if that were large.
-#[derive(Debug)]
+/// The longest update: more than fits a small datagram.
+const UPDATE_BYTES_MAX: u64 = 3_000;
+/// The first update of a program. Those of clients have lower numbers.
+const FIRST_OF_PROGRAMS: u64 = 1 << 32;
+
 pub(super) struct Ledger {
-    judge: Rc<RefCell<Judge>>,
-    length: u64,
-    cost: StateCost,
-    /// Whether it lets other threads write and read its state.
-    streams: bool,
+    history: Rc<RefCell<History>>,
+    /// Whether the machines let other threads write and read their state.
+    pub(super) streams: bool,
+    /// How many clients and programs there are, which are the strides of their updates' numbers.
+    clients: u64,
+    programs: u64,
+    /// How many updates each has begun.
+    begun: BTreeMap<Caller, u64>,
+}
+
+pub(super) struct Ticket {
+    /// The update's number; none for a read.
+    update: Option<u64>,
+    /// The longest ledger that any client had seen when the operation started.
+    told: u64,
 }
 
 impl Ledger {
-    pub(super) fn new(judge: Rc<RefCell<Judge>>, cost: StateCost, streams: bool) -> Self {
-        Self { judge, length: 0, cost, streams }
+    pub(super) fn workload(wiring: &mut Wiring<'_>) -> Requests<Self> {
+        let plan = wiring.plan;
+        let ledger = Self {
+            history: Rc::new(RefCell::new(History::new(wiring.judge.clone()))),
+            streams: plan.seed.is_multiple_of(2),
+            clients: plan.clients.into(),
+            programs: (plan.servers + plan.spares).into(),
+            begun: BTreeMap::new(),
+        };
+        Requests::new(wiring, ledger)
+    }
+
+    fn ticket(&self, update: Option<u64>) -> Ticket {
+        Ticket { update, told: self.history.borrow().told() }
     }
 }
 
-impl StateMachine for Ledger {
-    fn apply(&mut self, slot: Slot, update: &[u8]) -> Vec<u8> {
-        self.length += 1;
-        match read_number(update) {
-            Some(number) => self.judge.borrow_mut().applied(slot, number, self.length),
-            None => self.judge.borrow_mut().complain(|| format!("slot {slot} holds what nobody proposed")),
+impl Application for Ledger {
+    type Ticket = Ticket;
+
+    fn machine(&mut self, _: usize, cost: &StateCost) -> Box<dyn StateMachine> {
+        Box::new(LedgerMachine::new(Rc::clone(&self.history), cost.clone(), self.streams))
+    }
+
+    fn update(&mut self, caller: Caller, rng: &mut Rng, bytes: Option<usize>) -> Option<(Vec<u8>, Ticket)> {
+        let begun = self.begun.entry(caller).or_default();
+        let number = match caller {
+            Caller::Client(index) => u64::from(index) + *begun * self.clients,
+            Caller::Program(index) => FIRST_OF_PROGRAMS + u64::from(index) + *begun * self.programs,
+        };
+        *begun += 1;
+        let mut update = number.to_le_bytes().to_vec();
+        if let Some(length) = bytes {
+            update.resize(length, 0xA5);
+        } else if matches!(caller, Caller::Client(_)) && rng.percent(10) {
+            let more = usize::try_from(rng.below(UPDATE_BYTES_MAX)).unwrap_or(0);
+            update.resize(update.len() + more, 0xA5);
         }
-        self.length.to_le_bytes().to_vec()
+        Some((update, self.ticket(Some(number))))
     }
 
-    fn query(&self, _: &[u8]) -> Vec<u8> {
-        self.length.to_le_bytes().to_vec()
+    fn query(&mut self, _: Caller, _: &mut Rng) -> Option<(Vec<u8>, Ticket)> {
+        Some((Vec::new(), self.ticket(None)))
     }
 
-    fn snapshot(&self) -> Option<Vec<u8>> {
-        self.cost.charge_pass();
-        Some(self.length.to_le_bytes().to_vec())
+    fn ended(&mut self, Ticket { update, told }: Ticket, answer: Answer<'_>) {
+        let (mut history, number) = (self.history.borrow_mut(), |bytes| read_number(bytes).unwrap_or(0));
+        match (answer, update) {
+            (Answer::Applied { slot, result }, Some(update)) => {
+                history.acknowledged(update, slot, number(result), told);
+            }
+            (Answer::Value(length), _) => history.read(number(length), told),
+            _ => {}
+        }
     }
 
-    fn restore(&mut self, snapshot: &[u8]) -> Result<(), NotASnapshot> {
-        self.cost.charge_pass();
-        self.length = u64::from_le_bytes(snapshot.try_into().map_err(|_| no_ledger())?);
-        Ok(())
+    fn finish(&mut self, servers: &[Machine]) {
+        for (index, server) in there(servers) {
+            self.history.borrow().check_applied(index, server.applied(GROUP).unwrap_or(Slot::NONE));
+        }
     }
-
-    fn freeze(&self) -> Option<Frozen> {
-        let (length, cost) = (self.length, self.cost.clone());
-        self.streams.then_some(Box::new(move |out| {
-            cost.charge_pass();
-            out.write_all(&length.to_le_bytes())
-        }))
-    }
-
-    fn loader(&self) -> Option<Loader> {
-        let cost = self.cost.clone();
-        self.streams.then_some(Box::new(move |snapshot: &mut dyn BufRead| {
-            cost.charge_pass();
-            let mut length = [0; 8];
-            snapshot.read_exact(&mut length).map_err(|_| no_ledger())?;
-            Ok(Box::new(u64::from_le_bytes(length)))
-        }))
-    }
-
-    fn install(&mut self, loaded: &mut (dyn Any + Send)) -> Result<(), NotASnapshot> {
-        self.length = *loaded.downcast_ref().ok_or_else(no_ledger)?;
-        Ok(())
-    }
-}
-
-fn no_ledger() -> NotASnapshot {
-    NotASnapshot("no ledger".into())
 }

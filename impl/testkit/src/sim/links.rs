@@ -7,9 +7,10 @@ use leasehold_engine::rng::Rng;
 use spec::Span;
 
 use super::Plan;
-use super::fault::{Fault, FaultCounts};
-use super::world::silence::CONNECTED_LOSS_PERCENT;
+use super::fault::{Fault, FaultCounts, FaultSet};
 
+/// Highest loss rate at which servers still count as connected.
+pub(super) const CONNECTED_LOSS_PERCENT: u64 = 5;
 /// Maximum normal delay.
 const DELAY_MAX: Span = Span(400_000);
 /// How many datagrams in ten thousand are delayed, replayed or corrupted.
@@ -47,6 +48,7 @@ pub(super) struct Links {
     replay: Span,
     /// Whether faults are enabled.
     pub(super) troubled: bool,
+    kinds: FaultSet,
     flying: BTreeMap<(i64, u64), Flight>,
     flown: u64,
     cuts: BTreeMap<Link, Vec<Cut>>,
@@ -55,14 +57,16 @@ pub(super) struct Links {
 }
 
 impl Links {
-    pub(super) fn new(plan: &Plan, rng: Rng) -> Self {
+    pub(super) fn new(plan: &Plan, kinds: FaultSet, rng: Rng) -> Self {
+        let percent = |fault, percent| if kinds.contains(fault) { percent } else { 0 };
         Self {
             rng,
-            loss_percent: plan.loss_percent,
-            duplicate_percent: plan.duplicate_percent,
+            loss_percent: percent(Fault::Loss, plan.loss_percent),
+            duplicate_percent: percent(Fault::Repeat, plan.duplicate_percent),
             late: plan.late_within,
             replay: plan.replay_within,
             troubled: true,
+            kinds,
             flying: BTreeMap::new(),
             flown: 0,
             cuts: BTreeMap::new(),
@@ -100,7 +104,9 @@ impl Links {
     }
 
     fn add(&mut self, link: Link, cut: Cut) {
-        self.cuts.entry(link).or_default().push(cut);
+        if self.kinds.contains(cut.fault) {
+            self.cuts.entry(link).or_default().push(cut);
+        }
     }
 
     /// Whether a link works, apart from a few percent of loss.
@@ -112,7 +118,9 @@ impl Links {
 
     /// Makes a link hold datagrams back between `from` and `until`.
     pub(super) fn clog(&mut self, link: Link, from: i64, until: i64) {
-        self.clogs.entry(link).or_insert_with(|| Clog { from, until, held: Vec::new() });
+        if self.kinds.contains(Fault::Clogged) {
+            self.clogs.entry(link).or_insert_with(|| Clog { from, until, held: Vec::new() });
+        }
     }
 
     /// Ends all faults and releases the held datagrams.
@@ -160,7 +168,7 @@ impl Links {
     }
 
     fn strikes(&mut self, per_10_000: u64, fault: Fault) -> bool {
-        let strikes = self.rng.below(10_000) < per_10_000;
+        let strikes = self.rng.below(10_000) < per_10_000 && self.kinds.contains(fault);
         if strikes {
             self.faults.count(fault);
         }

@@ -7,12 +7,14 @@ use leasehold_engine::rng::Rng;
 use leasehold_node::node::GROUP;
 use spec::{Membership, ServerId, ServerSet, Span};
 
-use super::world::{NEVER, Order, SimServer, World};
+use super::machine::{NEVER, Order, SimServer};
+use super::workload::Workload;
+use super::world::World;
 
 /// With fewer voters, a lost disk may have held the only copy of some data.
 const VOTERS_MIN: u8 = 3;
 
-impl World {
+impl<W: Workload> World<W> {
     /// Orders the leader to change the membership. Permanently switches off about half of the removed servers that allow it.
     pub(super) fn change_members(&mut self) {
         for index in self.removed() {
@@ -38,7 +40,7 @@ impl World {
         self.go_down(index, Span::ZERO);
         self.servers[index].starts_at = NEVER;
         let servers: Vec<_> = self.there().map(|index| self.addresses[index]).collect();
-        self.clients.iter_mut().for_each(|client| client.set_servers(servers.clone(), self.now));
+        self.workload.set_servers(&servers, self.now);
     }
 
     /// The most up-to-date replica that is running.
@@ -59,17 +61,6 @@ impl World {
         let latest = self.latest()?.epoch();
         let voters = latest.membership.voters.iter().map(|server| usize::from(server.0));
         Some((latest.name.0, voters.collect()))
-    }
-
-    /// Whether a server knows that it is a voter. Its embedding program waits until it does.
-    pub(super) fn votes(&self, index: usize) -> bool {
-        self.servers[index].process.as_ref().is_none_or(Self::has_vote)
-    }
-
-    /// Whether a server knows that it is a voter.
-    pub(super) fn has_vote(process: &SimServer) -> bool {
-        let replica = process.replica(GROUP);
-        replica.is_none_or(|replica| replica.epoch().membership.voters.contains(replica.config().me))
     }
 
     /// Makes a leader propose a new membership drawn from `servers` servers. Returns whether it did.

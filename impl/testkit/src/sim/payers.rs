@@ -12,14 +12,18 @@ use leasehold_engine::rng::Rng;
 use leasehold_node::node::GROUP;
 use leasehold_store::client::{Client, ClientError, Link, Multiplexer, Pending};
 use leasehold_store::kv::router::{Groups, Router};
-use leasehold_transport::{Credentials, Origin, Sender};
+use leasehold_transport::{Origin, Sender};
 use spec::shard::GroupId;
 use spec::{ServerSet, Slot};
 
-use super::card::{Card, Mail};
+use super::card::Card;
+use super::links::Flight;
 use super::payments::{self, SharedCounts};
-use super::{PAYERS, Plan, keys};
+use super::workload::{CLUSTER, Wiring};
+use super::{Plan, keys};
 
+/// The number of clients of a sharded store. The first acts as the servers' transaction resolvers, and the last as an operator.
+pub(super) const PAYERS: u8 = 6;
 /// Maximum number of groups founded at run time that exist at once.
 const FOUNDED_MAX: usize = 2;
 /// Minimum number of voters in such a group: with fewer, a lost disk may have held the only copy of some data.
@@ -85,20 +89,14 @@ pub(super) struct Payer {
 }
 
 impl Payer {
-    pub(super) fn new(
-        index: u8,
-        plan: &Plan,
-        cluster: u64,
-        servers: &[SocketAddr],
-        credentials: Option<Credentials>,
-        shared: SharedCounts,
-    ) -> Self {
+    pub(super) fn new(index: u8, wiring: &Wiring<'_>, shared: SharedCounts) -> Self {
+        let (plan, credentials) = (wiring.plan, wiring.credentials(wiring.plan.clients + index));
         let mut rng = Rng::seeded(plan.seed.rotate_left(8) ^ u64::from(index));
         let sender = Sender::Client(u64::from(plan.clients + index));
-        let origin = Origin { cluster, sender, generation: 0 };
+        let origin = Origin { cluster: CLUSTER, sender, generation: 0 };
         let card = Card::default();
         let socket = keys::socket(card.clone(), origin, plan.datagram_bytes, credentials, rng.next_u64());
-        let link = Link::over(socket, servers);
+        let link = Link::over(socket, wiring.servers);
         let (client, multiplexer) = Client::over(link, None, plan.shards, Rng::seeded(rng.next_u64()));
         let mut payer = Self {
             address: ([10, 0, 2, 1], 3000 + u16::from(index)).into(),
@@ -109,7 +107,7 @@ impl Payer {
             name: (index.into(), 0),
             dies_at: 0,
             shards: plan.shards,
-            founds: plan.founds(),
+            founds: founds(plan),
             thinks: to_duration(plan.clients_think),
             shared,
             rng,
@@ -176,9 +174,14 @@ impl Payer {
     }
 
     /// Takes the datagrams sent since the last call.
-    pub(super) fn take_sent(&mut self) -> Vec<Mail> {
-        self.card.take_sent()
+    pub(super) fn take_sent(&mut self) -> Vec<Flight> {
+        self.card.take_sent(self.address)
     }
+}
+
+/// Whether the operator founds more groups during a run.
+pub(super) fn founds(plan: &Plan) -> bool {
+    plan.servers >= 3 && plan.seed % 4 >= 2
 }
 
 /// Founds groups on some of the servers, changes their members, and removes them again.

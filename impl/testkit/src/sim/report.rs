@@ -6,16 +6,17 @@ use leasehold_node::node::GROUP;
 use leasehold_store::kv::GROUPS_MAX;
 use spec::Role;
 
+use super::workload::Workload;
 use super::world::World;
 
-impl World {
+impl<W: Workload> World<W> {
     pub(super) fn report(&self, complaint: &str) -> String {
         let mut report = format!("seed {}, at {} ms: {complaint}", self.plan.seed, self.now / 1_000_000);
         for index in 0..self.servers.len() {
             report.push_str(&format!("\n  server {index}: {}", self.doing(index)));
         }
-        for (index, client) in self.clients.iter().enumerate() {
-            report.push_str(&format!("\n  client {index}: {}", client.doing(self.now)));
+        for line in self.workload.describe(self.now) {
+            report.push_str(&format!("\n  {line}"));
         }
         report.push_str("\nwhat happened last:");
         report.push_str(&self.trace.tail());

@@ -4,9 +4,9 @@ use leasehold_engine::clock::millis;
 use leasehold_node::node::GROUP;
 use spec::{Record, Slot, Span};
 
+use super::machine::Machine;
 use super::state_cost::StateCost;
 use super::tests::{calm, run_until};
-use super::world::{Machine, World};
 
 /// The slots of the snapshot records on a server's disk.
 fn records(server: &Machine) -> Vec<Slot> {
@@ -52,7 +52,8 @@ fn a_snapshot_that_takes_long_to_write_holds_nobody_up() {
 
 #[test]
 fn a_lone_server_that_dies_during_one_snapshot_after_another_keeps_the_last_whole_one() {
-    let mut world = World::new(super::Plan { servers: 1, snapshot_slots: 5, ..calm(120_000).plan });
+    let mut world =
+        super::Plan::ledger_world(&super::Plan { servers: 1, snapshot_slots: 5, ..calm(120_000).plan });
     world.next_fault = i64::MAX;
     world.servers[0].hardware.borrow_mut().troubled = false;
     run_until(&mut world, 10_000);
@@ -75,7 +76,7 @@ fn a_lone_server_that_dies_during_one_snapshot_after_another_keeps_the_last_whol
 /// Three servers with a state of 1 GB. One is away for so long that it needs a snapshot.
 fn with_large_state(streams: bool) -> Result<super::Findings, String> {
     let mut world = calm(90_000);
-    (world.plan.snapshot_slots, world.streams) = (20, streams);
+    (world.plan.snapshot_slots, world.workload.application.streams) = (20, streams);
     for server in &world.servers {
         server.hardware.borrow_mut().cost = StateCost::of_bytes(1 << 30);
     }

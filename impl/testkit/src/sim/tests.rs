@@ -8,8 +8,13 @@ use leasehold_store::kv::Store;
 use spec::{Record, ServerId, Slot, Snapshot, View};
 
 use super::fault::Fault;
-use super::world::{Machine, REST_WITHIN, World};
+use super::ledger::Ledger;
+use super::machine::Machine;
+use super::requests::Requests;
+use super::world::{Faults, REST_WITHIN};
 use super::{Findings, Plan};
+
+pub(super) type World = super::World<Requests<Ledger>>;
 
 /// How many of the first writes, syncs and sends of a server are tried.
 const OPERATIONS: u64 = 100;
@@ -26,7 +31,7 @@ fn cut_power_of(server: usize) -> Findings {
             spares: 0,
             ..Plan::of_seed(operations)
         };
-        let mut world = World::new(plan);
+        let mut world = plan.ledger_world();
         world.next_fault = i64::MAX; // no other fault
         world.servers[server].hardware.borrow_mut().power_for = Some(operations);
         let findings = world.run();
@@ -72,7 +77,7 @@ fn until_holder(world: &mut World, holder: impl Fn(usize) -> bool) -> (usize, i6
 
 #[test]
 fn a_leader_hands_over_to_the_server_that_is_named_without_an_election_time_out() {
-    let mut world = World::new(Plan {
+    let mut world = Plan::ledger_world(&Plan {
         servers: 3,
         clients: 0,
         loss_percent: 0,
@@ -118,7 +123,7 @@ fn calm_of(seed: u64, faults_for_ms: i64) -> World {
         spares: 0,
         ..Plan::of_seed(seed)
     };
-    let mut world = World::new(plan);
+    let mut world = plan.ledger_world();
     world.next_fault = i64::MAX;
     world.servers.iter().for_each(|server| server.hardware.borrow_mut().troubled = false);
     world
@@ -146,7 +151,7 @@ fn updates_go_on_while_the_disk_of_the_leader_or_a_follower_hangs_for_a_while() 
 /// One client of the leader, on sound links, that pauses for up to `think_ms` between updates.
 fn with_one_client(think_ms: i64) -> World {
     let plan = Plan { clients: 1, reads_percent: 0, clients_think: millis(think_ms), ..calm(10_000).plan };
-    let mut world = World::new(Plan { datagram_bytes: 1_400, ..plan });
+    let mut world = Plan::ledger_world(&Plan { datagram_bytes: 1_400, ..plan });
     world.next_fault = i64::MAX;
     world.links.troubled = false;
     world.servers.iter().for_each(|server| server.hardware.borrow_mut().troubled = false);
@@ -190,16 +195,16 @@ fn followers_learn_the_last_update_without_waiting_for_the_next_renewal() {
 #[test]
 fn the_log_of_a_busy_group_is_trimmed_though_another_one_has_nothing_to_do() {
     let plan = Plan { snapshot_slots: 20, faults_for: millis(30_000), ..calm(0).plan.with_shards() };
-    let mut world = World::new(plan);
+    let mut world = plan.sharded_world();
     world.next_fault = i64::MAX;
-    world.payers.clear();
+    world.workload.payers.clear();
     let findings = world.run().unwrap();
     assert!(findings.acknowledged > 200 && findings.records_trimmed > 500, "{findings:?}");
 }
 
 #[test]
 fn a_lone_server_whose_log_rests_on_a_snapshot_that_is_not_here_is_refused() {
-    let mut world = World::new(Plan { servers: 1, ..calm(0).plan });
+    let mut world = Plan::ledger_world(&Plan { servers: 1, ..calm(0).plan });
     run_until(&mut world, 1);
     let server = world.servers[0].process.as_mut().unwrap();
     let config = server.replica(GROUP).unwrap().config().clone();
@@ -258,4 +263,38 @@ fn datagrams_that_come_again_minutes_late_change_nothing() {
         let findings = plan.run().unwrap();
         assert!(findings.faults.of(Fault::Replay) > 30, "{findings:?}");
     }
+}
+
+/// A short run with frequent faults of every kind.
+fn eventful(faults: Faults) -> World {
+    let plan = Plan {
+        strikes: super::inject::with_bad_clocks(),
+        fault_every: millis(150),
+        loss_percent: 5,
+        duplicate_percent: 5,
+        keys: false,
+        ..calm(4_000).plan
+    };
+    World::new(plan.clone(), Requests::<Ledger>::layout(&plan), faults, Ledger::workload)
+}
+
+#[test]
+fn only_the_chosen_kinds_of_fault_occur() {
+    for kinds in [vec![], vec![Fault::Late, Fault::Kill, Fault::Duel]] {
+        let faults = Faults { kinds: kinds.iter().copied().collect(), script: None };
+        assert_eq!(eventful(faults).run().unwrap().faults.kinds().collect::<Vec<_>>(), kinds);
+    }
+}
+
+#[test]
+fn the_strikes_of_a_run_repeat_it_and_any_of_them_can_be_left_out() {
+    let mut first = eventful(Faults::default());
+    let findings = first.run().unwrap();
+    let again = |script| eventful(Faults { script: Some(script), ..Faults::default() });
+    assert_eq!(again(first.struck.iter().cloned().collect()).run().unwrap(), findings);
+    let mut fewer = again(first.struck.iter().step_by(2).cloned().collect());
+    fewer.run().unwrap();
+    let kinds =
+        |world: &World, step| world.struck.iter().step_by(step).map(|it| it.fault).collect::<Vec<_>>();
+    assert!(first.struck.len() > 10 && kinds(&fewer, 1) == kinds(&first, 2));
 }

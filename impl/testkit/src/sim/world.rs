@@ -1,72 +1,63 @@
-//! The simulated world: servers, clients, datagrams in flight, and injected faults.
+//! The simulated world: servers, datagrams in flight, and injected faults. What runs in it is a [`Workload`].
 
 mod clocks;
-pub(super) mod silence;
+mod silence;
 
-use std::cell::RefCell;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::net::SocketAddr;
 use std::rc::Rc;
 
 use leasehold_engine::clock::{NANOS_PER_MILLI, millis};
 use leasehold_engine::generation::Generation;
-use leasehold_engine::payload::Payload;
 use leasehold_engine::rng::Rng;
 use leasehold_engine::server::{Server, Setup, SnapshotPolicy, Stopped};
-use leasehold_engine::state_machine::StateMachine;
-use leasehold_engine::trace::{Memory, Verifier};
+use leasehold_engine::trace::Verifier;
 use leasehold_node::config::NodeConfig;
 use leasehold_node::node::GROUP;
-use leasehold_store::kv::{GROUPS_MAX, Store};
-use spec::{Config, LocalTime, Record, ServerId, Slot, Span};
+use spec::{Config, ServerId, Slot, Span};
 
-use super::client::Client;
-use super::fault::Fault;
+use super::fault::{Fault, FaultSet};
 use super::hardware::{DRIFT_PPM, Hardware, SimClock, SimDisk, SimNetwork};
 use super::judge::Judge;
 use super::keys::{self, Keys};
-use super::ledger::Ledger;
 use super::links::Links;
-use super::payers::Payer;
-use super::payments::{self, SharedCounts};
-use super::program::Program;
+use super::machine::{self, Machine, NEVER, Order};
 use super::trace::{Event, Trace};
 use super::votes::Votes;
-use super::{Findings, PAYERS, Plan};
+use super::workload::{CLUSTER, Layout, Scene, Wiring, Workload};
+use super::{Findings, Plan};
 use clocks::ClockWatch;
 use silence::Silence;
 
-const CLUSTER: u64 = 7;
 /// How long a server stays down, at most.
 pub(super) const DOWN_MAX: Span = millis(2_000);
 /// How long clients keep sending requests after the faults end; capped at the length of the fault phase.
 const AFTERWARDS: Span = millis(6_000);
 /// Time allowed after that for all requests to be answered.
 pub(super) const REST_WITHIN: Span = millis(60_000);
-/// Small enough that trace files occasionally roll over.
-const TRACE_FILE_BYTES: usize = 256 << 10;
-/// The start time of a server that is switched off permanently.
-pub(super) const NEVER: i64 = i64::MAX;
-pub(super) type SimServer = Server<SimClock, SimDisk, SimNetwork, Box<dyn StateMachine>>;
 
-pub(super) struct Machine {
-    pub(super) hardware: Rc<RefCell<Hardware>>,
-    /// None while it is down.
-    pub(super) process: Option<SimServer>,
-    /// The process's next deadline, cached at its last step: querying it at every event took much of the run time.
-    deadline: Option<LocalTime>,
-    program: Program,
-    /// The traces written by this machine's server processes.
-    pub(super) record: Memory,
-    /// Records found in the log at start-up, for groups founded at run time.
-    of_founded: BTreeMap<u16, Vec<Record<Payload>>>,
-    pub(super) boots: u64,
-    pub(super) busy_until: i64,
-    /// Until then it is busy with its own state. That is no fault, so the fault budget does not excuse it.
-    pub(super) computes_until: i64,
-    pub(super) starts_at: i64,
-    /// The order to carry out at its next step.
-    pub(super) order: Option<Order>,
+/// Which of a plan's faults occur. By default all do.
+#[derive(Clone, Debug)]
+pub(super) struct Faults {
+    pub(super) kinds: FaultSet,
+    /// Strikes of an earlier run, oldest first, in place of random ones. With all of them that run repeats.
+    pub(super) script: Option<VecDeque<Strike>>,
+}
+
+impl Default for Faults {
+    fn default() -> Self {
+        Self { kinds: Fault::ALL.into_iter().collect(), script: None }
+    }
+}
+
+/// One of the faults that are injected periodically.
+#[derive(Clone, Debug)]
+pub(super) struct Strike {
+    pub(super) at: i64,
+    pub(super) fault: Fault,
+    pub(super) server: usize,
+    /// Draws its details, so that they stay the same if earlier strikes are left out.
+    pub(super) rng: Rng,
 }
 
 /// A duel in progress.
@@ -83,35 +74,23 @@ pub(super) struct Duel {
     pub(super) death: Option<i64>,
 }
 
-/// A command injected into a server.
-#[derive(Clone, Copy)]
-pub(super) enum Order {
-    /// Stand for election.
-    Campaign,
-    /// Transfer leadership.
-    GiveWay(ServerId),
-    /// Propose a random membership change.
-    ChangeMembers(u64),
-}
-
-pub(super) struct World {
+pub(super) struct World<W> {
     pub(super) plan: Plan,
-    /// Whether the ledgers let other threads write and read their state.
-    pub(super) streams: bool,
+    layout: Layout,
+    pub(super) workload: W,
+    pub(super) faults: Faults,
+    /// The strikes so far.
+    pub(super) struck: Vec<Strike>,
     pub(super) rng: Rng,
     pub(super) now: i64,
     pub(super) servers: Vec<Machine>,
     pub(super) addresses: Vec<SocketAddr>,
-    pub(super) clients: Vec<Client>,
-    /// The clients of the sharded store, if there is one.
-    pub(super) payers: Vec<Payer>,
-    payment_counts: SharedCounts,
     /// None if the network is unauthenticated.
     keys: Option<Keys>,
     pub(super) links: Links,
     pub(super) trace: Trace,
     pub(super) next_fault: i64,
-    pub(super) judge: Rc<RefCell<Judge>>,
+    pub(super) judge: Judge,
     pub(super) votes: Votes,
     pub(super) clocks: ClockWatch,
     pub(super) silence: Silence,
@@ -122,42 +101,29 @@ pub(super) struct World {
     pub(super) findings: Findings,
 }
 
-impl World {
-    pub(super) fn new(plan: Plan) -> Self {
+impl<W: Workload> World<W> {
+    pub(super) fn new(
+        plan: Plan,
+        layout: Layout,
+        faults: Faults,
+        workload: impl FnOnce(&mut Wiring<'_>) -> W,
+    ) -> Self {
         let mut rng = Rng::seeded(!plan.seed);
         let all = plan.servers + plan.spares;
         let addresses: Vec<SocketAddr> = (0..all).map(|id| ([10, 0, 0, id + 1], 1000).into()).collect();
-        let mut programs = Rng::seeded(plan.seed.rotate_left(32)); // Separate, so the faults are unchanged.
-        let mut server = |rng: &mut Rng, index| Machine {
-            hardware: Rc::new(RefCell::new(Hardware::new(Rng::seeded(rng.next_u64()), plan.groups()))),
-            process: None,
-            deadline: None,
-            program: Program::new(index, all, Rng::seeded(programs.next_u64())),
-            record: Memory::new(TRACE_FILE_BYTES),
-            of_founded: BTreeMap::new(),
-            boots: 0,
-            busy_until: 0,
-            computes_until: 0,
-            starts_at: 0,
-            order: None,
-        };
-        let servers = (0..all).map(|index| server(&mut rng, index)).collect();
-        let keys = Keys::of(&plan, &addresses);
-        let client = |index| {
-            let credentials = keys.as_ref().map(|keys| keys.of_client(index));
-            Client::new(index, &plan, CLUSTER, &addresses, credentials, Rng::seeded(rng.next_u64()))
-        };
-        let clients = (0..plan.clients).map(client).collect();
-        let payment_counts = SharedCounts::default();
-        let payer = |index| {
-            let credentials = keys.as_ref().map(|keys| keys.of_client(plan.clients + index));
-            Payer::new(index, &plan, CLUSTER, &addresses, credentials, payment_counts.clone())
-        };
-        let payers = (0..if plan.shards > 0 { PAYERS } else { 0 }).map(payer).collect();
+        let hardware = |_| Hardware::new(Rng::seeded(rng.next_u64()), layout.groups, faults.kinds);
+        let servers = (0..all).map(hardware).map(Machine::new).collect();
+        let (keys, judge) = (Keys::of(&plan, &addresses, layout.clients), Judge::default());
+        let workload = workload(&mut Wiring {
+            plan: &plan,
+            servers: &addresses,
+            judge: &judge,
+            rng: &mut rng,
+            keys: keys.as_ref(),
+        });
         let next_fault = rng.up_to(plan.fault_every).0;
         Self {
-            streams: plan.seed.is_multiple_of(2),
-            links: Links::new(&plan, Rng::seeded(rng.next_u64())),
+            links: Links::new(&plan, faults.kinds, Rng::seeded(rng.next_u64())),
             trace: Trace::default(),
             votes: Votes::new(all, plan.phase2_quorum.unwrap_or(plan.servers / 2 + 1)),
             silence: Silence::new(&(0..plan.servers.into()).collect::<Vec<_>>()),
@@ -168,19 +134,20 @@ impl World {
             now: 0,
             servers,
             addresses,
-            clients,
-            payers,
-            payment_counts,
+            layout,
+            workload,
+            faults,
+            struck: Vec::new(),
             keys,
             next_fault,
-            judge: Rc::new(RefCell::new(Judge::default())),
+            judge,
             clocks: ClockWatch::default(),
             leader: None,
             findings: Findings::default(),
         }
     }
 
-    pub(super) fn run(mut self) -> Result<Findings, String> {
+    pub(super) fn run(&mut self) -> Result<Findings, String> {
         let faults_end = self.plan.faults_for.0;
         while self.now < faults_end {
             self.advance(true, true)?;
@@ -190,14 +157,15 @@ impl World {
         while self.now < faults_end + AFTERWARDS.0.min(faults_end) {
             self.advance(true, false)?;
         }
-        self.payers.iter_mut().for_each(Payer::end);
+        self.workload.end();
         while !self.is_at_rest() {
             self.advance(false, false)?;
             if self.now > faults_end + AFTERWARDS.0 + REST_WITHIN.0 {
                 return Err(self.report("the cluster does not come to rest after the faults"));
             }
         }
-        self.final_check()?;
+        self.workload.finish(&self.servers, &mut self.findings);
+        self.verdict()?;
         for index in 0..self.servers.len() {
             self.note_counters(index);
         }
@@ -212,14 +180,8 @@ impl World {
             self.findings.snapshots_damaged += hardware.snapshots_damaged;
             self.findings.snapshots_cut += hardware.snapshots.cut;
         }
-        self.payment_counts.with(|counts| {
-            self.findings.payments = counts.paid().unsigned_abs();
-            (self.findings.audits, self.findings.moves) = (counts.audits, counts.moves);
-            (self.findings.founded, self.findings.resettled) = (counts.founded, counts.changes);
-            self.findings.removed = counts.removed;
-        });
         self.findings.faults.add(&self.links.faults);
-        self.findings.excused = self.judge.borrow().excused();
+        self.findings.excused = self.judge.excused();
         self.findings.simulated_ms = self.now / NANOS_PER_MILLI;
         self.findings.trace = self.trace.hash();
         Ok(self.findings)
@@ -235,22 +197,21 @@ impl World {
         }
         self.check_clocks();
         self.check_leases();
-        for index in 0..self.clients.len() {
-            if self.clients[index].next(begins).is_some_and(|at| at <= self.now) {
-                self.clients[index].act(self.now, &self.judge.borrow(), faults);
-                self.carry(index);
-            }
-        }
-        for index in 0..self.payers.len() {
-            if self.payers[index].next().is_some_and(|at| at <= self.now) {
-                self.payers[index].act(self.now);
-                self.carry_paid(index);
-            }
-        }
+        self.with_workload(|workload, scene| workload.act(scene, begins, faults));
         self.check_silence();
-        match self.judge.borrow().complaint() {
-            Some(complaint) => Err(self.report(complaint)),
-            None => Ok(()),
+        self.verdict()
+    }
+
+    fn verdict(&self) -> Result<(), String> {
+        self.judge.complaint().map_or(Ok(()), |complaint| Err(self.report(&complaint)))
+    }
+
+    /// Lets the workload act, and puts what its clients send on the network.
+    fn with_workload(&mut self, act: impl FnOnce(&mut W, &mut Scene<'_>)) {
+        let mut scene = Scene { now: self.now, findings: &mut self.findings, sent: Vec::new() };
+        act(&mut self.workload, &mut scene);
+        for (from, to, datagram) in scene.sent {
+            self.fly(self.now, from, to, datagram);
         }
     }
 
@@ -261,16 +222,14 @@ impl World {
         let Machine { hardware, process, .. } = &self.servers[index];
         let replica = process.as_ref().and_then(|process| process.replica(GROUP));
         if let Err(complaint) = self.votes.look_at(index, &hardware.borrow(), replica) {
-            self.judge.borrow_mut().complain(|| complaint);
+            self.judge.complain(|| complaint);
         }
     }
 
     fn next_event(&self, begins: bool) -> i64 {
         let servers = self.servers.iter().filter_map(Machine::next);
-        let clients = self.clients.iter().filter_map(|client| client.next(begins));
-        let payers = self.payers.iter().filter_map(Payer::next);
         let turn = self.duel.map(|duel| duel.next);
-        let next = self.links.next().into_iter().chain(servers).chain(clients).chain(payers).chain(turn);
+        let next = self.links.next().into_iter().chain(servers).chain(self.workload.next(begins)).chain(turn);
         next.min().unwrap_or(i64::MAX)
     }
 
@@ -282,31 +241,9 @@ impl World {
                 if server.process.is_some() {
                     server.hardware.borrow_mut().deliver(self.now, from, datagram);
                 }
-            } else if let Some(index) = self.clients.iter().position(|client| client.address == to) {
-                let judge = Rc::clone(&self.judge);
-                let (judge, findings) = (&mut judge.borrow_mut(), &mut self.findings);
-                self.clients[index].receive(from, datagram, self.now, judge, findings);
-                self.carry(index);
-            } else if let Some(index) = self.payers.iter().position(|payer| payer.address == to) {
-                self.payers[index].receive(from, datagram, self.now);
-                self.carry_paid(index);
+            } else {
+                self.with_workload(|workload, scene| workload.receive(scene, (from, to, datagram)));
             }
-        }
-    }
-
-    /// Puts a client's outgoing datagrams on the network.
-    fn carry(&mut self, index: usize) {
-        let from = self.clients[index].address;
-        for (to, datagram) in self.clients[index].take_sent() {
-            self.fly(self.now, from, to, datagram);
-        }
-    }
-
-    /// Like `carry`, for a payer.
-    fn carry_paid(&mut self, index: usize) {
-        let from = self.payers[index].address;
-        for (to, datagram) in self.payers[index].take_sent() {
-            self.fly(self.now, from, to, datagram);
         }
     }
 
@@ -343,16 +280,9 @@ impl World {
         let mut process = process.with_trace(server.record.clone());
         let protocol = self.plan.protocol(id, &self.addresses);
         process.begin_heartbeats();
-        for group in GROUP..self.plan.groups() {
+        for group in GROUP..self.layout.groups {
             let records = records.iter().filter(|(of, _)| *of == group).map(|(_, record)| record.clone());
-            let machine: Box<dyn StateMachine> = match group {
-                GROUP => Box::new(Ledger::new(
-                    Rc::clone(&self.judge),
-                    server.hardware.borrow().cost.clone(),
-                    self.streams,
-                )),
-                _ => Box::new(Store::shard(group - 1, self.plan.shards)),
-            };
+            let machine = self.workload.machine(index, group, &server.hardware.borrow().cost);
             let added = process.add_group(group, protocol.clone(), records, machine);
             added.map_err(|error| error.to_string())?;
         }
@@ -362,11 +292,11 @@ impl World {
             if base > Slot::NONE && !hardware.dead && !hardware.logs_snapshot(GROUP, base) {
                 let complaint =
                     || format!("server {index} started from a snapshot whose loss it would not notice");
-                self.judge.borrow_mut().complain(complaint);
+                self.judge.complain(complaint);
             }
         }
         server.of_founded = BTreeMap::new();
-        for (group, record) in records.into_iter().filter(|(group, _)| *group >= self.plan.groups()) {
+        for (group, record) in records.into_iter().filter(|(group, _)| *group >= self.layout.groups) {
             server.of_founded.entry(group).or_default().push(record);
         }
         (server.deadline, server.process) = (process.next_deadline(), Some(process));
@@ -386,21 +316,17 @@ impl World {
             let mut hardware = server.hardware.borrow_mut();
             (hardware.world, hardware.ahead) = (self.now, Span::ZERO);
         }
-        if begins && Self::has_vote(process) {
-            server.program.act(process, &self.judge.borrow());
-        }
+        self.workload.before_step(index, process, begins);
         while let Some((group, foundation)) =
             process.next_founded(|group| server.of_founded.contains_key(&group))
         {
             let id = u8::try_from(index).unwrap_or(u8::MAX);
             let protocol = self.plan.protocol(id, &self.addresses);
             let records = server.of_founded.remove(&group).unwrap_or_default();
-            let machine = Box::new(Store::shard(group - 1, self.plan.shards));
+            let machine = self.workload.machine(index, group, &server.hardware.borrow().cost);
             let begun = process.found_group(group, protocol, &foundation, records, machine);
             if let Err(error) = begun {
-                self.judge
-                    .borrow_mut()
-                    .complain(|| format!("server {index} cannot begin group {group}: {error}"));
+                self.judge.complain(|| format!("server {index} cannot begin group {group}: {error}"));
             }
         }
         match server.order.take() {
@@ -422,14 +348,13 @@ impl World {
         };
         self.look_at_votes(index);
         self.check_clock_alarms(index);
-        let server = &mut self.servers[index];
         if !dead {
-            server.program.take_answers(&mut self.judge.borrow_mut(), &mut self.findings);
+            self.workload.after_step(index, &mut self.findings);
         }
         if let Err(error) = stepped
             && !matches!(error, Stopped::Disk(_))
         {
-            self.judge.borrow_mut().complain(|| format!("server {index} stopped: {error}"));
+            self.judge.complain(|| format!("server {index} stopped: {error}"));
         }
         for (at, to, datagram) in sent {
             self.fly(at, self.addresses[index], to, datagram);
@@ -444,11 +369,12 @@ impl World {
         self.trace.note(self.now, Event::Down { server: index });
         self.note_counters(index);
         self.look_at_votes(index);
-        let damages = index == 0 && self.servers.len() > 1 && self.links.troubled && self.rng.percent(30);
+        let may_rot = self.links.troubled && self.faults.kinds.contains(Fault::Rot);
+        let damages = index == 0 && self.servers.len() > 1 && may_rot && self.rng.percent(30);
         // Two servers must not lose the same data, and the others must still be able to decide the open slots.
         let are_others_whole = self.are_others_whole(index)
             && !self.servers.iter().any(|server| server.hardware.borrow().recovers());
-        let rots = self.servers.len() > 2 && self.links.troubled && self.rng.percent(20);
+        let rots = self.servers.len() > 2 && may_rot && self.rng.percent(20);
         let server = &mut self.servers[index];
         if damages && are_others_whole {
             server.hardware.borrow_mut().damage_snapshots();
@@ -459,13 +385,13 @@ impl World {
             self.votes.lost(index, hardware.position);
         }
         (server.process, server.order) = (None, None);
-        server.program.end();
+        self.workload.on_down(index);
         server.starts_at = self.now + self.rng.up_to(down).0;
     }
 
     /// Whether all other servers' disks are complete. Data damaged on two servers at once might have no copy left.
     pub(super) fn are_others_whole(&self, index: usize) -> bool {
-        if self.plan.founds() {
+        if self.layout.founds {
             return false; // Which servers hold a full copy of which group is not known here.
         }
         let others = self.servers.iter().enumerate().filter(|&(other, _)| other != index);
@@ -490,7 +416,7 @@ impl World {
                 self.findings.unauthentic += report.drops.unauthentic();
                 if malformed > 0 {
                     let complaint = || format!("{malformed} altered datagrams got past the keys");
-                    self.judge.borrow_mut().complain(complaint);
+                    self.judge.complain(complaint);
                 }
             }
         }
@@ -541,9 +467,8 @@ impl World {
         // A holder whose epoch has ended may still count down its term, but serves nothing under that lease.
         let epoch = |&index: &usize| Some(self.servers[index].process.as_ref()?.replica(GROUP)?.epoch().name);
         if holders.len() > 1 && holders.iter().map(epoch).collect::<BTreeSet<_>>().len() < holders.len() {
-            let mut judge = self.judge.borrow_mut();
-            let is_excused = judge.excuses_leases;
-            judge.complain_unless(is_excused, || format!("the servers {holders:?} hold the lease at once"));
+            let complaint = || format!("the servers {holders:?} hold the lease at once");
+            self.judge.complain_unless(self.judge.excuses().overlapping_leases, complaint);
         }
         if let Some(&holder) = holders.first() {
             self.findings.leases_seen += 1;
@@ -555,56 +480,15 @@ impl World {
         }
     }
 
-    /// A server's last applied slot in each of the groups that all servers have.
-    fn applied(&self, index: usize) -> Option<Vec<Slot>> {
-        let process = self.servers[index].process.as_ref()?;
-        (GROUP..self.plan.groups()).map(|group| Some(process.replica(group)?.applied())).collect()
-    }
-
-    /// Whether, in each group founded at run time, all replicas have applied the same slots.
-    fn are_founded_equal(&self) -> bool {
-        let processes = || self.servers.iter().filter_map(|server| server.process.as_ref());
-        (self.plan.groups()..GROUPS_MAX).filter(|&group| self.voter_of(group).is_some()).all(|group| {
-            let applied: BTreeSet<_> =
-                processes().filter_map(|process| Some(process.replica(group)?.applied())).collect();
-            applied.len() == 1
-        })
-    }
-
-    /// A server that considers itself a voter in the group.
-    fn voter_of(&self, group: u16) -> Option<&SimServer> {
-        let processes = self.servers.iter().filter_map(|server| server.process.as_ref());
-        let votes = |process: &&SimServer| {
-            let replica = process.replica(group);
-            replica.is_some_and(|it| it.epoch().membership.voters.contains(it.config().me))
-        };
-        let latest = |process: &&SimServer| process.replica(group).map(|replica| replica.epoch().name);
-        processes.filter(votes).max_by_key(latest)
-    }
-
     /// The servers that were not switched off for good.
     pub(super) fn there(&self) -> impl Iterator<Item = usize> {
-        (0..self.servers.len()).filter(|&index| self.servers[index].starts_at < NEVER)
+        machine::there(&self.servers).map(|(index, _)| index)
     }
 
-    /// Whether all clients are answered, and all servers, even removed or not yet joined ones, have applied the same slots.
+    /// Whether the first group's voters have all their state, and the workload is at rest.
     fn is_at_rest(&self) -> bool {
         let Some((_, voters)) = self.voters() else { return false };
-        let mut applied = self.there().map(|index| self.applied(index));
-        let first = applied.next().flatten();
-        first.is_some()
-            && applied.all(|applied| applied == first)
-            && !self.clients.iter().any(Client::waits)
-            && !(0..self.servers.len()).any(|index| self.servers[index].program.waits() && self.votes(index))
-            && self.are_founded_equal()
-            && self.stores().all(payments::is_settled)
-            && voters.iter().all(|&index| self.servers[index].is_whole())
-    }
-
-    /// A query function for each group of the store.
-    fn stores(&self) -> impl Iterator<Item = impl Fn(&[u8]) -> Vec<u8>> {
-        let machines = (GROUP + 1..GROUPS_MAX).filter_map(|group| self.voter_of(group)?.machine(group));
-        machines.map(|machine| |question: &[u8]| machine.query(question))
+        self.workload.is_at_rest(&self.servers) && voters.iter().all(|&index| self.servers[index].is_whole())
     }
 
     /// Checks that every server carried out exactly the effects of its handlers.
@@ -626,53 +510,9 @@ impl World {
             None => Ok(()),
         }
     }
-
-    fn final_check(&self) -> Result<(), String> {
-        for index in self.there() {
-            let applied = self.applied(index).map_or(Slot::NONE, |groups| groups[0]);
-            self.judge.borrow_mut().check_applied(index, applied);
-        }
-        if self.plan.shards > 0 {
-            payments::check(self.stores(), &self.payment_counts).map_err(|error| self.report(&error))?;
-        }
-        match self.judge.borrow().complaint() {
-            Some(complaint) => Err(self.report(complaint)),
-            None => Ok(()),
-        }
-    }
-}
-
-impl Machine {
-    /// Whether it is up and has all the state that its disk should hold.
-    pub(super) fn is_whole(&self) -> bool {
-        self.process.as_ref().is_some_and(Server::has_state) && !self.hardware.borrow().recovers()
-    }
-
-    /// When it is next due to start or step.
-    fn next(&self) -> Option<i64> {
-        if self.process.is_none() {
-            return Some(self.starts_at);
-        }
-        let hardware = self.hardware.borrow();
-        let is_asked = !hardware.arrived.is_empty() || self.order.is_some();
-        let waiting = is_asked.then_some(self.busy_until);
-        let timer = self.deadline.map(|at| hardware.world_time(at).max(self.busy_until));
-        let disk = hardware.disk_ends().map(|at| at.max(self.busy_until));
-        waiting.into_iter().chain(timer).chain(disk).min()
-    }
 }
 
 impl Plan {
-    /// Initial number of groups.
-    pub(super) fn groups(&self) -> u16 {
-        GROUP + 1 + self.shards
-    }
-
-    /// Whether more groups are founded during the run.
-    pub(super) fn founds(&self) -> bool {
-        self.shards > 0 && self.servers >= 3 && self.seed % 4 >= 2
-    }
-
     fn protocol(&self, server: u8, addresses: &[SocketAddr]) -> Config {
         let protocol = self.config(server, addresses).protocol().expect("a plan is a safe one");
         Config { election_timeout: millis(self.election_ms.into()), ..protocol }

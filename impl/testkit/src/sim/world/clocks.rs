@@ -14,6 +14,8 @@ use spec::{ServerId, Span};
 use super::World;
 use crate::sim::fault::Fault;
 use crate::sim::hardware::{DRIFT_PPM, STAND_STILL_PPM};
+use crate::sim::judge::Excuses;
+use crate::sim::workload::Workload;
 
 /// How long an earlier response may still be in flight.
 pub(in crate::sim) const EXCUSED_FOR: Span = millis(10_000);
@@ -53,7 +55,7 @@ impl ClockWatch {
     }
 }
 
-impl World {
+impl<W: Workload> World<W> {
     /// Injects a clock fault at a server.
     pub(in crate::sim) fn derail(&mut self, index: usize, fault: Fault) {
         if self.servers[index].busy_until > self.now {
@@ -127,9 +129,10 @@ impl World {
             self.excuse(Span(1));
         }
         let excuses = |until: i64| self.plan.excuses_clocks && self.now < until;
-        let (reads, leases) = (excuses(self.clocks.excused_until), excuses(self.clocks.leases_excused_until));
-        let mut judge = self.judge.borrow_mut();
-        (judge.excuses_reads, judge.excuses_leases) = (reads, leases);
+        self.judge.set_excuses(Excuses {
+            stale_reads: excuses(self.clocks.excused_until),
+            overlapping_leases: excuses(self.clocks.leases_excused_until),
+        });
     }
 
     /// Checks, after a step, that the server has raised no alarm about a clock within the bound.
@@ -138,7 +141,6 @@ impl World {
         let innocent = |&peer: &ServerId| !wrong.contains(&index) && !wrong.contains(&peer.0.into());
         if let Some(peer) = process.clocks_apart().into_iter().find(innocent) {
             self.judge
-                .borrow_mut()
                 .complain(|| format!("server {index} takes the clock of {peer} for wrong, which it is not"));
         }
     }

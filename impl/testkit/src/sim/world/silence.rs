@@ -3,7 +3,7 @@
 //! A majority *can talk* while more than half of the servers are well and any two of them are connected in both directions.
 //! A server is well while it is up with all the state its disk should hold, its disk accepts writes and is not keeping it waiting
 //! for a fetched snapshot, its network card accepts sends, its process runs, and its clock is within the bound. Two servers are
-//! connected while no link between them is cut, flapping or congested, even if up to [`CONNECTED_LOSS_PERCENT`] of all datagrams
+//! connected while no link between them is cut, flapping or congested, even if up to `CONNECTED_LOSS_PERCENT` of all datagrams
 //! are lost and others are delayed, corrupted or duplicated. The check must hold whatever the other servers do or receive.
 //!
 //! While the same majority can talk and any client is waiting, some client must be answered every two seconds ([`SILENCE_MAX`]),
@@ -14,8 +14,9 @@ use leasehold_engine::clock::{NANOS_PER_MILLI, millis, to_millis};
 use leasehold_node::node::GROUP;
 use spec::Span;
 
-use super::{Machine, World};
-use crate::sim::client::Client;
+use super::World;
+use crate::sim::machine::Machine;
+use crate::sim::workload::Workload;
 
 /// Maximum time without a response to any client.
 pub(in crate::sim) const SILENCE_MAX: Span = millis(2_000);
@@ -23,8 +24,6 @@ pub(in crate::sim) const SILENCE_MAX: Span = millis(2_000);
 pub(in crate::sim) const WAIT_MAX: Span = millis(6_000);
 /// Extra wait allowed per spare server, which cannot answer either.
 const SPARE_WAIT: Span = millis(1_000);
-/// Highest loss rate at which servers still count as connected.
-pub(in crate::sim) const CONNECTED_LOSS_PERCENT: u64 = 5;
 /// Maximum duration of a step or sync for a server to count as well.
 const BUSY_MAX: Span = millis(100);
 /// Interval between health checks. Shorter outages matter little.
@@ -59,7 +58,7 @@ impl Silence {
     }
 }
 
-impl World {
+impl<W: Workload> World<W> {
     /// Reports a violation if clients go unanswered for too long while a majority can talk.
     pub(in crate::sim) fn check_silence(&mut self) {
         if self.now < self.silence.next_look {
@@ -73,7 +72,7 @@ impl World {
             self.silence.set_voters(&voters);
         }
         let answers = self.findings.acknowledged + self.findings.reads + self.findings.sessions_lost;
-        let first_wait = self.clients.iter().filter_map(Client::waits_since).min();
+        let first_wait = self.workload.waits_since();
         if answers > self.silence.answers || first_wait.is_none() {
             (self.silence.answers, self.silence.since) = (answers, self.now);
         }
@@ -90,7 +89,7 @@ impl World {
             return;
         };
         let complaint = || format!("{complaint}, though the servers {majority:?} could talk");
-        self.judge.borrow_mut().complain(complaint);
+        self.judge.complain(complaint);
     }
 
     /// The majority that has been able to talk for longest, and since when.
@@ -144,7 +143,7 @@ mod tests {
         while world.now < millis(3_000).0 {
             world.advance(true, true)?;
         }
-        let clients: Vec<_> = world.clients.iter().map(|client| client.address).collect();
+        let clients = world.workload.clients();
         let servers = world.addresses.clone();
         let mute =
             servers.iter().enumerate().filter(|&(index, _)| is_mute(index)).map(|(_, &address)| address);

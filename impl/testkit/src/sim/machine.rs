@@ -1,0 +1,120 @@
+//! One simulated server: its hardware, and the process that runs on it now.
+
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+use std::rc::Rc;
+
+use leasehold_engine::payload::Payload;
+use leasehold_engine::server::Server;
+use leasehold_engine::state_machine::StateMachine;
+use leasehold_engine::trace::Memory;
+use leasehold_node::node::GROUP;
+use spec::{LocalTime, Record, ServerId, Slot};
+
+use super::hardware::{Hardware, SimClock, SimDisk, SimNetwork};
+
+/// The start time of a server that is switched off permanently.
+pub(super) const NEVER: i64 = i64::MAX;
+/// Small enough that trace files occasionally roll over.
+const TRACE_FILE_BYTES: usize = 256 << 10;
+
+pub(super) type SimServer = Server<SimClock, SimDisk, SimNetwork, Box<dyn StateMachine>>;
+
+pub(super) struct Machine {
+    pub(super) hardware: Rc<RefCell<Hardware>>,
+    /// None while it is down.
+    pub(super) process: Option<SimServer>,
+    /// The process's next deadline, cached at its last step: querying it at every event took much of the run time.
+    pub(super) deadline: Option<LocalTime>,
+    /// The traces written by this machine's server processes.
+    pub(super) record: Memory,
+    /// Records found in the log at start-up, for groups founded at run time.
+    pub(super) of_founded: BTreeMap<u16, Vec<Record<Payload>>>,
+    pub(super) boots: u64,
+    pub(super) busy_until: i64,
+    /// Until then it is busy with its own state. That is no fault, so the fault budget does not excuse it.
+    pub(super) computes_until: i64,
+    pub(super) starts_at: i64,
+    /// The order to carry out at its next step.
+    pub(super) order: Option<Order>,
+}
+
+/// A command injected into a server.
+#[derive(Clone, Copy)]
+pub(super) enum Order {
+    /// Stand for election.
+    Campaign,
+    /// Transfer leadership.
+    GiveWay(ServerId),
+    /// Propose a random membership change.
+    ChangeMembers(u64),
+}
+
+impl Machine {
+    pub(super) fn new(hardware: Hardware) -> Self {
+        Self {
+            hardware: Rc::new(RefCell::new(hardware)),
+            process: None,
+            deadline: None,
+            record: Memory::new(TRACE_FILE_BYTES),
+            of_founded: BTreeMap::new(),
+            boots: 0,
+            busy_until: 0,
+            computes_until: 0,
+            starts_at: 0,
+            order: None,
+        }
+    }
+
+    /// Whether it is up and has all the state that its disk should hold.
+    pub(super) fn is_whole(&self) -> bool {
+        self.process.as_ref().is_some_and(Server::has_state) && !self.hardware.borrow().recovers()
+    }
+
+    /// Its last applied slot in a group; none if it is down, or has no replica of that group.
+    pub(super) fn applied(&self, group: u16) -> Option<Slot> {
+        Some(self.process.as_ref()?.replica(group)?.applied())
+    }
+
+    /// When it is next due to start or step.
+    pub(super) fn next(&self) -> Option<i64> {
+        if self.process.is_none() {
+            return Some(self.starts_at);
+        }
+        let hardware = self.hardware.borrow();
+        let is_asked = !hardware.arrived.is_empty() || self.order.is_some();
+        let waiting = is_asked.then_some(self.busy_until);
+        let timer = self.deadline.map(|at| hardware.world_time(at).max(self.busy_until));
+        let disk = hardware.disk_ends().map(|at| at.max(self.busy_until));
+        waiting.into_iter().chain(timer).chain(disk).min()
+    }
+}
+
+/// The servers that were not switched off for good, with their indices.
+pub(super) fn there(servers: &[Machine]) -> impl Iterator<Item = (usize, &Machine)> {
+    servers.iter().enumerate().filter(|(_, server)| server.starts_at < NEVER)
+}
+
+/// Whether all those, even removed or not yet joined ones, have applied the same slots of a group.
+pub(super) fn have_applied_alike(servers: &[Machine], group: u16) -> bool {
+    let mut applied = there(servers).map(|(_, server)| server.applied(group));
+    let first = applied.next().flatten();
+    first.is_some() && applied.all(|applied| applied == first)
+}
+
+/// Whether a server knows that it is a voter of the first group.
+pub(super) fn has_vote(process: &SimServer) -> bool {
+    let replica = process.replica(GROUP);
+    replica.is_none_or(|replica| replica.epoch().membership.voters.contains(replica.config().me))
+}
+
+/// The server that considers itself a voter of a group in the latest epoch.
+pub(super) fn voter_of(servers: &[Machine], group: u16) -> Option<&SimServer> {
+    let processes = servers.iter().filter_map(|server| server.process.as_ref());
+    let votes = |process: &&SimServer| {
+        let replica = process.replica(group);
+        replica.is_some_and(|it| it.epoch().membership.voters.contains(it.config().me))
+    };
+    let latest = |process: &&SimServer| process.replica(group).map(|replica| replica.epoch().name);
+    processes.filter(votes).max_by_key(latest)
+}
