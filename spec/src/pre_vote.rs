@@ -45,8 +45,8 @@ impl<V: Value, R: Rules> Replica<V, R> {
     /// Would this acceptor promise `view`, and does it miss a leader, too?
     ///
     /// If it has committed more than the sender it asks for pre-votes itself, and gives its own only the next time: a leader
-    /// that lags would have to catch up before it could serve anybody. A sender that needs a snapshot gets an offer instead of a
-    /// pre-vote: to fetch and write one takes long, and its lease would keep the others from leading meanwhile.
+    /// that lags would have to catch up before it could serve anybody. A sender that lags by more than a window gets what it lacks
+    /// instead of a pre-vote: to catch up takes long, and its lease would keep the others from leading meanwhile.
     pub(crate) fn on_pre_vote_request(
         &mut self,
         view: View,
@@ -69,11 +69,34 @@ impl<V: Value, R: Rules> Replica<V, R> {
         if !misses_leader || !self.rules.may_promise(self.promised(), self.grant, view, now) {
             return;
         }
-        if committed < self.durable.history.base() {
-            self.offer_snapshot(view.leader, effects);
-        } else {
+        if self.rules.may_pre_vote(self.is_far_ahead_of(committed)) {
             effects.send_at_once(view.leader, Message::PreVote { view }); // It promises nothing.
+        } else {
+            self.on_catch_up(view.leader, (committed.next(), Slot::LAST), effects);
         }
+    }
+
+    /// Whether a server that has committed up to this slot lacks more than a window of what is committed here, or needs a snapshot.
+    /// A follower that keeps up lacks no more.
+    pub fn is_far_ahead_of(&self, committed: Slot) -> bool {
+        let history = &self.durable.history;
+        let lacked = history.above(committed).take_while(|(slot, _)| *slot <= history.committed());
+        let mut bytes = 0;
+        committed < history.base()
+            || lacked.enumerate().any(|(before, (_, entry))| {
+                let is_full = before >= self.config.window || bytes >= self.config.window_bytes;
+                bytes += entry.command.size_bytes();
+                is_full
+            })
+    }
+
+    /// A server of a later epoch asks for a pre-vote, so that epoch may have no leader, and may need this server to elect one. It
+    /// asks every such sender for what it lacks, because any one of them may hear nobody.
+    ///
+    /// The view has not been attempted. So only its epoch is noted, and a lower view that is attempted there still is news.
+    pub(crate) fn on_pre_vote_request_of_later_epoch(&mut self, view: View, effects: &mut Effects<V>) {
+        self.seen = self.seen.max(View { number: 0, ..view });
+        self.reconcile(view.leader, view.epoch, effects);
     }
 
     pub(crate) fn on_pre_vote(
@@ -93,8 +116,11 @@ impl<V: Value, R: Rules> Replica<V, R> {
 
 #[cfg(test)]
 mod tests {
+    use alloc::vec::Vec;
+
     use super::*;
-    use crate::testing::{ME, MINE, NOW, OTHER, THIRD, fire, give, prepare, sent, start, three};
+    use crate::config::Config;
+    use crate::testing::{ME, MINE, NOW, OTHER, THIRD, fire, give, open, prepare, sent, start, three};
 
     fn request(view: View) -> Message<u8> {
         Message::PreVoteRequest { view, committed: Slot::NONE }
@@ -125,6 +151,38 @@ mod tests {
             |committed| sent(&give(&mut replica, OTHER, Message::PreVoteRequest { view, committed }));
         assert_eq!(answer(Slot(2)), [(OTHER, Message::SnapshotOffer { slot })]);
         assert_eq!(answer(slot), [(OTHER, Message::PreVote { view })]);
+    }
+
+    /// What a server that has committed three slots and misses a leader answers to one that has committed so many.
+    fn answer(config: Config, committed: u64) -> Vec<(ServerId, Message<u8>)> {
+        let (mut replica, view) = (start(config), View::new(1, OTHER));
+        give(&mut replica, THIRD, Message::Commit { first: Slot(1), commands: (1..=3).map(open).collect() });
+        fire(&mut replica, Timer::Election, NOW);
+        give(&mut replica, OTHER, request(view)); // This server goes first, once.
+        sent(&give(&mut replica, OTHER, Message::PreVoteRequest { view, committed: Slot(committed) }))
+    }
+
+    #[test]
+    fn a_server_that_lags_by_more_than_a_window_gets_the_chosen_values_instead_of_a_pre_vote() {
+        let two_values = Config { window_bytes: 2 * open(1).size_bytes(), ..three() };
+        for config in [Config { window: 2, ..three() }, two_values] {
+            let chosen = Message::Commit { first: Slot(1), commands: (1..=3).map(open).collect() };
+            assert_eq!(answer(config.clone(), 0), [(OTHER, chosen)]);
+            for committed in 1..=4 {
+                let view = View::new(1, OTHER);
+                assert_eq!(answer(config.clone(), committed), [(OTHER, Message::PreVote { view })]);
+            }
+        }
+    }
+
+    #[test]
+    fn a_server_that_missed_an_epoch_asks_each_of_its_candidates_and_not_only_the_highest() {
+        let mut replica = start(three());
+        let view = |number, leader| View { epoch: Slot(5), number, leader };
+        let asks = |to| [(to, Message::CatchUp { first: Slot(1), last: Slot::LAST })];
+        assert_eq!(sent(&give(&mut replica, THIRD, request(view(9, THIRD)))), asks(THIRD));
+        assert_eq!(sent(&give(&mut replica, OTHER, request(view(2, OTHER)))), asks(OTHER));
+        assert_eq!(sent(&give(&mut replica, OTHER, prepare(view(2, OTHER), 5))), asks(OTHER));
     }
 
     #[test]

@@ -219,7 +219,10 @@ impl<V: Value, R: Rules> Replica<V, R> {
         // It takes no part in an epoch before it knows all earlier slots. It asks for them also while it recovers:
         // those whom it asks may have been removed, and be gone.
         if let Some(view) = led.filter(|view| !self.rules.may_join(view.epoch, self.history().committed())) {
-            return self.hear_of_epoch(view, effects);
+            return match message {
+                Message::PreVoteRequest { .. } => self.on_pre_vote_request_of_later_epoch(view, effects),
+                _ => self.hear_of_epoch(view, effects),
+            };
         }
         // A server that has lost what it promised neither votes nor promises until it has recovered.
         if !self.takes_part() && !is_safe_while_recovering(&message) {

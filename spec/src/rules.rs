@@ -450,6 +450,14 @@ pub trait Rules {
         }
     }
 
+    /// May a server that misses a leader give its pre-vote to another?
+    ///
+    /// Not to one that `lags` behind it by more than a window. That one would answer nobody until it had caught up, while this one
+    /// could answer at once. Safety does not rest on it.
+    fn may_pre_vote(&self, lags: bool) -> bool {
+        !lags
+    }
+
     /// May a server that lost its disk vote, promise, grant, lead, or report to another recovering server?
     ///
     /// Not while it is `recovering` (K0). It does not know what it promised, and its report would be mistaken for a

@@ -46,6 +46,7 @@ const NOT_FOUND: &[(&str, &str)] = &[
         "thesis-holes-stay-open",
         "shows only if every later leader hears of a vote above the hole, and of none in it",
     ),
+    ("lagging-server-elected", "shows only if catching up takes longer than the silence that is allowed"),
     ("promises-below", "in the model, too, only the refinement falls"),
     (
         "vote-promises-nothing",

@@ -13,7 +13,9 @@ use thiserror::Error;
 use super::{Origin, shorten};
 
 /// The format's version. Version and magic number are read before anything else.
-const FORMAT: u8 = 6;
+const FORMAT: u8 = 7;
+/// The format before, which has the same bytes, and [other handlers](super::format_6).
+const FORMAT_6: u8 = 6;
 const MAGIC: [u8; 7] = *b"LEASTRC";
 /// Length and checksum of a frame.
 pub const FRAME_HEADER_BYTES: usize = 8;
@@ -148,7 +150,9 @@ pub enum Unreadable {
     #[error("it is not a server trace")]
     NoTrace,
     /// The file has a different format version.
-    #[error("it is in format {0}, and this program reads format {FORMAT}: use the version that wrote it")]
+    #[error(
+        "it is in format {0}, and this program reads formats {FORMAT_6} and {FORMAT}: use the version that wrote it"
+    )]
     Format(u8),
     /// The file was written by another release, whose handlers may behave differently.
     #[error("it was written by leasehold {0}, whose handlers may differ: verify it with that version")]
@@ -193,10 +197,14 @@ impl<'a> Frames<'a> {
             return Ok(Self { file, at: file.len() }); // The file had only just been created.
         }
         match file.strip_prefix(&MAGIC) {
-            Some([FORMAT, ..]) => Ok(Self { file, at: MAGIC.len() + 1 }),
+            Some([FORMAT | FORMAT_6, ..]) => Ok(Self { file, at: MAGIC.len() + 1 }),
             Some([format, ..]) => Err(Unreadable::Format(*format)),
             _ => Err(Unreadable::NoTrace),
         }
+    }
+
+    pub(super) fn is_format_6(&self) -> bool {
+        self.file.get(MAGIC.len()) == Some(&FORMAT_6)
     }
 
     /// The entries of the next frame; none at the end, or where a crash cut a write short.

@@ -13,6 +13,7 @@ use spec::{
 };
 
 use super::deeds::{Deed, Deeds};
+use super::format_6;
 use super::judge::{Clocks, Fault, Judge, Lease};
 use super::series::Series;
 use super::{Entry, Start, State, Time};
@@ -67,6 +68,7 @@ pub struct ServerRun {
     before: Disk,
     effects: Effects<Payload>,
     pub(super) clocks: Clocks,
+    pub(super) is_format_6: bool,
 }
 
 #[derive(Debug)]
@@ -113,6 +115,7 @@ impl ServerRun {
             before,
             effects: Effects::new(),
             clocks: Clocks::default(),
+            is_format_6: false,
         }
     }
 
@@ -276,6 +279,7 @@ impl ServerRun {
             }
         }
         group.now = now;
+        let input = if self.is_format_6 { format_6::equivalent(&group.replica, input) } else { input };
         group.replica.step(input, now, &mut self.effects);
         self.list(id);
         self.look_at(id, now, judge)

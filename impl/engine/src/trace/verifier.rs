@@ -62,7 +62,7 @@ impl Verifier {
         let mut frames = Frames::new(file)?;
         let Some(mut body) = frames.next_body()? else { return Ok(()) };
         let Some((origin, number)) = frames.entry::<(Origin, u64)>(&mut body)? else { return Ok(()) };
-        if origin.version != env!("CARGO_PKG_VERSION") {
+        if origin.version != env!("CARGO_PKG_VERSION") && !frames.is_format_6() {
             return Err(Unreadable::Version(origin.version));
         }
         let expected = *self.cluster.get_or_insert(origin.cluster);
@@ -91,6 +91,7 @@ impl Verifier {
         };
         let server = servers.entry(id).or_insert(server);
         server.next = number + 1;
+        server.replay.is_format_6 = frames.is_format_6();
         let mut inputs = 0;
         loop {
             while !server.has_failed

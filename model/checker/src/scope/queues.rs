@@ -1,7 +1,7 @@
 //! Scopes in which a limit of the handlers is reached, a queue fills, or something happens a second time.
 
 use super::features::{
-    CRASHES, FORWARDING, LEASES, LOST_DISKS, MEMBERS, PARTS, QUORUM_READS, SLOTS, SNAPSHOTS, VIEWS,
+    CRASHES, FORWARDING, LEASES, LOST_DISKS, MEMBERS, PARTS, PRE_VOTES, QUORUM_READS, SLOTS, SNAPSHOTS, VIEWS,
 };
 use super::{Limits, ONE_PACE, Scope};
 
@@ -32,6 +32,17 @@ pub(super) const QUEUES: &[Scope] = &[
         crashes_together: Some(1),
         recovery: true,
         probes: &[SLOTS, CRASHES, "a request waits for the window", "a request that waited is proposed"],
+        ..Scope::BASE
+    },
+    Scope {
+        name: "far-behind",
+        purpose: "a server lags by more than the window, and is not elected while another can answer at once",
+        candidates: Some(2),
+        pre_votes: true,
+        limits: Limits { window: Some(1), ..Limits::NONE },
+        recovery: true,
+        one_fault: true,
+        probes: &[SLOTS, PRE_VOTES, "chosen values are sent instead of a pre-vote"],
         ..Scope::BASE
     },
     Scope {

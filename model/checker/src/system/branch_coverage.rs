@@ -29,6 +29,9 @@ const DELIVERIES: &[Outcome] = &[
     ("Redirect", "ignored", |_| true),
     ("PreVoteRequest", "granted", |it| it.sends(|sent| matches!(sent, Message::PreVote { .. }))),
     ("PreVoteRequest", "answered with a snapshot", |it| it.offers()),
+    ("PreVoteRequest", "answered with chosen values", |it| {
+        it.sends(|sent| matches!(sent, Message::Commit { .. }))
+    }),
     ("PreVoteRequest", "refused", |it| it.refuses()),
     ("PreVoteRequest", "ignored", |_| true),
     ("PreVote", "the server stands", |it| it.writes(|record| matches!(record, Record::Attempt(_)))),

@@ -9,7 +9,8 @@
 //!
 //! A scope may also require this under one permanent [`Network`] fault: a server is gone, cannot receive or cannot send, or a
 //! link is cut one way. Each fault has its own schedule. The affected server and its clients are exempt; the others form a
-//! quorum connected in both directions, and must meet all requirements.
+//! quorum connected in both directions, and must meet all requirements. While a server is gone, no other may stand on the pre-vote of
+//! one that is more than a window ahead of it: it would lead, and answer nobody until it had caught up.
 //!
 //! Checking one schedule shows that no reachable state is wedged; it does not prove liveness.
 
@@ -21,7 +22,7 @@ use std::sync::{Mutex, RwLock};
 
 use foldhash::quality::FixedState;
 use foldhash::{HashMap, HashSet};
-use spec::{Role, ServerId, Slot, Span, Timer};
+use spec::{Message, Role, ServerId, Slot, Span, Timer};
 
 use crate::scope::{SERVERS_MAX, Scope, Value};
 use crate::state::intern::{Interner, Memo};
@@ -62,6 +63,8 @@ pub enum Stuck {
     Lost(Slot),
     /// The servers settled, but a new request was not served.
     NoProgress,
+    /// A server stood for election with the pre-vote of one that is more than a window ahead of it.
+    LaggingCandidate(ServerId),
 }
 
 impl std::fmt::Display for Stuck {
@@ -73,6 +76,12 @@ impl std::fmt::Display for Stuck {
             Self::MayNotVote(server) => write!(f, "server {server} still lacks what its disk lost"),
             Self::Lost(slot) => write!(f, "what was chosen in slot {slot} is not applied everywhere"),
             Self::NoProgress => write!(f, "a new request is not served"),
+            Self::LaggingCandidate(server) => {
+                write!(
+                    f,
+                    "server {server} stands for election, though it lags far behind one that could answer at once"
+                )
+            }
         }
     }
 }
@@ -268,6 +277,8 @@ struct Run<'a> {
     /// When each timer fires, if it is armed.
     timers: Vec<[Option<i64>; TIMERS.len()]>,
     mail: VecDeque<(i64, MessageRef)>,
+    /// The first server that stood although it lags.
+    lagging_candidate: Option<ServerId>,
     /// The trace, if requested.
     story: Option<Vec<Happened>>,
 }
@@ -281,6 +292,7 @@ impl<'a> Run<'a> {
             servers: servers.iter().map(|&server| liveness.afresh(server)).collect(),
             timers: vec![[None; TIMERS.len()]; servers.len()],
             mail: VecDeque::new(),
+            lagging_candidate: None,
             story: None,
         };
         let config = liveness.scope.config(ServerId(0));
@@ -320,6 +332,9 @@ impl<'a> Run<'a> {
                 }
             }
             self.advance(self.next_event().filter(|&next| next <= TIME_MAX).ok_or(stuck)?);
+            if let Some(server) = self.lagging_candidate {
+                return Err(Stuck::LaggingCandidate(server));
+            }
         };
         for (moment, time) in passed {
             let success = Success { takes: self.now - time + success.takes, ..success };
@@ -413,11 +428,28 @@ impl<'a> Run<'a> {
         if let Some(story) = self.story.as_mut().filter(|_| told) {
             story.push(Happened { time: self.now, server: id(server), input, local });
         }
+        if self.stands_lagging(server, input, local.node) {
+            self.lagging_candidate.get_or_insert(id(server));
+        }
         self.servers[server] = local.node;
         self.mail.extend(local.sent.iter().map(|&message| (self.now + LATENCY, message)));
         for &(timer, after, spread) in &local.armed {
             self.arm(server, timer, after, spread);
         }
+    }
+
+    /// Whether the input is a pre-vote on which a server stands, from one that is far ahead of it. Where a third server takes part,
+    /// the sender may have got ahead since it sent that.
+    fn stands_lagging(&self, server: usize, input: Input, after: NodeRef) -> bool {
+        let (Network::Gone(_), 3, Input::Deliver(envelope)) = (self.network, self.servers.len(), input)
+        else {
+            return false;
+        };
+        matches!(envelope.message, Message::PreVote { .. })
+            && after.durable.attempted > self.servers[server].durable.attempted
+            && self.servers[usize::from(envelope.from.0)]
+                .replica
+                .is_far_ahead_of(after.replica.history().committed())
     }
 
     fn arm(&mut self, server: usize, timer: Timer, after: Span, spread: Span) {

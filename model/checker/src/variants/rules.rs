@@ -382,6 +382,11 @@ rules! {
     }
 
     #[outcomes(true => "yes", false => "no")]
+    fn may_pre_vote(&self, lags: bool) -> bool {
+        *self == Self::LaggingServerElected || Paxos.may_pre_vote(lags)
+    }
+
+    #[outcomes(true => "yes", false => "no")]
     fn takes_part(&self, recovering: bool) -> bool {
         *self == Self::VotesWhileRecovering || Paxos.takes_part(recovering)
     }

@@ -1105,6 +1105,16 @@ table![
         refused: "confirm.quorum",
         ..BASE
     },
+    LaggingServerElected {
+        name: "lagging-server-elected",
+        deviation: "a server gives its pre-vote to one that lags far behind it, which then leads and answers nobody",
+        source: "found by the torture",
+        rule: "may_pre_vote",
+        scope: "far-behind",
+        falls: Some("recoverability"),
+        refused: "(safe: clients wait)",
+        ..BASE
+    },
 ];
 
 /// The table in Markdown, as it appears between the markers in `model/README.md`.

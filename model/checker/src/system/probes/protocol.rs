@@ -283,6 +283,13 @@ pub(super) const PROTOCOL: &[Probe] = &[
         witnessed: |step| matches!(step.message(), Some(Message::PreVoteRequest { .. })) && step.offers(),
     },
     Probe {
+        name: "chosen values are sent instead of a pre-vote",
+        witnessed: |step| {
+            matches!(step.message(), Some(Message::PreVoteRequest { .. }))
+                && step.sends(|sent| matches!(sent, Message::Commit { .. }))
+        },
+    },
+    Probe {
         name: "a lagging server is brought up to date by a snapshot",
         witnessed: |step| !matches!(step.input, Input::Crash(_)) && step.restores(),
     },
