@@ -18,7 +18,7 @@ pub fn bytes_on_disk(directory: &Path) -> BytesOnDisk {
     files.fold(BytesOnDisk::default(), |mut bytes, file| {
         let size = file.metadata().map_or(0, |metadata| metadata.len());
         match file.path().extension().and_then(OsStr::to_str) {
-            Some("log") => bytes.log += size,
+            Some("log" | "spare") => bytes.log += size,
             Some("snapshot") => bytes.snapshots += size,
             _ => {}
         }

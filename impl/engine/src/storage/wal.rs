@@ -10,7 +10,7 @@
 //! before it may vote. If no summary follows the damage, the log is rejected and left unchanged.
 //!
 //! Each group's [snapshots](crate::storage::snapshot) are stored next to the log. Whole segments before the second newest
-//! snapshot are removed. A log may use background threads: one syncs records, one preallocates the next segment, and one writes
+//! snapshot are trimmed, and their files reused. A log may use background threads: one syncs records, one preallocates the next segment, and one writes
 //! snapshots and removes the files that they make obsolete.
 //!
 //! A separate file stores the [settings](Settings) that the data was written with; a start with other settings is rejected.
@@ -41,12 +41,16 @@ mod lock;
 mod overlap_tests;
 mod preallocation;
 mod replay;
+#[cfg(test)]
+mod reuse_tests;
+mod sector_sums;
 mod segment;
 mod settings;
 mod snapshot_writer;
 #[cfg(test)]
 mod snapshot_writer_tests;
 mod snapshots;
+mod spares;
 mod summary;
 #[cfg(test)]
 mod tests;
@@ -62,7 +66,7 @@ use background::Background;
 pub use begin::set_aside;
 pub use damage::DamagedRange;
 pub use error::{Damage, LogError};
-use format::{FRAME_HEADER_BYTES, FrameKind, Label, Position, SegmentHeader};
+use format::{FRAME_HEADER_BYTES, FrameKind, Label, Position, SEGMENT_HEADER_BYTES, SegmentHeader};
 pub use inspect::{Examination, examine};
 pub use lock::Holder;
 use preallocation::Preallocated;
@@ -76,6 +80,7 @@ pub use settings::{check_settings, noted as noted_settings};
 use snapshot_writer::SnapshotWriter;
 pub use snapshots::SnapshotSummary;
 use snapshots::{DataDir, Marks};
+use spares::Spares;
 use summary::Totals;
 #[doc(hidden)]
 pub use summary::stand_in;
@@ -116,6 +121,9 @@ pub struct Log {
     segment: Segment,
     /// The next segment's file.
     preallocated: Preallocated,
+    /// Whether the next segment is preallocated, and so trimmed ones are of use.
+    reuses_segments: bool,
+    spares: Spares,
     /// The log's position, excluding buffered records.
     position: Position,
     /// The next frame: room for its header, then the records that were appended since the last sync.
@@ -182,6 +190,8 @@ impl Log {
             return Err(no_log());
         }
         preallocation::remove_left(dir).map_err(LogError::disk(dir, 0, "remove an uninitialised segment"))?;
+        spares::remove_left(dir).map_err(LogError::disk(dir, 0, "remove a spare segment"))?;
+        let spares = Spares::default();
         let mut log = Self {
             dir: dir.to_owned(),
             identity,
@@ -199,7 +209,9 @@ impl Log {
             writer: None,
             is_writing: false,
             trims: None,
-            snapshot_writer: SnapshotWriter::new(DataDir { dir: dir.to_owned(), identity }),
+            snapshot_writer: SnapshotWriter::new(DataDir { dir: dir.to_owned(), identity }, spares.clone()),
+            reuses_segments: false,
+            spares,
             former: Vec::new(),
             is_poisoned: false,
             _lock: lock,
@@ -229,6 +241,7 @@ impl Log {
     pub fn write_behind(&mut self, wake: impl Fn() + Clone + Send + 'static) -> io::Result<()> {
         self.writer = Some(Writer::start(Box::new(wake.clone()))?);
         self.background = Some(Background::start(Box::new(wake.clone()))?);
+        self.reuses_segments = true;
         self.snapshot_writer.start(Box::new(wake))
     }
 
@@ -358,9 +371,9 @@ impl Log {
         self.is_poisoned = true; // until the write succeeds
         self.seal_write(records, summary);
         self.position.boots = boots;
-        let place = self.segment.place(self.frame.len());
+        let place = self.segment.place(&self.frame);
         if self.writer.is_some() && self.segment.is_half_full(&self.options) {
-            self.preallocated.begin(&self.dir, self.options.segment_bytes);
+            self.preallocated.begin(&self.dir, self.options.segment_bytes, &self.spares);
         }
         Ok(place)
     }
@@ -391,10 +404,17 @@ impl Log {
                 segment: self.segment.number + 1,
                 start: self.position,
             };
-            self.segment = match self.preallocated.take() {
+            self.segment.cut_off_remains()?;
+            // A longer write would run into a reused file's trailer.
+            let fits = (SEGMENT_HEADER_BYTES + self.frame.len()) as u64 <= self.options.segment_bytes;
+            let next = match fits.then(|| self.preallocated.take()).flatten() {
                 Some(file) => Segment::adopt(&self.dir, &header, file)?,
                 None => Segment::create(&self.dir, &header)?,
             };
+            let closed = mem::replace(&mut self.segment, next);
+            if let Some(sums) = closed.into_sums().filter(|_| self.reuses_segments) {
+                self.spares.note_closed(header.segment - 1, sums);
+            }
         }
         self.segment.fill_ahead(self.frame.len(), &self.options)
     }
@@ -417,6 +437,16 @@ impl Log {
     }
 }
 
+/// Leaves only frames and zeros, so that a release that does not reuse segments can open the log.
+impl Drop for Log {
+    fn drop(&mut self) {
+        self.trims = None;
+        if !std::thread::panicking() && self.end_sync(true).is_ok() {
+            let _ = self.segment.cut_off_remains(); // If this fails, the next start does it.
+        }
+    }
+}
+
 /// Creates or reopens the last segment for writing.
 fn open_segment(dir: &Path, identity: Identity, replay: &Replay) -> Result<Segment, LogError> {
     if replay.end == 0 {
@@ -424,8 +454,8 @@ fn open_segment(dir: &Path, identity: Identity, replay: &Replay) -> Result<Segme
         let header = SegmentHeader { identity, incarnation, segment, start };
         return Segment::create(dir, &header);
     }
-    let Replay { segment, end, last_write, torn, .. } = replay;
-    Segment::reopen(dir, identity, *segment, *end as u64, last_write, torn.is_some())
+    let Replay { segment, end, last_write, torn, is_reused, .. } = replay;
+    Segment::reopen(dir, identity, *segment, *end as u64, last_write, torn.is_some() || *is_reused)
 }
 
 impl From<LogError> for StorageError {

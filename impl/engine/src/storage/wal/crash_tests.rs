@@ -210,7 +210,7 @@ fn power_may_fail_after_any_system_call_also_where_the_next_segment_was_made_ahe
     let mut adopted = 0;
     power_may_fail(OPTIONS, 12, |log, home| {
         if !log.preallocated.is_there() {
-            log.preallocated.make(home, OPTIONS.segment_bytes).unwrap();
+            log.preallocated.make(home, OPTIONS.segment_bytes, &log.spares).unwrap();
             adopted += 1;
         }
     });

@@ -1,6 +1,6 @@
 //! Direct I/O: `O_DIRECT` and `O_DSYNC` bypass the page cache and sync in the same call. This takes about half the CPU time of a
 //! cached write plus `fdatasync`, and has lower latency. A direct write consists of whole pages, so it rewrites the existing data
-//! in its first page and the existing zeros in its last: only the new bytes change.
+//! in its first page, and fills the rest of its last with zeros.
 
 use std::fs::{File, OpenOptions};
 use std::io;
@@ -38,7 +38,7 @@ impl Direct {
         Some(Self { path: path.to_owned(), file, pages, head: head.len() })
     }
 
-    /// Durably writes `bytes` at `offset`, where the previous write ended, provided that the file is zero-filled to the end of
+    /// Durably writes `bytes` at `offset`, where the previous write ended, provided that the file reaches to the end of
     /// the last page (`is_room`). Returns false if the caller must write them another way.
     pub(super) fn write(&mut self, bytes: &[u8], offset: u64, is_room: bool) -> io::Result<bool> {
         let end = self.head + bytes.len();

@@ -126,7 +126,7 @@ fn a_log_goes_on_where_no_segment_can_be_made_ahead() {
 fn a_segment_that_was_made_ahead_and_not_begun_is_removed_at_the_next_start() {
     let dir = tempfile::tempdir().unwrap();
     let (mut log, _) = open(dir.path(), SMALL).unwrap();
-    log.preallocated.make(dir.path(), SMALL.segment_bytes).unwrap();
+    log.preallocated.make(dir.path(), SMALL.segment_bytes, &log.spares).unwrap();
     append_and_sync(&mut log, &vec![vote(1, 30)]);
     drop(log);
     assert_eq!(fs::read(left_over(dir.path())).unwrap(), [0; 8192]);

@@ -1,14 +1,28 @@
-//! Preallocates the next segment: a thread zero-fills it while the current one is written, so that no sync waits for space. The
-//! file has a temporary name until it becomes a segment, and any leftover is removed at start-up.
+//! Preallocates the next segment while the current one is written, so that no sync waits for space. A thread prepares a
+//! [spare](super::spares) for it, or else fills a new file with zeros. The file has a temporary name until it becomes a segment, and
+//! any leftover is removed at start-up.
 
 use std::io;
 use std::mem;
+use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::{self, JoinHandle};
 
+use super::direct::PAGE_BYTES;
 use super::file::{self, DataFile};
+use super::spares::{Spare, Spares};
+
+/// The file for the next segment.
+#[derive(Debug)]
+pub(super) struct NextFile {
+    pub(super) file: DataFile,
+    /// How many bytes of it a segment may write.
+    pub(super) bytes: u64,
+    /// Whether those hold an earlier segment, and a trailer follows them. Otherwise they are zeros.
+    pub(super) is_reused: bool,
+}
 
 /// A preallocated file, ready or in progress.
 #[derive(Debug, Default)]
@@ -17,7 +31,7 @@ pub(super) enum Preallocated {
     None,
     Making(Preallocator),
     #[cfg(test)]
-    Made(DataFile),
+    Made(NextFile),
     /// The disk was full or failed. The next segment is created on demand, which reports the error.
     Failed,
 }
@@ -26,19 +40,20 @@ pub(super) enum Preallocated {
 #[derive(Debug)]
 pub(super) struct Preallocator {
     stops: Arc<AtomicBool>,
-    thread: Option<JoinHandle<io::Result<DataFile>>>,
+    thread: Option<JoinHandle<io::Result<NextFile>>>,
 }
 
 impl Preallocated {
     /// Starts preallocating a file of `bytes` bytes, unless that has already started or failed.
-    pub(super) fn begin(&mut self, dir: &Path, bytes: u64) {
+    pub(super) fn begin(&mut self, dir: &Path, bytes: u64, spares: &Spares) {
         if matches!(self, Self::None) {
-            *self = Preallocator::start(path_in(dir), bytes).map_or(Self::Failed, Self::Making);
+            *self =
+                Preallocator::start(path_in(dir), bytes, spares.take()).map_or(Self::Failed, Self::Making);
         }
     }
 
     /// Takes the file if it is ready. Another may then be started.
-    pub(super) fn take(&mut self) -> Option<DataFile> {
+    pub(super) fn take(&mut self) -> Option<NextFile> {
         match mem::take(self) {
             Self::None | Self::Failed => None,
             #[cfg(test)]
@@ -59,17 +74,17 @@ impl Preallocated {
 
     /// Preallocates synchronously.
     #[cfg(test)]
-    pub(super) fn make(&mut self, dir: &Path, bytes: u64) -> io::Result<()> {
-        *self = Self::Made(make(&path_in(dir), bytes, &AtomicBool::new(false))?);
+    pub(super) fn make(&mut self, dir: &Path, bytes: u64, spares: &Spares) -> io::Result<()> {
+        *self = Self::Made(make(&path_in(dir), bytes, spares.take(), &AtomicBool::new(false))?);
         Ok(())
     }
 }
 
 impl Preallocator {
-    fn start(path: PathBuf, bytes: u64) -> io::Result<Self> {
+    fn start(path: PathBuf, bytes: u64, spare: Option<Spare>) -> io::Result<Self> {
         let stops = Arc::new(AtomicBool::new(false));
         let stop = Arc::clone(&stops);
-        let run = move || make(&path, bytes, &stop);
+        let run = move || make(&path, bytes, spare, &stop);
         let thread = Some(thread::Builder::new().name("next segment".into()).spawn(run)?);
         Ok(Self { stops, thread })
     }
@@ -78,7 +93,7 @@ impl Preallocator {
         self.thread.as_ref().is_none_or(JoinHandle::is_finished)
     }
 
-    fn finish(mut self) -> io::Result<DataFile> {
+    fn finish(mut self) -> io::Result<NextFile> {
         let ended = self.thread.take().and_then(|thread| thread.join().ok());
         ended.unwrap_or_else(|| Err(io::Error::other("the thread that fills the next segment has panicked")))
     }
@@ -95,12 +110,27 @@ impl Drop for Preallocator {
 }
 
 /// Creates the file. Removes it on failure, because it may occupy the last free space.
-fn make(path: &Path, bytes: u64, stops: &AtomicBool) -> io::Result<DataFile> {
-    let made = DataFile::create_filled(path.to_owned(), bytes, || !stops.load(Ordering::Relaxed));
+fn make(path: &Path, bytes: u64, spare: Option<Spare>, stops: &AtomicBool) -> io::Result<NextFile> {
+    let made = match spare {
+        Some(spare) => reuse(path, bytes, spare),
+        None => DataFile::create_filled(path.to_owned(), bytes, || !stops.load(Ordering::Relaxed))
+            .map(|file| NextFile { file, bytes, is_reused: false }),
+    };
     if made.is_err() {
         let _ = file::remove(path); // If this fails, the next start removes it.
     }
     made
+}
+
+/// Brings a spare to its full length, and adds the trailer that says what it holds.
+fn reuse(path: &Path, bytes: u64, Spare { path: spare, sums }: Spare) -> io::Result<NextFile> {
+    file::rename(&spare, path)?;
+    let file = DataFile::open(path.to_owned())?;
+    let bytes = bytes.max(sums.bytes()).next_multiple_of(PAGE_BYTES as u64);
+    file.fill(sums.bytes(), bytes)?;
+    file.write_all_at(&sums.into_trailer(bytes), bytes)?;
+    file.sync()?;
+    Ok(NextFile { file, bytes, is_reused: true })
 }
 
 /// Removes a preallocated file left by an earlier process.

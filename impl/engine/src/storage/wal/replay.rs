@@ -8,6 +8,8 @@
 //! - **damage** otherwise: it was fully written, so its records may have been acknowledged, and a server that forgot them could
 //!   break its commitments.
 //!
+//! In a reused segment, [unwritten sectors](super::sector_sums) are turned into zeros first.
+//!
 //! Only a torn frame may be removed. [`damage`](super::damage) finds the extent of damage and the records lost. Nothing here
 //! changes a file, so [`super::examine`] and [`super::Log::open`] share this code.
 
@@ -23,6 +25,7 @@ use super::format::{
     FRAME_HEADER_BYTES, FrameHeader, FrameKind, HeaderError, Position, SECTOR_BYTES, SEGMENT_HEADER_BYTES,
     SegmentHeader, VERSION, is_zero, seed,
 };
+use super::sector_sums::SectorSums;
 use super::segment::{path_of, read, segments_in};
 use super::snapshots::Marks;
 use super::summary::{Summary, Totals};
@@ -90,6 +93,8 @@ pub(super) struct Replay {
     pub(super) segment: u64,
     /// Where its next write goes, in bytes; 0 if not even its header was written.
     pub(super) end: usize,
+    /// Whether its file holds an earlier segment after `end`.
+    pub(super) is_reused: bool,
     /// The last write, or the header, before `end`: the only data that may not be durable yet.
     pub(super) last_write: Vec<u8>,
     /// The length of the frame of records whose summary comes next; 0 if none does.
@@ -124,7 +129,13 @@ pub(super) fn replay_into(replay: &mut Replay, dir: &Path, identity: Identity) -
         }
         expected = segment + 1;
         let path = path_of(dir, segment);
-        let bytes = read(&path)?;
+        let mut bytes = read(&path)?;
+        let former = SectorSums::split_off(&mut bytes);
+        if let Some(former) = &former {
+            let seed = seed(identity, segment);
+            former.blank(&mut bytes, |bytes, offset| Some(whole_frame(bytes, offset, seed)?.frame_bytes()));
+        }
+        replay.is_reused = former.is_some();
         replay.segment = segment;
         let is_last = Some(&segment) == segments.last();
         Reader { path, bytes: &bytes, identity, is_last, is_first: segment == first, offset: 0, replay }

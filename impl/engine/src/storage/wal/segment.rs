@@ -12,7 +12,9 @@ use rustix::io::Errno;
 use super::direct::{Direct, PAGE_BYTES};
 use super::error::LogError;
 use super::file::{self, DataFile};
-use super::format::{SEGMENT_HEADER_BYTES, SegmentHeader, seed};
+use super::format::{SECTOR_BYTES, SEGMENT_HEADER_BYTES, SegmentHeader, seed};
+use super::preallocation::NextFile;
+use super::sector_sums::SectorSums;
 use crate::storage::identity::Identity;
 
 /// Placeholder for unreadable bytes.
@@ -44,8 +46,12 @@ pub(super) struct Segment {
     pub(super) seed: u32,
     /// Where the next frame goes, in bytes.
     pub(super) offset: u64,
-    /// How long the file is, zeros written ahead included.
+    /// How far writes may go without making the file longer.
     file_bytes: u64,
+    /// Whether the file holds an earlier segment after `offset`, and a [trailer](super::sector_sums).
+    is_reused: bool,
+    /// Of all that it holds up to `offset`; none if an earlier process wrote some of that.
+    sums: Option<SectorSums>,
     /// The direct I/O handle, if supported. The [`Place`] holds it during a write.
     direct: Option<Direct>,
 }
@@ -56,8 +62,9 @@ pub(super) struct Place {
     file: Arc<DataFile>,
     direct: Option<Direct>,
     offset: u64,
-    /// Whether the file has zeros up to the end of the last page.
+    /// Whether the file reaches to the end of the last page.
     is_room: bool,
+    is_reused: bool,
 }
 
 impl Place {
@@ -73,6 +80,12 @@ impl Place {
             ))?
         {
             return Ok(());
+        }
+        if self.is_reused {
+            // Former content is recognised by whole sectors, so none of it may stay in the last one.
+            let end = self.offset + frames.len() as u64;
+            let rest = usize::try_from(end.next_multiple_of(SECTOR_BYTES as u64) - end).unwrap_or(0);
+            return write_durably(&self.file, &[frames, &[0; SECTOR_BYTES][..rest]].concat(), self.offset);
         }
         write_durably(&self.file, frames, self.offset)
     }
@@ -94,18 +107,25 @@ impl Segment {
             seed: seed(header.identity, header.segment),
             offset,
             file_bytes: offset,
+            is_reused: false,
+            sums: Some(sums_of(&header_bytes)),
         };
         sync_directory(dir)?; // or the file may be gone after a crash, with all that it holds
         Ok(segment)
     }
 
-    /// Turns a zero-filled file into the segment for `header`.
-    pub(super) fn adopt(dir: &Path, header: &SegmentHeader, spare: DataFile) -> Result<Self, LogError> {
-        let file_bytes = spare.bytes().map_err(LogError::disk(&spare.path, 0, "read the file's length"))?;
+    /// Turns a preallocated file into the segment for `header`.
+    pub(super) fn adopt(dir: &Path, header: &SegmentHeader, next: NextFile) -> Result<Self, LogError> {
+        let NextFile { file, bytes: file_bytes, is_reused } = next;
         let header_bytes = header.encode();
         let is_room = file_bytes >= PAGE_BYTES as u64;
-        let mut place =
-            Place { direct: Direct::open(&spare.path, &[]), file: Arc::new(spare), offset: 0, is_room };
+        let mut place = Place {
+            direct: Direct::open(&file.path, &[]),
+            file: Arc::new(file),
+            offset: 0,
+            is_room,
+            is_reused,
+        };
         place.write(&header_bytes)?;
         let path = path_of(dir, header.segment);
         let renamed = file::rename(&place.file.path, &path);
@@ -119,10 +139,12 @@ impl Segment {
             seed: seed(header.identity, header.segment),
             offset: header_bytes.len() as u64,
             file_bytes,
+            is_reused,
+            sums: Some(sums_of(&header_bytes)),
         })
     }
 
-    /// Opens the segment to append at `offset`, truncating it there if it is `torn`.
+    /// Opens the segment to append at `offset`, truncating it there if it `has_remains`: of a torn write, or of an earlier segment.
     ///
     /// The last write before `offset` was read, but perhaps from the page cache only: the process may have
     /// ended before its sync, or after a sync that failed and left the pages marked clean. So it is written
@@ -133,20 +155,46 @@ impl Segment {
         number: u64,
         offset: u64,
         last_write: &[u8],
-        torn: bool,
+        has_remains: bool,
     ) -> Result<Self, LogError> {
         let path = path_of(dir, number);
         let file =
             DataFile::open(path.clone()).map_err(LogError::disk(&path, 0, "open the segment for writing"))?;
-        if torn {
-            file.cut(offset).map_err(LogError::disk(&path, offset, "cut off the torn write"))?;
+        if has_remains {
+            file.cut(offset).map_err(LogError::disk(&path, offset, "cut off what follows the last write"))?;
         }
         let file_bytes = file.bytes().map_err(LogError::disk(&path, 0, "read the segment's length"))?;
         write_durably(&file, last_write, offset - last_write.len() as u64)?;
         sync_directory(dir)?;
         let direct = last_page(&path, offset).ok().and_then(|page| Direct::open(&path, &page));
         let file = Arc::new(file);
-        Ok(Self { file, number, seed: seed(identity, number), offset, file_bytes, direct })
+        Ok(Self {
+            file,
+            number,
+            seed: seed(identity, number),
+            offset,
+            file_bytes,
+            is_reused: false,
+            sums: None,
+            direct,
+        })
+    }
+
+    /// Cuts off what a reused file has left of an earlier segment. No write may be in flight, or have failed.
+    pub(super) fn cut_off_remains(&mut self) -> Result<(), LogError> {
+        if !self.is_reused {
+            return Ok(());
+        }
+        let (path, offset) = (&self.file.path, self.offset);
+        self.file.cut(offset).map_err(LogError::disk(path, offset, "cut off what follows the last write"))?;
+        self.file.sync().map_err(LogError::disk(path, offset, "sync the segment's length"))?;
+        (self.file_bytes, self.is_reused) = (offset, false);
+        Ok(())
+    }
+
+    /// The checksums of all that it holds, if they are known.
+    pub(super) fn into_sums(self) -> Option<SectorSums> {
+        self.sums
     }
 
     /// Whether to roll over before writing a frame of `frame_bytes`. A frame longer than a segment gets one to itself.
@@ -172,19 +220,32 @@ impl Segment {
         Ok(())
     }
 
-    /// Reserves the next `bytes` bytes. Call [`Self::finish_write`] once they are written.
-    pub(super) fn place(&mut self, bytes: usize) -> Place {
+    /// Reserves the place for the next frames. Call [`Self::finish_write`] once they are written.
+    pub(super) fn place(&mut self, frames: &[u8]) -> Place {
         let offset = self.offset;
-        self.offset += bytes as u64;
+        self.offset += frames.len() as u64;
+        self.sums.iter_mut().for_each(|sums| sums.append(frames));
         let is_room = self.offset.next_multiple_of(PAGE_BYTES as u64) <= self.file_bytes;
         self.file_bytes = self.file_bytes.max(self.offset);
-        Place { file: Arc::clone(&self.file), direct: self.direct.take(), offset, is_room }
+        Place {
+            file: Arc::clone(&self.file),
+            direct: self.direct.take(),
+            offset,
+            is_room,
+            is_reused: self.is_reused,
+        }
     }
 
     /// Takes the direct I/O handle back after a completed write.
     pub(super) fn finish_write(&mut self, place: Place) {
         self.direct = place.direct;
     }
+}
+
+fn sums_of(header: &[u8]) -> SectorSums {
+    let mut sums = SectorSums::default();
+    sums.append(header);
+    sums
 }
 
 fn write_durably(file: &DataFile, bytes: &[u8], offset: u64) -> Result<(), LogError> {

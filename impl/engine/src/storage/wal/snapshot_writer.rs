@@ -9,6 +9,7 @@ use std::{fmt, io};
 use super::error::LogError;
 use super::segment::Wake;
 use super::snapshots::{self, DataDir, Marks};
+use super::spares::Spares;
 use crate::state_machine::Frozen;
 use crate::storage::WrittenSnapshot;
 use crate::storage::snapshot::Content;
@@ -38,11 +39,11 @@ impl DataDir {
         WrittenSnapshot { group, content: head, result: result.map_err(|error| error.to_string()) }
     }
 
-    fn carry_out(&self, job: Job) -> Done {
+    fn carry_out(&self, job: Job, spares: &Spares) -> Done {
         match job {
             Job::Write(group, content) => Done::Written(self.write(group, content)),
             Job::WriteFrozen(group, head, state) => Done::Written(self.write_frozen(group, head, state)),
-            Job::Trim(marks) => Done::Trimmed(snapshots::trim(&self.dir, &marks)),
+            Job::Trim(marks) => Done::Trimmed(snapshots::trim(&self.dir, &marks, spares)),
         }
     }
 }
@@ -50,6 +51,7 @@ impl DataDir {
 /// Runs jobs one at a time, in order, either on the thread or synchronously.
 pub(super) struct SnapshotWriter {
     directory: DataDir,
+    spares: Spares,
     /// Results of synchronous writes.
     written: VecDeque<WrittenSnapshot>,
     worker: Option<Worker>,
@@ -57,13 +59,13 @@ pub(super) struct SnapshotWriter {
 
 impl SnapshotWriter {
     /// Creates a synchronous writer.
-    pub(super) fn new(directory: DataDir) -> Self {
-        Self { directory, written: VecDeque::new(), worker: None }
+    pub(super) fn new(directory: DataDir, spares: Spares) -> Self {
+        Self { directory, spares, written: VecDeque::new(), worker: None }
     }
 
     /// Starts the background thread, which calls `wake` after each job.
     pub(super) fn start(&mut self, wake: Wake) -> io::Result<()> {
-        self.worker = Some(Worker::start(self.directory.clone(), wake)?);
+        self.worker = Some(Worker::start(self.directory.clone(), self.spares.clone(), wake)?);
         Ok(())
     }
 
@@ -86,7 +88,7 @@ impl SnapshotWriter {
     pub(super) fn trim(&mut self, marks: Marks) -> Result<(), LogError> {
         match &self.worker {
             Some(worker) => worker.submit(Job::Trim(marks)),
-            None => snapshots::trim(&self.directory.dir, &marks)?,
+            None => snapshots::trim(&self.directory.dir, &marks, &self.spares)?,
         }
         Ok(())
     }
@@ -119,7 +121,7 @@ struct Worker {
 }
 
 impl Worker {
-    fn start(directory: DataDir, wake: Wake) -> io::Result<Self> {
+    fn start(directory: DataDir, spares: Spares, wake: Wake) -> io::Result<Self> {
         let (jobs, to_do) = mpsc::channel();
         let (tell, done) = mpsc::channel();
         let run = move || {
@@ -130,8 +132,11 @@ impl Worker {
                 if has_failed && matches!(job, Job::Trim(_)) {
                     continue;
                 }
-                let done = directory.carry_out(job);
+                let done = directory.carry_out(job, &spares);
                 has_failed = matches!(&done, Done::Written(written) if written.result.is_err());
+                if has_failed {
+                    spares.keep(0); // The next attempt may need their room.
+                }
                 if tell.send(done).is_err() {
                     return;
                 }

@@ -15,6 +15,7 @@ use spec::{Record, Slot};
 use super::error::LogError;
 use super::file::{self, DataFile};
 use super::segment::{path_of, segments_in, sync_directory};
+use super::spares::Spares;
 use crate::payload::Payload;
 use crate::state_machine::Frozen;
 use crate::storage::Blob;
@@ -161,9 +162,18 @@ fn write_unfinished(
 
 /// Removes the segments and snapshots before these marks, which no restart needs. Segments are removed one by one, oldest first,
 /// so that a crash leaves no gap.
-pub(super) fn trim(dir: &Path, marks: &Marks) -> Result<(), LogError> {
-    for segment in segments_in(dir)?.into_iter().take_while(|&at| at < marks.first_segment()) {
-        remove(dir, &path_of(dir, segment))?;
+pub(super) fn trim(dir: &Path, marks: &Marks, spares: &Spares) -> Result<(), LogError> {
+    let mut obsolete = segments_in(dir)?;
+    obsolete.retain(|&segment| segment < marks.first_segment());
+    for &segment in &obsolete {
+        let path = path_of(dir, segment);
+        let spare =
+            spares.retire(segment, &path).map_err(LogError::disk(&path, 0, "remove an obsolete file"))?;
+        sync_directory(dir)?;
+        spare.into_iter().for_each(|spare| spares.add(spare));
+    }
+    if !obsolete.is_empty() {
+        spares.keep(obsolete.len() + 1); // About as many are written until the next trim.
     }
     for (group, slot) in snapshots_in(dir)? {
         if slot < marks.first_slot(group) {
