@@ -21,7 +21,7 @@ use leasehold::exit::{Exit, Failure, print};
 
 use report::{Measurement, Report};
 use system::{Place, System};
-use work::{Kind, Work};
+use work::{KEYS, Kind, Work};
 
 const EXAMPLES: &str = "\
 Examples:
@@ -29,6 +29,7 @@ Examples:
   cargo run --release -p benches -- peers                           five rounds, twenty minutes
   cargo run --release -p benches -- peers --quick                   one short round, as a smoke test
   cargo run --release -p benches -- peers --only leasehold,etcd --rounds 3
+  cargo run --release -p benches -- peers --keys 1000000 --work updates --clients 256
   cargo run --release -p benches -- peers --work syncs --rounds 1   check that each system syncs to disk
 
 The table goes to standard output; peers.json, peers.csv and the plots go to --out.
@@ -55,6 +56,12 @@ pub(crate) struct Arguments {
     /// Only these workloads (default: all but `syncs`)
     #[arg(long, value_enum, value_delimiter = ',', value_name = "WORK,…")]
     work: Vec<Kind>,
+    /// Only the workloads with these numbers of clients
+    #[arg(long, value_delimiter = ',', value_name = "N,…")]
+    clients: Vec<usize>,
+    /// How many keys the clients choose from. Beyond 1,000, all are written before each measurement
+    #[arg(long, default_value_t = KEYS, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
+    keys: u64,
     /// Output directory
     #[arg(long, default_value = "target/peers", value_name = "DIR")]
     out: PathBuf,
@@ -78,13 +85,20 @@ impl Arguments {
 pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
     let (rounds, duration, warm_up) = arguments.settled();
     let systems = if arguments.only.is_empty() { System::ALL.to_vec() } else { arguments.only.clone() };
-    let works: Vec<Work> = Work::all(duration, warm_up)
+    let works: Vec<Work> = Work::all(duration, warm_up, arguments.keys)
         .into_iter()
         .filter(|work| match arguments.work.as_slice() {
             [] => work.kind != Kind::Syncs,
             chosen => chosen.contains(&work.kind),
         })
+        .filter(|work| arguments.clients.is_empty() || arguments.clients.contains(&work.clients))
         .collect();
+    if works.is_empty() {
+        return Err(Failure::usage(
+            "no such workload: updates have 1, 64, 256 or 1024 clients, reads and replacement 256, fail-over 16 or 1024, \
+             standstill 16, and syncs 1",
+        ));
+    }
     // Report missing programs before building anything.
     let mut report = Report::new(&systems, rounds, duration)?;
     let place = Place::prepare(arguments.data.as_deref(), &systems)?;

@@ -19,6 +19,7 @@ const SCHEMA: u32 = 1;
 const BASE: System = System::Leasehold;
 const P50: usize = 0;
 const P99: usize = 2;
+const P999: usize = 3;
 
 /// One workload on one system in one round.
 #[derive(Clone, Debug)]
@@ -131,6 +132,11 @@ impl Report {
             .filter(move |measurement| measurement.system == system && measurement.work == *work)
     }
 
+    /// How many keys every workload touched.
+    fn keys(&self) -> u64 {
+        self.measured.first().map_or(KEYS, |measurement| measurement.work.keys)
+    }
+
     pub(super) fn object(&self) -> Value {
         let systems: Vec<_> =
             self.systems.iter().map(|(system, version)| system_object(*system, version)).collect();
@@ -143,7 +149,7 @@ impl Report {
             "rounds": self.rounds,
             "seconds": self.seconds,
             "value_bytes": benches::VALUE_BYTES,
-            "keys": KEYS,
+            "keys": self.keys(),
             "systems": systems,
             "results": results,
         })
@@ -207,7 +213,17 @@ impl Report {
     pub(super) fn text(&self) -> String {
         let mut table = Table::new();
         table.load_style(NOTHING);
-        table.set_header(["WORK", "SYSTEM", "MEDIAN", "LEAST", "MOST", "p50, µs", "p99, µs", "LEASEHOLD IS"]);
+        table.set_header([
+            "WORK",
+            "SYSTEM",
+            "MEDIAN",
+            "LEAST",
+            "MOST",
+            "p50, µs",
+            "p99, µs",
+            "p99.9, µs",
+            "LEASEHOLD IS",
+        ]);
         for column in table.column_iter_mut().skip(2) {
             column.set_cell_alignment(CellAlignment::Right);
         }
@@ -221,10 +237,11 @@ impl Report {
         let mut text = table.trim_fmt();
         text += &format!(
             "\n\nUpdates and reads: operations a second. Fail-over: ms without a completed update after the leader was \
-             killed, or stood still, or a follower replaced. Syncs: of all servers, for each update.\nMedians of {} rounds of {} s each, {} servers, values of {} B; ratios are medians of each round's.",
+             killed, or stood still, or a follower replaced. Syncs: of all servers, for each update.\nMedians of {} rounds of {} s each, {} servers, {} keys, values of {} B; ratios are medians of each round's.",
             self.rounds,
             self.seconds,
             SERVERS,
+            self.keys(),
             benches::VALUE_BYTES
         );
         text += &format!("\n{}.\n", self.machine);
@@ -264,7 +281,7 @@ impl Row<'_> {
         Spread::of(self.outcomes.iter().map(|outcome| outcome.latency_us[quantile]))
     }
 
-    fn cells(&self, first: bool) -> [String; 8] {
+    fn cells(&self, first: bool) -> [String; 9] {
         let figure = self.figure().expect("a row has an outcome");
         let latency = |quantile| match self.work.kind {
             Kind::FailOver | Kind::Standstill | Kind::Syncs => String::new(),
@@ -284,6 +301,7 @@ impl Row<'_> {
             shown(figure.max),
             latency(P50),
             latency(P99),
+            latency(P999),
             self.ratio.map_or(String::new(), |ratio| format!("{ratio:.2} times as fast")),
         ]
     }

@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 pub(super) const QUANTILES: [(&str, f64); 5] =
     [("p50", 0.5), ("p90", 0.9), ("p99", 0.99), ("p999", 0.999), ("max", 1.0)];
 
-/// How many keys are touched.
+/// How many keys are touched by default.
 pub(super) const KEYS: u64 = 1000;
 
 /// Client counts during a fail-over: nearly idle, and saturating the machine.
@@ -55,6 +55,7 @@ impl Kind {
 pub(super) struct Work {
     pub(super) kind: Kind,
     pub(super) clients: usize,
+    pub(super) keys: u64,
     pub(super) warm_up: Duration,
     pub(super) duration: Duration,
     /// How long after the warm-up a server fails or is replaced.
@@ -63,11 +64,12 @@ pub(super) struct Work {
 
 impl Work {
     /// All workloads, in table order.
-    pub(super) fn all(duration: Duration, warm_up: Duration) -> Vec<Self> {
-        let work = |kind, clients| Self { kind, clients, warm_up, duration, struck_after: None };
+    pub(super) fn all(duration: Duration, warm_up: Duration, keys: u64) -> Vec<Self> {
+        let work = |kind, clients| Self { kind, clients, keys, warm_up, duration, struck_after: None };
         let fault = |kind, clients| Self {
             kind,
             clients,
+            keys,
             warm_up: BEFORE_FAULT,
             duration: BEFORE_FAULT + AFTER_FAULT,
             struck_after: Some(BEFORE_FAULT),
@@ -84,6 +86,7 @@ impl Work {
             Self {
                 kind: Kind::Replacement,
                 clients: 256,
+                keys,
                 warm_up: SETTLED,
                 duration: REPLACED_WITHIN,
                 // Keeps other disk activity out of the measurement.
@@ -92,6 +95,11 @@ impl Work {
             // No warm-up, so that syncs and updates are counted from the same moment.
             Self { warm_up: Duration::ZERO, ..work(Kind::Syncs, 1) },
         ]
+    }
+
+    /// Whether every key is given a value first. A few keys get theirs during the warm-up, unless they are only read.
+    pub(super) fn begins_filled(&self) -> bool {
+        self.kind == Kind::Reads || self.keys > KEYS
     }
 
     /// A human-readable name.

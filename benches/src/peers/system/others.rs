@@ -15,7 +15,7 @@ use serde_json::Value;
 use tempfile::TempDir;
 
 use super::super::syncs::Counter;
-use super::super::work::{KEYS, Kind, Outcome, Work, fail};
+use super::super::work::{Kind, Outcome, Work, fail};
 use super::{Place, SERVERS};
 
 /// The initial number of servers.
@@ -180,7 +180,7 @@ impl Processes {
         };
         value(&mut command, "--clients", &work.clients);
         value(&mut command, "--value-bytes", &benches::VALUE_BYTES);
-        value(&mut command, "--keys", &KEYS);
+        value(&mut command, "--keys", &work.keys);
         value(&mut command, "--warm-up", &work.warm_up.as_secs_f64());
         value(&mut command, "--seconds", &work.duration.as_secs_f64());
         value(&mut command, "--clients-per-connection", &CLIENTS_PER_SOCKET);
@@ -189,6 +189,9 @@ impl Processes {
         }
         if work.kind == Kind::Reads {
             command.arg("--reads");
+        }
+        if work.begins_filled() {
+            command.arg("--fill");
         }
         let processes: Vec<_> = self.children.iter().map(Child::id).collect();
         let counter = match work.kind {

@@ -14,20 +14,22 @@ use leasehold::testbed::{LocalServers, free_addresses};
 use spec::{Change, ServerId, ServerSet};
 
 use super::super::syncs::Counter;
-use super::super::work::{KEYS, Kind, Outcome, PART, QUANTILES, Work, fail};
+use super::super::work::{Kind, Outcome, PART, QUANTILES, Work, fail};
 use super::{Place, SERVERS};
 use crate::servers;
 
 /// How long a fresh cluster may take to answer.
 const FIRST_ANSWER_TIMEOUT: Duration = Duration::from_secs(20);
 const STATUS_TIMEOUT: Duration = Duration::from_secs(1);
+/// As in `peer-load`.
+const FILLED_AT_ONCE: usize = 1000;
 
 /// Measures one workload on three fresh servers.
 pub(super) fn measure(work: &Work, keys: bool, place: &Place) -> Result<Outcome, Failure> {
     let mut servers = servers::start(SERVERS, keys, "", place.data())?;
     let destination = servers.destination()?;
-    if work.kind == Kind::Reads {
-        fill(&destination).map_err(Failure::runtime)?;
+    if work.begins_filled() {
+        fill(&destination, work.keys).map_err(Failure::runtime)?;
     }
     let counter = match work.kind {
         Kind::Syncs => Some(Counter::attach(&servers.process_ids(), place.data(), true)?),
@@ -54,12 +56,14 @@ pub(super) fn measure(work: &Work, keys: bool, place: &Place) -> Result<Outcome,
         .with_syncs(counter.map(Counter::stop).transpose()?))
 }
 
-/// Populates every key, so that reads return a value.
-fn fill(destination: &Destination) -> Result<(), ClientError> {
+/// Gives every key a value.
+fn fill(destination: &Destination, keys: u64) -> Result<(), ClientError> {
     let store = Client::connect(destination)?.with_timeout(FIRST_ANSWER_TIMEOUT).store();
     let put = |key| store.put(format!("key {key}"), [b'v'; benches::VALUE_BYTES]);
-    let puts: Vec<_> = (0..KEYS).map(put).collect();
-    puts.into_iter().try_for_each(Pending::wait)
+    (0..keys).step_by(FILLED_AT_ONCE).try_for_each(|first| {
+        let puts: Vec<_> = (first..keys).take(FILLED_AT_ONCE).map(put).collect();
+        puts.into_iter().try_for_each(Pending::wait)
+    })
 }
 
 fn load_of(work: &Work) -> Load {
@@ -67,7 +71,7 @@ fn load_of(work: &Work) -> Load {
         clients: work.clients,
         value_bytes: benches::VALUE_BYTES,
         read_share: if work.kind == Kind::Reads { 1.0 } else { 0.0 },
-        keys: KEYS,
+        keys: work.keys,
         warm_up: work.warm_up,
         duration: work.duration,
         trace: work.struck_after.is_some(),

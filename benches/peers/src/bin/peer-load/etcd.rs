@@ -25,6 +25,8 @@ use crate::measured::{Measured, Progress};
 const ROTATE_AFTER: Duration = Duration::from_millis(5);
 /// Timeout for asking a server whether it leads.
 const LEADS_TIMEOUT: Duration = Duration::from_millis(500);
+/// The default of `--max-txn-ops`.
+const TXN_OPS_MAX: usize = 128;
 
 /// A subset of `etcdserverpb.PutRequest`.
 #[derive(Clone, PartialEq, Message)]
@@ -33,6 +35,20 @@ struct PutRequest {
     key: Vec<u8>,
     #[prost(bytes = "vec", tag = "2")]
     value: Vec<u8>,
+}
+
+/// A subset of `etcdserverpb.TxnRequest`. Without comparisons it succeeds.
+#[derive(Clone, PartialEq, Message)]
+struct TxnRequest {
+    #[prost(message, repeated, tag = "2")]
+    success: Vec<RequestOp>,
+}
+
+/// A subset of `etcdserverpb.RequestOp`.
+#[derive(Clone, PartialEq, Message)]
+struct RequestOp {
+    #[prost(message, optional, tag = "2")]
+    request_put: Option<PutRequest>,
 }
 
 /// A subset of `etcdserverpb.RangeRequest`. Linearizable, unless `serializable` (7) is set.
@@ -160,10 +176,13 @@ pub(crate) fn fill(server: SocketAddr, puts: Vec<Put>) -> io::Result<()> {
     runtime()?.block_on(async {
         let channel = channel(server);
         let mut all = JoinSet::new();
-        for Put { key, value } in puts {
+        let mut puts = puts.into_iter().map(|Put { key, value }| PutRequest { key, value }).peekable();
+        while puts.peek().is_some() {
             let channel = channel.clone();
+            let success =
+                puts.by_ref().take(TXN_OPS_MAX).map(|put| RequestOp { request_put: Some(put) }).collect();
             all.spawn(async move {
-                call::<_, Nothing>(&channel, "/etcdserverpb.KV/Put", PutRequest { key, value }).await
+                call::<_, Nothing>(&channel, "/etcdserverpb.KV/Txn", TxnRequest { success }).await
             });
         }
         let answers = all.join_all().await;

@@ -22,6 +22,8 @@ use serde_json::json;
 const TIMEOUT: Duration = Duration::from_secs(30);
 /// Interval between polls for a leader.
 const ASK_EVERY: Duration = Duration::from_millis(50);
+/// How many keys are given their first value together.
+const FILLED_AT_ONCE: usize = 1000;
 
 /// A load for a peer of Leasehold
 #[derive(Parser, Clone, Debug)]
@@ -50,6 +52,9 @@ struct Arguments {
     /// Read, instead of updating
     #[arg(long)]
     reads: bool,
+    /// Give every key a value first, as `--reads` does
+    #[arg(long)]
+    fill: bool,
     /// The length of a value
     #[arg(long, default_value_t = 256)]
     value_bytes: usize,
@@ -134,7 +139,7 @@ fn main() -> Result<(), String> {
             Protocol::Framed => framed::replace(servers, leader, old),
         });
     }
-    let leader = if arguments.reads { fill(&arguments)? } else { leader };
+    let leader = if arguments.reads || arguments.fill { fill(&arguments, leader)? } else { leader };
     let begin = Instant::now();
     let from = begin + Duration::from_secs_f64(arguments.warm_up);
     let until = from + Duration::from_secs_f64(arguments.seconds);
@@ -174,24 +179,29 @@ fn main() -> Result<(), String> {
     Ok(())
 }
 
-/// Populates every key, so that reads return a value. Returns the leader.
-fn fill(arguments: &Arguments) -> Result<usize, String> {
-    let deadline = Instant::now() + TIMEOUT;
-    loop {
-        let leader = await_leader(arguments)?;
-        let value = vec![b'v'; arguments.value_bytes];
-        let puts = (0..arguments.keys).map(|index| Put { key: key(index), value: value.clone() }).collect();
-        let filled = match arguments.protocol {
-            Protocol::Etcd => etcd::fill(arguments.servers[leader], puts),
-            Protocol::Framed => framed::fill(arguments.servers[leader], puts),
-        };
-        match filled {
-            Ok(()) => return Ok(leader),
-            // The leader may have changed.
-            Err(error) if Instant::now() > deadline => return Err(format!("keys without values: {error}")),
-            Err(_) => thread::sleep(ASK_EVERY),
+/// Gives every key a value. Returns the leader.
+fn fill(arguments: &Arguments, mut leader: usize) -> Result<usize, String> {
+    let value = vec![b'v'; arguments.value_bytes];
+    for first in (0..arguments.keys).step_by(FILLED_AT_ONCE) {
+        let deadline = Instant::now() + TIMEOUT;
+        loop {
+            let indices = (first..arguments.keys).take(FILLED_AT_ONCE);
+            let puts = indices.map(|index| Put { key: key(index), value: value.clone() }).collect();
+            let filled = match arguments.protocol {
+                Protocol::Etcd => etcd::fill(arguments.servers[leader], puts),
+                Protocol::Framed => framed::fill(arguments.servers[leader], puts),
+            };
+            match filled {
+                Ok(()) => break,
+                Err(error) if Instant::now() > deadline => {
+                    return Err(format!("keys without values: {error}"));
+                }
+                Err(_) => thread::sleep(ASK_EVERY),
+            }
+            leader = await_leader(arguments)?; // It may have changed.
         }
     }
+    Ok(leader)
 }
 
 /// Retries until success or timeout.
