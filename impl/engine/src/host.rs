@@ -258,6 +258,7 @@ impl<S: StateMachine> Host<S> {
         replies: &mut Vec<Reply>,
         mut recorder: Option<&mut Recorder>,
     ) -> Result<(), NotASnapshot> {
+        self.machine.note_time(now);
         let mut queued = std::mem::take(&mut self.queued);
         for delivery in queued.drain(..) {
             if let Some(recorder) = &mut recorder {

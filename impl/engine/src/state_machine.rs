@@ -45,6 +45,12 @@ pub trait StateMachine {
         None
     }
 
+    /// For machines that depend on time: the server's local clock, before it applies updates or answers queries. The answer to a
+    /// query may depend on it, and so may `pass_time`. The state and the results of updates must not.
+    fn note_time(&mut self, now: LocalTime) {
+        let _ = now;
+    }
+
     /// With one machine per group: the groups that should exist in addition to the configured ones, numbered after them. Each is
     /// an encoded [`Foundation`](crate::members::Foundation), which names its servers. Only one machine may return any, and its
     /// group must be on every server.
@@ -126,6 +132,10 @@ impl<S: StateMachine + ?Sized> StateMachine for Box<S> {
 
     fn pass_time(&mut self, server: ServerId, now: LocalTime) -> Option<Vec<u8>> {
         (**self).pass_time(server, now)
+    }
+
+    fn note_time(&mut self, now: LocalTime) {
+        (**self).note_time(now);
     }
 
     fn founded(&self) -> &[Vec<u8>] {

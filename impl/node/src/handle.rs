@@ -7,6 +7,7 @@ use leasehold_engine::host::{Applied, Done, NodeError};
 use leasehold_engine::payload::Payload;
 use leasehold_engine::status::Status;
 use leasehold_store::client::REQUEST_BYTES_MAX;
+use leasehold_store::kv::allowance;
 use leasehold_store::kv::router::Groups;
 use leasehold_transport::Waker;
 use spec::{Command, ServerId, Slot};
@@ -53,23 +54,24 @@ impl Handle {
     /// Many updates can be in flight, and they may be applied in any order. To order two, await the first before proposing the
     /// second.
     pub fn propose(&self, update: impl Into<Vec<u8>>) -> Pending<Applied> {
-        self.begin(update.into(), || NodeError::OutcomeUnknown, LocalRequest::Propose)
+        self.begin(update.into(), allowance::of_update, || NodeError::OutcomeUnknown, LocalRequest::Propose)
     }
 
     /// Queries the state machine. The response reflects every update acknowledged by any server before the call: it comes from
     /// the leader, to which this server forwards the query if necessary.
     pub fn read(&self, query: impl Into<Vec<u8>>) -> Pending<Vec<u8>> {
-        self.begin(query.into(), || NodeError::Stopped, LocalRequest::Read)
+        self.begin(query.into(), allowance::of_query, || NodeError::Stopped, LocalRequest::Read)
     }
 
     fn begin<T: Send + 'static>(
         &self,
         bytes: Vec<u8>,
+        allowance: fn(&[u8]) -> usize,
         if_stopped: fn() -> NodeError,
         request: impl FnOnce(u16, Payload, Done<T>) -> LocalRequest,
     ) -> Pending<T> {
         let (done, answer) = oneshot::channel();
-        if bytes.len() > REQUEST_BYTES_MAX {
+        if bytes.len() > REQUEST_BYTES_MAX && bytes.len() > REQUEST_BYTES_MAX + allowance(&bytes) {
             let _ = done.send(Err(NodeError::TooLong { bytes: bytes.len(), max: REQUEST_BYTES_MAX }));
         } else {
             self.send(request(self.group, bytes.into(), done));

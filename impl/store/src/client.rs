@@ -28,6 +28,7 @@ use spec::{Change, ServerId, Slot, Span};
 use thiserror::Error;
 use tokio::sync::oneshot;
 
+use crate::kv::allowance;
 use crate::kv::router::{Groups, Router};
 #[doc(hidden)]
 pub use link::Link;
@@ -446,7 +447,9 @@ fn too_long(operation: &Operation) -> Option<ClientError> {
         return None;
     };
     let (bytes, max) = (sent.len(), REQUEST_BYTES_MAX);
-    (bytes > max).then_some(ClientError::TooLong { bytes, max })
+    let allowance =
+        if matches!(operation, Operation::Propose(_)) { allowance::of_update } else { allowance::of_query };
+    (bytes > max && bytes > max + allowance(sent)).then_some(ClientError::TooLong { bytes, max })
 }
 
 fn span(duration: Duration) -> Span {

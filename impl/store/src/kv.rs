@@ -7,11 +7,17 @@
 //! changes.
 
 #[doc(hidden)]
+pub mod allowance;
+#[doc(hidden)]
 pub mod control;
+mod dialect;
+mod holds;
 mod leaf;
 mod lifetimes;
+mod observation;
 mod query;
 mod quota;
+mod recency;
 mod record;
 mod records;
 mod reply;
@@ -20,19 +26,24 @@ mod request;
 pub mod router;
 mod sharing;
 mod snapshot;
+mod stopwatch;
 mod store;
 #[cfg(test)]
 mod tests;
 mod transaction;
+mod views;
 
 use serde::Serialize;
 use spec::shard::Partition;
 
+#[doc(hidden)]
+pub use dialect::Dialect;
 pub use quota::Usage;
 pub use reply::{Entry, Outcome, Reply};
 pub use request::{
     Action, Change, Condition, Guard, Key, Lifetime, Prepare, Question, STEPS_MAX, Step, Tick,
 };
+pub use router::{Listing, Unsteady};
 pub use store::Store;
 pub use transaction::end_all;
 

@@ -8,8 +8,8 @@ use spec::shard::{DIRECTORY, GroupId, Move, Partition};
 use spec::{ServerSet, Slot};
 
 use super::{Client, ClientError, Pending};
-use crate::kv::router::{self, Router};
-use crate::kv::{Change, Outcome, Question, Reply, Step, Usage};
+use crate::kv::router::{self, Listing, Router, Unsteady};
+use crate::kv::{Action, Change, Entry, Outcome, Question, Reply, Step, Usage};
 
 /// A client of the key-value store. If the store is sharded, each request goes to its key's group, and requests that span
 /// groups are atomic.
@@ -89,7 +89,50 @@ impl StoreClient {
         self.order(change, |revision, reply| Ok((revision, reply)))
     }
 
-    /// Reads several keys atomically. The steps must be read-only.
+    /// Acts on a key if its revision is exactly this one. Returns the new revision and the outcome, which is [`Outcome::Unmet`] if
+    /// the key has another revision or no value.
+    pub fn change_at(
+        &self,
+        key: impl AsRef<[u8]>,
+        revision: Slot,
+        action: Action,
+    ) -> Pending<(Slot, Outcome)> {
+        let (router, key) = (self.0.clone(), key.as_ref().to_vec());
+        Pending::begin(async move {
+            match router.change_at(&key, &[revision], action).await? {
+                (_, router::OVER_QUOTA) => Err(ClientError::OverQuota),
+                (revision, reply) => Ok((revision, outcomes(reply)?.pop().ok_or(ClientError::Unexpected)?)),
+            }
+        })
+    }
+
+    /// How many keys the store had at one moment during the call, with expired ones that are not removed yet.
+    pub fn count(&self) -> Pending<Result<u64, Unsteady>> {
+        let router = self.0.clone();
+        Pending::begin(async move { router.count().await })
+    }
+
+    /// Begins to list the keys with a prefix as of one moment during the call. Writes go on while [`Self::next_page`] reads them.
+    pub fn list(&self, prefix: impl AsRef<[u8]>, values: bool) -> Pending<Result<Listing, Unsteady>> {
+        let (router, prefix) = (self.0.clone(), prefix.as_ref().to_vec());
+        Pending::begin(async move { router.list(&prefix, values).await })
+    }
+
+    /// The next keys of a listing, in order, and the listing to go on with; none after the last.
+    #[expect(clippy::type_complexity, reason = "an alias would only hide it from the caller")]
+    pub fn next_page(
+        &self,
+        mut listing: Listing,
+    ) -> Pending<Result<Option<(Vec<(Vec<u8>, Entry)>, Listing)>, Unsteady>> {
+        let router = self.0.clone();
+        Pending::begin(async move {
+            let page = router.next_page(&mut listing).await?;
+            Ok(page.map(|page| page.map(|entries| (entries, listing))))
+        })
+    }
+
+    /// Reads several keys atomically. The steps must be read-only. Across groups this needs no right to write, but a client without
+    /// it gets [`ClientError::NoAnswer`] if its keys keep changing in several groups.
     pub fn read(&self, steps: Vec<Step>) -> Pending<Vec<Outcome>> {
         self.ask(Question::Read(steps), outcomes)
     }

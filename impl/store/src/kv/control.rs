@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use spec::shard::Partition;
 use spec::{ServerId, Slot};
 
+pub use super::observation::Subject;
 pub use super::quota::Quota;
 use super::quota::{self, Usage};
 use super::{Reply, encode};
@@ -42,6 +43,12 @@ pub enum Inquiry {
     Report,
     /// Like [`Question::Partitions`](super::Question::Partitions), in bounded time: a page may end with a key of another partition.
     Partitions { partitions: Vec<Partition>, after: Option<Vec<u8>> },
+    /// One round of a read across groups: reads the subject, unless it is unchanged since an earlier reading's stamp.
+    Observe { subject: Subject, since: Option<Slot> },
+    /// A page of the view that a [`Subject::List`] has left. The reply is as for a scan, or `NotFound` if the view is gone.
+    Page { stamp: Slot, prefix: Vec<u8>, after: Option<Vec<u8>>, values: bool },
+    /// How many keys there are, and how many of them have a lifetime.
+    Census,
 }
 
 /// What follows a [`Reply`] in a store with a quota. Clients of earlier releases ignore it.

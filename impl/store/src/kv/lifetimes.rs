@@ -6,12 +6,15 @@
 //! - two ticks never count the same time. Each names the tick that it was measured from, and is ignored if another came between.
 //!   That tick's proposer continues from its own measurement; any other server starts afresh;
 //! - a lifetime starts with the first tick whose proposer read its clock after applying the change that set the lifetime. Earlier
-//!   time is not charged to the key.
+//!   time is not charged to the key;
+//! - a key that moves takes along what was left of its lifetime when the old group read it. The tick that starts this in the new
+//!   group also says how long ago the key arrived there, and charges it that time. So a move costs only the key's way from one
+//!   group to the other, however often it moves between two ticks.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
-use spec::{LocalTime, ServerId, Slot, Span};
+use spec::{Slot, Span};
 
 use super::request::Lifetime;
 
@@ -45,6 +48,9 @@ impl End {
     }
 }
 
+/// The nanoseconds since keys came from another group, by the slot in which they did. It follows a tick in its update.
+pub(super) type Ages = BTreeMap<Slot, u64>;
+
 /// The store's clock, and the keys that expire.
 #[derive(Clone, Default, PartialEq, Eq, Debug)]
 pub(super) struct Lifetimes {
@@ -70,6 +76,22 @@ impl Lifetimes {
     /// True if no key has an expiry time.
     pub(super) fn is_empty(&self) -> bool {
         self.ends.is_empty()
+    }
+
+    /// How many keys have an expiry time.
+    pub(super) fn len(&self) -> u64 {
+        self.ends.len() as u64
+    }
+
+    /// Whether a key's time is up, and no tick has removed it yet.
+    pub(super) fn has_overdue(&self) -> bool {
+        self.ends.range((End::FIRST, Vec::new())..).next().is_some_and(|&(end, _)| self.is_over(end))
+    }
+
+    /// Whether a lifetime that was set in this slot has not started yet.
+    pub(super) fn is_pending(&self, slot: Slot) -> bool {
+        let next = self.ends.range((End::Later { slot, nanos: 0 }, Vec::new())..).next();
+        matches!(next, Some(&(End::Later { slot: set, .. }, _)) if set == slot)
     }
 
     /// The size of the index of expiring keys, as the quota counts it.
@@ -109,10 +131,16 @@ impl Lifetimes {
 
     /// The remaining lifetime, in milliseconds.
     pub(super) fn left(&self, end: End) -> u64 {
-        match end {
-            End::Later { nanos, .. } => nanos.div_ceil(NANOS_PER_MILLI),
-            End::At(at) => at.saturating_sub(self.now).div_ceil(NANOS_PER_MILLI),
-        }
+        self.left_after(end, 0)
+    }
+
+    /// The same after so many nanoseconds that the store's clock has not counted.
+    pub(super) fn left_after(&self, end: End, uncounted: u64) -> u64 {
+        let nanos = match end {
+            End::Later { nanos, .. } => nanos,
+            End::At(at) => at.saturating_sub(self.now),
+        };
+        nanos.saturating_sub(uncounted).div_ceil(NANOS_PER_MILLI)
     }
 
     /// The end, on this clock, that is as far away as `end` is on the clock of `other`.
@@ -168,12 +196,13 @@ impl Lifetimes {
 
     /// Starts the next pending lifetime set at or before `seen`, counting from the last tick. Returns the key and its expiry
     /// time.
-    pub(super) fn begin_next(&mut self, seen: Slot) -> Option<(Vec<u8>, End)> {
+    pub(super) fn begin_next(&mut self, seen: Slot, ages: &Ages) -> Option<(Vec<u8>, End)> {
         let &(End::Later { slot, nanos }, _) = self.ends.first()? else { return None };
         if slot > seen {
             return None;
         }
         let (_, key) = self.ends.pop_first()?;
+        let nanos = nanos.saturating_sub(ages.get(&slot).copied().unwrap_or(0));
         let end = End::At(self.now.saturating_add(nanos));
         self.ends.insert((end, key.clone()));
         Some((key, end))
@@ -188,45 +217,3 @@ fn nanos(millis: u64) -> u64 {
 fn length(span: Span) -> u64 {
     u64::try_from(span.0).unwrap_or(0).min(TICK_NANOS_MAX)
 }
-
-/// A server's local measurement of the time since the last tick. Not part of the replicated state.
-#[derive(Clone, Default, Debug)]
-pub(super) struct Stopwatch {
-    /// A tick's slot, and the local time counted so far; valid while that is the last tick.
-    counted: Option<(Slot, LocalTime)>,
-    /// This server's id, and when it measured its latest tick, which may not be in the log yet.
-    proposed: Option<(ServerId, LocalTime)>,
-}
-
-impl Stopwatch {
-    /// The uncounted time at `now`, given that `tick` was the last tick.
-    pub(super) fn passed(&mut self, tick: Slot, now: LocalTime) -> Span {
-        let (_, since) =
-            *self.counted.insert(self.counted.filter(|&(slot, _)| slot == tick).unwrap_or((tick, now)));
-        (now - since).max(Span::ZERO)
-    }
-
-    /// Notes that a tick measured at `now` is being proposed.
-    pub(super) fn propose(&mut self, server: ServerId, now: LocalTime) {
-        self.proposed = Some((server, now));
-    }
-
-    /// Called when `server`'s tick at `slot` is counted. If it is ours, measurement continues from it. If we have proposed
-    /// another since, which will be ignored, measurement continues from that one and skips the time between.
-    pub(super) fn counts(&mut self, server: ServerId, slot: Slot) {
-        if let Some((me, measured)) = self.proposed
-            && me == server
-        {
-            self.counted = Some((slot, measured));
-        }
-    }
-}
-
-/// Always equal: servers with the same state have different measurements.
-impl PartialEq for Stopwatch {
-    fn eq(&self, _: &Self) -> bool {
-        true
-    }
-}
-
-impl Eq for Stopwatch {}

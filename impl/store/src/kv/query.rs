@@ -7,10 +7,13 @@ use spec::Slot;
 use spec::shard::Partition;
 
 use super::control::Inquiry;
+use super::lifetimes::{End, Lifetimes};
 use super::record::Record;
+use super::records::Records;
 use super::request::{Question, STEPS_MAX, Step};
 use super::store::{ENTRY_BYTES, READ_BYTES_MAX, Store, size};
-use super::{Reply, encode};
+use super::views::View;
+use super::{Entry, Outcome, Reply, encode};
 
 /// About how many bytes one page of a list takes; a single pair always fits a message, because its update did.
 const PAGE_BYTES: usize = 128 * 1024;
@@ -34,14 +37,17 @@ impl Store {
             Question::Read(steps) => self.read_all(steps),
             Question::Scan { prefix, after, max, values } => {
                 let max = usize::try_from(*max).unwrap_or(usize::MAX);
-                let of_record = |record: &Record| self.entry(record, *values);
+                let of_record = |record: &Record| self.entry_now(record, *values);
                 let page = self.page(prefix, after.as_deref(), max, of_record, |entry| entry.value.len());
                 let total = self.records.len();
                 page.map_or_else(|locked| locked, |(entries, more)| Reply::Scanned { entries, more, total })
             }
             Question::Directory => self.sharing.directory(),
+            Question::Decision(slot) if self.holds.contains(*slot) => Reply::Decided(None),
             Question::Decision(slot) => Reply::Decided(self.sharing.shard.decision(*slot)),
-            Question::Unfinished => self.sharing.unfinished(),
+            Question::Unfinished => {
+                self.sharing.unfinished(self.holds.slots().map(|slot| self.hold_id(slot)))
+            }
             // Its callers take every key of the page for one of these partitions.
             Question::Partitions { partitions, after } => {
                 self.contents(partitions, after.as_deref(), usize::MAX)
@@ -55,10 +61,35 @@ impl Store {
             Inquiry::Partitions { partitions, after } => {
                 self.contents(partitions, after.as_deref(), SKIPPED_MAX)
             }
+            Inquiry::Observe { subject, since } => self.observe(subject, *since),
+            Inquiry::Page { stamp, prefix, after, values } => match self.views.get(*stamp) {
+                Some(view) => page_of_view(&view, prefix, after.as_deref(), *values),
+                None => Reply::NotFound,
+            },
+            Inquiry::Census => Reply::Found(encode(&(self.records.len(), self.lifetimes.len()))),
         }
     }
 
-    fn read_all(&self, steps: &[Step]) -> Reply {
+    /// The milliseconds that are left of a lifetime, by this server's clock. A query may depend on that, and an update may not.
+    fn left_now(&self, end: End) -> u64 {
+        let (_, tick) = self.lifetimes.clock();
+        let uncounted = match end {
+            End::At(_) => self.stopwatch.since_tick(tick),
+            End::Later { slot, .. } => self.stopwatch.since_set(slot, tick),
+        };
+        self.lifetimes.left_after(end, uncounted)
+    }
+
+    /// What clients are told is left. Zero means to them that the key is gone, and only a tick decides that.
+    fn lives_ms(&self, record: &Record) -> Option<u64> {
+        record.end().map(|end| self.left_now(end).max(self.lifetimes.left(end).min(1)))
+    }
+
+    fn entry_now(&self, record: &Record, with_value: bool) -> Entry {
+        Entry { lives_ms: self.lives_ms(record), ..self.entry(record, with_value) }
+    }
+
+    pub(super) fn read_all(&self, steps: &[Step]) -> Reply {
         if steps.len() > STEPS_MAX {
             return Reply::TooMuch;
         }
@@ -70,7 +101,10 @@ impl Store {
         }
         let (mut outcomes, mut bytes) = (Vec::with_capacity(steps.len()), 0);
         for step in steps {
-            let outcome = self.read(Slot::LAST, step);
+            let mut outcome = self.read(Slot::LAST, step);
+            if let Outcome::Found(Entry { lives_ms: lives_ms @ Some(_), .. }) = &mut outcome {
+                *lives_ms = self.records.get(&step.key).and_then(|record| self.lives_ms(record));
+            }
             bytes += size(&outcome);
             if bytes > READ_BYTES_MAX {
                 return Reply::TooMuch;
@@ -85,7 +119,10 @@ impl Store {
         let partitions: BTreeSet<_> = partitions.iter().collect();
         let is_wanted = |record: &Record| partitions.contains(&self.sharing.partition(record.key()));
         let records = self.records.from(after.map_or(Bound::Unbounded, Bound::Excluded));
-        let of_record = |record: &Record| self.entry(record, true);
+        let of_record = |record: &Record| Entry {
+            lives_ms: record.end().map(|end| self.left_now(end)),
+            ..self.entry(record, true)
+        };
         let (entries, more) =
             fill(records, (is_wanted, skipped_max), usize::MAX, of_record, |entry| entry.value.len());
         Reply::Scanned { entries, more, total: self.records.len() }
@@ -101,11 +138,7 @@ impl Store {
         tell: impl Fn(&Record) -> T,
         bytes_of: impl Fn(&T) -> usize,
     ) -> Result<Page<T>, Reply> {
-        let from = match after {
-            Some(after) if after >= prefix => Bound::Excluded(after),
-            _ => Bound::Included(prefix),
-        };
-        let records = self.records.from(from).take_while(|record| record.key().starts_with(prefix));
+        let records = with_prefix(&self.records, prefix, after);
         let filter = (|record: &Record| !self.is_expired(record), SKIPPED_MAX);
         let Some((locked, reply)) = self.sharing.first_locked(prefix, after) else {
             return Ok(fill(records, filter, max, tell, bytes_of));
@@ -114,6 +147,33 @@ impl Store {
             fill(records.take_while(|record| record.key() < locked), filter, max, tell, bytes_of);
         if entries.is_empty() { Err(reply) } else { Ok((entries, true)) }
     }
+}
+
+/// Like [`Store::page`], of an earlier state.
+fn page_of_view(view: &View, prefix: &[u8], after: Option<&[u8]>, values: bool) -> Reply {
+    let clock = Lifetimes::new(view.clock.0, view.clock.1);
+    let lives_ms = |record: &Record| record.end().map(|end| clock.left(end));
+    let of_record = |record: &Record| Entry {
+        value: if values { record.value().to_vec() } else { Vec::new() },
+        revision: record.revision().max(view.since),
+        lives_ms: lives_ms(record),
+    };
+    let filter = (|record: &Record| lives_ms(record) != Some(0), SKIPPED_MAX);
+    let records = with_prefix(&view.records, prefix, after);
+    let (entries, more) = fill(records, filter, usize::MAX, of_record, |entry| entry.value.len());
+    Reply::Scanned { entries, more, total: view.records.len() }
+}
+
+fn with_prefix<'a>(
+    records: &'a Records,
+    prefix: &[u8],
+    after: Option<&[u8]>,
+) -> impl Iterator<Item = &'a Record> {
+    let from = match after {
+        Some(after) if after >= prefix => Bound::Excluded(after),
+        _ => Bound::Included(prefix),
+    };
+    records.from(from).take_while(move |record| record.key().starts_with(prefix))
 }
 
 /// Collects as many wanted records as fit one reply. The unwanted record that follows `skipped_max` others ends the page.

@@ -130,7 +130,8 @@ pub struct Entry {
     pub value: Vec<u8>,
     /// The slot of its last change.
     pub revision: Slot,
-    /// Its remaining lifetime in milliseconds, as of the last tick; none if it does not expire.
+    /// Its remaining lifetime in milliseconds; none if it does not expire. A change reports it as of the last tick, so about a
+    /// quarter of a second too long at most. A question also subtracts the time since.
     pub lives_ms: Option<u64>,
 }
 

@@ -331,7 +331,7 @@ impl<B: AsRef<[u8]>> Change<B> {
         key.into_iter().chain(guards).chain(steps.iter().map(|step| &step.key)).map(AsRef::as_ref)
     }
 
-    fn parts(&self) -> (Option<&B>, &[Guard<B>], &[Step<B>]) {
+    pub(super) fn parts(&self) -> (Option<&B>, &[Guard<B>], &[Step<B>]) {
         match self {
             Self::Put { key, .. }
             | Self::Delete { key }

@@ -170,12 +170,14 @@ impl Sharing {
         closed.contains(&group)
     }
 
-    pub(super) fn unfinished(&self) -> Reply {
+    /// Holds count as prepared, so that whoever ends abandoned transactions ends abandoned holds too.
+    pub(super) fn unfinished(&self, holds: impl Iterator<Item = TransactionId>) -> Reply {
         let prepared = self
             .shard
             .prepared()
             .iter()
-            .map(|(&id, part)| (id, part.work.first().map_or(Slot::NONE, |portion| portion.slot)));
+            .map(|(&id, part)| (id, part.work.first().map_or(Slot::NONE, |portion| portion.slot)))
+            .chain(holds.map(|id| (id, id.slot)));
         let committed =
             self.shard.committed().iter().map(|(&slot, others)| (slot, others.iter().copied().collect()));
         Reply::Unfinished { prepared: prepared.collect(), committed: committed.collect() }

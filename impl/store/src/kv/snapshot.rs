@@ -6,7 +6,7 @@
 //! | 1 | | [`VERSIONED`], the format, `since`, the clock, and a list of keys, values and metadata |
 //! | 2 | once there is cross-group state | format 1, and [`Sharing`] |
 //! | 3 | once a group was closed | format 2, and the retired groups |
-//! | 4 | once there is a quota | format 3, and [`Quota`] |
+//! | 4 | once there is a quota | format 3, [`Quota`], the last slot applied, and [`Holds`] |
 
 use std::io::{self, BufRead, ErrorKind, Read, Write};
 
@@ -15,6 +15,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use spec::Slot;
 
+use super::holds::Holds;
 use super::lifetimes::End;
 use super::quota::Quota;
 use super::record::{Metadata, Record};
@@ -36,6 +37,9 @@ pub(super) struct Snapshot {
     pub(super) clock: (u64, Slot),
     pub(super) sharing: Sharing,
     pub(super) quota: Option<Quota>,
+    /// The last slot applied; none in the formats that lack it.
+    pub(super) applied: Option<Slot>,
+    pub(super) holds: Holds,
 }
 
 impl Snapshot {
@@ -60,7 +64,7 @@ impl Snapshot {
         if format >= Some(FORMAT_RETIRED) {
             to.value(&self.sharing.retired)?;
         }
-        self.quota.iter().try_for_each(|quota| to.value(quota))
+        self.quota.iter().try_for_each(|quota| to.value(&(quota, self.applied, &self.holds)))
     }
 
     /// None for the plain format.
@@ -80,7 +84,15 @@ impl Snapshot {
         let shard = |sharing: &Sharing| (sharing.shard.group(), sharing.shard.initial_groups());
         let (mut from, own) = (Reader(from), shard(&initial));
         let (records, since, clock) = (Records::default(), Slot::NONE, (0, Slot::NONE));
-        let mut snapshot = Self { records, since, clock, sharing: initial, quota: None };
+        let mut snapshot = Self {
+            records,
+            since,
+            clock,
+            sharing: initial,
+            quota: None,
+            applied: None,
+            holds: Holds::default(),
+        };
         match from.number().map_err(no_store)? {
             VERSIONED => match from.byte().map_err(no_store)? {
                 format @ FORMAT_ALONE..=FORMAT_QUOTA => snapshot.read_versioned(&mut from, format),
@@ -122,6 +134,7 @@ impl Snapshot {
         }
         if format >= FORMAT_QUOTA {
             self.quota = Some(take(rest)?);
+            (self.applied, self.holds) = take(rest)?;
         }
         Ok(())
     }

@@ -1,24 +1,28 @@
-//! The store as a state machine, and what each change does to it.
+//! The store, and what each change does to it.
 
 mod admission;
+mod machine;
+mod observe;
 
-use std::any::Any;
 use std::collections::BTreeMap;
 
-use leasehold_engine::state_machine::{Frozen, Loader, NotASnapshot, StateMachine};
 use leasehold_transport::MESSAGE_BYTES_MAX;
+use spec::Slot;
 use spec::shard::GroupId;
-use spec::{LocalTime, ServerId, Slot};
 
-use super::control::{Control, Inquiry, RollCall, Trailer};
-use super::lifetimes::{Lifetimes, Stopwatch};
+use super::control::RollCall;
+use super::dialect::Dialect;
+use super::holds::Holds;
+use super::lifetimes::{Ages, Lifetimes};
 use super::quota::{OverQuota, Quota};
+use super::recency::Recency;
 use super::record::Record;
 use super::records::Records;
 use super::request::{Action, Change, Condition, Guard, Key, Lifetime, STEPS_MAX, Step, Tick};
 use super::sharing::Sharing;
-use super::snapshot::Snapshot;
-use super::{Entry, Outcome, Reply, encode};
+use super::stopwatch::Stopwatch;
+use super::views::Views;
+use super::{Entry, Outcome, Reply};
 
 /// Maximum encoding overhead of a pair.
 pub(super) const ENTRY_BYTES: usize = 32;
@@ -30,7 +34,7 @@ pub(super) const READ_BYTES_MAX: usize = MESSAGE_BYTES_MAX - 512;
 const APPENDED_BYTES_MAX: usize = MESSAGE_BYTES_MAX - 2048;
 /// Maximum length of a number: that of `i64::MIN`.
 pub(super) const NUMBER_BYTES_MAX: usize = "-9223372036854775808".len();
-/// After an update of this size from [`StateMachine::pass_time`], the server asks for the next at once.
+/// After an update of this size from `pass_time`, the server asks for the next at once.
 pub(super) const LONG_TICK_BYTES: usize = 32 * 1024;
 
 /// The store at one server, or one group's shard of it.
@@ -38,7 +42,7 @@ pub(super) const LONG_TICK_BYTES: usize = 32 * 1024;
 pub struct Store {
     pub(super) records: Records,
     pub(super) lifetimes: Lifetimes,
-    stopwatch: Stopwatch,
+    pub(super) stopwatch: Stopwatch,
     pub(super) sharing: Sharing,
     /// The lowest revision: at first the slot of the first transaction. Earlier snapshots have no revisions, so a server that
     /// restored one and a server that replayed the log hold different values. No later operation may expose the difference.
@@ -47,6 +51,9 @@ pub struct Store {
     /// This group's part of the quota.
     pub(super) share: Option<u64>,
     pub(super) roll_call: RollCall,
+    pub(super) holds: Holds,
+    pub(super) recency: Recency,
+    pub(super) views: Views,
 }
 
 /// The records that some keys had, to roll back to.
@@ -61,28 +68,39 @@ impl Store {
 
     /// Applies the change in `slot`. If it would exceed the quota, the reply is [`Reply::TooMuch`].
     pub fn change<B: AsRef<[u8]>>(&mut self, slot: Slot, change: &Change<B>) -> Reply {
-        self.change_within_quota(slot, change).unwrap_or(Reply::TooMuch)
+        self.recency.begin(slot, self.sharing.revision(slot));
+        self.change_within_quota(slot, change, &[]).unwrap_or(Reply::TooMuch)
     }
 
+    /// `suffix` is what follows the change in its update: a transaction's [`Dialect`], or a tick's [`Ages`].
     fn change_within_quota<B: AsRef<[u8]>>(
         &mut self,
         slot: Slot,
         change: &Change<B>,
+        suffix: &[u8],
     ) -> Result<Reply, OverQuota> {
         if !matches!(change, Change::Prepare(_))
             && let Some(refused) = self.sharing.denial(change.named(), true)
         {
             return Ok(refused);
         }
+        if let Some(refused) = self.held(change) {
+            return Ok(refused);
+        }
         if !self.may_exceed_quota(change) {
-            return self.execute(slot, change);
+            return self.execute(slot, change, suffix);
         }
         let (undo, before) = (self.undo(change.keys()), self.records.bytes());
-        let reply = self.execute(slot, change)?;
+        let reply = self.execute(slot, change, suffix)?;
         self.check_quota(before).map(|()| reply).inspect_err(|_| self.roll_back(undo))
     }
 
-    fn execute<B: AsRef<[u8]>>(&mut self, slot: Slot, change: &Change<B>) -> Result<Reply, OverQuota> {
+    fn execute<B: AsRef<[u8]>>(
+        &mut self,
+        slot: Slot,
+        change: &Change<B>,
+        suffix: &[u8],
+    ) -> Result<Reply, OverQuota> {
         Ok(match change {
             Change::Put { key, value } => {
                 let is_new = !self.put(slot, key.as_ref(), value.as_ref(), Lifetime::Endless);
@@ -113,13 +131,15 @@ impl Store {
                 Some(found) => Reply::Found(found.to_vec()),
                 None => Reply::NotFound,
             },
-            Change::Transaction { guards, steps } => self.transaction(slot, guards, steps),
+            Change::Transaction { guards, steps } => {
+                self.transaction(slot, guards, steps, Dialect::of(suffix))
+            }
             Change::Tick(tick) => {
-                self.tick(slot, tick);
+                self.tick(slot, tick, &postcard::from_bytes(suffix).unwrap_or_default());
                 // Nobody reads this reply. It matches that of releases without ticks, so that they do not diverge.
                 Reply::Malformed
             }
-            Change::Prepare(asked) => self.prepare(slot, asked)?,
+            Change::Prepare(asked) => self.prepare(slot, asked, Dialect::of(suffix))?,
             Change::End { id, commit, .. } => self.end(slot, *id, *commit),
             Change::Forget(slots) => {
                 slots.iter().for_each(|slot| self.sharing.shard.forget(*slot));
@@ -149,7 +169,7 @@ impl Store {
     }
 
     /// Whether results may differ from those of releases without quotas. A quota shows that no server runs one of those.
-    fn is_strict(&self) -> bool {
+    pub(super) fn is_strict(&self) -> bool {
         self.quota.is_some()
     }
 
@@ -187,16 +207,18 @@ impl Store {
 
     /// Sets a key's value. Returns whether the key existed.
     fn put(&mut self, slot: Slot, key: &[u8], value: &[u8], lifetime: Lifetime) -> bool {
-        let (is_strict, mut existed) = (self.is_strict(), false);
+        let (is_strict, mut existed, mut old_bytes) = (self.is_strict(), false, 0);
         let Self { records, lifetimes, sharing, .. } = self;
         records.put(key, |old| {
             existed = old.is_some_and(|old| !(is_strict && is_expired(old, lifetimes, sharing)));
+            old_bytes = old.map_or(0, pair_bytes);
             let mut end = old.and_then(Record::end);
             if let Some(over) = end.take_if(|_| !existed) {
                 lifetimes.remove(key, over);
             }
             Record::new(key, value, (sharing.revision(slot), lifetimes.change(key, end, lifetime, slot)))
         });
+        self.note_change(old_bytes, !existed || lifetime == Lifetime::Millis(0));
         existed
     }
 
@@ -210,12 +232,16 @@ impl Store {
         if let Some(end) = record.end() {
             self.lifetimes.remove(key, end);
         }
+        self.note_change(pair_bytes(&record), true);
+        self.recency.note_removal(self.current_revision(), key);
         Some(record)
     }
 
     /// Adds a record, in place of the one that its key has.
     fn insert(&mut self, record: &Record) {
-        self.remove(record.key());
+        if let Some(end) = self.records.get(record.key()).and_then(Record::end) {
+            self.lifetimes.remove(record.key(), end);
+        }
         if let Some(end) = record.end() {
             self.lifetimes.add(record.key(), end);
         }
@@ -236,7 +262,13 @@ impl Store {
         }
     }
 
-    fn transaction<B: AsRef<[u8]>>(&mut self, slot: Slot, guards: &[Guard<B>], steps: &[Step<B>]) -> Reply {
+    fn transaction<B: AsRef<[u8]>>(
+        &mut self,
+        slot: Slot,
+        guards: &[Guard<B>],
+        steps: &[Step<B>],
+        dialect: Dialect,
+    ) -> Reply {
         self.note_transaction(slot);
         if guards.len() + steps.len() > STEPS_MAX {
             return Reply::TooMuch;
@@ -249,7 +281,7 @@ impl Store {
         let undo = if may_end_early { self.undo(written(steps)) } else { Undo::new() };
         let (mut outcomes, mut bytes) = (Vec::with_capacity(steps.len()), 0);
         for step in steps {
-            let outcome = self.carry_out(slot, step);
+            let outcome = self.skipped(slot, step, dialect).unwrap_or_else(|| self.carry_out(slot, step));
             bytes += size(&outcome);
             if bytes > READ_BYTES_MAX {
                 self.roll_back(undo);
@@ -269,12 +301,42 @@ impl Store {
         slot: Slot,
         guards: &[Guard],
         steps: &[Step],
+        dialect: Dialect,
     ) -> Result<Reply, OverQuota> {
         let (undo, before) = (self.undo(written(steps)), self.records.bytes());
-        let reply = self.transaction(slot, guards, steps);
+        let reply = self.transaction(slot, guards, steps, dialect);
         let checked = self.check_quota(before);
         self.roll_back(undo);
         checked.map(|()| reply)
+    }
+
+    /// The outcome of a step that this dialect does not carry out.
+    fn skipped<B: AsRef<[u8]>>(&self, slot: Slot, step: &Step<B>, dialect: Dialect) -> Option<Outcome> {
+        if !dialect.matters(std::slice::from_ref(step)) || !self.holds(slot, &step.key, &step.condition) {
+            return None;
+        }
+        let record = self.record(step.key.as_ref())?;
+        match step.action {
+            Action::Add(_) => (!is_shortest_form(record.value())).then_some(Outcome::NotANumber),
+            _ => record.end().is_none().then_some(Outcome::Done),
+        }
+    }
+
+    /// The steps that do in the native dialect what these do in another, so that their commit need not know it.
+    pub(super) fn translate(&mut self, slot: Slot, steps: &[Step], dialect: Dialect) -> Vec<Step> {
+        let mut native = steps.to_vec();
+        if dialect.matters(steps) && steps.len() <= STEPS_MAX {
+            let undo = self.undo(written(steps));
+            native.retain(|step| {
+                let is_kept = self.skipped(slot, step, dialect).is_none();
+                if is_kept && !step.only_reads() {
+                    self.carry_out(slot, step);
+                }
+                is_kept
+            });
+            self.roll_back(undo);
+        }
+        native
     }
 
     /// Runs steps that were tried out. They must have the outcomes that their client was told, also if a key has expired since.
@@ -324,7 +386,10 @@ impl Store {
                     return Outcome::TooLong;
                 }
                 match old {
-                    Some(_) => self.records.update(key, |record| record.append(tail, revision)),
+                    Some(bytes) => {
+                        self.records.update(key, |record| record.append(tail, revision));
+                        self.note_change(key.len() + bytes, false);
+                    }
                     None => _ = self.put(slot, key, tail, Lifetime::Endless),
                 }
                 Outcome::Number(i64::try_from(length).expect("it fits a message"))
@@ -333,6 +398,7 @@ impl Store {
                 let Some(end) = self.record(key).map(Record::end) else { return Outcome::NotFound };
                 let end = self.lifetimes.change(key, end, *lifetime, slot);
                 self.records.update(key, |record| record.set_metadata((revision, end)));
+                self.note_change(key.len(), *lifetime == Lifetime::Millis(0));
                 Outcome::Done
             }
         }
@@ -355,15 +421,16 @@ impl Store {
         }
     }
 
-    fn tick<B: AsRef<[u8]>>(&mut self, slot: Slot, tick: &Tick<B>) {
+    fn tick<B: AsRef<[u8]>>(&mut self, slot: Slot, tick: &Tick<B>, ages: &Ages) {
         // No key expires before the first transaction. A second tick measured from the same tick would count time twice.
         if self.since == Slot::NONE || tick.after != self.lifetimes.clock().1 {
             return;
         }
         self.lifetimes.tick(slot, tick.passed);
         self.stopwatch.counts(tick.server, slot);
-        while let Some((key, end)) = self.lifetimes.begin_next(tick.seen) {
+        while let Some((key, end)) = self.lifetimes.begin_next(tick.seen, ages) {
             self.records.update(&key, |record| record.set_metadata((record.revision(), Some(end))));
+            self.views.note_change(key.len());
         }
         for Key(key) in &tick.expired {
             let end = self.records.get(key.as_ref()).and_then(Record::end);
@@ -372,6 +439,7 @@ impl Store {
                 self.remove(key.as_ref());
             }
         }
+        self.note_overdue();
     }
 
     /// Adds the keys of another group's store that match `is_kept`.
@@ -390,32 +458,15 @@ impl Store {
         let records = self.records.iter().filter(|record| !self.is_expired(record));
         records.map(|record| (record.key(), record.value(), record.end().map(|end| self.lifetimes.left(end))))
     }
-
-    /// The replicated state. It shares the records, and leaves out the index of expiring keys.
-    fn to_snapshot(&self) -> Snapshot {
-        let (records, sharing) = (self.records.clone(), self.sharing.clone());
-        Snapshot { records, since: self.since, clock: self.lifetimes.clock(), sharing, quota: self.quota }
-    }
-
-    fn from_snapshot(Snapshot { records, since, clock: (now, tick), sharing, quota }: Snapshot) -> Self {
-        let mut lifetimes = Lifetimes::new(now, tick);
-        for record in records.iter() {
-            record.end().into_iter().for_each(|end| lifetimes.add(record.key(), end));
-        }
-        let mut store = Self { records, lifetimes, sharing, since, quota, ..Self::default() };
-        store.update_share();
-        store
-    }
-
-    /// The cross-group state with which this store began.
-    fn initial_sharing(&self) -> Sharing {
-        Sharing::new(self.sharing.shard.group(), self.sharing.shard.initial_groups())
-    }
 }
 
 /// Whether a record's time is up. A key that a transaction has locked stays until that ends.
 fn is_expired(record: &Record, lifetimes: &Lifetimes, sharing: &Sharing) -> bool {
     record.end().is_some_and(|end| lifetimes.left(end) == 0) && !sharing.is_locked(record.key())
+}
+
+fn pair_bytes(record: &Record) -> usize {
+    record.key().len() + record.value().len()
 }
 
 fn written<B: AsRef<[u8]>>(steps: &[Step<B>]) -> impl Iterator<Item = &[u8]> {
@@ -427,102 +478,13 @@ pub(super) fn size(outcome: &Outcome) -> usize {
     if let Outcome::Found(entry) = outcome { entry.value.len() + ENTRY_BYTES } else { OUTCOME_BYTES }
 }
 
+fn is_shortest_form(value: &[u8]) -> bool {
+    !matches!(value, [b'+', ..] | [b'-', b'0', ..] | [b'0', _, ..])
+}
+
 fn number(value: &[u8]) -> Option<i64> {
     if value.len() > NUMBER_BYTES_MAX {
         return None; // Otherwise any run of zeros would be a number, and each step would parse it again.
     }
     std::str::from_utf8(value).ok()?.parse().ok()
-}
-
-impl StateMachine for Store {
-    fn apply(&mut self, slot: Slot, update: &[u8]) -> Vec<u8> {
-        let Ok(change) = postcard::from_bytes::<Change<&[u8]>>(update) else {
-            return Control::decode(update).map_or(Reply::Malformed, |it| self.control(slot, it)).encode();
-        };
-        match self.change_within_quota(slot, &change) {
-            Ok(reply @ (Reply::Created | Reply::Replaced | Reply::Swapped | Reply::Deleted))
-                if self.sharing.ahead > 0 && self.is_strict() =>
-            {
-                Trailer::Revision(self.sharing.revision(slot)).after(&reply)
-            }
-            Ok(reply) => reply.encode(),
-            Err(OverQuota) => Trailer::OverQuota.after(&Reply::TooMuch),
-        }
-    }
-
-    fn founded(&self) -> &[Vec<u8>] {
-        &self.sharing.founded
-    }
-
-    fn removed(&self) -> &[(GroupId, Slot)] {
-        &self.sharing.retired.removed
-    }
-
-    fn was_refused(&self, result: &[u8]) -> bool {
-        // Without other groups only the quota refuses, and no longer result needs decoding.
-        if self.sharing.shard.is_whole() && result.len() != 2 {
-            return false;
-        }
-        matches!(
-            Trailer::split(result),
-            Some(
-                (Reply::Locked { .. } | Reply::Elsewhere { .. } | Reply::Apart { .. }, _)
-                    | (_, Some(Trailer::OverQuota))
-            )
-        )
-    }
-
-    fn query(&self, query: &[u8]) -> Vec<u8> {
-        match postcard::from_bytes(query) {
-            Ok(question) => self.answer(&question),
-            Err(_) => Inquiry::decode(query).map_or(Reply::Malformed, |inquiry| self.inquire(&inquiry)),
-        }
-        .encode()
-    }
-
-    fn pass_time(&mut self, server: ServerId, now: LocalTime) -> Option<Vec<u8>> {
-        let (_, after) = self.lifetimes.clock();
-        let passed = self.stopwatch.passed(after, now);
-        if self.lifetimes.is_empty() {
-            return None;
-        }
-        self.stopwatch.propose(server, now);
-        let expired: Vec<_> = self.lifetimes.over_after(passed).map(Key).collect();
-        let seen = self.lifetimes.seen();
-        let is_partial = self.lifetimes.has_more(seen, passed, expired.len());
-        let mut tick = encode(&Change::Tick(Tick { server, after, passed, seen, expired }));
-        if is_partial && tick.len() < LONG_TICK_BYTES {
-            tick.resize(LONG_TICK_BYTES, 0); // Every release ignores what follows a change.
-        }
-        Some(tick)
-    }
-
-    fn snapshot(&self) -> Option<Vec<u8>> {
-        let mut bytes = Vec::new();
-        self.to_snapshot().write(&mut bytes).expect("a vector takes all bytes");
-        Some(bytes)
-    }
-
-    fn restore(&mut self, mut snapshot: &[u8]) -> Result<(), NotASnapshot> {
-        self.install(&mut Self::from_snapshot(Snapshot::read(&mut snapshot, self.initial_sharing())?))
-    }
-
-    fn freeze(&self) -> Option<Frozen> {
-        let snapshot = self.to_snapshot();
-        Some(Box::new(move |to| snapshot.write(to)))
-    }
-
-    fn loader(&self) -> Option<Loader> {
-        let initial = self.initial_sharing();
-        Some(Box::new(|from| Ok(Box::new(Self::from_snapshot(Snapshot::read(from, initial)?)))))
-    }
-
-    fn install(&mut self, loaded: &mut (dyn Any + Send)) -> Result<(), NotASnapshot> {
-        let loaded: &mut Self =
-            loaded.downcast_mut().ok_or_else(|| NotASnapshot("not a key-value store".into()))?;
-        std::mem::swap(self, loaded);
-        // The stopwatch is this server's own, and notices by itself if the last tick is now another.
-        std::mem::swap(&mut self.stopwatch, &mut loaded.stopwatch);
-        Ok(())
-    }
 }

@@ -6,9 +6,10 @@ use spec::Slot;
 use spec::shard::{Denial, GroupId, Move, Part, Partition, TransactionId};
 
 use super::Reply;
+use super::dialect::Dialect;
 use super::quota::OverQuota;
 use super::record::Record;
-use super::request::{Condition, Guard, Prepare, Step};
+use super::request::{Action, Condition, Guard, Lifetime, Prepare, Step};
 use super::sharing::Portion;
 use super::store::Store;
 
@@ -21,6 +22,7 @@ impl Store {
         &mut self,
         slot: Slot,
         asked: &Prepare<B>,
+        dialect: Dialect,
     ) -> Result<Reply, OverQuota> {
         self.note_transaction(slot);
         if asked.moves.iter().any(|(_, way)| self.sharing.retired.closed.contains(&way.to)) {
@@ -43,7 +45,7 @@ impl Store {
             keys,
             moves: asked.moves.iter().copied().collect(),
             freezes: asked.freezes,
-            work: vec![Portion { slot, steps: steps.clone(), above: asked.above }],
+            work: vec![Portion { slot, steps: self.translate(slot, &steps, dialect), above: asked.above }],
             others: asked.others.iter().copied().collect(),
         };
         let shard = &mut self.sharing.shard;
@@ -57,8 +59,11 @@ impl Store {
             Err(Denial::Elsewhere) => return Ok(Reply::Elsewhere { shards: shard.initial_groups() }),
             Err(Denial::Over) => return Ok(Reply::Decided(Some(false))),
         };
+        if !asked.moves.is_empty() && self.is_strict() && steps.iter().any(|step| lifetime(step).is_some()) {
+            self.stopwatch.note_arrival(slot);
+        }
         let tried = match asked.moves.is_empty() {
-            true => self.try_out(slot, &guards, &steps),
+            true => self.try_out(slot, &guards, &steps, dialect),
             // Incoming keys do not belong to this group yet. They bring their share of the quota with them.
             false => Ok(Reply::Outcomes(Vec::new())),
         };
@@ -75,6 +80,9 @@ impl Store {
 
     /// Ends a transaction in this group as `commit` says, unless it was already decided.
     pub(super) fn end(&mut self, slot: Slot, id: TransactionId, commit: bool) -> Reply {
+        if id == self.hold_id(id.slot) {
+            self.holds.remove(id.slot);
+        }
         let shard = &mut self.sharing.shard;
         let (committed, part) = match id.coordinator == shard.group() {
             true => shard.decide(id.slot, commit),
@@ -84,9 +92,10 @@ impl Store {
             if !part.moves.is_empty() {
                 self.remove_moved(&part);
                 self.sharing.version = slot;
+                self.recency.note_move(self.current_revision());
                 self.update_share();
             }
-            for Portion { steps, above, .. } in part.work {
+            for Portion { slot: arrival, steps, above } in part.work {
                 let ahead = above.0.saturating_sub(slot.0).min(AHEAD_MAX);
                 self.sharing.ahead = self.sharing.ahead.max(ahead);
                 // A freeze excludes other transactions, whose conditions on revisions would otherwise change before they commit.
@@ -94,9 +103,22 @@ impl Store {
                     self.raise_lowest_revision(above.min(self.sharing.revision(slot)));
                 }
                 self.commit(slot, &steps);
+                if !part.moves.is_empty() && self.is_strict() {
+                    self.backdate(arrival, &steps);
+                }
             }
         }
+        self.note_overdue();
         Reply::Decided(Some(committed))
+    }
+
+    /// Lets the lifetimes of keys that have moved here count from their arrival, and not from the commit.
+    fn backdate(&mut self, arrival: Slot, steps: &[Step]) {
+        for (key, lifetime) in steps.iter().filter_map(|step| Some((&step.key, lifetime(step)?))) {
+            let Some(end @ Some(_)) = self.records.get(key).map(Record::end) else { continue };
+            let end = self.lifetimes.change(key, end, lifetime, arrival);
+            self.records.update(key, |record| record.set_metadata((record.revision(), end)));
+        }
     }
 
     /// Removes the keys of the partitions that a committed transaction has moved away.
@@ -134,6 +156,14 @@ pub fn end_all(groups: &mut BTreeMap<GroupId, Store>) {
         if let Some(store) = groups.get_mut(&group) {
             store.end(Slot::LAST, id, commit);
         }
+    }
+}
+
+/// The lifetime of a key that a move brings, if it expires.
+fn lifetime(step: &Step) -> Option<Lifetime> {
+    match step.action {
+        Action::Put { lifetime: lifetime @ Lifetime::Millis(_), .. } => Some(lifetime),
+        _ => None,
     }
 }
 

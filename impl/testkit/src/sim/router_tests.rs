@@ -17,6 +17,8 @@ use tokio::sync::oneshot;
 
 use crate::sim::payments::{self, Client, SharedCounts};
 
+mod reader_tests;
+
 const GROUPS: u16 = 3;
 
 /// Why a request has no answer.

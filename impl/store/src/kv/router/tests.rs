@@ -4,35 +4,76 @@ use std::sync::Mutex;
 
 use leasehold_engine::state_machine::StateMachine;
 
-use super::*;
-use crate::kv::{Condition, Store};
+use spec::shard::Move;
 
-/// Each group's store and last slot. After every update the store is replaced by one restored from its snapshot.
+use super::resolve::Unfinished;
+use super::*;
+use crate::client::REQUEST_BYTES_MAX;
+use crate::kv::control::Control;
+use crate::kv::{Lifetime, Prepare, Store, Usage, allowance, partition_of};
+
+mod move_tests;
+mod read_tests;
+
+/// Sees each request, with its group and whether it is an update, before the group does. It may refuse it.
+type Meddler = Arc<dyn Fn(GroupId, bool) -> Result<(), &'static str> + Send + Sync>;
+
+/// Each group's store and last slot. After every update its replicated state is replaced by that of its snapshot.
 #[derive(Clone)]
-struct Stores(Arc<Mutex<Vec<(Store, Slot)>>>, u16);
+struct Stores(Arc<Mutex<Vec<(Store, Slot)>>>, u16, Option<Meddler>);
+
+impl Stores {
+    fn admit(&self, group: GroupId, is_update: bool, bytes: usize) -> Result<(), &'static str> {
+        if bytes > REQUEST_BYTES_MAX {
+            return Err("too long");
+        }
+        self.2.as_ref().map_or(Ok(()), |meddle| meddle(group, is_update))
+    }
+}
+
+/// Another client of the same stores, whose requests `meddle` sees first.
+fn meddled(
+    router: &Router<Stores>,
+    meddle: impl Fn(GroupId, bool) -> Result<(), &'static str> + Send + Sync + 'static,
+) -> Router<Stores> {
+    let Stores(stores, initial_groups, _) = router.reach().clone();
+    Router::new(Stores(stores, initial_groups, Some(Arc::new(meddle))), initial_groups)
+}
+
+fn with_store<T>(router: &Router<Stores>, group: GroupId, act: impl FnOnce(&mut Store) -> T) -> T {
+    act(&mut router.reach().0.lock().unwrap()[usize::from(group)].0)
+}
 
 impl Groups for Stores {
     type Error = &'static str;
 
     fn propose(&self, group: GroupId, change: Vec<u8>) -> Pending<(Slot, Vec<u8>), Self::Error> {
+        if let Err(error) =
+            self.admit(group, true, change.len().saturating_sub(allowance::of_update(&change)))
+        {
+            return Pending::begin(async move { Err(error) });
+        }
         let (store, slot) = &mut self.0.lock().unwrap()[usize::from(group)];
         *slot = slot.next();
         let applied = (*slot, store.apply(*slot, &change));
-        let snapshot = store.snapshot().unwrap();
-        *store = Store::shard(group, self.1);
-        store.restore(&snapshot).unwrap();
+        let mut restored = Store::shard(group, self.1);
+        restored.restore(&store.snapshot().unwrap()).unwrap();
+        let old = std::mem::replace(store, restored);
+        (store.stopwatch, store.recency, store.views) = (old.stopwatch, old.recency, old.views);
         Pending::begin(async { Ok(applied) })
     }
 
     fn read(&self, group: GroupId, question: Vec<u8>) -> Pending<Vec<u8>, Self::Error> {
-        let answer = self.0.lock().unwrap()[usize::from(group)].0.query(&question);
-        Pending::begin(async { Ok(answer) })
+        let admitted =
+            self.admit(group, false, question.len().saturating_sub(allowance::of_query(&question)));
+        let answer = admitted.map(|()| self.0.lock().unwrap()[usize::from(group)].0.query(&question));
+        Pending::begin(async { answer })
     }
 
     async fn pause(&self, _: Duration) {}
 
     fn timeout(&self) -> Duration {
-        TIMEOUT
+        5 * TIMEOUT
     }
 
     fn late(&self) -> Self::Error {
@@ -51,7 +92,7 @@ impl Groups for Stores {
 /// A store that was founded with `initial_groups` groups, and one more group without partitions.
 fn router(initial_groups: u16) -> Router<Stores> {
     let stores = (0..=initial_groups).map(|group| (Store::shard(group, initial_groups), Slot::NONE));
-    Router::new(Stores(Arc::new(Mutex::new(stores.collect())), initial_groups), initial_groups)
+    Router::new(Stores(Arc::new(Mutex::new(stores.collect())), initial_groups, None), initial_groups)
 }
 
 /// The result of a future that never waits.
@@ -186,4 +227,81 @@ fn a_scan_passes_over_any_number_of_expired_keys() {
         (entries.into_iter().map(|(key, _)| key).collect::<Vec<_>>(), more),
         (vec![b"last".to_vec()], false)
     );
+}
+
+#[test]
+fn a_change_at_a_revision_takes_no_other_also_if_the_key_changes_between_its_two_requests() {
+    let router = router(1);
+    let (old, _) = run(&router, set("k", "1"));
+    let (new, _) = run(&router, set("k", "2"));
+    let (later, _) = run(&router, set("other", "3"));
+    let delete = |router: &Router<Stores>, revisions: &[Slot]| {
+        now(router.change_at(b"k", revisions, Action::Delete)).unwrap().1
+    };
+    let [unmet, done] = [Outcome::Unmet, Outcome::Done].map(|outcome| Reply::Outcomes(vec![outcome]));
+    assert_eq!(delete(&router, &[old, later, Slot(999_999)]), unmet);
+    let writer = router.clone();
+    let overtaken = meddled(&router, move |_, is_update| {
+        if is_update {
+            run(&writer, set("k", "2"));
+        }
+        Ok(())
+    });
+    assert_eq!(delete(&overtaken, &[new]), unmet);
+    let (newest, _) = run(&router, set("k", "4"));
+    assert_eq!((delete(&router, &[old, newest]), delete(&router, &[newest])), (done, unmet));
+}
+
+#[test]
+fn in_redis_dialect_a_padded_number_is_none_and_an_idle_persist_no_change_in_one_group_or_across() {
+    for is_across in [false, true] {
+        let router = router(2);
+        begin_quota(&router, u64::MAX);
+        let (redis, [key, other]) =
+            (router.clone().in_dialect(Dialect::Redis), [0, 1].map(|it| key_in(&router, it)));
+        let in_redis = |mut steps: Vec<Step>| {
+            let last = steps.len() - 1;
+            steps.extend(is_across.then(|| set(&other, "x")));
+            let (_, Reply::Outcomes(mut outcomes)) = now(redis.change(Change::steps(steps))).unwrap() else {
+                panic!()
+            };
+            outcomes.swap_remove(last)
+        };
+        let (add, get) = (Step::new(&*key, Action::Add(1)), || run(&router, Step::new(&*key, Action::Get)).1);
+        for text in ["007", "+5", "-0", "-01", "00"] {
+            assert_eq!(in_redis(vec![set(&key, text), add.clone()]), Outcome::NotANumber, "{text}");
+            assert!(matches!(get(), Outcome::Found(entry) if entry.value == text.as_bytes()), "{text}");
+            assert!(matches!(run(&router, add.clone()).1, Outcome::Number(_)), "natively, {text}");
+        }
+        for (text, sum) in [("0", 1), ("-10", -9), ("100", 101)] {
+            assert_eq!(in_redis(vec![set(&key, text), add.clone()]), Outcome::Number(sum));
+        }
+        let (before, persist) = (get(), Step::new(&*key, Action::Live(Lifetime::Endless)));
+        assert_eq!((in_redis(vec![persist.clone()]), get()), (Outcome::Done, before));
+        in_redis(vec![Step::new(&*key, Action::Live(Lifetime::Millis(50))), persist]);
+        assert!(matches!(get(), Outcome::Found(Entry { lives_ms: None, .. })));
+    }
+}
+
+#[test]
+fn without_a_quota_a_store_gives_the_results_of_the_last_release_in_every_dialect() {
+    let router = router(1).in_dialect(Dialect::Redis);
+    run(&router, set("k", "007"));
+    assert_eq!(run(&router, Step::new("k", Action::Add(1))).1, Outcome::Number(8));
+}
+
+#[test]
+fn a_coordinator_that_fails_keeps_no_other_transaction_from_being_ended() {
+    let router = router(3);
+    for coordinator in [0, 1] {
+        let key =
+            (0..).map(|it: u32| format!("{coordinator} {it}")).find(|it| router.group_of(it.as_bytes()) == 2);
+        let part = Prepare { steps: vec![set(&key.unwrap(), "v")], ..Prepare::default() };
+        assert!(now(router.prepare(vec![(coordinator, Prepare::default()), (2, part)])).unwrap().is_ok());
+    }
+    let resolver = meddled(&router, |group, _| if group == 0 { Err("down") } else { Ok(()) });
+    let mut known = BTreeSet::new();
+    assert_eq!([(); 2].map(|()| now(resolver.tend(2, &mut known))), [Ok(()), Err("down")]);
+    let (prepared, _) = now(router.unfinished(2)).unwrap();
+    assert_eq!(prepared.iter().map(|(id, _)| id.coordinator).collect::<Vec<_>>(), [0]);
 }

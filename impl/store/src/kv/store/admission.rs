@@ -42,7 +42,7 @@ impl Store {
     }
 
     /// How many partitions this group has, and how many there are.
-    fn partitions(&self) -> (u16, u16) {
+    pub(super) fn partitions(&self) -> (u16, u16) {
         let shard = &self.sharing.shard;
         let (group, initial_groups) = (shard.group(), shard.initial_groups());
         let all = partitions(initial_groups);

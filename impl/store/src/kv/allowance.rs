@@ -1,0 +1,25 @@
+//! Which requests may be longer than a client's limit.
+//!
+//! The largest pair fills a request when it is written. To move it, or to read on after it, takes a few bytes more.
+
+use super::control::Inquiry;
+use super::request::{Change, Question};
+
+/// More than any request needs around a pair, and less than a message has to spare.
+const ALLOWANCE_BYTES: usize = 256;
+
+/// How many bytes this update may have beyond the limit. It can bring no larger pair into the store than the store has.
+#[must_use]
+pub fn of_update(update: &[u8]) -> usize {
+    match postcard::from_bytes::<Change<&[u8]>>(update) {
+        Ok(Change::Prepare(part)) if part.id.is_some() && !part.moves.is_empty() => ALLOWANCE_BYTES,
+        _ => 0,
+    }
+}
+
+/// How many bytes this query may have beyond the limit.
+#[must_use]
+pub fn of_query(query: &[u8]) -> usize {
+    let is_question = matches!(postcard::take_from_bytes::<Question>(query), Ok((_, [])));
+    if is_question || Inquiry::decode(query).is_some() { ALLOWANCE_BYTES } else { 0 }
+}

@@ -1,0 +1,128 @@
+//! What concerns the store as a whole: its quota, its revisions and its set of groups.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use spec::Slot;
+use spec::shard::{DIRECTORY, GroupId};
+
+use super::commit::Prepared;
+use super::{Groups, REMOVED, Router, TIMEOUT};
+use crate::kv::control::{Control, Inquiry, Report};
+use crate::kv::transaction::AHEAD_MAX;
+use crate::kv::{Change, Prepare, Question, Reply, Usage};
+
+impl<G: Groups> Router<G> {
+    /// The size and quota of each group.
+    pub async fn usage(&self) -> Result<BTreeMap<GroupId, Usage>, G::Error> {
+        self.learn().await?;
+        let mut usage = BTreeMap::new();
+        for group in self.groups() {
+            usage.extend(self.report(group).await?.map(|report| (group, report.usage())));
+        }
+        Ok(usage)
+    }
+
+    /// None if the group was removed.
+    pub(super) async fn report(&self, group: GroupId) -> Result<Option<Report>, G::Error> {
+        match self.question(group, Inquiry::Report.encode()).await? {
+            REMOVED => Ok(None),
+            reply => Report::of(&reply).map(Some).ok_or_else(G::unexpected),
+        }
+    }
+
+    /// Sets the quota in every group. Returns false, and changes nothing, if the store gets no first quota within the timeout.
+    pub async fn set_quota(&self, bytes: u64) -> Result<bool, G::Error> {
+        let mut waited = Duration::ZERO;
+        let quota = loop {
+            // A new cluster needs a moment for its roll call.
+            let (_, reply) = self.propose(DIRECTORY, Control::Set(bytes).encode()).await?;
+            if reply != Reply::Malformed {
+                break self
+                    .report(DIRECTORY)
+                    .await?
+                    .and_then(|report| report.quota)
+                    .ok_or_else(G::unexpected)?;
+            }
+            if self.rest(TIMEOUT / 4, &mut waited).await.is_err() {
+                return Ok(false);
+            }
+        };
+        // The groups' leaders would do this by themselves, a little later.
+        self.learn().await?;
+        for group in self.groups().into_iter().filter(|&group| group != DIRECTORY) {
+            self.propose(group, Control::Adopt(quota).encode()).await?;
+        }
+        Ok(true)
+    }
+
+    /// Raises every group's revisions above `at_least`.
+    pub async fn raise_revisions(&self, at_least: Slot) -> Result<(), G::Error> {
+        if at_least.0 >= AHEAD_MAX {
+            return Err(G::unexpected());
+        }
+        // The directory goes first. It takes part in every move, so groups that are founded later inherit its revisions.
+        self.raise_group(DIRECTORY, at_least.next()).await?;
+        self.learn().await?;
+        for group in self.groups().into_iter().filter(|&group| group != DIRECTORY) {
+            self.raise_group(group, at_least.next()).await?;
+        }
+        Ok(())
+    }
+
+    /// Commits a freeze with the bound that a move carries. Every release with groups applies that alike.
+    async fn raise_group(&self, group: GroupId, above: Slot) -> Result<(), G::Error> {
+        let mut waited = Duration::ZERO;
+        loop {
+            match self.prepare(vec![(group, Prepare { above, freezes: true, ..Prepare::default() })]).await? {
+                Ok(Prepared { id, .. }) if self.end(group, id, true, id.slot).await? => return Ok(()),
+                Ok(_) => self.rest(TIMEOUT, &mut waited).await?, // A waiter has aborted it.
+                Err((_, REMOVED)) => return Ok(()),
+                Err((_, reply)) if self.heed(group, &reply, &mut waited).await? => {}
+                Err(_) => return Err(G::unexpected()),
+            }
+        }
+    }
+
+    /// Founds a group with these members. Returns its number; none if all numbers are used.
+    pub async fn found(&self, foundation: Vec<u8>) -> Result<Option<GroupId>, G::Error> {
+        loop {
+            let group = self.read_directory(|directory| directory.groups);
+            let is_founded = self.regroup(Change::Found { group, foundation: foundation.clone() }).await?;
+            if is_founded || group == self.read_directory(|directory| directory.groups) {
+                return Ok(is_founded.then_some(group));
+            }
+        }
+    }
+
+    /// Removes a group. Returns false, and changes nothing, if it has partitions or is getting some.
+    pub async fn remove(&self, group: GroupId) -> Result<bool, G::Error> {
+        if !self.regroup(Change::Close(group)).await? {
+            return Ok(false);
+        }
+        // It coordinates nothing new, but other groups may still need its commit decisions.
+        let (mut unfinished, mut waited) = (BTreeSet::new(), Duration::ZERO);
+        loop {
+            self.tend(group, &mut unfinished).await?;
+            // Wait after the last check too, so that watchers can read the rest of the group's log.
+            self.rest(TIMEOUT, &mut waited).await?;
+            if unfinished.is_empty() {
+                break;
+            }
+        }
+        match self.question(group, Question::Directory.encode()).await? {
+            Reply::Directory { version, .. } => self.regroup(Change::Remove { group, last: version }).await,
+            REMOVED => Ok(true),
+            _ => Err(G::unexpected()),
+        }
+    }
+
+    /// Asks the directory to change which groups there are. Returns whether it did.
+    async fn regroup(&self, change: Change) -> Result<bool, G::Error> {
+        let (_, Reply::Decided(Some(is_done))) = self.propose(DIRECTORY, change.encode()).await? else {
+            return Err(G::unexpected());
+        };
+        self.learn().await?;
+        Ok(is_done)
+    }
+}

@@ -1,0 +1,115 @@
+//! Moves partitions, with their keys, from one group to another.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use spec::shard::{DIRECTORY, GroupId, Move, Partition};
+
+use super::commit::Prepared;
+use super::{Groups, REMOVED, Router, decode_applied};
+use crate::kv::control::Inquiry;
+use crate::kv::{
+    Action, Change, Condition, Entry, Guard, Lifetime, Prepare, Question, Reply, Step, partition_of,
+};
+
+/// After a longer key, a request for the next page has room for only [`FEW_PARTITIONS`].
+const LONG_KEY_BYTES: usize = 512 * 1024;
+const FEW_PARTITIONS: usize = 64;
+
+impl<G: Groups> Router<G> {
+    /// Moves partitions between groups online. Returns false, and changes nothing, if there was a conflict.
+    pub async fn move_partitions(&self, partitions: &[Partition], way: Move) -> Result<bool, G::Error> {
+        self.learn().await?; // A key's partition depends on the initial number of groups.
+        let moves: Vec<_> = partitions.iter().map(|&partition| (partition, way)).collect();
+        let part = || Prepare { moves: moves.clone(), ..Prepare::default() };
+        let groups: BTreeSet<_> = [DIRECTORY, way.from, way.to].into();
+        let parts = groups.into_iter().map(|group| (group, part())).collect();
+        let mut waited = Duration::ZERO;
+        let prepared = match self.prepare(parts).await? {
+            Ok(prepared) => prepared,
+            Err((group, reply)) => {
+                self.heed(group, &reply, &mut waited).await?;
+                return Ok(false);
+            }
+        };
+        match self.copy(partitions, way, &prepared).await {
+            Ok(true) => {}
+            Ok(false) => return Ok(false),
+            Err(error) => {
+                self.give_up(&prepared).await;
+                return Err(error);
+            }
+        }
+        let (id, since) = (prepared.id, prepared.slots[&DIRECTORY]);
+        let committed = self.end(DIRECTORY, id, true, since).await?;
+        self.finish(&prepared, committed).await;
+        self.learn().await?;
+        Ok(committed)
+    }
+
+    /// Copies the partitions' contents from the old group to the new one. They are locked meanwhile.
+    async fn copy(&self, partitions: &[Partition], way: Move, prepared: &Prepared) -> Result<bool, G::Error> {
+        let initial_groups = self.read_directory(|directory| directory.initial_groups);
+        // The groups know all partitions of the move by now. One marks a part as a move's, and leaves room for the largest pair.
+        let moves: Vec<_> = partitions.iter().take(1).map(|&partition| (partition, way)).collect();
+        let (id, part) = (Some(prepared.id), || Prepare { moves: moves.clone(), ..Prepare::default() });
+        let mut left: Vec<(_, Option<Vec<u8>>)> = vec![(partitions, None)];
+        while let Some((partitions, after)) = left.pop() {
+            if partitions.len() > FEW_PARTITIONS
+                && after.as_ref().is_some_and(|key| key.len() > LONG_KEY_BYTES)
+            {
+                left.extend(partitions.chunks(FEW_PARTITIONS).map(|few| (few, after.clone())));
+                continue;
+            }
+            let reply = self.contents(way.from, partitions, after).await?;
+            if reply == REMOVED {
+                return Ok(false); // This move was aborted, and another one has emptied the group.
+            }
+            let Reply::Scanned { mut entries, more, .. } = reply else { return Err(G::unexpected()) };
+            left.extend(more.then(|| (partitions, entries.last().map(|(key, _)| key.clone()))));
+            entries.pop_if(|(key, _)| !partitions.contains(&partition_of(key, initial_groups)));
+            if entries.is_empty() && !left.is_empty() {
+                continue;
+            }
+            // The old group is told which keys leave, so that it need not search for them. Guards do that and change nothing.
+            let guards =
+                entries.iter().map(|(key, _)| Guard { key: key.clone(), condition: Condition::Always });
+            let leaving = Prepare { id, guards: guards.collect(), ..part() };
+            let steps = entries.into_iter().map(|(key, Entry { value, lives_ms, .. })| {
+                let lifetime = lives_ms.map_or(Lifetime::Endless, Lifetime::Millis);
+                Step::new(key, Action::Put { value, lifetime })
+            });
+            // Sent even if it is empty: a key that is absent now may have had revisions, which must not repeat.
+            let content = Prepare { id, steps: steps.collect(), above: prepared.revision, ..part() };
+            let asked = [(way.from, leaving), (way.to, content)]
+                .map(|(group, part)| self.groups.propose(group, Change::Prepare(part).encode()));
+            let mut is_prepared = true;
+            for answer in asked {
+                is_prepared &= matches!(decode_applied::<G>(answer.await)?, (_, Reply::Prepared { .. }));
+            }
+            if !is_prepared {
+                self.give_up(prepared).await;
+                return Ok(false);
+            }
+        }
+        Ok(true)
+    }
+
+    /// A page of some partitions' contents. Its last key may be of another partition.
+    async fn contents(
+        &self,
+        group: GroupId,
+        partitions: &[Partition],
+        after: Option<Vec<u8>>,
+    ) -> Result<Reply, G::Error> {
+        let inquiry = Inquiry::Partitions { partitions: partitions.to_vec(), after: after.clone() };
+        match self.question(group, inquiry.encode()).await? {
+            // From an earlier release.
+            Reply::Malformed => {
+                self.question(group, Question::Partitions { partitions: partitions.to_vec(), after }.encode())
+                    .await
+            }
+            reply => Ok(reply),
+        }
+    }
+}

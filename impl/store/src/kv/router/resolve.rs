@@ -1,0 +1,140 @@
+//! Ends transactions whose clients have gone.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::future::{Future, poll_fn};
+use std::pin::Pin;
+use std::sync::{Mutex, PoisonError};
+use std::task::Poll;
+use std::time::Duration;
+
+use spec::Slot;
+use spec::shard::{GroupId, TransactionId};
+
+use super::{Groups, PAUSE, PAUSE_MAX, REMOVED, Router, TIMEOUT};
+use crate::kv::{Change, Question, Reply};
+
+/// The fields of [`Reply::Unfinished`].
+pub(super) type Unfinished = (Vec<(TransactionId, Slot)>, Vec<(Slot, Vec<GroupId>)>);
+
+/// Committed transactions by their slots, each with the groups that are not known to have finished it.
+type Awaited = BTreeMap<Slot, BTreeSet<GroupId>>;
+
+type Task<'a, E> = Pin<Box<dyn Future<Output = Result<(), E>> + Send + 'a>>;
+
+impl<G: Groups> Router<G> {
+    /// Waits for a transaction to end in a group. Aborts it after `TIMEOUT`, since its initiator may have died.
+    pub(super) async fn await_end(
+        &self,
+        group: GroupId,
+        id: TransactionId,
+        since: Slot,
+        waited: &mut Duration,
+    ) -> Result<(), G::Error> {
+        let (met, mut pause) = (*waited, PAUSE);
+        loop {
+            self.rest(pause, waited).await?;
+            pause = (2 * pause).min(PAUSE_MAX);
+            let decided = self.question(id.coordinator, Question::Decision(id.slot).encode()).await?;
+            match if decided == REMOVED { Reply::Decided(Some(false)) } else { decided } {
+                Reply::Decided(Some(_)) if group == id.coordinator => return Ok(()),
+                // A read-only client cannot end it, and waits for someone else to.
+                Reply::Decided(Some(commit)) => {
+                    let _ = self.end(group, id, commit, since).await;
+                    return Ok(());
+                }
+                Reply::Decided(None) if *waited >= met + TIMEOUT => {
+                    let _ = self.end(id.coordinator, id, false, Slot::NONE).await;
+                }
+                Reply::Decided(None) => {}
+                _ => return Err(G::unexpected()),
+            }
+        }
+    }
+
+    /// Ends abandoned transactions that a group prepared or coordinated. `known` holds those found by the previous call, which
+    /// should be long ago. A group that does not answer holds up only its own transactions, and the call may be cancelled.
+    pub async fn tend(&self, group: GroupId, known: &mut BTreeSet<TransactionId>) -> Result<(), G::Error> {
+        let (prepared, committed) = self.unfinished(group).await?;
+        let own = |slot| TransactionId { coordinator: group, slot };
+        let found = prepared.iter().map(|&(id, _)| id).chain(committed.iter().map(|&(slot, _)| own(slot)));
+        let earlier = std::mem::replace(known, found.collect());
+        let committed = committed.into_iter().filter(|&(slot, _)| earlier.contains(&own(slot)));
+        let awaited: Awaited = committed.map(|(slot, others)| (slot, others.into_iter().collect())).collect();
+        let others: BTreeSet<_> = awaited.values().flatten().copied().collect();
+        let awaited = Mutex::new(awaited);
+        let mut tasks = Vec::<Task<'_, G::Error>>::new();
+        for (id, since) in prepared.into_iter().filter(|(id, _)| earlier.contains(id)) {
+            tasks.push(Box::pin(self.resolve(group, id, since)));
+        }
+        for other in others {
+            tasks.push(Box::pin(self.forget_finished(group, other, &awaited)));
+        }
+        all(tasks).await?;
+        let awaited = awaited.into_inner().unwrap_or_else(PoisonError::into_inner);
+        for (slot, _) in awaited.into_iter().filter(|(_, others)| others.is_empty()) {
+            known.remove(&own(slot));
+        }
+        Ok(())
+    }
+
+    /// Aborts a transaction unless it is decided, and ends it in a group.
+    async fn resolve(&self, group: GroupId, id: TransactionId, since: Slot) -> Result<(), G::Error> {
+        if !self.groups().contains(&id.coordinator) {
+            self.learn().await?; // It may be a new group, which has committed.
+        }
+        let is_there = self.groups().contains(&id.coordinator); // A client can name any group.
+        let commit = is_there && self.end(id.coordinator, id, false, Slot::NONE).await?;
+        if id.coordinator != group {
+            self.end(group, id, commit, since).await?;
+        }
+        Ok(())
+    }
+
+    /// Asks `other` what it has finished, and has the coordinator forget what it was the last to finish.
+    async fn forget_finished(
+        &self,
+        coordinator: GroupId,
+        other: GroupId,
+        awaited: &Mutex<Awaited>,
+    ) -> Result<(), G::Error> {
+        let prepared: BTreeSet<_> = self.unfinished(other).await?.0.into_iter().map(|(id, _)| id).collect();
+        let mut over = Vec::new();
+        for (&slot, others) in awaited.lock().unwrap_or_else(PoisonError::into_inner).iter_mut() {
+            if !prepared.contains(&TransactionId { coordinator, slot })
+                && others.remove(&other)
+                && others.is_empty()
+            {
+                over.push(slot);
+            }
+        }
+        if !over.is_empty() {
+            self.propose(coordinator, Change::Forget(over).encode()).await?;
+        }
+        Ok(())
+    }
+
+    pub(super) async fn unfinished(&self, group: GroupId) -> Result<Unfinished, G::Error> {
+        match self.question(group, Question::Unfinished.encode()).await? {
+            Reply::Unfinished { prepared, committed } => Ok((prepared, committed)),
+            REMOVED => Ok(Unfinished::default()),
+            _ => Err(G::unexpected()),
+        }
+    }
+}
+
+/// Runs the tasks side by side, each to its end. Returns an error if one has.
+async fn all<E>(mut tasks: Vec<Task<'_, E>>) -> Result<(), E> {
+    let mut error = None;
+    poll_fn(|context| {
+        tasks.retain_mut(|task| match task.as_mut().poll(context) {
+            Poll::Ready(result) => {
+                error = error.take().or(result.err());
+                false
+            }
+            Poll::Pending => true,
+        });
+        if tasks.is_empty() { Poll::Ready(()) } else { Poll::Pending }
+    })
+    .await;
+    error.map_or(Ok(()), Err)
+}

@@ -1,0 +1,81 @@
+//! Pages of keys from all groups, each of its own moment.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use super::directory::Directory;
+use super::{Groups, REMOVED, Router, decode};
+use crate::kv::{Entry, Question, Reply};
+
+/// A request for a page of at most `max` keys with a prefix, after a given key, with or without values.
+#[derive(Clone, Debug)]
+pub struct Scan {
+    pub prefix: Vec<u8>,
+    pub after: Option<Vec<u8>>,
+    pub max: u32,
+    pub values: bool,
+}
+
+/// Keys that were found, whether there are more, and how many the store holds in all.
+pub(crate) type Page = (Vec<(Vec<u8>, Entry)>, bool, u64);
+
+impl<G: Groups> Router<G> {
+    /// A page of keys from all groups. Each key is read at some point during the call.
+    pub async fn scan(&self, mut scan: Scan) -> Result<Page, G::Error> {
+        loop {
+            let (mut entries, more, total) = self.scan_once(&scan).await?;
+            let last = entries.last().map(|(key, _)| key.clone());
+            entries.retain(|(_, entry)| entry.lives_ms != Some(0));
+            if !entries.is_empty() || !more || last.is_none() {
+                return Ok((entries, more, total));
+            }
+            scan.after = last;
+        }
+    }
+
+    /// Like [`Self::scan`], with the expired keys at which groups have ended their pages.
+    async fn scan_once(&self, scan: &Scan) -> Result<Page, G::Error> {
+        let mut waited = Duration::ZERO;
+        let question = || {
+            let Scan { prefix, after, max, values } = scan.clone();
+            Question::Scan { prefix, after, max, values }.encode()
+        };
+        'anew: loop {
+            let version = self.read_directory(|directory| directory.version);
+            let groups = self.read_directory(Directory::owners);
+            let asked: Vec<_> =
+                groups.iter().map(|&group| (group, self.groups.read(group, question()))).collect();
+            let (mut found, mut end, mut total) = (BTreeMap::new(), None::<Vec<u8>>, 0);
+            for (group, answer) in asked {
+                let mut reply = decode::<G>(answer.await)?;
+                while self.heed(group, &reply, &mut waited).await? {
+                    if reply == REMOVED {
+                        continue 'anew;
+                    }
+                    reply = self.question(group, question()).await?;
+                }
+                let Reply::Scanned { entries, more, total: held } = reply else {
+                    return Err(G::unexpected());
+                };
+                if more {
+                    // Later keys go on a later page, because this group may have more that precede them.
+                    let last = entries.last().map(|(key, _)| key.clone()).unwrap_or_default();
+                    end = Some(end.map_or(last.clone(), |end| end.min(last)));
+                }
+                total += held;
+                found.extend(entries);
+            }
+            // A key that has moved meanwhile may have been missed on both sides.
+            if self.learn().await? || self.read_directory(|directory| directory.version) != version {
+                continue 'anew;
+            }
+            let mut more = end.is_some();
+            if let Some(end) = end {
+                found.retain(|key, _| *key <= end);
+            }
+            let max = usize::try_from(scan.max).unwrap_or(usize::MAX);
+            more |= found.len() > max;
+            return Ok((found.into_iter().take(max).collect(), more, total));
+        }
+    }
+}

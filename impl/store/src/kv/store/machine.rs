@@ -1,0 +1,154 @@
+//! The store as a server sees it: bytes in and out, the passing of time, and snapshots.
+
+use std::any::Any;
+
+use leasehold_engine::state_machine::{Frozen, Loader, NotASnapshot, StateMachine};
+use spec::shard::GroupId;
+use spec::{LocalTime, ServerId, Slot};
+
+use super::{LONG_TICK_BYTES, Store};
+use crate::kv::control::{Control, Inquiry, Trailer};
+use crate::kv::holds::Hold;
+use crate::kv::lifetimes::{Ages, Lifetimes};
+use crate::kv::quota::OverQuota;
+use crate::kv::recency::Recency;
+use crate::kv::request::{Change, Key, Tick};
+use crate::kv::sharing::Sharing;
+use crate::kv::snapshot::Snapshot;
+use crate::kv::stopwatch::Proposed;
+use crate::kv::{Reply, encode};
+
+impl StateMachine for Store {
+    fn apply(&mut self, slot: Slot, update: &[u8]) -> Vec<u8> {
+        self.recency.begin(slot, self.sharing.revision(slot));
+        let Ok((change, suffix)) = postcard::take_from_bytes::<Change<&[u8]>>(update) else {
+            let reply = match Hold::decode(update) {
+                Some(hold) => self.hold(slot, hold),
+                None => Control::decode(update).map_or(Reply::Malformed, |it| self.control(slot, it)),
+            };
+            return reply.encode();
+        };
+        // Earlier releases ignore what follows a change.
+        let suffix = if self.is_strict() { suffix } else { &[] };
+        match self.change_within_quota(slot, &change, suffix) {
+            Ok(reply @ (Reply::Created | Reply::Replaced | Reply::Swapped | Reply::Deleted))
+                if self.sharing.ahead > 0 && self.is_strict() =>
+            {
+                Trailer::Revision(self.sharing.revision(slot)).after(&reply)
+            }
+            Ok(reply) => reply.encode(),
+            Err(OverQuota) => Trailer::OverQuota.after(&Reply::TooMuch),
+        }
+    }
+
+    fn founded(&self) -> &[Vec<u8>] {
+        &self.sharing.founded
+    }
+
+    fn removed(&self) -> &[(GroupId, Slot)] {
+        &self.sharing.retired.removed
+    }
+
+    fn was_refused(&self, result: &[u8]) -> bool {
+        // Without other groups and holds only the quota refuses, and no longer result needs decoding.
+        if self.sharing.shard.is_whole() && self.holds.is_empty() && result.len() != 2 {
+            return false;
+        }
+        matches!(
+            Trailer::split(result),
+            Some(
+                (Reply::Locked { .. } | Reply::Elsewhere { .. } | Reply::Apart { .. }, _)
+                    | (_, Some(Trailer::OverQuota))
+            )
+        )
+    }
+
+    fn query(&self, query: &[u8]) -> Vec<u8> {
+        match postcard::from_bytes(query) {
+            Ok(question) => self.answer(&question),
+            Err(_) => Inquiry::decode(query).map_or(Reply::Malformed, |inquiry| self.inquire(&inquiry)),
+        }
+        .encode()
+    }
+
+    fn note_time(&mut self, now: LocalTime) {
+        self.stopwatch.set(now);
+    }
+
+    fn pass_time(&mut self, server: ServerId, now: LocalTime) -> Option<Vec<u8>> {
+        let (_, after) = self.lifetimes.clock();
+        let passed = self.stopwatch.passed(after, now);
+        if self.lifetimes.is_empty() {
+            return None;
+        }
+        let expired: Vec<_> = self.lifetimes.over_after(passed).map(Key).collect();
+        let seen = self.lifetimes.seen();
+        self.stopwatch.propose(Proposed { server, measured: now, after, seen });
+        let is_partial = self.lifetimes.has_more(seen, passed, expired.len());
+        let mut tick = encode(&Change::Tick(Tick { server, after, passed, seen, expired }));
+        let ages: Ages =
+            self.stopwatch.ages(now).filter(|&(slot, _)| self.lifetimes.is_pending(slot)).collect();
+        if !ages.is_empty() {
+            tick.extend(encode(&ages));
+        }
+        if is_partial && tick.len() < LONG_TICK_BYTES {
+            tick.resize(LONG_TICK_BYTES, 0); // No release takes these zeros for anything.
+        }
+        Some(tick)
+    }
+
+    fn snapshot(&self) -> Option<Vec<u8>> {
+        let mut bytes = Vec::new();
+        self.to_snapshot().write(&mut bytes).expect("a vector takes all bytes");
+        Some(bytes)
+    }
+
+    fn restore(&mut self, mut snapshot: &[u8]) -> Result<(), NotASnapshot> {
+        self.install(&mut Self::from_snapshot(Snapshot::read(&mut snapshot, self.initial_sharing())?))
+    }
+
+    fn freeze(&self) -> Option<Frozen> {
+        let snapshot = self.to_snapshot();
+        Some(Box::new(move |to| snapshot.write(to)))
+    }
+
+    fn loader(&self) -> Option<Loader> {
+        let initial = self.initial_sharing();
+        Some(Box::new(|from| Ok(Box::new(Self::from_snapshot(Snapshot::read(from, initial)?)))))
+    }
+
+    fn install(&mut self, loaded: &mut (dyn Any + Send)) -> Result<(), NotASnapshot> {
+        let loaded: &mut Self =
+            loaded.downcast_mut().ok_or_else(|| NotASnapshot("not a key-value store".into()))?;
+        std::mem::swap(self, loaded);
+        // The stopwatch is this server's own, and notices by itself if the last tick is now another.
+        std::mem::swap(&mut self.stopwatch, &mut loaded.stopwatch);
+        Ok(())
+    }
+}
+
+impl Store {
+    /// The replicated state. It shares the records, and leaves out the index of expiring keys.
+    fn to_snapshot(&self) -> Snapshot {
+        let (records, sharing) = (self.records.clone(), self.sharing.clone());
+        let (clock, applied, holds) = (self.lifetimes.clock(), self.recency.applied(), self.holds.clone());
+        Snapshot { records, since: self.since, clock, sharing, quota: self.quota, applied, holds }
+    }
+
+    fn from_snapshot(snapshot: Snapshot) -> Self {
+        let Snapshot { records, since, clock: (now, tick), sharing, quota, applied, holds } = snapshot;
+        let recency = Recency::restored(applied, sharing.revision(applied.unwrap_or(Slot::NONE)));
+        let mut lifetimes = Lifetimes::new(now, tick);
+        for record in records.iter() {
+            record.end().into_iter().for_each(|end| lifetimes.add(record.key(), end));
+        }
+        let mut store = Self { records, lifetimes, sharing, since, quota, holds, recency, ..Self::default() };
+        store.update_share();
+        store
+    }
+
+    /// The cross-group state with which this store began.
+    fn initial_sharing(&self) -> Sharing {
+        Sharing::new(self.sharing.shard.group(), self.sharing.shard.initial_groups())
+    }
+}
