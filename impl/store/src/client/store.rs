@@ -186,8 +186,10 @@ impl StoreClient {
             let members = router.reach().in_group(DIRECTORY).members().await?;
             let like = Foundation::like(&members);
             let foundation = if let Some(voters) = voters { like.at(voters) } else { like };
-            let Some(group) = router.found(foundation.encode()).await? else { return Ok(None) };
-            router.reach().in_group(group).read(Question::Directory.encode()).await?;
+            let Some(group) = router.found(foundation.encode()).await.map_err(midway)? else {
+                return Ok(None);
+            };
+            router.reach().in_group(group).read(Question::Directory.encode()).await.map_err(midway)?;
             Ok(Some(group))
         })
     }
@@ -196,7 +198,10 @@ impl StoreClient {
     /// the first group. After an error the group may be [closed](Self::is_closed); another call resumes the removal.
     pub fn remove_group(&self, group: GroupId) -> Pending<bool> {
         let router = self.0.clone();
-        Pending::begin(async move { router.remove(group).await })
+        Pending::begin(async move {
+            router.learn().await?;
+            router.remove(group).await.map_err(midway)
+        })
     }
 
     /// Whether a group is known to accept no more partitions because its removal has started.
@@ -219,7 +224,10 @@ impl StoreClient {
     /// is refused as [`ClientError::Unexpected`].
     pub fn raise_revisions(&self, at_least: Slot) -> Pending<()> {
         let router = self.0.clone();
-        Pending::begin(async move { router.raise_revisions(at_least).await })
+        Pending::begin(async move {
+            router.learn().await?;
+            router.raise_revisions(at_least).await.map_err(midway)
+        })
     }
 
     /// Fetches the size and quota of each group.
@@ -232,7 +240,10 @@ impl StoreClient {
     /// store has no quota yet because a server is down or runs a release without quotas.
     pub fn set_quota(&self, bytes: u64) -> Pending<bool> {
         let router = self.0.clone();
-        Pending::begin(async move { router.set_quota(bytes).await })
+        Pending::begin(async move {
+            router.learn().await?;
+            router.set_quota(bytes).await.map_err(midway)
+        })
     }
 
     fn order<T: 'static>(
@@ -253,6 +264,12 @@ impl StoreClient {
         let router = self.0.clone();
         Pending::begin(async move { read(router.ask(question).await?) })
     }
+}
+
+/// The error of an operation of several updates. That one request changed nothing does not mean that the earlier ones did not. Such an
+/// operation begins with a read, so that a cluster which does not answer at all is still reported as unchanged.
+fn midway(error: ClientError) -> ClientError {
+    if let ClientError::NoAnswer(timeout) = error { ClientError::OutcomeUnknown(timeout) } else { error }
 }
 
 fn outcomes(reply: Reply) -> Result<Vec<Outcome>, ClientError> {

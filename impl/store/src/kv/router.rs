@@ -74,7 +74,7 @@ impl<G> Router<G> {
     }
 
     /// A router that shares this directory but accesses the groups through `groups`.
-    pub(crate) fn with<H>(&self, groups: H) -> Router<H> {
+    pub fn with<H>(&self, groups: H) -> Router<H> {
         Router { groups, directory: Arc::clone(&self.directory), dialect: self.dialect }
     }
 

@@ -43,7 +43,7 @@ impl<G: Groups> Router<G> {
         let (id, since) = (prepared.id, prepared.slots[&DIRECTORY]);
         let committed = self.end(DIRECTORY, id, true, since).await?;
         self.finish(&prepared, committed).await;
-        self.learn().await?;
+        let _ = self.learn().await; // An error would hide that the move is done, and the next denial teaches as much.
         Ok(committed)
     }
 

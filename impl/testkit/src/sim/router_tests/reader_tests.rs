@@ -134,7 +134,7 @@ fn run(seed: u64) -> (u64, u64) {
     groups.world(|world| {
         for (store, slot) in &mut world.stores {
             *slot = 1 + rng.below(10_000); // So a key's new group is often behind its old one.
-            if seed % 4 != 0 {
+            if !seed.is_multiple_of(4) {
                 store.apply(Slot(*slot), &Control::Begin(u64::MAX).encode());
             }
         }
