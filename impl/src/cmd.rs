@@ -13,6 +13,7 @@ pub(crate) mod members;
 pub(crate) mod node;
 pub(crate) mod old_variables;
 pub(crate) mod options_table;
+mod plan;
 pub(crate) mod quota;
 pub(crate) mod recover;
 pub(crate) mod refound;

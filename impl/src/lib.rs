@@ -112,7 +112,7 @@
 //! | crate | holds | leaves out |
 //! | --- | --- | --- |
 //! | [`leasehold_engine`] | one server for any state machine: the loop, the log, snapshots, telemetry, traces | the server's thread, configuration, the store, hyper, rustls, clap |
-//! | [`leasehold_store`] | [`kv`] and [`client`] | the node, hyper, rustls, clap |
+//! | [`leasehold_store`] | [`kv`], [`client`] and [`admin`] | the node, hyper, rustls, clap |
 //! | [`leasehold_node`] | [`node`], [`config`], [`data`], and the front ends for HTTP and Redis | the test kit, clap |
 //! | [`leasehold_testkit`] | the simulation, [local clusters](testbed) and the load generator | clap |
 //!
@@ -133,7 +133,7 @@ pub use leasehold_engine::{state_machine, state_machine::StateMachine, status};
 #[doc(inline)]
 pub use leasehold_node::{config, config::NodeConfig, data, node, node::Node};
 #[doc(inline)]
-pub use leasehold_store::{client, client::Client, kv, kv::Store};
+pub use leasehold_store::{admin, client, client::Client, kv, kv::Store};
 #[doc(inline)]
 pub use leasehold_testkit::testbed;
 pub use spec;

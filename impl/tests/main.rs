@@ -24,6 +24,7 @@ mod names;
 mod offers;
 mod options;
 mod partitions;
+mod plans;
 mod platform;
 mod processes;
 mod quota;

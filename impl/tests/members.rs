@@ -235,6 +235,13 @@ fn a_client_that_may_write_may_not_change_the_members_unless_it_is_an_operator()
     put(&cluster.client(), 0);
     cluster.assert_says("remove 2", 1, &["may not change the membership", "`operator`"]);
     cluster.assert_says("list", 0, &["leads"]);
+    for action in ["add", "spread"] {
+        let mut groups = Command::new(PROGRAM);
+        let output =
+            groups.args(["groups", "--config"]).arg(cluster.path("client", "toml")).arg(action).output();
+        let said = String::from_utf8(output.unwrap().stderr).unwrap();
+        assert!(said.contains("`operator`") && said.contains("Nothing was changed"), "{said}");
+    }
 }
 
 #[test]

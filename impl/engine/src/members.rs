@@ -3,6 +3,8 @@
 //! A joining server's address and keys travel with the membership change that adds it. So existing servers need no change to
 //! their files, and one that starts with an old file finds its peers through its log.
 
+mod intent;
+
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 
@@ -15,6 +17,8 @@ use spec::{
 
 use crate::names::Address;
 use crate::payload::Payload;
+#[doc(hidden)]
+pub use intent::Intent;
 
 /// A server's address and keys.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -45,12 +49,13 @@ impl Foundation {
         Self(Epoch { name: Slot(1), ..members.epoch.clone() })
     }
 
-    /// Restricts the members to `voters`.
+    /// Restricts the members to `voters`. Quorums are kept as by [`Members::change`].
     #[must_use]
     pub fn at(mut self, voters: ServerSet) -> Self {
+        let membership = Intent::of(&self.0).membership(voters, ServerSet::EMPTY);
         let incarnations = std::mem::take(&mut self.0.membership.incarnations);
         let named = incarnations.into_iter().filter(|(server, _)| voters.contains(*server)).collect();
-        self.0.membership = Membership { incarnations: named, ..Membership::of(voters) };
+        self.0.membership = Membership { incarnations: named, ..membership };
         self
     }
 
@@ -160,18 +165,14 @@ impl Members {
 
     /// A change that replaces the current members with these. `joining` holds the contacts of the new servers.
     ///
-    /// Quorums are majorities, except that a phase 2 quorum that was not a majority keeps its size.
+    /// Majorities stay majorities. Other quorums keep their size, as far as there are voters for it.
     #[must_use]
     pub fn change(&self, voters: ServerSet, learners: ServerSet, joining: Contacts, nonce: u64) -> Change {
-        let old = &self.epoch.membership;
-        let mut membership = Membership { learners, ..Membership::of(voters) };
-        if old.phase2_quorum != Membership::of(old.voters).phase2_quorum {
-            membership.phase2_quorum = old.phase2_quorum.min(voters.len());
-            membership.phase1_quorum = voters.len() + 1 - membership.phase2_quorum;
-        }
+        let mut intent = Intent::of(&self.epoch);
+        intent.candidates = intent.candidates.intersection(learners);
         let mut contacts = contacts(&self.epoch);
         contacts.extend(joining);
-        let contacts = postcard::to_allocvec(&contacts).expect("contacts are plain data");
+        let (membership, contacts) = (intent.membership(voters, learners), intent.after(&contacts));
         Change { nonce, replaces: self.epoch.name, membership, contacts }
     }
 }

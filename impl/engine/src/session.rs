@@ -27,6 +27,10 @@ const AVOID_FOR: Span = millis(250);
 /// Redirects that are followed immediately. The client then pauses, so that it does not spin between two servers that each
 /// name the other as leader.
 const HOPS_MAX: u8 = 2;
+/// After so many answers that lead nowhere, a client doubts that it knows the right servers.
+const FRUITLESS_MAX: u32 = 3;
+/// A server that is busy so often in a row is left for the next. It may be cut off from the leader.
+const BUSY_MAX: u32 = 10;
 
 /// The low bits of a request number are a counter. The high bits are the session's index on its socket.
 const COUNTED_BITS: u32 = 40;
@@ -126,6 +130,8 @@ struct Current {
     /// Whether the last request sent is unanswered.
     unanswered: bool,
     hops: u8,
+    /// Answers that neither ended the operation nor named a server worth asking.
+    fruitless: u32,
     /// Whether a mutating request was sent.
     is_unsettled: bool,
     /// Whether the last request sent was a retransmission of a mutating request.
@@ -181,10 +187,25 @@ impl Session {
         }
     }
 
-    /// Whether the current operation has timed out at one server and is still pending.
+    /// Whether the current operation is still pending after one server was silent, or several could not help.
     #[doc(hidden)]
     pub fn is_searching(&self) -> bool {
-        self.current.as_ref().is_some_and(|current| current.retry_after > RETRY_AFTER)
+        let is_lost = |it: &Current| it.retry_after > RETRY_AFTER || it.fruitless >= FRUITLESS_MAX;
+        self.current.as_ref().is_some_and(is_lost)
+    }
+
+    /// Asks `leader` next if it is not among the servers, which have only sent this client on. A request in flight is left alone,
+    /// and so is a leader that was silent, so that one which is cut off cannot keep the client from the others.
+    #[doc(hidden)]
+    pub fn try_outsider(&mut self, leader: SocketAddr, now: LocalTime) {
+        let is_between_servers = self.current.as_ref().is_some_and(|current| !current.unanswered);
+        if self.is_searching()
+            && is_between_servers
+            && !self.servers.contains(&leader)
+            && !self.was_silent(leader, SHUN_FOR, now)
+        {
+            self.target = leader;
+        }
     }
 
     /// Starts an operation, abandoning any pending one. Abandoning an update also abandons the session, because the update
@@ -203,6 +224,7 @@ impl Session {
             retry_after: RETRY_AFTER,
             unanswered: false,
             hops: 0,
+            fruitless: 0,
             is_unsettled: false,
             is_repeated: false,
         });
@@ -335,8 +357,10 @@ impl Session {
             }
             (Answer::Changed(_), Operation::Change(_)) => Outcome::Changed,
             (Answer::Superseded(_), Operation::Change(_)) => Outcome::Superseded,
-            // Another leader may have accepted an earlier copy. Wait for the next response, or the timeout.
-            (Answer::Refused(_), Operation::Change(_)) if current.is_repeated => return None,
+            // Another leader, which hears other servers, may have accepted an earlier copy. Wait for the next response, or the timeout.
+            (Answer::Refused(Refusal::Missing(_)), Operation::Change(_)) if current.is_repeated => {
+                return None;
+            }
             (Answer::Refused(refusal), Operation::Change(_)) => Outcome::Refused(refusal),
             (Answer::Redirect { view, leader }, _) => {
                 self.on_redirect(view, leader, now);
@@ -350,6 +374,10 @@ impl Session {
             }
             (Answer::Busy, _) => {
                 (current.send_at, current.unanswered) = (now + PAUSE, false);
+                current.fruitless += 1;
+                if current.fruitless % BUSY_MAX == 0 {
+                    self.rotate(now);
+                }
                 return None;
             }
             _ => return None,
@@ -376,6 +404,7 @@ impl Session {
             }
             None => {
                 current.hops = 0;
+                current.fruitless += 1;
                 current.send_at = now + PAUSE;
                 self.rotate(now);
             }
@@ -509,6 +538,24 @@ mod tests {
         }
         assert_eq!(asked, u32::from(HOPS_MAX) + 1);
         assert!(client.next_send() > Some(now));
+    }
+
+    #[test]
+    fn servers_that_answer_but_cannot_help_make_a_client_look_for_others() {
+        for useless in [Answer::Redirect { view: View::NONE, leader: None }, Answer::Busy] {
+            let mut client = Session::new(servers(), Rng::seeded(1));
+            client.begin(Operation::Read("q".into()), LocalTime(0));
+            let mut asked = std::collections::BTreeSet::new();
+            for _ in 0..3 * BUSY_MAX {
+                let now = client.next_send().unwrap();
+                asked.insert(client.poll(now).unwrap().0);
+                respond(&mut client, useless.clone(), now);
+            }
+            assert!(client.is_searching() && asked.len() == 3, "{useless:?}");
+            let (outsider, now) = (SocketAddr::from(([127, 0, 0, 1], 9)), client.next_send().unwrap());
+            client.try_outsider(outsider, now);
+            assert_eq!(client.poll(now).unwrap().0, outsider);
+        }
     }
 
     #[test]

@@ -1,4 +1,4 @@
-//! `leasehold groups`: lists, adds and removes groups, and rebalances keys online.
+//! `leasehold groups`: lists, adds and removes groups, and rebalances keys online. [`admin`] has the logic.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{IsTerminal, stderr};
@@ -7,15 +7,17 @@ use std::time::{Duration, Instant};
 use clap::{Args, Subcommand};
 use comfy_table::Table;
 use comfy_table::presets::NOTHING;
-use leasehold::client::{Client, StoreClient};
+use leasehold::admin::{self, Command, Event, Options, Outcome, Step};
+use leasehold::client::{Client, ClientError, StoreClient};
 use leasehold::exit::{Exit, Failure, print};
-use leasehold::kv::{GROUPS_MAX, Question, Reply};
-use leasehold::members::name;
-use leasehold::spec::shard::{DIRECTORY, GroupId, Move, Partition};
+use leasehold::kv::control::{Inquiry, Report};
+use leasehold::kv::{Question, Reply};
+use leasehold::members::Members;
+use leasehold::spec::shard::{DIRECTORY, GroupId};
 use leasehold::spec::{ServerId, ServerSet};
 use serde_json::json;
 
-use super::{JSON_SCHEMA, Servers, check_group, kv, members, supply};
+use super::{JSON_SCHEMA, Servers, members, plan, supply};
 
 const EXAMPLES: &str = "\
 Examples:
@@ -31,12 +33,13 @@ Group 0 records where the other groups are. Every server belongs to it, at least
 Keys are hashed into about 4,000 partitions, each owned by one group. While a partition moves, requests for its keys
 wait (the target is 100 ms). After Ctrl-C the remaining partitions stay in place; run the command again to resume.
 
-Exit codes: 0 done · 2 there is no such group · 24 no answer in time";
+Every change needs a key with the role `operator`, and is checked as a whole before its first step.
 
-/// Target time for moving one batch of partitions, whose keys are blocked meanwhile.
-const MOVE_TIME: Duration = Duration::from_millis(100);
-/// Initial batch size, in partitions.
-const TOGETHER: usize = 16;
+Exit codes: 0 done · 1 refused · 2 there is no such group or server · 24 no answer in time. The error lists the steps that
+were done";
+
+/// How often a group whose keys are locked is asked for their number.
+const LOCKED_FOR: Duration = Duration::from_millis(5);
 
 #[derive(Args, Debug)]
 #[command(after_help = EXAMPLES)]
@@ -46,6 +49,9 @@ pub(crate) struct Arguments {
     /// How long to wait for an answer, in milliseconds
     #[arg(long, default_value_t = 5000, value_name = "MS")]
     timeout_ms: u64,
+    /// Check the command and print its steps, without changing anything
+    #[arg(long, global = true)]
+    dry_run: bool,
     /// Print one JSON object
     #[arg(long, global = true)]
     json: bool,
@@ -59,7 +65,7 @@ enum Action {
     List,
     /// Add an empty group; `spread` moves keys to it
     Add {
-        /// The group's servers (default: those of group 0)
+        /// The group's servers, which must all be up (default: those of group 0)
         #[arg(long, value_name = "SERVER,…", value_delimiter = ',', value_parser = members::id)]
         at: Vec<ServerId>,
     },
@@ -69,7 +75,7 @@ enum Action {
         #[arg(long, value_name = "GROUP,…", value_delimiter = ',')]
         over: Vec<GroupId>,
     },
-    /// Move a group's partitions to the other non-empty groups, and remove it permanently
+    /// Move a group's partitions to the other non-empty groups, and remove it permanently. An empty one needs no majority
     Remove {
         /// The group; its number is never reused
         group: GroupId,
@@ -77,235 +83,151 @@ enum Action {
 }
 
 pub(crate) fn run(arguments: Arguments) -> Result<Exit, Failure> {
-    let timeout = Duration::from_millis(arguments.timeout_ms);
+    let (timeout, options) = (Duration::from_millis(arguments.timeout_ms), plan::options(&arguments.servers));
     let found = arguments.servers.find(timeout)?;
     let client = Client::connect(&found.destination).map_err(Failure::runtime)?.with_timeout(timeout);
-    match arguments.action {
-        Action::List => list(&client.store(), arguments.json),
-        Action::Add { at } => {
-            let group = add(&client.store(), voters(&client, &at)?)?;
-            if arguments.json {
-                print(&json!({"schema": JSON_SCHEMA, "command": "groups", "added": group}))?;
-            } else {
-                eprintln!(
-                    "group {group} exists, but has no keys yet: `leasehold groups spread` gives it its share"
-                );
-            }
-            supply::of_group_numbers(group + 1).inspect(|warning| eprintln!("{warning}"));
-            Ok(Exit::Done)
-        }
-        Action::Spread { over } => {
-            let all = found.groups(None, timeout)?;
-            over.iter().try_for_each(|&group| check_group(group, &all))?;
-            spread(
-                &client.store(),
-                &BTreeSet::from_iter(if over.is_empty() { all } else { over }),
-                arguments.json,
-            )
-        }
-        Action::Remove { group } => {
-            found.groups(Some(group), timeout)?;
-            remove(&client.store(), group, arguments.json)
-        }
+    let command = match &arguments.action {
+        Action::List => return list(&client, arguments.json),
+        Action::Add { at } => Command::AddGroup((!at.is_empty()).then(|| at.iter().copied().collect())),
+        Action::Spread { over } => Command::Spread(over.iter().copied().collect()),
+        Action::Remove { group } => Command::RemoveGroup(*group),
+    };
+    if arguments.dry_run {
+        return dry_run(&plan::check(&client, command, options)?.steps, arguments.json);
     }
-}
-
-/// The servers that were named for a new group, if any were.
-fn voters(client: &Client, at: &[ServerId]) -> Result<Option<ServerSet>, Failure> {
-    let failed = |error| kv::failure(&error);
-    let voters: Option<ServerSet> = (!at.is_empty()).then(|| at.iter().copied().collect());
-    if let Some(voters) = voters {
-        let all = client.members().wait().map_err(failed)?.epoch.membership.members().collect();
-        let unknown = voters.without(all);
-        if !unknown.is_empty() {
-            return Err(Failure::usage(format!(
-                "{} is not a member of the first group, as every server must be: the members are {}. `leasehold members \
-                 add` lets it join. Nothing was changed",
-                name(unknown),
-                name(all)
-            )));
-        }
-    }
-    Ok(voters)
-}
-
-pub(super) fn add(store: &StoreClient, voters: Option<ServerSet>) -> Result<GroupId, Failure> {
-    store.add_group(voters).wait().map_err(|error| kv::failure(&error))?.ok_or_else(|| {
-        Failure::runtime(format!(
-            "a cluster can have at most {GROUPS_MAX} groups, including removed ones, whose numbers are not used again. Nothing was changed. {}", supply::WAY_OUT
-        ))
-    })
-}
-
-fn remove(store: &StoreClient, group: GroupId, json: bool) -> Result<Exit, Failure> {
-    if group == DIRECTORY {
-        let message =
-            "group 0 knows where every key is, and cannot be removed. `spread --over` takes its keys away";
-        return Err(Failure::usage(message));
-    }
-    let (failed, mut moved) = (|error| kv::failure(&error), 0);
-    while !store.remove_group(group).wait().map_err(failed)? {
-        let mut heirs = BTreeSet::from_iter(store.partitions().wait().map_err(failed)?);
-        heirs.remove(&group);
-        if heirs.is_empty() {
-            heirs.extend(store.shards().map(|(other, _)| other).filter(|&other| other != group));
-        }
-        moved += divide_with_progress(store, &heirs)?.0;
-    }
-    if json {
-        print(&json!({"schema": JSON_SCHEMA, "command": "groups", "removed": group, "moved": moved}))?;
+    let Outcome { done, added, moved, longest, .. } = plan::carry_out(&client, command, options, counter())?;
+    let mut object = json!({"schema": JSON_SCHEMA, "command": "groups", "steps": plan::steps_json(&done)});
+    let text = if let Some(group) = added {
+        object["added"] = group.into();
+        format!("group {group} exists, but has no keys yet: `leasehold groups spread` gives it its share")
+    } else if let Action::Remove { group } = arguments.action {
+        (object["removed"], object["moved"]) = (group.into(), moved.into());
+        format!("group {group} is removed; {moved} partitions moved")
     } else {
-        eprintln!("group {group} is removed; {moved} partitions moved");
+        let longest = u64::try_from(longest.as_millis()).unwrap_or(u64::MAX);
+        (object["moved"], object["longest_ms"]) = (moved.into(), longest.into());
+        match moved {
+            0 => "every group has its share already".into(),
+            _ => format!("{moved} partitions moved; none was unavailable for more than {longest} ms"),
+        }
+    };
+    if arguments.json {
+        print(&object)?;
+    } else {
+        eprintln!("{text}");
+    }
+    added.and_then(|group| supply::of_group_numbers(group + 1)).inspect(|warning| eprintln!("{warning}"));
+    Ok(Exit::Done)
+}
+
+/// Shows on a terminal how many partitions have moved. The next message overwrites that.
+fn counter() -> impl FnMut(Event) + Send + 'static {
+    let mut moved = 0;
+    move |event| {
+        if let Event::Done(Step::Move { partitions, .. }) = event
+            && stderr().is_terminal()
+        {
+            moved += partitions;
+            eprint!("{moved} partitions moved\r");
+        }
+    }
+}
+
+fn dry_run(steps: &[Step], json: bool) -> Result<Exit, Failure> {
+    if json {
+        let steps = plan::steps_json(steps);
+        print(&json!({"schema": JSON_SCHEMA, "command": "groups", "dry_run": true, "steps": steps}))?;
+    } else {
+        plan::print_steps(steps);
+        eprintln!("{}Nothing was changed", if steps.is_empty() { "There is nothing to do. " } else { "" });
     }
     Ok(Exit::Done)
 }
 
-fn list(store: &StoreClient, json: bool) -> Result<Exit, Failure> {
-    let mut partitions = BTreeMap::<GroupId, usize>::new();
-    for owner in store.partitions().wait().map_err(|error| kv::failure(&error))? {
+/// Adds a group, for the demo.
+pub(super) fn add(store: &StoreClient, voters: Option<ServerSet>) -> Result<GroupId, Failure> {
+    let outcome = plan::carry_out(&store.of_key(&[]), Command::AddGroup(voters), Options::default(), |_| ())?;
+    outcome.added.ok_or_else(|| Failure::runtime("no group was added"))
+}
+
+/// Spreads the partitions, for the demo. Returns how many moved, and the longest time that one was unavailable.
+pub(super) fn divide(store: &StoreClient, over: BTreeSet<GroupId>) -> Result<(usize, Duration), Failure> {
+    let outcome = plan::carry_out(&store.of_key(&[]), Command::Spread(over), Options::default(), |_| ())?;
+    Ok((outcome.moved, outcome.longest))
+}
+
+/// A group in the list. One that does not answer has only its number and partitions.
+#[derive(Default)]
+struct Row {
+    group: GroupId,
+    servers: Vec<u8>,
+    leader: Option<u8>,
+    partitions: usize,
+    keys: Option<u64>,
+}
+
+/// Prints every group, and fails if one does not answer.
+fn list(client: &Client, json: bool) -> Result<Exit, Failure> {
+    let (store, mut partitions) = (client.store(), BTreeMap::<GroupId, usize>::new());
+    for owner in store.partitions().wait().map_err(|error| plan::unread(DIRECTORY, error))? {
         *partitions.entry(owner).or_default() += 1;
     }
-    let mut groups = Vec::new();
-    for (group, client) in store.shards() {
-        let members = client.members().wait().map_err(|error| kv::failure(&error))?;
-        let servers: Vec<_> = members.epoch.membership.members().map(|server| server.0).collect();
-        let leader = members.leader.map(|leader| leader.0);
-        let count = Question::Scan { prefix: Vec::new(), after: None, max: 0, values: false };
-        let (_, Reply::Scanned { total: keys, .. }) = kv::export::ask(&client, &count)? else {
-            return Err(Failure::runtime("the servers run another state machine, or an older release"));
-        };
-        groups.push((group, servers, leader, partitions.get(&group).copied().unwrap_or(0), keys));
+    let (groups, asking) = (store.shards().map(|(group, _)| group).collect(), client.clone());
+    let (mut rows, mut failure) = (Vec::new(), None);
+    for (group, members) in plan::wait(async move { admin::members_of(&asking, &groups).await }) {
+        let mut row =
+            Row { group, partitions: partitions.get(&group).copied().unwrap_or(0), ..Row::default() };
+        let counted = members.and_then(|Members { epoch, leader, .. }| {
+            row.servers = epoch.membership.members().map(|server| server.0).collect();
+            row.leader = leader.map(|leader| leader.0);
+            count_keys(&client.in_group(group))
+        });
+        match counted {
+            Ok(keys) => row.keys = Some(keys),
+            Err(ClientError::Removed(_)) => continue,
+            Err(error) => failure = failure.or(Some(plan::unread(group, error))),
+        }
+        rows.push(row);
     }
     if json {
-        let groups = groups.iter().map(|(group, servers, leader, partitions, keys)| {
+        let groups = rows.iter().map(|Row { group, servers, leader, partitions, keys }| {
             json!({"group": group, "servers": servers, "leader": leader, "partitions": partitions, "keys": keys})
         });
         let groups: Vec<_> = groups.collect();
         print(&json!({"schema": JSON_SCHEMA, "command": "groups", "groups": groups}))?;
-        return Ok(Exit::Done);
+    } else {
+        print(&table(&rows))?;
     }
+    failure.map_or(Ok(Exit::Done), Err)
+}
+
+fn count_keys(client: &Client) -> Result<u64, ClientError> {
+    let ask =
+        |query: Vec<u8>| Reply::decode(&client.read(query).wait()?).map_err(|_| ClientError::Unexpected);
+    if let Some(report) = Report::of(&ask(Inquiry::Report.encode())?) {
+        return Ok(report.keys);
+    }
+    // An earlier release counts only while no key is locked.
+    let begun = Instant::now();
+    while begun.elapsed() < client.timeout() {
+        match ask(Question::Scan { prefix: Vec::new(), after: None, max: 0, values: false }.encode())? {
+            Reply::Scanned { total, .. } => return Ok(total),
+            Reply::Locked { .. } => std::thread::sleep(LOCKED_FOR),
+            _ => return Err(ClientError::Unexpected),
+        }
+    }
+    Err(ClientError::NoAnswer(client.timeout()))
+}
+
+fn table(rows: &[Row]) -> String {
     let mut table = Table::new();
     table.load_style(NOTHING).set_header(["GROUP", "SERVERS", "LEADER", "PARTITIONS", "KEYS"]);
-    for (group, servers, leader, partitions, keys) in groups {
-        let leader = leader.map_or("-".into(), |leader| leader.to_string());
+    for Row { group, servers, leader, partitions, keys } in rows {
         let servers: Vec<_> = servers.iter().map(u8::to_string).collect();
-        let numbers = [partitions.to_string(), keys.to_string()];
-        table.add_row([group.to_string(), servers.join(","), leader].into_iter().chain(numbers));
+        let servers = if servers.is_empty() { "no answer".into() } else { servers.join(",") };
+        let [leader, keys] =
+            [leader.map(u64::from), *keys].map(|it| it.map_or("-".into(), |it| it.to_string()));
+        table.add_row([group.to_string(), servers, leader, partitions.to_string(), keys]);
     }
-    print(&table.trim_fmt())?;
-    Ok(Exit::Done)
-}
-
-fn divide_with_progress(store: &StoreClient, over: &BTreeSet<GroupId>) -> Result<(usize, Duration), Failure> {
-    let (moved, longest) = divide(store, over, |moved| {
-        if stderr().is_terminal() {
-            eprint!("\r{moved} partitions moved");
-        }
-    })?;
-    if stderr().is_terminal() && moved > 0 {
-        eprintln!();
-    }
-    Ok((moved, longest))
-}
-
-fn spread(store: &StoreClient, over: &BTreeSet<GroupId>, json: bool) -> Result<Exit, Failure> {
-    let (moved, longest) = divide_with_progress(store, over)?;
-    let longest = u64::try_from(longest.as_millis()).unwrap_or(u64::MAX);
-    if json {
-        let object =
-            json!({"schema": JSON_SCHEMA, "command": "groups", "moved": moved, "longest_ms": longest});
-        print(&object)?;
-    } else if moved > 0 {
-        eprintln!("{moved} partitions moved; none was unavailable for more than {longest} ms");
-    } else {
-        eprintln!("every group has its share already");
-    }
-    Ok(Exit::Done)
-}
-
-/// Moves partitions until they are spread evenly over the groups in `over` and no other group has any. Returns how many moved,
-/// and the longest time that one was unavailable.
-pub(super) fn divide(
-    store: &StoreClient,
-    over: &BTreeSet<GroupId>,
-    mut progress: impl FnMut(usize),
-) -> Result<(usize, Duration), Failure> {
-    let (mut together, mut moved, mut longest) = (TOGETHER, 0, Duration::ZERO);
-    loop {
-        let owners = store.partitions().wait().map_err(|error| kv::failure(&error))?;
-        let open: BTreeSet<_> = over.iter().copied().filter(|&group| !store.is_closed(group)).collect();
-        if open.is_empty() {
-            let message =
-                "these groups are being removed and accept no keys: finish with `leasehold groups remove`";
-            return Err(Failure::usage(message));
-        }
-        let Some((way, mut partitions)) = next_move(&owners, &open) else { return Ok((moved, longest)) };
-        partitions.truncate(together);
-        let (count, begun) = (partitions.len(), Instant::now());
-        if !store.move_partitions(partitions, way).wait().map_err(|error| kv::failure(&error))? {
-            together = (together / 2).max(1); // A conflict: a smaller batch may succeed.
-            continue;
-        }
-        let took = begun.elapsed();
-        (moved, longest) = (moved + count, longest.max(took));
-        together = if took > MOVE_TIME { (together / 2).max(1) } else { together * 2 };
-        progress(moved);
-    }
-}
-
-/// The next move and its partitions; none if all partitions are already spread evenly over the groups in `over`.
-fn next_move(owners: &[GroupId], over: &BTreeSet<GroupId>) -> Option<(Move, Vec<Partition>)> {
-    let mut of_group: BTreeMap<GroupId, Vec<Partition>> =
-        over.iter().map(|&group| (group, Vec::new())).collect();
-    for (partition, &owner) in (0..).zip(owners) {
-        of_group.entry(owner).or_default().push(partition);
-    }
-    let (share, rest) = (owners.len() / over.len(), owners.len() % over.len());
-    // The remainder stays with the largest groups.
-    let mut by_size: Vec<_> = over.iter().collect();
-    by_size.sort_by_key(|group| std::cmp::Reverse(of_group[group].len()));
-    let shares: BTreeMap<_, _> = by_size
-        .into_iter()
-        .enumerate()
-        .map(|(place, group)| (*group, share + usize::from(place < rest)))
-        .collect();
-    let share = |group: &GroupId| shares.get(group).copied().unwrap_or(0);
-    let (from, partitions) = of_group.iter().find(|(group, partitions)| partitions.len() > share(group))?;
-    let (to, least) = of_group.iter().find(|(group, partitions)| partitions.len() < share(group))?;
-    let count = (partitions.len() - share(from)).min(share(to) - least.len());
-    Some((Move { from: *from, to: *to }, partitions[..count].to_vec()))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    /// Moves partitions until balanced. Returns the count per group and the number moved.
-    fn settle(mut owners: Vec<GroupId>, over: &[GroupId]) -> (BTreeMap<GroupId, usize>, usize) {
-        let over = over.iter().copied().collect();
-        let mut moved = 0;
-        while let Some((way, partitions)) = next_move(&owners, &over) {
-            for partition in partitions {
-                assert_eq!(owners[usize::from(partition)], way.from);
-                owners[usize::from(partition)] = way.to;
-                moved += 1;
-            }
-            assert!(moved <= owners.len(), "it comes to an end");
-        }
-        let mut counts = BTreeMap::new();
-        owners.iter().for_each(|owner| *counts.entry(*owner).or_default() += 1);
-        (counts, moved)
-    }
-
-    #[test]
-    fn every_group_gets_its_share_and_nothing_moves_that_need_not() {
-        let thirds = |partitions: u16| (0..partitions).map(|partition| partition % 3).collect::<Vec<_>>();
-        assert_eq!(settle(thirds(99), &[0, 1, 2]), ([(0, 33), (1, 33), (2, 33)].into(), 0));
-        assert_eq!(settle(thirds(99), &[0, 1]), ([(0, 50), (1, 49)].into(), 33));
-        assert_eq!(settle(thirds(99), &[2]), ([(2, 99)].into(), 66));
-        assert_eq!(settle(vec![0; 100], &[0, 1, 2, 3]), ([(0, 25), (1, 25), (2, 25), (3, 25)].into(), 75));
-        let (counts, moved) = settle(vec![0; 101], &[0, 1, 2, 3]);
-        assert!(counts.values().all(|count| (25..=26).contains(count)), "{counts:?}");
-        assert_eq!(moved, 75);
-    }
+    table.trim_fmt()
 }

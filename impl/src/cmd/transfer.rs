@@ -14,6 +14,9 @@ use super::{Found, JSON_SCHEMA, Servers, kv};
 
 /// Timeout of the first poll, in case a server does not respond.
 const FIRST_LOOK: Duration = Duration::from_millis(100);
+/// The pause between polls, which end as soon as every server has responded.
+const POLL_PAUSE: Duration = Duration::from_millis(2);
+const POLL_PAUSE_MAX: Duration = Duration::from_millis(50);
 
 const EXAMPLES: &str = "\
 Examples:
@@ -49,9 +52,12 @@ pub(crate) fn run(arguments: Arguments) -> Result<Exit, Failure> {
     let timeout = Duration::from_millis(arguments.timeout_ms);
     let found = arguments.servers.find(timeout)?;
     let groups = found.groups(arguments.group, timeout)?;
-    let mut leaders = Vec::new();
+    let groups = where_it_votes(&found, groups, arguments.to, timeout)?;
+    let (mut leaders, mut done) = (Vec::new(), Vec::new());
     for &group in &groups {
-        let (to, ms) = transfer(&found, group, arguments.to, timeout)?;
+        let transferred = transfer(&found, group, arguments.to, timeout);
+        let (to, ms) = transferred.map_err(|failure| after(&done, group, failure))?;
+        done.push(format!("server {to} leads group {group}"));
         if !arguments.json {
             let of = if groups != [0] { format!(" group {group}") } else { String::new() };
             eprintln!("server {to} leads{of}, {ms} ms after the request");
@@ -72,6 +78,41 @@ pub(crate) fn run(arguments: Arguments) -> Result<Exit, Failure> {
     Ok(Exit::Done)
 }
 
+/// Of several groups, those that `to` can lead, as far as their leaders say.
+fn where_it_votes(
+    found: &Found,
+    groups: Vec<u16>,
+    to: Option<u8>,
+    timeout: Duration,
+) -> Result<Vec<u16>, Failure> {
+    let Some(to) = to.filter(|_| groups.len() > 1).map(ServerId) else { return Ok(groups) };
+    let client = Client::connect(&found.destination).map_err(Failure::runtime)?.with_timeout(timeout / 2);
+    let asked: Vec<_> = groups.iter().map(|&group| client.in_group(group).members()).collect();
+    let mut leadable = Vec::new();
+    for (group, members) in groups.into_iter().zip(asked) {
+        if members.wait().is_ok_and(|members| !members.epoch.membership.voters.contains(to)) {
+            eprintln!("server {to} has no vote in group {group}, and cannot lead it");
+        } else {
+            leadable.push(group);
+        }
+    }
+    if leadable.is_empty() {
+        return Err(Failure::usage(format!(
+            "there is no server {to} among the voters, so none was asked to lead"
+        )));
+    }
+    Ok(leadable)
+}
+
+/// One group's failure as it is true of the whole command, which has `done` other groups.
+fn after(done: &[String], group: u16, failure: Failure) -> Failure {
+    if done.is_empty() {
+        return failure;
+    }
+    let message = failure.message.replace("nothing was changed", "nothing more was changed");
+    Failure::new(failure.exit, format!("{}. Then, in group {group}: {message}", done.join("; ")))
+}
+
 /// Transfers one group's leadership. Returns the new leader and the elapsed milliseconds.
 fn transfer(
     found: &Found,
@@ -86,7 +127,9 @@ fn transfer(
         }
         // Servers that joined later are listed in the file or on the command line.
         (Some(to), Some(Settings { servers, .. }))
-            if to >= servers && usize::from(to) >= destination.servers.len() =>
+            if to >= servers
+                && usize::from(to) >= destination.servers.len()
+                && !is_member(found, to, timeout) =>
         {
             let message = format!("there is no server {to}: the cluster has {servers}, numbered from 0");
             return Err(Failure::usage(message));
@@ -124,6 +167,13 @@ fn transfer(
     Ok((to, u64::try_from(begun.elapsed().as_millis()).unwrap_or(u64::MAX)))
 }
 
+/// Whether the cluster has a server that the client's list lacks.
+fn is_member(found: &Found, server: u8, timeout: Duration) -> bool {
+    let members =
+        Client::connect(&found.destination).map(|client| client.with_timeout(timeout).members().wait());
+    matches!(members, Ok(Ok(members)) if members.epoch.membership.members().any(|id| id.0 == server))
+}
+
 /// Polls the servers until `timeout`, doubling the wait each time to allow for any link latency.
 fn surveys(
     destination: &Destination,
@@ -131,8 +181,11 @@ fn surveys(
     begun: Instant,
     timeout: Duration,
 ) -> impl Iterator<Item = Result<Vec<Status>, Failure>> {
-    let looks = std::iter::successors(Some(FIRST_LOOK), |look| Some(*look * 2));
-    looks.take_while(move |_| begun.elapsed() < timeout).map(move |look| {
+    let polls = std::iter::successors(Some((Duration::ZERO, FIRST_LOOK)), |&(pause, look)| {
+        Some(((pause * 2).clamp(POLL_PAUSE, POLL_PAUSE_MAX), look.saturating_mul(2)))
+    });
+    polls.take_while(move |_| begun.elapsed() < timeout).map(move |(pause, look)| {
+        std::thread::sleep(pause);
         let look = look.min(timeout.saturating_sub(begun.elapsed()));
         let heard = poll_group(destination, group, look).map_err(Failure::runtime)?;
         Ok(heard.into_iter().filter_map(|(_, status)| status).collect())

@@ -13,6 +13,7 @@ mod watch;
 use std::io;
 use std::net::SocketAddr;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc::{self, Sender};
 use std::thread::{self, JoinHandle};
 use std::time::Duration;
@@ -24,7 +25,7 @@ use leasehold_engine::rng::Rng;
 pub use leasehold_engine::session::{Operation, Outcome, Session};
 pub use leasehold_engine::wire::Event;
 use leasehold_transport::{Credentials, MESSAGE_BYTES_MAX, Network, Refusal, Waker};
-use spec::{Change, ServerId, Slot, Span};
+use spec::{Change, LocalTime, ServerId, Slot, Span};
 use thiserror::Error;
 use tokio::sync::oneshot;
 
@@ -207,6 +208,8 @@ pub struct Client {
 struct Thread {
     orders: Sender<Ordered>,
     bell: Bell,
+    /// Counts up from a random number.
+    nonces: AtomicU64,
 }
 
 #[derive(Debug)]
@@ -250,7 +253,8 @@ impl Client {
         rng: Rng,
     ) -> (Self, Multiplexer<N>) {
         let (orders, inbox) = mpsc::channel();
-        let thread = Arc::new(Thread { orders, bell: Bell(waker) });
+        let nonces = Rng::seeded(!rng.clone().next_u64()).next_u64().into();
+        let thread = Arc::new(Thread { orders, bell: Bell(waker), nonces });
         let client = Self { thread, router: Router::new((), groups), group: 0, timeout: TIMEOUT };
         (client, Multiplexer::new(link, inbox, rng))
     }
@@ -353,6 +357,24 @@ impl Client {
         })
     }
 
+    /// The time on the clock that this client's timeouts and pauses use, which a simulation may supply. Once the socket has failed,
+    /// it is past every deadline.
+    #[doc(hidden)]
+    pub async fn now(&self) -> LocalTime {
+        self.time_after(Duration::ZERO).await
+    }
+
+    async fn time_after(&self, length: Duration) -> LocalTime {
+        let (done, over) = oneshot::channel();
+        self.order(Ordered::Pause(length, done));
+        over.await.unwrap_or(LocalTime(i64::MAX)) // If the thread has exited, the next request reports it.
+    }
+
+    /// A number that no other request has.
+    pub(crate) fn nonce(&self) -> u64 {
+        self.thread.nonces.fetch_add(1, Ordering::Relaxed)
+    }
+
     fn begin<T: 'static>(
         &self,
         operation: Operation,
@@ -395,9 +417,7 @@ impl Groups for Client {
     }
 
     async fn pause(&self, length: Duration) {
-        let (done, over) = oneshot::channel();
-        self.order(Ordered::Pause(length, done));
-        let _ = over.await; // If the thread has exited, the next request reports it.
+        self.time_after(length).await;
     }
 
     fn timeout(&self) -> Duration {
@@ -452,8 +472,9 @@ fn too_long(operation: &Operation) -> Option<ClientError> {
     (bytes > max && bytes > max + allowance(sent)).then_some(ClientError::TooLong { bytes, max })
 }
 
+/// At most 146 years, so that adding it to a time cannot overflow.
 fn span(duration: Duration) -> Span {
-    Span(i64::try_from(duration.as_nanos()).unwrap_or(i64::MAX / 2))
+    Span(i64::try_from(duration.as_nanos()).unwrap_or(i64::MAX).min(i64::MAX / 2))
 }
 
 #[cfg(test)]

@@ -101,7 +101,7 @@ impl Demo {
         watch(self)?;
 
         eprintln!("\nMoving all keys of group 0 to the others …");
-        let (moved, longest) = groups::divide(store, &(1..groups).collect(), |_| ())?;
+        let (moved, longest) = groups::divide(store, (1..groups).collect())?;
         eprintln!(
             "{moved} partitions of keys have moved. Nobody waited longer than {} ms for one.",
             longest.as_millis()
@@ -119,7 +119,7 @@ impl Demo {
         eprintln!(
             "\nServer {leader} is back, and there is another group, {added}. Every group gets its share …"
         );
-        let (moved, _) = groups::divide(store, &(0..=added).collect(), |_| ())?;
+        let (moved, _) = groups::divide(store, (0..=added).collect())?;
         eprintln!("{moved} partitions have moved.");
         watch(self)
     }

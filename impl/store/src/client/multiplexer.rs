@@ -1,6 +1,6 @@
 //! The client's thread. It multiplexes operations over one socket, each in its own session.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io;
 use std::net::SocketAddr;
 use std::sync::mpsc::{Receiver, TryRecvError};
@@ -9,7 +9,7 @@ use std::time::Duration;
 use leasehold_engine::clock::millis;
 use leasehold_engine::names::Address;
 use leasehold_engine::rng::Rng;
-use leasehold_engine::wire::{Answer, Ask, GROUP, Request};
+use leasehold_engine::wire::{Answer, Ask, GROUP, Request, Response};
 use leasehold_transport::{Network, Udp};
 use spec::{LocalTime, Span};
 use tokio::sync::oneshot;
@@ -26,7 +26,7 @@ const SWEEP_EVERY: Span = millis(10);
 const LEARN_EVERY: Span = millis(5_000);
 /// Interval between membership requests to all servers while searching: the list may be full of servers that are gone.
 const SEARCH_EVERY: Span = millis(500);
-/// The request number for membership requests. No session uses it.
+/// The request number for the first group's members; the other groups' count down from it. No session uses these.
 const MEMBERS: u64 = u64::MAX;
 
 /// An operation submitted by a caller.
@@ -43,8 +43,8 @@ pub(super) struct Order {
 #[derive(Debug)]
 pub(super) enum Ordered {
     Operation(Order),
-    /// Signal after this delay.
-    Pause(Duration, oneshot::Sender<()>),
+    /// Tell the time after this delay.
+    Pause(Duration, oneshot::Sender<LocalTime>),
 }
 
 /// Which server is asked first.
@@ -64,7 +64,7 @@ pub struct Multiplexer<N = Udp> {
     rng: Rng,
     orders: Receiver<Ordered>,
     /// Pending pauses: the deadline, and the channel to signal.
-    pauses: Vec<(LocalTime, oneshot::Sender<()>)>,
+    pauses: Vec<(LocalTime, oneshot::Sender<LocalTime>)>,
     /// A session's index here is encoded in its request numbers.
     lanes: Vec<Lane>,
     groups: BTreeMap<u16, Group>,
@@ -149,9 +149,7 @@ impl<N: Network> Multiplexer<N> {
         }
         if self.search_at <= now && self.lanes.iter().any(|lane| lane.session.is_searching()) {
             self.search_at = now + SEARCH_EVERY;
-            for server in self.link.known().collect::<Vec<_>>() {
-                self.ask_for_members(server);
-            }
+            self.search();
         }
         self.link.flush();
         self.link.wait(self.next_due())?;
@@ -161,10 +159,11 @@ impl<N: Network> Multiplexer<N> {
             for response in responses {
                 let place = Session::place_of(response.number);
                 let lane = self.lanes.get_mut(place);
-                let Some(Lane { session, .. }) = lane else {
-                    is_news |= self.link.learn(&response);
+                let Some(Lane { session, group, .. }) = lane else {
+                    is_news |= self.on_members(server, &response, now);
                     continue;
                 };
+                is_news |= *group == GROUP && self.link.learn(&response);
                 let leader = match &response.answer {
                     Answer::Redirect { leader, .. } => *leader,
                     Answer::Leader(leader) => Some(*leader),
@@ -174,7 +173,7 @@ impl<N: Network> Multiplexer<N> {
                 let outcome = session.on_response(response, now);
                 if is_stranger || (outcome.is_some() && self.learn_at <= now) {
                     self.learn_at = now + LEARN_EVERY;
-                    self.ask_for_members(server);
+                    self.ask_for_members(server, GROUP);
                 }
                 if let Some(outcome) = outcome {
                     self.end(place, Ok(Completion { outcome, server }));
@@ -190,9 +189,35 @@ impl<N: Network> Multiplexer<N> {
         Ok(())
     }
 
-    /// Requests the members of the first group, which includes every server.
-    fn ask_for_members(&mut self, server: SocketAddr) {
-        self.link.push(server, GROUP, &Request { number: MEMBERS, ask: Ask::Members });
+    /// Asks every server that was ever known for the members of the first group, which includes every server. Those that have left
+    /// it are also asked about the groups that are searched for: a command of an earlier release may have left one behind there.
+    fn search(&mut self) {
+        let searching = self.lanes.iter().filter(|lane| lane.group != GROUP && lane.session.is_searching());
+        let (groups, members): (BTreeSet<_>, _) =
+            (searching.map(|lane| lane.group).collect(), self.link.addresses());
+        for server in self.link.known().collect::<Vec<_>>() {
+            self.ask_for_members(server, GROUP);
+            if !members.contains(&server) {
+                groups.iter().for_each(|&group| self.ask_for_members(server, group));
+            }
+        }
+    }
+
+    fn ask_for_members(&mut self, server: SocketAddr, group: u16) {
+        self.link.push(server, group, &Request { number: MEMBERS - u64::from(group), ask: Ask::Members });
+    }
+
+    /// Handles an answer to [`Self::ask_for_members`]. Returns whether the servers have changed.
+    fn on_members(&mut self, server: SocketAddr, response: &Response, now: LocalTime) -> bool {
+        match (u16::try_from(MEMBERS - response.number), &response.answer) {
+            (Ok(GROUP), _) => return self.link.learn(response),
+            (Ok(group), Answer::Members(members)) if members.are_leaders() => {
+                let lanes = self.lanes.iter_mut().filter(|lane| lane.group == group);
+                lanes.for_each(|lane| lane.session.try_outsider(server, now));
+            }
+            _ => {}
+        }
+        false
     }
 
     /// The next timer deadline, if any.
@@ -260,7 +285,7 @@ impl<N: Network> Multiplexer<N> {
     fn expire(&mut self) {
         let now = self.link.now();
         for (_, done) in self.pauses.extract_if(.., |(until, _)| *until <= now) {
-            let _ = done.send(()); // The caller may have stopped waiting.
+            let _ = done.send(now); // The caller may have stopped waiting.
         }
         for place in 0..self.lanes.len() {
             let Lane { session, current, .. } = &mut self.lanes[place];

@@ -37,10 +37,17 @@ pub fn poll_group(
     group: u16,
     timeout: Duration,
 ) -> io::Result<Vec<(Address, Option<Status>)>> {
-    ask_all(destination, group, timeout, usize::MAX, &Ask::Status, |answer| match answer {
-        Answer::Status(status) => Some(*status),
-        _ => None,
-    })
+    ask_all(
+        destination,
+        group,
+        timeout,
+        |_| false,
+        &Ask::Status,
+        |answer| match answer {
+            Answer::Status(status) => Some(*status),
+            _ => None,
+        },
+    )
 }
 
 /// The best successor to the leader: the most up-to-date other voter, according to these statuses. `None` if they include no
@@ -58,27 +65,36 @@ pub fn successor<'a>(heard: impl IntoIterator<Item = &'a Status>) -> Option<Serv
 /// # Errors
 /// If the socket cannot be created, or fails.
 pub fn settings(destination: &Destination, timeout: Duration) -> io::Result<Option<Settings>> {
-    let heard = ask_all(destination, GROUP, timeout, 1, &Ask::Settings, |answer| match answer {
-        Answer::Settings(settings) => Some(settings),
-        _ => None,
-    })?;
+    let heard = ask_all(
+        destination,
+        GROUP,
+        timeout,
+        |_| true,
+        &Ask::Settings,
+        |answer| match answer {
+            Answer::Settings(settings) => Some(settings),
+            _ => None,
+        },
+    )?;
     Ok(heard.into_iter().find_map(|(_, settings)| settings))
 }
 
-/// The existing groups, according to the first server to respond; `None` if none does within `timeout`.
+/// The existing groups, according to the first group's leader or else to the best informed server; `None` if none responds within
+/// `timeout`. It needs no majority, and may be out of date: [`admin::groups`](crate::admin::groups) is linearizable.
 ///
 /// # Errors
 /// If the socket cannot be created, or fails.
 pub fn groups(destination: &Destination, timeout: Duration) -> io::Result<Option<Vec<u16>>> {
-    let heard = ask_all(destination, GROUP, timeout, 1, &Ask::Status, |answer| match answer {
-        Answer::Status(status) => Some(status.groups),
+    let leads = |&(_, role): &(u16, Standing)| role == Standing::Leading;
+    let heard = ask_all(destination, GROUP, timeout, leads, &Ask::Status, |answer| match answer {
+        Answer::Status(status) => Some((status.groups, status.role)),
         _ => None,
     })?;
-    let Some(ever) = heard.into_iter().find_map(|(_, groups)| groups) else { return Ok(None) };
+    let Some(ever) = heard.into_iter().filter_map(|(_, told)| Some(told?.0)).max() else { return Ok(None) };
     let mut groups = vec![GROUP];
     for group in GROUP + 1..ever {
         let is_removed = |answer| Some(matches!(answer, Answer::Removed(_)));
-        let heard = ask_all(destination, group, timeout, 1, &Ask::Status, is_removed)?;
+        let heard = ask_all(destination, group, timeout, |_| true, &Ask::Status, is_removed)?;
         if heard.iter().all(|(_, is_removed)| *is_removed != Some(true)) {
             groups.push(group);
         }
@@ -86,12 +102,12 @@ pub fn groups(destination: &Destination, timeout: Duration) -> io::Result<Option
     Ok(Some(groups))
 }
 
-/// Polls all servers until `enough` have responded.
+/// Polls all servers until all have responded, or one response `is_enough`.
 fn ask_all<T>(
     destination: &Destination,
     group: u16,
     timeout: Duration,
-    enough: usize,
+    is_enough: impl Fn(&T) -> bool,
     ask: &Ask,
     told: impl Fn(Answer) -> Option<T>,
 ) -> io::Result<Vec<(Address, Option<T>)>> {
@@ -101,7 +117,7 @@ fn ask_all<T>(
     let mut heard: BTreeMap<SocketAddr, Option<T>> = BTreeMap::new();
     let mut repeat_at = link.now();
     while link.now() < deadline
-        && heard.values().flatten().count() < enough
+        && !heard.values().flatten().any(&is_enough)
         && servers.iter().any(|server| !heard.contains_key(server))
     {
         if repeat_at <= link.now() {

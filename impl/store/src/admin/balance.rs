@@ -1,0 +1,74 @@
+//! Which partitions have to move for groups to have equal shares.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use spec::shard::{GroupId, Move, Partition};
+
+use super::step::Step;
+
+/// The next move and its partitions; none if all partitions are already spread evenly over the groups in `over`.
+pub(super) fn next_move(owners: &[GroupId], over: &BTreeSet<GroupId>) -> Option<(Move, Vec<Partition>)> {
+    let mut of_group: BTreeMap<GroupId, Vec<Partition>> =
+        over.iter().map(|&group| (group, Vec::new())).collect();
+    for (partition, &owner) in (0..).zip(owners) {
+        of_group.entry(owner).or_default().push(partition);
+    }
+    let (share, rest) = (owners.len() / over.len(), owners.len() % over.len());
+    // The remainder stays with the largest groups.
+    let mut by_size: Vec<_> = over.iter().collect();
+    by_size.sort_by_key(|group| std::cmp::Reverse(of_group[group].len()));
+    let shares: BTreeMap<_, _> = by_size
+        .into_iter()
+        .enumerate()
+        .map(|(place, group)| (*group, share + usize::from(place < rest)))
+        .collect();
+    let share = |group: &GroupId| shares.get(group).copied().unwrap_or(0);
+    let (from, partitions) = of_group.iter().find(|(group, partitions)| partitions.len() > share(group))?;
+    let (to, least) = of_group.iter().find(|(group, partitions)| partitions.len() < share(group))?;
+    let count = (partitions.len() - share(from)).min(share(to) - least.len());
+    Some((Move { from: *from, to: *to }, partitions[..count].to_vec()))
+}
+
+/// All moves that spread the partitions evenly over the groups in `over`.
+pub(super) fn moves(mut owners: Vec<GroupId>, over: &BTreeSet<GroupId>) -> Vec<Step> {
+    let mut steps = Vec::new();
+    while let Some((Move { from, to }, partitions)) = next_move(&owners, over) {
+        partitions.iter().for_each(|&partition| owners[usize::from(partition)] = to);
+        steps.push(Step::Move { from, to, partitions: partitions.len() });
+    }
+    steps
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Moves partitions until balanced. Returns the count per group and the number moved.
+    fn settle(mut owners: Vec<GroupId>, over: &[GroupId]) -> (BTreeMap<GroupId, usize>, usize) {
+        let over = over.iter().copied().collect();
+        let mut moved = 0;
+        while let Some((way, partitions)) = next_move(&owners, &over) {
+            for partition in partitions {
+                assert_eq!(owners[usize::from(partition)], way.from);
+                owners[usize::from(partition)] = way.to;
+                moved += 1;
+            }
+            assert!(moved <= owners.len(), "it comes to an end");
+        }
+        let mut counts = BTreeMap::new();
+        owners.iter().for_each(|owner| *counts.entry(*owner).or_default() += 1);
+        (counts, moved)
+    }
+
+    #[test]
+    fn every_group_gets_its_share_and_nothing_moves_that_need_not() {
+        let thirds = |partitions: u16| (0..partitions).map(|partition| partition % 3).collect::<Vec<_>>();
+        assert_eq!(settle(thirds(99), &[0, 1, 2]), ([(0, 33), (1, 33), (2, 33)].into(), 0));
+        assert_eq!(settle(thirds(99), &[0, 1]), ([(0, 50), (1, 49)].into(), 33));
+        assert_eq!(settle(thirds(99), &[2]), ([(2, 99)].into(), 66));
+        assert_eq!(settle(vec![0; 100], &[0, 1, 2, 3]), ([(0, 25), (1, 25), (2, 25), (3, 25)].into(), 75));
+        let (counts, moved) = settle(vec![0; 101], &[0, 1, 2, 3]);
+        assert!(counts.values().all(|count| (25..=26).contains(count)), "{counts:?}");
+        assert_eq!(moved, 75);
+    }
+}

@@ -1,0 +1,92 @@
+//! The record of a running command: what it has done, and how long it has waited for the next step.
+
+use std::time::Duration;
+
+use spec::LocalTime;
+use spec::shard::GroupId;
+
+use super::error::{Cause, Error};
+use super::step::{Event, Step};
+use super::survey::since;
+use super::{Options, Outcome};
+use crate::client::{Client, ClientError};
+
+pub(super) struct Progress<'a, R> {
+    pub(super) client: &'a Client,
+    pub(super) options: &'a Options,
+    pub(super) outcome: Outcome,
+    report: R,
+    last_event: Option<Event>,
+    uncertain: Option<Step>,
+    /// When the command began, or the latest step took effect.
+    stepped_at: LocalTime,
+}
+
+impl<'a, R: FnMut(Event)> Progress<'a, R> {
+    pub(super) async fn new(client: &'a Client, options: &'a Options, report: R) -> Self {
+        let (outcome, stepped_at) = (Outcome::default(), client.now().await);
+        Self { client, options, outcome, report, last_event: None, uncertain: None, stepped_at }
+    }
+
+    /// Records a step that has taken effect.
+    pub(super) async fn note(&mut self, step: Step) {
+        match (self.outcome.done.last_mut(), step) {
+            (
+                Some(Step::Move { from, to, partitions }),
+                Step::Move { from: old, to: new, partitions: more },
+            ) if (*from, *to) == (old, new) => {
+                *partitions += more;
+            }
+            _ => self.outcome.done.push(step),
+        }
+        self.last_event = None;
+        (self.report)(Event::Done(step));
+        self.stepped_at = self.client.now().await;
+    }
+
+    /// Reports what the command waits for, unless it has just done so.
+    pub(super) fn tell(&mut self, event: Event) {
+        if self.last_event.replace(event) != Some(event) {
+            (self.report)(event);
+        }
+    }
+
+    /// Records a step that failed in a way that leaves its outcome open.
+    pub(super) fn doubt(&mut self, step: Step) {
+        self.uncertain = Some(step);
+    }
+
+    /// The cause for a step that was one request to `group`, and failed.
+    pub(super) fn failed(&mut self, step: Step, group: GroupId, error: ClientError) -> Cause {
+        // `Superseded` is also the answer to the retry of a change that took effect, if another has followed it. `NoOperator` may
+        // come from the second server that was asked, since the first had accepted the key a moment ago.
+        let had_no_effect = matches!(
+            error,
+            ClientError::NoAnswer(_)
+                | ClientError::NotTheseMembers(_)
+                | ClientError::Forbidden
+                | ClientError::Removed(_)
+                | ClientError::Closed
+        );
+        if !had_no_effect {
+            self.doubt(step);
+        }
+        Cause::of(group, error)
+    }
+
+    /// Whether the next step has been impossible for too long.
+    pub(super) async fn is_out_of_patience(&mut self) -> bool {
+        self.has_waited(self.options.patience).await
+    }
+
+    pub(super) async fn has_waited(&mut self, length: Duration) -> bool {
+        since(self.client, self.stepped_at).await >= length
+    }
+
+    pub(super) fn end(self, ended: Result<(), Cause>) -> Result<Outcome, Error> {
+        match ended {
+            Ok(()) => Ok(self.outcome),
+            Err(cause) => Err(Error { done: self.outcome.done, uncertain: self.uncertain, cause }),
+        }
+    }
+}

@@ -1,0 +1,226 @@
+//! `leasehold members` and `leasehold groups` as plans over several groups: checked first, safe to interrupt, and truthful.
+
+use std::cell::Cell;
+use std::fs;
+use std::net::SocketAddr;
+use std::process::Command;
+use std::task::{Context, Poll, Waker};
+use std::time::Duration;
+
+use leasehold::admin::{self, Event, Options};
+use leasehold::client::Client;
+use leasehold::config::NodeConfig;
+use leasehold::data;
+use leasehold::kv::Store;
+use leasehold::members::{Contact, Members};
+use leasehold::node::Node;
+use leasehold::spec::{ServerId, ServerSet};
+use leasehold::testbed::free_addresses;
+use tempfile::TempDir;
+
+use crate::support::{PROGRAM, TIMEOUT, connect, wait_until};
+
+const FOUNDERS: u8 = 3;
+const KEYS: u32 = 16;
+
+/// Three founders, and spare servers that run and are no members yet. Every file lists them all.
+struct Cluster {
+    directory: TempDir,
+    addresses: Vec<SocketAddr>,
+    nodes: Vec<Option<Node>>,
+}
+
+impl Cluster {
+    fn start(spares: u8, settings: &str) -> Self {
+        let directory = tempfile::tempdir().unwrap();
+        let addresses = free_addresses((FOUNDERS + spares).into()).unwrap();
+        let listed: Vec<_> = addresses.iter().map(ToString::to_string).collect();
+        let shared = format!(
+            "servers = {listed:?}\nfounders = {FOUNDERS}\ninsecure = true\nlease_ms = 200\n{settings}\n"
+        );
+        fs::write(directory.path().join("client.toml"), &shared).unwrap();
+        let start = |server| {
+            let path = directory.path().join(format!("{server}.toml"));
+            fs::write(&path, format!("server = {server}\ndata = \"{server}\"\n{shared}")).unwrap();
+            let config = NodeConfig::load(&path).unwrap();
+            data::init(&config).unwrap();
+            let groups = config.groups;
+            Some(Node::start_groups(&config, move |group| Store::shard(group, groups), |_| {}).unwrap())
+        };
+        let nodes = (0..FOUNDERS + spares).map(start).collect();
+        let cluster = Self { directory, addresses, nodes };
+        let store = cluster.client().store();
+        (0..KEYS).for_each(|key| store.put(key.to_string(), "v").wait().unwrap());
+        cluster
+    }
+
+    fn client(&self) -> Client {
+        let config = NodeConfig::load_for_client(&self.directory.path().join("client.toml")).unwrap();
+        connect(&config.destination(None).unwrap())
+    }
+
+    fn stop(&mut self, servers: &[usize]) {
+        servers.iter().for_each(|&server| self.nodes[server] = None);
+    }
+
+    fn members(&self, group: u16) -> Members {
+        self.client().in_group(group).members().wait().unwrap()
+    }
+
+    /// Runs a command line, and asserts its exit code and parts of its output, which it returns.
+    #[track_caller]
+    fn assert_says(&self, line: &str, code: i32, parts: &[&str]) -> String {
+        let (command, words) = line.split_once(' ').unwrap();
+        let mut program = Command::new(PROGRAM);
+        program.args([command, "--config"]).arg(self.directory.path().join("client.toml"));
+        if !words.contains("--timeout-ms") {
+            program.args(["--timeout-ms", &TIMEOUT.as_millis().to_string()]);
+        }
+        let output = program.args(words.split(' ')).output().unwrap();
+        let said = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
+        let has_parts = parts.iter().all(|part| said.contains(part));
+        assert!(output.status.code() == Some(code) && has_parts, "{line}: {}: {said}", output.status);
+        said
+    }
+
+    /// Runs a command until it has taken one step, and drops it there. Returns its outcome if it had none left.
+    fn interrupt(&self, command: &admin::Command) -> Option<admin::Outcome> {
+        let mut options = Options::default();
+        let contact = |&address: &SocketAddr| Contact { address: address.into(), keys: Vec::new() };
+        options.contacts = (0..).map(ServerId).zip(self.addresses.iter().map(contact)).collect();
+        let (client, has_stepped) = (self.client(), Cell::new(false));
+        let note = |event| has_stepped.set(has_stepped.get() || matches!(event, Event::Done(_)));
+        let mut running = Box::pin(admin::run(&client, command, &options, note));
+        while !has_stepped.get() {
+            if let Poll::Ready(ended) = running.as_mut().poll(&mut Context::from_waker(Waker::noop())) {
+                return Some(ended.unwrap());
+            }
+            std::thread::sleep(Duration::from_millis(1));
+        }
+        None
+    }
+}
+
+fn set(servers: &[u8]) -> ServerSet {
+    servers.iter().copied().map(ServerId).collect()
+}
+
+fn assert_has_every_key(client: &Client) {
+    let store = client.store();
+    (0..KEYS).for_each(|key| assert_eq!(store.get(key.to_string()).wait().unwrap(), Some("v".into())));
+}
+
+#[test]
+fn a_cluster_moves_to_new_servers_though_the_command_is_interrupted_after_every_step() {
+    let mut cluster = Cluster::start(3, "groups = 2");
+    let old_client = cluster.client();
+    assert_has_every_key(&old_client);
+    let steps =
+        ["1. add servers 3, 4, 5 to group 0", "4. change the members of group 0", "Nothing was changed"];
+    cluster.assert_says("members --dry-run set 3,4,5", 0, &steps);
+    let (command, mut runs) = (admin::Command::Set(set(&[3, 4, 5])), 0);
+    let outcome = loop {
+        runs += 1;
+        if let Some(outcome) = cluster.interrupt(&command) {
+            break outcome;
+        }
+        let [first, other] =
+            [0, 1].map(|group| ServerSet::from_iter(cluster.members(group).epoch.membership.members()));
+        assert!(other.without(first).is_empty(), "group 0 gains first and loses last");
+    };
+    assert_eq!((runs, outcome.may_switch_off), (5, set(&[0, 1, 2])));
+    // The removed servers still answer, and are all that this client has been told of.
+    old_client.store().put("0", "v").wait().unwrap();
+    assert_has_every_key(&old_client);
+    cluster.stop(&[0, 1, 2]);
+    assert_has_every_key(&cluster.client());
+}
+
+#[test]
+fn replacements_reach_a_group_of_which_the_new_server_has_not_heard() {
+    let mut cluster = Cluster::start(2, "");
+    cluster.assert_says("groups --dry-run add", 0, &["1. found group 1 on servers 0, 1, 2"]);
+    cluster.assert_says("groups add", 0, &["group 1 exists"]);
+    cluster.assert_says("groups --dry-run spread", 0, &["1. move 2048 partitions from group 0 to group 1"]);
+    cluster.assert_says("groups spread", 0, &["2048 partitions moved"]);
+    for (old, new) in [(2, 3), (1, 4)] {
+        let may_go = format!("server {old} may be switched off");
+        cluster.assert_says(&format!("members replace {old} {new}"), 0, &[&may_go]);
+        cluster.stop(&[old]);
+    }
+    assert_eq!(cluster.members(1).epoch.membership.voters, set(&[0, 3, 4]));
+    assert_has_every_key(&cluster.client());
+}
+
+#[test]
+fn no_server_leaves_the_first_group_while_another_needs_it() {
+    let cluster = Cluster::start(1, "");
+    cluster.assert_says("members --group 0 add --learner 3", 0, &["server 3 without a vote"]);
+    wait_until("it has caught up", || cluster.members(0).ready.contains(ServerId(3)));
+    cluster.assert_says("groups add --at 3", 0, &[]);
+    let before = cluster.members(0).epoch;
+    cluster.assert_says("members remove 3", 1, &["group 1 cannot have these members", "Nothing was changed"]);
+    cluster.assert_says(
+        "members --group 0 remove 3",
+        2,
+        &["group 1 still has server 3", "Nothing was changed"],
+    );
+    assert_eq!(cluster.members(0).epoch, before);
+    let said = cluster.assert_says("members --group 1 replace 3 2", 0, &["of group 1 are server 2 now"]);
+    assert!(!said.contains("switched off"), "{said}");
+}
+
+#[test]
+fn no_group_is_founded_on_a_dead_server_and_an_empty_one_is_removed_without_its_majority() {
+    let mut cluster = Cluster::start(0, "");
+    cluster.assert_says("groups add --at 1,2", 0, &["group 1 exists"]);
+    cluster.stop(&[2]);
+    cluster.assert_says("groups add --at 1,2", 1, &["server 2 did not answer", "Nothing was changed"]);
+    // A short timeout may also strike group 0 on a busy machine, so each command is repeated until it names group 1.
+    let until = |line: &str, part: &str| {
+        wait_until(part, || {
+            let mut program = Command::new(PROGRAM);
+            program.args(["groups", "--timeout-ms", "500", "--config"]);
+            let output =
+                program.arg(cluster.directory.path().join("client.toml")).args(line.split(' ')).output();
+            String::from_utf8_lossy(&output.unwrap().stderr).contains(part)
+        });
+    };
+    until("spread", "group 1 gave no answer within 500 ms");
+    until("list", "`leasehold groups remove 1` works without them");
+    until("remove 1", "group 1 was removed already");
+    let listed = cluster.assert_says("groups list", 0, &["4096"]);
+    assert_eq!(listed.lines().count(), 2, "{listed}");
+    cluster.assert_says("members remove 2", 0, &["server 2 may be switched off"]);
+    assert_has_every_key(&cluster.client());
+}
+
+#[test]
+fn quorums_and_roles_survive_changes() {
+    let cluster = Cluster::start(3, "phase1_quorum = 1\nphase2_quorum = 3");
+    let quorums = |group| {
+        let membership = cluster.members(group).epoch.membership;
+        (membership.phase1_quorum, membership.phase2_quorum)
+    };
+    cluster.assert_says("members remove 2", 2, &["must be on 3 disks", "Nothing was changed"]);
+    cluster.assert_says("members add 3", 0, &[]);
+    cluster.assert_says("groups add --at 0,1,3", 0, &[]);
+    cluster.assert_says("members remove 2", 0, &[]);
+    assert_eq!([0, 1].map(quorums), [(1, 3); 2]);
+    cluster.assert_says("members add --learner 4", 0, &[]);
+    cluster.assert_says("members replace 4 5", 0, &["servers 0, 1, 3, 5 now (server 5 without a vote)"]);
+    cluster.assert_says("members replace 3 3", 2, &["cannot replace itself", "Nothing was changed"]);
+    assert_eq!(cluster.members(0).epoch.membership.voters, set(&[0, 1, 3]));
+}
+
+#[test]
+fn a_transfer_that_finds_no_successor_says_so_however_fast_the_servers_answer() {
+    let mut cluster = Cluster::start(0, "");
+    cluster.assert_says("members set 0", 0, &["servers 1, 2 may be switched off"]);
+    cluster.stop(&[1, 2]);
+    let mut transfer = Command::new(PROGRAM);
+    transfer.args(["transfer", "--timeout-ms", "4000", "--servers", &cluster.addresses[0].to_string()]);
+    let output = transfer.output().unwrap();
+    let said = String::from_utf8_lossy(&output.stderr);
+    assert!(output.status.code() == Some(1) && said.contains("none was asked to lead"), "{said}");
+}
