@@ -24,6 +24,7 @@ mod reply;
 mod request;
 #[doc(hidden)]
 pub mod router;
+mod separator;
 mod sharing;
 mod snapshot;
 mod stopwatch;

@@ -1,23 +1,21 @@
 //! A short run of records in key order: the unit that [`Records`](super::records::Records) copies on write.
 
-use std::borrow::Borrow;
-use std::cmp::Ordering;
-use std::sync::Arc;
+use std::hint::black_box;
 
 use super::record::Record;
+use super::separator::Separator;
 
-/// A leaf of this length must be split.
-pub(super) const LEAF_MAX: usize = 64;
+/// A leaf of this length must be split. Long leaves keep the map above them small enough for the processor's cache.
+pub(super) const LEAF_MAX: usize = 256;
 /// A leaf's capacity changes by about this many records at a time.
-const SPARE: usize = 8;
-/// The longest separator that is stored in place.
-const INLINE_BYTES: usize = 22;
+const SPARE: usize = 16;
+/// So many fingerprints are compared at once.
+const LANES: usize = 16;
 
-#[derive(Clone)]
 pub(super) struct Leaf {
     records: Vec<Record>,
-    /// A byte of each key's hash. In a large store every key that is compared costs a cache miss, and these avoid most.
-    fingerprints: [u8; LEAF_MAX],
+    /// Two bytes of each key's hash. In a large store every key that is compared costs a cache miss, and these avoid most.
+    fingerprints: [u16; LEAF_MAX],
 }
 
 impl Default for Leaf {
@@ -26,7 +24,19 @@ impl Default for Leaf {
     }
 }
 
+impl Clone for Leaf {
+    fn clone(&self) -> Self {
+        Self { records: self.cached_records().to_vec(), fingerprints: self.fingerprints }
+    }
+}
+
 impl Leaf {
+    /// The records, for a caller that reads them all. One pass without branches lets their cache misses overlap.
+    pub(super) fn cached_records(&self) -> &[Record] {
+        black_box(self.records.iter().fold(0, |sum, record| sum ^ record.touch()));
+        &self.records
+    }
+
     pub(super) fn records(&self) -> &[Record] {
         &self.records
     }
@@ -39,8 +49,19 @@ impl Leaf {
     /// A key's position, if it is here.
     pub(super) fn find(&self, key: &[u8]) -> Option<usize> {
         let wanted = fingerprint(key);
-        let mut candidates = self.fingerprints.iter().zip(&self.records);
-        candidates.position(|(&found, record)| found == wanted && record.key() == key)
+        let chunks = self.fingerprints.as_chunks::<LANES>().0.iter().zip(self.records.chunks(LANES));
+        for (chunk, (fingerprints, records)) in chunks.enumerate() {
+            // Without an early exit, this compiles to a few vector instructions.
+            if fingerprints.iter().fold(false, |any, &found| any | (found == wanted)) {
+                let mut candidates = fingerprints.iter().zip(records);
+                if let Some(lane) =
+                    candidates.position(|(&found, record)| found == wanted && record.key() == key)
+                {
+                    return Some(chunk * LANES + lane);
+                }
+            }
+        }
+        None
     }
 
     /// How many keys are less than this one.
@@ -85,58 +106,7 @@ impl Leaf {
     }
 }
 
-fn fingerprint(key: &[u8]) -> u8 {
+fn fingerprint(key: &[u8]) -> u16 {
     // Not the low bits, which are alike in the keys of one group.
-    crc32c::crc32c(key).to_be_bytes()[0]
+    (crc32c::crc32c(key) >> 16) as u16
 }
-
-/// A lower bound of a leaf's keys that is above those of the leaf before. Most are short, and compared without a cache miss.
-#[derive(Clone)]
-pub(super) enum Separator {
-    Inline(u8, [u8; INLINE_BYTES]),
-    Shared(Arc<[u8]>),
-}
-
-impl Separator {
-    pub(super) fn new(bytes: &[u8]) -> Self {
-        let mut inline = [0; INLINE_BYTES];
-        let (Ok(len), Some(start)) = (u8::try_from(bytes.len()), inline.get_mut(..bytes.len())) else {
-            return Self::Shared(bytes.into());
-        };
-        start.copy_from_slice(bytes);
-        Self::Inline(len, inline)
-    }
-
-    pub(super) fn bytes(&self) -> &[u8] {
-        match self {
-            Self::Inline(len, bytes) => &bytes[..usize::from(*len)],
-            Self::Shared(bytes) => bytes,
-        }
-    }
-}
-
-impl Borrow<[u8]> for Separator {
-    fn borrow(&self) -> &[u8] {
-        self.bytes()
-    }
-}
-
-impl Ord for Separator {
-    fn cmp(&self, other: &Self) -> Ordering {
-        self.bytes().cmp(other.bytes())
-    }
-}
-
-impl PartialOrd for Separator {
-    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
-        Some(self.cmp(other))
-    }
-}
-
-impl PartialEq for Separator {
-    fn eq(&self, other: &Self) -> bool {
-        self.bytes() == other.bytes()
-    }
-}
-
-impl Eq for Separator {}

@@ -57,6 +57,14 @@ impl Record {
         }
     }
 
+    /// Reads a byte at each end of its allocation, to bring that into the processor's cache.
+    pub(super) fn touch(&self) -> u8 {
+        match &self.0 {
+            Layout::Packed(packed) => packed[0] ^ packed[packed.len() - 1],
+            Layout::Large(large) => u8::from(large.key.is_empty()),
+        }
+    }
+
     /// The metadata and the value.
     pub(super) fn content(&self) -> (Metadata, &[u8]) {
         match &self.0 {

@@ -10,8 +10,9 @@ use std::sync::Arc;
 
 use imbl::OrdMap;
 
-use super::leaf::{LEAF_MAX, Leaf, Separator};
+use super::leaf::{LEAF_MAX, Leaf};
 use super::record::Record;
+use super::separator::{Probe, Separator};
 
 /// A shorter leaf joins the one before it.
 const LEAF_MIN: usize = LEAF_MAX / 4;
@@ -45,7 +46,7 @@ impl Records {
     }
 
     pub(super) fn get(&self, key: &[u8]) -> Option<&Record> {
-        let (_, leaf) = self.leaves.get_prev(key)?;
+        let (_, leaf) = self.leaves.get_prev(&Probe::new(key))?;
         leaf.find(key).map(|at| &leaf.records()[at])
     }
 
@@ -94,8 +95,8 @@ impl Records {
 
     /// Moves the records of a key's leaf to the leaf before it, if there is one.
     fn join_previous(&mut self, key: &[u8]) {
-        let separator = self.leaves.get_prev(key).map(|(separator, _)| separator.clone());
-        let short = separator.filter(|it| !it.bytes().is_empty()).and_then(|it| self.leaves.remove(&it));
+        let separator = self.leaves.get_prev(&Probe::new(key)).map(|(separator, _)| separator.clone());
+        let short = separator.filter(|it| !it.is_empty()).and_then(|it| self.leaves.remove(&it));
         for record in short.iter().flat_map(|leaf| leaf.records()) {
             let upper = leaf_of(&mut self.leaves, record.key()).insert(record.clone());
             self.add_leaf(upper);
@@ -103,25 +104,36 @@ impl Records {
     }
 
     pub(super) fn iter(&self) -> impl Iterator<Item = &Record> {
-        self.leaves.values().flat_map(|leaf| leaf.records())
+        self.leaves.values().flat_map(|leaf| leaf.cached_records())
+    }
+
+    /// Replaces each of the records that it is given, in key order, by an equal one of this map if there is one. A server that
+    /// loads a peer's snapshot has most of it already, and would otherwise hold the store twice.
+    pub(super) fn deduplicator(&self) -> impl FnMut(Record) -> Record {
+        let mut own = self.iter().peekable();
+        move |record| {
+            while own.next_if(|own| own.key() < record.key()).is_some() {}
+            own.next_if(|own| **own == record).cloned().unwrap_or(record)
+        }
     }
 
     /// The records from a bound on.
     pub(super) fn from<'a>(&'a self, from: Bound<&[u8]>) -> impl Iterator<Item = &'a Record> + use<'a> {
         let key = if let Bound::Included(key) | Bound::Excluded(key) = from { key } else { &[] };
-        let (separator, leaf) = self.leaves.get_prev(key).expect("no key is before the first leaf");
+        let (separator, leaf) =
+            self.leaves.get_prev(&Probe::new(key)).expect("no key is before the first leaf");
         let at = match (from, leaf.find(key)) {
             (Bound::Excluded(_), Some(at)) => at + 1,
             _ => leaf.rank(key),
         };
-        let later = self.leaves.range::<_, [u8]>((Bound::Excluded(separator.bytes()), Bound::Unbounded));
+        let later = self.leaves.range::<_, Separator>((Bound::Excluded(separator), Bound::Unbounded));
         leaf.records()[at..].iter().chain(later.flat_map(|(_, leaf)| leaf.records()))
     }
 }
 
 /// The leaf where a key belongs, copied first if a clone of the map shares it.
 fn leaf_of<'a>(leaves: &'a mut Leaves, key: &[u8]) -> &'a mut Leaf {
-    Arc::make_mut(leaves.get_prev_mut(key).expect("no key is before the first leaf").1)
+    Arc::make_mut(leaves.get_prev_mut(&Probe::new(key)).expect("no key is before the first leaf").1)
 }
 
 fn size(record: &Record) -> u64 {
@@ -172,7 +184,7 @@ mod tests {
         for round in 0..120_000 {
             // Keys are prefixes of each other, and one is empty. The map grows and shrinks in turns.
             let number = rng.below(6000);
-            let prefix = if number % 3 == 1 { "too long for an inline separator" } else { "" };
+            let prefix = if number % 3 == 1 { "longer than the head of a separator" } else { "" };
             let key = [prefix, number.to_string().trim_start_matches('0')].concat().into_bytes();
             if rng.below(10) < if round / 20_000 % 2 == 0 { 8 } else { 1 } {
                 let value = vec![b'v'; round % 7];
@@ -194,10 +206,36 @@ mod tests {
     }
 
     #[test]
+    fn records_that_are_loaded_share_the_memory_of_equal_ones() {
+        let mut old = Records::default();
+        [b"a", b"b", b"d", b"e"].iter().for_each(|key| put(&mut old, *key, b"old"));
+        let mut deduplicate = old.deduplicator();
+        let loaded = [(b"b", b"old"), (b"c", b"old"), (b"d", b"new"), (b"e", b"old"), (b"f", b"old")];
+        let is_shared = loaded.map(|(key, value)| {
+            let record = deduplicate(Record::new(key, value, (Slot(1), None)));
+            assert_eq!((record.key(), record.value()), (&key[..], &value[..]));
+            old.get(key).is_some_and(|old| std::ptr::eq(old.value(), record.value()))
+        });
+        assert_eq!(is_shared, [true, false, false, true, false]);
+    }
+
+    #[test]
+    fn keys_that_differ_only_in_zeros_at_their_end_are_kept_apart() {
+        let (mut records, mut model) = (Records::default(), BTreeMap::new());
+        for (first, zeros) in (0..60).flat_map(|first| (0..21).map(move |zeros| (first, zeros))) {
+            let key = [vec![first], vec![0; zeros]].concat();
+            put(&mut records, &key, &key);
+            model.insert(key.clone(), key);
+        }
+        assert_same(&records, &model);
+        assert!(model.keys().all(|key| records.get(key).map(Record::value) == Some(key)));
+    }
+
+    #[test]
     fn a_change_copies_one_leaf_and_keys_that_arrive_in_order_waste_no_room() {
         let mut records = Records::default();
         (0..10_000_u32).for_each(|key| put(&mut records, &key.to_be_bytes(), b"v"));
-        assert!(records.leaves.values().map(|leaf| leaf.capacity()).sum::<usize>() < 10_100);
+        assert!(records.leaves.values().map(|leaf| leaf.capacity()).sum::<usize>() < 10_200);
         let clone = records.clone();
         put(&mut records, &5000_u32.to_be_bytes(), b"w");
         let leaves = records.leaves.values().zip(clone.leaves.values());

@@ -78,8 +78,13 @@ impl Snapshot {
         }
     }
 
-    /// Reads a snapshot to its end. `initial` is the cross-group state with which the reading store began.
-    pub(super) fn read(from: &mut dyn BufRead, initial: Sharing) -> Result<Self, NotASnapshot> {
+    /// Reads a snapshot to its end. `initial` is the cross-group state with which the reading store began, and `known` the
+    /// records that it has now.
+    pub(super) fn read(
+        from: &mut dyn BufRead,
+        initial: Sharing,
+        known: &Records,
+    ) -> Result<Self, NotASnapshot> {
         let no_store = |error: io::Error| NotASnapshot(format!("not a key-value store: {error}"));
         let shard = |sharing: &Sharing| (sharing.shard.group(), sharing.shard.initial_groups());
         let (mut from, own) = (Reader(from), shard(&initial));
@@ -95,13 +100,13 @@ impl Snapshot {
         };
         match from.number().map_err(no_store)? {
             VERSIONED => match from.byte().map_err(no_store)? {
-                format @ FORMAT_ALONE..=FORMAT_QUOTA => snapshot.read_versioned(&mut from, format),
+                format @ FORMAT_ALONE..=FORMAT_QUOTA => snapshot.read_versioned(&mut from, format, known),
                 format => {
                     let message = format!("a key-value store of a later release, in format {format}");
                     return Err(NotASnapshot(message));
                 }
             },
-            pairs => snapshot.read_plain(&mut from, pairs),
+            pairs => snapshot.read_plain(&mut from, pairs, known),
         }
         .map_err(no_store)?;
         match shard(&snapshot.sharing) {
@@ -110,19 +115,19 @@ impl Snapshot {
         }
     }
 
-    fn read_plain(&mut self, from: &mut Reader<'_>, pairs: u64) -> io::Result<()> {
-        self.read_records(from, pairs, |_| Ok((Slot::NONE, None)))?;
+    fn read_plain(&mut self, from: &mut Reader<'_>, pairs: u64, known: &Records) -> io::Result<()> {
+        self.read_records(from, pairs, known, |_| Ok((Slot::NONE, None)))?;
         match io::copy(from.0, &mut io::sink())? {
             0 => Ok(()),
             extra => Err(invalid(format!("{extra} extra bytes"))),
         }
     }
 
-    fn read_versioned(&mut self, from: &mut Reader<'_>, format: u8) -> io::Result<()> {
+    fn read_versioned(&mut self, from: &mut Reader<'_>, format: u8, known: &Records) -> io::Result<()> {
         self.since = Slot(from.number()?);
         self.clock = (from.number()?, Slot(from.number()?));
         let count = from.number()?;
-        self.read_records(from, count, Reader::metadata)?;
+        self.read_records(from, count, known, Reader::metadata)?;
         let mut rest = Vec::new();
         from.0.read_to_end(&mut rest)?;
         let rest = &mut rest.as_slice();
@@ -143,13 +148,15 @@ impl Snapshot {
         &mut self,
         from: &mut Reader<'a>,
         count: u64,
+        known: &Records,
         metadata: impl Fn(&mut Reader<'a>) -> io::Result<Metadata>,
     ) -> io::Result<()> {
         let (mut key, mut value) = (Vec::new(), Vec::new());
+        let mut deduplicate = known.deduplicator();
         for _ in 0..count {
             from.bytes(&mut key)?;
             from.bytes(&mut value)?;
-            let record = Record::new(&key, &value, metadata(from)?);
+            let record = deduplicate(Record::new(&key, &value, metadata(from)?));
             self.records.put(&key, |_| record);
         }
         Ok(())

@@ -104,7 +104,11 @@ impl StateMachine for Store {
     }
 
     fn restore(&mut self, mut snapshot: &[u8]) -> Result<(), NotASnapshot> {
-        self.install(&mut Self::from_snapshot(Snapshot::read(&mut snapshot, self.initial_sharing())?))
+        self.install(&mut Self::from_snapshot(Snapshot::read(
+            &mut snapshot,
+            self.initial_sharing(),
+            &self.records,
+        )?))
     }
 
     fn freeze(&self) -> Option<Frozen> {
@@ -113,8 +117,8 @@ impl StateMachine for Store {
     }
 
     fn loader(&self) -> Option<Loader> {
-        let initial = self.initial_sharing();
-        Some(Box::new(|from| Ok(Box::new(Self::from_snapshot(Snapshot::read(from, initial)?)))))
+        let (initial, known) = (self.initial_sharing(), self.records.clone());
+        Some(Box::new(move |from| Ok(Box::new(Self::from_snapshot(Snapshot::read(from, initial, &known)?)))))
     }
 
     fn install(&mut self, loaded: &mut (dyn Any + Send)) -> Result<(), NotASnapshot> {
