@@ -364,9 +364,9 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         let Self { groups, io, setup, alarms, clock, .. } = self;
         snapshot_io::advance_transfers(groups, io, setup.datagram_bytes, alarms, clock.now())?;
         let policy = self.groups.snapshot_policy();
-        let next = |group: &Group<S>| Some((group.id, group.next_compaction(policy)?));
-        let compaction = self.groups.hosted().find_map(next);
-        if let Some((id, snapshot)) = compaction {
+        let next = |group: &mut Group<S>| Some((group.id, group.next_install(policy)?));
+        let install = self.groups.hosted_mut().find_map(next);
+        if let Some((id, snapshot)) = install {
             self.input(id, Input::Install(snapshot));
         }
         Ok(())
@@ -374,12 +374,8 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
 
     fn end_snapshot_writes(&mut self) -> Result<(), Stopped> {
         while let Some(written) = self.io.journal.storage().end_snapshot()? {
-            let id = written.group;
-            match snapshot_io::on_written(&mut self.groups, &mut self.io, written, self.clock.now()) {
-                Ok(Some(fetched)) => self.input(id, Input::Install(fetched)),
-                Ok(None) => {}
-                Err(alarm) => self.alarms.push(alarm),
-            }
+            let noted = snapshot_io::on_written(&mut self.groups, &mut self.io, written, self.clock.now());
+            self.alarms.extend(noted.err());
         }
         Ok(())
     }

@@ -40,6 +40,8 @@ pub(super) struct Group<S> {
     pub(super) receiving: Receiving,
     /// The state of a fetched snapshot, while its file is being written.
     pub(super) fetched: Option<State>,
+    /// A fetched snapshot that is durable, while the handlers drop the values before it.
+    installing: Option<(Content, State)>,
     /// The epoch whose members are known to the rest of the server.
     known_epoch: Option<Slot>,
     /// The epoch for which this server has asked for a slot.
@@ -62,6 +64,7 @@ impl<S: StateMachine> Group<S> {
             fetching,
             receiving: Receiving::default(),
             fetched: None,
+            installing: None,
             known_epoch: None,
             asked_slot: None,
             leads_for_another: None,
@@ -80,7 +83,8 @@ impl<S: StateMachine> Group<S> {
 
     /// The next deadline.
     pub(super) fn next(&self) -> Option<LocalTime> {
-        let drops = self.snapshots.released(self.replica.history().base()).map(|_| LocalTime(i64::MIN));
+        let released = self.snapshots.released(self.replica.history().base());
+        let drops = (released.is_some() || self.installing.is_some()).then_some(LocalTime(i64::MIN));
         let next = [drops, self.timers.next(), self.host.next(), self.sending.next(), self.fetching.next()];
         next.into_iter().flatten().min()
     }
@@ -138,18 +142,34 @@ impl<S: StateMachine> Group<S> {
 
     /// What to install so that the handlers drop the next values that a snapshot covers. Its slot may be below that snapshot's, which
     /// is then the one on disk. Nobody sees the difference: the handlers read its sessions and epoch only at a start, from the disk.
-    pub(super) fn next_compaction(&self, policy: SnapshotPolicy) -> Option<Snapshot> {
-        let history = self.replica.history();
-        let released = self.snapshots.released(history.base())?;
+    ///
+    /// A fetched snapshot is installed after the values that were applied here are dropped in the same way.
+    pub(super) fn next_install(&mut self, policy: SnapshotPolicy) -> Option<Snapshot> {
+        if let Some((head, state)) = self.installing.take() {
+            let (fetched, applied) = (head.protocol.clone(), self.replica.applied());
+            if let Some(slot) = self.last_to_drop(policy).filter(|&slot| slot < applied.min(fetched.slot)) {
+                self.installing = Some((head, state));
+                return Some(Snapshot { slot, ..fetched });
+            }
+            self.snapshots.end();
+            self.host.offer_state(head, state, &self.replica);
+            return Some(fetched);
+        }
+        let released = self.snapshots.released(self.replica.history().base())?;
+        let slot = self.last_to_drop(policy).map_or(released.slot, |slot| slot.min(released.slot));
+        Some(Snapshot { slot, ..released.clone() })
+    }
+
+    /// The last slot that the handlers may drop in one step; none if they may drop all.
+    fn last_to_drop(&self, policy: SnapshotPolicy) -> Option<Slot> {
         // Short intervals are divided too, so that tests take the path that a large state takes.
         let slots = usize::try_from((policy.slots / 4).clamp(1, DROPPED_SLOTS_MAX)).unwrap_or(1);
-        let mut bytes = 0;
+        let (history, mut bytes) = (self.replica.history(), 0);
         let last = history.above(history.base()).enumerate().find(|(count, (_, entry))| {
             bytes += entry.command.size_bytes();
             count + 1 >= slots || bytes >= DROPPED_BYTES_MAX
         });
-        let slot = last.map_or(released.slot, |(_, (slot, _))| slot.min(released.slot));
-        Some(Snapshot { slot, ..released.clone() })
+        last.map(|(_, (slot, _))| slot)
     }
 
     /// Logs a new checkpoint if this group keeps the log from being trimmed, or asks for a snapshot where a checkpoint will not do.
@@ -207,8 +227,7 @@ impl<S: StateMachine> Group<S> {
         }
     }
 
-    /// Finishes a snapshot write, and logs its record if that is still to be done. Returns a fetched snapshot, for the handlers to
-    /// install.
+    /// Finishes a snapshot write, and logs its record if that is still to be done.
     ///
     /// # Errors
     /// An alarm, if it could not be written.
@@ -218,25 +237,26 @@ impl<S: StateMachine> Group<S> {
         written: Result<(), String>,
         (now, all): (LocalTime, u64),
         journal: &mut Journal<D>,
-    ) -> Result<Option<Snapshot>, String> {
-        let Some(origin) = self.snapshots.end() else { return Ok(None) };
+    ) -> Result<(), String> {
+        let Some(origin) = self.snapshots.end() else { return Ok(()) };
         let (snapshot, logged) = (head.protocol.clone(), self.snapshots.logged());
         let state = self.fetched.take_if(|_| origin == Origin::Fetched);
         // A later snapshot came first; this one is deleted along with it.
         let is_obsolete = snapshot.slot < logged || snapshot.slot == logged && !self.snapshots.is_unwritten();
         if written.is_err() || is_obsolete {
             state.into_iter().for_each(|state| discard(journal.storage(), state));
-            return written
-                .map(|()| None)
-                .map_err(|reason| self.snapshots.fail(origin, snapshot.slot, &reason, now));
+            return written.map_err(|reason| self.snapshots.fail(origin, snapshot.slot, &reason, now));
         }
         if snapshot.slot > logged {
             self.snapshots.note_logged(snapshot.slot);
             self.log_checkpoint(snapshot.clone(), all, journal);
         }
         self.snapshots.note_durable(&snapshot, origin);
-        let Some(state) = state else { return Ok(None) };
-        self.host.offer_state(head, state, &self.replica);
-        Ok(Some(snapshot))
+        if let Some(state) = state {
+            // It counts as being written until it is installed, so that no other is begun or logged meanwhile.
+            self.snapshots.begin(Origin::Fetched);
+            self.installing = Some((head, state));
+        }
+        Ok(())
     }
 }

@@ -2,7 +2,7 @@
 //! storage's threads here. `snapshots.rs` decides when one is due.
 
 use leasehold_transport::Network;
-use spec::{LocalTime, Snapshot};
+use spec::LocalTime;
 
 use super::execute::Io;
 use super::group::Group;
@@ -47,7 +47,7 @@ pub(super) fn begin_due<C: Clock, D: Storage, N: Network, S: StateMachine>(
     }
 }
 
-/// Notes the end of a snapshot's write. Returns a fetched snapshot, for the group's handlers to install.
+/// Notes the end of a snapshot's write.
 ///
 /// # Errors
 /// An alarm, if it could not be written.
@@ -56,9 +56,9 @@ pub(super) fn on_written<D: Storage, N: Network, S: StateMachine>(
     io: &mut Io<D, N>,
     WrittenSnapshot { group, content, result }: WrittenSnapshot,
     now: LocalTime,
-) -> Result<Option<Snapshot>, String> {
+) -> Result<(), String> {
     let all = groups.total_progress();
-    let Some(group) = groups.get_mut(group) else { return Ok(None) };
+    let Some(group) = groups.get_mut(group) else { return Ok(()) };
     group.on_snapshot_written(content, result, (now, all), &mut io.journal)
 }
 

@@ -73,6 +73,32 @@ fn a_lone_server_that_dies_during_one_snapshot_after_another_keeps_the_last_whol
     assert!(world.run().unwrap().snapshots > 5);
 }
 
+#[test]
+fn the_log_in_memory_is_dropped_in_steps_before_a_fetched_snapshot_is_installed() {
+    let mut world = calm(60_000);
+    world.plan.snapshot_slots = 40;
+    let held = |server: &Machine| {
+        let replica = server.process.as_ref()?.replica(GROUP)?;
+        Some((replica.history().base().0, replica.applied().0))
+    };
+    run_until(&mut world, 5_000);
+    let follower = (world.leader.unwrap() + 1) % 3;
+    let logged = |server: &Machine| files(server).into_iter().max().map_or(0, |slot| slot.0);
+    while held(&world.servers[follower]).unwrap().1 < logged(&world.servers[follower]) + 30 {
+        world.advance(true, true).unwrap();
+    }
+    world.go_down(follower, Span(1));
+    world.servers[follower].starts_at = millis(40_000).0;
+    run_until(&mut world, 39_000);
+    let mut states: Vec<(u64, u64)> = Vec::new();
+    while states.last().is_none_or(|&(base, _)| base <= states[0].1) {
+        world.advance(true, true).unwrap();
+        states.extend(held(&world.servers[follower]));
+    }
+    let [(first_base, applied), .., (last_base, _), _] = states[..] else { panic!("{states:?}") };
+    assert!(applied - first_base > 20 && applied - last_base <= 10, "{first_base}, {last_base}, {applied}");
+}
+
 /// Three servers with a state of 1 GB. One is away for so long that it needs a snapshot.
 fn with_large_state(streams: bool) -> Result<super::Findings, String> {
     let mut world = calm(90_000);
