@@ -2,7 +2,7 @@
 //! second, for a Propose with a 256 B value, one with a 4,000 B value, and an Accept, the shortest message of the normal
 //! case.
 //!
-//! Datagrams are filled up to the default limit of 1,400 bytes, as they are under load: four Proposes or more than
+//! Datagrams are filled up to the default limit of 1,200 bytes, as they are under load: four Proposes or more than
 //! a hundred Accepts share one. The long Propose travels in three pieces.
 //!
 //! Compare with `floor/datagram`, which is paid once per datagram, not per message.

@@ -21,6 +21,7 @@ mod lineage;
 mod load;
 mod members;
 mod names;
+mod networks;
 mod offers;
 mod options;
 mod partitions;

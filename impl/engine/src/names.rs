@@ -67,8 +67,14 @@ impl Address {
 
 impl From<SocketAddr> for Address {
     fn from(address: SocketAddr) -> Self {
-        Self::Ip(address)
+        Self::Ip(unmapped(address))
     }
+}
+
+/// `::ffff:a.b.c.d` as `a.b.c.d`, which is how the transport reports that sender.
+fn unmapped(mut address: SocketAddr) -> SocketAddr {
+    address.set_ip(address.ip().to_canonical());
+    address
 }
 
 impl Serialize for Address {
@@ -82,7 +88,7 @@ impl FromStr for Address {
 
     fn from_str(text: &str) -> Result<Self, NotAnAddress> {
         if let Ok(address) = text.parse() {
-            return Ok(Self::Ip(address));
+            return Ok(Self::Ip(unmapped(address)));
         }
         let is_name = |host: &str| {
             let host = host.strip_suffix('.').unwrap_or(host);
@@ -195,6 +201,8 @@ pub struct Names {
     named: Vec<Named>,
     /// Whether the socket speaks IPv6; none before there is one.
     is_ipv6: Option<bool>,
+    /// Whether it speaks IPv4 as well.
+    is_dual_stack: bool,
     found: Receiver<Found>,
     finder: Sender<Found>,
 }
@@ -218,7 +226,26 @@ impl Names {
             }),
         });
         let (finder, found) = mpsc::channel();
-        Self { resolver: resolver.clone(), named: named.collect(), is_ipv6, found, finder }
+        Self {
+            resolver: resolver.clone(),
+            named: named.collect(),
+            is_ipv6,
+            is_dual_stack: false,
+            found,
+            finder,
+        }
+    }
+
+    /// The names that server `me` needs if its socket is bound to `bound`. On all of the machine's addresses it needs its own
+    /// too, to send from there; but it does without, so a failure to resolve that is not reported.
+    #[doc(hidden)]
+    pub fn of_server(me: ServerId, servers: &[Address], resolver: &Resolver, bound: SocketAddr) -> Self {
+        let is_wildcard = bound.ip().is_unspecified();
+        let needed = (0..=u8::MAX).map(ServerId).zip(servers).filter(|(id, _)| *id != me || is_wildcard);
+        let mut names = Self::of(needed, resolver, Some(bound.is_ipv6()));
+        names.is_dual_stack = is_wildcard && bound.is_ipv6();
+        names.named.iter_mut().for_each(|named| named.failed = named.server == me);
+        names
     }
 
     /// Starts tracking a server, if its address is a name.
@@ -294,10 +321,10 @@ impl Names {
         (at, found): Found,
         now: LocalTime,
     ) -> Option<Result<(ServerId, SocketAddr), LookUpError>> {
-        let is_ipv6 = self.is_ipv6;
+        let (is_ipv6, is_dual_stack) = (self.is_ipv6, self.is_dual_stack);
         let named = &mut self.named[at];
         named.look_at = Some(now + LOOK_EVERY);
-        match found.and_then(|addresses| choose(&addresses, is_ipv6)) {
+        match found.and_then(|addresses| choose(&addresses, is_ipv6, is_dual_stack)) {
             Ok(address) => {
                 named.failed = false;
                 let is_new = named.address.replace(address) != Some(address);
@@ -312,11 +339,11 @@ impl Names {
     }
 }
 
-/// The first address of the socket's family. Prefers IPv4 if there is no socket yet.
-fn choose(addresses: &[SocketAddr], is_ipv6: Option<bool>) -> io::Result<SocketAddr> {
+/// The first address of the socket's family. Prefers IPv4 if there is no socket yet, and IPv6 if it speaks both.
+fn choose(addresses: &[SocketAddr], is_ipv6: Option<bool>, is_dual_stack: bool) -> io::Result<SocketAddr> {
     let wanted = addresses.iter().find(|address| address.is_ipv6() == is_ipv6.unwrap_or(false));
-    let any = addresses.first().filter(|_| is_ipv6.is_none());
-    wanted.or(any).copied().ok_or_else(|| {
+    let any = addresses.first().filter(|_| is_ipv6.is_none() || is_dual_stack);
+    wanted.or(any).copied().map(unmapped).ok_or_else(|| {
         let family = if is_ipv6 == Some(true) { "IPv6" } else { "IPv4" };
         io::Error::new(
             io::ErrorKind::NotFound,
@@ -339,6 +366,7 @@ mod tests {
             assert_eq!(text.parse::<Address>().unwrap().to_string(), text);
         }
         assert_eq!("localhost:7000".parse(), Ok(Address::Ip(([127, 0, 0, 1], 7000).into())));
+        assert_eq!("[::ffff:10.0.0.1]:7000".parse(), Ok(Address::Ip(([10, 0, 0, 1], 7000).into())));
         let wrong = [
             "",
             "a.example",

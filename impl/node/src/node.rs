@@ -164,8 +164,7 @@ impl Node {
         let alarm = groups.start_created(&mut server)?;
         alarm.into_iter().chain(frontends.notices()).for_each(|notice| notify(&notice));
 
-        let others = (0..).map(ServerId).zip(&config.servers).filter(|(id, _)| id.0 != config.server);
-        let names = Names::of(others, &config.resolver, Some(bind.is_ipv6()));
+        let names = Names::of_server(ServerId(config.server), &config.servers, &config.resolver, bind);
         let server = ServerThread { server, groups, names, keeper, requests, latest, notify };
         let thread = thread::Builder::new().name(format!("server {}", config.server));
         let thread = thread.spawn(move || server.run()).map_err(StartError::Thread)?;

@@ -27,8 +27,8 @@ pub use unpacker::Unpacker;
 
 /// Maximum message size in bytes, across all its pieces.
 pub const MESSAGE_BYTES_MAX: usize = 1 << 20;
-/// A datagram size that fits any path: an Ethernet frame less the IP and UDP headers and an allowance for tunnels.
-pub const DATAGRAM_BYTES_DEFAULT: usize = 1_400;
+/// A datagram size that, with the IP and UDP headers, fits an MTU of 1,280: the least that IPv6 allows, and that of common tunnels.
+pub const DATAGRAM_BYTES_DEFAULT: usize = 1_200;
 /// The datagram size when no network frame limits it.
 pub const DATAGRAM_BYTES_LOOPBACK: usize = 16 << 10;
 /// The lowest allowed datagram size limit: shorter datagrams would be mostly headers.

@@ -1,21 +1,24 @@
 //! The network abstraction and its UDP implementation.
 
-mod overflow;
+mod backlog;
+mod kernel;
+#[cfg(test)]
+mod tests;
 
 use std::io;
 use std::mem;
-use std::net::{SocketAddr, UdpSocket};
+use std::net::{IpAddr, SocketAddr};
 use std::os::fd::OwnedFd;
 use std::sync::Arc;
 use std::thread;
 use std::time::{Duration, Instant};
 
 use rustix::event::{EventfdFlags, PollFd, PollFlags, Timespec, eventfd, poll};
-use rustix::net::sockopt;
 use rustix::time::{ClockId, clock_gettime};
 
-/// Requested kernel buffer size in each direction. Incoming datagrams queue here during disk I/O.
-const SOCKET_BUFFER_BYTES: usize = 8 * 1024 * 1024;
+use backlog::Backlog;
+use kernel::{Arrival, KernelSocket, Sent};
+
 /// How long to poll, yielding the CPU, between receiving a datagram and sleeping. During an update the next datagram often
 /// arrives sooner than an idle processor can wake up.
 const LOOK: Duration = Duration::from_micros(50);
@@ -40,16 +43,31 @@ pub trait Network {
     /// Sends a datagram. Returns false if it was dropped locally; it may also be lost later.
     fn send(&mut self, to: SocketAddr, datagram: &[u8]) -> bool;
 
+    /// The local address that the last received datagram was sent to. None if this end has only one.
+    fn arrived_at(&self) -> Option<IpAddr> {
+        None
+    }
+
+    /// Like [`Network::send`], from the local address `source` if that is possible.
+    fn send_from(&mut self, source: Option<IpAddr>, to: SocketAddr, datagram: &[u8]) -> bool {
+        let _ = source;
+        self.send(to, datagram)
+    }
+
     /// How many datagrams the operating system dropped since the socket was bound, because its buffer was full.
     fn overflowed(&self) -> u64 {
         0
     }
 }
 
-/// A UDP socket whose wait can be interrupted.
+/// A UDP socket whose wait can be interrupted. Datagrams for which the kernel has no room leave during later calls.
 #[derive(Debug)]
 pub struct Udp {
-    socket: UdpSocket,
+    socket: KernelSocket,
+    /// Whether it is bound to all of the machine's addresses.
+    is_wildcard: bool,
+    arrived_at: Option<IpAddr>,
+    backlog: Backlog,
     wake: Arc<OwnedFd>,
     /// Whether something was received since the last wait.
     heard: bool,
@@ -68,16 +86,27 @@ impl Waker {
 }
 
 impl Udp {
-    /// Binds a socket.
+    /// Binds a socket. `[::]` stands for all addresses of both families.
     ///
     /// # Errors
     /// If the address cannot be bound.
     pub fn bind(address: SocketAddr) -> io::Result<Self> {
-        let socket = UdpSocket::bind(address)?;
-        socket.set_nonblocking(true)?;
-        enlarge_buffers(&socket);
-        let wake = eventfd(0, EventfdFlags::NONBLOCK | EventfdFlags::CLOEXEC)?;
-        Ok(Self { socket, wake: Arc::new(wake), heard: false })
+        Ok(Self {
+            socket: KernelSocket::bind(address)?,
+            is_wildcard: address.ip().is_unspecified(),
+            arrived_at: None,
+            backlog: Backlog::default(),
+            wake: Arc::new(eventfd(0, EventfdFlags::NONBLOCK | EventfdFlags::CLOEXEC)?),
+            heard: false,
+        })
+    }
+
+    /// The receive buffer that this process gets for a socket, in bytes. `net.core.rmem_max` limits it for all but the privileged.
+    ///
+    /// # Errors
+    /// If no socket can be opened.
+    pub fn receive_buffer_bytes() -> io::Result<usize> {
+        kernel::receive_buffer_bytes()
     }
 
     /// The address that the socket is bound to.
@@ -85,7 +114,7 @@ impl Udp {
     /// # Errors
     /// If the system call fails.
     pub fn address(&self) -> io::Result<SocketAddr> {
-        self.socket.local_addr()
+        self.socket.address()
     }
 
     /// A handle with which another thread can end a wait.
@@ -93,16 +122,9 @@ impl Udp {
     pub fn waker(&self) -> Waker {
         Waker(Arc::clone(&self.wake))
     }
-}
 
-/// Asks for large buffers: past the system's limit if this process may, else up to it.
-fn enlarge_buffers(socket: &UdpSocket) {
-    if sockopt::set_socket_recv_buffer_size_force(socket, SOCKET_BUFFER_BYTES).is_err() {
-        // A smaller buffer drops datagrams under load; they are retransmitted.
-        let _ = sockopt::set_socket_recv_buffer_size(socket, SOCKET_BUFFER_BYTES);
-    }
-    if sockopt::set_socket_send_buffer_size_force(socket, SOCKET_BUFFER_BYTES).is_err() {
-        let _ = sockopt::set_socket_send_buffer_size(socket, SOCKET_BUFFER_BYTES);
+    fn send_backlog(&mut self) {
+        self.backlog.drain(|source, to, datagram| self.socket.send(source, to, datagram) != Sent::NoRoom);
     }
 }
 
@@ -113,55 +135,59 @@ impl Network for Udp {
     }
 
     fn overflowed(&self) -> u64 {
-        overflow::of(&self.socket).unwrap_or(0)
+        self.socket.overflowed()
     }
 
-    fn wait(&mut self, wait: Option<Duration>) -> io::Result<()> {
-        let timeout = wait.map(timespec);
-        let mut waited = [PollFd::new(&self.socket, PollFlags::IN), PollFd::new(&*self.wake, PollFlags::IN)];
-        let looks = mem::take(&mut self.heard);
-        let is_there = looks && look(&mut waited, wait)?;
-        if !is_there {
-            interrupted(poll(&mut waited, timeout.as_ref()))?;
+    fn wait(&mut self, mut wait: Option<Duration>) -> io::Result<()> {
+        loop {
+            self.send_backlog();
+            let begun = (!self.backlog.is_empty()).then(Instant::now);
+            let events = if begun.is_some() { PollFlags::IN | PollFlags::OUT } else { PollFlags::IN };
+            let mut waited = [PollFd::new(&self.socket, events), PollFd::new(&*self.wake, PollFlags::IN)];
+            let looks = mem::take(&mut self.heard);
+            let is_there = looks && look(&mut waited, wait)?;
+            if !is_there {
+                interrupted(poll(&mut waited, wait.map(timespec).as_ref()))?;
+            }
+            if waited[1].revents().contains(PollFlags::IN) {
+                // It fails only if there is nothing to reset.
+                let _ = rustix::io::read(&*self.wake, &mut [0; 8]);
+                return Ok(());
+            }
+            // Room to send is no reason to end the wait.
+            let Some(begun) = begun.filter(|_| waited[0].revents() == PollFlags::OUT) else { return Ok(()) };
+            wait = wait.map(|wait| wait.saturating_sub(begun.elapsed()));
+            if wait == Some(Duration::ZERO) {
+                return Ok(());
+            }
         }
-        if waited[1].revents().contains(PollFlags::IN) {
-            // It fails only if there is nothing to reset.
-            let _ = rustix::io::read(&*self.wake, &mut [0; 8]);
-        }
-        Ok(())
     }
 
     fn receive(&mut self, buffer: &mut [u8]) -> io::Result<Option<(usize, SocketAddr)>> {
-        loop {
-            match self.socket.recv_from(buffer) {
-                Ok((length, from)) => {
-                    self.heard = true;
-                    return Ok(Some((length, from)));
-                }
-                Err(error) if error.kind() == io::ErrorKind::WouldBlock => return Ok(None),
-                // Refused: an earlier datagram went to a server that is down. This socket is fine.
-                Err(error)
-                    if matches!(
-                        error.kind(),
-                        io::ErrorKind::Interrupted | io::ErrorKind::ConnectionRefused
-                    ) => {}
-                Err(error) => return Err(error),
-            }
-        }
+        let Some(Arrival { length, from, at }) = self.socket.receive(buffer)? else {
+            self.send_backlog(); // for a caller that never waits
+            return Ok(None);
+        };
+        (self.heard, self.arrived_at) = (true, at);
+        Ok(Some((length, from)))
+    }
+
+    fn arrived_at(&self) -> Option<IpAddr> {
+        self.arrived_at
     }
 
     fn send(&mut self, to: SocketAddr, datagram: &[u8]) -> bool {
-        loop {
-            match self.socket.send_to(datagram, to) {
-                Ok(_) => return true,
-                // The error may belong to an earlier datagram. This one was not sent, so retry.
-                Err(error)
-                    if matches!(
-                        error.kind(),
-                        io::ErrorKind::Interrupted | io::ErrorKind::ConnectionRefused
-                    ) => {}
-                Err(_) => return false,
-            }
+        self.send_from(None, to, datagram)
+    }
+
+    fn send_from(&mut self, source: Option<IpAddr>, to: SocketAddr, datagram: &[u8]) -> bool {
+        let source = source.filter(|_| self.is_wildcard);
+        let sent =
+            if self.backlog.is_empty() { self.socket.send(source, to, datagram) } else { Sent::NoRoom };
+        match sent {
+            Sent::Taken => true,
+            Sent::NoRoom => self.backlog.push(source, to, datagram),
+            Sent::Refused => false,
         }
     }
 }
@@ -191,40 +217,5 @@ fn timespec(wait: Duration) -> Timespec {
     Timespec {
         tv_sec: i64::try_from(wait.as_secs()).unwrap_or(i64::MAX),
         tv_nsec: wait.subsec_nanos().into(),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_wake_ends_a_wait_that_has_no_end() {
-        let mut udp = Udp::bind(([127, 0, 0, 1], 0).into()).unwrap();
-        udp.waker().wake();
-        udp.wait(None).unwrap();
-        assert_eq!(udp.receive(&mut [0; 16]).unwrap(), None);
-    }
-
-    #[test]
-    fn what_the_kernel_does_not_take_counts_as_unsent_and_what_comes_after_it_leaves() {
-        let mut udp = Udp::bind(([127, 0, 0, 1], 0).into()).unwrap();
-        let mut other = Udp::bind(([127, 0, 0, 1], 0).into()).unwrap();
-        let to = other.address().unwrap();
-        assert!(!udp.send(to, &vec![0; 70_000]), "longer than any datagram");
-        assert!(udp.send(to, b"hello"));
-        other.wait(None).unwrap();
-        assert_eq!(other.receive(&mut [0; 16]).unwrap().map(|(length, ..)| length), Some(5));
-    }
-
-    #[test]
-    fn a_server_that_is_down_is_no_error() {
-        let mut udp = Udp::bind(([127, 0, 0, 1], 0).into()).unwrap();
-        let gone = UdpSocket::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
-        for _ in 0..3 {
-            udp.send(gone, b"hello");
-            udp.wait(Some(Duration::from_millis(1))).unwrap();
-            assert_eq!(udp.receive(&mut [0; 16]).unwrap(), None);
-        }
     }
 }

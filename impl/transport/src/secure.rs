@@ -17,6 +17,8 @@
 //! - A rejected peer that has the secret is told why (`refusal.rs`).
 //! - A peer that lost its keys in a restart sends a reset, which triggers a new handshake at once (`reset.rs`).
 //! - An unauthenticated datagram never gets a longer response.
+//! - On a machine with several addresses, a server's session keeps the local address of its handshake. So an answer leaves from
+//!   the address that was asked, and nothing unauthenticated can change that.
 //! - All state is bounded: sessions, half-open handshakes, queued datagrams and log lines.
 //!
 //! There are no timers: sending triggers any retries.
@@ -40,7 +42,7 @@ mod window;
 
 use std::collections::{BTreeMap, VecDeque};
 use std::io;
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
 pub use credentials::{ClientKeys, Credentials};
@@ -190,10 +192,22 @@ impl<N: Network> Secure<N> {
             self.adopt(index, from, now);
             self.routes.entry(from).and_modify(|route| route.note_answer(born, now));
         }
+        let arrived_at = self.arrived_at();
         if let Some(route) = self.routes.get_mut(&from) {
-            (route.silent_since, route.heard) = (None, now);
+            (route.silent_since, route.heard, route.known_as) = (None, now, arrived_at);
         }
         Ok((length > 0).then_some((length, peer)))
+    }
+
+    /// The local address of the datagram that is being handled. None on a client: any address will do for it, and the kernel's
+    /// choice follows changes of the routes.
+    fn arrived_at(&self) -> Option<IpAddr> {
+        self.network.arrived_at().filter(|_| self.me != Claim::Client)
+    }
+
+    /// Answers the datagram that is being handled, outside any session.
+    fn reply(&mut self, to: SocketAddr, datagram: &[u8]) {
+        self.network.send_from(self.arrived_at(), to, datagram);
     }
 
     /// Makes this the session for sending to `address`.
@@ -245,8 +259,9 @@ impl<N: Network> Secure<N> {
 
     fn seal_and_send(&mut self, index: u32, to: SocketAddr, datagram: &[u8]) -> bool {
         let Some(session) = self.sessions.get_mut(&index) else { return false };
+        let source = session.source;
         match session.seal(datagram, &mut self.sealed) {
-            Some(sealed) => self.network.send(to, sealed),
+            Some(sealed) => self.network.send_from(source, to, sealed),
             None => false,
         }
     }

@@ -73,7 +73,10 @@ impl<N: Network> Endpoint<N> {
     }
 
     pub(super) fn set_address(&mut self, server: ServerId, address: SocketAddr) {
-        self.addresses.insert(server, address);
+        // What its own name means here, such as 127.0.1.1, is for the socket only: nobody else may be sent there.
+        if server != self.me {
+            self.addresses.insert(server, address);
+        }
         self.socket.set_address(server.0, address);
     }
 

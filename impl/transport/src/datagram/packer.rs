@@ -1,5 +1,6 @@
 //! Packs messages into datagrams.
 
+use std::collections::VecDeque;
 use std::hash::{BuildHasher, DefaultHasher, Hasher, RandomState};
 
 use serde::Serialize;
@@ -8,6 +9,13 @@ use super::{
     DATAGRAM_BYTES_MAX, DATAGRAM_BYTES_MIN, FRAME_HEADER_BYTES, HEADER_BYTES, KIND_PIECE, KIND_WHOLE,
     MESSAGE_BYTES_MAX, Origin, PIECE_HEADER_BYTES, checksum,
 };
+
+/// A message of more pieces than this may overflow a queue on its way, and lose the same tail each time it is sent.
+const BURST_PIECES: usize = 32;
+/// How many such messages are remembered.
+const BURSTS_MAX: usize = 16;
+/// The golden ratio's fractional part, in 65,536ths. Its multiples fall into the widest gaps that the earlier ones left.
+const GOLDEN_STEP: u16 = 40_503;
 
 /// A message exceeds the size limit.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
@@ -60,6 +68,8 @@ pub struct Packer {
     /// key is random: otherwise a client could craft two values with the same number, and a mix of their pieces would be
     /// accepted.
     key: NumbersKey,
+    /// The latest long messages: each one's number, and where its last transmission began, in 65,536ths of its length.
+    bursts: VecDeque<(u64, u16)>,
 }
 
 impl Packer {
@@ -71,6 +81,7 @@ impl Packer {
             body: Vec::new(),
             datagram_bytes: datagram_bytes.clamp(DATAGRAM_BYTES_MIN, DATAGRAM_BYTES_MAX),
             key: NumbersKey::random(),
+            bursts: VecDeque::new(),
         }
     }
 
@@ -133,7 +144,9 @@ impl Packer {
     fn push_pieces(&mut self, channel: u16, body: &[u8], emit: &mut impl FnMut(&[u8])) {
         let piece_bytes = piece_bytes(self.datagram_bytes);
         let message = self.key.number(body);
-        for (index, piece) in body.chunks(piece_bytes).enumerate() {
+        let pieces = body.chunks(piece_bytes).enumerate();
+        let first = self.first_piece(message, pieces.len());
+        for (index, piece) in pieces.clone().skip(first).chain(pieces.take(first)) {
             let mut header = [0; PIECE_HEADER_BYTES];
             header[..8].copy_from_slice(&message.to_le_bytes());
             header[8..12].copy_from_slice(&body.len().to_le_bytes()[..4]);
@@ -141,6 +154,19 @@ impl Packer {
             header[14..].copy_from_slice(&index.to_le_bytes()[..2]);
             self.push_frame(KIND_PIECE, channel, &header, piece, emit);
         }
+    }
+
+    /// Each retransmission of a long message begins elsewhere, so that it gets through a path that takes only part of a burst.
+    fn first_piece(&mut self, message: u64, pieces: usize) -> usize {
+        if pieces <= BURST_PIECES {
+            return 0;
+        }
+        let known = self.bursts.iter().position(|&(number, _)| number == message);
+        let begin =
+            known.and_then(|at| self.bursts.remove(at)).map_or(0, |(_, at)| at.wrapping_add(GOLDEN_STEP));
+        self.bursts.truncate(BURSTS_MAX - 1);
+        self.bursts.push_front((message, begin));
+        (pieces * usize::from(begin)) >> u16::BITS
     }
 
     /// Adds a frame, to the next datagram if this one has no room for it. `head` and `rest` follow the frame's

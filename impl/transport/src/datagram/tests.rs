@@ -344,3 +344,29 @@ proptest! {
         prop_assert_eq!(unpacker.counters().dropped_total(), 2);
     }
 }
+
+#[test]
+fn a_long_message_gets_through_a_path_that_takes_only_the_head_of_each_burst() {
+    let origin = from(Sender::Server(1));
+    let (mut packer, mut unpacker) =
+        (Packer::new(origin, DATAGRAM_BYTES_DEFAULT), Unpacker::new(origin.cluster));
+    let body: Vec<u8> = (0..=250).cycle().take(MESSAGE_BYTES_MAX).collect();
+    // A fifth of the message: what a stock kernel's receive buffer holds.
+    let room = 184;
+    let arrived = (0..8).find_map(|_| {
+        let mut burst = Vec::new();
+        packer.push_bytes(7, &body, |datagram| burst.push(datagram.to_vec())).unwrap();
+        packer.flush(|datagram| burst.push(datagram.to_vec()));
+        burst[..room].iter().find_map(|it| Some(unpacker.receive(it).unwrap().messages().next()?.1.to_vec()))
+    });
+    assert!(arrived == Some(body));
+}
+
+#[test]
+fn the_default_datagram_fits_the_least_mtu_of_ipv6() {
+    let mut packer = Packer::new(from(Sender::Server(1)), DATAGRAM_BYTES_DEFAULT);
+    let mut longest = 0;
+    packer.push_bytes(7, &[0; 10_000], |datagram| longest = longest.max(datagram.len())).unwrap();
+    let headers = 40 + 8;
+    assert!(longest > 0 && longest + headers <= 1_280, "{longest}");
+}

@@ -1,6 +1,6 @@
 //! The handshakes of [`Secure`]: initiations, responses and cookie challenges.
 
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
 use super::cookie::{self, COOKIE_TERM};
@@ -66,14 +66,27 @@ impl<N: Network> Secure<N> {
             route.pause = (2 * route.pause).min(RETRY_MAX);
         } else {
             route.pause = RETRY;
-            let begun = self.begin(to, pair, now);
+            let listed = match self.me {
+                Claim::Server { id, .. } => {
+                    self.credentials.servers.get(usize::from(id)).and_then(|own| own.0)
+                }
+                Claim::Client => None,
+            };
+            let source = route.next_source(listed.map(|listed| listed.ip()), pairs);
+            let begun = self.begin(source, to, pair, now);
             self.routes.entry(to).and_modify(|route| route.pending.extend(begun));
         }
         self.send_initiation(to, pair, now);
     }
 
     /// Computes a handshake initiation.
-    fn begin(&mut self, to: SocketAddr, pair: usize, now: Duration) -> Option<Pending> {
+    fn begin(
+        &mut self,
+        source: Option<IpAddr>,
+        to: SocketAddr,
+        pair: usize,
+        now: Duration,
+    ) -> Option<Pending> {
         let keys: Vec<_> = keys_at(&self.credentials.servers, to).collect();
         let ((server, key), secret) =
             (keys[pair % keys.len()], self.credentials.secrets[pair / keys.len()].clone());
@@ -103,6 +116,7 @@ impl<N: Network> Secure<N> {
             secret,
             pair,
             begun: now,
+            source,
             initiation,
             is_refused: false,
         })
@@ -116,7 +130,7 @@ impl<N: Network> Secure<N> {
             let (message, proof) = pending.initiation.split_at_mut(COOKIE_CODE_AT);
             proof.copy_from_slice(&cookie::prove(&cookie, message));
         }
-        self.network.send(to, &pending.initiation);
+        self.network.send_from(pending.source, to, &pending.initiation);
     }
 
     /// Answers a handshake.
@@ -138,7 +152,8 @@ impl<N: Network> Secure<N> {
             return Err(self.complain(message, from, now, why));
         };
         if let Some(answered) = self.answered.iter().find(|old| old.from == from && old.code == code) {
-            self.network.send(from, &answered.response);
+            let response = answered.response;
+            self.reply(from, &response);
             return Ok(());
         }
         if self.cookies.count(now) && !self.cookies.is_proved(from, now, message) {
@@ -172,7 +187,8 @@ impl<N: Network> Secure<N> {
         let written = handshake.write_message(&self.me.encode(), &mut response[12..]);
         let transport = written.and_then(|_| handshake.into_stateless_transport_mode());
         let transport = transport.map_err(|_| DropReason::NotAuthentic)?;
-        let session = Session::new(peer, from, packet::number4(message, 4), transport, now, &self.policy);
+        let ends = (from, self.arrived_at());
+        let session = Session::new(peer, ends, packet::number4(message, 4), transport, now, &self.policy);
         self.sessions.insert(index, session);
         let code = std::array::from_fn(|at| message[CODE_AT + at]);
         self.answered.push_back(Answered { index, from, code, response });
@@ -182,7 +198,7 @@ impl<N: Network> Secure<N> {
         {
             self.sessions.remove(&index);
         }
-        self.network.send(from, &response);
+        self.reply(from, &response);
         Ok(())
     }
 
@@ -215,7 +231,8 @@ impl<N: Network> Secure<N> {
         route.next_pair = pending.pair;
         let transport = pending.handshake.into_stateless_transport_mode();
         let transport = transport.map_err(|_| DropReason::NotAuthentic)?;
-        let session = Session::new(peer, from, packet::number4(message, 4), transport, now, &self.policy);
+        let ends = (from, self.arrived_at());
+        let session = Session::new(peer, ends, packet::number4(message, 4), transport, now, &self.policy);
         if self.sessions.contains_key(&index) {
             return Err(DropReason::NoSession);
         }
@@ -240,7 +257,7 @@ impl<N: Network> Secure<N> {
         answer[8..24].copy_from_slice(&self.cookies.make(from, now));
         let (text, code) = answer.split_at_mut(COOKIE_BYTES - MAC_BYTES);
         code.copy_from_slice(&cookie_code(text, message, secret, &self.public));
-        self.network.send(from, &answer);
+        self.reply(from, &answer);
     }
 
     /// Keeps a cookie for the next try.

@@ -1,11 +1,11 @@
 //! Keys and the cluster's secret: X25519 keys and a pre-shared secret, as text and in files.
 //!
 //! Each is one line: its kind, a colon, and 32 bytes in hexadecimal, as in `public:5f…`. A private key or secret file is rejected
-//! if anyone but its owner has access.
+//! if anyone but its owner has access, except that the group may read a file of root's.
 
 use std::fmt;
-use std::fs::{self, OpenOptions};
-use std::io::{self, Write};
+use std::fs::{self, File, OpenOptions};
+use std::io::{self, Read, Write};
 use std::marker::PhantomData;
 use std::os::unix::fs::{MetadataExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
@@ -20,6 +20,9 @@ use super::noise::{self, KEY_BYTES};
 
 /// The group and other permission bits.
 const OTHERS: u32 = 0o077;
+const GROUP_READS: u32 = 0o040;
+/// More than any key file holds. A path may name a device or a large file by mistake.
+const FILE_BYTES_MAX: u64 = 4096;
 
 /// Text that is not a valid key.
 #[derive(Clone, PartialEq, Eq, Debug, Error)]
@@ -62,7 +65,7 @@ pub enum KeyFileError {
     /// Users other than the owner can read or change the file.
     #[error(
         "{what} {}: mode {mode:03o} gives other users access, and anyone who has it can impersonate its owner. Run: \
-         chmod 600 {}", .path.display(), .path.display()
+         chmod 600 {}. If a secret store mounts the file, ask it for mode 400, or for 440 with root as the owner", .path.display(), .path.display()
     )]
     Exposed {
         /// The kind of key.
@@ -176,12 +179,34 @@ impl Secret {
 
 fn load<T: FromStr<Err = NotAKey>>(what: &'static str, path: &Path) -> Result<T, KeyFileError> {
     let unread = |source| KeyFileError::Read { what, path: path.to_owned(), source };
-    let mode = fs::metadata(path).map_err(unread)?.mode() & 0o777;
-    if mode & OTHERS != 0 {
+    let metadata = fs::metadata(path).map_err(unread)?;
+    if metadata.is_dir() {
+        return Err(unread(io::ErrorKind::IsADirectory.into()));
+    }
+    let mode = metadata.mode() & 0o777;
+    if is_exposed(mode, metadata.uid()) {
         return Err(KeyFileError::Exposed { what, path: path.to_owned(), mode });
     }
-    let text = fs::read_to_string(path).map_err(unread)?;
-    text.trim().parse().map_err(|source| KeyFileError::Content { path: path.to_owned(), source })
+    let mut bytes = Vec::new();
+    File::open(path).and_then(|file| file.take(FILE_BYTES_MAX).read_to_end(&mut bytes)).map_err(unread)?;
+    let text = text_of(&bytes);
+    let key = text.trim_matches(|letter: char| letter.is_whitespace() || letter == '\u{feff}');
+    key.parse().map_err(|source| KeyFileError::Content { path: path.to_owned(), source })
+}
+
+/// Kubernetes and systemd hand a secret to a service as a read-only file of root's that the service's group may read.
+fn is_exposed(mode: u32, owner: u32) -> bool {
+    mode & if owner == 0 { OTHERS & !GROUP_READS } else { OTHERS } != 0
+}
+
+/// Decodes UTF-8, or UTF-16 with a byte order mark, as PowerShell's `>` writes it.
+fn text_of(bytes: &[u8]) -> String {
+    let unit = match bytes {
+        [0xFF, 0xFE, ..] => u16::from_le_bytes,
+        [0xFE, 0xFF, ..] => u16::from_be_bytes,
+        _ => return String::from_utf8_lossy(bytes).into_owned(),
+    };
+    String::from_utf16_lossy(&bytes.chunks_exact(2).map(|pair| unit([pair[0], pair[1]])).collect::<Vec<_>>())
 }
 
 fn save(path: &Path, kind: &str, bytes: &[u8; KEY_BYTES]) -> Result<(), KeyFileError> {
@@ -199,6 +224,16 @@ pub(super) fn hex(bytes: &[u8]) -> String {
 
 fn parse(kind: &'static str, text: &str) -> Result<[u8; KEY_BYTES], NotAKey> {
     let refuse = |found: String| NotAKey { wanted: kind, found };
+    if let Some(odd) = text.chars().find(|letter| !letter.is_ascii_graphic()) {
+        return Err(refuse(match odd {
+            '\n' | '\r' => "has more than one line".into(),
+            '\0' | char::REPLACEMENT_CHARACTER => "is not text in UTF-8".into(),
+            _ => format!("has the character U+{:04X} in it", u32::from(odd)),
+        }));
+    }
+    if text.is_empty() {
+        return Err(refuse("is empty".into()));
+    }
     let (found, digits) = text.split_once(':').ok_or_else(|| refuse("has no colon".into()))?;
     match found {
         _ if found == kind => {}
@@ -327,9 +362,54 @@ mod tests {
         assert_eq!(PrivateKey::load(&path).unwrap(), key);
         assert!(key.save(&path).unwrap_err().to_string().contains("never overwritten"));
 
-        fs::set_permissions(&path, fs::Permissions::from_mode(0o640)).unwrap();
+        fs::set_permissions(&path, fs::Permissions::from_mode(0o644)).unwrap();
         let said = PrivateKey::load(&path).unwrap_err().to_string();
-        assert!(said.contains("mode 640") && said.contains("chmod 600"), "{said}");
+        assert!(said.contains("mode 644") && said.contains("chmod 600"), "{said}");
+    }
+
+    #[test]
+    fn the_group_may_read_only_a_file_of_roots() {
+        for (mode, of_root, of_user) in [
+            (0o400, false, false),
+            (0o440, false, true),
+            (0o640, false, true),
+            (0o660, true, true),
+            (0o450, true, true),
+            (0o444, true, true),
+        ] {
+            assert_eq!((is_exposed(mode, 0), is_exposed(mode, 1000)), (of_root, of_user), "{mode:o}");
+        }
+    }
+
+    #[test]
+    fn a_key_file_is_read_as_editors_save_it_or_refused_with_the_cause() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        let read = |bytes: &[u8]| {
+            fs::write(&file, bytes).unwrap();
+            Secret::load(file.path()).map_err(|error| error.to_string())
+        };
+        let line = format!("secret:{}", "aB".repeat(KEY_BYTES));
+        let marked = format!("\u{feff}{line}\r\n");
+        let utf16 =
+            |text: &str, bytes: fn(u16) -> [u8; 2]| text.encode_utf16().flat_map(bytes).collect::<Vec<_>>();
+        let padded = format!("\n\u{a0}{line}\u{a0}\n\n");
+        for bytes in [
+            &utf16(&marked, u16::to_le_bytes),
+            &utf16(&marked, u16::to_be_bytes),
+            marked.as_bytes(),
+            padded.as_bytes(),
+        ] {
+            assert_eq!(read(bytes), Ok(Secret([0xAB; KEY_BYTES])), "{bytes:?}");
+        }
+        for (bytes, cause) in [
+            (utf16(&line, u16::to_le_bytes), "is not text in UTF-8"),
+            (format!("{line}\n{line}\n").into(), "more than one line"),
+            (line.replace(':', ":\u{200b}").into(), "U+200B"),
+            (b"\n".to_vec(), "is empty"),
+        ] {
+            let said = read(&bytes).unwrap_err();
+            assert!(said.contains(cause), "{said}");
+        }
     }
 
     #[test]

@@ -70,7 +70,7 @@ impl<N: Network> Secure<N> {
             refusal[4..8].copy_from_slice(&initiation[4..8]);
             let (text, code) = refusal.split_at_mut(REFUSAL_CODE_AT);
             code.copy_from_slice(&refusal_code(id, text, initiation, secret));
-            self.network.send(from, &refusal);
+            self.reply(from, &refusal);
         }
         self.complain(initiation, from, now, &why.to_string())
     }

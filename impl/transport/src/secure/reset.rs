@@ -31,7 +31,7 @@ impl<N: Network> Secure<N> {
         notice[8..CODE_AT].copy_from_slice(&number.to_le_bytes());
         let code = noise::mac(&code_key(b"forgotten", secret, &self.public), &[&notice[..CODE_AT]]);
         notice[CODE_AT..].copy_from_slice(&code);
-        self.network.send(to, &notice);
+        self.reply(to, &notice);
     }
 
     /// Starts a new handshake with a server that lost the keys, and queues the unanswered datagram for retransmission.

@@ -1,7 +1,7 @@
 //! Per-address state: active sessions, pending handshakes and the datagrams queued for them.
 
 use std::collections::VecDeque;
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
 use snow::HandshakeState;
@@ -39,6 +39,8 @@ pub(super) struct Pending {
     /// Which pair of the server's keys and the secrets this is.
     pub(super) pair: usize,
     pub(super) begun: Duration,
+    /// The local address that the initiation leaves from; none leaves that to the kernel.
+    pub(super) source: Option<IpAddr>,
     pub(super) initiation: [u8; INITIATION_BYTES],
     /// Whether the server has sent a refusal.
     pub(super) is_refused: bool,
@@ -75,6 +77,10 @@ pub(super) struct Route {
     /// The time of the first send since the peer was last heard from.
     pub(super) silent_since: Option<Duration>,
     pub(super) heard: Duration,
+    /// The local address that the peer's data last arrived at, which is the one that it knows this side by.
+    pub(super) known_as: Option<IpAddr>,
+    /// How many handshakes were begun with a guess at that address.
+    guesses: usize,
     /// The handshake's duration, a lower bound on the response time.
     answer_takes: Duration,
     /// On a client, the last datagram sent since `silent_since`.
@@ -93,6 +99,8 @@ impl Route {
             cookie: None,
             silent_since: None,
             heard: now,
+            known_as: None,
+            guesses: 0,
             answer_takes: Duration::ZERO,
             unheard: (now, Vec::new()),
             queue: VecDeque::new(),
@@ -102,6 +110,18 @@ impl Route {
     /// Updates the round-trip estimate from a response to a datagram sent at `asked` or later.
     pub(super) fn note_answer(&mut self, asked: Duration, now: Duration) {
         self.answer_takes = now.saturating_sub(asked).min(ANSWER_MAX);
+    }
+
+    /// The local address for a new handshake. A peer ignores a server that speaks from another address than it expects, which is
+    /// usually the `listed` one. But a name may mean something else there, so the kernel's choice gets every other round of `pairs`
+    /// handshakes, until the peer's data settles it.
+    pub(super) fn next_source(&mut self, listed: Option<IpAddr>, pairs: usize) -> Option<IpAddr> {
+        if self.known_as.is_some() || listed.is_none() {
+            return self.known_as;
+        }
+        let round = self.guesses / pairs;
+        self.guesses += 1;
+        listed.filter(|_| round.is_multiple_of(2))
     }
 
     pub(super) fn enqueue(&mut self, said: Said) {

@@ -1,6 +1,6 @@
 //! Session keys and their expiry.
 
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
 use snow::StatelessTransportState;
@@ -43,6 +43,8 @@ pub(super) struct Session {
     pub(super) peer: Peer,
     /// The only address that this session sends to and receives from.
     pub(super) address: SocketAddr,
+    /// The local address that the other side knows this session by, if there is a choice.
+    pub(super) source: Option<IpAddr>,
     /// Whether the other side has proved that it has the keys, too.
     pub(super) confirmed: bool,
     pub(super) born: Duration,
@@ -58,7 +60,7 @@ pub(super) struct Session {
 impl Session {
     pub(super) fn new(
         peer: Peer,
-        address: SocketAddr,
+        (address, source): (SocketAddr, Option<IpAddr>),
         remote: u32,
         noise: StatelessTransportState,
         now: Duration,
@@ -69,6 +71,7 @@ impl Session {
         Self {
             peer,
             address,
+            source,
             confirmed,
             born: now,
             expires,

@@ -1,0 +1,190 @@
+//! The system calls of a UDP socket, with what the standard library leaves out: the local address of each datagram (ip(7),
+//! `IP_PKTINFO`), the count of drops (socket(7), `SO_RXQ_OVFL`), and both address families on one socket (ipv6(7)).
+
+use std::io::{self, IoSlice, IoSliceMut};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
+use std::os::fd::{AsFd, AsRawFd, BorrowedFd, OwnedFd};
+
+use nix::errno::Errno;
+use nix::libc::{in_addr, in_pktinfo, in6_addr, in6_pktinfo};
+use nix::sys::socket::sockopt::{Ipv4PacketInfo, Ipv6RecvPacketInfo, RxqOvfl};
+use nix::sys::socket::{
+    ControlMessage, ControlMessageOwned, MsgFlags, SockaddrStorage, recvmsg, sendmsg, setsockopt,
+};
+use rustix::net::{AddressFamily, SocketFlags, SocketType, bind, socket_with, sockopt};
+
+/// Requested kernel buffer size in each direction. Incoming datagrams queue here during disk I/O.
+const SOCKET_BUFFER_BYTES: usize = 8 * 1024 * 1024;
+
+/// A socket that never blocks.
+#[derive(Debug)]
+pub(super) struct KernelSocket {
+    socket: UdpSocket,
+    is_ipv6: bool,
+    /// Room for the control messages of one datagram.
+    control: Vec<u8>,
+    /// The kernel's count of drops, which wraps; and the same without wrapping.
+    overflowed: (u32, u64),
+}
+
+/// A datagram that was received.
+pub(super) struct Arrival {
+    pub(super) length: usize,
+    pub(super) from: SocketAddr,
+    /// The address that it was sent to, if the socket has several.
+    pub(super) at: Option<IpAddr>,
+}
+
+/// What became of a datagram that was to be sent.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Sent {
+    Taken,
+    /// The send buffer is full for now.
+    NoRoom,
+    Refused,
+}
+
+impl KernelSocket {
+    pub(super) fn bind(address: SocketAddr) -> io::Result<Self> {
+        let is_ipv6 = address.is_ipv6();
+        let socket = open(if is_ipv6 { AddressFamily::INET6 } else { AddressFamily::INET })?;
+        if address.ip().is_unspecified() && is_ipv6 {
+            sockopt::set_ipv6_v6only(&socket, false)?; // whatever `net.ipv6.bindv6only` says
+            setsockopt(&socket, Ipv6RecvPacketInfo, &true)?;
+        } else if address.ip().is_unspecified() {
+            setsockopt(&socket, Ipv4PacketInfo, &true)?;
+        }
+        // Some sandboxes lack it. Then drops are not counted.
+        let _ = setsockopt(&socket, RxqOvfl, &1);
+        bind(&socket, &address)?;
+        let control = nix::cmsg_space!(in6_pktinfo, u32);
+        Ok(Self { socket: socket.into(), is_ipv6, control, overflowed: (0, 0) })
+    }
+
+    pub(super) fn address(&self) -> io::Result<SocketAddr> {
+        self.socket.local_addr()
+    }
+
+    /// How many datagrams the kernel had dropped when it queued the one that was received last.
+    pub(super) fn overflowed(&self) -> u64 {
+        self.overflowed.1
+    }
+
+    pub(super) fn receive(&mut self, buffer: &mut [u8]) -> io::Result<Option<Arrival>> {
+        loop {
+            let (socket, mut parts) = (self.socket.as_raw_fd(), [IoSliceMut::new(buffer)]);
+            let message = match recvmsg(socket, &mut parts, Some(&mut self.control), MsgFlags::empty()) {
+                Ok(message) => message,
+                Err(Errno::EAGAIN) => return Ok(None),
+                // Refused: an earlier datagram went to a server that is down. This socket is fine.
+                Err(Errno::EINTR | Errno::ECONNREFUSED) => continue,
+                Err(error) => return Err(error.into()),
+            };
+            let mut at = None;
+            for control in message.cmsgs().into_iter().flatten() {
+                match control {
+                    ControlMessageOwned::Ipv4PacketInfo(info) => {
+                        at = Some(Ipv4Addr::from(info.ipi_spec_dst.s_addr.to_ne_bytes()).into());
+                    }
+                    ControlMessageOwned::Ipv6PacketInfo(info) => {
+                        at = Some(Ipv6Addr::from(info.ipi6_addr.s6_addr).to_canonical());
+                    }
+                    ControlMessageOwned::RxqOvfl(count) => {
+                        let (before, total) = self.overflowed;
+                        // Processors may queue datagrams in another order than they read the count.
+                        let more = u64::try_from(count.wrapping_sub(before).cast_signed());
+                        self.overflowed = more.map_or(self.overflowed, |more| (count, total + more));
+                    }
+                    _ => {}
+                }
+            }
+            if let Some(from) = message.address.as_ref().and_then(sender) {
+                return Ok(Some(Arrival { length: message.bytes, from, at }));
+            }
+        }
+    }
+
+    /// Sends from `source` if that address can reach `to`, and else from the one that the route gives.
+    pub(super) fn send(&self, mut source: Option<IpAddr>, mut to: SocketAddr, datagram: &[u8]) -> Sent {
+        // Over IPv6 the kernel would take a datagram from a loopback address, and the receiver would drop it.
+        source.take_if(|it| it.is_ipv6() != to.is_ipv6() || (it.is_loopback() && !to.ip().is_loopback()));
+        if self.is_ipv6 && to.is_ipv4() {
+            to.set_ip(mapped(to.ip()).into());
+        }
+        loop {
+            let sent = match source {
+                Some(source) => self.send_from(source, to, datagram),
+                None => self.socket.send_to(datagram, to),
+            };
+            match sent.map_err(|error| error.kind()) {
+                Ok(_) => return Sent::Taken,
+                Err(io::ErrorKind::WouldBlock) => return Sent::NoRoom,
+                // The error may belong to an earlier datagram. This one was not sent, so retry.
+                Err(io::ErrorKind::Interrupted | io::ErrorKind::ConnectionRefused) => {}
+                // The address may be a router's that forwards to this machine, or may have been removed.
+                Err(_) if source.take().is_some() => {}
+                Err(_) => return Sent::Refused,
+            }
+        }
+    }
+
+    fn send_from(&self, source: IpAddr, to: SocketAddr, datagram: &[u8]) -> io::Result<usize> {
+        let send = |control| {
+            let (parts, to) = ([IoSlice::new(datagram)], SockaddrStorage::from(to));
+            Ok(sendmsg(self.socket.as_raw_fd(), &parts, &[control], MsgFlags::empty(), Some(&to))?)
+        };
+        let (ipv4, ipv6);
+        send(match source {
+            IpAddr::V4(source) if !self.is_ipv6 => {
+                let ipi_spec_dst = in_addr { s_addr: u32::from_ne_bytes(source.octets()) };
+                ipv4 = in_pktinfo { ipi_ifindex: 0, ipi_spec_dst, ipi_addr: in_addr { s_addr: 0 } };
+                ControlMessage::Ipv4PacketInfo(&ipv4)
+            }
+            _ => {
+                ipv6 =
+                    in6_pktinfo { ipi6_addr: in6_addr { s6_addr: mapped(source).octets() }, ipi6_ifindex: 0 };
+                ControlMessage::Ipv6PacketInfo(&ipv6)
+            }
+        })
+    }
+}
+
+impl AsFd for KernelSocket {
+    fn as_fd(&self) -> BorrowedFd<'_> {
+        self.socket.as_fd()
+    }
+}
+
+/// Opens a socket with large buffers: past the system's limit if this process may, else up to it.
+fn open(family: AddressFamily) -> io::Result<OwnedFd> {
+    let socket = socket_with(family, SocketType::DGRAM, SocketFlags::NONBLOCK | SocketFlags::CLOEXEC, None)?;
+    if sockopt::set_socket_recv_buffer_size_force(&socket, SOCKET_BUFFER_BYTES).is_err() {
+        // A smaller buffer drops datagrams under load; they are retransmitted.
+        let _ = sockopt::set_socket_recv_buffer_size(&socket, SOCKET_BUFFER_BYTES);
+    }
+    if sockopt::set_socket_send_buffer_size_force(&socket, SOCKET_BUFFER_BYTES).is_err() {
+        let _ = sockopt::set_socket_send_buffer_size(&socket, SOCKET_BUFFER_BYTES);
+    }
+    Ok(socket)
+}
+
+/// The receive buffer that a socket of this process gets, in the unit of `net.core.rmem_max`.
+pub(super) fn receive_buffer_bytes() -> io::Result<usize> {
+    // The kernel doubles what it grants, for its own bookkeeping.
+    Ok(sockopt::socket_recv_buffer_size(open(AddressFamily::INET)?)? / 2)
+}
+
+fn mapped(address: IpAddr) -> Ipv6Addr {
+    match address {
+        IpAddr::V4(address) => address.to_ipv6_mapped(),
+        IpAddr::V6(address) => address,
+    }
+}
+
+/// A socket of both families reports an IPv4 sender as `::ffff:a.b.c.d`, which equals no configured address.
+fn sender(address: &SockaddrStorage) -> Option<SocketAddr> {
+    let ipv4 = address.as_sockaddr_in().map(|&it| SocketAddr::from(it));
+    let mut address = ipv4.or_else(|| address.as_sockaddr_in6().map(|&it| SocketAddr::from(it)))?;
+    address.set_ip(address.ip().to_canonical());
+    Some(address)
+}
