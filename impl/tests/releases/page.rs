@@ -71,6 +71,7 @@ fn every_released_route_and_metric_is_served() {
         let (status, media, _) = answer(page, &format!("GET {path}"), "");
         facts.note(format!("GET {path}"), &format!("{status} {media}"));
     }
+    assert_eq!(answer(page, "PUT /kv/colour", "blue").0 / 100, 2);
     assert_eq!(answer(page, "PUT /kv/colour", "blue").0, 204);
     assert_eq!(get(page, "/kv/colour"), "blue");
     wait_until("the key is deleted", || {

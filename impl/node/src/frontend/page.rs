@@ -9,6 +9,8 @@ pub mod fuzzing;
 mod http;
 mod json;
 mod metrics;
+mod precondition;
+mod range;
 mod store;
 mod stream;
 
@@ -20,7 +22,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use hyper::body::Incoming;
-use hyper::header::HeaderName;
+use hyper::header::{ALLOW, HeaderName, HeaderValue};
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper::{Method, Request, StatusCode};
@@ -40,6 +42,7 @@ use crate::handle::Handle;
 use crate::memory;
 use crate::node::LatestUsage;
 use http::Answer;
+use precondition::{Preconditions, Target};
 use store::Store;
 
 /// Maximum concurrent connections; further ones get a 503.
@@ -50,6 +53,8 @@ const STREAMS_MAX: usize = 24;
 const HEAD_BYTES_MAX: usize = 8 * 1024;
 /// Timeout for reading a request head.
 const HEAD_TIMEOUT: Duration = Duration::from_secs(5);
+/// What may be asked of everything but the store. hyper leaves the body out of the answer to a HEAD.
+const METHODS: &str = "GET, HEAD, OPTIONS";
 const LAST_EVENT_ID: HeaderName = HeaderName::from_static("last-event-id");
 
 /// Why a page cannot be served.
@@ -178,19 +183,38 @@ impl Site {
     }
 
     async fn answer(self: &Arc<Self>, request: Request<Incoming>) -> Answer {
-        let refused = http::check_host(request.headers(), &self.hosts);
+        let refused = http::check_host(&request, &self.hosts);
         if let (None, Some(store), Some(key)) =
             (&refused, &self.store, request.uri().path().strip_prefix("/kv/"))
         {
             let key = key.to_owned();
             return store.answer(&key, request).await;
         }
-        if request.method() != Method::GET {
-            return http::not_allowed("GET");
+        if !matches!(*request.method(), Method::GET | Method::HEAD | Method::OPTIONS) {
+            return http::not_allowed(METHODS);
         }
         if let Some(refused) = refused {
             return refused;
         }
+        let content = self.content(&request).await;
+        if request.method() == Method::OPTIONS {
+            // With the status of a GET, because HAProxy checks health with this method unless it is told another.
+            let mut answer =
+                http::empty(if request.uri() == "*" { StatusCode::OK } else { content.status() });
+            answer.headers_mut().insert(ALLOW, HeaderValue::from_static(METHODS));
+            return answer;
+        }
+        if !content.status().is_success() {
+            return content;
+        }
+        match Preconditions::of(request.headers()) {
+            Ok(conditions) => conditions.instead_of_content(Target::Untagged).unwrap_or(content),
+            Err(refused) => refused,
+        }
+    }
+
+    /// The answer to a GET without conditions.
+    async fn content(self: &Arc<Self>, request: &Request<Incoming>) -> Answer {
         match request.uri().path() {
             "/" => http::answer("text/html; charset=utf-8", include_str!("page/page.html")),
             "/page.css" => http::answer("text/css; charset=utf-8", include_str!("page/page.css")),

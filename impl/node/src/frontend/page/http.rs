@@ -6,10 +6,10 @@ use http_body_util::channel::Channel;
 use http_body_util::{Either, Full};
 use hyper::body::Bytes;
 use hyper::header::{
-    ALLOW, CACHE_CONTROL, CONTENT_SECURITY_POLICY, CONTENT_TYPE, HOST, HeaderMap, HeaderName, HeaderValue,
+    ALLOW, CACHE_CONTROL, CONTENT_SECURITY_POLICY, CONTENT_TYPE, HOST, HeaderName, HeaderValue,
     REFERRER_POLICY, X_CONTENT_TYPE_OPTIONS, X_FRAME_OPTIONS,
 };
-use hyper::{Response, StatusCode};
+use hyper::{Request, Response, StatusCode, Version};
 
 /// A response with a complete or a streamed body.
 pub(super) type Answer = Response<Either<Full<Bytes>, Channel<Bytes>>>;
@@ -53,6 +53,14 @@ pub(super) fn say(status: StatusCode, sentence: &str) -> Answer {
     answer
 }
 
+/// A response without content.
+pub(super) fn empty(status: StatusCode) -> Answer {
+    let mut answer = answer(TEXT, "");
+    *answer.status_mut() = status;
+    answer.headers_mut().remove(CONTENT_TYPE);
+    answer
+}
+
 /// A 405 response that lists the allowed methods.
 pub(super) fn not_allowed(allowed: &'static str) -> Answer {
     let mut answer =
@@ -61,13 +69,18 @@ pub(super) fn not_allowed(allowed: &'static str) -> Answer {
     answer
 }
 
-/// Rejects a request unless it has exactly one `Host` header, which names this page.
-pub(super) fn check_host(headers: &HeaderMap, names: &[String]) -> Option<Answer> {
-    let mut hosts = headers.get_all(HOST).iter();
-    let (Some(host), None) = (hosts.next(), hosts.next()) else {
+/// Rejects a request unless it names this page as its host (RFC 9112, 3.2). One in HTTP/1.0 may name none: no browser sends that, so
+/// it cannot come from another site's script.
+pub(super) fn check_host<B>(request: &Request<B>, names: &[String]) -> Option<Answer> {
+    let mut headers = request.headers().get_all(HOST).iter();
+    let header = headers.next();
+    if headers.next().is_some() || (header.is_none() && request.version() != Version::HTTP_10) {
         return Some(say(StatusCode::BAD_REQUEST, "send exactly one Host header"));
+    }
+    let is_own = match request.uri().authority() {
+        Some(host) => is_own_host(host.as_str(), names),
+        None => header.is_none_or(|host| host.to_str().is_ok_and(|host| is_own_host(host, names))),
     };
-    let is_own = host.to_str().is_ok_and(|host| is_own_host(host, names));
     (!is_own).then(|| {
         say(StatusCode::MISDIRECTED_REQUEST, "use an IP address, localhost, or a name in page_hosts")
     })

@@ -7,25 +7,28 @@
 use std::time::Duration;
 
 use http_body_util::{BodyExt, LengthLimitError, Limited};
-use hyper::body::{Body as _, Incoming};
-use hyper::header::{ETAG, HeaderName, HeaderValue, IF_MATCH, IF_NONE_MATCH, ORIGIN};
+use hyper::body::{Body as _, Bytes, Incoming};
+use hyper::header::{ACCEPT_RANGES, CONTENT_RANGE, ETAG, HeaderValue, ORIGIN};
 use hyper::{Method, Request, StatusCode};
 use leasehold_engine::host::NodeError;
 use leasehold_store::client::{ClientError, REQUEST_BYTES_MAX};
 use leasehold_store::kv::router::{OVER_QUOTA, Router};
-use leasehold_store::kv::{Action, Change, Condition, Lifetime, Outcome, Question, Reply, Step};
+use leasehold_store::kv::{Action, Change, Condition, Entry, Lifetime, Outcome, Question, Reply, Step};
 use leasehold_transport::Role;
 use percent_encoding::percent_decode_str;
 use spec::Slot;
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout, timeout_at};
 
 use super::http::{self, Answer};
+use super::precondition::{Preconditions, Tags, Target};
+use super::range;
 use crate::handle::Handle;
 
 /// Timeout for reading a request body.
 const BODY_TIMEOUT: Duration = Duration::from_secs(10);
 /// Timeout for the cluster's response.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(5);
+const MEDIA_TYPE: &str = "application/octet-stream";
 
 /// The store, and the role given to anyone who can reach the page.
 #[derive(Debug)]
@@ -38,121 +41,139 @@ impl Store {
     /// Handles a request for `key`, which is percent-encoded.
     pub(super) async fn answer(&self, key: &str, request: Request<Incoming>) -> Answer {
         let key: Vec<u8> = percent_decode_str(key).collect();
-        let method = request.method().clone();
         let may_write = self.role != Role::ReadOnly;
-        let result = match method {
-            Method::GET => self.get(key).await,
-            Method::PUT | Method::DELETE if may_write => match condition(&request) {
-                Ok(condition) if method == Method::PUT => self.put(key, condition, request.into_body()).await,
-                Ok(condition) => self.change(Step::new(key, Action::Delete).only_if(condition)).await,
-                Err(refused) => Err(refused),
-            },
-            _ => Err(http::not_allowed(if may_write { "GET, PUT, DELETE" } else { "GET" })),
+        let result = match *request.method() {
+            Method::GET | Method::HEAD => self.get(&key, &request).await,
+            Method::PUT | Method::DELETE if may_write => self.change(&key, request).await,
+            _ => Err(http::not_allowed(if may_write { "GET, HEAD, PUT, DELETE" } else { "GET, HEAD" })),
         };
         result.unwrap_or_else(|refused| refused)
     }
 
-    async fn get(&self, key: Vec<u8>) -> Result<Answer, Answer> {
-        let question = Question::Read(vec![Step::new(key, Action::Get)]);
-        let reply = timeout(ANSWER_TIMEOUT, self.groups.ask(question)).await;
+    async fn get(&self, key: &[u8], request: &Request<Incoming>) -> Result<Answer, Answer> {
+        let conditions = Preconditions::of(request.headers())?;
+        let entry =
+            self.read(key, Action::Get, Instant::now() + ANSWER_TIMEOUT).await?.ok_or_else(no_such_key)?;
+        let (tag, value) = (revision(entry.revision), Bytes::from(entry.value));
+        let part = || range::answer(request.headers(), MEDIA_TYPE, &value, &tag);
+        let mut answer = conditions
+            .instead_of_content(Target::Tagged(tag.as_bytes()))
+            .or_else(|| (request.method() == Method::GET).then(part)?)
+            .unwrap_or_else(|| http::answer(MEDIA_TYPE, value));
+        answer.headers_mut().extend([(ETAG, tag), (ACCEPT_RANGES, HeaderValue::from_static("bytes"))]);
+        Ok(answer)
+    }
+
+    async fn change(&self, key: &[u8], request: Request<Incoming>) -> Result<Answer, Answer> {
+        if request.headers().contains_key(ORIGIN) {
+            return Err(http::say(StatusCode::FORBIDDEN, "web pages may not change the store"));
+        }
+        let conditions = Preconditions::of(request.headers())?;
+        let action = match *request.method() {
+            Method::PUT => Action::Put { value: value_of(request).await?, lifetime: Lifetime::Endless },
+            _ => Action::Delete,
+        };
+        let deadline = Instant::now() + ANSWER_TIMEOUT;
+        let direct = match (&conditions.if_match, &conditions.if_none_match) {
+            (None, None) => Some(Condition::Always),
+            (Some(Tags::Any), None) => Some(Condition::Exists),
+            (None, Some(Tags::Any)) => Some(Condition::Absent),
+            _ => None,
+        };
+        if let Some(condition) = direct {
+            return self.write(Step::new(key, action).only_if(condition), deadline).await?.ok_or_else(unmet);
+        }
+        // Tags are compared here, and the store checks that the key is still as it was then. Revisions never go back, so that is
+        // equality; and the servers of every release understand it.
+        loop {
+            let found = self.read(key, Action::Look, deadline).await?.map(|entry| entry.revision);
+            let tag = found.map(revision);
+            if !conditions
+                .allow_change(tag.as_ref().map_or(Target::Missing, |tag| Target::Tagged(tag.as_bytes())))
+            {
+                return Err(unmet());
+            }
+            let unchanged = found.map_or(Condition::Absent, Condition::UnchangedSince);
+            if let Some(answer) =
+                self.write(Step::new(key, action.clone()).only_if(unchanged), deadline).await?
+            {
+                return Ok(answer);
+            }
+        }
+    }
+
+    async fn read(&self, key: &[u8], action: Action, deadline: Instant) -> Result<Option<Entry>, Answer> {
+        let reply = timeout_at(deadline, self.groups.ask(Question::Read(vec![Step::new(key, action)]))).await;
         let reply = reply.map_err(|_| late("nothing was changed"))?.map_err(|error| failed(&error))?;
-        match outcome(reply)? {
-            Outcome::Found(entry) => {
-                let mut answer = http::answer("application/octet-stream", entry.value);
-                answer.headers_mut().insert(ETAG, revision(entry.revision));
-                Ok(answer)
-            }
-            _ => Err(no_such_key()),
-        }
+        Ok(match outcomes(reply)? {
+            [Outcome::Found(entry)] => Some(entry),
+            _ => None,
+        })
     }
 
-    async fn put(&self, key: Vec<u8>, condition: Condition, body: Incoming) -> Result<Answer, Answer> {
-        let too_long = || {
-            http::say(
-                StatusCode::PAYLOAD_TOO_LARGE,
-                &format!("a value has at most {REQUEST_BYTES_MAX} bytes"),
-            )
-        };
-        if body.size_hint().lower() > REQUEST_BYTES_MAX as u64 {
-            return Err(too_long()); // Reject before a client that waits for `100 Continue` sends the body.
-        }
-        let body = timeout(BODY_TIMEOUT, Limited::new(body, REQUEST_BYTES_MAX).collect()).await;
-        let body = body.map_err(|_| http::say(StatusCode::REQUEST_TIMEOUT, "the value took too long"))?;
-        let value = match body {
-            Ok(body) => body.to_bytes().to_vec(),
-            Err(error) if error.is::<LengthLimitError>() => return Err(too_long()),
-            Err(_) => {
-                return Err(http::say(
-                    StatusCode::BAD_REQUEST,
-                    "the body is cut off or malformed; nothing was changed",
-                ));
-            }
-        };
-        self.change(Step::new(key, Action::Put { value, lifetime: Lifetime::Endless }).only_if(condition))
-            .await
-    }
-
-    async fn change(&self, step: Step) -> Result<Answer, Answer> {
-        let applied = timeout(ANSWER_TIMEOUT, self.groups.change(Change::steps(vec![step]))).await;
+    /// None if the step's condition does not hold.
+    async fn write(&self, step: Step, deadline: Instant) -> Result<Option<Answer>, Answer> {
+        let steps = vec![Step::new(step.key.clone(), Action::Look), step];
+        let applied = timeout_at(deadline, self.groups.change(Change::steps(steps))).await;
         let unknown = "the outcome is unknown: the change may have been made, or may be later. Retry only if it is \
                        conditional (If-Match, If-None-Match) or idempotent";
         let (changed, reply) = applied.map_err(|_| late(unknown))?.map_err(|error| failed(&error))?;
-        match outcome(reply)? {
-            Outcome::Done => {
-                let mut answer = http::answer("text/plain", "");
-                *answer.status_mut() = StatusCode::NO_CONTENT;
-                answer.headers_mut().insert(ETAG, revision(changed));
-                Ok(answer)
-            }
-            Outcome::Unmet => Err(http::say(
-                StatusCode::PRECONDITION_FAILED,
-                "the key does not meet the request's precondition; nothing was changed",
-            )),
-            _ => Err(no_such_key()),
-        }
+        let mut answer = match outcomes(reply)? {
+            [Outcome::NotFound, Outcome::Done] => http::empty(StatusCode::CREATED),
+            [_, Outcome::Done] => http::empty(StatusCode::NO_CONTENT),
+            [_, Outcome::Unmet] => return Ok(None),
+            _ => return Err(no_such_key()),
+        };
+        answer.headers_mut().insert(ETAG, revision(changed));
+        Ok(Some(answer))
     }
 }
 
-/// The precondition that a request's headers put on its key.
-fn condition(request: &Request<Incoming>) -> Result<Condition, Answer> {
-    let header = |name: HeaderName| request.headers().get(name).map(HeaderValue::as_bytes);
-    if header(ORIGIN).is_some() {
-        return Err(http::say(StatusCode::FORBIDDEN, "web pages may not change the store"));
+/// The body of a PUT.
+async fn value_of(request: Request<Incoming>) -> Result<Vec<u8>, Answer> {
+    let refuse = |sentence| http::say(StatusCode::BAD_REQUEST, sentence);
+    if request.headers().contains_key(CONTENT_RANGE) {
+        return Err(refuse(
+            "a PUT replaces the whole value, so it takes no `Content-Range`; nothing was changed",
+        ));
     }
-    let condition = match (header(IF_MATCH), header(IF_NONE_MATCH)) {
-        (None, None) => Some(Condition::Always),
-        (None, Some(b"*")) => Some(Condition::Absent),
-        (Some(b"*"), None) => Some(Condition::Exists),
-        (Some(tag), None) => slot(tag).map(Condition::UnchangedSince),
-        _ => None,
+    let too_long = || {
+        http::say(StatusCode::PAYLOAD_TOO_LARGE, &format!("a value has at most {REQUEST_BYTES_MAX} bytes"))
     };
-    condition.ok_or_else(|| {
-        http::say(
-            StatusCode::BAD_REQUEST,
-            "a change has one condition at most: `If-Match` with the ETag of a GET, or `If-None-Match: *`",
-        )
-    })
-}
-
-fn slot(tag: &[u8]) -> Option<Slot> {
-    let number = std::str::from_utf8(tag).ok()?.strip_prefix('"')?.strip_suffix('"')?;
-    number.parse().ok().map(Slot)
+    let body = request.into_body();
+    if body.size_hint().lower() > REQUEST_BYTES_MAX as u64 {
+        return Err(too_long()); // Reject before a client that waits for `100 Continue` sends the body.
+    }
+    let body = timeout(BODY_TIMEOUT, Limited::new(body, REQUEST_BYTES_MAX).collect()).await;
+    match body.map_err(|_| http::say(StatusCode::REQUEST_TIMEOUT, "the value took too long"))? {
+        Ok(body) => Ok(body.to_bytes().to_vec()),
+        Err(error) if error.is::<LengthLimitError>() => Err(too_long()),
+        Err(_) => Err(refuse("the body is cut off or malformed; nothing was changed")),
+    }
 }
 
 fn revision(slot: Slot) -> HeaderValue {
     HeaderValue::try_from(format!("\"{slot}\"")).expect("a number in quotes is one")
 }
 
-/// The outcome of a single-step request.
-fn outcome(reply: Reply) -> Result<Outcome, Answer> {
+/// The outcomes of a request of `STEPS` steps.
+fn outcomes<const STEPS: usize>(reply: Reply) -> Result<[Outcome; STEPS], Answer> {
+    let unsupported = || {
+        let sentence = "the servers run a release that does not support this; nothing was changed";
+        http::say(StatusCode::INTERNAL_SERVER_ERROR, sentence)
+    };
     match reply {
-        Reply::Outcomes(mut outcomes) if outcomes.len() == 1 => Ok(outcomes.remove(0)),
+        Reply::Outcomes(outcomes) => outcomes.try_into().map_err(|_| unsupported()),
         OVER_QUOTA => Err(http::say(StatusCode::INSUFFICIENT_STORAGE, &ClientError::OverQuota.to_string())),
-        _ => Err(http::say(
-            StatusCode::INTERNAL_SERVER_ERROR,
-            "the servers run a release that does not support this; nothing was changed",
-        )),
+        _ => Err(unsupported()),
     }
+}
+
+fn unmet() -> Answer {
+    http::say(
+        StatusCode::PRECONDITION_FAILED,
+        "the key does not meet the request's precondition; nothing was changed",
+    )
 }
 
 fn no_such_key() -> Answer {

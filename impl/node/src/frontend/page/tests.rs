@@ -77,14 +77,46 @@ fn only_a_host_that_cannot_be_rebound_is_answered() {
 #[test]
 fn nothing_but_reading_is_possible() {
     let page = page(latest());
-    for method in ["POST", "PUT", "DELETE", "OPTIONS", "HEAD", "get"] {
+    for method in ["POST", "PUT", "DELETE", "TRACE", "get"] {
         for path in ["/", "/events"] {
             let answer = talk(
                 &page,
                 &format!("{method} {path} HTTP/1.1\r\nHost: localhost\r\nContent-Length: 4\r\n\r\nbody"),
             );
-            assert!(answer.starts_with("HTTP/1.1 405") && answer.contains("allow: GET\r\n"), "{answer}");
+            assert!(
+                answer.starts_with("HTTP/1.1 405") && answer.contains("allow: GET, HEAD, OPTIONS\r\n"),
+                "{answer}"
+            );
         }
+    }
+}
+
+#[test]
+fn a_load_balancer_may_ask_without_a_host_and_with_any_safe_method() {
+    let latest = latest();
+    let page = page(Arc::clone(&latest));
+    let ask = |head: &str| talk(&page, &format!("{head}\r\n\r\n"));
+    let status = |head: &str| ask(head)[9..12].to_owned();
+    for (head, expected) in [
+        ("GET /page.css HTTP/1.0", "200"),
+        ("OPTIONS / HTTP/1.0", "200"),
+        ("OPTIONS * HTTP/1.0", "200"),
+        ("HEAD /events HTTP/1.0", "200"),
+        ("HEAD /nothing HTTP/1.0\r\nIf-Match: *", "404"),
+        ("GET / HTTP/1.0\r\nIf-Match: *", "200"),
+        ("GET / HTTP/1.0\r\nIf-Match: \"1\"", "412"),
+        ("GET / HTTP/1.0\r\nIf-None-Match: *", "304"),
+        ("GET / HTTP/1.0\r\nHost: other.example", "421"),
+        ("GET http://other.example/ HTTP/1.1\r\nHost: localhost", "421"),
+    ] {
+        assert_eq!(status(head), expected, "{head}");
+    }
+    let head = ask("HEAD /page.css HTTP/1.0");
+    let length = format!("content-length: {}\r\n", include_str!("page.css").len());
+    assert!(head.contains(&length) && head.ends_with("\r\n\r\n"), "{head}");
+    latest.close();
+    for method in ["GET", "HEAD", "OPTIONS"] {
+        assert_eq!(status(&format!("{method} /health HTTP/1.0")), "503", "{method}");
     }
 }
 
