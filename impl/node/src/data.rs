@@ -145,6 +145,36 @@ mod tests {
         NodeConfig::new(server, data.join("data"), addresses)
     }
 
+    #[test]
+    fn the_old_data_is_set_aside_where_it_really_is_however_its_path_is_written() {
+        for (data, real) in [("d/", "d"), ("link", "disk/d"), ("link//", "disk/d"), ("d.old", "d.old")] {
+            let directory = tempfile::tempdir().unwrap();
+            let root = directory.path().canonicalize().unwrap();
+            fs::create_dir_all(root.join("disk/d")).unwrap();
+            std::os::unix::fs::symlink("disk/d", root.join("link")).unwrap();
+            let config = NodeConfig { data: root.join(data), ..config(&root, 0) };
+            init(&config).unwrap();
+            for ending in ["lost", "lost-2"] {
+                let aside = recover(&config, Recover { force: true, ..WHEN }).unwrap().set_aside.unwrap();
+                assert_eq!(aside, root.join(format!("{real}.{ending}")), "{data}");
+                assert!(
+                    [aside, root.join(real)].iter().all(|it| it.join("00000001.log").is_file()),
+                    "{data}"
+                );
+            }
+            assert!(root.join("link").is_symlink());
+        }
+    }
+
+    #[test]
+    fn the_directory_of_the_configuration_is_not_set_aside() {
+        let directory = tempfile::tempdir().unwrap();
+        let config = NodeConfig { data: directory.path().join("."), ..config(directory.path(), 0) };
+        init(&config).unwrap();
+        let said = recover(&config, Recover { force: true, ..WHEN }).unwrap_err().to_string();
+        assert!(said.contains("by hand") && open(&config).is_ok(), "{said}");
+    }
+
     fn open(config: &NodeConfig) -> Result<wal::Opened, LogError> {
         Log::open(&config.data, identity(config)).map(|(_, opened)| opened)
     }

@@ -3,6 +3,8 @@
 //! A log is created by an explicit command, never at start-up. A server that finds no log cannot tell whether it never ran or
 //! lost its disk; if it acted as new after it had promised or voted, it would break those commitments.
 
+use std::fs;
+use std::io;
 use std::path::{Path, PathBuf};
 
 use super::error::LogError;
@@ -35,26 +37,47 @@ pub(super) fn is_no_log(replay: &Replay) -> bool {
 }
 
 /// Atomically renames a directory that holds any log files, and returns its new path. None if it holds none or does not exist.
+/// An empty one with the same mode takes its place. A symbolic link is followed, so that the next log is on the same disk.
 ///
 /// # Errors
-/// If a process has it open, or the operating system refuses. Then nothing was moved.
+/// If a process has it open, or the operating system refuses.
 pub fn set_aside(dir: &Path) -> Result<Option<PathBuf>, LogError> {
     if !dir.is_dir() || first_file(dir)?.is_none() {
         return Ok(None);
     }
     let _lock = lock::take(dir)?;
-    let mut aside = dir.as_os_str().to_owned();
-    aside.push(".lost");
-    let aside = PathBuf::from(aside);
-    let numbered = (2..).map(|number: u32| aside.with_extension(format!("lost-{number}")));
-    let aside = std::iter::once(aside.clone()).chain(numbered).find(|path| !path.exists()).unwrap_or(aside);
-    file::rename(dir, &aside).map_err(LogError::disk(
-        dir,
-        0,
-        "move the directory out of the way (a mount point cannot be moved: move its files elsewhere by hand)",
-    ))?;
+    let refused = |what| LogError::disk(dir, 0, what);
+    // `Path` drops a final dot, and would name the directory of the configuration and the keys.
+    let last = dir.as_os_str().as_encoded_bytes().rsplit(|&byte| byte == b'/').find(|name| !name.is_empty());
+    if matches!(last, None | Some(b"." | b"..")) {
+        let what = "move a directory that has no name of its own (move its `*.log` and `*.snapshot` elsewhere by hand)";
+        return Err(refused(what)(io::ErrorKind::InvalidInput.into()));
+    }
+    let plain: PathBuf = dir.components().collect();
+    let is_link = plain.is_symlink();
+    let real = if is_link { plain.canonicalize().map_err(refused("follow the link"))? } else { plain };
+    let permissions = fs::metadata(&real).map_err(refused("read the directory's mode"))?.permissions();
+    let aside = free_name_beside(&real);
+    file::rename(&real, &aside).map_err(|error| match error.kind() {
+        io::ErrorKind::ResourceBusy => {
+            refused("move a mount point (move its files elsewhere by hand)")(error)
+        }
+        _ => refused("move the directory out of the way")(error),
+    })?;
     sync_directory(aside.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new(".")))?;
+    segment::create_directory(&real)?;
+    fs::set_permissions(&real, permissions).map_err(refused("give the new directory the old one's mode"))?;
     Ok(Some(aside))
+}
+
+/// `NAME.lost`, or else `NAME.lost-2` and so on.
+fn free_name_beside(dir: &Path) -> PathBuf {
+    let named = |number: u64| {
+        let mut name = dir.as_os_str().to_owned();
+        name.push(if number == 1 { ".lost".into() } else { format!(".lost-{number}") });
+        PathBuf::from(name)
+    };
+    (1..).map(named).find(|path| path.symlink_metadata().is_err()).expect("a directory is finite")
 }
 
 /// The first segment or snapshot file in `dir`, if any.
