@@ -1,5 +1,9 @@
 //! The `model` command: what its subcommands share.
 
+// First, because its macros are in scope only below it.
+#[macro_use]
+mod messages;
+
 pub(crate) mod check;
 mod deprecated;
 pub(crate) mod explore;
@@ -12,6 +16,7 @@ pub(crate) mod replay;
 pub(crate) mod save;
 pub(crate) mod shell;
 pub(crate) mod simulate;
+mod text;
 pub(crate) mod tlc;
 pub(crate) mod tour;
 pub(crate) mod variants;

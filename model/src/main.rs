@@ -1,5 +1,6 @@
 //! The `model` command: checks every reachable state of the scopes, and shows counterexamples.
 
+#[macro_use]
 mod cmd;
 
 use std::process::ExitCode;

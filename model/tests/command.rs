@@ -404,8 +404,13 @@ fn prove_ends_as_the_solvers_answer() {
         ("broken", "echo '(error \"no\")'; exit 1", &["--only", "agreement"], Exit::Incomplete),
         ("silent", "exit 1", &["--only", "lemma"], Exit::Incomplete),
         ("slow", "sleep 60", &["--only", "lemma", "--time-limit", "0.1"], Exit::Incomplete),
-        // One solver proves it; the other returns unknown.
-        ("one", "case $0 in *z3) echo unsat;; *) echo unknown;; esac", &["--solver", "both"], Exit::Done),
+        // One solver proves everything, and the other nothing.
+        (
+            "one",
+            "case $0 in *z3) echo unsat;; *) echo unknown;; esac",
+            &["--solver", "both"],
+            Exit::Incomplete,
+        ),
     ];
     for (name, says, arguments, exit) in cases {
         let output = prove(name, says, &[arguments, &["--json"][..]].concat());
@@ -430,6 +435,49 @@ fn prove_tells_what_one_solver_left_unknown() {
     assert!(text.contains("vote    closed     proved"), "{text}");
     assert!(text.contains("paxos vote:closed by cvc5 (it gave up): here proved"), "{text}");
     assert!(text.contains("1 of 1 obligations proved"), "{text}");
+}
+
+#[cfg(unix)]
+#[test]
+fn prove_credits_each_solver_with_what_it_proved_and_shows_why_one_failed() {
+    let conclusion = |name, cvc5: &str| {
+        let says = format!("case $0 in *z3) echo unsat;; *) {cvc5};; esac");
+        let output = prove(name, &says, &["--solver", "both", "--only", "vote", "--threads", "1"]);
+        let text = String::from_utf8(output.stdout).expect("it prints UTF-8");
+        (output.status.code(), text.lines().last().expect("it concludes").to_owned())
+    };
+    let (code, said) = conclusion("all", "echo unsat");
+    assert!(code == Some(0) && said.contains("every size, by z3 and cvc5 in"), "{said}");
+    let (code, said) = conclusion("fails", "echo 'a library is missing' >&2; exit 127");
+    assert!(code == Some(14) && said.contains("5 by z3 and 0 by cvc5"), "{said}");
+    assert!(said.contains("cvc5 decided nothing") && said.contains("says: a library is missing"), "{said}");
+    let (code, said) = conclusion("first", "mkdir \"$0.$PPID\" && echo unsat || echo unknown");
+    assert!(code == Some(0) && said.contains("5 by z3 and 1 by cvc5"), "{said}");
+}
+
+#[test]
+fn a_scope_file_in_another_encoding_or_with_a_look_alike_is_refused_with_the_cause() {
+    let utf16: Vec<_> = "\u{feff}slots = 1\n".encode_utf16().flat_map(u16::to_le_bytes).collect();
+    let path = directory("encodings").join("scope.toml");
+    for (bytes, cause) in [
+        (&utf16[..], "in UTF-16: save it as UTF-8"),
+        (b"slots = 1\n# f\xFCr\n", "line 2 is in another encoding"),
+        ("\u{feff}slots =\u{a0}1\n".as_bytes(), "column 8 has a no-break space (U+00A0)"),
+        ("slots = 1\nlike = \u{201c}lease\u{201d}\n".as_bytes(), "column 8 has a typographic quotation mark"),
+    ] {
+        std::fs::write(&path, bytes).expect("the directory is writable");
+        let output = command(&["check", "--scope"]).arg(&path).output().expect("the command can be started");
+        let said = String::from_utf8_lossy(&output.stderr);
+        assert!(output.status.code() == Some(2) && said.contains(cause), "{said}");
+    }
+}
+
+#[test]
+fn an_error_that_cannot_be_printed_keeps_its_exit_code() {
+    let closed = std::io::pipe().expect("there are pipes").1;
+    let status =
+        command(&["check", "no-such-scope"]).stderr(closed).status().expect("the command can be started");
+    assert_eq!(status.code(), Some(Exit::Usage as i32));
 }
 
 /// The solver interrupts the command that started it, and would then run for ten minutes.

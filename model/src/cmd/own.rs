@@ -12,12 +12,10 @@ use serde_json::{Map, Value, json};
 use toml::de::DeTable;
 
 use super::names::table_scope;
+use super::text::{explain, read_text};
 
 /// The key that names the base scope.
 const LIKE: &str = "like";
-
-/// Editors on Windows begin a file with it.
-const BYTE_ORDER_MARK: char = '\u{feff}';
 
 /// The scope of that name, or of that file.
 pub(crate) fn scope_named(name: &str) -> Result<Scope, Failure> {
@@ -29,9 +27,7 @@ pub(crate) fn scope_named(name: &str) -> Result<Scope, Failure> {
 /// # Errors
 /// If the file is unreadable or not a valid scope, or has a bound without effect; the message gives the line.
 pub(crate) fn read(path: &Path) -> Result<Scope, Failure> {
-    let text = std::fs::read_to_string(path)
-        .map_err(|error| Failure::new(Exit::Runtime, format!("cannot read {}: {error}", path.display())))?;
-    let scope = parse(text.trim_start_matches(BYTE_ORDER_MARK))
+    let scope = parse(&read_text(path)?)
         .map_err(|what| Failure::new(Exit::Usage, format!("{}: {what}", path.display())))?;
     // Leaked: the scope is read once and lives until exit.
     let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned().leak();
@@ -40,7 +36,7 @@ pub(crate) fn read(path: &Path) -> Result<Scope, Failure> {
 }
 
 fn parse(text: &str) -> Result<Scope, String> {
-    let mut given: Map<String, Value> = toml::from_str(text).map_err(|error| error.to_string())?;
+    let mut given: Map<String, Value> = toml::from_str(text).map_err(|error| explain(&error, text))?;
     let base = match given.remove(LIKE) {
         None => Scope::custom(),
         Some(Value::String(name)) => table_scope(&name).map_err(|error| at_its_line(text, &error.message))?,

@@ -23,6 +23,7 @@ use super::names::unknown;
 use super::print;
 use super::progress::{draw, line};
 use super::save::{prepare_report, write_quietly, write_report};
+use super::text::read_text;
 
 const EXAMPLES: &str = "\
 A machine is an abstract state machine in spec/proof; a guard is a precondition of one of its actions. An obligation is one claim
@@ -37,7 +38,7 @@ Examples:
   model prove --report DIR           write every solver query and an HTML report
 
 Exit codes: 0 all proved, for every size; 1 no solver on the PATH; 10 an obligation is refuted;
-13 a part of a machine is not needed, or cannot happen; 14 an obligation is undecided, or Ctrl-C";
+13 a part of a machine is not needed, or cannot happen; 14 an obligation is undecided, a solver decided nothing, or Ctrl-C";
 
 /// The command line of `model prove`.
 #[derive(Args)]
@@ -139,9 +140,7 @@ fn machines(files: &[PathBuf]) -> Result<Vec<Machine>, Failure> {
     }
     let machine = |file: &PathBuf| {
         let name = file.display().to_string();
-        let text = std::fs::read_to_string(file)
-            .map_err(|error| Failure::new(Exit::Runtime, format!("cannot read {name}: {error}")))?;
-        read(&name, &text).map_err(|wrong| Failure::new(Exit::Usage, wrong))
+        read(&name, &read_text(file)?).map_err(|wrong| Failure::new(Exit::Usage, wrong))
     };
     files.iter().map(machine).collect()
 }

@@ -36,7 +36,7 @@ impl Proved<'_> {
         let any = |is: fn(&Verdict) -> bool| self.outcomes.iter().any(|outcome| is(outcome.verdict()));
         if any(|verdict| matches!(verdict, Verdict::Refuted(_))) {
             Exit::Violated
-        } else if any(|verdict| matches!(verdict, Verdict::Unknown(_))) {
+        } else if any(|verdict| matches!(verdict, Verdict::Unknown(_))) || self.failed_solver().is_some() {
             Exit::Incomplete
         } else {
             Exit::Done
@@ -48,17 +48,45 @@ impl Proved<'_> {
         self.outcomes.iter().filter(|outcome| outcome.verdict().word() == word).count()
     }
 
+    fn findings_of(&self, solver: Kind) -> impl Iterator<Item = &Finding> {
+        self.outcomes
+            .iter()
+            .flat_map(|outcome| &outcome.findings)
+            .filter(move |finding| finding.solver == solver)
+    }
+
+    /// A solver that was asked and decided nothing, with its first reason.
+    fn failed_solver(&self) -> Option<(Kind, &str)> {
+        self.solvers.iter().find_map(|&solver| {
+            let reasons = self.findings_of(solver).map(|finding| match &finding.verdict {
+                Verdict::Unknown(why) => Some(why.as_str()),
+                _ => None,
+            });
+            Some((solver, *reasons.collect::<Option<Vec<_>>>()?.first()?))
+        })
+    }
+
+    /// Who proved how much: `by z3 and cvc5` only if each of them proved everything.
+    fn credits(&self) -> String {
+        let proved =
+            |solver| self.findings_of(solver).filter(|it| matches!(it.verdict, Verdict::Proved)).count();
+        let each = |text: &dyn Fn(Kind) -> String| {
+            self.solvers.iter().copied().map(text).collect::<Vec<_>>().join(" and ")
+        };
+        if self.solvers.iter().all(|&solver| proved(solver) == self.outcomes.len()) {
+            return format!("by {}", each(&|solver| solver.name().into()));
+        }
+        each(&|solver| format!("{} by {}", proved(solver), solver.name()))
+    }
+
     /// A summary in a sentence or two.
     pub fn conclusion(&self) -> String {
         let (all, proved) = (self.outcomes.len(), self.count("proved"));
-        let solvers: Vec<_> = self.solvers.iter().map(|solver| solver.name()).collect();
-        let solvers = solvers.join(" and ");
+        let credits = self.credits();
         let seconds = self.elapsed.as_secs_f64();
         let mut text = match self.exit() {
-            Exit::Done => {
-                format!(
-                    "{proved} of {all} obligations proved, for every size, by {solvers} in {seconds:.1} s."
-                )
+            _ if proved == all => {
+                format!("{proved} of {all} obligations proved, for every size, {credits} in {seconds:.1} s.")
             }
             Exit::Violated => {
                 let refuted = self.count("refuted");
@@ -69,6 +97,9 @@ impl Proved<'_> {
                 format!("{proved} of {all} obligations proved; {unknown} left unknown.")
             }
         };
+        if let Some((solver, why)) = self.failed_solver().filter(|_| self.interruption().is_none()) {
+            let _ = write!(text, " {} decided nothing ({why}).", solver.name());
+        }
         if let Some(dropped) = &self.dropped {
             let _ = write!(text, " The machine was without {dropped}.");
         }

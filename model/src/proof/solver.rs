@@ -135,15 +135,25 @@ impl Solver {
             .args(self.kind.options(finite))
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
-            .stderr(Stdio::null())
+            .stderr(Stdio::piped())
             .spawn();
         let mut child =
             started.map_err(|error| format!("cannot start {}: {error}", self.program.display()))?;
-        let said = wait(&converse(&mut child, text), budget);
+        let complaint = read_all(child.stderr.take());
+        let said = wait(&converse(&mut child, text), budget).map_err(String::from).and_then(|said| {
+            if !said.trim().is_empty() {
+                return Ok(said);
+            }
+            let complaint = wait(&complaint, budget)?;
+            let line = complaint.lines().map(str::trim).find(|line| !line.is_empty());
+            let program = self.program.display();
+            Err(line
+                .map_or_else(|| format!("{program} says nothing"), |line| format!("{program} says: {line}")))
+        });
         // Safe whether or not the solver has exited: it has no state to lose.
         let _ = child.kill();
         let _ = child.wait();
-        said.map_err(Into::into)
+        said
     }
 
     /// Parses the solver's output for one query.
@@ -169,11 +179,15 @@ fn converse(child: &mut Child, question: &str) -> Receiver<String> {
     let question = question.to_string();
     // Ignore write errors: a solver may exit early, and its output still counts.
     std::thread::spawn(move || stdin.map(|mut stdin| stdin.write_all(question.as_bytes())));
+    read_all(stdout)
+}
+
+fn read_all(stream: Option<impl Read + Send + 'static>) -> Receiver<String> {
     let (sender, said) = channel();
     std::thread::spawn(move || {
         let mut text = Vec::new();
-        if let Some(mut stdout) = stdout {
-            let _ = stdout.read_to_end(&mut text);
+        if let Some(mut stream) = stream {
+            let _ = stream.read_to_end(&mut text);
         }
         let _ = sender.send(String::from_utf8_lossy(&text).into_owned());
     });

@@ -1,0 +1,43 @@
+//! Files that people write, as their editors save them.
+
+use std::path::Path;
+
+use model::exit::{Exit, Failure};
+
+/// Editors on Windows begin a file with it.
+const BYTE_ORDER_MARK: char = '\u{feff}';
+
+/// The text of a file in UTF-8. Another encoding is refused by name.
+pub(super) fn read_text(path: &Path) -> Result<String, Failure> {
+    let name = path.display();
+    let bytes = std::fs::read(path)
+        .map_err(|error| Failure::new(Exit::Runtime, format!("cannot read {name}: {error}")))?;
+    let refuse = |cause: &str| Failure::new(Exit::Usage, format!("{name}: {cause}: save it as UTF-8"));
+    if let [0xFF, 0xFE, ..] | [0xFE, 0xFF, ..] | [0, 1..=0x7F, ..] | [1..=0x7F, 0, ..] = bytes[..] {
+        return Err(refuse("the file is in UTF-16"));
+    }
+    let text = str::from_utf8(&bytes).map_err(|error| {
+        let line = bytes[..error.valid_up_to()].split(|&byte| byte == b'\n').count();
+        refuse(&format!("line {line} is in another encoding, such as Latin-1"))
+    })?;
+    Ok(text.trim_start_matches(BYTE_ORDER_MARK).into())
+}
+
+/// The parser's message, and the first character in its line that is not ASCII: a no-break space or a typographic quotation mark
+/// looks right, and no bound needs one.
+pub(super) fn explain(error: &toml::de::Error, text: &str) -> String {
+    let line = error
+        .span()
+        .and_then(|span| text.lines().nth(text.bytes().take(span.start).filter(|&it| it == b'\n').count()));
+    let mut letters = line.unwrap_or_default().chars().take_while(|&letter| letter != '#').zip(1..);
+    let Some((letter, column)) = letters.find(|(letter, _)| !letter.is_ascii()) else {
+        return error.to_string();
+    };
+    let name = match letter {
+        '\u{a0}' | '\u{2007}' | '\u{202f}' => "a no-break space",
+        '\u{2018}'..='\u{201f}' => "a typographic quotation mark",
+        BYTE_ORDER_MARK => "a byte order mark",
+        _ => "a character that is not ASCII",
+    };
+    format!("{error}column {column} has {name} (U+{:04X}): type the line again", u32::from(letter))
+}
