@@ -1,11 +1,12 @@
 //! A node's configuration file.
 
 mod deprecated;
+mod machine;
 mod proportions;
 mod redis;
 mod security;
+mod text;
 
-use std::fs;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 
@@ -30,7 +31,7 @@ pub use security::{SecurityError, ServerKeys};
 
 /// The default cluster id. Clusters that could reach each other should have different ids.
 pub const DEFAULT_CLUSTER: u64 = 1;
-/// The default maximum datagram size on a network: fits any MTU in use.
+/// The default maximum datagram size on a network: fits an MTU of 1,280.
 pub const DEFAULT_DATAGRAM_BYTES: usize = DATAGRAM_BYTES_DEFAULT;
 /// The default lease term; also the basis for timeouts when leases are off.
 #[doc(hidden)]
@@ -335,27 +336,33 @@ impl NodeConfig {
     }
 
     fn read(path: &Path) -> Result<(Self, bool), LoadError> {
-        let text =
-            fs::read_to_string(path).map_err(|source| LoadError::Read { path: path.to_owned(), source })?;
+        let text = text::read(path).map_err(|source| LoadError::Read { path: path.to_owned(), source })?;
         let unparsed = |source| LoadError::Parse { path: path.to_owned(), source: Box::new(source) };
-        let (text, memory_log) = deprecated::take_memory_log(text).map_err(unparsed)?;
-        let mut config: Self = toml::from_str(&text).map_err(unparsed)?;
+        let (text, memory_log) = deprecated::take_memory_log(text.clone())
+            .map_err(|error| unparsed(text::explain(error, &text)))?;
+        let mut config: Self =
+            toml::from_str(&text).map_err(|error| unparsed(text::explain(error, &text)))?;
         let servers = config.servers.len();
         if let Some(founders) = config.founders.filter(|&it| it == 0 || usize::from(it) > servers) {
             return Err(LoadError::Founders { path: path.to_owned(), founders, servers });
         }
-        if let Some(directory) = path.parent() {
-            if !config.data.as_os_str().is_empty() {
-                config.data = directory.join(&config.data);
-            }
-            config.trace = config.trace.map(|trace| directory.join(trace));
-            config.key = config.key.map(|key| directory.join(key));
-            config.secret = config.secret.into_iter().map(|secret| directory.join(secret)).collect();
-            if let Some(RedisTls { certificate, key }) = &mut config.redis_tls {
-                (*certificate, *key) = (directory.join(&certificate), directory.join(&key));
-            }
+        let directory = path.parent().unwrap_or(Path::new(""));
+        for (key, path) in config.paths() {
+            text::refuse_unexpanded(key, path, directory).map_err(unparsed)?;
+            *path = directory.join(&path);
         }
         Ok((config, memory_log))
+    }
+
+    /// Every path that is given, with its setting.
+    fn paths(&mut self) -> impl Iterator<Item = (&'static str, &mut PathBuf)> {
+        let data = Some(&mut self.data).filter(|data| !data.as_os_str().is_empty());
+        let single = [("data", data), ("trace", self.trace.as_mut()), ("key", self.key.as_mut())];
+        let tls = self.redis_tls.iter_mut().flat_map(|tls| [&mut tls.certificate, &mut tls.key]);
+        let single = single.into_iter().filter_map(|(key, path)| Some((key, path?)));
+        single
+            .chain(self.secret.iter_mut().map(|path| ("secret", path)))
+            .chain(tls.map(|path| ("redis_tls", path)))
     }
 
     /// The address to bind; none if this server is not in `servers`. If it is listed by host name, binds all IPv4 interfaces.

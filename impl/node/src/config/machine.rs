@@ -1,0 +1,162 @@
+//! Warnings about a configuration that does not suit its network or this machine.
+
+use std::net::SocketAddr;
+use std::path::Path;
+
+use leasehold_engine::names::Address;
+use leasehold_transport::{MESSAGE_BYTES_MAX, Udp};
+use rustix::fs::{Access, access, statfs};
+
+use super::{NodeConfig, Warning};
+
+/// Room for two of the longest messages.
+const RECEIVE_BUFFER_BYTES_MIN: usize = 2 * MESSAGE_BYTES_MAX;
+/// The file systems that overwrite nothing in place, by their numbers in statfs(2).
+const COPY_ON_WRITE: [(u32, &str); 3] =
+    [(0x9123_683E, "btrfs"), (0x2FC1_2FC1, "ZFS"), (0xCA45_1A4E, "bcachefs")];
+
+impl NodeConfig {
+    /// Warnings about addresses that cannot reach each other, and about this machine's socket buffers and file systems as this
+    /// process finds them. A server that starts in spite of them should log them.
+    #[must_use]
+    pub fn machine_warnings(&self) -> Vec<Warning> {
+        let buffer = Udp::receive_buffer_bytes().ok().and_then(|bytes| self.small_buffer(bytes));
+        // The number is signed on some processors, and only its low half counts.
+        let kind =
+            statfs(nearest_existing(&self.data)).ok().map(|found| i128::from(found.f_type) & 0xFFFF_FFFF);
+        let data = kind.and_then(|kind| copy_on_write(u32::try_from(kind).ok()?));
+        [self.unreachable(), buffer, data, self.trace.as_deref().and_then(unwritable)]
+            .into_iter()
+            .flatten()
+            .collect()
+    }
+
+    /// A server is heard only from its own address, so it speaks one family even if its socket has both.
+    fn unreachable(&self) -> Option<Warning> {
+        let own = self.servers.get(usize::from(self.server))?;
+        let bound = self.bind_address()?;
+        let others = self.servers.iter().filter(|server| *server != own).filter_map(Address::ip);
+        let lacks = |other: &SocketAddr| {
+            let is_dual_stack = bound.is_ipv6() && bound.ip().is_unspecified();
+            other.is_ipv6() != bound.is_ipv6() && !is_dual_stack
+        };
+        let family = |address: SocketAddr| if address.is_ipv6() { "IPv6" } else { "IPv4" };
+        let all: Vec<_> = own.ip().into_iter().chain(others).collect();
+        if let Some(odd) = all.iter().find(|other| other.is_ipv6() != all[0].is_ipv6()) {
+            let reason = format!(
+                "{} and {odd} cannot reach each other: list all servers by IPv4, or all by IPv6",
+                all[0]
+            );
+            return Some(Warning { key: "servers", reason });
+        }
+        let reason = if let Some(other) = all.iter().copied().find(lacks) {
+            format!(
+                "a socket on {bound} has no {}, which {other} needs: listen on [::]:{}",
+                family(other),
+                bound.port()
+            )
+        } else {
+            let other = all.iter().find(|other| bound.ip().is_loopback() && !other.ip().is_loopback());
+            let other = other.filter(|_| self.listen.is_some())?;
+            format!("{bound} is a loopback address, which cannot reach {other}: leave `listen` out")
+        };
+        Some(Warning { key: "listen", reason })
+    }
+
+    fn small_buffer(&self, bytes: usize) -> Option<Warning> {
+        let is_local = self.servers.iter().all(Address::is_loopback);
+        (bytes < RECEIVE_BUFFER_BYTES_MIN && !is_local).then(|| Warning {
+            key: "servers",
+            reason: format!(
+                "this machine limits a socket's receive buffer to {bytes} bytes, so large values and bursts lose datagrams and \
+                 are slow. Run: sysctl -w net.core.rmem_max=8388608 net.core.wmem_max=8388608"
+            ),
+        })
+    }
+}
+
+fn copy_on_write(file_system: u32) -> Option<Warning> {
+    let (_, name) = COPY_ON_WRITE.iter().find(|(number, _)| *number == file_system)?;
+    let reason = format!(
+        "the data is on {name}, where space cannot be reserved: on a full disk the server exits with code 23 instead of waiting \
+         for room. Prefer ext4 or XFS"
+    );
+    Some(Warning { key: "data", reason })
+}
+
+fn unwritable(trace: &Path) -> Option<Warning> {
+    let existing = nearest_existing(trace);
+    // With the dot, a file that is no directory fails too.
+    let error = access(existing.join("."), Access::WRITE_OK).err()?;
+    let reason =
+        format!("no trace will be recorded, because {} cannot be written: {error}", existing.display());
+    Some(Warning { key: "trace", reason })
+}
+
+/// The path itself, or the directory in which it would be made.
+fn nearest_existing(path: &Path) -> &Path {
+    path.ancestors().find(|path| path.exists()).unwrap_or(Path::new("."))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn config(servers: &str, listen: Option<&str>) -> NodeConfig {
+        let mut config = NodeConfig::new(0, "d".into(), Vec::new());
+        config.servers = servers.split(' ').map(|server| server.parse().unwrap()).collect();
+        config.listen = listen.map(|listen| listen.parse().unwrap());
+        config
+    }
+
+    #[test]
+    fn addresses_that_cannot_reach_each_other_are_named() {
+        for (servers, listen, expected) in [
+            ("10.0.0.1:1 10.0.0.2:1", None, None),
+            ("10.0.0.1:1 10.0.0.2:1", Some("[::]:1"), None),
+            ("a.test:1 [fd00::2]:1", Some("[::]:1"), None),
+            ("10.0.0.1:1 [::ffff:10.0.0.2]:1", None, None),
+            ("10.0.0.1:1 [fd00::2]:1", None, Some("servers: 10.0.0.1:1 and [fd00::2]:1 cannot reach")),
+            ("10.0.0.1:1 [fd00::2]:1", Some("[::]:1"), Some("servers: ")),
+            ("[fd00::1]:1 [fd00::2]:1", Some("0.0.0.0:1"), Some("listen: a socket on 0.0.0.0:1 has no IPv6")),
+            ("a.test:1 [fd00::2]:1", None, Some("listen: a socket on 0.0.0.0:1 has no IPv6")),
+            (
+                "10.0.0.1:1 10.0.0.2:1",
+                Some("[fd00::1]:1"),
+                Some("listen: a socket on [fd00::1]:1 has no IPv4"),
+            ),
+            ("10.0.0.1:1 10.0.0.2:1", Some("127.0.1.1:1"), Some("listen: 127.0.1.1:1 is a loopback address")),
+        ] {
+            let said = config(servers, listen).unreachable().map(|it| format!("{}: {}", it.key, it.reason));
+            assert_eq!(said.is_some(), expected.is_some(), "{servers} {listen:?}: {said:?}");
+            assert!(
+                said.zip(expected).is_none_or(|(said, expected)| said.starts_with(expected)),
+                "{servers} {listen:?}"
+            );
+        }
+    }
+
+    #[test]
+    fn a_stock_buffer_on_a_network_and_a_copy_on_write_file_system_are_named() {
+        let (stock, remote) = (212_992, config("10.0.0.1:1", None));
+        assert!(remote.small_buffer(stock).unwrap().reason.contains("net.core.rmem_max"));
+        assert_eq!(
+            (remote.small_buffer(4 << 20), config("127.0.0.1:1", None).small_buffer(stock)),
+            (None, None)
+        );
+        assert!(copy_on_write(0x9123_683E).unwrap().reason.contains("btrfs"));
+        assert_eq!(copy_on_write(0xEF53), None, "ext4");
+    }
+
+    #[test]
+    fn a_trace_that_cannot_be_written_is_named() {
+        let directory = tempfile::tempdir().unwrap();
+        let mut config = config("127.0.0.1:1", None);
+        let mut warns = |trace: &str| {
+            config.trace = Some(directory.path().join(trace));
+            config.machine_warnings().iter().any(|warning| warning.key == "trace")
+        };
+        std::fs::write(directory.path().join("file"), "").unwrap();
+        assert_eq!((warns("new/trace"), warns("file/trace")), (false, true));
+    }
+}
