@@ -1,5 +1,6 @@
 //! The command line of `leasehold`. It is in the library so that another program can offer it under its own name.
 
+use std::io::{self, Write};
 use std::process::ExitCode;
 
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
@@ -82,8 +83,9 @@ enum Command {
 /// Exits the process after `--help`, `--version` or a usage error.
 #[must_use]
 pub fn run(name: &'static str) -> ExitCode {
-    let definition = || Cli::command().name(name);
-    let matches = cmd::old_variables::accept(definition()).get_matches();
+    cmd::signals::respect_nohup();
+    let definition = || Cli::command().name(name).mut_subcommands(with_options_anywhere);
+    let matches = cmd::variables::choose(definition()).get_matches();
     let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.format(&mut definition()).exit());
     let ended = match cli.command {
         Command::Demo(arguments) => cmd::demo::run(&arguments),
@@ -106,11 +108,25 @@ pub fn run(name: &'static str) -> ExitCode {
         Command::Man(arguments) => cmd::shell::man(&arguments, definition()),
         Command::OptionsTable => cmd::options_table::run(definition()),
     };
-    match ended {
+    let flushed = |exit| io::stdout().flush().map(|()| exit).map_err(|error| Failure::stdout(&error));
+    match ended.and_then(flushed) {
         Ok(exit) => exit.into(),
         Err(Failure { exit, message }) => {
-            eprintln!("{}: {message}", if exit == Exit::Interrupted { "interrupted" } else { "error" });
+            let kind = if exit == Exit::Interrupted { "interrupted" } else { "error" };
+            // If nobody can be told, the exit code still says it.
+            let _ = writeln!(io::stderr(), "{kind}: {message}");
             exit.into()
         }
     }
+}
+
+/// Accepts a command's options after its subcommand, too: `kv put a b --config 0.toml`.
+fn with_options_anywhere(command: clap::Command) -> clap::Command {
+    if !command.has_subcommands() {
+        return command;
+    }
+    command.mut_args(|option| {
+        let is_optional = !option.is_positional() && !option.is_required_set();
+        option.global(is_optional)
+    })
 }

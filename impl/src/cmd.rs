@@ -1,5 +1,12 @@
 //! Code shared by the subcommands of `leasehold`.
 
+// `println!` panics if standard output is closed or full.
+#![warn(clippy::print_stdout)]
+
+// First, because its macros are in scope only below it.
+#[macro_use]
+mod messages;
+
 pub(crate) mod bench;
 pub(crate) mod config;
 pub(crate) mod demo;
@@ -11,20 +18,20 @@ pub(crate) mod kv;
 pub(crate) mod log;
 pub(crate) mod members;
 pub(crate) mod node;
-pub(crate) mod old_variables;
 pub(crate) mod options_table;
 mod plan;
 pub(crate) mod quota;
 pub(crate) mod recover;
 pub(crate) mod refound;
 pub(crate) mod shell;
+pub(crate) mod signals;
 pub(crate) mod status;
 mod supply;
 pub(crate) mod transfer;
+pub(crate) mod variables;
 pub(crate) mod verify;
 
 use std::path::PathBuf;
-use std::sync::mpsc::{self, Receiver};
 use std::time::Duration;
 
 use clap::Args;
@@ -33,6 +40,8 @@ use leasehold::config::{DEFAULT_CLUSTER, NodeConfig, SecurityError, datagram_byt
 use leasehold::exit::Failure;
 use leasehold::names::{Address, Resolver};
 use leasehold::wire::Settings;
+
+pub(crate) use signals::on_interrupt;
 
 /// The version of every `--json` output.
 pub(crate) const JSON_SCHEMA: u32 = 1;
@@ -48,14 +57,14 @@ pub(crate) struct Servers {
     #[arg(long, value_delimiter = ',', env = "LEASEHOLD_SERVERS", value_name = "ADDRESS,…")]
     servers: Vec<Address>,
     /// Read addresses, keys and settings from a client's or server's configuration file
-    #[arg(long, env = "LEASEHOLD_CONFIG", value_name = "FILE", conflicts_with_all = ["servers", "cluster"])]
+    #[arg(long, env = "LEASEHOLD_CONFIG", value_name = "FILE")]
     config: Option<PathBuf>,
     /// The client's private key file, if `--config` is a server's file
-    #[arg(long, env = "LEASEHOLD_KEY", value_name = "FILE", requires = "config")]
+    #[arg(long, env = "LEASEHOLD_KEY", value_name = "FILE")]
     key: Option<PathBuf>,
-    /// The cluster's id
-    #[arg(long, default_value_t = DEFAULT_CLUSTER, value_name = "ID")]
-    cluster: u64,
+    /// The cluster's id, with `--servers` [default: 1]
+    #[arg(long, value_name = "ID")]
+    cluster: Option<u64>,
 }
 
 /// A cluster, as discovered by a client.
@@ -90,8 +99,23 @@ fn check_group(group: u16, all: &[u16]) -> Result<(), Failure> {
 }
 
 impl Servers {
+    /// clap cannot check this: it does not compare an option before a subcommand with one after it.
+    fn check(&self) -> Result<(), Failure> {
+        Err(Failure::usage(match (&self.config, &self.servers[..]) {
+            (Some(_), [_, ..]) => {
+                "the servers are named twice: give either --servers (LEASEHOLD_SERVERS) or --config (LEASEHOLD_CONFIG)"
+            }
+            (Some(_), []) if self.cluster.is_some() => {
+                "--cluster goes with --servers: a configuration file has its own id"
+            }
+            (None, _) if self.key.is_some() => "--key needs --config, which has the servers' public keys",
+            _ => return Ok(()),
+        }))
+    }
+
     /// Finds the servers' addresses and settings. Without a configuration file, asks a server.
     pub(crate) fn find(self, timeout: Duration) -> Result<Found, Failure> {
+        self.check()?;
         if let Some(path) = self.config {
             let config = NodeConfig::load_for_client(&path).map_err(Failure::usage)?;
             let destination = config.destination(self.key.as_deref()).map_err(|error| {
@@ -113,7 +137,7 @@ impl Servers {
             return Err(Failure::usage(message));
         }
         let mut destination = Destination {
-            cluster: self.cluster,
+            cluster: self.cluster.unwrap_or(DEFAULT_CLUSTER),
             groups: 1,
             resolver: Resolver::default(),
             datagram_bytes: datagram_bytes_between(&self.servers),
@@ -124,15 +148,4 @@ impl Servers {
         destination.groups = settings.map_or(1, |settings| settings.groups);
         Ok(Found { destination, settings, is_in_order: false })
     }
-}
-
-/// Delivers Ctrl-C, SIGTERM and SIGHUP on a channel, so that the caller can clean up.
-pub(crate) fn on_interrupt() -> Result<Receiver<()>, Failure> {
-    let (interrupted, receiver) = mpsc::channel();
-    ctrlc::set_handler(move || {
-        // If the receiver is gone, the program is exiting anyway.
-        let _ = interrupted.send(());
-    })
-    .map_err(|error| Failure::runtime(format!("cannot handle Ctrl-C: {error}")))?;
-    Ok(receiver)
 }

@@ -38,6 +38,7 @@ mod scripts;
 mod settings;
 mod simulation;
 mod snapshots;
+mod supervisors;
 mod support;
 mod verdict;
 mod wall_clock;

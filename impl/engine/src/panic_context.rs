@@ -2,6 +2,7 @@
 //! it.
 
 use std::fmt;
+use std::io::{self, Write};
 use std::thread;
 
 /// A guard that prints the item being processed to standard error if this thread panics. It costs nothing otherwise.
@@ -17,7 +18,8 @@ impl<F: Fn() -> W, W: fmt::Debug> PanicContext<F, W> {
 impl<F: Fn() -> W, W: fmt::Debug> Drop for PanicContext<F, W> {
     fn drop(&mut self) {
         if thread::panicking() {
-            eprintln!("invariant violated while handling: {:?}", self.0());
+            // `eprintln!` could panic again, and abort the process.
+            let _ = writeln!(io::stderr(), "invariant violated while handling: {:?}", self.0());
         }
     }
 }

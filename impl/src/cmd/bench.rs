@@ -12,7 +12,6 @@ use std::{env, fs};
 
 use clap::{Args, ValueEnum};
 use leasehold::client::{Destination, poll_status};
-use leasehold::config::DEFAULT_CLUSTER;
 use leasehold::exit::{Exit, Failure, print};
 use leasehold::load::{Generator, KeyDistribution, Load};
 use leasehold::names::Address;
@@ -201,7 +200,7 @@ fn running(arguments: &Arguments) -> Result<Destination, Failure> {
         servers: arguments.addresses.clone(),
         config: arguments.config.clone(),
         key: arguments.key.clone(),
-        cluster: DEFAULT_CLUSTER,
+        cluster: None,
     };
     let found = servers.find(FIRST_ANSWER_TIMEOUT).map(|found| found.destination);
     found.map_err(|failure| Failure {

@@ -19,7 +19,8 @@ Examples:
   leasehold config check 0.toml
   leasehold config check 0.toml --json | jq .warnings
 
-Run it on the node's machine: it also reads the key files. It does not test the data directory or the addresses.
+Run it on the node's machine, as the node's user: it also reads the key files, and looks at socket buffers and file systems.
+It does not open the data directory, and sends nothing.
 
 Exit codes: 0 a node can start with it (there may be warnings) · 2 it cannot";
 
@@ -33,14 +34,19 @@ pub(crate) enum Action {
 #[command(after_help = EXAMPLES)]
 pub(crate) struct Arguments {
     /// The configuration file
-    file: PathBuf,
+    #[arg(required_unless_present = "config")]
+    file: Option<PathBuf>,
+    /// The same, as the other commands take it
+    #[arg(long, value_name = "FILE", conflicts_with = "file")]
+    config: Option<PathBuf>,
     /// Print one JSON object
     #[arg(long)]
     json: bool,
 }
 
 pub(crate) fn run(action: &Action) -> Result<Exit, Failure> {
-    let Action::Check(Arguments { file, json: as_json }) = action;
+    let Action::Check(Arguments { file, config, json: as_json }) = action;
+    let file = file.as_ref().or(config.as_ref()).expect("clap requires one of them");
     let (text, config, memory_log) = load(file)?;
     if let Err(error) = Node::check(&config) {
         let at =
@@ -51,6 +57,7 @@ pub(crate) fn run(action: &Action) -> Result<Exit, Failure> {
     let warnings: Vec<_> = config
         .warnings()
         .into_iter()
+        .chain(config.machine_warnings())
         .chain(not_durable)
         .map(|warning| format!("{}: {}", place(file, &text, warning.key), warning.reason))
         .collect();
@@ -94,7 +101,7 @@ fn key_of(config: &NodeConfig, error: &StartError) -> Option<&'static str> {
 /// A setting's location as `file:line`; just the file if it is not set there.
 fn place(file: &Path, text: &str, key: &str) -> String {
     let sets = |line: &str| line.split('=').next().is_some_and(|name| name.trim() == key);
-    match text.lines().position(sets) {
+    match text.trim_start_matches('\u{feff}').lines().position(sets) {
         Some(line) => format!("{}:{}, `{key}`", file.display(), line + 1),
         None => format!("{}, `{key}` (not given)", file.display()),
     }

@@ -10,7 +10,7 @@ use std::thread;
 use std::time::Duration;
 
 use clap::Args;
-use leasehold::config::NodeConfig;
+use leasehold::config::{NodeConfig, Warning};
 use leasehold::exit::{Exit, Failure};
 use leasehold::kv::Store;
 use leasehold::memory_log::{self, MemoryLog};
@@ -42,7 +42,7 @@ A configuration file:
   window_bytes = 327680
   waiting = 16384             # requests that may wait at one server
   sessions = 16384            # client sessions that are kept; the same at every server
-  datagram_bytes = 1400       # 16384 if all servers are on loopback addresses
+  datagram_bytes = 1200       # 16384 if all servers are on loopback addresses
   snapshot_slots = 100000     # a snapshot is taken after this many slots,
   snapshot_bytes = 67108864   # or this many bytes of updates
   page_public = false         # whether the status page may be served beyond this machine
@@ -58,7 +58,8 @@ A configuration file:
   phase1_quorum = 2           # how many servers elect a leader, and
   phase2_quorum = 2           # how many must have an update on disk; majorities if not given
 
-`leasehold config check` says whether a node can start with a file.
+`leasehold config check` says whether a node can start with a file. SIGHUP reloads the certificate of `redis_tls`;
+SIGTERM and Ctrl-C stop the server.
 
 Examples:
   leasehold init --config 0.toml      once, before the first start
@@ -79,6 +80,7 @@ pub(crate) struct Arguments {
 }
 
 pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
+    let hung_up = super::signals::on_hangup()?;
     let (mut config, memory_log) =
         NodeConfig::load_with_memory_log(&arguments.config).map_err(Failure::usage)?;
     arguments.logging.start();
@@ -88,6 +90,9 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
         watch_stdin(Arc::clone(&parent_gone));
     }
     let (server, founders) = (config.server, config.groups);
+    for Warning { key, reason } in config.machine_warnings() {
+        warn!(server, what = "configuration", key, "server {server}: {reason}");
+    }
     let _memory_log = memory_log.then(|| begin_in_memory(&mut config)).transpose()?;
     let node = Node::start_groups(
         &config,
@@ -100,6 +105,10 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
     info!(server, what = "serving", address = %node.address(), "server {server}: serving on {}", node.address());
 
     while !node.is_finished() && !parent_gone.load(Ordering::Relaxed) {
+        if hung_up.try_iter().count() > 0 {
+            reload(server, &node);
+        }
+        super::log::report_lost_lines(server);
         match interrupted.recv_timeout(LOOK_EVERY) {
             Err(RecvTimeoutError::Timeout) => {}
             Ok(()) | Err(RecvTimeoutError::Disconnected) => break,
@@ -119,6 +128,14 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
     })?;
     info!(server, what = "stopped", "server {server}: stopped");
     Ok(Exit::Done)
+}
+
+fn reload(server: u8, _node: &Node) {
+    info!(
+        server,
+        what = "reloaded",
+        "server {server}: SIGHUP: there is no certificate to reload; other settings need a restart"
+    );
 }
 
 fn begin_in_memory(config: &mut NodeConfig) -> Result<MemoryLog, Failure> {

@@ -1,4 +1,5 @@
 //! The environment variables of the releases. Each is given a value that cannot be used, so that the error shows that it was read.
+//! `RUST_LOG` has no such value; `supervisors.rs` shows that it is read.
 
 use super::installation::Installation;
 use super::recorded;
@@ -22,5 +23,4 @@ fn every_released_environment_variable_is_read() {
         assert_read(&here, line, &[("LEASEHOLD_CONFIG", "client.toml"), ("LEASEHOLD_KEY", "unusable")]);
     }
     assert_read(&here, "bench", &[("LEASEHOLD_SERVERS", "unusable")]);
-    assert_read(&here, "node --config absent.toml", &[("RUST_LOG", "unusable")]);
 }
