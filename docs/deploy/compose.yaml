@@ -1,8 +1,9 @@
 # Three servers on one machine, with the directories 0, 1 and 2 that docs/operate.md makes.
 x-server: &server
   image: leasehold
-  # Docker tells no exit codes apart, so a server that needs you is started again in vain, ever more rarely.
-  restart: on-failure
+  # Docker tells no exit codes apart, so a server that needs you is started again in vain, ever more rarely. `on-failure`
+  # would leave the servers down after a reboot.
+  restart: unless-stopped
   read_only: true
   cap_drop: [ALL]
 
