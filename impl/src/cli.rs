@@ -130,3 +130,23 @@ fn with_options_anywhere(command: clap::Command) -> clap::Command {
         option.global(is_optional)
     })
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// clap would take the two for one, and give the value of either to both.
+    #[test]
+    fn no_subcommand_has_an_argument_with_the_id_of_one_of_its_commands() {
+        for command in Cli::command().get_subcommands() {
+            for inner in command.get_subcommands() {
+                for id in inner.get_arguments().map(clap::Arg::get_id) {
+                    assert!(
+                        command.get_arguments().all(|outer| outer.get_id() != id),
+                        "{command} {inner}: {id}"
+                    );
+                }
+            }
+        }
+    }
+}

@@ -50,17 +50,23 @@ pub(crate) const JSON_SCHEMA: u32 = 1;
 const NO_KEY: &str = "this client has no private key. Name its file with --key, or as `key` in a client configuration \
      (one without `server`); in a server's, `key` is the server's own key. `leasehold keygen` makes keys";
 
-/// How clients find the servers.
+/// How clients find the servers. These options are valid after a subcommand too, so no argument of one may have their ids.
 #[derive(Args, Debug)]
 pub(crate) struct Servers {
     /// Server addresses, comma-separated
-    #[arg(long, value_delimiter = ',', env = "LEASEHOLD_SERVERS", value_name = "ADDRESS,…")]
+    #[arg(
+        id = "addresses",
+        long = "servers",
+        value_delimiter = ',',
+        env = "LEASEHOLD_SERVERS",
+        value_name = "ADDRESS,…"
+    )]
     servers: Vec<Address>,
     /// Read addresses, keys and settings from a client's or server's configuration file
     #[arg(long, env = "LEASEHOLD_CONFIG", value_name = "FILE")]
     config: Option<PathBuf>,
     /// The client's private key file, if `--config` is a server's file
-    #[arg(long, env = "LEASEHOLD_KEY", value_name = "FILE")]
+    #[arg(id = "key_file", long = "key", env = "LEASEHOLD_KEY", value_name = "FILE")]
     key: Option<PathBuf>,
     /// The cluster's id, with `--servers` [default: 1]
     #[arg(long, value_name = "ID")]

@@ -54,6 +54,12 @@ pub trait Network {
         self.send(to, datagram)
     }
 
+    /// How many datagrams to this address were accepted, and still wait in this process.
+    fn waiting(&self, to: SocketAddr) -> usize {
+        let _ = to;
+        0
+    }
+
     /// How many datagrams the operating system dropped since the socket was bound, because its buffer was full.
     fn overflowed(&self) -> u64 {
         0
@@ -174,6 +180,10 @@ impl Network for Udp {
 
     fn arrived_at(&self) -> Option<IpAddr> {
         self.arrived_at
+    }
+
+    fn waiting(&self, to: SocketAddr) -> usize {
+        self.backlog.waiting(to)
     }
 
     fn send(&mut self, to: SocketAddr, datagram: &[u8]) -> bool {

@@ -271,6 +271,7 @@ impl Outbox {
             destination.waits = true;
             self.unsent.push(place);
         }
+        destination.packer.note_waiting(way.network().waiting(to));
         let pushed = destination.packer.push(channel, body, |datagram| send(way, to, datagram, counters));
         match pushed {
             Ok(()) => counters.messages_sent += 1,

@@ -68,8 +68,21 @@ pub struct Packer {
     /// key is random: otherwise a client could craft two values with the same number, and a mix of their pieces would be
     /// accepted.
     key: NumbersKey,
-    /// The latest long messages: each one's number, and where its last transmission began, in 65,536ths of its length.
-    bursts: VecDeque<(u64, u16)>,
+    /// The latest long messages, newest first.
+    bursts: VecDeque<Burst>,
+    /// How many datagrams it has emitted, and how many of those have left this process.
+    emitted: u64,
+    left: u64,
+}
+
+/// The last transmission of a long message.
+#[derive(Debug)]
+struct Burst {
+    message: u64,
+    /// Where it began, in 65,536ths of the message's length.
+    begin: u16,
+    /// How many datagrams had been emitted when it ended, at least.
+    end: u64,
 }
 
 impl Packer {
@@ -82,6 +95,8 @@ impl Packer {
             datagram_bytes: datagram_bytes.clamp(DATAGRAM_BYTES_MIN, DATAGRAM_BYTES_MAX),
             key: NumbersKey::random(),
             bursts: VecDeque::new(),
+            emitted: 0,
+            left: u64::MAX,
         }
     }
 
@@ -89,6 +104,12 @@ impl Packer {
     #[must_use]
     pub fn with_key(self, key: NumbersKey) -> Self {
         Self { key, ..self }
+    }
+
+    /// Notes that the last `datagrams` still wait for the link. A long message among them is not retransmitted: on a slow link its
+    /// copies would pile up, and hold back everything else.
+    pub(crate) fn note_waiting(&mut self, datagrams: usize) {
+        self.left = self.emitted.saturating_sub(datagrams as u64);
     }
 
     /// Adds a message and passes each full datagram to `emit`. The last is buffered until it fills or until [`Packer::flush`].
@@ -137,6 +158,7 @@ impl Packer {
             let checksum = checksum(&self.datagram);
             self.datagram[4..8].copy_from_slice(&checksum.to_le_bytes());
             emit(&self.datagram);
+            self.emitted += 1;
             self.datagram.truncate(HEADER_BYTES);
         }
     }
@@ -145,7 +167,7 @@ impl Packer {
         let piece_bytes = piece_bytes(self.datagram_bytes);
         let message = self.key.number(body);
         let pieces = body.chunks(piece_bytes).enumerate();
-        let first = self.first_piece(message, pieces.len());
+        let Some(first) = self.first_piece(message, pieces.len()) else { return };
         for (index, piece) in pieces.clone().skip(first).chain(pieces.take(first)) {
             let mut header = [0; PIECE_HEADER_BYTES];
             header[..8].copy_from_slice(&message.to_le_bytes());
@@ -156,17 +178,22 @@ impl Packer {
         }
     }
 
-    /// Each retransmission of a long message begins elsewhere, so that it gets through a path that takes only part of a burst.
-    fn first_piece(&mut self, message: u64, pieces: usize) -> usize {
+    /// Each retransmission of a long message begins elsewhere, so that it gets through a path that takes only part of a burst. None
+    /// if its last transmission still waits.
+    fn first_piece(&mut self, message: u64, pieces: usize) -> Option<usize> {
         if pieces <= BURST_PIECES {
-            return 0;
+            return Some(0);
         }
-        let known = self.bursts.iter().position(|&(number, _)| number == message);
-        let begin =
-            known.and_then(|at| self.bursts.remove(at)).map_or(0, |(_, at)| at.wrapping_add(GOLDEN_STEP));
+        let known = self.bursts.iter().position(|burst| burst.message == message);
+        if known.is_some_and(|at| self.bursts[at].end > self.left) {
+            return None;
+        }
+        let last = known.and_then(|at| self.bursts.remove(at));
+        let begin = last.map_or(0, |last| last.begin.wrapping_add(GOLDEN_STEP));
         self.bursts.truncate(BURSTS_MAX - 1);
-        self.bursts.push_front((message, begin));
-        (pieces * usize::from(begin)) >> u16::BITS
+        // The last piece may stay in the datagram that is being filled.
+        self.bursts.push_front(Burst { message, begin, end: self.emitted + pieces as u64 - 1 });
+        Some((pieces * usize::from(begin)) >> u16::BITS)
     }
 
     /// Adds a frame, to the next datagram if this one has no room for it. `head` and `rest` follow the frame's

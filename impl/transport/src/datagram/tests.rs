@@ -363,6 +363,24 @@ fn a_long_message_gets_through_a_path_that_takes_only_the_head_of_each_burst() {
 }
 
 #[test]
+fn a_long_message_is_not_retransmitted_while_it_waits_for_the_link() {
+    let mut packer = Packer::new(from(Sender::Server(1)), DATAGRAM_BYTES_DEFAULT);
+    let mut send = |waiting, byte| {
+        let mut datagrams = 0;
+        packer.note_waiting(waiting);
+        packer.push_bytes(7, &vec![byte; 100_000], |_| datagrams += 1).unwrap();
+        packer.flush(|_| datagrams += 1);
+        datagrams
+    };
+    let whole = send(0, 1);
+    assert_eq!(send(10, 1), 0);
+    assert_eq!(send(10, 2), whole, "another message");
+    assert_eq!(send(whole + 10, 1), 0);
+    assert_eq!(send(whole, 1), whole, "only the other message waits");
+    assert_eq!(send(0, 1), whole);
+}
+
+#[test]
 fn the_default_datagram_fits_the_least_mtu_of_ipv6() {
     let mut packer = Packer::new(from(Sender::Server(1)), DATAGRAM_BYTES_DEFAULT);
     let mut longest = 0;

@@ -37,6 +37,11 @@ impl Backlog {
         self.turns.is_empty()
     }
 
+    /// How many datagrams wait for this destination.
+    pub(super) fn waiting(&self, to: SocketAddr) -> usize {
+        self.queues.get(&to).map_or(0, |queue| queue.datagrams.len())
+    }
+
     /// Adds a datagram. Returns false if too much waits already.
     pub(super) fn push(&mut self, source: Option<IpAddr>, to: SocketAddr, datagram: &[u8]) -> bool {
         let waiting = self.queues.get(&to).map_or(0, |queue| queue.bytes) + datagram.len();

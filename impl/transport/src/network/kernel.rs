@@ -13,8 +13,11 @@ use nix::sys::socket::{
 };
 use rustix::net::{AddressFamily, SocketFlags, SocketType, bind, socket_with, sockopt};
 
-/// Requested kernel buffer size in each direction. Incoming datagrams queue here during disk I/O.
-const SOCKET_BUFFER_BYTES: usize = 8 * 1024 * 1024;
+/// Incoming datagrams queue here during disk I/O.
+const RECEIVE_BUFFER_BYTES: usize = 8 << 20;
+/// More waits better in the process, where destinations take turns. Not less, because the kernel charges to it what it holds for
+/// each neighbour that is down.
+const SEND_BUFFER_BYTES: usize = 1 << 20;
 
 /// A socket that never blocks.
 #[derive(Debug)]
@@ -158,12 +161,12 @@ impl AsFd for KernelSocket {
 /// Opens a socket with large buffers: past the system's limit if this process may, else up to it.
 fn open(family: AddressFamily) -> io::Result<OwnedFd> {
     let socket = socket_with(family, SocketType::DGRAM, SocketFlags::NONBLOCK | SocketFlags::CLOEXEC, None)?;
-    if sockopt::set_socket_recv_buffer_size_force(&socket, SOCKET_BUFFER_BYTES).is_err() {
+    if sockopt::set_socket_recv_buffer_size_force(&socket, RECEIVE_BUFFER_BYTES).is_err() {
         // A smaller buffer drops datagrams under load; they are retransmitted.
-        let _ = sockopt::set_socket_recv_buffer_size(&socket, SOCKET_BUFFER_BYTES);
+        let _ = sockopt::set_socket_recv_buffer_size(&socket, RECEIVE_BUFFER_BYTES);
     }
-    if sockopt::set_socket_send_buffer_size_force(&socket, SOCKET_BUFFER_BYTES).is_err() {
-        let _ = sockopt::set_socket_send_buffer_size(&socket, SOCKET_BUFFER_BYTES);
+    if sockopt::set_socket_send_buffer_size_force(&socket, SEND_BUFFER_BYTES).is_err() {
+        let _ = sockopt::set_socket_send_buffer_size(&socket, SEND_BUFFER_BYTES);
     }
     Ok(socket)
 }
