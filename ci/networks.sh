@@ -56,7 +56,7 @@ on() {
 }
 
 # client MACHINE ARGUMENT...
-client() { on "$1" "$program" "${@:2}" --config client.toml; }
+client() { on "$1" "$program" "$2" --config client.toml "${@:3}"; }
 
 # await WHAT COMMAND...: waits until the command succeeds.
 await() {
@@ -98,8 +98,8 @@ END
 write_and_read() {
     head -c "$2" /dev/urandom | base64 --wrap 0 | cut -c "-$2" >value
     jq --raw-input --compact-output '{key: "k", value: .}' value >pair.jsonl
-    client "$1" kv import pair.jsonl --timeout-ms 30000 2>import.log
-    [[ $(client "$1" kv get k --timeout-ms 30000) == "$(<value)" ]] || fail "machine $1 did not read what it wrote"
+    client "$1" kv --timeout-ms 30000 import pair.jsonl 2>import.log
+    [[ $(client "$1" kv --timeout-ms 30000 get k) == "$(<value)" ]] || fail "machine $1 did not read what it wrote"
 }
 
 works_from_every_machine() {
@@ -159,7 +159,7 @@ case_small_mtu() {
     write_and_read 3 100000
     await "every follower has the value" is_well 3
     echo 'datagram_bytes = 1400' >>client.toml
-    ! client 3 kv put k "$(<value)" --timeout-ms 1000 2>/dev/null || fail "the tunnel drops nothing"
+    ! client 3 kv --timeout-ms 1000 put k "$(<value)" 2>/dev/null || fail "the tunnel drops nothing"
 }
 
 # The link is slower than the sender, whose buffer fills.

@@ -174,15 +174,16 @@ fn options_may_follow_a_subcommand_and_win_over_the_environment() {
     for command in ["kv put a b", "kv get a", "members list", "groups list", "quota", "status"] {
         for options in ["--config 0.toml".into(), format!("--servers {} --cluster 1", here.address)] {
             let mut run = here.command(&format!("{command} {options} --timeout-ms 60000"));
-            stdout_of(run.envs(unusable).env("LEASEHOLD_KEY", "unused"));
+            let key = if options.starts_with("--servers") { "unusable" } else { "" };
+            stdout_of(run.envs(unusable).env("LEASEHOLD_KEY", key));
         }
     }
     stdout_of(&mut here.command("config check --config 0.toml"));
     let variables = [("LEASEHOLD_CONFIG", "0.toml"), ("LEASEHOLD_SERVERS", "")];
     assert_eq!(stdout_of(here.command("kv get a --timeout-ms 60000").envs(variables)).trim(), "b");
-    stdout_of(&mut here.command("kv --config 0.toml get a --key unused --timeout-ms 60000"));
     for (line, cause) in [
         (format!("kv --config 0.toml get a --servers {}", here.address), "named twice"),
+        ("kv --config 0.toml get a --key k".into(), "`insecure` and `key` contradict"),
         ("kv --cluster 2 get a --config 0.toml".into(), "--cluster goes with --servers"),
         (format!("kv --key k get a --servers {}", here.address), "--key needs --config"),
     ] {
