@@ -11,6 +11,7 @@ mod doctor;
 mod embedded;
 mod examples;
 mod faults;
+mod feed;
 mod fences;
 mod full_disk;
 mod golden;

@@ -300,6 +300,7 @@ fn what_one_disk_holds_is_saved_when_a_majority_is_gone_for_good() {
     (0..FOUNDERS).for_each(|server| drop(cluster.nodes[server].take()));
     let (code, [pairs, said]) = refound("0");
     assert!(code == Some(0) && said.contains("certain up to slot") && said.contains("40 keys"), "{said}");
+    assert!(said.contains("warning: too few disks of group 0"), "{said}");
     assert!(
         (0..40).all(|index| pairs.contains(&format!(r#"{{"key":"k{index}","value":"v{index}"}}"#))),
         "{pairs}"

@@ -215,17 +215,13 @@ fn a_lock_with_a_lifetime_is_kept_by_its_holder_and_falls_to_another_when_that_i
     assert_eq!(kv(&["put", "--if-absent", "--ttl", "600", "lock", "ann"]).0, 0);
     assert_eq!(kv(&["put", "--if-absent", "--ttl", "600", "lock", "bob"]), (1, "ann\n".into()));
     assert_eq!(kv(&["put", "--if-equal", "ann", "--ttl", "0.5", "lock", "ann"]).0, 0);
-    let mut tries = 0;
-    wait_until("the lock expires", || {
-        tries += 1;
-        kv(&["put", "--if-absent", "--ttl", "600", "lock", "bob"]).0 == 0
-    });
+    wait_until("the lock expires", || kv(&["put", "--if-absent", "--ttl", "600", "lock", "bob"]).0 == 0);
     let (_, exported) = kv(&["export"]);
     assert!(exported.contains("\"value\":\"bob\"") && exported.contains("\"ttl_ms\":"), "{exported}");
-    // A watcher sees every attempt, and the lock's expiry before the last one.
-    let (_, watched) = kv(&["watch", "--from", "1", "--count", &(3 + tries + 1).to_string()]);
-    let changes: Vec<_> = watched.lines().rev().map(|line| line.split('"').nth(3).unwrap()).collect();
-    assert_eq!(changes[..3], ["put", "expire", "put"], "{watched}");
+    // A watcher sees the attempts that succeeded, and the lock's expiry before the last one.
+    let (_, watched) = kv(&["watch", "--from", "1", "--count", "4"]);
+    let changes: Vec<_> = watched.lines().map(|line| line.split('"').nth(3).unwrap()).collect();
+    assert_eq!(changes, ["put", "put", "expire", "put"], "{watched}");
 }
 
 #[test]

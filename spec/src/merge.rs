@@ -8,7 +8,7 @@
 //! - [`Cuts`] (as in Scalog): now and then one group says in its log how long all logs are. What came since the last cut is next, group by
 //!   group. A group that has no leader adds nothing, and the others go on.
 //!
-//! `leasehold kv watch --moments` follows cuts. `benches figures 004` shows what each rule costs.
+//! `benches figures 004` shows what each rule costs.
 
 use alloc::collections::{BTreeMap, VecDeque};
 use alloc::vec::Vec;

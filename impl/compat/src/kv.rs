@@ -2,6 +2,7 @@
 //! here are encoded in the same way.
 
 use leasehold::kv::{self as current, partition_of};
+use leasehold::state_machine::AppliedLog;
 use serde::{Deserialize, Serialize};
 use spec::{LocalTime, ServerId, Slot};
 
@@ -191,6 +192,14 @@ impl StateMachine for Store {
 
     fn query(&self, query: &[u8]) -> Vec<u8> {
         self.0.query(query)
+    }
+
+    fn apply_with_notes(&mut self, slot: Slot, update: &[u8], notes: &mut Vec<u8>) -> Vec<u8> {
+        self.0.apply_with_notes(slot, update, notes)
+    }
+
+    fn query_log(&self, query: &[u8], log: &dyn AppliedLog) -> Option<Vec<u8>> {
+        self.0.query_log(query, log)
     }
 
     fn was_refused(&self, result: &[u8]) -> bool {

@@ -9,6 +9,7 @@ mod error;
 pub(crate) mod follower_reads;
 pub(crate) mod local_proposals;
 pub(crate) mod local_reads;
+mod notes;
 mod results;
 
 use std::collections::hash_map::Entry;
@@ -35,6 +36,7 @@ use follower_reads::FollowerReads;
 pub use local_proposals::Applied;
 use local_proposals::LocalProposals;
 use local_reads::LocalReads;
+use notes::{NotedLog, Notes};
 use results::Results;
 
 /// The response channel to the embedding application.
@@ -97,6 +99,7 @@ pub(crate) struct Host<S> {
     /// The slot of the restored snapshot; the state machine already reflects everything up to it.
     restored: Slot,
     feed: ChangeFeed,
+    notes: Notes,
     digest: Digest,
     proposals: LocalProposals,
     local_reads: LocalReads,
@@ -130,6 +133,7 @@ impl<S: StateMachine> Host<S> {
             obsolete: Vec::new(),
             restored: Slot::NONE,
             feed: ChangeFeed::default(),
+            notes: Notes::default(),
             digest: Digest::default(),
             proposals,
             local_reads,
@@ -270,7 +274,7 @@ impl<S: StateMachine> Host<S> {
                 Delivery::Evict(session) => self.results.remove(session),
                 Delivery::Restore(_) => self.restore()?,
                 Delivery::Answer { request, outcome } => self.answer(request, outcome, replica, now, replies),
-                Delivery::Serve(read) => self.serve(read, now, replies),
+                Delivery::Serve(read) => self.serve(read, replica, now, replies),
                 Delivery::Refuse { read, view } => self.refuse(read, view, now, replies),
             }
         }
@@ -279,9 +283,10 @@ impl<S: StateMachine> Host<S> {
         }
         self.queued = queued; // Keeps the allocation.
         self.feed.advance(replica.history().base(), replica.applied());
+        self.notes.trim(replica.history().base());
         while let Some(((address, number), query)) = self.follower_reads.take(replica.applied()) {
             self.work.reads += 1;
-            let answer = self.value(&query);
+            let answer = self.value(&query, replica);
             replies.push(Reply::Client(address, self.group, Response { number, answer }));
         }
         Ok(())
@@ -289,7 +294,7 @@ impl<S: StateMachine> Host<S> {
 
     fn apply(&mut self, slot: Slot, session: SessionId, value: &Payload) {
         let _context = PanicContext::new(|| (slot, value));
-        let result = self.machine.apply(slot, &value.0);
+        let result = self.notes.record(slot, |notes| self.machine.apply_with_notes(slot, &value.0, notes));
         let was_refused = self.machine.was_refused(&result);
         self.digest.applied(slot, &value.0, &result);
         self.results.keep(session, slot, result);
@@ -373,11 +378,12 @@ impl<S: StateMachine> Host<S> {
     }
 
     /// The result of a query, and the slot that it reflects.
-    pub(crate) fn value(&self, query: &Payload) -> Answer {
-        Answer::Value {
-            value: self.machine.query(&query.0).into(),
-            as_of: self.feed.up_to().max(self.restored),
-        }
+    pub(crate) fn value(&self, query: &Payload, replica: &Replica) -> Answer {
+        let (history, as_of) = (replica.history(), self.feed.up_to().max(self.restored));
+        let first = history.base().max(self.restored).next();
+        let log = NotedLog { notes: &self.notes, history, first, last: as_of };
+        let value = self.machine.query_log(&query.0, &log).unwrap_or_else(|| self.machine.query(&query.0));
+        Answer::Value { value: value.into(), as_of }
     }
 
     /// The commands learnt from slot `first` on.
@@ -385,12 +391,12 @@ impl<S: StateMachine> Host<S> {
         self.feed.since(first, replica.history())
     }
 
-    fn serve(&mut self, read: ReadId, now: LocalTime, replies: &mut Vec<Reply>) {
+    fn serve(&mut self, read: ReadId, replica: &Replica, now: LocalTime, replies: &mut Vec<Reply>) {
         self.work.reads += 1;
         let Some((reply_to, query)) = self.reads.remove(&read) else { return };
         match reply_to {
             ReplyTo::Client { address, number } => {
-                let answer = self.value(&query);
+                let answer = self.value(&query, replica);
                 replies.push(Reply::Client(address, self.group, Response { number, answer }));
             }
             ReplyTo::Server(server, number) => {

@@ -232,7 +232,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
                     None
                 }
             },
-            Ask::ReadStale(query) => Some(host.value(&query)),
+            Ask::ReadStale(query) => Some(host.value(&query, replica)),
             Ask::Since(first) => Some(host.changes_since(first, replica)),
             Ask::Learnt(slot) => Some(Answer::Learnt(replica.history().committed_command(slot).cloned())),
             Ask::Status => self.status(id).map(|status| Answer::Status(Box::new(status))),

@@ -35,6 +35,21 @@ pub trait StateMachine {
         false
     }
 
+    /// Like [`Self::apply`], which the server calls through this. The machine may add `notes` on what the update did, which the
+    /// server keeps beside the update for [`Self::query_log`] until it trims its log. Notes are in memory only: after a restart
+    /// they are made again from the latest snapshot on. They should be short, and equal at all servers.
+    fn apply_with_notes(&mut self, slot: Slot, update: &[u8], notes: &mut Vec<u8>) -> Vec<u8> {
+        let _ = notes;
+        self.apply(slot, update)
+    }
+
+    /// Answers a client's query that needs the recent updates and their [notes](Self::apply_with_notes), such as a request for a
+    /// change feed. If this returns `None`, the default, [`Self::query`] answers.
+    fn query_log(&self, query: &[u8], log: &dyn AppliedLog) -> Option<Vec<u8>> {
+        let _ = (query, log);
+        None
+    }
+
     /// For machines that depend on time: called a few times a second at the leader, with its local clock, which is not comparable
     /// between servers. Any returned bytes are proposed as an update, and the next call waits for its result. After a large
     /// update (32 KiB) that call follows immediately, because more parts may remain.
@@ -111,6 +126,18 @@ pub trait StateMachine {
     }
 }
 
+/// The recent part of a log, as this server has applied it.
+pub trait AppliedLog {
+    /// The first slot whose notes are kept.
+    fn first(&self) -> Slot;
+
+    /// The last slot that the state reflects.
+    fn last(&self) -> Slot;
+
+    /// A slot's update and its notes; none if it has no notes.
+    fn noted(&self, slot: Slot) -> Option<(&[u8], &[u8])>;
+}
+
 /// Writes a state as it was when it was [frozen](StateMachine::freeze). The writer is buffered.
 pub type Frozen = Box<dyn FnOnce(&mut dyn Write) -> io::Result<()> + Send>;
 
@@ -128,6 +155,14 @@ impl<S: StateMachine + ?Sized> StateMachine for Box<S> {
 
     fn was_refused(&self, result: &[u8]) -> bool {
         (**self).was_refused(result)
+    }
+
+    fn apply_with_notes(&mut self, slot: Slot, update: &[u8], notes: &mut Vec<u8>) -> Vec<u8> {
+        (**self).apply_with_notes(slot, update, notes)
+    }
+
+    fn query_log(&self, query: &[u8], log: &dyn AppliedLog) -> Option<Vec<u8>> {
+        (**self).query_log(query, log)
     }
 
     fn pass_time(&mut self, server: ServerId, now: LocalTime) -> Option<Vec<u8>> {

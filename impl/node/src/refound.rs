@@ -5,8 +5,10 @@
 //! longest prefix that any of them knows to be committed, then for each later slot the vote of the highest view, as a new leader
 //! would. An acknowledged update is lost only if every disk that held it is lost; some unacknowledged ones may survive.
 
+mod store;
+
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use leasehold_engine::members::Foundation;
 use leasehold_engine::payload::Payload;
@@ -16,9 +18,10 @@ use leasehold_engine::storage::checkpoint;
 use leasehold_engine::storage::snapshot::{self, Content};
 use leasehold_engine::storage::wal::{self, Examination, Identity, LogError, SettingsError, examine};
 use spec::{
-    Command, Config, Delivery, Durable, Effect, Effects, LocalTime, Paxos, Record, Replica, ServerId, Slot,
-    Span,
+    Command, Config, Delivery, Durable, Effect, Effects, Epoch, LocalTime, Paxos, Record, Replica, ServerId,
+    Slot, Span,
 };
+pub use store::{GroupSalvage, Salvage};
 use thiserror::Error;
 
 /// Why the disks cannot be used. Nothing was changed.
@@ -64,8 +67,74 @@ pub enum RefoundError {
 /// The disks of the servers that are left.
 #[derive(Debug)]
 pub struct Survivors {
-    disks: Vec<(Identity, Examination)>,
+    disks: Vec<Disk>,
     settings: Settings,
+}
+
+/// What one server's disk holds.
+#[derive(Debug)]
+pub struct Disk {
+    server: ServerId,
+    records: Vec<(u16, Record<Payload>)>,
+    /// Each with its group, oldest first.
+    snapshots: Vec<(u16, Snapshot)>,
+    /// False if its log could not be read to the end.
+    is_whole: bool,
+}
+
+#[derive(Debug)]
+enum Snapshot {
+    /// Read only if it is needed.
+    File(Identity, Slot, PathBuf),
+    Read(Box<Content>),
+}
+
+impl Disk {
+    /// A disk with these records and intact snapshots, each with its group.
+    #[must_use]
+    pub fn new(
+        server: ServerId,
+        records: Vec<(u16, Record<Payload>)>,
+        mut snapshots: Vec<(u16, Content)>,
+    ) -> Self {
+        snapshots.sort_by_key(|(_, content)| content.slot());
+        let snapshots = snapshots.into_iter().map(|(group, content)| (group, Snapshot::Read(content.into())));
+        Self { server, records, snapshots: snapshots.collect(), is_whole: true }
+    }
+
+    fn examined(identity: Identity, found: Examination) -> Self {
+        let snapshots =
+            found.snapshots.into_iter().map(|it| (it.group, Snapshot::File(identity, it.slot, it.path)));
+        let (server, is_whole) = (ServerId(identity.server), found.problem.is_none());
+        Self { server, records: found.records, snapshots: snapshots.collect(), is_whole }
+    }
+
+    fn records_of(&self, group: u16) -> Vec<Record<Payload>> {
+        self.records.iter().filter(|(of, _)| *of == group).map(|(_, record)| record.clone()).collect()
+    }
+
+    /// A group's state on this disk, starting from its newest intact snapshot.
+    fn start(&self, group: u16, founded: Option<&Content>) -> Option<Start<'_>> {
+        let records = self.records_of(group);
+        let snapshots = self.snapshots.iter().rev().filter(|(of, _)| *of == group);
+        let contents = snapshots.filter_map(|(_, snapshot)| match snapshot {
+            Snapshot::File(identity, slot, path) => {
+                snapshot::read(*identity, group, *slot, &fs::read(path).ok()?).ok()
+            }
+            Snapshot::Read(content) => Some(Content::clone(content)),
+        });
+        contents.map(Some).chain([founded.cloned()]).find_map(|content| {
+            let protocol = content.as_ref().map(|content| content.protocol.clone());
+            Some(Start { disk: self, durable: checkpoint::replay(protocol, &records)?, content })
+        })
+    }
+}
+
+/// A group's state on one disk.
+struct Start<'a> {
+    disk: &'a Disk,
+    durable: Durable<Payload>,
+    content: Option<Content>,
 }
 
 /// The salvaged state of a group.
@@ -103,7 +172,14 @@ impl Survivors {
             settings = settings.or(wal::noted_settings(directory)?);
             disks.push((identity, found));
         }
-        Ok(Self { disks, settings: settings.ok_or(RefoundError::Empty)? })
+        let disks = disks.into_iter().map(|(identity, found)| Disk::examined(identity, found));
+        Ok(Self::of(settings.ok_or(RefoundError::Empty)?, disks.collect()))
+    }
+
+    /// The disks of different servers in one cluster, which was founded with these settings.
+    #[must_use]
+    pub fn of(settings: Settings, disks: Vec<Disk>) -> Self {
+        Self { disks, settings }
     }
 
     /// How many groups the cluster had.
@@ -115,9 +191,9 @@ impl Survivors {
     /// Whether any disk has data of a group, which may have been hosted only on other servers.
     #[must_use]
     pub fn have(&self, group: u16) -> bool {
-        self.disks.iter().any(|(identity, found)| {
-            let records = records_of(found, group);
-            !records.is_empty() && checkpoint::find_tombstone(&records, ServerId(identity.server)).is_none()
+        self.disks.iter().any(|disk| {
+            let records = disk.records_of(group);
+            !records.is_empty() && checkpoint::find_tombstone(&records, disk.server).is_none()
         })
     }
 
@@ -129,72 +205,76 @@ impl Survivors {
         &self,
         group: u16,
         foundation: Option<&Foundation>,
-        mut machine: S,
+        machine: S,
     ) -> Result<Left<S>, RefoundError> {
+        self.rebuild(group, foundation, machine).map(|(left, _)| left)
+    }
+
+    /// Like [`Self::group`]. Also returns whether the disks include one of every quorum that can have acknowledged an update.
+    fn rebuild<S: StateMachine>(
+        &self,
+        group: u16,
+        foundation: Option<&Foundation>,
+        mut machine: S,
+    ) -> Result<(Left<S>, bool), RefoundError> {
         let founded = foundation.map(|foundation| checkpoint::founded(foundation, &machine));
-        let starts =
-            self.disks.iter().filter_map(|(identity, found)| start(*identity, found, group, &founded));
-        let starts: Vec<_> = starts.collect();
-        let best = starts.iter().max_by_key(|(durable, _)| durable.history.committed());
-        let (durable, content) = best.ok_or(RefoundError::NoStart(group))?;
+        let starts: Vec<_> =
+            self.disks.iter().filter_map(|disk| disk.start(group, founded.as_ref())).collect();
+        let best = starts.iter().max_by_key(|start| start.durable.history.committed());
+        let Start { durable, content, .. } = best.ok_or(RefoundError::NoStart(group))?;
         let (mut durable, certain) = (durable.clone(), durable.history.committed());
-        let last =
-            starts.iter().map(|(durable, _)| durable.history.last()).max().unwrap_or(certain).max(certain);
+        let last = starts.iter().map(|start| start.durable.history.last()).fold(certain, Slot::max);
+        let mut epochs = Vec::new();
         for slot in (certain.0 + 1..=last.0).map(Slot) {
             // A hole is filled as a new leader would.
             let command = vote(&starts, slot).unwrap_or(Command::NoOp);
+            if matches!(command, Command::Change(_)) {
+                epochs.push(replay(durable.clone(), &self.settings).1);
+            }
             durable.apply(Record::Learnt { slot, command });
         }
-        for delivery in deliveries(durable, &self.settings) {
+        let (deliveries, epoch) = replay(durable, &self.settings);
+        for delivery in deliveries {
             match (delivery, content) {
                 (Delivery::Restore(_), Some(content)) => machine.restore(&content.state.0)?,
                 (Delivery::Apply { slot, value, .. }, _) => _ = machine.apply(slot, &value.0),
                 _ => {}
             }
         }
-        Ok(Left { machine, certain, last })
+        let has_quorum =
+            epochs.iter().chain([&epoch]).all(|epoch| self.meet_every_quorum(&starts, epoch, certain));
+        Ok((Left { machine, certain, last }, has_quorum))
+    }
+
+    /// Whether every quorum of an epoch has a disk here that has lost no vote above `certain`.
+    fn meet_every_quorum(&self, starts: &[Start<'_>], epoch: &Epoch, certain: Slot) -> bool {
+        let Epoch { name, membership, .. } = epoch;
+        let quorum = if *name == Slot::NONE { self.settings.phase2_quorum } else { membership.phase2_quorum };
+        let speaks = |Start { disk, durable, .. }: &&Start<'_>| {
+            let is_voter = membership.incarnation(disk.server) == Some(durable.incarnation);
+            is_voter && disk.is_whole && !durable.recovering && durable.lacks <= certain
+        };
+        starts.iter().filter(speaks).count() + usize::from(quorum) > usize::from(membership.voters.len())
     }
 }
 
-type Start = (Durable<Payload>, Option<Content>);
-
-/// A group's state on one disk, starting from its newest intact snapshot.
-fn start(identity: Identity, found: &Examination, group: u16, founded: &Option<Content>) -> Option<Start> {
-    let records = records_of(found, group);
-    let snapshots = found.snapshots.iter().rev().filter(|it| it.group == group);
-    let contents = snapshots.filter_map(|it| read(identity, group, it.slot, &it.path));
-    let mut starts = contents.map(Some).chain([founded.clone()]).filter_map(|content| {
-        let protocol = content.as_ref().map(|content| content.protocol.clone());
-        Some((checkpoint::replay(protocol, &records)?, content))
-    });
-    starts.next()
-}
-
-fn records_of(found: &Examination, group: u16) -> Vec<Record<Payload>> {
-    found.records.iter().filter(|(of, _)| *of == group).map(|(_, record)| record.clone()).collect()
-}
-
-fn read(identity: Identity, group: u16, slot: Slot, path: &Path) -> Option<Content> {
-    snapshot::read(identity, group, slot, &fs::read(path).ok()?).ok()
-}
-
 /// The command that a new leader would propose for a slot, given these disks.
-fn vote(starts: &[Start], slot: Slot) -> Option<Command<Payload>> {
-    let entries = starts.iter().filter_map(|(durable, _)| durable.history.entry(slot));
+fn vote(starts: &[Start<'_>], slot: Slot) -> Option<Command<Payload>> {
+    let entries = starts.iter().filter_map(|start| start.durable.history.entry(slot));
     entries.max_by_key(|entry| (entry.committed, entry.view)).map(|entry| entry.command.clone())
 }
 
-/// The deliveries that the handlers emit when they start from `durable`.
-fn deliveries(durable: Durable<Payload>, settings: &Settings) -> Vec<Delivery<Payload>> {
+/// The deliveries that the handlers emit when they start from `durable`, and the epoch that they reach.
+fn replay(durable: Durable<Payload>, settings: &Settings) -> (Vec<Delivery<Payload>>, Epoch) {
     // A non-member with no duties: it only applies the history.
     let mut config = Config::new(ServerId(settings.servers), settings.servers, Span::ZERO);
     (config.joins, config.sessions_max) = (true, usize::try_from(settings.sessions).unwrap_or(usize::MAX));
     let mut effects = Effects::new();
-    let started = Replica::start(config, Paxos, durable, LocalTime(0), &mut effects);
-    assert!(started.is_ok(), "{:?}", started.err());
+    let replica =
+        Replica::start(config, Paxos, durable, LocalTime(0), &mut effects).expect("majorities are safe");
     let deliveries = effects.drain().filter_map(|effect| match effect {
         Effect::Deliver(delivery) => Some(delivery),
         _ => None,
     });
-    deliveries.collect()
+    (deliveries.collect(), replica.epoch().clone())
 }

@@ -1,13 +1,12 @@
 //! `leasehold kv`: the key-value store's client.
 
 mod backup;
-pub(super) mod export;
-mod feed;
+mod encoding;
+mod export;
 mod import;
 mod list;
 mod output;
 mod single;
-mod spill;
 mod text;
 mod watch;
 
@@ -17,6 +16,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::{Args, Subcommand};
+use leasehold::client::feed::Start;
 use leasehold::client::{Client, ClientError};
 use leasehold::exit::{Exit, Failure};
 use leasehold::kv::{Action, Condition, Lifetime, Reply, Step, Store};
@@ -39,8 +39,9 @@ Examples:
   leasehold kv --config 1.toml import backup.jsonl
   leasehold kv --config 0.toml watch --prefix user/
 
-Keys and values may be any bytes. `list` shows non-UTF-8 bytes as \\xNN; JSON uses hexadecimal, under key_hex and
-value_hex. --json also prints a key's revision, which increases with each change.
+Keys and values may be any bytes. `list`, and any command on a terminal, escapes what is not plain text; JSON has
+bytes that are not UTF-8 in hexadecimal, under key_hex and value_hex.
+--json also prints a key's revision, which increases with each change.
 
 Exit codes: 0 done · 1 no such key, or the condition failed: nothing was changed · 24 outcome unknown (no answer in time)";
 
@@ -122,21 +123,24 @@ enum Operation {
         #[arg(long, default_value = "", hide_default_value = true)]
         prefix: OsString,
     },
-    /// Stream changes as JSON lines, without gaps across fail-overs; includes writes whose condition failed
+    /// Stream the changes that were applied as JSON lines, without gaps across fail-overs and moves
     Watch {
         /// Only keys with this prefix
         #[arg(long, default_value = "", hide_default_value = true)]
         prefix: OsString,
-        /// Start at this log slot; one per group, comma-separated (default: new changes only)
+        /// Start at this log slot; one per group, as 12,40 or with the groups' numbers 0:12,2:40 (default: new changes only)
         #[arg(long, value_name = "SLOT,…", value_delimiter = ',')]
-        from: Vec<u64>,
+        from: Vec<String>,
         /// Exit after this many changes
         #[arg(long, value_name = "N")]
         count: Option<u64>,
-        /// At this interval, print all groups' changes up to a consistent cut, then a marker line. Each cut blocks writes
-        /// for a few milliseconds
+        /// At this interval, print all groups' changes up to a consistent cut, then a marker line. A cut may block
+        /// writes for a few milliseconds
         #[arg(long, value_name = "MS", value_parser = clap::value_parser!(u64).range(10..))]
         moments: Option<u64>,
+        /// Also print the keys that leave a group or arrive in one, which changes only their revision
+        #[arg(long)]
+        moves: bool,
     },
     /// Import a backup or JSON lines. Nothing is written unless the whole input is intact
     Import {
@@ -162,28 +166,29 @@ enum Operation {
 pub(crate) fn run(arguments: Arguments) -> Result<Exit, Failure> {
     let timeout = Duration::from_millis(arguments.timeout_ms);
     let found = arguments.servers.find(timeout)?;
-    let client = Client::connect(&found.destination).map_err(Failure::runtime)?;
-    let store = client.with_timeout(timeout).store();
+    let client = Client::connect(&found.destination).map_err(Failure::runtime)?.with_timeout(timeout);
+    let store = client.store();
     let change = |key: OsString, condition, action, done| {
-        single::change(&store, Step::new(key.into_vec(), action).only_if(condition), done, arguments.json)
+        single::change(&store, &Step::new(key.into_vec(), action).only_if(condition), done, arguments.json)
     };
     match arguments.operation {
         Operation::List { prefix } => {
-            list::print(&store, &prefix.into_vec(), if arguments.json { Format::Json } else { Format::Text })
+            list::print(&client, &prefix.into_vec(), if arguments.json { Format::Json } else { Format::Text })
         }
         Operation::Export { prefix, to } => match to {
-            None => list::print(&store, &prefix.into_vec(), Format::Json),
-            Some(to) if to == Path::new("-") => list::print(&store, &prefix.into_vec(), Format::Backup),
-            Some(to) => list::back_up(&store, &prefix.into_vec(), &to),
+            None => list::print(&client, &prefix.into_vec(), Format::Json),
+            Some(to) if to == Path::new("-") => list::print(&client, &prefix.into_vec(), Format::Backup),
+            Some(to) => list::back_up(&client, &prefix.into_vec(), &to),
         },
         Operation::Import { file, skip } => import::run(&store, &file, skip),
-        Operation::Watch { prefix, from, count, moments } => {
-            let (prefix, from) = (prefix.into_vec(), from.into_iter().map(Slot).collect());
-            let moments = moments.map(Duration::from_millis);
-            watch::watch(&store, &watch::Wanted { prefix, from, count, moments })
+        Operation::Watch { prefix, from, count, moments, moves } => {
+            let start = if from.is_empty() { Ok(Start::Now) } else { from.join(",").parse() };
+            let start = start.map_err(|error| Failure::usage(format!("--from {error}")))?;
+            let (prefix, moments) = (prefix.into_vec(), moments.map(Duration::from_millis));
+            watch::watch(&client, &watch::Wanted { prefix, start, count, moments, moves })
         }
         Operation::Get { key, stale, from } => {
-            single::get(&store, &key.into_vec(), stale, from, arguments.json)
+            single::get(&client, &key.into_vec(), stale, from, arguments.json)
         }
         Operation::Put { key, value, if_absent, if_equal, if_revision, ttl } => {
             let condition = match (if_equal, if_revision) {
@@ -212,7 +217,7 @@ pub(crate) fn run(arguments: Arguments) -> Result<Exit, Failure> {
 pub(super) fn write_pairs(pairs: &Store) -> Result<u64, Failure> {
     let (mut lines, mut count) = (output::Lines::new(output::stdout()?), 0);
     for (key, value, lives_ms) in pairs.entries() {
-        let line = text::pair(key, value, lives_ms).to_string();
+        let line = text::json(&text::pair(key, value, lives_ms));
         lines.push(line.as_bytes()).map_err(|error| Failure::stdout(&error))?;
         count += 1;
     }

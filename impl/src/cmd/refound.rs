@@ -1,14 +1,10 @@
 //! `leasehold refound`: salvages the data of a cluster that has permanently lost its majority, for import into a new one.
 
-use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use clap::Args;
 use leasehold::exit::{Exit, Failure};
-use leasehold::kv::{Store, end_all};
-use leasehold::members::Foundation;
-use leasehold::refound::{Left, RefoundError, Survivors};
-use leasehold::state_machine::StateMachine;
+use leasehold::refound::{GroupSalvage, RefoundError, Survivors};
 
 use super::kv;
 
@@ -33,29 +29,8 @@ pub(crate) struct Arguments {
 
 pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
     let failed = |error: RefoundError| Failure::runtime(error);
-    let survivors = Survivors::read(&arguments.directories).map_err(failed)?;
-    let (mut stores, founders) = (BTreeMap::<_, Store>::new(), survivors.groups());
-    for group in 0.. {
-        let first = stores.get(&0).map_or(&[][..], |first| first.founded());
-        let foundation = first.get(usize::from(group).wrapping_sub(founders.into()));
-        let foundation = foundation.and_then(|foundation| Foundation::decode(foundation));
-        if group >= founders && foundation.is_none() {
-            break;
-        }
-        if stores.get(&0).is_some_and(|first| first.removed().iter().any(|&(other, _)| other == group)) {
-            continue;
-        }
-        if group > 0 && !survivors.have(group) {
-            eprintln!(
-                "warning: none of these servers has group {group}, so all its keys are missing. Add the directory of \
-                 one that does"
-            );
-            continue;
-        }
-        let empty = Store::shard(group, founders);
-        let Left { machine, certain, last } =
-            survivors.group(group, foundation.as_ref(), empty).map_err(failed)?;
-        stores.insert(group, machine);
+    let salvage = Survivors::read(&arguments.directories).and_then(|it| it.store()).map_err(failed)?;
+    for (group, GroupSalvage { certain, last, .. }) in &salvage.groups {
         let doubtful = match last.0 - certain.0 {
             0 => String::new(),
             slots => format!(
@@ -64,10 +39,8 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
         };
         eprintln!("group {group}: certain up to slot {certain}{doubtful}");
     }
-    end_all(&mut stores);
-    let mut pairs = Store::default();
-    stores.into_values().for_each(|store| pairs.merge(store, |_| true));
-    let count = kv::write_pairs(&pairs)?;
+    salvage.warnings.iter().for_each(|warning| eprintln!("warning: {warning}"));
+    let count = kv::write_pairs(&salvage.store)?;
     eprintln!(
         "{count} keys. Import them into a new cluster, and never start the servers of the old one again"
     );

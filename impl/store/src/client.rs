@@ -4,6 +4,7 @@
 //! Use [`Client::store`] for the key-value store, or [`Client::propose`] and [`Client::read`] to exchange bytes with a custom
 //! state machine.
 
+pub mod feed;
 mod link;
 mod multiplexer;
 mod poll;

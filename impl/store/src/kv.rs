@@ -11,7 +11,10 @@ pub mod allowance;
 #[doc(hidden)]
 pub mod control;
 mod dialect;
+pub(crate) mod effect;
+pub(crate) mod feed;
 mod holds;
+mod journal;
 mod leaf;
 mod lifetimes;
 mod observation;
@@ -24,6 +27,8 @@ mod reply;
 mod request;
 #[doc(hidden)]
 pub mod router;
+#[doc(hidden)]
+pub mod salvage;
 mod separator;
 mod sharing;
 mod snapshot;

@@ -2,7 +2,7 @@
 
 use std::fmt::{self, Debug, Formatter};
 use std::future::Future;
-use std::pin::Pin;
+use std::pin::{Pin, pin};
 use std::sync::Arc;
 use std::task::{Context, Poll, Wake, Waker};
 use std::thread::{self, Thread};
@@ -32,14 +32,19 @@ impl<T, E> Pending<T, E> {
     ///
     /// # Errors
     /// The error that awaiting it would return.
-    pub fn wait(mut self) -> Result<T, E> {
-        let waker = Arc::new(Waiting(thread::current())).into();
-        let mut context = Context::from_waker(&waker);
-        loop {
-            match Pin::new(&mut self).poll(&mut context) {
-                Poll::Ready(answer) => return answer,
-                Poll::Pending => thread::park(),
-            }
+    pub fn wait(self) -> Result<T, E> {
+        wait(self)
+    }
+}
+
+/// Runs a future of this crate on the calling thread, which it blocks. Do not call this from asynchronous code.
+pub fn wait<T>(future: impl Future<Output = T>) -> T {
+    let waker = Arc::new(Waiting(thread::current())).into();
+    let (mut context, mut future) = (Context::from_waker(&waker), pin!(future));
+    loop {
+        match future.as_mut().poll(&mut context) {
+            Poll::Ready(answer) => return answer,
+            Poll::Pending => thread::park(),
         }
     }
 }

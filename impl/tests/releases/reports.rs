@@ -62,7 +62,8 @@ fn the_reports_of_kv_keep_their_keys() {
     let guards = vec![Guard { key: "k".into(), condition: Condition::Exists }];
     store.change(Change::Transaction { guards, steps }).wait().unwrap();
     for line in ["list --json", "export", "watch --from 1 --count 10"] {
-        let printed = stdout_of(&mut here.client(&format!("kv {line}")));
+        // The record's tenth line was the put that failed, which is no change.
+        let printed = stdout_of(&mut here.client(&format!("kv {}", line.replace("--count 10", "--count 9"))));
         json_lines(&printed).iter().for_each(|object| facts.note_json(&format!("kv {line}"), object));
     }
     let line = "watch --from 1 --count 1000 --moments 10";

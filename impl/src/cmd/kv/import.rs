@@ -4,7 +4,8 @@ use std::collections::{BTreeMap, VecDeque};
 use std::fs::File;
 use std::io::{self, BufReader, IsTerminal, Read, Seek, stderr};
 use std::path::Path;
-use std::time::{Duration, SystemTime};
+use std::thread;
+use std::time::{Duration, Instant, SystemTime};
 
 use leasehold::client::{ClientError, REQUEST_BYTES_MAX, StoreClient};
 use leasehold::exit::{Exit, Failure};
@@ -13,7 +14,7 @@ use leasehold::spec::Slot;
 use leasehold::spec::shard::GroupId;
 
 use super::text::Pair;
-use super::{backup, export, failure, refused};
+use super::{backup, encoding, failure, refused};
 
 /// About how many bytes a batch has. Applying one delays a server's other work by a millisecond or so.
 const BATCH_BYTES: usize = 128 * 1024;
@@ -21,6 +22,8 @@ const BATCH_BYTES: usize = 128 * 1024;
 const STEP_BYTES: usize = 20;
 /// Maximum batches in flight.
 const BATCHES_MAX: usize = 4;
+/// Approximate duration of a cross-group transaction.
+const LOCKED_FOR: Duration = Duration::from_millis(2);
 /// The Unix time from which [`first_revision`] counts: the start of 2025.
 const REVISIONS_BEGIN: Duration = Duration::from_secs(1_735_689_600);
 /// The time that [`first_revision`] allows for one revision. It leaves room below [`REVISIONS_END`] for 35 years.
@@ -37,6 +40,7 @@ pub(super) fn run(store: &StoreClient, path: &Path, skip: u64) -> Result<Exit, F
         |Failure { exit, message }| Failure::new(exit, format!("{message}. Nothing was imported"));
     let named = |Failure { exit, message }| Failure::new(exit, format!("{name}{message}"));
     let file = open(path).map_err(untouched)?;
+    let file = encoding::to_utf8(file).map_err(named).map_err(untouched)?;
     let Checked { revision, is_sorted } = check(&file, skip).map_err(named).map_err(untouched)?;
     let first = raise_revisions(store, revision).map_err(untouched)?;
     let mut import = Import::new(store, skip, is_sorted);
@@ -106,7 +110,8 @@ fn check(file: &File, skip: u64) -> Result<Checked, Failure> {
     let (mut last, mut is_sorted) = (None, true);
     let revision = read(file, skip, |line, pair| {
         if bytes_of(&pair) > REQUEST_BYTES_MAX {
-            let bytes = change(vec![step(pair.clone())]).encode().len();
+            let bytes =
+                changes(vec![step(pair.clone())]).iter().map(|it| it.encode().len()).max().unwrap_or(0);
             if bytes > REQUEST_BYTES_MAX {
                 return Err(Failure::usage(format!(
                     "line {line}: the pair takes {bytes} bytes, and the limit is {REQUEST_BYTES_MAX}"
@@ -136,7 +141,7 @@ fn raise_revisions(store: &StoreClient, highest: Option<Slot>) -> Result<Option<
              and last line",
         ));
     }
-    store.raise_revisions(first).wait().map_err(|error| failure(&error))?;
+    store.raise_revisions(first).wait().map_err(|error| failure_of_part(&error))?;
     Ok(Some(first))
 }
 
@@ -154,11 +159,17 @@ fn first_revision(highest: Slot, now: Duration) -> Slot {
 
 fn is_empty(store: &StoreClient) -> Result<bool, Failure> {
     let count = Question::Scan { prefix: Vec::new(), after: None, max: 0, values: false };
+    let begun = Instant::now();
     for (_, client) in store.shards() {
-        match export::ask(&client, &count)?.1 {
-            Reply::Scanned { total: 0, .. } => {}
-            Reply::Scanned { .. } => return Ok(false),
-            other => return Err(refused(&other)),
+        loop {
+            let reply = client.read(count.encode()).wait().map_err(|error| failure(&error))?;
+            match Reply::decode(&reply).unwrap_or(Reply::Malformed) {
+                Reply::Scanned { total: 0, .. } => break,
+                Reply::Scanned { .. } => return Ok(false),
+                Reply::Locked { .. } if begun.elapsed() < store.timeout() => thread::sleep(LOCKED_FOR),
+                Reply::Locked { .. } => return Err(failure(&ClientError::NoAnswer(store.timeout()))),
+                other => return Err(refused(&other)),
+            }
         }
     }
     Ok(true)
@@ -225,7 +236,7 @@ impl<'a> Import<'a> {
         if self.under_way.len() == self.batches_max {
             self.await_oldest()?;
         }
-        let parts = steps.into_values().map(|steps| put(self.store, steps)).collect();
+        let parts = steps.into_values().map(|steps| put(self.store, changes(steps))).collect();
         self.under_way.push_back((last_line, pairs, parts));
         Ok(())
     }
@@ -233,9 +244,7 @@ impl<'a> Import<'a> {
     fn await_oldest(&mut self) -> Result<(), Failure> {
         let Some((last_line, pairs, parts)) = self.under_way.pop_front() else { return Ok(()) };
         parts.into_iter().try_for_each(|wait| wait()).map_err(|error| {
-            let Failure { exit, message } = failure(&error);
-            // The client says this of one request. It is not true of the command, nor of a batch for several groups.
-            let message = message.replace("; nothing was changed", "");
+            let Failure { exit, message } = failure_of_part(&error);
             Failure::new(exit, format!("the batch of lines {} to {last_line}: {message}", self.done + 1))
         })?;
         (self.done, self.imported) = (last_line, self.imported + pairs);
@@ -246,31 +255,39 @@ impl<'a> Import<'a> {
     }
 }
 
-/// Sends one group's part of a batch.
-fn put(store: &StoreClient, steps: Vec<Step>) -> Wait {
-    match change(steps) {
-        Change::Put { key, value } => {
-            let sent = store.put(key, value);
-            Box::new(|| sent.wait())
-        }
-        Change::Transaction { steps, .. } => {
-            let sent = store.steps(steps);
-            Box::new(|| {
-                let is_done = sent.wait()?.1.iter().all(|outcome| *outcome == Outcome::Done);
-                if is_done { Ok(()) } else { Err(ClientError::Unexpected) }
-            })
-        }
-        _ => unreachable!("`change` makes no other"),
-    }
+/// The failure of one request among many. The client's "nothing was changed" is true only of that one.
+fn failure_of_part(error: &ClientError) -> Failure {
+    let Failure { exit, message } = failure(error);
+    Failure::new(exit, message.replace("; nothing was changed", ""))
 }
 
-/// The shortest change with these puts: the largest pairs fit only a plain put.
-fn change(mut steps: Vec<Step>) -> Change {
+/// Sends one group's part of a batch. Each of its changes waits for the one before.
+fn put(store: &StoreClient, changes: Vec<Change>) -> Wait {
+    let store = store.clone();
+    let mut sent = changes.into_iter().map(move |change| store.change(change));
+    let first = sent.next();
+    Box::new(|| {
+        first.into_iter().chain(sent).try_for_each(|sent| match sent.wait()?.1 {
+            Reply::Created | Reply::Replaced => Ok(()),
+            Reply::Outcomes(outcomes) if outcomes.iter().all(|outcome| *outcome == Outcome::Done) => Ok(()),
+            _ => Err(ClientError::Unexpected),
+        })
+    })
+}
+
+/// The changes that carry out these puts. The largest pairs fit only a plain put, and get their lifetime afterwards.
+fn changes(mut steps: Vec<Step>) -> Vec<Change> {
+    let is_too_long = steps.len() == 1 && Change::steps(steps.clone()).encode().len() > REQUEST_BYTES_MAX;
     match &mut steps[..] {
-        [Step { key, action: Action::Put { value, lifetime: Lifetime::Endless }, .. }] => {
-            Change::Put { key: std::mem::take(key), value: std::mem::take(value) }
+        [Step { key, action: Action::Put { value, lifetime }, .. }]
+            if is_too_long || *lifetime == Lifetime::Endless =>
+        {
+            let live =
+                (*lifetime != Lifetime::Endless).then(|| Step::new(key.clone(), Action::Live(*lifetime)));
+            let put = Change::Put { key: std::mem::take(key), value: std::mem::take(value) };
+            [put].into_iter().chain(live.map(|live| Change::steps(vec![live]))).collect()
         }
-        _ => Change::steps(steps),
+        _ => vec![Change::steps(steps)],
     }
 }
 

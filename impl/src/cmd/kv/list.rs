@@ -4,11 +4,12 @@ use std::env;
 use std::io::{self, Write};
 use std::path::Path;
 
-use leasehold::client::StoreClient;
+use leasehold::client::Client;
+use leasehold::client::feed::Export;
 use leasehold::exit::{Exit, Failure};
 
 use super::backup::Summary;
-use super::export::Export;
+use super::export::{self, TemporaryFile};
 use super::output::{Lines, Replacement, stdout};
 use super::text;
 
@@ -21,18 +22,18 @@ pub(super) enum Format {
 }
 
 /// Prints the keys with a prefix as they were at one moment.
-pub(super) fn print(store: &StoreClient, prefix: &[u8], format: Format) -> Result<Exit, Failure> {
-    let export = Export::take(store, prefix, &env::temp_dir())?;
+pub(super) fn print(client: &Client, prefix: &[u8], format: Format) -> Result<Exit, Failure> {
+    let export = export::take(client, prefix, &env::temp_dir())?;
     eprintln!("{}", write(export, format, stdout()?, |error| Failure::stdout(&error))?);
     Ok(Exit::Done)
 }
 
 /// Replaces a file with a backup of the keys with a prefix.
-pub(super) fn back_up(store: &StoreClient, prefix: &[u8], path: &Path) -> Result<Exit, Failure> {
+pub(super) fn back_up(client: &Client, prefix: &[u8], path: &Path) -> Result<Exit, Failure> {
     let (file, name) = (Replacement::of(path)?, path.display());
     let failed = |error| Failure::runtime(format!("cannot write the backup: {error}"));
     let replace = || {
-        let export = Export::take(store, prefix, file.directory())?;
+        let export = export::take(client, prefix, file.directory())?;
         let new = file.begin().map_err(failed)?;
         let said = write(export, Format::Backup, new.as_file(), failed)?;
         file.commit(new).map_err(failed).map(|()| said)
@@ -49,26 +50,28 @@ pub(super) fn back_up(store: &StoreClient, prefix: &[u8], path: &Path) -> Result
 
 /// Writes all lines. Returns what to tell the user.
 fn write(
-    export: Export,
+    export: Export<TemporaryFile>,
     format: Format,
     out: impl Write,
     failed: impl Fn(io::Error) -> Failure,
 ) -> Result<String, Failure> {
-    let slots: Vec<_> = export.slots.iter().map(ToString::to_string).collect();
+    let slots: Vec<_> = export.slots.values().map(ToString::to_string).collect();
     let apart = match export.is_one_moment {
         true => "",
-        false => ", each group at a different time: a single point in time needs write access",
+        false => {
+            ", each group at a slightly different time: no transaction is split, but a single point in time needs write access"
+        }
     };
     let (mut lines, mut count, mut summary) = (Lines::new(out), 0_u64, None);
     if format == Format::Backup {
-        let (begun, first_line) = Summary::begin(export.revision, export.slots.clone());
+        let (begun, first_line) = Summary::begin(export.revision, export.slots.values().copied().collect());
         lines.push(&first_line).map_err(&failed)?;
         summary = Some(begun);
     }
-    export.for_each(|(key, value, ttl_ms)| {
+    export::for_each(export, |(key, value, ttl_ms)| {
         let line = match format {
             Format::Text => format!("{}\t{}", text::escaped(&key), text::escaped(&value)),
-            Format::Json | Format::Backup => text::pair(&key, &value, ttl_ms).to_string(),
+            Format::Json | Format::Backup => text::json(&text::pair(&key, &value, ttl_ms)),
         };
         count += 1;
         summary.iter_mut().for_each(|summary| summary.add_pair(line.as_bytes()));

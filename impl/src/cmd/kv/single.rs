@@ -1,17 +1,22 @@
 //! `kv get`, `put`, `delete`, `cas` and `add`: single-key operations.
 
-use std::io::{self, Write};
-use std::time::Duration;
+use std::io::{self, IsTerminal, Write};
+use std::thread;
+use std::time::{Duration, Instant};
 
-use leasehold::client::{Stale, StoreClient};
+use leasehold::client::{Client, ClientError, Stale, StoreClient};
 use leasehold::exit::{Exit, Failure};
-use leasehold::kv::{Action, Condition, Entry, Outcome, Question, Reply, Step};
+use leasehold::kv::{Action, Condition, Entry, Outcome, Question, Reply, Step, partition_of};
 use leasehold::names::Address;
 use leasehold::spec::Slot;
+use leasehold::spec::shard::DIRECTORY;
 use serde_json::{Map, Value};
 
 use super::{failure, refused, text};
 use crate::cmd::JSON_SCHEMA;
+
+/// How long a stale read waits before it looks for its key again.
+const STALE_PAUSE: Duration = Duration::from_millis(2);
 
 /// A result to print.
 struct Told {
@@ -35,25 +40,15 @@ impl Told {
 
 /// Prints a key's value. The server `from` is asked first, if one is named.
 pub(super) fn get(
-    store: &StoreClient,
+    client: &Client,
     key: &[u8],
     may_be_stale: bool,
     from: Option<Address>,
     json: bool,
 ) -> Result<Exit, Failure> {
-    let steps = vec![Step::new(key, Action::Get)];
-    let question = Question::Read(steps.clone()).encode();
-    let here = from.clone().filter(|_| !may_be_stale).map(|from| store.of_key(key).read_at(&question, from));
-    let here = here.map(|read| read.wait().map_err(|error| failure(&error))).transpose()?;
-    let (mut found, stale) = match here.as_deref().map(Reply::decode) {
-        Some(Ok(Reply::Outcomes(found))) => (found, None),
-        // The key is moving, or has moved to another group.
-        _ if !may_be_stale => (store.read(steps).wait().map_err(|error| failure(&error))?, None),
-        _ => {
-            let stale = store.of_key(key).read_stale(&question, from).wait();
-            let stale = stale.map_err(|error| failure(&error))?;
-            (outcomes(&stale.value)?, Some(stale))
-        }
+    let (mut found, stale) = match may_be_stale {
+        true => read_stale(client, key, from.as_ref()).map(|(found, stale)| (found, Some(stale)))?,
+        false => (read(&client.store(), key, from).map_err(|error| failure(&error))?, None),
     };
     let told = match found.pop() {
         Some(Outcome::Found(entry)) => Told::found(entry),
@@ -70,19 +65,15 @@ pub(super) fn get(
 /// Changes a key and prints the outcome. `done` is the word to print if the key had a value.
 pub(super) fn change(
     store: &StoreClient,
-    step: Step,
+    step: &Step,
     done: &'static str,
     json: bool,
 ) -> Result<Exit, Failure> {
-    // Read the current value if it could explain a rejection.
-    let may_refuse = step.condition != Condition::Always || matches!(step.action, Action::Add(_));
-    let before = Step::new(step.key.clone(), if may_refuse { Action::Get } else { Action::Look });
     let unmet = match step.condition {
         Condition::UnchangedSince(_) => "the key has changed since",
         _ => "the key has a different value",
     };
-    let (revision, outcomes) = store.steps(vec![before, step]).wait().map_err(|error| failure(&error))?;
-    let outcomes: [Outcome; 2] = outcomes.try_into().map_err(|_| refused(&Reply::Malformed))?;
+    let (revision, outcomes) = attempt(store, step).map_err(|error| failure(&error))?;
     let (told, why) = match outcomes {
         [Outcome::NotFound, Outcome::Done] => (Told::new("created"), None),
         [_, Outcome::Done] => (Told::new(done), None),
@@ -100,25 +91,102 @@ pub(super) fn change(
     Ok(Exit::Runtime)
 }
 
-fn outcomes(bytes: &[u8]) -> Result<Vec<Outcome>, Failure> {
-    match Reply::decode(bytes) {
-        Ok(Reply::Outcomes(outcomes)) => Ok(outcomes),
-        Ok(reply) => Err(refused(&reply)),
-        Err(_) => Err(refused(&Reply::Malformed)),
+/// Runs a step. Returns its revision, what the key had before, and the step's outcome. The value is included if the step fails.
+///
+/// Servers keep each session's last result in memory and in snapshots, so the value comes from a read if that finds it unchanged.
+fn attempt(store: &StoreClient, step: &Step) -> Result<(Slot, [Outcome; 2]), ClientError> {
+    let run = |action| {
+        let (revision, outcomes) =
+            store.steps(vec![Step::new(step.key.clone(), action), step.clone()]).wait()?;
+        Ok::<_, ClientError>((
+            revision,
+            <[Outcome; 2]>::try_from(outcomes).map_err(|_| ClientError::Unexpected)?,
+        ))
+    };
+    match run(Action::Look)? {
+        (revision, [Outcome::Found(seen), failed @ (Outcome::Unmet | Outcome::NotANumber)]) => {
+            match store.read(vec![Step::new(step.key.clone(), Action::Get)]).wait()?.pop() {
+                Some(Outcome::Found(entry)) if entry.revision == seen.revision => {
+                    Ok((revision, [Outcome::Found(entry), failed]))
+                }
+                _ => run(Action::Get), // The first attempt has changed nothing.
+            }
+        }
+        done => Ok(done),
     }
 }
 
-/// Writes a value verbatim to standard output, and a status message to standard error.
+/// Reads a key linearizably, at the server `from` if one is named.
+fn read(store: &StoreClient, key: &[u8], from: Option<Address>) -> Result<Vec<Outcome>, ClientError> {
+    let steps = vec![Step::new(key, Action::Get)];
+    if let Some(from) = from {
+        for _ in 0..2 {
+            match store.of_key(key).read_at(Question::Read(steps.clone()).encode(), from.clone()).wait() {
+                Err(ClientError::Removed(_)) => {}
+                answer => {
+                    if let Ok(Reply::Outcomes(found)) = Reply::decode(&answer?) {
+                        return Ok(found);
+                    }
+                }
+            }
+            store.partitions().wait()?; // The key has moved, or is locked.
+        }
+    }
+    store.read(steps).wait()
+}
+
+/// Reads a key from one server's state. It needs no quorum: a group that lacks the key says where it has gone, as far as it knows.
+fn read_stale(client: &Client, key: &[u8], from: Option<&Address>) -> Result<(Vec<Outcome>, Stale), Failure> {
+    let ask =
+        |group: &Client, question: &Question| match group.read_stale(question.encode(), from.cloned()).wait()
+        {
+            Ok(stale) => Ok(Some((Reply::decode(&stale.value).unwrap_or(Reply::Malformed), stale))),
+            Err(ClientError::Removed(_)) => Ok(None),
+            Err(error) => Err(failure(&error)),
+        };
+    let (question, begun) = (Question::Read(vec![Step::new(key, Action::Get)]), Instant::now());
+    let mut group = client.store().of_key(key);
+    loop {
+        let guide = match ask(&group, &question)? {
+            Some((Reply::Outcomes(found), stale)) => return Ok((found, stale)),
+            Some((Reply::Locked { .. } | Reply::Elsewhere { .. }, _)) => group,
+            Some((other, _)) => return Err(refused(&other)),
+            None => client.in_group(DIRECTORY),
+        };
+        if begun.elapsed() >= client.timeout() {
+            return Err(Failure::new(
+                Exit::OutcomeUnknown,
+                "the key is locked or moving, as far as this server knows: read it without --stale, or --from another",
+            ));
+        }
+        let owner = match ask(&guide, &Question::Directory)? {
+            Some((Reply::Directory { initial_groups, moved, .. }, _)) => {
+                let partition = partition_of(key, initial_groups);
+                let moved = moved.into_iter().find(|&(other, _)| other == partition);
+                moved.map_or(partition % initial_groups.max(1), |(_, group)| group)
+            }
+            _ => DIRECTORY,
+        };
+        group = client.in_group(owner);
+        thread::sleep(STALE_PAUSE);
+    }
+}
+
+/// Writes a value to standard output, verbatim unless that is a terminal, and a status message to standard error.
 fn print(told: &Told, json: bool) -> io::Result<()> {
     if json {
-        return writeln!(io::stdout().lock(), "{}", object(told));
+        return writeln!(io::stdout().lock(), "{}", text::json(&object(told)));
     }
     let Some(value) = &told.value else {
         eprintln!("{}", told.word);
         return Ok(());
     };
     let mut out = io::stdout().lock();
-    out.write_all(value)?;
+    if out.is_terminal() {
+        out.write_all(text::readable(value).as_bytes())?;
+    } else {
+        out.write_all(value)?;
+    }
     out.write_all(b"\n")
 }
 

@@ -2,15 +2,51 @@
 
 use std::fmt::{self, Write};
 
+pub(super) use leasehold::client::feed::Pair;
 use serde::de::{Deserialize, Deserializer, MapAccess, Visitor};
 use serde_json::{Map, Value};
+use unicode_properties::{GeneralCategory, UnicodeGeneralCategory};
+
+/// Whether a terminal would act on a character, or hide it: controls, format characters such as U+202E, and line separators.
+fn is_unsafe(character: char) -> bool {
+    use GeneralCategory::{Format, LineSeparator, ParagraphSeparator};
+    character.is_control()
+        || (!character.is_ascii()
+            && matches!(character.general_category(), Format | LineSeparator | ParagraphSeparator))
+}
 
 /// Renders any bytes as one line: UTF-8 is kept, except for characters that would break the line or the terminal.
 pub(super) fn escaped(bytes: &[u8]) -> String {
+    escape(bytes, |character| is_unsafe(character) || character == '\\')
+}
+
+/// Renders any bytes for a terminal, with their lines and tabs.
+pub(super) fn readable(bytes: &[u8]) -> String {
+    escape(bytes, |character| is_unsafe(character) && !matches!(character, '\n' | '\t'))
+}
+
+/// A value as one line of JSON that is safe on a terminal. Any parser reads the same strings from it.
+pub(super) fn json(value: &Value) -> String {
+    let line = value.to_string();
+    if line.bytes().all(|byte| byte < 0x7f) {
+        return line; // It has no lower controls.
+    }
+    let mut safe = String::with_capacity(line.len());
+    for character in line.chars() {
+        if is_unsafe(character) {
+            character.encode_utf16(&mut [0; 2]).iter().for_each(|unit| _ = write!(safe, "\\u{unit:04x}"));
+        } else {
+            safe.push(character);
+        }
+    }
+    safe
+}
+
+fn escape(bytes: &[u8], is_escaped: impl Fn(char) -> bool) -> String {
     let mut text = String::new();
     for chunk in bytes.utf8_chunks() {
         for character in chunk.valid().chars() {
-            if character.is_control() || character == '\\' {
+            if is_escaped(character) {
                 text.extend(character.escape_default());
             } else {
                 text.push(character);
@@ -65,9 +101,6 @@ pub(super) fn pair(key: &[u8], value: &[u8], ttl_ms: Option<u64>) -> Value {
     object.into()
 }
 
-/// Key, value, and lifetime in milliseconds if it expires.
-pub(super) type Pair = (Vec<u8>, Vec<u8>, Option<u64>);
-
 /// A JSON object, and the first field that it has twice. A [`Map`] alone would keep the last value and say nothing.
 #[derive(Default)]
 struct Fields {
@@ -105,14 +138,14 @@ pub(super) fn parse_pair(line: &[u8]) -> Result<Pair, String> {
     let Fields { mut object, repeated } =
         serde_json::from_slice(line).map_err(|error| format!("not a JSON object in UTF-8: {error}"))?;
     if let Some(name) = repeated {
-        return Err(format!("`{name}` is given twice"));
+        return Err(format!("`{}` is given twice", escaped(name.as_bytes())));
     }
     let (key, value) = (take(&mut object, "key")?, take(&mut object, "value")?);
     let ttl_ms = match object.remove("ttl_ms") {
         None => None,
         Some(ttl_ms) => Some(ttl_ms.as_u64().ok_or("`ttl_ms` is not a number of milliseconds")?),
     };
-    match object.keys().next() {
+    match object.keys().next().map(|name| escaped(name.as_bytes())) {
         None => Ok((key, value, ttl_ms)),
         Some(unknown) => Err(format!(
             "`{unknown}` is unknown; a line has `key` and `value`, or `key_hex` and `value_hex`, and maybe `ttl_ms`"
@@ -126,10 +159,10 @@ mod tests {
 
     #[test]
     fn any_pair_comes_back_from_its_line() {
-        for key in [&b"k"[..], b"", b"\xff\x00\n", "schlüssel\n\t\"".as_bytes()] {
+        for key in [&b"k"[..], b"", b"\xff\x00\n", "schlüssel\n\t\"\u{202e}\u{9b}\u{e0041}".as_bytes()] {
             for (value, ttl_ms) in [(&b""[..], None), (b"v", Some(5)), (b"\x80", Some(u64::MAX))] {
-                let line = pair(key, value, ttl_ms).to_string();
-                assert!(!line.contains('\n'));
+                let line = json(&pair(key, value, ttl_ms));
+                assert!(!line.contains(['\n', '\u{202e}', '\u{9b}', '\u{e0041}']));
                 assert_eq!(parse_pair(line.as_bytes()), Ok((key.into(), value.into(), ttl_ms)), "{line}");
             }
         }
@@ -142,6 +175,7 @@ mod tests {
             ("[]", "not a JSON object"),
             (r#"{"value":"v"}"#, "neither `key` nor `key_hex`"),
             (r#"{"key":"k","value":"v","key":"l"}"#, "`key` is given twice"),
+            (r#"{"key":"k","value":"v","\u001b[2J":1}"#, r"`\u{1b}[2J` is unknown"),
             (r#"{"key":1,"value":"v"}"#, "not a string"),
             (r#"{"key":"k","key_hex":"00","value":"v"}"#, "both"),
             (r#"{"key_hex":"0","value":"v"}"#, "not hexadecimal"),
@@ -158,5 +192,10 @@ mod tests {
     fn no_bytes_break_a_line_or_the_terminal() {
         assert_eq!(escaped("blå".as_bytes()), "blå");
         assert_eq!(escaped(b"a\tb\n\x1b[31m\\\xff"), r"a\tb\n\u{1b}[31m\\\xff");
+        assert_eq!(
+            escaped("a\u{202e}\u{2066}\u{200b}\u{2028}b".as_bytes()),
+            r"a\u{202e}\u{2066}\u{200b}\u{2028}b"
+        );
+        assert_eq!(readable("C:\\é\n\t\r\x1b\u{202e}".as_bytes()), "C:\\é\n\t\\r\\u{1b}\\u{202e}");
     }
 }

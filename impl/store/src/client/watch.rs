@@ -25,21 +25,25 @@ const LARGE_SLOTS: usize = 256;
 const REQUESTS_MAX: usize = 8;
 const IN_FLIGHT_BYTES: usize = 384 * 1024;
 
-/// A stream of learnt commands, starting at a slot. Created by [`Client::watch`].
+/// How many requests to send at once, and how many slots apart. With one answer a round trip, a watch of a busy group would fall
+/// behind until the log is trimmed.
+pub(super) type Ahead = (usize, usize);
+pub(super) const ONE_REQUEST: Ahead = (1, 1);
+
+/// A stream of learnt commands, starting at a slot. Created by [`Client::watch`]. These are requests: what they did to the
+/// key-value store is told by a [`Watcher`](super::feed::Watcher).
 #[derive(Debug)]
 pub struct Watch {
     client: Client,
     next: Slot,
     events: VecDeque<Event>,
     idle: u32,
-    /// How many requests to send at once, and how many slots apart. With one answer a round trip, a watch of a busy group would
-    /// fall behind until the log is trimmed.
-    ahead: (usize, usize),
+    ahead: Ahead,
 }
 
 impl Watch {
     pub(super) fn new(client: Client, first: Slot) -> Self {
-        Self { client, next: first.max(Slot(1)), events: VecDeque::new(), idle: 0, ahead: (1, 1) }
+        Self { client, next: first.max(Slot(1)), events: VecDeque::new(), idle: 0, ahead: ONE_REQUEST }
     }
 
     /// The slot of the next event: where to resume.
@@ -71,39 +75,51 @@ impl Watch {
 
     fn ask(&mut self) -> Result<(), ClientError> {
         let whom = if self.idle < IDLE_ANSWERS_MAX { Whom::Any } else { Whom::Next };
-        let (requests, stride) = std::mem::replace(&mut self.ahead, (1, 1));
-        let asked = self.since(whom, self.next);
-        let later = (1..requests).map(|place| Slot(self.next.0.saturating_add((place * stride) as u64)));
-        let later: Vec<_> = later.map(|first| self.since(Whom::Any, first)).collect();
-        let events = asked.wait()?.map_err(|first| ClientError::Compacted { asked: self.next, first })?;
-        let is_idle = events.is_empty() && self.idle < IDLE_ANSWERS_MAX;
+        let asked =
+            fetch(self.client.clone(), whom, self.next, std::mem::replace(&mut self.ahead, ONE_REQUEST));
+        (self.events, self.ahead) = Pending::begin(asked).wait()?;
+        let is_idle = self.events.is_empty() && self.idle < IDLE_ANSWERS_MAX;
         self.idle = if is_idle { self.idle + 1 } else { 0 };
-        self.ahead = ahead(&events);
-        self.events = gapless(self.next, events);
-        for asked in later {
-            // What is missing or fails here is asked for again, and then reported.
-            let (Some(last), Ok(Ok(mut events))) = (self.events.back(), asked.wait()) else { break };
-            events.retain(|event| event.slot > last.slot);
-            self.events.extend(gapless(last.slot.next(), events));
-        }
         Ok(())
-    }
-
-    /// Asks for the events from `first` on. The inner error is the slot at which the log begins.
-    fn since(&self, whom: Whom, first: Slot) -> Pending<Result<Vec<Event>, Slot>> {
-        self.client.begin_at(whom, Operation::Since(first), |Completion { outcome, .. }| match outcome {
-            Outcome::Since(events) => Ok(Ok(events)),
-            Outcome::Compacted(first) => Ok(Err(first)),
-            other => Err(refused(&other)),
-        })
     }
 }
 
+/// The consecutive events from `next` on that a server has, and how to ask for those after them.
+pub(super) async fn fetch(
+    client: Client,
+    whom: Whom,
+    next: Slot,
+    (requests, stride): Ahead,
+) -> Result<(VecDeque<Event>, Ahead), ClientError> {
+    let asked = since(&client, whom, next);
+    let later = (1..requests).map(|place| Slot(next.0.saturating_add((place * stride) as u64)));
+    let later: Vec<_> = later.map(|first| since(&client, Whom::Any, first)).collect();
+    let events = asked.await?.map_err(|first| ClientError::Compacted { asked: next, first })?;
+    let (ahead, mut all) = (ahead(&events), gapless(next, events));
+    for asked in later {
+        // What is missing or fails here is asked for again, and then reported.
+        let Some(last) = all.back().map(|event| event.slot) else { break };
+        let Ok(Ok(mut events)) = asked.await else { break };
+        events.retain(|event| event.slot > last);
+        all.extend(gapless(last.next(), events));
+    }
+    Ok((all, ahead))
+}
+
+/// Asks for the events from `first` on. The inner error is the slot at which the log begins.
+fn since(client: &Client, whom: Whom, first: Slot) -> Pending<Result<Vec<Event>, Slot>> {
+    client.begin_at(whom, Operation::Since(first), |Completion { outcome, .. }| match outcome {
+        Outcome::Since(events) => Ok(Ok(events)),
+        Outcome::Compacted(first) => Ok(Err(first)),
+        other => Err(refused(&other)),
+    })
+}
+
 /// How many requests to send after this answer, and how many slots apart. They overlap a little, because commands differ in size.
-fn ahead(events: &[Event]) -> (usize, usize) {
+fn ahead(events: &[Event]) -> Ahead {
     let bytes: usize = events.iter().map(|event| event.command.size_bytes()).sum();
     if bytes < LARGE_BYTES && events.len() < LARGE_SLOTS {
-        return (1, 1);
+        return ONE_REQUEST;
     }
     ((IN_FLIGHT_BYTES / bytes.max(1)).clamp(1, REQUESTS_MAX), events.len() - events.len() / 8)
 }

@@ -2,6 +2,7 @@
 
 mod admission;
 mod machine;
+mod notes;
 mod observe;
 
 use std::collections::BTreeMap;
@@ -13,6 +14,7 @@ use spec::shard::GroupId;
 use super::control::RollCall;
 use super::dialect::Dialect;
 use super::holds::Holds;
+use super::journal::Journal;
 use super::lifetimes::{Ages, Lifetimes};
 use super::quota::{OverQuota, Quota};
 use super::recency::Recency;
@@ -54,6 +56,7 @@ pub struct Store {
     pub(super) holds: Holds,
     pub(super) recency: Recency,
     pub(super) views: Views,
+    pub(super) journal: Journal,
 }
 
 /// The records that some keys had, to roll back to.
@@ -208,13 +211,14 @@ impl Store {
     /// Sets a key's value. Returns whether the key existed.
     fn put(&mut self, slot: Slot, key: &[u8], value: &[u8], lifetime: Lifetime) -> bool {
         let (is_strict, mut existed, mut old_bytes) = (self.is_strict(), false, 0);
-        let Self { records, lifetimes, sharing, .. } = self;
+        let Self { records, lifetimes, sharing, journal, .. } = self;
         records.put(key, |old| {
             existed = old.is_some_and(|old| !(is_strict && is_expired(old, lifetimes, sharing)));
             old_bytes = old.map_or(0, pair_bytes);
             let mut end = old.and_then(Record::end);
             if let Some(over) = end.take_if(|_| !existed) {
                 lifetimes.remove(key, over);
+                journal.expired(key);
             }
             Record::new(key, value, (sharing.revision(slot), lifetimes.change(key, end, lifetime, slot)))
         });
@@ -224,7 +228,12 @@ impl Store {
 
     /// Removes a key. Returns whether it existed for clients.
     fn delete(&mut self, key: &[u8]) -> bool {
-        self.remove(key).is_some_and(|record| !self.is_expired(&record))
+        let Some(record) = self.remove(key) else { return false };
+        let is_expired = self.is_expired(&record);
+        if is_expired {
+            self.journal.expired(key);
+        }
+        !is_expired
     }
 
     pub(super) fn remove(&mut self, key: &[u8]) -> Option<Record> {
@@ -254,6 +263,7 @@ impl Store {
     }
 
     fn roll_back(&mut self, undo: Undo<'_>) {
+        self.journal.roll_back();
         for (key, record) in undo {
             match record {
                 Some(record) => self.insert(&record),
@@ -281,7 +291,9 @@ impl Store {
         let undo = if may_end_early { self.undo(written(steps)) } else { Undo::new() };
         let (mut outcomes, mut bytes) = (Vec::with_capacity(steps.len()), 0);
         for step in steps {
-            let outcome = self.skipped(slot, step, dialect).unwrap_or_else(|| self.carry_out(slot, step));
+            let outcome = self
+                .skipped(slot, step, dialect)
+                .unwrap_or_else(|| self.carry_out_noted(slot, outcomes.len(), step));
             bytes += size(&outcome);
             if bytes > READ_BYTES_MAX {
                 self.roll_back(undo);
@@ -342,7 +354,7 @@ impl Store {
     /// Runs steps that were tried out. They must have the outcomes that their client was told, also if a key has expired since.
     pub(super) fn commit(&mut self, slot: Slot, steps: &[Step]) {
         let quota = self.quota.take(); // So the store is not strict meanwhile.
-        steps.iter().for_each(|step| _ = self.carry_out(slot, step));
+        steps.iter().enumerate().for_each(|(place, step)| _ = self.carry_out_noted(slot, place, step));
         self.quota = quota;
     }
 
@@ -436,7 +448,7 @@ impl Store {
             let end = self.records.get(key.as_ref()).and_then(Record::end);
             let is_over = end.is_some_and(|end| self.lifetimes.is_over(end));
             if is_over && !self.sharing.is_locked(key.as_ref()) {
-                self.remove(key.as_ref());
+                self.expire(key.as_ref());
             }
         }
         self.note_overdue();

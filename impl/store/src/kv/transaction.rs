@@ -37,7 +37,7 @@ impl Store {
         let mut keys = BTreeMap::<Partition, BTreeSet<Vec<u8>>>::new();
         for key in guards.iter().map(|guard| &guard.key).chain(steps.iter().map(|step| &step.key)) {
             if self.records.get(key).is_some_and(|record| self.is_expired(record)) {
-                self.remove(key); // The lock would bring it back.
+                self.expire(key); // The lock would bring it back.
             }
             keys.entry(self.sharing.partition(key)).or_default().insert(key.clone());
         }
@@ -89,6 +89,7 @@ impl Store {
             false => (commit, shard.finish(id, commit)),
         };
         if let Some(part) = part {
+            self.journal.commit(id, &part, self.sharing.shard.group());
             if !part.moves.is_empty() {
                 self.remove_moved(&part);
                 self.sharing.version = slot;
@@ -137,7 +138,7 @@ impl Store {
         } else {
             Vec::new()
         };
-        keys.iter().for_each(|key| _ = self.remove(key));
+        keys.iter().for_each(|key| self.hand_over(key));
     }
 }
 

@@ -2,7 +2,7 @@
 
 use std::any::Any;
 
-use leasehold_engine::state_machine::{Frozen, Loader, NotASnapshot, StateMachine};
+use leasehold_engine::state_machine::{AppliedLog, Frozen, Loader, NotASnapshot, StateMachine};
 use spec::shard::GroupId;
 use spec::{LocalTime, ServerId, Slot};
 
@@ -41,6 +41,14 @@ impl StateMachine for Store {
         }
     }
 
+    fn apply_with_notes(&mut self, slot: Slot, update: &[u8], notes: &mut Vec<u8>) -> Vec<u8> {
+        self.apply_noted(slot, update, notes)
+    }
+
+    fn query_log(&self, query: &[u8], log: &dyn AppliedLog) -> Option<Vec<u8>> {
+        self.answer_feed(query, log)
+    }
+
     fn founded(&self) -> &[Vec<u8>] {
         &self.sharing.founded
     }
@@ -50,16 +58,13 @@ impl StateMachine for Store {
     }
 
     fn was_refused(&self, result: &[u8]) -> bool {
-        // Without other groups and holds only the quota refuses, and no longer result needs decoding.
-        if self.sharing.shard.is_whole() && self.holds.is_empty() && result.len() != 2 {
+        // Without other groups and holds only limits refuse, and no longer result needs decoding.
+        if self.sharing.shard.is_whole() && self.holds.is_empty() && result.len() > 2 {
             return false;
         }
         matches!(
             Trailer::split(result),
-            Some(
-                (Reply::Locked { .. } | Reply::Elsewhere { .. } | Reply::Apart { .. }, _)
-                    | (_, Some(Trailer::OverQuota))
-            )
+            Some((Reply::Locked { .. } | Reply::Elsewhere { .. } | Reply::Apart { .. } | Reply::TooMuch, _))
         )
     }
 

@@ -1,0 +1,156 @@
+//! Brings a feed to a consistent cut: slots at which no transaction and no move is half done.
+//!
+//! With one group any slot is a cut. Several are frozen for a moment, which gives slots that were all the latest at once. A client
+//! that may not write, or finds nobody writing, instead reads on in each group that lacks its part of a transaction. That cut is
+//! a state that the store really had if no group was written since; otherwise independent writes may be seen out of order.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use spec::Slot;
+use spec::shard::TransactionId;
+
+use super::error::FeedError;
+use super::merge::Merge;
+use super::start::{Slots, ask};
+use crate::client::ClientError;
+use crate::client::store::Frozen;
+use crate::kv::effect::Applied;
+use crate::kv::router::Groups;
+use crate::kv::{Question, Reply};
+
+const ATTEMPTS_MAX: u32 = 20;
+/// The attempt from which a client that may not freeze is content with a cut that is not simultaneous.
+const CONTENT_FROM: u32 = 2;
+/// How many slots one attempt reads on, before it takes transactions to overlap without end.
+const SLOTS_MAX: u32 = 20_000;
+/// How often to ask whether transactions have ended.
+const PAUSE: Duration = Duration::from_millis(5);
+
+#[derive(Debug, Default)]
+pub(super) struct Cutter {
+    /// Whether the servers have refused a freeze.
+    is_read_only: bool,
+    /// Whether the transactions that were under way when the feed began are dealt with.
+    is_past_start: bool,
+}
+
+impl Cutter {
+    /// Gives `sink` everything up to a cut that is later than the call. Returns whether the cut is simultaneous.
+    pub(super) async fn reach<E: From<FeedError>>(
+        &mut self,
+        merge: &mut Merge,
+        sink: &mut impl FnMut(Applied) -> Result<(), E>,
+    ) -> Result<bool, E> {
+        for attempt in 0..ATTEMPTS_MAX {
+            merge.catch_up(sink).await?;
+            if merge.slots().len() == 1 {
+                return Ok(true);
+            }
+            let writes = merge.writes();
+            merge.catch_up(sink).await?;
+            if (self.is_read_only || merge.writes() == writes)
+                && self.complete_transactions(merge, sink).await?
+            {
+                let is_simultaneous = merge.is_still().await?;
+                if is_simultaneous || (self.is_read_only && attempt >= CONTENT_FROM) {
+                    return Ok(is_simultaneous);
+                }
+            }
+            let Some(frozen) = self.freeze(merge).await? else { continue };
+            let cut = frozen.slots().clone();
+            if merge.client().store().thaw(frozen).await.map_err(FeedError::from)? {
+                follow_to(merge, &cut, sink).await?;
+                return Ok(true);
+            }
+        }
+        Err(FeedError::TooBusy.into())
+    }
+
+    /// Freezes all groups; none if this client may not.
+    pub(super) async fn freeze(&mut self, merge: &Merge) -> Result<Option<Frozen>, FeedError> {
+        if self.is_read_only {
+            return Ok(None);
+        }
+        let frozen = merge.client().store().freeze().await;
+        self.is_read_only = matches!(frozen, Err(ClientError::Forbidden));
+        Ok(if self.is_read_only { None } else { Some(frozen?) })
+    }
+
+    /// Reads on until no transaction is split. Returns false if it gives up.
+    async fn complete_transactions<E: From<FeedError>>(
+        &mut self,
+        merge: &mut Merge,
+        sink: &mut impl FnMut(Applied) -> Result<(), E>,
+    ) -> Result<bool, E> {
+        // After a failure this is done again, which also forgets a transaction that names a group where it never was.
+        if !std::mem::take(&mut self.is_past_start) && !pass_start(merge, sink).await? {
+            return Ok(false);
+        }
+        for _ in 0..SLOTS_MAX {
+            let next = match merge.lagging() {
+                Some(group) => merge.next_for(group, Slot::LAST, None).await?,
+                // A group that was removed meanwhile is read to its end.
+                None => match merge.next_until(&Slots::new(), None).await? {
+                    None => {
+                        self.is_past_start = true;
+                        return Ok(true);
+                    }
+                    next => next,
+                },
+            };
+            next.map(&mut *sink).transpose()?;
+        }
+        Ok(false)
+    }
+}
+
+/// Gives `sink` everything up to the slots of a freeze.
+pub(super) async fn follow_to<E: From<FeedError>>(
+    merge: &mut Merge,
+    cut: &Slots,
+    sink: &mut impl FnMut(Applied) -> Result<(), E>,
+) -> Result<(), E> {
+    while let Some(applied) = merge.next_until(cut, Some(cut)).await? {
+        sink(applied)?;
+    }
+    Ok(())
+}
+
+/// Reads past the transactions that had committed in some groups before the feed began, and so cannot be seen whole. Returns false
+/// if one of them does not end in time.
+async fn pass_start<E: From<FeedError>>(
+    merge: &mut Merge,
+    sink: &mut impl FnMut(Applied) -> Result<(), E>,
+) -> Result<bool, E> {
+    // A transaction that has committed anywhere is prepared or has ended in all its groups.
+    let (mut early, mut waited) = (prepared(merge).await?, Duration::ZERO);
+    while !early.is_empty() {
+        if waited >= merge.client().timeout() {
+            return Ok(false);
+        }
+        merge.client().pause(PAUSE).await;
+        waited += PAUSE;
+        early = &early & &prepared(merge).await?;
+    }
+    merge.catch_up(sink).await?;
+    let split = merge.split();
+    merge.catch_up(sink).await?; // Now all their groups are known.
+    let unfinished = prepared(merge).await?;
+    merge.catch_up(sink).await?;
+    split.difference(&unfinished).for_each(|&id| merge.forget(id));
+    Ok(true)
+}
+
+/// The transactions that are prepared in any group.
+async fn prepared(merge: &Merge) -> Result<BTreeSet<TransactionId>, FeedError> {
+    let mut all = BTreeSet::new();
+    for group in merge.slots().into_keys() {
+        match ask(&merge.client().in_group(group), &Question::Unfinished).await {
+            Ok((_, Reply::Unfinished { prepared, .. })) => all.extend(prepared.into_iter().map(|(id, _)| id)),
+            Err(ClientError::Removed(_)) => {}
+            other => return Err(other.err().unwrap_or(ClientError::Unexpected).into()),
+        }
+    }
+    Ok(all)
+}

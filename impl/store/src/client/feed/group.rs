@@ -1,0 +1,247 @@
+//! One group's feed: its slots' effects in order, without gaps, from whichever server has them.
+
+use std::collections::VecDeque;
+use std::time::Duration;
+
+use spec::Slot;
+use spec::shard::GroupId;
+
+use super::error::FeedError;
+use super::requests::Requests;
+use crate::client::multiplexer::Whom;
+use crate::client::{Client, ClientError, Operation, value};
+use crate::kv::effect::{Applied, Effect, Kind};
+use crate::kv::feed::{Answer, Piece, Query};
+use crate::kv::router::Groups;
+
+/// The slot before the first that can change a key, in a group that was added: that one holds its members.
+pub(super) const FOUNDED: Slot = Slot(1);
+/// Empty answers before another server is asked, in case this one is cut off from the others.
+const IDLE_ANSWERS_MAX: u32 = 16;
+/// How many servers are asked for notes that one lacks. Each has them from its own latest snapshots on.
+const SERVERS_ASKED: usize = 5;
+/// How many answers are taken from servers that make no notes, before looking for an upgraded one again.
+const ANSWERS_WITHOUT_NOTES: u32 = 64;
+/// The first and the longest wait for a server that has not learnt a chosen slot yet.
+const PAUSE: Duration = Duration::from_millis(1);
+const PAUSE_MAX: Duration = Duration::from_millis(20);
+/// About the most that is read ahead of the reader.
+const AHEAD_BYTES: usize = 4 << 20;
+
+#[derive(Debug)]
+pub(super) struct GroupFeed {
+    group: GroupId,
+    client: Client,
+    prefix: Vec<u8>,
+    /// The last slot that the reader has passed, and the last that was fetched.
+    taken: Slot,
+    fetched: Slot,
+    /// The slots between them that did anything, and about how much memory they take.
+    buffer: VecDeque<Applied>,
+    buffer_bytes: usize,
+    /// The beginning of the next slot, if it did not fit an answer.
+    partial: Vec<u8>,
+    idle: u32,
+    /// While no server has notes: the reader of requests, and how many answers it has read.
+    requests: Option<(Requests, u32)>,
+    /// If the group is known to be removed: its last slot that changed a key.
+    end: Option<Slot>,
+    /// Whether the reader can do without the last changes of a removed group.
+    may_skip_end: bool,
+}
+
+impl GroupFeed {
+    /// The effects on keys with a prefix, after a slot.
+    pub(super) fn after(
+        slot: Slot,
+        client: &Client,
+        group: GroupId,
+        prefix: &[u8],
+        may_skip_end: bool,
+    ) -> Self {
+        Self {
+            group,
+            client: client.in_group(group),
+            prefix: prefix.to_vec(),
+            taken: slot,
+            fetched: slot,
+            buffer: VecDeque::new(),
+            buffer_bytes: 0,
+            partial: Vec::new(),
+            idle: 0,
+            requests: None,
+            end: None,
+            may_skip_end,
+        }
+    }
+
+    pub(super) fn taken(&self) -> Slot {
+        self.taken
+    }
+
+    pub(super) fn fetched(&self) -> Slot {
+        self.fetched
+    }
+
+    pub(super) fn end(&self) -> Option<Slot> {
+        self.end
+    }
+
+    pub(super) fn set_end(&mut self, end: Slot) {
+        self.end = Some(end);
+    }
+
+    /// Whether the reader has passed this slot, or all that the group has.
+    pub(super) fn has_passed(&self, slot: Slot) -> bool {
+        self.taken >= self.within(slot)
+    }
+
+    fn within(&self, slot: Slot) -> Slot {
+        self.end.map_or(slot, |end| end.min(slot))
+    }
+
+    /// The slots that were fetched and not taken yet.
+    pub(super) fn ahead(&self) -> impl Iterator<Item = &Applied> {
+        self.buffer.iter()
+    }
+
+    pub(super) fn take(&mut self) -> Option<Applied> {
+        let applied = self.buffer.pop_front()?;
+        (self.taken, self.buffer_bytes) = (applied.slot, self.buffer_bytes - bytes_of(&applied));
+        Some(applied)
+    }
+
+    /// Waits until a slot up to `limit`, which is chosen, can be taken. If there is none, passes `limit` and returns false.
+    pub(super) async fn load(&mut self, limit: Slot) -> Result<bool, FeedError> {
+        while self.buffer.is_empty() && self.fetched < self.within(limit) {
+            self.fetch_chosen().await?;
+        }
+        let is_there = self.buffer.front().is_some_and(|next| next.slot <= self.within(limit));
+        if !is_there {
+            self.taken = self.taken.max(self.within(limit));
+        }
+        Ok(is_there)
+    }
+
+    /// Fetches up to `limit`, which is chosen. Returns false if that is too far ahead of the reader.
+    pub(super) async fn look_ahead(&mut self, limit: Slot) -> Result<bool, FeedError> {
+        while self.fetched < self.within(limit) {
+            if self.buffer_bytes >= AHEAD_BYTES {
+                return Ok(false);
+            }
+            self.fetch_chosen().await?;
+        }
+        Ok(true)
+    }
+
+    /// Fetches what one answer holds, unless enough is waiting for the reader. Returns whether there was anything new.
+    pub(super) async fn poll(&mut self) -> Result<bool, FeedError> {
+        if self.buffer_bytes >= AHEAD_BYTES || self.end.is_some_and(|end| self.fetched >= end) {
+            return Ok(false);
+        }
+        let whom = if self.idle < IDLE_ANSWERS_MAX { Whom::Any } else { Whom::Next };
+        let is_news = self.fetch(whom).await?;
+        self.idle = if is_news || self.idle == IDLE_ANSWERS_MAX { 0 } else { self.idle + 1 };
+        Ok(is_news)
+    }
+
+    /// Asks one server after the other until there is something new.
+    async fn fetch_chosen(&mut self) -> Result<(), FeedError> {
+        let (mut whom, mut pause, mut waited) = (Whom::Any, PAUSE, Duration::ZERO);
+        while !self.fetch(whom).await? {
+            if waited >= self.client.timeout() {
+                return Err(self.client.late().into());
+            }
+            self.client.pause(pause).await;
+            (whom, waited, pause) = (Whom::Next, waited + pause, (2 * pause).min(PAUSE_MAX));
+        }
+        Ok(())
+    }
+
+    async fn fetch(&mut self, whom: Whom) -> Result<bool, FeedError> {
+        match self.fetch_from(whom).await {
+            Err(FeedError::Client(ClientError::Removed(end))) => {
+                self.end = Some(end);
+                if self.fetched < end && !self.may_skip_end {
+                    return Err(FeedError::Removed(self.group));
+                }
+                self.fetched = self.fetched.max(end);
+                Ok(true)
+            }
+            Err(FeedError::Client(ClientError::Compacted { asked, first })) => {
+                Err(FeedError::Trimmed { group: self.group, asked, first })
+            }
+            other => other,
+        }
+    }
+
+    async fn fetch_from(&mut self, mut whom: Whom) -> Result<bool, FeedError> {
+        // Taken, so that it is not used again after an error.
+        let (requests, next) = (self.requests.take(), self.fetched.next());
+        if requests.as_ref().is_none_or(|(_, answers)| answers.is_multiple_of(ANSWERS_WITHOUT_NOTES)) {
+            let query = Query::Effects { first: next, offset: self.partial.len() }.encode();
+            let (mut first_kept, mut is_any_earlier_release) = (Slot::LAST, false);
+            for _ in 0..SERVERS_ASKED {
+                let asked = self.client.begin_at(whom, Operation::ReadStale(query.as_slice().into()), value);
+                match Answer::decode(&asked.await?.value) {
+                    Some(Answer::Effects { pieces, last }) => return self.add_pieces(pieces, last),
+                    Some(Answer::Trimmed(first)) => first_kept = first_kept.min(first),
+                    Some(Answer::Page { .. }) => return Err(ClientError::Unexpected.into()),
+                    None => is_any_earlier_release = true,
+                }
+                whom = Whom::Next;
+            }
+            if !is_any_earlier_release {
+                return Err(FeedError::Trimmed { group: self.group, asked: next, first: first_kept });
+            }
+            self.partial.clear();
+        }
+        let (mut requests, answers) = requests.unwrap_or_else(|| (Requests::new(self.group, next), 0));
+        for applied in requests.read(&self.client, whom, next).await? {
+            self.push(applied);
+        }
+        self.requests = Some((requests, answers.wrapping_add(1)));
+        Ok(self.fetched >= next)
+    }
+
+    fn add_pieces(&mut self, pieces: Vec<Piece>, last: Slot) -> Result<bool, FeedError> {
+        let is_news = !pieces.is_empty() || last > self.fetched;
+        for Piece { slot, update_bytes, bytes } in pieces {
+            if self.partial.is_empty() {
+                self.partial = bytes;
+            } else {
+                self.partial.extend(bytes);
+            }
+            if slot > last {
+                break;
+            }
+            let whole = std::mem::take(&mut self.partial);
+            let parts = whole.split_at_checked(update_bytes);
+            let applied = parts.and_then(|(update, notes)| Applied::decode(self.group, slot, update, notes));
+            self.push(applied.ok_or(ClientError::Unexpected)?);
+        }
+        self.fetched = self.fetched.max(last);
+        Ok(is_news)
+    }
+
+    fn push(&mut self, mut applied: Applied) {
+        self.fetched = applied.slot;
+        applied.effects.retain(|effect| effect.key.starts_with(&self.prefix));
+        if !applied.effects.is_empty() || applied.commit.is_some() || applied.regroup.is_some() {
+            self.buffer_bytes += bytes_of(&applied);
+            self.buffer.push_back(applied);
+        }
+    }
+}
+
+/// About how much memory a slot takes.
+fn bytes_of(applied: &Applied) -> usize {
+    let of_effect = |effect: &Effect| match &effect.kind {
+        Kind::Put(value) | Kind::Arrive(value) | Kind::Append { tail: value, .. } => {
+            effect.key.len() + value.len()
+        }
+        _ => effect.key.len(),
+    };
+    let own = size_of::<Applied>() + applied.effects.capacity() * size_of::<Effect>();
+    own + applied.effects.iter().map(of_effect).sum::<usize>()
+}

@@ -1,0 +1,100 @@
+//! Follows the store's changes in all groups.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use spec::Slot;
+use spec::shard::GroupId;
+
+use super::cut::Cutter;
+use super::error::FeedError;
+use super::merge::{Merge, Purpose};
+use super::start::Start;
+use crate::client::Client;
+use crate::kv::effect::Applied;
+use crate::kv::router::Groups;
+
+/// How long to wait when no group has anything new.
+const REST: Duration = Duration::from_millis(20);
+/// The longest that one call waits for the next moment.
+const WAIT_MAX: Duration = Duration::from_millis(100);
+
+/// Reports every effect on the keys with a prefix, once, across fail-overs, moves, and groups that come and go.
+///
+/// Each key's changes are in order, and so are each group's. A transaction across groups is reported once for each of them.
+#[derive(Debug)]
+pub struct Watcher {
+    merge: Merge,
+    cutter: Cutter,
+    /// The interval between moments, and how much of it has passed.
+    moments: Option<(Duration, Duration)>,
+}
+
+/// A point in a watch at which no transaction is half reported.
+#[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct Moment {
+    /// The last slot that was reported of each group.
+    pub slots: BTreeMap<GroupId, Slot>,
+    /// Whether the store really had this state. If not, the groups are seen at slightly different times: that happens if they are
+    /// being written and the client's key may only read, so that it cannot pause them.
+    pub is_simultaneous: bool,
+}
+
+impl Watcher {
+    /// Begins a watch. With `moments` it advances from one [`Moment`] to the next at that interval, and [`Start::Now`] is one.
+    ///
+    /// # Errors
+    /// If `start` does not fit the cluster, or a group does not answer.
+    pub async fn begin(
+        client: &Client,
+        prefix: &[u8],
+        start: Start,
+        moments: Option<Duration>,
+    ) -> Result<Self, FeedError> {
+        let (mut merge, mut cutter) =
+            (Merge::begin(client, prefix, &start, Purpose::Watch).await?, Cutter::default());
+        if moments.is_some() && start == Start::Now {
+            cutter.reach(&mut merge, &mut |_| Ok::<_, FeedError>(())).await?;
+        }
+        Ok(Self { merge, cutter, moments: moments.map(|every| (every, Duration::ZERO)) })
+    }
+
+    /// Where another watch would go on: after the last slot that was given to a sink.
+    #[must_use]
+    pub fn resume(&self) -> Start {
+        self.merge.resume()
+    }
+
+    /// Gives `sink` the next slots that had effects, or waits briefly if there are none. Returns the moment that it has reached, if
+    /// any. Call it in a loop.
+    ///
+    /// # Errors
+    /// The sink's, or a [`FeedError`]. The watch may be continued after any, and skips nothing.
+    pub async fn advance<E: From<FeedError>>(
+        &mut self,
+        sink: &mut impl FnMut(Applied) -> Result<(), E>,
+    ) -> Result<Option<Moment>, E> {
+        let sink = &mut |applied: Applied| if applied.effects.is_empty() { Ok(()) } else { sink(applied) };
+        let Some((every, waited)) = &mut self.moments else {
+            let (is_news, fetched) = self.merge.poll().await?;
+            while let Some(applied) = self.merge.next_until(&fetched, None).await? {
+                sink(applied)?;
+            }
+            if !is_news {
+                self.merge.client().pause(REST).await;
+            }
+            return Ok(None);
+        };
+        let wait = every.saturating_sub(*waited).min(WAIT_MAX);
+        self.merge.client().pause(wait).await;
+        *waited += wait;
+        if waited < every {
+            self.merge.poll().await?; // A group that is being removed answers only for another second.
+            return Ok(None);
+        }
+        *waited = Duration::ZERO;
+        let is_simultaneous = self.cutter.reach(&mut self.merge, sink).await?;
+        Ok(Some(Moment { slots: self.merge.slots(), is_simultaneous }))
+    }
+}

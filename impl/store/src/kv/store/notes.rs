@@ -1,0 +1,141 @@
+//! How a store fills its [`Journal`], and serves the change feed from the notes.
+
+use std::ops::Bound;
+
+use leasehold_engine::state_machine::{AppliedLog, StateMachine};
+use spec::Slot;
+
+use super::{ENTRY_BYTES, Store};
+use crate::kv::feed::{ANSWER_BYTES, Answer, Query, Shape, effects_from};
+use crate::kv::journal::{Journal, Note, Origin, Regroup};
+use crate::kv::record::Record;
+use crate::kv::request::{Action, Change, Key, Lifetime, Step};
+use crate::kv::{Entry, Outcome, Reply};
+
+/// A longer result holds a value, so it is not that of a change which was carried out.
+const DONE_BYTES_MAX: usize = 16;
+
+impl Store {
+    pub(super) fn apply_noted(&mut self, slot: Slot, update: &[u8], notes: &mut Vec<u8>) -> Vec<u8> {
+        let shape = Shape::of(update);
+        let origin = if shape == Shape::Transaction { Origin::Update } else { Origin::Prepared };
+        let (founded, removed) = (self.founded().len(), self.removed().len());
+        self.journal = Journal::begin(std::mem::take(notes), origin);
+        let result = self.apply(slot, update);
+        let mut journal = std::mem::take(&mut self.journal);
+        if shape == Shape::Single && is_done(&result) {
+            journal.add(&Note::Single { lives_ms: self.lives_after_single(update) });
+        }
+        for key in journal.take_arrived() {
+            journal.add(&self.records.get(&key).map_or(Note::Left(Key(&key)), |record| Note::Arrived {
+                key: Key(&key),
+                value: Key(record.value()),
+                lives_ms: self.lives(record),
+            }));
+        }
+        for group in (self.sharing.shard.initial_groups()..).take(self.founded().len()).skip(founded) {
+            journal.add(&Note::Regroup(Regroup::Founded(group)));
+        }
+        for &(group, last) in self.removed().iter().skip(removed) {
+            journal.add(&Note::Regroup(Regroup::Removed(group, last)));
+        }
+        if !journal.is_empty() && self.sharing.revision(slot) != slot {
+            journal.add(&Note::Revision(self.sharing.revision(slot)));
+        }
+        *notes = journal.into_notes();
+        result
+    }
+
+    /// Runs the step at this place of its transaction, and notes it if it has changed its key.
+    pub(super) fn carry_out_noted<B: AsRef<[u8]>>(
+        &mut self,
+        slot: Slot,
+        place: usize,
+        step: &Step<B>,
+    ) -> Outcome {
+        let (outcome, key) = (self.carry_out(slot, step), step.key.as_ref());
+        let Some(origin) = self.journal.origin() else { return outcome };
+        let number = match outcome {
+            Outcome::Done => None,
+            Outcome::Number(number) => Some(number),
+            _ => return outcome,
+        };
+        let lives_ms = match step.action {
+            Action::Delete | Action::Put { lifetime: Lifetime::Endless, .. } => None,
+            _ => self.lives_of(key),
+        };
+        match origin {
+            Origin::Update => self.journal.add(&Note::Step { place, number, lives_ms }),
+            Origin::Prepared => self.journal.push(&Note::Copied { step, number, lives_ms }),
+            Origin::Move => self.journal.arrived(key),
+        }
+        outcome
+    }
+
+    /// Removes a key whose time is up, whatever becomes of the rest of the update.
+    pub(in crate::kv) fn expire(&mut self, key: &[u8]) {
+        self.remove(key);
+        self.journal.expired(key);
+        self.journal.keep();
+    }
+
+    /// Removes a key that is another group's from now on.
+    pub(in crate::kv) fn hand_over(&mut self, key: &[u8]) {
+        if self.remove(key).is_some() {
+            self.journal.add(&Note::Left(Key(key)));
+        }
+    }
+
+    fn lives(&self, record: &Record) -> Option<u64> {
+        record.end().map(|end| self.lifetimes.left(end))
+    }
+
+    /// Looks the key up only if any key expires.
+    fn lives_of(&self, key: &[u8]) -> Option<u64> {
+        if self.lifetimes.is_empty() { None } else { self.lives(self.records.get(key)?) }
+    }
+
+    /// Of the changes of one key, only a swap leaves it a lifetime.
+    fn lives_after_single(&self, update: &[u8]) -> Option<u64> {
+        if self.lifetimes.is_empty() {
+            return None;
+        }
+        let Change::<&[u8]>::Swap { key, .. } = postcard::from_bytes(update).ok()? else { return None };
+        self.lives_of(key)
+    }
+
+    pub(super) fn answer_feed(&self, query: &[u8], log: &dyn AppliedLog) -> Option<Vec<u8>> {
+        let answer = match Query::decode(query)? {
+            Query::Effects { first, offset } => effects_from(log, first, offset),
+            Query::Page { prefix, after } => self.records_after(prefix, after, log.last()),
+        };
+        Some(answer.encode())
+    }
+
+    /// A page of the records as they are, locked or not: a reader that follows the notes learns what becomes of them.
+    fn records_after(&self, prefix: &[u8], after: Option<&[u8]>, slot: Slot) -> Answer {
+        let from = after.filter(|after| *after >= prefix).map_or(Bound::Included(prefix), Bound::Excluded);
+        let (mut entries, mut bytes, mut more) = (Vec::new(), 0, false);
+        for record in self.records.from(from).take_while(|record| record.key().starts_with(prefix)) {
+            bytes += record.key().len() + record.value().len() + ENTRY_BYTES;
+            more = bytes > ANSWER_BYTES / 2 && !entries.is_empty();
+            if more {
+                break;
+            }
+            let entry = Entry { lives_ms: self.lives(record), ..self.entry(record, true) };
+            entries.push((Key(record.key().to_vec()), entry));
+        }
+        Answer::Page { entries, more, revision: self.sharing.revision(slot) }
+    }
+}
+
+fn is_done(result: &[u8]) -> bool {
+    result.len() <= DONE_BYTES_MAX
+        && matches!(
+            Reply::decode(result),
+            Ok(Reply::Created | Reply::Replaced | Reply::Deleted | Reply::Swapped)
+        )
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,410 @@
+//! The change feed and its readers, while keys move and groups come and go: exports, watches, stale reads and `refound`.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::future::{Future, poll_fn};
+use std::io::Write;
+use std::path::Path;
+use std::pin::pin;
+use std::process::{Command, Stdio};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::thread;
+use std::time::Duration;
+
+use leasehold::client::feed::{Applied, FeedError, Kind, Start, Watcher, export};
+use leasehold::client::{Client, REQUEST_BYTES_MAX, StoreClient};
+use leasehold::config::NodeConfig;
+use leasehold::kv::{Action, Change, Condition, Lifetime, Reply, Step, Store, partition_of};
+use leasehold::node::Node;
+use leasehold::pending::wait;
+use leasehold::spec::Slot;
+use leasehold::spec::shard::{GroupId, Move};
+use leasehold::testbed::{FreshKeys, free_addresses};
+use leasehold::{StateMachine, data};
+use leasehold_transport::{Entropy, PrivateKey};
+use serde_json::{Value, json};
+use tempfile::TempDir;
+
+use crate::support::{PROGRAM, connect};
+
+type Pairs = BTreeMap<String, String>;
+
+/// A server in this process, with a key for an operator and one that may only read.
+struct Server {
+    node: Option<Node>,
+    config: NodeConfig,
+    client: Client,
+    store: StoreClient,
+    directory: TempDir,
+}
+
+/// A store that makes no notes, as those of earlier releases.
+struct WithoutNotes(Store);
+
+impl StateMachine for WithoutNotes {
+    fn apply(&mut self, slot: Slot, update: &[u8]) -> Vec<u8> {
+        self.0.apply(slot, update)
+    }
+
+    fn query(&self, query: &[u8]) -> Vec<u8> {
+        self.0.query(query)
+    }
+
+    fn was_refused(&self, result: &[u8]) -> bool {
+        self.0.was_refused(result)
+    }
+}
+
+impl Server {
+    fn start(groups: u16) -> Self {
+        Self::start_with(groups, |store| store)
+    }
+
+    fn start_with<S: StateMachine + Send + 'static>(groups: u16, machine: fn(Store) -> S) -> Self {
+        let directory = tempfile::tempdir().unwrap();
+        let (keys, reader) = (
+            FreshKeys::write(directory.path(), 1, "ann").unwrap(),
+            PrivateKey::generate(&mut Entropy::system()),
+        );
+        reader.save(&directory.path().join("reader.key")).unwrap();
+        let shared = format!("servers = {}\ngroups = {groups}\n", json!(free_addresses(1).unwrap()));
+        let bob =
+            format!("[[clients]]\nname = \"bob\"\nkey = \"{}\"\nrole = \"read-only\"\n", reader.public());
+        let own = format!("server = 0\ndata = \"data\"\nlease_ms = 150\n{shared}{}{bob}", keys.settings(0));
+        fs::write(directory.path().join("0.toml"), own).unwrap();
+        fs::write(directory.path().join("client.toml"), shared + &keys.client_settings()).unwrap();
+        let config = NodeConfig::load(&directory.path().join("0.toml")).unwrap();
+        data::init(&config).unwrap();
+        let node =
+            Node::start_groups(&config, move |group| machine(Store::shard(group, groups)), |_| {}).unwrap();
+        let client = connect(&config.destination(Some(&keys.client())).unwrap());
+        Self { node: Some(node), config, store: client.store(), client, directory }
+    }
+
+    fn reader(&self) -> Client {
+        connect(&self.config.destination(Some(&self.directory.path().join("reader.key"))).unwrap())
+    }
+
+    /// Runs `leasehold kv`. Returns its exit code, standard output and standard error.
+    fn kv(&self, line: &str, input: &str) -> (i32, String, String) {
+        let start = ["kv", "--timeout-ms", "60000", "--config", "client.toml"];
+        run(self.directory.path(), start.into_iter().chain(line.split(' ')), input)
+    }
+
+    /// The lines of a watch that ends by itself, and where it says to resume.
+    fn watch(&self, options: &str) -> (Vec<Value>, String) {
+        let (code, out, said) = self.kv(&format!("watch {options}"), "");
+        assert_eq!(code, 0, "{said}");
+        let resume = said.split("resume with --from ").nth(1).unwrap().trim().into();
+        (out.lines().map(|line| serde_json::from_str(line).unwrap()).collect(), resume)
+    }
+
+    fn put(&self, key: &str, value: &str) {
+        self.store.put(key, value).wait().unwrap();
+    }
+
+    fn add_group(&self) -> GroupId {
+        self.store.add_group(None).wait().unwrap().unwrap()
+    }
+
+    /// Moves the partitions that `is_moved` picks to a group.
+    fn move_to(&self, to: GroupId, is_moved: impl Fn(u16) -> bool) {
+        loop {
+            let owners = self.store.partitions().wait().unwrap();
+            let left: Vec<_> =
+                (0..).zip(owners).filter(|&(partition, from)| from != to && is_moved(partition)).collect();
+            let Some(&(_, from)) = left.first() else { return };
+            let partitions = left.iter().filter(|it| it.1 == from).map(|it| it.0).take(1024).collect();
+            self.store.move_partitions(partitions, Move { from, to }).wait().unwrap();
+        }
+    }
+
+    /// Writes the keys `000000` and up.
+    fn fill(&self, keys: usize, value: &str) -> Pairs {
+        let pairs: Pairs = (0..keys).map(|key| (format!("{key:06}"), value.into())).collect();
+        let steps: Vec<_> = pairs.iter().map(|(key, value)| set(key, value)).collect();
+        steps.chunks(200).for_each(|steps| _ = self.store.steps(steps.to_vec()).wait().unwrap());
+        pairs
+    }
+}
+
+fn run<'a>(directory: &Path, words: impl IntoIterator<Item = &'a str>, input: &str) -> (i32, String, String) {
+    let mut command = Command::new(PROGRAM);
+    command
+        .args(words)
+        .current_dir(directory)
+        .stdin(Stdio::piped())
+        .stdout(Stdio::piped())
+        .stderr(Stdio::piped());
+    let mut child = command.spawn().unwrap();
+    child.stdin.take().unwrap().write_all(input.as_bytes()).unwrap();
+    let output = child.wait_with_output().unwrap();
+    let [out, said] = [output.stdout, output.stderr].map(|bytes| String::from_utf8(bytes).unwrap());
+    (output.status.code().unwrap(), out, said)
+}
+
+fn set(key: &str, value: &str) -> Step {
+    Step::new(key, Action::Put { value: value.into(), lifetime: Lifetime::Endless })
+}
+
+fn text(bytes: Vec<u8>) -> String {
+    String::from_utf8(bytes).unwrap()
+}
+
+/// Exports all pairs. The export stands still for `meanwhile` once it has waited for `answers` answers.
+fn export_around(
+    client: &Client,
+    answers: u32,
+    meanwhile: impl FnOnce(),
+) -> Result<(Pairs, bool), FeedError> {
+    let (mut running, mut meanwhile, mut polls) = (pin!(export(client, b"", Vec::new())), Some(meanwhile), 0);
+    let done = wait(poll_fn(|context| {
+        polls += 1;
+        meanwhile.take_if(|_| polls > answers).into_iter().for_each(|meanwhile| meanwhile());
+        running.as_mut().poll(context)
+    }))?;
+    let (mut pairs, is_one_moment) = (Pairs::new(), done.is_one_moment);
+    done.for_each(|(key, value, _)| {
+        assert_eq!(pairs.insert(text(key), text(value)), None);
+        Ok::<_, FeedError>(())
+    })?;
+    Ok((pairs, is_one_moment))
+}
+
+#[test]
+fn an_export_is_exact_although_keys_move_and_groups_come_and_go_after_its_first_pages() {
+    let server = Server::start(1);
+    let mut expected = server.fill(1_500, &"v".repeat(1_000));
+    let found = export_around(&server.reader(), 4, || {
+        let group = server.add_group();
+        server.move_to(group, |_| true);
+        let append = Step::new("000001", Action::Append("w".into()));
+        server
+            .store
+            .steps(vec![Step::new("000000", Action::Delete), append, set("witness", "new")])
+            .wait()
+            .unwrap();
+        server.move_to(0, |partition| partition % 2 == 0);
+        server.move_to(server.add_group(), |partition| partition % 2 == 1);
+        assert!(server.store.remove_group(group).wait().unwrap());
+        server.put("000002", "new");
+    });
+    expected.remove("000000");
+    expected.entry("000001".into()).and_modify(|value| value.push('w'));
+    expected.extend(["witness", "000002"].map(|key| (key.into(), "new".into())));
+    assert!(found.unwrap() == (expected, true));
+}
+
+/// Runs `check` while payments between accounts never pause, and partitions move if `moves` is set.
+fn under_load(server: &Server, accounts: u64, moves: bool, check: impl FnOnce()) {
+    struct Stop<'a>(&'a AtomicBool);
+    impl Drop for Stop<'_> {
+        fn drop(&mut self) {
+            self.0.store(true, Ordering::Relaxed);
+        }
+    }
+    let ends = AtomicBool::new(false);
+    let turns = |first: u64| (first..).take_while(|_| !ends.load(Ordering::Relaxed));
+    thread::scope(|scope| {
+        let _stop = Stop(&ends);
+        for writer in 0..2 {
+            scope.spawn(move || {
+                for turn in turns(writer * 1_000) {
+                    let add = |factor: u64, by| {
+                        Step::new(format!("{:06}", turn * factor % accounts), Action::Add(by))
+                    };
+                    server.store.steps(vec![add(7_919, 1), add(104_729, -1)]).wait().unwrap();
+                }
+            });
+        }
+        scope.spawn(move || {
+            for turn in turns(0).take_while(|_| moves) {
+                server.move_to(u16::try_from(turn % 3).unwrap(), |partition| {
+                    u64::from(partition) % 8 == turn % 8
+                });
+            }
+        });
+        check();
+    });
+}
+
+fn keys_and_sum(pairs: &Pairs) -> (usize, i64) {
+    (pairs.len(), pairs.values().map(|value| value.parse::<i64>().unwrap()).sum())
+}
+
+fn mirror(pairs: &mut Pairs, applied: Applied) {
+    for effect in applied.effects {
+        match effect.kind {
+            Kind::Put(value) => _ = pairs.insert(text(effect.key), text(value)),
+            Kind::Arrive(value) => {
+                assert_eq!(pairs[&text(effect.key)], text(value), "its earlier changes come first");
+            }
+            other => assert_eq!(other, Kind::Leave),
+        }
+    }
+}
+
+#[test]
+fn exports_and_moments_split_no_payment_and_miss_no_key_with_any_role_while_keys_move() {
+    let server = Server::start(3);
+    let filled = server.fill(300, "0");
+    let begin = |client: &Client| {
+        wait(Watcher::begin(client, b"", Start::Now, Some(Duration::from_millis(10)))).unwrap()
+    };
+    let mut readers =
+        [server.client.clone(), server.reader()].map(|client| (begin(&client), filled.clone(), client));
+    under_load(&server, 300, true, || {
+        for _ in 0..5 {
+            for (may_write, (watcher, pairs, client)) in [true, false].into_iter().zip(&mut readers) {
+                let (exported, is_one_moment) = export_around(client, 0, || ()).unwrap();
+                assert_eq!(keys_and_sum(&exported), (300, 0));
+                let mut sink = |applied| {
+                    mirror(pairs, applied);
+                    Ok::<_, FeedError>(())
+                };
+                let moment =
+                    std::iter::repeat_with(|| wait(watcher.advance(&mut sink)).unwrap()).flatten().next();
+                assert_eq!(keys_and_sum(pairs), (300, 0));
+                assert!(!may_write || (is_one_moment && moment.unwrap().is_simultaneous));
+            }
+        }
+    });
+    assert!(readers.iter().all(|(_, pairs, _)| *pairs != filled));
+}
+
+#[test]
+fn a_watch_prints_what_was_applied_with_its_value_and_revision_and_nothing_else() {
+    let server = Server::start(1);
+    let big = "v".repeat(600_000);
+    server.put("big", &big);
+    let get = || Step::new("big", Action::Get);
+    let refused = server.store.change(Change::steps(vec![set("never", "v"), get(), get()])).wait().unwrap();
+    assert_eq!(refused.1, Reply::TooMuch);
+    assert!(!server.store.swap("big", "other", "v").wait().unwrap());
+    assert!(!server.store.delete("absent").wait().unwrap());
+    server.store.raise_revisions(Slot(5_000)).wait().unwrap();
+    let add = |key| Step::new(key, Action::Add(2));
+    let steps = vec![add("n"), set("n", "v").only_if(Condition::Absent), add("big"), add("n")];
+    let (revision, _) = server.store.steps(steps).wait().unwrap();
+    let (lines, _) = server.watch("--from 1 --count 3");
+    let told: Vec<_> =
+        lines.iter().map(|line| json!([line["change"], line["key"], line["value"], line["by"]])).collect();
+    assert!(
+        told == [json!(["put", "big", big, null]), json!(["add", "n", "2", 2]), json!(["add", "n", "4", 2])]
+    );
+    assert!(revision > Slot(5_000) && lines[2]["revision"] == revision.0);
+}
+
+#[test]
+fn a_watch_keeps_a_moved_keys_changes_in_order_and_resumes_in_the_right_groups() {
+    let server = Server::start(1);
+    let is_moved = |partition| partition == partition_of(b"key", 1);
+    let values = |lines: &[Value]| {
+        lines.iter().map(|it| it["value"].as_str().unwrap_or("-")).collect::<Vec<_>>().join(" ")
+    };
+    server.move_to(server.add_group(), is_moved);
+    let (_, start) = server.watch("--count 0");
+    for (value, to) in [("a", 0), ("b", 1), ("c", 0)] {
+        server.put("key", value);
+        server.move_to(to, is_moved);
+    }
+    server.put("key", "d");
+    assert_eq!(values(&server.watch(&format!("--from {start} --count 4")).0), "a b c d");
+    assert_eq!(values(&server.watch("--from 1 --count 4").0), "a b c d", "it finds the group that was added");
+    let (lines, _) = server.watch(&format!("--from {start} --count 3 --moves"));
+    let told: Vec<_> = lines.iter().map(|line| json!([line["change"], line["group"]])).collect();
+    assert_eq!(told, [json!(["put", 1]), json!(["leave", 1]), json!(["arrive", 0])]);
+    let (lines, later) = server.watch(&format!("--from {start} --count 1 --moments 10"));
+    assert_eq!((values(&lines).as_str(), &lines[4]["groups"]), ("a b c d -", &json!([0, 1])));
+
+    assert!(server.store.remove_group(1).wait().unwrap());
+    server.move_to(server.add_group(), is_moved);
+    server.put("key", "e");
+    let (lines, named) = server.watch(&format!("--from {later} --count 1"));
+    assert!(values(&lines) == "e" && named.contains(",2:"), "{named}");
+    server.put("key", "f");
+    assert_eq!(values(&server.watch(&format!("--from {named} --count 1")).0), "f");
+    for (from, expected, cause) in [(&*start, 1, "group 1 was removed"), ("1,1,1", 2, "the groups were 0")] {
+        let (code, _, said) = server.kv(&format!("watch --from {from} --count 9"), "");
+        assert!(code == expected && said.contains(cause), "{said}");
+    }
+    // The key has left group 0, and was in a group that is removed.
+    for options in ["--stale".into(), format!("--from {}", server.config.servers[0])] {
+        assert_eq!(server.kv(&format!("get key {options}"), "").1, "f\n");
+    }
+}
+
+#[test]
+fn a_stale_read_finds_a_key_whose_first_group_is_removed() {
+    let server = Server::start(2);
+    let key =
+        (0..).map(|number| format!("key{number}")).find(|key| server.store.is_in(1, key.as_bytes())).unwrap();
+    server.put(&key, "v");
+    server.move_to(0, |_| true);
+    assert!(server.store.remove_group(1).wait().unwrap());
+    for options in ["--stale".into(), format!("--from {}", server.config.servers[0])] {
+        let (_, out, said) = server.kv(&format!("get {key} {options}"), "");
+        assert_eq!(out, "v\n", "{said}");
+    }
+}
+
+#[test]
+fn servers_without_notes_give_exact_exports_and_a_watch_marks_what_it_cannot_confirm() {
+    let server = Server::start_with(2, WithoutNotes);
+    server.put("first", "0");
+    assert!(!server.store.swap("first", "other", "1").wait().unwrap());
+    let (code, out, said) = server.kv("watch --from 1,1 --count 2", "");
+    let marks: Vec<_> = out.lines().map(|line| line.contains("\"unconfirmed\":true")).collect();
+    assert!(code == 0 && marks == [false, true] && said.contains("earlier release"), "{out}{said}");
+    server.fill(299, "0");
+    under_load(&server, 299, false, || {
+        let (pairs, is_one_moment) = export_around(&server.client, 0, || ()).unwrap();
+        assert_eq!((keys_and_sum(&pairs), is_one_moment), ((300, 0), true));
+    });
+    let moved = export_around(&server.client, 2, || server.move_to(0, |_| true));
+    assert!(matches!(moved, Err(FeedError::Regrouped)), "{moved:?}");
+}
+
+#[test]
+fn the_largest_pair_is_exported_and_imported_with_its_lifetime() {
+    let (old, new) = (Server::start(1), Server::start(2));
+    let overhead = Change::Put { key: "big".into(), value: vec![0; 1 << 19] }.encode().len() - (1 << 19);
+    let value = "v".repeat(REQUEST_BYTES_MAX - overhead);
+    old.put("big", &value);
+    old.store.steps(vec![Step::new("big", Action::Live(Lifetime::Millis(3_600_000)))]).wait().unwrap();
+    let (code, _, said) = new.kv("import", &old.kv("export --to -", "").1);
+    assert_eq!(code, 0, "{said}");
+    let line: Value = serde_json::from_str(&new.kv("export", "").1).unwrap();
+    assert!(line["value"] == value && line["ttl_ms"].as_u64() > Some(3_000_000));
+}
+
+#[test]
+fn a_failed_condition_prints_the_value_without_reading_it_in_the_update() {
+    let server = Server::start(1);
+    server.put("key", "old");
+    assert_eq!(server.kv("put --if-absent key new", "").1, "old\n");
+    let mut log = server.client.watch(Slot(1));
+    let mut actions = Vec::new();
+    while !actions.iter().any(|action| matches!(action, Action::Put { .. })) {
+        let event = log.next_within(server.client.timeout()).unwrap().unwrap();
+        if let leasehold::spec::Command::Update(update) = event.command
+            && let Some(Change::Transaction { steps, .. }) = Change::decode(&update.value.0)
+        {
+            actions.extend(steps.into_iter().map(|step| step.action));
+        }
+    }
+    assert!(!actions.contains(&Action::Get), "its result would stay in the session: {actions:?}");
+}
+
+#[test]
+fn refound_takes_each_key_from_the_group_that_has_it_and_knows_that_it_has_every_write() {
+    let mut server = Server::start(1);
+    server.fill(2, "old");
+    server.move_to(server.add_group(), |_| true);
+    server.store.steps(vec![set("000000", "new"), Step::new("000001", Action::Delete)]).wait().unwrap();
+    server.move_to(0, |partition| partition % 2 == 0);
+    server.node.take().unwrap().stop().unwrap();
+    let (code, out, said) = run(server.directory.path(), ["refound", "data"], "");
+    assert_eq!((code, out.as_str()), (0, "{\"key\":\"000000\",\"value\":\"new\"}\n"), "{said}");
+    assert!(said.contains("group 1: certain") && !said.contains("warning"), "{said}");
+}
