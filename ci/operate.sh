@@ -119,8 +119,8 @@ await() {
 
 echo "two of three servers are stopped"
 export LEASEHOLD_CONFIG=$work/checkout/cluster/ann/leasehold.toml PATH=$work/checkout/target/release:$PATH
-printf 'global: {scrape_interval: 1s, evaluation_interval: 1s}\n' | cat - "$work/prometheus.yml" >"$work/often.yml"
-prometheus --config.file "$work/often.yml" --storage.tsdb.path "$work/prometheus" --web.listen-address 127.0.0.1:9090 \
+curl --silent http://10.0.0.4:8000/metrics | promtool check metrics
+prometheus --config.file "$work/prometheus.yml" --storage.tsdb.path "$work/prometheus" --web.listen-address 127.0.0.1:9090 \
     2>"$work/prometheus.log" &
 for number in 1 2; do ssh "10.0.0.$number" 'systemctl stop leasehold'; done
 readonly SAYS='no quorum: writes wait (2 of 3 servers down)' PAGE=http://10.0.0.4:8000

@@ -2,24 +2,34 @@
 groups:
   - name: leasehold
     rules:
+      # The verdict's words are looked up, and are no label of the alarm: `for` would begin again whenever they change.
       - alert: LeaseholdWritesWait
-        expr: max by (job, text) (leasehold_verdict{health="waiting"})
+        expr: max by (job) (leasehold_verdict{health="waiting"})
         for: 10s
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.text }}"
+          summary: '{{ with printf "leasehold_verdict{job=%q,health=%q}" $labels.job "waiting" | query }}{{ . | sortByLabel "text" | first | label "text" }}{{ end }}'
+      # A job is a cluster's if it is named so, or has been one lately.
       - alert: LeaseholdNoAnswer
-        expr: absent(leasehold_verdict)
+        expr: >
+          (max by (job) (up) == 0 and on (job) (up{job=~"leasehold.*"} or last_over_time(leasehold_verdict[7d])))
+          or on () absent(leasehold_verdict)
         for: 30s
         labels: {severity: critical}
         annotations:
           summary: no server answers
       - alert: LeaseholdImpaired
-        expr: max by (job, text) (leasehold_verdict{health="impaired"})
+        expr: max by (job) (leasehold_verdict{health=~"impaired|waiting"})
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.text }}"
+          summary: '{{ with printf "leasehold_verdict{job=%q,health=~%q}" $labels.job "impaired|waiting" | query }}{{ . | sortByLabel "text" | first | label "text" }}{{ end }}'
+      - alert: LeaseholdStalled
+        expr: leasehold_stalled == 1
+        for: 10s
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} stands still: its disk may be hung"
       - alert: LeaseholdDiskFull
         expr: leasehold_disk_full == 1
         labels: {severity: critical}
@@ -37,10 +47,12 @@ groups:
         annotations:
           summary: "the disk of {{ $labels.instance }} takes 100 ms and more to sync"
       - alert: LeaseholdUnstable
-        expr: increase(leasehold_view_changes_total[10m]) > 10
+        expr: >
+          max by (job, instance) (increase(leasehold_view_changes_total[10m])) > 10
+          or max by (job, instance) (changes(leasehold_group_view_number[10m])) > 10
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} saw the leader change more than ten times in ten minutes"
+          summary: "{{ $labels.instance }} saw a leader change more than ten times in ten minutes"
       - alert: LeaseholdForgedDatagrams
         expr: increase(leasehold_dropped_datagrams_total{reason="not_authentic"}[5m]) > 100
         labels: {severity: warning}

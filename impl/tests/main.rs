@@ -25,6 +25,7 @@ mod names;
 mod networks;
 mod offers;
 mod options;
+mod outsiders;
 mod partitions;
 mod plans;
 mod platform;

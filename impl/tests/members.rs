@@ -235,6 +235,10 @@ fn a_client_that_may_write_may_not_change_the_members_unless_it_is_an_operator()
     put(&cluster.client(), 0);
     cluster.assert_says("remove 2", 1, &["may not change the membership", "`operator`"]);
     cluster.assert_says("list", 0, &["leads"]);
+    // Nor may it decide where data lives. A repeated request may end as one of unknown outcome.
+    let store = cluster.client().store();
+    wait_until("it is refused", || matches!(store.add_group(None).wait(), Err(ClientError::Forbidden)));
+    assert_eq!(cluster.nodes[0].as_ref().unwrap().status().unwrap().groups, 1);
     for action in ["add", "spread"] {
         let mut groups = Command::new(PROGRAM);
         let output =

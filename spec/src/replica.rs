@@ -133,7 +133,9 @@ impl<V: Value, R: Rules> Replica<V, R> {
         effects: &mut Effects<V>,
     ) -> Result<Self, ConfigError> {
         config.validate()?;
-        if durable.recovering && !config.joins && config.phase1_quorum.min(config.phase2_quorum) < 2 {
+        // A new disk knows only the founders' quorums, which may have grown since. A quorum of one that was chosen never does.
+        // Safety does not rest on this: no recovery ends in an epoch with such a quorum.
+        if durable.recovering && !config.joins && config.servers > 1 && config.phase2_quorum < 2 {
             return Err(ConfigError::QuorumOfOne);
         }
         let grant = rules.grant_after_restart(durable.promised, durable.grant_term, now);
@@ -354,6 +356,11 @@ impl<V, R> Replica<V, R> {
     /// Who counts.
     pub fn epoch(&self) -> &Epoch {
         &self.epoch
+    }
+
+    /// The question for a server that the caller knows to be in a later epoch. It promises nothing, so it may leave at once.
+    pub fn catch_up_request(&self) -> Message<V> {
+        Message::CatchUp { first: self.durable.history.committed().next(), last: Slot::LAST }
     }
 
     /// The rules that it keeps.

@@ -78,6 +78,10 @@ impl Foundation {
         (foundation.0.name == Slot(1) && foundation.0.membership.has_quorums()).then_some(foundation)
     }
 
+    pub(crate) fn epoch(&self) -> &Epoch {
+        &self.0
+    }
+
     /// The group's initial snapshot, which every server can derive and need not store.
     pub(crate) fn snapshot(&self) -> Snapshot {
         Snapshot { slot: Slot(1), epoch: Some(Box::new(self.0.clone())), ..Snapshot::default() }
@@ -144,6 +148,14 @@ impl Members {
     #[must_use]
     pub fn may_removed_go(&self) -> bool {
         self.committed > self.epoch.name
+    }
+
+    /// Whether the group needs a server: it is a member, or its removal is not settled. A server may be switched off if no group's
+    /// leader needs it.
+    #[must_use]
+    pub fn needs(&self, server: ServerId) -> bool {
+        self.epoch.membership.members().any(|member| member == server)
+            || self.epoch.removed.contains(server) && !self.may_removed_go()
     }
 
     /// Adds servers that joined later to `servers`, and their keys to `credentials`.

@@ -8,12 +8,16 @@
 //! A server hosts any number of groups over one socket and one log. A full disk is not fatal: the server gives up leadership and
 //! stands aside until there is space. Meanwhile the handlers get no input that they would have to persist, so memory does not
 //! grow; clients are redirected, and status requests are still answered.
+//!
+//! No group stands for the server. For each of which it is no member, it forwards local requests and redirects clients.
 
 mod clocks;
+mod directory;
 mod endpoint;
 mod error;
 mod execute;
 mod fencing;
+mod forwarder;
 mod group;
 mod group_start;
 mod group_table;
@@ -30,22 +34,24 @@ mod snapshot_io;
 mod snapshot_receive;
 mod snapshot_send;
 mod snapshots;
+mod survey;
 mod tracing;
 
-use std::net::SocketAddr;
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
 use leasehold_transport::{self as transport, Network, Peer, Received, Socket, decode};
 use spec::{
-    Change, Command, Config, Input, LocalTime, Membership, Message, Record, Refusal, RequestId, ServerId,
-    Slot, Span, Timer, View,
+    Change, Command, Config, Epoch, Input, LocalTime, Membership, Message, Record, Refusal, RequestId,
+    ServerId, ServerSet, Slot, Span, Timer, View,
 };
+use tokio::sync::oneshot::{self, error::TryRecvError};
 
 use crate::clock::{Clock, Steady};
 use crate::generation::Generation;
 use crate::handlers::Replica;
 use crate::host::local_reads::Leader;
-use crate::host::{Applied, Diverged, Done, Reply, ReplyTo};
-use crate::members::{Contact, Foundation, Members, contacts};
+use crate::host::{Applied, Diverged, Done, NodeError, Reply, ReplyTo};
+use crate::members::{Contact, Foundation, Members};
 use crate::names::Address;
 use crate::panic_context::PanicContext;
 use crate::payload::Payload;
@@ -72,13 +78,15 @@ use lineage::Lineage;
 pub use lineage::OtherCluster;
 use membership::Roster;
 use peers::Peers;
-use remote_group::RemoteGroup;
 use report::Reporter;
 pub use setup::Setup;
 pub use snapshots::SnapshotPolicy;
+use survey::Survey;
 
 /// Maximum datagrams per step, so that timers and clients are not starved.
 const DATAGRAMS_PER_STEP_MAX: usize = 1024;
+/// Stands for this server's forwarders where they are clients of its own replicas. No datagram comes from it.
+const FORWARDER: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::UNSPECIFIED), 0);
 
 /// A server of one or more groups.
 #[derive(Debug)]
@@ -91,6 +99,11 @@ pub struct Server<C, D, N, S> {
     received: Received,
     peers: Peers,
     groups: GroupTable<S>,
+    survey: Survey,
+    /// The servers whose address and keys a group has supplied.
+    contacted: ServerSet,
+    /// The result of the update that records a group's members, while it is in flight.
+    recording: Option<oneshot::Receiver<Result<Applied, NodeError>>>,
     replies: Vec<Reply>,
     /// Newly joined servers whose host names need resolving.
     unresolved: Vec<(ServerId, Address)>,
@@ -115,7 +128,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         self.send_log_extent();
         self.io.endpoint.send_due(self.clock.now());
         self.submit_local_reads();
-        self.forward_to_remote_groups();
+        self.forward();
         self.run_timers();
         // After the timers, which may queue the state machine's own update for the time that has passed.
         self.submit_local_updates();
@@ -134,6 +147,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         self.observe();
         if self.send_heartbeat() {
             self.rebalance_leaders();
+            self.record_members();
         }
         self.flush();
         tracing::advance(&mut self.io, &self.groups, &self.clock, &mut self.alarms);
@@ -182,12 +196,12 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
 
     fn on_request(&mut self, id: u16, (address, peer): (SocketAddr, Peer), request: Request, now: LocalTime) {
         let (Request { number, ask }, is_disk_full) = (request, self.is_disk_full());
+        let is_stalled = ask == Ask::Status && self.reporter().stalled().is_some();
+        if let Some(answer) = self.answer_as_outsider(id, &ask, address, now) {
+            return self.replies.push(Reply::Client(address, id, Response { number, answer }));
+        }
         let Some(Group { host, replica, .. }) = self.groups.get_mut(id) else {
-            match self.groups.remote_mut(id).map(RemoteGroup::redirect) {
-                Some(answer) => self.replies.push(Reply::Client(address, id, Response { number, answer })),
-                None => self.io.endpoint.drop_frame(),
-            }
-            return;
+            return self.io.endpoint.drop_frame();
         };
         let reply_to = ReplyTo::Client { address, number };
         let answer = match ask {
@@ -205,6 +219,9 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
                 Some(Answer::Forbidden)
             }
             Ask::Change(_) if !peer.may_operate() => Some(Answer::Forbidden),
+            Ask::Update(update) if !peer.may_operate() && host.machine().needs_operator(&update.value.0) => {
+                Some(Answer::Forbidden)
+            }
             Ask::Open { nonce } => {
                 host.await_request(RequestId::Open { nonce }, reply_to, now);
                 self.input_at(id, now, Input::Submit(Command::Open { nonce }));
@@ -235,6 +252,8 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
             Ask::ReadStale(query) => Some(host.value(&query, replica)),
             Ask::Since(first) => Some(host.changes_since(first, replica)),
             Ask::Learnt(slot) => Some(Answer::Learnt(replica.history().committed_command(slot).cloned())),
+            // As silent as when a sync blocks this thread, so that nobody counts on this server.
+            Ask::Status if is_stalled => None,
             Ask::Status => self.status(id).map(|status| Answer::Status(Box::new(status))),
             Ask::Settings => self.settings_now().map(Answer::Settings),
             Ask::Transfer(to) => Some(self.on_transfer(id, to)),
@@ -242,6 +261,33 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
             Ask::Change(change) => self.on_change(id, change, reply_to, now),
         };
         self.replies.extend(answer.map(|answer| Reply::Client(address, id, Response { number, answer })));
+    }
+
+    /// The answer to a request for a group of which this server is no member; none if its replica answers, or the group is unknown.
+    fn answer_as_outsider(&self, id: u16, ask: &Ask, from: SocketAddr, now: LocalTime) -> Option<Answer> {
+        if self.groups.serves(id) {
+            return None;
+        }
+        let Some(epoch) = self.groups.directory().epoch(id) else {
+            return self.groups.removed(id).map(Answer::Removed);
+        };
+        let (replica, leader) = (self.replica(id), self.survey.leader(id, &self.groups, now));
+        let to = match (ask, replica) {
+            // A client that asks without a replica here may know no member, and needs the redirect.
+            (Ask::Members, _) if replica.is_some() || self.io.endpoint.is_server(from) => {
+                let addresses = self.io.endpoint.addresses();
+                let members =
+                    membership::hearsay(self.groups.directory(), id, self.setup.server, leader, addresses);
+                return members.map(|members| Answer::Members(Box::new(members)));
+            }
+            (Ask::Status | Ask::Settings | Ask::Learnt(_), Some(_)) => return None,
+            (Ask::ReadStale(_) | Ask::Since(_), Some(_)) => Some(leader?),
+            (_, Some(_)) => leader,
+            (_, None) => leader.or_else(|| self.survey.in_turn(directory::members(epoch))),
+        };
+        // An arbitrary view: the target knows the real one.
+        let leader = to.and_then(|to| self.io.endpoint.address(to));
+        Some(Answer::Redirect { view: View::new(1, ServerId(0)), leader })
     }
 
     /// Like `input`, for one of several inputs that all arrived before `now` was read.
@@ -298,12 +344,12 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         let Some(incarnation) = peers.incarnation_of(from) else { return peers.ask(from, endpoint) };
         if let Some(remote) = self.groups.remote_mut(group) {
             match message {
-                PeerMessage::Response(response) => remote.on_response(response, now),
-                // Protocol messages are sent only to members, and to servers that ask for them.
-                PeerMessage::Protocol(_) => remote.note_addressed(),
-                _ => {}
+                PeerMessage::Request(_) | PeerMessage::Response(_) => {}
+                // A replica that lags may ask anybody. Other protocol messages go only to members, and to servers that ask for them.
+                PeerMessage::Protocol(Message::CatchUp { .. }) => return,
+                PeerMessage::Protocol(_) => return remote.note_addressed(),
+                _ => return,
             }
-            return;
         }
         match message {
             PeerMessage::Protocol(_) | PeerMessage::TimeoutNow | PeerMessage::SnapshotPiece(_)
@@ -345,16 +391,32 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
                     self.on_request(group, (address, peer), request, now);
                 }
             }
-            PeerMessage::Response(Response { number, answer }) => {
-                let reads = self.groups.get_mut(group).map(|group| group.host.follower_reads());
-                if let Some((address, number)) = reads.and_then(|reads| reads.on_answer(number, &answer)) {
-                    self.replies.push(Reply::Client(address, group, Response { number, answer }));
-                }
-            }
+            PeerMessage::Response(response) => self.on_response(group, response, now),
             PeerMessage::Heartbeat(_)
             | PeerMessage::Settings { .. }
             | PeerMessage::LogExtent(_)
             | PeerMessage::Fenced(_) => {}
+        }
+    }
+
+    /// Handles a peer's response to the survey, to a forwarded request, or to a follower's read.
+    fn on_response(&mut self, id: u16, Response { number, answer }: Response, now: LocalTime) {
+        match answer {
+            Answer::Status(status) => {
+                self.groups.directory_mut().note_committed(id, status.epoch, status.committed);
+                self.survey.on_answer(id, number, *status, now);
+            }
+            Answer::Members(members) if self.groups.directory().epoch(id).is_some() => {
+                self.groups.directory_mut().learn(id, &members.epoch, members.committed);
+            }
+            answer => {
+                let reads = self.groups.get_mut(id).map(|group| group.host.follower_reads());
+                if let Some((address, number)) = reads.and_then(|reads| reads.on_answer(number, &answer)) {
+                    self.replies.push(Reply::Client(address, id, Response { number, answer }));
+                } else if let Some(forwarder) = self.groups.used_forwarder(id) {
+                    forwarder.on_response(Response { number, answer }, now);
+                }
+            }
         }
     }
 
@@ -441,6 +503,11 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         }
         for reply in self.replies.drain(..) {
             match reply {
+                Reply::Client(FORWARDER, group, response) => {
+                    if let Some(forwarder) = self.groups.used_forwarder(group) {
+                        forwarder.on_response(response, now);
+                    }
+                }
                 Reply::Client(address, group, response) => {
                     self.io.endpoint.answer(address, group, response);
                 }
@@ -536,13 +603,16 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
 /// Local requests: those of the program that embeds the server, and of its front ends.
 impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
     /// Proposes an update for the embedding program. Several may be in flight, and are applied in any order. `done` gets the
-    /// result once the update is learnt and applied here, which requires a reachable quorum. If the caller stops waiting, an
-    /// update that is not yet in flight is dropped. The program must call [`Self::step`] afterwards.
+    /// result once the update is applied, here if this server is a member, which requires a reachable quorum. If the caller stops
+    /// waiting, an update that is not yet in flight is dropped. The program must call [`Self::step`] afterwards.
     pub fn propose(&mut self, group: u16, value: Payload, done: Done<Applied>) {
-        if let Some(group) = self.groups.get_mut(group) {
+        let serves = self.groups.serves(group);
+        if let Some(group) = self.groups.get_mut(group).filter(|_| serves) {
             group.host.proposals().push(value, done);
-        } else if let Some(group) = self.groups.remote_mut(group) {
-            group.propose(value, done);
+        } else if let Some(forwarder) = self.groups.forwarder(group, &mut self.io) {
+            forwarder.propose(value, done);
+        } else if self.groups.removed(group).is_some() {
+            let _ = done.send(Err(NodeError::Removed)); // The caller may have stopped waiting, here and below.
         }
     }
 
@@ -550,10 +620,13 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
     /// must call [`Self::step`] afterwards.
     pub fn query(&mut self, group: u16, query: Payload, done: Done<Vec<u8>>) {
         self.note_arrival();
-        if let Some(group) = self.groups.get_mut(group) {
+        let serves = self.groups.serves(group);
+        if let Some(group) = self.groups.get_mut(group).filter(|_| serves) {
             group.host.local_reads().push(query, done);
-        } else if let Some(group) = self.groups.remote_mut(group) {
-            group.query(query, done);
+        } else if let Some(forwarder) = self.groups.forwarder(group, &mut self.io) {
+            forwarder.query(query, done);
+        } else if self.groups.removed(group).is_some() {
+            let _ = done.send(Err(NodeError::Removed));
         }
     }
 
@@ -595,12 +668,30 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         }
     }
 
-    /// Sends the updates and reads for groups that are not hosted here to their servers.
-    fn forward_to_remote_groups(&mut self) {
-        let now = self.clock.now();
-        for (id, group) in self.groups.all_remote_mut() {
-            for (to, request) in group.poll(now) {
-                self.io.endpoint.ask(to, id, request);
+    /// Sends the forwarders' requests: to a group's members or, while none of them is known to lead, to any server.
+    fn forward(&mut self) {
+        let (now, me) = (self.clock.now(), self.setup.server);
+        for id in self.groups.forwarded_ids() {
+            let (endpoint, leader) = (&self.io.endpoint, self.survey.leader(id, &self.groups, now));
+            let is_asked = |server| leader.is_none() || self.groups.directory().is_member(id, server);
+            let servers = endpoint.addresses().iter().filter(|(server, _)| is_asked(**server));
+            let servers = servers.map(|(_, &address)| address).collect();
+            let (leader, own) = (leader.and_then(|leader| endpoint.address(leader)), endpoint.address(me));
+            let Some(forwarder) = self.groups.used_forwarder(id) else { continue };
+            forwarder.set_servers(servers, leader, now);
+            for (to, request) in forwarder.poll(now) {
+                if Some(to) == own || self.leads(id) {
+                    // This server may have become a member, and even the leader, since the request began.
+                    self.note_arrival();
+                    self.on_request(
+                        id,
+                        (FORWARDER, Peer::Server { id: me.0, generation: 0 }),
+                        request,
+                        self.clock.now(),
+                    );
+                } else {
+                    self.io.endpoint.ask(to, id, request);
+                }
             }
         }
     }
@@ -621,7 +712,10 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
             io: Io::new(storage, endpoint, rng),
             received: Received::default(),
             peers: Peers::new(setup.server, servers, own, lineage),
-            groups: GroupTable::new(),
+            groups: GroupTable::new(setup.server),
+            survey: Survey::default(),
+            contacted: ServerSet::EMPTY,
+            recording: None,
             replies: Vec::new(),
             unresolved: Vec::new(),
             telemetry: Telemetry::new(now),
@@ -683,7 +777,8 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         if let Some((epoch, tombstone)) = checkpoint::find_tombstone(&start.records, self.setup.server)
             && self.groups.first().is_some()
         {
-            self.groups.note_left(start.id, &epoch.membership, tombstone.clone(), &mut self.io);
+            self.groups.note_left(start.id, epoch, tombstone.clone());
+            self.follow_members();
             return Ok(());
         }
         let (progress, now) = (self.groups.total_progress(), self.clock.now());
@@ -702,7 +797,7 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
     /// The next group founded by a state machine that this server must start: it is a member, or was one, so that its disk
     /// `has_records` of the group.
     pub fn next_founded(&mut self, has_records: impl Fn(u16) -> bool) -> Option<(u16, Foundation)> {
-        self.groups.next_to_start(has_records, &mut self.io)
+        self.groups.next_to_start(has_records)
     }
 
     /// The number of groups, including removed ones and those hosted only on other servers.
@@ -840,6 +935,21 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         Some(Box::new(self.roster(group)?.members()))
     }
 
+    /// The latest epoch of a group that this server knows, hosted here or not; none if the group is unknown or removed.
+    pub fn members_of(&self, group: u16) -> Option<&Epoch> {
+        self.groups.directory().epoch(group)
+    }
+
+    /// The members of all groups, as known to this server.
+    pub fn all_members(&self) -> ServerSet {
+        self.groups.directory().servers()
+    }
+
+    /// Whether this server was removed, and no group needs it any more.
+    pub fn may_be_switched_off(&self) -> bool {
+        self.survey.is_unneeded()
+    }
+
     fn roster(&self, group: u16) -> Option<Roster<'_, S>> {
         let (addresses, now) = (self.io.endpoint.addresses(), self.clock.now());
         Some(Roster { group: self.groups.get(group)?, peers: &self.peers, addresses, now })
@@ -848,27 +958,47 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
     /// Applies membership changes. A new member's address and keys come from the change, unless this server's configuration file
     /// lists that member.
     fn follow_members(&mut self) {
-        let news: Vec<_> = self.groups.hosted_mut().filter_map(Group::new_epoch).map(contacts).collect();
+        let news = self.groups.follow_members(&mut self.io);
         if news.is_empty() {
             return;
         }
         let in_file = self.setup.addresses.len();
-        let joined = news.into_iter().flatten().filter(|(server, _)| usize::from(server.0) >= in_file);
-        for (server, Contact { address, keys }) in joined {
-            self.io.endpoint.set_keys(server, keys);
-            match address.ip() {
-                Some(address) => self.set_address(server, address),
-                None => self.unresolved.push((server, address)),
+        for id in news {
+            let joined = membership::new_contacts(self.groups.directory(), id, self.contacted);
+            for (server, Contact { address, keys }) in joined {
+                if usize::from(server.0) < in_file {
+                    continue;
+                }
+                self.contacted.insert(server);
+                self.io.endpoint.set_keys(server, keys);
+                match address.ip() {
+                    Some(address) => self.set_address(server, address),
+                    None => self.unresolved.push((server, address)),
+                }
             }
         }
-        let memberships = self.groups.hosted().map(|group| &group.replica.epoch().membership);
-        self.peers.set_members(memberships.flat_map(Membership::members).collect());
+        self.peers.set_members(self.all_members());
+    }
+
+    /// Has the directory's state machine record a change of another group's members, if this server leads it. One at a time.
+    fn record_members(&mut self) {
+        if self.recording.as_mut().is_some_and(|result| result.try_recv() == Err(TryRecvError::Empty)) {
+            return;
+        }
+        self.recording = self.groups.unrecorded().map(|(group, update)| {
+            let (done, result) = oneshot::channel();
+            self.propose(group, update.into(), done);
+            result
+        });
     }
 
     /// Sets a peer's address.
     pub fn set_address(&mut self, server: ServerId, address: SocketAddr) {
         self.io.endpoint.set_address(server, address);
-        self.groups.set_address(server, self.io.endpoint.addresses(), self.clock.now());
+        self.peers.admit(server);
+        if let Some(address) = self.io.endpoint.address(server) {
+            self.groups.set_address(server, address);
+        }
     }
 
     /// Takes the newly joined servers that have host names. The caller resolves them and calls [`Self::set_address`].
@@ -882,6 +1012,9 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         if let Some(found) = self.peers.on_heartbeat(from, heartbeat, bound_ppm, now) {
             self.telemetry.note(found, now);
             self.input_suspect_clocks();
+        }
+        if let Some((status, at)) = self.peers.mutual_status(from) {
+            self.survey.on_heartbeat(status, at);
         }
     }
 
@@ -967,8 +1100,8 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
     }
 
     fn reporter(&self) -> Reporter<'_, D, N, S> {
-        let Self { setup, io, peers, groups, .. } = self;
-        Reporter { setup, io, peers, groups, now: self.clock.now() }
+        let Self { setup, io, peers, groups, survey, .. } = self;
+        Reporter { setup, io, peers, groups, survey, now: self.clock.now() }
     }
 
     /// Records this step's changes in the telemetry.
@@ -977,6 +1110,8 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         let (now, recovery) = (self.clock.now(), report::recovery(&self.groups));
         self.telemetry.note_recovery(recovery, now);
         self.telemetry.note_replica(&group.replica, now);
+        self.survey.review_need(self.setup.server, &self.groups);
+        self.telemetry.note_need(self.survey.is_unneeded(), now);
         if self.peers.has_heartbeats() {
             let committed = group.replica.history().committed();
             self.telemetry.note_lag(self.peers.furthest_committed(), committed, now);
@@ -987,20 +1122,22 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         self.telemetry.note_drops(self.io.endpoint.drops(), now);
     }
 
-    /// Sends this server's status to its peers, when due. Returns whether it did.
+    /// Sends this server's status to its peers and asks for theirs, when due. Returns whether it did.
     fn send_heartbeat(&mut self) -> bool {
         let Some(id) = self.groups.first().map(|group| group.id) else { return false };
         let now = self.clock.now();
         let Some(changes) = self.peers.begin_heartbeat(now) else { return false };
         let Some(status) = self.status(id) else { return false };
         // Peers have no reason to contact a removed server.
-        if status.role != Standing::Removed {
+        if self.all_members().contains(self.setup.server) || status.role != Standing::Removed {
             changes.into_iter().for_each(|change| self.telemetry.note(change, now));
         }
-        self.peers.send_heartbeat(id, &status, now, &mut self.io.endpoint);
-        let peers = self.peers.reports(now, self.io.endpoint.addresses());
-        self.peers.note_chosen(&status, now);
-        self.telemetry.note_verdict(verdict(&status, &peers, self.peers.catching_up(&status, now)), now);
+        let stalled = self.reporter().stalled();
+        if stalled.is_none() {
+            self.peers.send_heartbeat(id, &status, now, &mut self.io.endpoint);
+        }
+        self.survey.poll(&self.groups, &mut self.io.endpoint, now);
+        self.telemetry.note_verdict(verdict(&status, &self.reporter().groups(), stalled), now);
         self.telemetry.note_work(status.counters.applied, report::update_latency(&self.groups), now);
         true
     }

@@ -230,6 +230,13 @@ impl Session {
         });
     }
 
+    /// Like [`Self::begin`], for an update that another sender may have sent with this session and sequence number.
+    pub(crate) fn resume(&mut self, session: SessionId, sequence: u64, update: Operation, now: LocalTime) {
+        self.begin(update, now);
+        (self.session, self.sequence) = (Some(session), sequence);
+        self.current.iter_mut().for_each(|current| current.is_unsettled = true);
+    }
+
     /// The pending operation, if it may already have changed something.
     #[must_use]
     pub fn unsettled(&self) -> Option<&Operation> {

@@ -3,7 +3,7 @@
 use std::any::Any;
 use std::io::{self, BufRead, Write};
 
-use spec::{LocalTime, ServerId, Slot};
+use spec::{Epoch, LocalTime, ServerId, Slot};
 use thiserror::Error;
 
 /// A deterministic state machine, one copy at each server.
@@ -77,6 +77,24 @@ pub trait StateMachine {
     /// the last slot of its log that changed anything, which is reported to its clients.
     fn removed(&self) -> &[(u16, Slot)] {
         &[]
+    }
+
+    /// For the machine that implements `founded`: the latest members that it has recorded of other groups, numbered relative to
+    /// its own. With them a server finds a group after all of its earlier members have gone.
+    fn recorded_members(&self) -> &[(u16, Epoch)] {
+        &[]
+    }
+
+    /// The update that adds a group's epoch to [`Self::recorded_members`]; none if no record is kept. The leader proposes it.
+    fn record_members(&self, group: u16, epoch: &Epoch) -> Option<Vec<u8>> {
+        let _ = (group, epoch);
+        None
+    }
+
+    /// Whether a client needs the role `operator` for this update. Servers refuse it from other clients, and do not log it.
+    fn needs_operator(&self, update: &[u8]) -> bool {
+        let _ = update;
+        false
     }
 
     /// Serialises the whole state for [`Self::restore`]. Equal states should give equal bytes, so that a snapshot transfer can
@@ -179,6 +197,18 @@ impl<S: StateMachine + ?Sized> StateMachine for Box<S> {
 
     fn removed(&self) -> &[(u16, Slot)] {
         (**self).removed()
+    }
+
+    fn recorded_members(&self) -> &[(u16, Epoch)] {
+        (**self).recorded_members()
+    }
+
+    fn record_members(&self, group: u16, epoch: &Epoch) -> Option<Vec<u8>> {
+        (**self).record_members(group, epoch)
+    }
+
+    fn needs_operator(&self, update: &[u8]) -> bool {
+        (**self).needs_operator(update)
     }
 
     fn snapshot(&self) -> Option<Vec<u8>> {

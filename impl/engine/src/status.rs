@@ -214,6 +214,7 @@ impl std::fmt::Display for RecoveryProgress {
         let servers =
             format!("{} {}", if servers.len() == 1 { "server" } else { "servers" }, servers.join(", "));
         match self.stage {
+            Stage::Telling if self.waits_for.is_empty() => f.write_str("waits to hear from another voter"),
             Stage::Noting => write!(f, "waits for {servers} to note that its disk was lost"),
             Stage::Telling => write!(f, "waits for {servers} to report what its disk held"),
             Stage::Waiting => f.write_str("waits for any lease it granted to expire"),

@@ -1,11 +1,13 @@
 //! An application's interface to its embedded server, usable from any thread or task.
 
+use std::sync::Arc;
 use std::sync::mpsc::{self, Sender};
 use std::time::Duration;
 
 use leasehold_engine::host::{Applied, Done, NodeError};
 use leasehold_engine::payload::Payload;
 use leasehold_engine::status::Status;
+use leasehold_engine::telemetry::{LatestReport, Report};
 use leasehold_store::client::REQUEST_BYTES_MAX;
 use leasehold_store::kv::allowance;
 use leasehold_store::kv::router::Groups;
@@ -35,11 +37,17 @@ pub struct Handle {
     group: u16,
     requests: Sender<LocalRequest>,
     waker: Waker,
+    latest: Arc<LatestReport>,
 }
 
 impl Handle {
     pub(crate) fn new(group: u16, requests: Sender<LocalRequest>, waker: Waker) -> Self {
-        Self { group, requests, waker }
+        Self { group, requests, waker, latest: Arc::default() }
+    }
+
+    /// Where the server's thread publishes its reports.
+    pub(crate) fn latest(&self) -> &Arc<LatestReport> {
+        &self.latest
     }
 
     /// A handle to another of the server's groups; the default is the first.
@@ -49,7 +57,7 @@ impl Handle {
     }
 
     /// Proposes an update. Resolves to its slot and result once this server has learnt and applied it, waiting for as long as no
-    /// quorum is reachable.
+    /// quorum is reachable. A server that is no member of the group forwards the update.
     ///
     /// Many updates can be in flight, and they may be applied in any order. To order two, await the first before proposing the
     /// second.
@@ -83,6 +91,19 @@ impl Handle {
     #[must_use]
     pub fn status(&self) -> Option<Status> {
         self.ask(|done| LocalRequest::Status(self.group, done))
+    }
+
+    /// The server's latest report, which says how every group is doing; none if it is starting or has stopped. It does not wait
+    /// for the server's thread.
+    #[must_use]
+    pub fn report(&self) -> Option<Arc<Report>> {
+        self.latest.report().filter(|_| !self.latest.is_over())
+    }
+
+    /// Whether the [latest report](Self::report) shows that this server [is serving](Report::is_serving).
+    #[must_use]
+    pub fn is_serving(&self) -> bool {
+        self.report().is_some_and(|report| report.is_serving())
     }
 
     /// The command chosen for a slot, if this server knows it.

@@ -145,8 +145,9 @@ impl Node {
         let socket =
             Socket::bind(bind, setup.origin(), setup.datagram_bytes, credentials).map_err(unbound)?;
         let (address, waker) = (socket.address().map_err(unbound)?, socket.waker());
-        let ((sender, requests), latest) = (mpsc::channel(), Arc::default());
+        let (sender, requests) = mpsc::channel();
         let handle = Handle::new(GROUP, sender, waker.clone());
+        let latest = Arc::clone(handle.latest());
         let (usage, keeper) = frontends.quota_keeper(config);
         let (frontends, resolver) = frontends.start(config, &handle, &latest, usage)?;
         log.write_behind(move || waker.wake()).map_err(StartError::Thread)?;

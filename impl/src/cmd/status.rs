@@ -1,6 +1,6 @@
-//! `leasehold status`: the health of the cluster and the status of each server.
+//! `leasehold status`: the health of the cluster and the status of each server and each group.
 
-mod readiness;
+mod group;
 
 use std::io::{self, ErrorKind, IsTerminal, Write};
 use std::sync::mpsc::RecvTimeoutError;
@@ -9,14 +9,16 @@ use std::time::Duration;
 use clap::Args;
 use comfy_table::Table;
 use comfy_table::presets::NOTHING;
-use leasehold::client::{Client, poll_status};
+use leasehold::client::poll_status;
 use leasehold::exit::{Exit, Failure, print};
 use leasehold::names::Address;
-use leasehold::spec::{Membership, ServerId};
+use leasehold::spec::ServerId;
 use leasehold::status::{Health, Status, Verdict};
+use leasehold::wire::GROUP;
 use serde_json::{Value, json};
 
 use super::{Found, JSON_SCHEMA, Servers, supply};
+use group::{Group, Poll};
 
 const EXAMPLES: &str = "\
 Examples:
@@ -24,10 +26,10 @@ Examples:
   leasehold status --config 0.toml --json
   leasehold status --config 0.toml --watch
 
-The first line says whether the cluster works. It is based on the servers that you list, so list all of them.
+The first line says whether the cluster works, in all its groups. It is based on the servers that you list, so list all of them.
 `all well` means that every voter of every group is up and has caught up: of three or more, any one may be stopped now.
 
-Exit codes: 0 writes are answered, or --watch was stopped · 1 writes wait, or no server answered";
+Exit codes: 0 writes are answered, or --watch was stopped · 1 writes wait in some group, or no server answered";
 
 #[derive(Args, Debug)]
 #[command(after_help = EXAMPLES)]
@@ -84,15 +86,18 @@ fn watch(found: &Found, timeout: Duration, every: Duration, json: bool) -> Resul
 /// The result of polling the servers once.
 struct Look {
     servers: Vec<Server>,
+    groups: Vec<Group>,
     verdict: Verdict,
     /// What needs no haste, but should be known.
     warnings: Vec<String>,
 }
 
-/// One server: its id if known, whether it is a member, and its status if it responded.
+/// One server: its id if known, whether it is a member of any group, and its status in the first if it responded.
 struct Server {
     id: Option<u8>,
     is_member: bool,
+    /// The groups of which it is a member.
+    groups: Vec<u16>,
     address: Address,
     status: Option<Status>,
 }
@@ -100,56 +105,78 @@ struct Server {
 impl Look {
     fn take(found: &Found, timeout: Duration) -> Result<Self, Failure> {
         let Found { destination, is_in_order, .. } = found;
-        let mut heard = poll_status(destination, timeout).map_err(Failure::runtime)?;
-        let (in_file, mut destination) = (heard.len(), destination.clone());
-        let answers = heard.iter().filter_map(|(_, status)| status.as_ref());
-        let latest = answers.max_by_key(|status| status.epoch).map(|status| status.membership.clone());
-        let is_member = |id: u8| {
-            latest.as_ref().is_none_or(|membership| membership.members().any(|member| member.0 == id))
-        };
-        if *is_in_order && latest.iter().flat_map(Membership::members).any(|it| usize::from(it.0) >= in_file)
-        {
-            // Others have joined since the file was written.
-            let client = Client::connect(&destination).map_err(Failure::runtime)?.with_timeout(timeout);
-            if let Ok(members) = client.members().wait() {
-                members.add_to(&mut destination.servers, &mut destination.credentials);
-                heard = poll_status(&destination, timeout).map_err(Failure::runtime)?;
+        let mut destination = destination.clone();
+        let in_file = is_in_order.then_some(destination.servers.len());
+        let (heard, statuses, groups) = loop {
+            let heard = poll_status(&destination, timeout).map_err(Failure::runtime)?;
+            let statuses: Vec<_> = heard.iter().filter_map(|(_, status)| status.clone()).collect();
+            // Further polls need not wait again for those that are down. Host names must keep their places, beside their keys.
+            let mut up = destination.clone();
+            if heard.iter().all(|(address, _)| address.ip().is_some()) {
+                let answered = heard.iter().filter(|(_, status)| status.is_some());
+                up.servers = answered.map(|(address, _)| address.clone()).collect();
             }
-        }
-        let statuses: Vec<_> = heard.iter().filter_map(|(_, status)| status.clone()).collect();
-        let answered = statuses.iter().map(|status| ServerId(status.server)).collect();
-        // Further polls need not wait again for those that are down. Host names must keep their places, beside their keys.
-        if heard.iter().all(|(address, _)| address.ip().is_some()) {
-            let up = heard.iter().filter(|(_, status)| status.is_some());
-            destination.servers = up.map(|(address, _)| address.clone()).collect();
-        }
-        let unready = readiness::unready(&destination, &statuses, timeout)?;
-        let verdict = Verdict::of(heard.len(), &statuses).with_unready(unready, answered);
-        let ids = latest.as_ref().and_then(|membership| supply::of_server_ids(membership, None));
-        let groups = statuses.iter().map(|status| status.groups).max().and_then(supply::of_group_numbers);
-        let warnings = ids.into_iter().chain(groups).collect();
+            let groups =
+                Poll { destination: &up, asked: heard.len(), first: &statuses, in_file, timeout }.groups()?;
+            // Others may have joined since the file was written.
+            for members in groups.iter().filter_map(|group| group.members.as_ref()).filter(|_| *is_in_order) {
+                members.add_to(&mut destination.servers, &mut destination.credentials);
+            }
+            if destination.servers.len() == heard.len() {
+                break (heard, statuses, groups);
+            }
+        };
+        let verdict = Verdict::of_groups(groups.iter().map(|group| (group.id, group.verdict)));
+        let ids = groups.first().and_then(Group::membership).and_then(|it| supply::of_server_ids(it, None));
+        let numbers = statuses.iter().map(|status| status.groups).max().and_then(supply::of_group_numbers);
+        let warnings = ids.into_iter().chain(numbers).collect();
+        // A group that nobody answers for may have any server.
+        let are_known = !groups.is_empty() && groups.iter().all(|group| group.membership().is_some());
         let servers = (0..).zip(heard).map(|(place, (address, status))| {
-            let is_in_order = *is_in_order && usize::from(place) < in_file;
-            let id = status.as_ref().map(|status| status.server).or(is_in_order.then_some(place));
-            Server { id, address, is_member: id.is_none_or(&is_member), status }
+            let is_listed = in_file.is_some_and(|listed| usize::from(place) < listed);
+            let id = status.as_ref().map(|status| status.server).or(is_listed.then_some(place));
+            let own =
+                groups.iter().filter(|group| id.is_some_and(|id| group.servers().contains(ServerId(id))));
+            let groups: Vec<_> = own.map(|group| group.id).collect();
+            Server {
+                id,
+                address,
+                is_member: id.is_none() || !are_known || !groups.is_empty(),
+                groups,
+                status,
+            }
         });
-        Ok(Self { servers: servers.collect(), verdict, warnings })
+        Ok(Self { servers: servers.collect(), groups, verdict, warnings })
     }
 
     fn text(&self) -> String {
-        let mut table = Table::new();
-        table.load_style(NOTHING);
-        table.set_header(["SERVER", "ADDRESS", "ROLE", "VIEW", "COMMITTED", "LEASE"]);
-        self.servers.iter().for_each(|server| _ = table.add_row(server.row()));
-        let text = format!("{}\n\n{}", self.verdict, table.trim_fmt());
+        let header = ["SERVER", "ADDRESS", "ROLE", "VIEW", "COMMITTED", "LEASE"];
+        let mut text = format!("{}\n\n{}", self.verdict, table(header, self.servers.iter().map(Server::row)));
+        if self.groups.len() > 1 {
+            text += &format!("\n\n{}", table(Group::HEADER, self.groups.iter().map(Group::row)));
+        }
         let notes = self.servers.iter().filter_map(|server| server.status.as_ref()).flat_map(notes);
         notes.chain(self.warnings.iter().cloned()).fold(text, |text, note| text + "\n" + &note)
     }
 
     fn object(&self) -> Value {
         let servers: Vec<_> = self.servers.iter().map(Server::object).collect();
-        json!({"schema": JSON_SCHEMA, "command": "status", "verdict": self.verdict, "servers": servers, "warnings": self.warnings})
+        let groups: Vec<_> = self.groups.iter().map(Group::object).collect();
+        json!({
+            "schema": JSON_SCHEMA,
+            "command": "status",
+            "verdict": self.verdict,
+            "servers": servers,
+            "groups": groups,
+            "warnings": self.warnings,
+        })
     }
+}
+
+fn table(header: [&str; 6], rows: impl Iterator<Item = [String; 6]>) -> String {
+    let mut table = Table::new();
+    table.load_style(NOTHING);
+    table.set_header(header).add_rows(rows).trim_fmt()
 }
 
 impl Server {
@@ -161,10 +188,14 @@ impl Server {
             let role = if self.is_member { "unreachable" } else { "removed" };
             return [id, address, role.into(), view, committed, lease];
         };
+        let role = match self.groups.first() {
+            Some(&first) if first != GROUP => "in other groups".into(),
+            _ => status.role.to_string(),
+        };
         [
             id,
             address,
-            format!("{}{}", status.role, if status.disk_full { ", disk full" } else { "" }),
+            format!("{role}{}", if status.disk_full { ", disk full" } else { "" }),
             status.view.to_string(),
             status.committed.to_string(),
             status.lease_remaining_ms.map_or("-".into(), |ms| format!("{ms:.0} ms")),
@@ -176,6 +207,7 @@ impl Server {
         server["address"] = json!(self.address.to_string());
         server["reachable"] = json!(self.status.is_some());
         server["member"] = json!(self.is_member);
+        server["groups"] = json!(self.groups);
         if let Some(id) = self.id {
             server["server"] = json!(id);
         }

@@ -150,7 +150,8 @@ pub enum ClientError {
     NoSuccessor,
     /// The client's key does not allow it.
     #[error(
-        "this client's key may only read; nothing was changed. Give it the role `read-write` on every server"
+        "this client's key may only read, or may not change the groups; nothing was changed. Give it the role `read-write` \
+         on every server, or `operator` for the groups"
     )]
     Forbidden,
     /// No server has admitted the client, and at least one gave a reason.

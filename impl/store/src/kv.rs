@@ -18,6 +18,7 @@ mod journal;
 mod leaf;
 mod lifetimes;
 mod observation;
+mod placement;
 mod query;
 mod quota;
 mod recency;

@@ -252,6 +252,18 @@ fn what_only_one_server_knew_cannot_be_recovered() {
 }
 
 #[test]
+fn a_single_founder_recovers_only_from_servers_that_have_joined_it() {
+    let config = crate::Config { servers: 1, phase1_quorum: 1, phase2_quorum: 1, ..three() };
+    let mut replica = start_from(config, lost());
+    fire(&mut replica, Timer::Retry, NOW);
+    assert_eq!(replica.recovering().map(|recovering| recovering.until), Some(None), "alone, it never ends");
+    let membership = Membership::of([ME, OTHER, THIRD].into_iter().collect());
+    let change = crate::Change { nonce: 1, replaces: Slot::NONE, membership, contacts: Vec::new() };
+    let asked = sent(&give(&mut replica, OTHER, commit(1, [crate::Command::Change(change.into())])));
+    assert_eq!(asked, [OTHER, THIRD].map(|to| (to, recovery(DiskLoss::Note(NEW)))));
+}
+
+#[test]
 fn a_report_that_does_not_fit_in_a_message_says_where_it_goes_on() {
     const COMMAND_BYTES: usize = 24;
     let votes = (1..=3).map(|slot| Record::Vote { view: MINE, slot: Slot(slot), command: open(slot) });

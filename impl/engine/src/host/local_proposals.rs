@@ -138,6 +138,16 @@ impl LocalProposals {
         Some(at)
     }
 
+    /// Gives up all updates and sessions. An update that may have been sent comes with its session and sequence number.
+    pub(crate) fn drain(&mut self, mut take: impl FnMut(Option<(SessionId, u64)>, Payload, Done<Applied>)) {
+        (self.idle, self.due, self.asked) = Default::default();
+        let begun =
+            self.sessions.drain(..).filter_map(|it| Some((it.id.map(|id| (id, it.sequence)), it.proposal?)));
+        for (place, Proposal { value, done }) in begun.chain(self.queue.drain(..).map(|it| (None, it))) {
+            take(place, value, done);
+        }
+    }
+
     /// Called when another server's snapshot replaces the state.
     pub(super) fn on_restore(&mut self) {
         self.sessions.iter_mut().for_each(|session| session.is_obscured = true);

@@ -65,6 +65,12 @@ impl LocalReads {
         self.ask_at(self.number, LocalTime(i64::MIN));
     }
 
+    /// Gives up all reads.
+    pub(crate) fn drain(&mut self) -> impl Iterator<Item = (Payload, Done<Vec<u8>>)> {
+        self.due.clear();
+        std::mem::take(&mut self.waiting).into_values().map(|waiting| (waiting.query, waiting.done))
+    }
+
     /// When the next read is due.
     pub(crate) fn next(&self) -> Option<LocalTime> {
         self.due.first().map(|&(at, _)| at)

@@ -68,6 +68,10 @@ impl<N: Network> Endpoint<N> {
         &self.addresses
     }
 
+    pub(super) fn is_server(&self, address: SocketAddr) -> bool {
+        self.addresses.values().any(|server| *server == address)
+    }
+
     pub(super) fn set_keys(&mut self, server: ServerId, keys: Vec<PublicKey>) {
         self.socket.set_keys(server.0, keys);
     }
@@ -150,7 +154,7 @@ impl<N: Network> Endpoint<N> {
 
     /// Answers a client of a group, which may be another server.
     pub(super) fn answer(&mut self, to: SocketAddr, group: u16, response: Response) {
-        if self.addresses.values().any(|server| *server == to) {
+        if self.is_server(to) {
             self.send_to_peer(to, group, &PeerMessage::Response(response));
         } else {
             self.socket.send(to, group, &response);

@@ -1,6 +1,6 @@
 //! One Paxos group at a server: its replica, its timers, its state machine, and its snapshots.
 
-use spec::{Durable, Epoch, LocalTime, Record, Role, Slot, Snapshot, Span};
+use spec::{Durable, LocalTime, Record, Role, Slot, Snapshot, Span};
 
 use super::journal::Journal;
 use super::snapshot_fetch::Fetch;
@@ -42,8 +42,6 @@ pub(super) struct Group<S> {
     pub(super) fetched: Option<State>,
     /// A fetched snapshot that is durable, while the handlers drop the values before it.
     installing: Option<(Content, State)>,
-    /// The epoch whose members are known to the rest of the server.
-    known_epoch: Option<Slot>,
     /// The epoch for which this server has asked for a slot.
     asked_slot: Option<Slot>,
     /// Since when this server has led although the group's home server is ready.
@@ -65,7 +63,6 @@ impl<S: StateMachine> Group<S> {
             receiving: Receiving::default(),
             fetched: None,
             installing: None,
-            known_epoch: None,
             asked_slot: None,
             leads_for_another: None,
         }
@@ -73,12 +70,6 @@ impl<S: StateMachine> Group<S> {
 
     pub(super) fn leads(&self) -> bool {
         matches!(self.replica.role(), Role::Leading(_))
-    }
-
-    /// The epoch, if it has changed since the last call.
-    pub(super) fn new_epoch(&mut self) -> Option<&Epoch> {
-        let epoch = self.replica.epoch();
-        (self.known_epoch.replace(epoch.name) != Some(epoch.name)).then_some(epoch)
     }
 
     /// The next deadline.
@@ -180,8 +171,9 @@ impl<S: StateMachine> Group<S> {
         journal: &mut Journal<D>,
     ) {
         let Self { replica, host, snapshots, .. } = self;
-        let is_whole = replica.repairing().is_none() && replica.recovering().is_none();
-        if !is_whole || !snapshots.blocks_trimming(replica.applied(), host.work().applied_bytes, policy, all)
+        // A recovery must not keep the log from being trimmed: it lasts as long as any voter of this group is down.
+        if replica.repairing().is_some()
+            || !snapshots.blocks_trimming(replica.applied(), host.work().applied_bytes, policy, all)
         {
             return;
         }

@@ -1,7 +1,7 @@
 //! Starts a group from its snapshot and records: after a crash, after a stop, or for the first time.
 
 use leasehold_transport::Network;
-use spec::{Config, Effects, Input, LocalTime, Record};
+use spec::{Config, Effects, Input, LocalTime, Membership, Record};
 
 use super::error::GroupError;
 use super::execute::Io;
@@ -14,7 +14,7 @@ use crate::host::Host;
 use crate::host::follower_reads::FollowerReads;
 use crate::host::local_proposals::LocalProposals;
 use crate::host::local_reads::LocalReads;
-use crate::members::Foundation;
+use crate::members::{self, Foundation};
 use crate::payload::Payload;
 use crate::state_machine::StateMachine;
 use crate::storage::Storage;
@@ -55,8 +55,10 @@ impl<S: StateMachine> GroupStart<'_, S> {
         let protocol = snapshot.as_ref().map(|snapshot| &snapshot.head.protocol);
         let unlogged = protocol.filter(|it| !checkpoint::is_logged(it.slot, &records)).cloned();
         let slot = durable.lacks;
-        let members = durable.epoch.as_ref().map_or(config.servers, |epoch| epoch.membership.voters.len());
-        if slot > durable.history.committed() && members < 2 {
+        // Servers that are listed beside the founders may have joined by a change that is among what was lost.
+        let listed = setup.addresses.len().max(config.servers.into());
+        let voters = || members::latest(&durable).map_or(listed, |(_, it)| it.voters.len().into());
+        if slot > durable.history.committed() && voters() < 2 {
             return Err(GroupError::Lost { group: id, slot, alarms: damage.join("; ") });
         }
         alarms.extend(damage);
@@ -83,6 +85,13 @@ impl<S: StateMachine> GroupStart<'_, S> {
         }
         let mut effects = Effects::new();
         let (replica, listed) = handlers::start(setup.rules, config, durable, now, &mut effects)?;
+        let Membership { phase1_quorum, phase2_quorum, .. } = replica.epoch().membership;
+        if replica.recovering().is_some() && phase1_quorum.min(phase2_quorum) < 2 {
+            alarms.push(format!(
+                "group {id} had a quorum of one server, so this one recovers only if others have joined since. If none \
+                 has, it waits for ever: restore a backup, or run `leasehold refound`"
+            ));
+        }
         let addresses = io.endpoint.addresses().clone();
         let host = Host::new(id, addresses, machine, (proposals, local_reads, follower_reads), incoming);
         let mut group = Group::new(id, replica, host, progress_of_snapshots, now);

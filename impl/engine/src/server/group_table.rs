@@ -4,9 +4,11 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 
 use leasehold_transport::Network;
-use spec::{LocalTime, Membership, Record, ServerId};
+use spec::{Epoch, LocalTime, Record, ServerId, Slot};
 
+use super::directory::{Directory, members};
 use super::execute::Io;
+use super::forwarder::Forwarder;
 use super::group::Group;
 use super::remote_group::RemoteGroup;
 use super::snapshots::SnapshotPolicy;
@@ -18,12 +20,15 @@ use crate::storage::task::discard;
 use crate::storage::{Storage, checkpoint};
 use crate::wire::GROUP;
 
-/// A group is in one of the two maps, never in both.
+/// A group is either hosted or remote. Either kind may have a forwarder: to have a replica is not to be a member.
 #[derive(Debug)]
 pub(super) struct GroupTable<S> {
+    me: ServerId,
     hosted: BTreeMap<u16, Group<S>>,
     /// Groups hosted only on other servers, and removed groups.
     remote: BTreeMap<u16, RemoteGroup>,
+    forwarders: BTreeMap<u16, Forwarder>,
+    directory: Directory,
     /// The number of groups in the configuration. Those created at run time have the ids from here on.
     configured: usize,
     snapshot_policy: SnapshotPolicy,
@@ -32,8 +37,11 @@ pub(super) struct GroupTable<S> {
 }
 
 impl<S: StateMachine> GroupTable<S> {
-    pub(super) fn new() -> Self {
+    pub(super) fn new(me: ServerId) -> Self {
         Self {
+            me,
+            forwarders: BTreeMap::new(),
+            directory: Directory::default(),
             hosted: BTreeMap::new(),
             remote: BTreeMap::new(),
             configured: 0,
@@ -50,7 +58,7 @@ impl<S: StateMachine> GroupTable<S> {
         self.hosted.get_mut(&id)
     }
 
-    /// The group that every server hosts; none before it is added.
+    /// The group that every server hosts, member or not; none before it is added.
     pub(super) fn first(&self) -> Option<&Group<S>> {
         self.hosted.values().next()
     }
@@ -76,6 +84,45 @@ impl<S: StateMachine> GroupTable<S> {
         self.remote.iter_mut().map(|(&id, group)| (id, group))
     }
 
+    pub(super) fn directory(&self) -> &Directory {
+        &self.directory
+    }
+
+    pub(super) fn directory_mut(&mut self) -> &mut Directory {
+        &mut self.directory
+    }
+
+    /// Whether a group's requests go to the local replica: this server is a member, and the replica knows that.
+    pub(super) fn serves(&self, id: u16) -> bool {
+        self.get(id).is_some_and(|group| members(group.replica.epoch()).contains(self.me))
+            && self.directory.is_member(id, self.me)
+    }
+
+    /// A group's forwarder; none if the group is unknown or removed.
+    pub(super) fn forwarder<D: Storage, N: Network>(
+        &mut self,
+        id: u16,
+        io: &mut Io<D, N>,
+    ) -> Option<&mut Forwarder> {
+        self.directory.epoch(id)?;
+        Some(self.forwarders.entry(id).or_insert_with(|| Forwarder::new(io.new_rng())))
+    }
+
+    /// A group's forwarder, if it ever had a request.
+    pub(super) fn used_forwarder(&mut self, id: u16) -> Option<&mut Forwarder> {
+        self.forwarders.get_mut(&id)
+    }
+
+    /// The groups for which requests are being forwarded.
+    pub(super) fn forwarded_ids(&self) -> Vec<u16> {
+        self.forwarders.iter().filter(|(_, forwarder)| forwarder.is_busy()).map(|(&id, _)| id).collect()
+    }
+
+    /// If a group is removed: the last slot that changed anything.
+    pub(super) fn removed(&self, id: u16) -> Option<Slot> {
+        self.remote.get(&id)?.removed()
+    }
+
     /// The number of groups, hosted or not.
     pub(super) fn count(&self) -> usize {
         self.hosted.len() + self.remote.len()
@@ -83,21 +130,13 @@ impl<S: StateMachine> GroupTable<S> {
 
     /// The earliest deadline of any group.
     pub(super) fn next_due(&self) -> Option<LocalTime> {
-        let remote = self.remote.values().map(RemoteGroup::next_send);
-        self.hosted().map(Group::next).chain(remote).flatten().min()
+        let forwarded = self.forwarders.values().map(Forwarder::next_send);
+        self.hosted().map(Group::next).chain(forwarded).flatten().min()
     }
 
-    /// Tells every group a server's new address. `all` includes it.
-    pub(super) fn set_address(
-        &mut self,
-        server: ServerId,
-        all: &BTreeMap<ServerId, SocketAddr>,
-        now: LocalTime,
-    ) {
-        if let Some(&address) = all.get(&server) {
-            self.hosted_mut().for_each(|group| group.host.set_address(server, address));
-        }
-        self.remote.values_mut().for_each(|group| group.set_addresses(all, now));
+    /// Tells every group a server's new address.
+    pub(super) fn set_address(&mut self, server: ServerId, address: SocketAddr) {
+        self.hosted_mut().for_each(|group| group.host.set_address(server, address));
     }
 
     pub(super) fn snapshot_policy(&self) -> SnapshotPolicy {
@@ -118,7 +157,7 @@ impl<S: StateMachine> GroupTable<S> {
         self.snapshot_policy.progress(work.applied, work.applied_bytes)
     }
 
-    /// Hosts a started group. If it was remote, the embedding program is told that its forwarded updates may have been applied.
+    /// Hosts a started group.
     pub(super) fn host(&mut self, group: Group<S>) {
         self.remote.remove(&group.id);
         self.hosted.insert(group.id, group);
@@ -138,58 +177,129 @@ impl<S: StateMachine> GroupTable<S> {
         }
     }
 
+    /// The foundations of the groups that a state machine has created.
+    fn founded(hosted: &BTreeMap<u16, Group<S>>) -> &[Vec<u8>] {
+        let mut all = hosted.values().map(|group| group.host.machine().founded());
+        all.find(|founded| !founded.is_empty()).unwrap_or_default()
+    }
+
     /// The next group created by a state machine that this server must start. Those that it passes over become remote.
-    pub(super) fn next_to_start<D: Storage, N: Network>(
-        &mut self,
-        has_records: impl Fn(u16) -> bool,
-        io: &mut Io<D, N>,
-    ) -> Option<(u16, Foundation)> {
-        let machines = self.hosted.values().map(|group| group.host.machine());
-        let founded = machines.map(StateMachine::founded).find(|founded| !founded.is_empty())?;
-        for (id, foundation) in (u16::try_from(self.configured).ok()?..).zip(founded) {
+    pub(super) fn next_to_start(&mut self, has_records: impl Fn(u16) -> bool) -> Option<(u16, Foundation)> {
+        for (id, foundation) in (u16::try_from(self.configured).ok()?..).zip(Self::founded(&self.hosted)) {
             let remote = self.remote.get(&id);
             if self.hosted.contains_key(&id) || remote.is_some_and(|group| !group.is_addressed()) {
                 continue;
             }
             let foundation = Foundation::decode(foundation)?;
-            let members = foundation.members();
-            if remote.is_some() || members.contains(io.endpoint.me()) || has_records(id) {
+            self.directory.learn_settled(id, foundation.epoch());
+            if remote.is_some() || foundation.members().contains(self.me) || has_records(id) {
                 return Some((id, foundation));
             }
-            let rng = io.new_rng();
-            self.remote.insert(id, RemoteGroup::new(members, io.endpoint.addresses(), rng));
+            self.remote.insert(id, RemoteGroup::default());
         }
         None
     }
 
-    /// Stops removed groups, and groups that this server was removed from; never the first group, which every server hosts.
+    /// Brings the directory up to date with the replicas and their machines, and acts on what is new in it. Returns the groups
+    /// whose members have changed.
+    pub(super) fn follow_members<D: Storage, N: Network>(&mut self, io: &mut Io<D, N>) -> Vec<u16> {
+        for (&id, Group { replica, host, .. }) in &self.hosted {
+            self.directory.learn(id, replica.epoch(), replica.history().committed());
+            for (group, epoch) in host.machine().recorded_members() {
+                if self.directory.epoch(id + group).is_some() {
+                    self.directory.learn_settled(id + group, epoch);
+                }
+            }
+        }
+        let news: Vec<_> = self.directory.take_news().into_iter().collect();
+        for &id in &news {
+            if !self.directory.is_member(id, self.me) {
+                self.hand_over(id, io);
+            } else if let Some(group) = self.remote.get_mut(&id) {
+                group.note_addressed();
+            }
+        }
+        news
+    }
+
+    /// Moves the embedding program's requests from a group's replica, which can no longer help, to its forwarder.
+    fn hand_over<D: Storage, N: Network>(&mut self, id: u16, io: &mut Io<D, N>) {
+        let Some(Group { host, .. }) = self.hosted.get_mut(&id) else { return };
+        let forwarder = self.forwarders.entry(id).or_insert_with(|| Forwarder::new(io.new_rng()));
+        host.proposals().drain(|place, update, done| match place {
+            Some(place) => forwarder.adopt(place, update, done),
+            None => forwarder.propose(update, done),
+        });
+        host.local_reads().drain().for_each(|(query, done)| forwarder.query(query, done));
+    }
+
+    /// A settled epoch that the machine of a group led here has yet to record: that group, and the update.
+    pub(super) fn unrecorded(&self) -> Option<(u16, Vec<u8>)> {
+        let first_epoch = |id| if usize::from(id) < self.configured { Slot::NONE } else { Slot(1) };
+        let changed = self.directory.iter().filter(|&(id, epoch)| epoch.name > first_epoch(id));
+        changed.filter(|&(id, _)| self.directory.is_settled(id)).find_map(|(id, epoch)| {
+            self.hosted().filter(|group| group.id < id && group.leads()).find_map(|group| {
+                let (machine, number) = (group.host.machine(), id - group.id);
+                let mut recorded = machine.recorded_members().iter();
+                if recorded.any(|(of, it)| *of == number && it.name >= epoch.name) {
+                    return None;
+                }
+                Some((group.id, machine.record_members(number, epoch)?))
+            })
+        })
+    }
+
+    /// Whether this server was removed from some group, and no group that it knows needs it.
+    pub(super) fn has_left_all(&self) -> bool {
+        let was_removed = |epoch: &Epoch| epoch.removed.contains(self.me);
+        let is_free = |(id, epoch)| match was_removed(epoch) {
+            true => self.directory.is_settled(id),
+            false => !members(epoch).contains(self.me),
+        };
+        // The log before its removal from the first group may have founded a group with it.
+        let has_read_all = |first: &Group<S>| {
+            !self.directory.has_released(first.id, self.me) || first.replica.may_be_switched_off()
+        };
+        self.directory.iter().all(is_free)
+            && self.directory.iter().any(|(_, epoch)| was_removed(epoch))
+            && self.first().is_some_and(has_read_all)
+            && self.count() >= self.configured + Self::founded(&self.hosted).len()
+    }
+
+    /// Stops removed groups, and groups that this server was removed from. It keeps the first group, whose log it goes on reading:
+    /// that is where groups are founded and removed.
     pub(super) fn leave_removed<D: Storage, N: Network>(&mut self, io: &mut Io<D, N>) {
         let (mut removed, mut left) = (Vec::new(), Vec::new());
-        for (&id, Group { replica, host, .. }) in &self.hosted {
+        for (&id, Group { host, .. }) in &self.hosted {
             removed.extend(host.machine().removed().iter().map(|&(group, last)| (id + group, last)));
-            if id != GROUP && replica.applied() > replica.epoch().name && replica.may_be_switched_off() {
+            if id != GROUP && self.directory.has_released(id, self.me) {
                 left.push(id);
             }
         }
         left.into_iter().for_each(|id| self.leave(id, io));
         for (id, last) in removed {
             self.leave(id, io);
-            if let Some(group) = self.remote.get_mut(&id) {
+            if let Some(group) = self.remote.get_mut(&id).filter(|group| group.removed().is_none()) {
                 group.remove(last);
+                self.directory.remove(id);
+                self.forwarders.remove(&id).into_iter().for_each(Forwarder::close);
             }
         }
     }
 
     fn leave<D: Storage, N: Network>(&mut self, id: u16, io: &mut Io<D, N>) {
+        self.hand_over(id, io);
         let Some(group) = self.hosted.remove(&id) else { return };
         self.progress_of_left += self.progress(&group);
         if let Some(recorder) = io.recorder() {
             recorder.left(id);
         }
         let replica = &group.replica;
-        let tombstone = checkpoint::tombstone(replica.epoch(), replica.applied(), io.endpoint.me());
+        let epoch = self.directory.epoch(id).unwrap_or(replica.epoch());
+        let tombstone =
+            checkpoint::tombstone(epoch, replica.applied().max(group.snapshots.logged()), self.me);
         io.journal.append(id, &tombstone);
-        self.note_left(id, &replica.epoch().membership, tombstone, io);
+        self.remote.insert(id, RemoteGroup::left(tombstone));
         // A frozen view shares the machine's state and outlives it, so that the state is freed in the background too.
         let Group { replica, host, sending, receiving, fetched, .. } = group;
         let state = host.machine().freeze();
@@ -197,16 +307,9 @@ impl<S: StateMachine> GroupTable<S> {
         discard(io.journal.storage(), (replica, state, sending, receiving, fetched));
     }
 
-    /// Notes a group that this server has left, and must never host again.
-    pub(super) fn note_left<D: Storage, N: Network>(
-        &mut self,
-        id: u16,
-        membership: &Membership,
-        tombstone: Record<Payload>,
-        io: &mut Io<D, N>,
-    ) {
-        let (members, rng) = (membership.members().collect(), io.new_rng());
-        let group = RemoteGroup::new(members, io.endpoint.addresses(), rng);
-        self.remote.insert(id, group.with_tombstone(tombstone));
+    /// Notes a group that this server left before this start, in `epoch`, and must never host again.
+    pub(super) fn note_left(&mut self, id: u16, epoch: &Epoch, tombstone: Record<Payload>) {
+        self.directory.learn_settled(id, epoch);
+        self.remote.insert(id, RemoteGroup::left(tombstone));
     }
 }

@@ -166,6 +166,11 @@ impl<D: Storage> Journal<D> {
         Ok(())
     }
 
+    /// When the sync in flight began.
+    pub(super) fn syncing_since(&self) -> Option<LocalTime> {
+        self.under_way.as_ref().map(|sync| sync.begun)
+    }
+
     /// When to retry, if the disk is believed to be full.
     pub(super) fn full_until(&self) -> Option<LocalTime> {
         self.full_until

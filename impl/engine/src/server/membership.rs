@@ -6,10 +6,12 @@ use std::net::SocketAddr;
 
 use spec::{Change, LocalTime, Refusal, RequestId, ServerId, ServerSet, Slot};
 
+use super::directory::{Directory, members};
 use super::group::Group;
 use super::peers::Peers;
-use crate::members::Members;
+use crate::members::{Contacts, Members, contacts};
 use crate::state_machine::StateMachine;
+use crate::wire::GROUP;
 
 /// One group and what is known of its servers, at one moment.
 pub(super) struct Roster<'a, S> {
@@ -79,4 +81,29 @@ impl<S: StateMachine> Roster<'_, S> {
     fn alive_since(&self) -> LocalTime {
         self.now - self.group.replica.config().election_timeout
     }
+}
+
+/// A group's members by the directory of a server that is none of them.
+pub(super) fn hearsay(
+    directory: &Directory,
+    group: u16,
+    server: ServerId,
+    leader: Option<ServerId>,
+    addresses: &BTreeMap<ServerId, SocketAddr>,
+) -> Option<Members> {
+    let epoch = directory.epoch(group)?.clone();
+    let addresses = members(&epoch).iter().filter_map(|it| Some((it, *addresses.get(&it)?))).collect();
+    let committed = if directory.is_settled(group) { epoch.name.next() } else { epoch.name };
+    Some(Members { epoch, addresses, committed, server, leader, ready: ServerSet::EMPTY })
+}
+
+/// The contacts to take from a group's new epoch, given those that are `known`. An epoch also lists servers that are not its
+/// members, and nobody corrects those entries. For a member of the first group, that group decides.
+pub(super) fn new_contacts(directory: &Directory, group: u16, known: ServerSet) -> Contacts {
+    let decides = |server| {
+        directory.is_member(group, server) && (group == GROUP || !directory.is_member(GROUP, server))
+    };
+    let mut contacts = directory.epoch(group).map(contacts).unwrap_or_default();
+    contacts.retain(|&server, _| decides(server) || !known.contains(server));
+    contacts
 }

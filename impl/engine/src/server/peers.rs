@@ -12,7 +12,6 @@ use spec::{Incarnation, LocalTime, Message, ServerId, ServerSet, Slot};
 use super::clocks::{Finding, PeerClock};
 use super::endpoint::Endpoint;
 use super::fencing::{Fence, FencedOff, OwnStart};
-use super::lag::Chosen;
 use super::lineage::{self, Lineage};
 use crate::clock::Pace;
 use crate::generation::Generation;
@@ -61,24 +60,14 @@ pub(super) struct Peers {
     introduced: bool,
     /// None if heartbeats are off.
     heartbeats: Option<Heartbeats>,
-    chosen: Chosen,
     lineage: Lineage,
 }
 
 impl Peers {
     pub(super) fn new(me: ServerId, members: ServerSet, own: OwnStart, lineage: Lineage) -> Self {
         let (peers, others) = (Vec::new(), ServerSet::EMPTY);
-        let mut peers = Self {
-            me,
-            peers,
-            others,
-            own,
-            settings: None,
-            introduced: false,
-            heartbeats: None,
-            chosen: Chosen::default(),
-            lineage,
-        };
+        let mut peers =
+            Self { me, peers, others, own, settings: None, introduced: false, heartbeats: None, lineage };
         peers.set_members(members);
         peers
     }
@@ -86,8 +75,12 @@ impl Peers {
     /// Sets the current members. Former members are sent nothing unprompted, but may still ask.
     pub(super) fn set_members(&mut self, members: ServerSet) {
         self.others = members.without([self.me].into_iter().collect());
-        let places = members.iter().last().map_or(0, |last| usize::from(last.0) + 1);
-        self.peers.resize_with(self.peers.len().max(places), Peer::default);
+        members.iter().for_each(|member| self.admit(member));
+    }
+
+    /// Makes room for a server, so that it is heard.
+    pub(super) fn admit(&mut self, server: ServerId) {
+        self.peers.resize_with(self.peers.len().max(usize::from(server.0) + 1), Peer::default);
     }
 
     fn get(&self, server: ServerId) -> Option<&Peer> {
@@ -429,17 +422,9 @@ impl Peers {
         server != self.me && self.get(server).is_some_and(|peer| !peer.reachability.is_heard(now))
     }
 
-    /// Notes how far the log goes, by this server's status and its peers'. Called at each heartbeat.
-    pub(super) fn note_chosen(&mut self, own: &Status, now: LocalTime) {
-        self.chosen.note(own.committed.max(self.furthest_committed()), now);
-    }
-
-    /// The voters that are catching up, given this server's status. A peer is judged as of its last heartbeat.
-    pub(super) fn catching_up(&self, own: &Status, now: LocalTime) -> ServerSet {
-        let peers = self.others().filter_map(|(server, peer)| Some((server, peer.reachability.applied()?)));
-        let all = peers.chain([(self.me, (own.applied, now))]);
-        let behind = all.filter(|&(_, (applied, at))| self.chosen.is_ahead_of(applied, at));
-        behind.map(|(server, _)| server).filter(|&server| own.membership.voters.contains(server)).collect()
+    /// A peer's latest status and its arrival, unless that peer has not heard this server lately: it could not help then.
+    pub(super) fn mutual_status(&self, server: ServerId) -> Option<(&Status, LocalTime)> {
+        self.get(server)?.reachability.mutual_status()
     }
 
     /// The highest slot that any peer reports as chosen.

@@ -1,16 +1,17 @@
 //! Builds a server's status and report from its parts. Nothing here changes the server.
 
 use leasehold_transport::Network;
-use spec::LocalTime;
+use spec::{Epoch, LocalTime, Span};
 
 use super::execute::Io;
 use super::group_table::GroupTable;
 use super::peers::Peers;
 use super::setup::Setup;
+use super::survey::Survey;
 use crate::state_machine::StateMachine;
-use crate::status::{Counters, RecoveryProgress, Standing, Status};
+use crate::status::{Counters, RecoveryProgress, Standing, Status, Verdict};
 use crate::storage::Storage;
-use crate::telemetry::{Histogram, Report, Telemetry};
+use crate::telemetry::{GroupReport, Histogram, Report, STALLED_AFTER, Telemetry};
 
 /// A server's parts, at one moment.
 pub(super) struct Reporter<'a, D, N, S> {
@@ -18,6 +19,7 @@ pub(super) struct Reporter<'a, D, N, S> {
     pub(super) io: &'a Io<D, N>,
     pub(super) peers: &'a Peers,
     pub(super) groups: &'a GroupTable<S>,
+    pub(super) survey: &'a Survey,
     pub(super) now: LocalTime,
 }
 
@@ -46,7 +48,8 @@ impl<D: Storage, N: Network, S: StateMachine> Reporter<'_, D, N, S> {
             cluster: self.setup.cluster,
             uptime: self.now - telemetry.events().started(),
             lease_term: group.replica.config().lease_term,
-            catching_up: self.peers.catching_up(&status, self.now),
+            groups: self.groups(),
+            stalled: self.stalled(),
             status,
             peers: self.peers.reports(self.now, self.io.endpoint.addresses()),
             event_counts: telemetry.event_counts(),
@@ -55,6 +58,33 @@ impl<D: Storage, N: Network, S: StateMachine> Reporter<'_, D, N, S> {
             updates: update_latency(self.groups),
             history: telemetry.history(),
         })
+    }
+
+    /// For how long a sync has been running in the background, if that is too long.
+    pub(super) fn stalled(&self) -> Option<Span> {
+        self.io.journal.syncing_since().map(|since| self.now - since).filter(|&took| took >= STALLED_AFTER)
+    }
+
+    pub(super) fn groups(&self) -> Vec<GroupReport> {
+        self.groups.directory().iter().map(|(id, epoch)| self.group(id, epoch)).collect()
+    }
+
+    fn group(&self, group: u16, epoch: &Epoch) -> GroupReport {
+        let Self { setup, peers, groups, survey, now, .. } = *self;
+        let status = self.status(group);
+        let asked = if peers.has_heartbeats() { usize::MAX } else { 1 };
+        let catching_up = survey.catching_up(group, epoch, status.as_ref(), now);
+        let verdict =
+            Verdict::of_members(asked, &epoch.membership, survey.statuses(group, now).chain(&status));
+        GroupReport {
+            group,
+            epoch: epoch.name,
+            membership: epoch.membership.clone(),
+            is_member: groups.directory().is_member(group, setup.server),
+            leader: survey.leader(group, groups, now),
+            verdict: verdict.with_unready(catching_up, catching_up),
+            status,
+        }
     }
 
     /// The counters of all components, summed over all groups.

@@ -18,32 +18,37 @@ pub struct Verdict {
     down: ServerSet,
     /// Voters that answer but do not vote.
     idle: ServerSet,
-    /// Voters that vote, but lack chosen slots.
+    /// Members that take part, but lack chosen slots.
     catching_up: ServerSet,
     /// Servers that see clocks out of step.
     apart: u8,
+    /// If the finding is true of some groups only: the first of them, and how many more.
+    groups: Option<(u16, usize)>,
 }
 
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+/// Where groups differ, the first of these speaks for the cluster.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 enum Finding {
-    Works,
-    NoLeader,
-    NoQuorum,
-    NoAnswer,
-    /// The reporting server was removed, and no longer hears from the others.
+    /// The reporting server has stood still, so what it knows is old.
+    Stalled,
+    /// The reporting server was removed from all groups.
     Removed,
     /// Only this many servers were asked.
     TooFewAsked(u8),
+    NoAnswer,
+    NoQuorum,
+    NoLeader,
+    Works,
 }
 
 /// How well a cluster works.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Health {
-    /// All is well: every voter is up, votes, and has caught up.
+    /// All is well: in every group, every voter is up and votes, and every member that is up has caught up.
     Well,
     /// It works, but needs attention.
     Impaired,
-    /// Writes are not answered.
+    /// Writes are not answered, in some group or by the server that was asked.
     Waiting,
     /// Too few servers were asked, or the one asked was removed.
     Unknown,
@@ -71,15 +76,27 @@ impl Verdict {
         idle: ServerSet::EMPTY,
         catching_up: ServerSet::EMPTY,
         apart: 0,
+        groups: None,
     };
 
-    /// The verdict after querying `asked` servers and receiving `answers`. Only voters of the latest reported epoch count.
+    /// The verdict in a report that is old, or from a server whose disk does not respond.
+    pub const OF_STALLED: Self = Self { finding: Finding::Stalled, ..Self::OF_REMOVED };
+
+    /// The verdict on one group, after querying `asked` servers and receiving `answers`. Only voters of the latest reported epoch count.
     /// One round of answers cannot show who is catching up; [`Self::with_unready`] adds that.
     pub fn of<'a>(asked: usize, answers: impl IntoIterator<Item = &'a Status>) -> Self {
+        let answers: Vec<_> = answers.into_iter().collect();
+        let latest = answers.iter().max_by_key(|status| status.epoch).map(|status| &status.membership);
+        Self::of_members(asked, latest.unwrap_or(&Membership::of(ServerSet::EMPTY)), answers.iter().copied())
+    }
+
+    /// Like [`Self::of`], for a group whose members are known.
+    pub(crate) fn of_members<'a>(
+        asked: usize,
+        &Membership { voters, phase1_quorum, phase2_quorum, .. }: &Membership,
+        answers: impl IntoIterator<Item = &'a Status>,
+    ) -> Self {
         let mut answers: Vec<_> = answers.into_iter().collect();
-        let latest = answers.iter().max_by_key(|status| status.epoch).map(|status| status.membership.clone());
-        let Membership { voters, phase1_quorum, phase2_quorum, .. } =
-            latest.unwrap_or_else(|| Membership::of(ServerSet::EMPTY));
         answers.retain(|status| voters.contains(ServerId(status.server)));
         let those = |is: fn(&Status) -> bool| -> ServerSet {
             answers.iter().filter(|status| is(status)).map(|status| ServerId(status.server)).collect()
@@ -104,10 +121,43 @@ impl Verdict {
             idle: answered.without(voting),
             catching_up: ServerSet::EMPTY,
             apart: those(|status| !status.clocks_apart.is_empty()).len(),
+            groups: None,
         }
     }
 
-    /// Adds voters, of any group, that could not stand in for a stopped server. Those that have `answered` are catching up, unless
+    /// The verdict on a cluster, from those on all its groups. If all groups work, a server counts once, with its gravest fault.
+    /// Otherwise it is the verdict on the worst group, which it names unless all are alike.
+    pub fn of_groups(groups: impl IntoIterator<Item = (u16, Self)>) -> Self {
+        let groups: Vec<_> = groups.into_iter().collect();
+        let Some(&(first, worst)) = groups.iter().min_by_key(|(_, verdict)| verdict.finding) else {
+            return Self::of(0, []);
+        };
+        let verdicts = || groups.iter().map(|(_, verdict)| verdict);
+        if worst.finding != Finding::Works {
+            let alike = verdicts().filter(|verdict| verdict.finding == worst.finding).count();
+            return Self { groups: (alike < groups.len()).then_some((first, alike - 1)), ..worst };
+        }
+        let all = |of: fn(&Self) -> ServerSet| verdicts().map(of).fold(ServerSet::EMPTY, ServerSet::union);
+        let apart = verdicts().map(|verdict| verdict.apart).max().unwrap_or(0);
+        // A server that answers for another group is up, and has yet to start this one.
+        let down = all(|it| it.down).without(all(|it| it.servers.without(it.down)));
+        let idle = all(|it| it.idle);
+        let catching_up = all(|it| it.catching_up.union(it.down)).without(down).without(idle);
+        Self { servers: all(|it| it.servers), down, idle, catching_up, apart, ..worst }
+    }
+
+    /// Withdraws the finding that writes wait if fewer servers were `asked` than the cluster has: the others may be this group's.
+    #[must_use]
+    pub fn of_some(self, asked: usize, servers: ServerSet) -> Self {
+        match u8::try_from(asked) {
+            Ok(asked) if asked < servers.len() && self.health() == Health::Waiting => {
+                Self { finding: Finding::TooFewAsked(asked), servers, ..self }
+            }
+            _ => self,
+        }
+    }
+
+    /// Adds members that lack chosen slots, or could not stand in for a stopped server. Those that have `answered` are catching up, unless
     /// they have another fault already; the others are down.
     #[must_use]
     pub fn with_unready(self, unready: ServerSet, answered: ServerSet) -> Self {
@@ -125,12 +175,12 @@ impl Verdict {
         match self.finding {
             Finding::Works if self.faults().is_empty() => Health::Well,
             Finding::Works => Health::Impaired,
-            Finding::NoLeader | Finding::NoQuorum | Finding::NoAnswer => Health::Waiting,
+            Finding::NoLeader | Finding::NoQuorum | Finding::NoAnswer | Finding::Stalled => Health::Waiting,
             Finding::Removed | Finding::TooFewAsked(_) => Health::Unknown,
         }
     }
 
-    /// Whether enough servers vote to write or, without a leader, to elect one.
+    /// Whether, in every group, enough servers vote to write or, without a leader, to elect one.
     #[must_use]
     pub fn has_quorum(&self) -> bool {
         matches!(self.finding, Finding::Works | Finding::NoLeader)
@@ -160,12 +210,18 @@ impl fmt::Display for Verdict {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let faults = self.faults();
         let because = if faults.is_empty() { String::new() } else { format!(" ({faults})") };
+        let in_group = match self.groups {
+            None => String::new(),
+            Some((group, 0)) => format!(" in group {group}"),
+            Some((group, more)) => format!(" in group {group} and {more} more"),
+        };
         match self.finding {
             Finding::Works if faults.is_empty() => f.write_str("all well"),
             Finding::Works => f.write_str(&faults),
-            Finding::NoLeader => write!(f, "no leader yet: writes wait{because}"),
-            Finding::NoQuorum => write!(f, "no quorum: writes wait{because}"),
-            Finding::NoAnswer => f.write_str("no server answers"),
+            Finding::NoLeader => write!(f, "no leader yet{in_group}: writes wait{because}"),
+            Finding::NoQuorum => write!(f, "no quorum{in_group}: writes wait{because}"),
+            Finding::NoAnswer => write!(f, "no server answers{in_group}"),
+            Finding::Stalled => f.write_str("stalled: this server stands still. Check its disk"),
             Finding::Removed => f.write_str("removed: ask the current members"),
             Finding::TooFewAsked(asked) => {
                 write!(f, "only {asked} of {} servers asked: name all of them", self.servers.len())
@@ -248,6 +304,30 @@ mod tests {
             assert_eq!(verdict.to_string(), text);
             assert_eq!(verdict.health() == Health::Well, unready.is_empty());
         }
+    }
+
+    #[test]
+    fn the_worst_group_speaks_for_the_cluster_and_is_named_unless_all_are_alike() {
+        let [well, one_down, no_leader, no_quorum, silent] =
+            [&[Leading, Follower, Follower][..], &[Leading, Follower], &[Follower; 3], &[Follower], &[]]
+                .map(|roles| Verdict::of(3, &answers(&first(3), roles)));
+        for (groups, text) in [
+            ([well, well, well], "all well"),
+            ([one_down, one_down, one_down], "1 of 3 servers down"),
+            ([well, well, one_down], "1 of 3 servers catching up"),
+            ([well, no_leader, no_quorum], "no quorum in group 2: writes wait (2 of 3 servers down)"),
+            ([well, no_leader, no_leader], "no leader yet in group 1 and 1 more: writes wait"),
+            ([well, silent, well], "no server answers in group 1"),
+            ([no_leader, no_leader, no_leader], "no leader yet: writes wait"),
+        ] {
+            let verdict = Verdict::of_groups((0..).zip(groups));
+            assert_eq!(verdict.to_string(), text);
+            assert_eq!(verdict.has_quorum(), groups.iter().all(Verdict::has_quorum));
+        }
+        assert_eq!(
+            silent.of_some(3, first(6).voters).to_string(),
+            "only 3 of 6 servers asked: name all of them"
+        );
     }
 
     #[test]

@@ -106,7 +106,7 @@ pub enum Event {
     },
     /// It has recovered from a lost disk, and votes again.
     Recovered,
-    /// It was removed, and nobody needs it any more.
+    /// It was removed, and no group needs it any more.
     Removed,
     /// A sync was slow. Reported at most once a second.
     SlowSync {

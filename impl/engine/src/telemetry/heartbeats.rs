@@ -13,7 +13,9 @@ use crate::status::{Standing, Status};
 
 pub(crate) const HEARTBEAT_INTERVAL: Span = millis(250);
 /// A peer that is not heard for this long counts as silent.
-const SILENT_AFTER: Span = millis(1_000);
+pub(crate) const SILENT_AFTER: Span = millis(1_000);
+/// A peer whose heartbeat echoes none of this server's from so long before counts as deaf.
+const DEAF_AFTER: Span = millis(2_000);
 /// Number of heartbeats over which loss is measured.
 const WINDOW: u32 = u64::BITS;
 /// Number of heartbeats whose send time is remembered.
@@ -89,6 +91,8 @@ pub(crate) struct Reachability {
     round_trip: Option<Span>,
     status: Option<Status>,
     was_heard: bool,
+    /// Whether its latest heartbeat showed that it hears this server.
+    hears: bool,
 }
 
 impl Reachability {
@@ -120,9 +124,9 @@ impl Reachability {
         self.status.as_ref().map(|status| status.committed)
     }
 
-    /// The last slot that the peer has applied, and when it said so.
-    pub(crate) fn applied(&self) -> Option<(Slot, LocalTime)> {
-        self.status.as_ref().map(|status| status.applied).zip(self.heard)
+    /// The peer's latest status and its arrival, if the peer heard this server then, or has announced its shutdown.
+    pub(crate) fn mutual_status(&self) -> Option<(&Status, LocalTime)> {
+        self.status.as_ref().zip(self.heard).filter(|_| self.hears || self.has_stopped())
     }
 
     /// A report on the peer, without its address and clock.
@@ -211,6 +215,7 @@ impl Heartbeats {
         // Heartbeats from before the peer was first heard do not count as lost.
         peer.came = if peer.heard.is_some() { kept | 1 } else { u64::MAX };
         (peer.heard, peer.number, peer.status) = (Some(now), heartbeat.number, Some(heartbeat.status));
+        peer.hears = echo.is_some_and(|(left, _)| now - left < DEAF_AFTER);
         let echo =
             echo.map(|(left, held)| Reached { left, came: Span(heartbeat.running.0.saturating_sub(held.0)) });
         Some(Sample { sent: heartbeat.running, came: now, echo })
@@ -271,10 +276,12 @@ mod tests {
         let echo = Some(Echo { boots: Generation::new(0, 1).number(), number: 1, held: Span(70) });
         own.receive(&mut peer, Heartbeat { echo, ..heartbeat(1) }, LocalTime(100));
         assert_eq!(report(&peer, 100).round_trip, Some(Span(30)));
+        assert!(peer.mutual_status().is_some());
         let of_an_earlier_start = Some(Echo { boots: 0, number: 1, held: Span(10) });
         let second = Heartbeat { echo: of_an_earlier_start, ..heartbeat(2) };
         let sample = own.receive(&mut peer, second, LocalTime(100));
         assert_eq!(sample.map(|sample| sample.echo), Some(None), "that was another one");
+        assert!(peer.mutual_status().is_none(), "a peer that does not hear this server is no help to it");
     }
 
     #[test]

@@ -2,18 +2,33 @@
 
 use std::collections::VecDeque;
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
-use std::time::Duration;
+use std::time::{Duration, Instant};
+
+use spec::Span;
 
 use super::events::{EVENTS_MAX, Events, LoggedEvent};
-use super::report::Report;
+use super::report::{Report, STALLED_AFTER};
 
 #[derive(Debug, Default)]
 struct Shown {
     report: Option<Arc<Report>>,
+    published: Option<Instant>,
     /// Counts the reports.
     edition: u64,
     events: VecDeque<LoggedEvent>,
     is_over: bool,
+}
+
+impl Shown {
+    /// The report, marked if it is old. The node cannot say that itself: a hung disk blocks its thread.
+    fn report(&self) -> Option<Arc<Report>> {
+        let report = self.report.as_ref()?;
+        let age = Span(self.published?.elapsed().as_nanos().try_into().unwrap_or(i64::MAX));
+        Some(match age < STALLED_AFTER {
+            true => Arc::clone(report),
+            false => Arc::new(Report { stalled: Some(age), ..Report::clone(report) }),
+        })
+    }
 }
 
 /// The latest report and events. The node never blocks on readers: if one holds the lock, the node retries later.
@@ -32,7 +47,7 @@ impl LatestReport {
         shown.events.extend(events.after(last));
         let surplus = shown.events.len().saturating_sub(EVENTS_MAX);
         shown.events.drain(..surplus);
-        shown.report = Some(Arc::new(report));
+        (shown.report, shown.published) = (Some(Arc::new(report)), Some(Instant::now()));
         shown.edition += 1;
         self.changed.notify_all();
         true
@@ -50,9 +65,9 @@ impl LatestReport {
         self.lock().is_over
     }
 
-    /// The latest report; none before the first.
+    /// The latest report; none before the first. An old one is marked as [stalled](Report::stalled).
     pub fn report(&self) -> Option<Arc<Report>> {
-        self.lock().report.clone()
+        self.lock().report()
     }
 
     /// Waits up to `timeout` for a report newer than `edition`. Returns its edition, the report, and the events after `event`.
@@ -66,7 +81,7 @@ impl LatestReport {
         let waited = self.changed.wait_timeout_while(self.lock(), timeout, is_old);
         let (shown, _) = waited.unwrap_or_else(PoisonError::into_inner);
         let events = shown.events.iter().filter(|known| known.number > event).copied().collect();
-        (shown.edition, shown.report.clone(), events)
+        (shown.edition, shown.report(), events)
     }
 
     fn lock(&self) -> MutexGuard<'_, Shown> {
@@ -81,6 +96,17 @@ mod tests {
     use crate::telemetry::Event;
     use crate::telemetry::sample::report;
     use spec::LocalTime;
+
+    #[test]
+    fn an_old_report_has_a_verdict_of_its_own_until_the_next_comes() {
+        let (latest, events) = (LatestReport::default(), Events::new(LocalTime(0)));
+        latest.publish(report(), &events);
+        latest.lock().published = Instant::now().checked_sub(Duration::from_secs(3));
+        let verdict = latest.report().unwrap().verdict();
+        assert!(verdict.to_string().starts_with("stalled") && !verdict.has_quorum(), "{verdict}");
+        latest.publish(report(), &events);
+        assert_eq!(latest.report().unwrap().verdict(), report().verdict());
+    }
 
     #[test]
     fn whoever_comes_back_is_told_what_happened_meanwhile_and_nobody_delays_the_node() {

@@ -124,7 +124,11 @@ impl Telemetry {
         let (view, attempted) = (replica.durable().promised, replica.durable().attempted);
         self.note_role(Standing::of(replica), view, attempted, now);
         self.note_lease(replica.lease_remaining(now).map(|left| (view, now + left)), now);
-        if replica.may_be_switched_off() && !std::mem::replace(&mut self.told_removed, true) {
+    }
+
+    /// Notes whether the server may be switched off.
+    pub(crate) fn note_need(&mut self, is_unneeded: bool, now: LocalTime) {
+        if !std::mem::replace(&mut self.told_removed, is_unneeded) && is_unneeded {
             self.note(Event::Removed, now);
         }
     }

@@ -2,14 +2,18 @@
 
 use std::sync::Arc;
 
-use spec::{ServerSet, Span};
+use spec::{Membership, ServerId, Slot, Span};
 
 use super::drops::Drops;
 use super::events::EventCounts;
 use super::heartbeats::PeerReport;
 use super::histogram::Histogram;
 use super::history::Work;
+use crate::clock::millis;
 use crate::status::{Standing, Status, Verdict};
+
+/// A server that has not reported for this long, or whose sync has not ended, is stalled.
+pub const STALLED_AFTER: Span = millis(2_000);
 
 /// Everything that the page, `/status.json` and `/metrics` show, except the events.
 #[derive(Clone, PartialEq, Debug)]
@@ -20,12 +24,14 @@ pub struct Report {
     pub uptime: Span,
     /// The term of its leases; zero if leases are off.
     pub lease_term: Span,
-    /// The server's status.
+    /// The server's status in the first group.
     pub status: Status,
     /// Its information about its peers.
     pub peers: Vec<PeerReport>,
-    /// The voters of the first group, perhaps including this one, that have lacked a chosen slot for a while.
-    pub catching_up: ServerSet,
+    /// Every group that exists, in order.
+    pub groups: Vec<GroupReport>,
+    /// For how long the server has been stalled, if that is [`STALLED_AFTER`] or more. The rest may be as old.
+    pub stalled: Option<Span>,
     /// Event counts since it started.
     pub event_counts: EventCounts,
     /// Dropped datagrams, by reason.
@@ -38,34 +44,95 @@ pub struct Report {
     pub history: Arc<[Work]>,
 }
 
+/// One group, as a server sees it.
+#[derive(Clone, PartialEq, Debug)]
+#[non_exhaustive]
+pub struct GroupReport {
+    /// Its number.
+    pub group: u16,
+    /// The slot at which its latest known membership took effect.
+    pub epoch: Slot,
+    /// That membership.
+    pub membership: Membership,
+    /// Whether the server is one of the members. If not, it forwards requests to them.
+    pub is_member: bool,
+    /// Its leader, if one is heard.
+    pub leader: Option<ServerId>,
+    /// Whether it works.
+    pub verdict: Verdict,
+    /// The server's own status in it; none without a replica.
+    pub status: Option<Status>,
+}
+
 impl Report {
-    /// Whether the cluster works, as this server sees it.
+    /// Whether the cluster works, in all its groups, as this server sees it.
     #[must_use]
     pub fn verdict(&self) -> Verdict {
-        verdict(&self.status, &self.peers, self.catching_up)
+        verdict(&self.status, &self.groups, self.stalled)
+    }
+
+    /// Whether this server is a good one to send clients to: it takes part, and hears a quorum of each group of which it is a
+    /// member. If another group has none, no other server would do better.
+    #[must_use]
+    pub fn is_serving(&self) -> bool {
+        let Status { disk_full, recovery, .. } = &self.status;
+        let mut own = self.groups.iter().filter(|group| group.is_member).peekable();
+        self.stalled.is_none()
+            && !disk_full
+            && recovery.is_none()
+            && own.peek().is_some()
+            && own.all(|group| group.verdict.has_quorum())
+    }
+
+    /// Whether a group has no quorum while another has one, so that requests for it should make way.
+    #[must_use]
+    pub fn is_down_alone(&self, group: u16) -> bool {
+        self.groups.iter().any(|it| it.group == group && !it.verdict.has_quorum())
+            && self.groups.iter().any(|it| it.verdict.has_quorum())
     }
 }
 
-/// The cluster's health as seen by a server with this status and these peer reports.
-pub(crate) fn verdict(status: &Status, peers: &[PeerReport], catching_up: ServerSet) -> Verdict {
-    if status.role == Standing::Removed {
+/// The cluster's health as seen by a server with this status in the first group.
+pub(crate) fn verdict(status: &Status, groups: &[GroupReport], stalled: Option<Span>) -> Verdict {
+    if stalled.is_some() {
+        return Verdict::OF_STALLED;
+    }
+    if status.role == Standing::Removed && !groups.iter().any(|group| group.is_member) {
         return Verdict::OF_REMOVED;
     }
-    let heard = peers.iter().filter(|peer| peer.is_heard()).flat_map(|peer| &peer.status);
-    Verdict::of(peers.len() + 1, heard.chain([status])).with_unready(catching_up, catching_up)
+    Verdict::of_groups(groups.iter().map(|group| (group.group, group.verdict)))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::status::Health;
-    use crate::telemetry::sample::status;
+    use crate::telemetry::sample::report;
 
     #[test]
-    fn a_server_that_was_removed_raises_no_alarm_about_those_that_tell_it_nothing() {
-        let verdict = verdict(&Status { role: Standing::Removed, ..status() }, &[], ServerSet::EMPTY);
+    fn a_group_without_a_quorum_is_in_the_verdict_and_disqualifies_only_its_members() {
+        let mut report = report();
+        let silent = Verdict::of(3, []);
+        report.groups.push(GroupReport {
+            group: 4,
+            is_member: false,
+            verdict: silent,
+            ..report.groups[0].clone()
+        });
+        assert_eq!(report.verdict().to_string(), "no server answers in group 4");
+        assert!(report.is_serving() && report.is_down_alone(4) && !report.is_down_alone(0));
+        report.groups[1].is_member = true;
+        assert!(!report.is_serving());
+    }
+
+    #[test]
+    fn a_server_that_has_left_the_first_group_judges_the_cluster_until_it_has_left_all() {
+        let mut report = report();
+        report.status.role = Standing::Removed;
+        assert_eq!(report.verdict().health(), Health::Impaired);
+        report.groups[0].is_member = false;
         assert_eq!(
-            (verdict.health(), verdict.to_string()),
+            (report.verdict().health(), report.verdict().to_string()),
             (Health::Unknown, "removed: ask the current members".into())
         );
     }

@@ -3,11 +3,11 @@
 use std::sync::Arc;
 
 use leasehold_transport as transport;
-use spec::{Membership, ServerId, ServerSet, Slot, Span, View};
+use spec::{Membership, ServerId, Slot, Span, View};
 
-use super::{Drops, EventCounts, Histogram, PeerReport, Report, Work};
+use super::{Drops, EventCounts, GroupReport, Histogram, PeerReport, Report, Work};
 use crate::clock::{Pace, Rates, millis};
-use crate::status::{Counters, Standing, Status};
+use crate::status::{Counters, Standing, Status, Verdict};
 
 /// A leader's status.
 pub fn status() -> Status {
@@ -44,13 +44,24 @@ pub fn report() -> Report {
         clock_apart: heard.is_none().then_some(Pace::Faster),
         status: heard.map(|_| Status { server, committed: Slot(100), role: Standing::Follower, ..status() }),
     };
+    let peers = vec![peer(1, Some(millis(20))), peer(2, None)];
+    let group = GroupReport {
+        group: 0,
+        epoch: Slot::NONE,
+        membership: status().membership,
+        is_member: true,
+        leader: Some(ServerId(0)),
+        verdict: Verdict::of(3, peers.iter().flat_map(|peer| &peer.status).chain([&status()])),
+        status: Some(status()),
+    };
     Report {
         cluster: 9,
         uptime: millis(61_000),
         lease_term: millis(600),
         status: status(),
-        peers: vec![peer(1, Some(millis(20))), peer(2, None)],
-        catching_up: ServerSet::EMPTY,
+        peers,
+        groups: vec![group],
+        stalled: None,
         event_counts: EventCounts { view_changes: 4, leases_renewed: 5, ..EventCounts::default() },
         drops: Drops::of(&transport::Counters::default(), 6, 8),
         syncs: histogram,

@@ -4,6 +4,7 @@
 //! hyper implements HTTP. This module adds limits: on connections, on the time that a head, a body or a reader may take, and one
 //! request per connection, so that none sits idle.
 
+mod exposition;
 #[doc(hidden)]
 pub mod fuzzing;
 mod http;
@@ -22,7 +23,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use hyper::body::Incoming;
-use hyper::header::{ALLOW, HeaderName, HeaderValue};
+use hyper::header::{ACCEPT, ALLOW, HeaderName, HeaderValue, VARY};
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper::{Method, Request, StatusCode};
@@ -41,6 +42,7 @@ use crate::frontend::listener::{Listener, ListenerConfig};
 use crate::handle::Handle;
 use crate::memory;
 use crate::node::LatestUsage;
+use exposition::Format;
 use http::Answer;
 use precondition::{Preconditions, Target};
 use store::Store;
@@ -55,6 +57,8 @@ const HEAD_BYTES_MAX: usize = 8 * 1024;
 const HEAD_TIMEOUT: Duration = Duration::from_secs(5);
 /// What may be asked of everything but the store. hyper leaves the body out of the answer to a HEAD.
 const METHODS: &str = "GET, HEAD, OPTIONS";
+/// How long a scrape waits for the size of the data directory.
+const DISK_TIMEOUT: Duration = Duration::from_secs(1);
 const LAST_EVENT_ID: HeaderName = HeaderName::from_static("last-event-id");
 
 /// Why a page cannot be served.
@@ -92,6 +96,8 @@ struct Site {
     servers: Vec<Address>,
     /// The server's data directory, whose size the page reports.
     data: PathBuf,
+    /// Lets one thread at a time wait for that directory.
+    disk: Arc<Semaphore>,
     streams: Arc<Semaphore>,
     /// None if it is not served here.
     store: Option<Store>,
@@ -159,6 +165,7 @@ impl Site {
             hosts: config.page_hosts.clone(),
             servers: config.servers.clone(),
             data: config.data.clone(),
+            disk: Arc::new(Semaphore::new(1)),
             streams: Arc::new(Semaphore::new(STREAMS_MAX)),
             store: config.page_store.map(store),
         }
@@ -178,8 +185,12 @@ impl Site {
 
     /// On a thread of its own: a disk that is stuck must not hold up the rest of the page.
     async fn bytes_on_disk(&self) -> Option<BytesOnDisk> {
-        let directory = self.data.clone();
-        tokio::task::spawn_blocking(move || bytes_on_disk(&directory)).await.ok()
+        let (directory, turn) = (self.data.clone(), Arc::clone(&self.disk));
+        let measured = async {
+            let turn = turn.acquire_owned().await.ok()?;
+            tokio::task::spawn_blocking(move || (bytes_on_disk(&directory), turn).0).await.ok()
+        };
+        tokio::time::timeout(DISK_TIMEOUT, measured).await.ok()?
     }
 
     async fn answer(self: &Arc<Self>, request: Request<Incoming>) -> Answer {
@@ -239,7 +250,12 @@ impl Site {
                     memory: memory::resident_bytes().unwrap_or(0),
                     memory_limit: self.memory_limit,
                 };
-                self.report(|report| http::answer(metrics::MEDIA_TYPE, metrics::text(report, &sizes)))
+                let format = Format::accepted(request.headers().get(ACCEPT).and_then(|it| it.to_str().ok()));
+                let mut answer = self.report(|report| {
+                    http::answer(format.media_type(), format.write(metrics::text(report, &sizes)))
+                });
+                answer.headers_mut().insert(VARY, HeaderValue::from(ACCEPT));
+                answer
             }
             "/health" => self.report(|report| {
                 let verdict = report.verdict();

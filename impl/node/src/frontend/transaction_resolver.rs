@@ -9,6 +9,8 @@ use std::time::Duration;
 use leasehold_engine::status::Standing;
 use leasehold_store::kv::router::Router;
 use tokio::runtime;
+use tokio::task::JoinSet;
+use tokio::time::{sleep, timeout};
 
 use crate::handle::Handle;
 
@@ -27,23 +29,25 @@ pub(crate) fn start(store: Router<Handle>) -> io::Result<()> {
         .map(drop)
 }
 
+/// All groups of a round are tended side by side, so that one without a majority holds up no other.
 async fn resolve_abandoned(store: Router<Handle>) {
     let mut known = BTreeMap::<_, BTreeSet<_>>::new();
-    loop {
-        tokio::time::sleep(POLL_INTERVAL).await;
-        if store.reach().status().is_none() {
-            return;
-        }
-        let _ = tokio::time::timeout(POLL_INTERVAL, store.learn()).await;
-        for group in store.groups() {
+    sleep(POLL_INTERVAL).await;
+    while let Some(status) = store.reach().status() {
+        let mut round = JoinSet::new();
+        for group in 0..status.groups {
             let status = store.reach().group(group).status(); // None if the group is not on this server.
-            if status.is_none_or(|status| status.role != Standing::Leading) {
-                known.remove(&group);
-                continue;
+            if status.is_some_and(|status| status.role == Standing::Leading) {
+                let (store, mut known) = (store.clone(), known.remove(&group).unwrap_or_default());
+                round.spawn(async move {
+                    let _ = timeout(POLL_INTERVAL, store.tend(group, &mut known)).await; // The next round retries.
+                    (group, known)
+                });
             }
-            // After a timeout, the next round retries.
-            let _ =
-                tokio::time::timeout(POLL_INTERVAL, store.tend(group, known.entry(group).or_default())).await;
         }
+        let pause = sleep(POLL_INTERVAL);
+        let _ = timeout(POLL_INTERVAL, store.learn()).await;
+        pause.await;
+        known = round.join_all().await.into_iter().collect();
     }
 }

@@ -129,18 +129,21 @@ impl QuotaKeeper {
         let now = server.now();
         if !leads(server, DIRECTORY) {
             self.call = None;
-            let call = roll.call.filter(|_| !roll.present.contains_key(&self.me))?;
+            let call = roll
+                .call
+                .filter(|_| !roll.present.contains_key(&self.me) && server.all_members().contains(self.me))?;
             let affords = self.affords;
             self.propose(server, DIRECTORY, Control::Present { call, server: self.me, affords });
             return None;
         }
-        // The first group is on every server.
-        let members = server.members(DIRECTORY)?.epoch.membership;
+        // Also a server that is a member of other groups only: it reads the first group's log, and forwards its answer.
+        let members = server.all_members();
         let absent: Vec<_> =
-            members.members().filter(|id| *id != self.me && !roll.present.contains_key(id)).collect();
+            members.iter().filter(|id| *id != self.me && !roll.present.contains_key(id)).collect();
         match self.call {
             Some((call, _)) if roll.call == Some(call) && absent.is_empty() => {
-                let affords = roll.present.values().copied().fold(self.affords, u64::min);
+                let answers = members.iter().filter_map(|id| roll.present.get(&id).copied());
+                let affords = answers.fold(self.affords, u64::min);
                 self.propose(server, DIRECTORY, Control::Begin(first_quota(affords, reports.values())));
                 None
             }

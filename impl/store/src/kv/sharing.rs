@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use leasehold_engine::members::Foundation;
 use serde::{Deserialize, Serialize};
-use spec::Slot;
 use spec::shard::{DIRECTORY, Denial, GroupId, Partition, Shard, TransactionId};
+use spec::{Epoch, Slot};
 
 use super::request::Step;
 use super::{GROUPS_MAX, Reply, partition_of, partitions};
@@ -23,6 +23,9 @@ pub(super) struct Sharing {
     /// Stored separately in a snapshot, because earlier formats lack it.
     #[serde(skip)]
     pub(super) retired: Retired,
+    /// The latest epoch of each other group whose members have changed; kept by the first group. Stored separately too.
+    #[serde(skip)]
+    pub(super) members: Vec<(GroupId, Epoch)>,
 }
 
 /// The closed and removed groups; kept by the first group.
@@ -57,6 +60,7 @@ impl Sharing {
             version: Slot::NONE,
             founded: Vec::new(),
             retired: Retired::default(),
+            members: Vec::new(),
         }
     }
 
@@ -136,7 +140,8 @@ impl Sharing {
         Reply::Directory { initial_groups, groups, moved, version: self.version, closed, removed }
     }
 
-    fn groups(&self) -> u16 {
+    /// How many groups there have been.
+    pub(super) fn groups(&self) -> u16 {
         self.shard.initial_groups() + u16::try_from(self.founded.len()).unwrap_or(0)
     }
 
@@ -166,6 +171,7 @@ impl Sharing {
         let Retired { closed, removed } = &mut self.retired;
         if closed.contains(&group) && removed.iter().all(|&(other, _)| other != group) {
             removed.push((group, last));
+            self.members.retain(|&(other, _)| other != group);
         }
         closed.contains(&group)
     }

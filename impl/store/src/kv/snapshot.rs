@@ -6,7 +6,7 @@
 //! | 1 | | [`VERSIONED`], the format, `since`, the clock, and a list of keys, values and metadata |
 //! | 2 | once there is cross-group state | format 1, and [`Sharing`] |
 //! | 3 | once a group was closed | format 2, and the retired groups |
-//! | 4 | once there is a quota | format 3, [`Quota`], the last slot applied, and [`Holds`] |
+//! | 4 | once there is a quota | format 3, [`Quota`], the last slot applied, [`Holds`], and the groups' members |
 
 use std::io::{self, BufRead, ErrorKind, Read, Write};
 
@@ -64,7 +64,9 @@ impl Snapshot {
         if format >= Some(FORMAT_RETIRED) {
             to.value(&self.sharing.retired)?;
         }
-        self.quota.iter().try_for_each(|quota| to.value(&(quota, self.applied, &self.holds)))
+        self.quota
+            .iter()
+            .try_for_each(|quota| to.value(&(quota, self.applied, &self.holds, &self.sharing.members)))
     }
 
     /// None for the plain format.
@@ -139,7 +141,7 @@ impl Snapshot {
         }
         if format >= FORMAT_QUOTA {
             self.quota = Some(take(rest)?);
-            (self.applied, self.holds) = take(rest)?;
+            (self.applied, self.holds, self.sharing.members) = take(rest)?;
         }
         Ok(())
     }

@@ -43,7 +43,7 @@ impl Keys {
         let known_clients = clients.iter().enumerate().map(|(index, key)| ClientKeys {
             name: index.to_string(),
             key: vec![key.public()],
-            role: Role::ReadWrite,
+            role: Role::Operator,
         });
         Some(Self {
             secret: Secret::generate(&mut entropy),

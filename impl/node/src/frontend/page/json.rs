@@ -3,7 +3,9 @@
 use leasehold_engine::clock::to_millis;
 use leasehold_engine::names::Address;
 use leasehold_engine::status::Status;
-use leasehold_engine::telemetry::{BOUNDS_S, Drops, Histogram, LoggedEvent, PeerReport, Report, reason_name};
+use leasehold_engine::telemetry::{
+    BOUNDS_S, Drops, GroupReport, Histogram, LoggedEvent, PeerReport, Report, reason_name,
+};
 use serde_json::{Value, json};
 use spec::Span;
 
@@ -24,6 +26,8 @@ pub(super) fn report(report: &Report, servers: &[Address]) -> Value {
         "lease_term_ms": to_millis(report.lease_term),
         "verdict": report.verdict(),
         "status": report.status.to_json(),
+        "stalled_ms": report.stalled.map(to_millis),
+        "groups": report.groups.iter().map(group).collect::<Vec<_>>(),
         "peers": peers,
         "tally": report.event_counts,
         "drops": drops(&report.drops),
@@ -46,6 +50,22 @@ pub(super) fn event(event: &LoggedEvent) -> Value {
         "what": event.what.name(),
         "warning": event.what.is_warning(),
         "text": event.what.to_string(),
+    })
+}
+
+fn group(group: &GroupReport) -> Value {
+    let own = group.status.as_ref().filter(|_| group.is_member);
+    json!({
+        "group": group.group,
+        "verdict": group.verdict,
+        "leader": group.leader,
+        "epoch": group.epoch,
+        "voters": group.membership.voters.iter().collect::<Vec<_>>(),
+        "learners": group.membership.learners.iter().collect::<Vec<_>>(),
+        "member": group.is_member,
+        "role": own.map(|status| status.role),
+        "committed": own.map(|status| status.committed),
+        "applied": own.map(|status| status.applied),
     })
 }
 

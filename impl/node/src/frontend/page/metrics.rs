@@ -1,12 +1,12 @@
-//! `/metrics`, in the text format of OpenMetrics. The names are those of the table in `docs/operate.md`.
+//! `/metrics`, in the text formats of OpenMetrics and of Prometheus. The names are those of the table in `docs/operate.md`.
 
 use std::collections::BTreeMap;
 use std::fmt::Error;
 
 use leasehold_engine::clock::Rates;
-use leasehold_engine::status::Standing;
+use leasehold_engine::status::{Standing, Status};
 use leasehold_engine::storage::usage::BytesOnDisk;
-use leasehold_engine::telemetry::{BOUNDS_S, Histogram, PeerReport, Report, reason_name};
+use leasehold_engine::telemetry::{BOUNDS_S, GroupReport, Histogram, PeerReport, Report, reason_name};
 use leasehold_store::kv::Usage;
 use prometheus_client::collector::Collector;
 use prometheus_client::encoding::text::encode;
@@ -20,8 +20,6 @@ use spec::shard::GroupId;
 
 use super::json::{lag, to_seconds};
 
-/// The content type of `/metrics`.
-pub(super) const MEDIA_TYPE: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";
 /// Prometheus' convention is the singular, but its library uses the plural.
 const RATIO: &str = "ratio";
 /// The first release used that plural. Dashboards may still ask for it.
@@ -39,7 +37,7 @@ pub(super) struct Sizes {
     pub(super) memory_limit: u64,
 }
 
-/// All metrics.
+/// All metrics, as OpenMetrics.
 pub(super) fn text(report: &Report, sizes: &Sizes) -> String {
     let mut registry = Registry::with_prefix(PREFIX);
     registry.register_collector(Box::new(Scrape(report.clone(), sizes.clone())));
@@ -60,6 +58,7 @@ impl Collector for Scrape {
         let (report, to) = (&self.0, &mut to);
         health(report, to)?;
         state(report, to)?;
+        groups(report, to)?;
         disk(report, self.1.disk, to)?;
         store(&self.1, to)?;
         counters(report, to)?;
@@ -96,13 +95,50 @@ fn health(report: &Report, to: &mut DescriptorEncoder<'_>) -> Result<(), Error> 
         [(labels, 1_u64)].into_iter(),
         ConstGauge::new,
     )?;
-    let quorum = "Whether the server hears as many that vote as it takes to write";
+    let quorum = "Whether the server hears as many that vote as it takes to write, in every group";
+    let stalled = "Whether the server or its disk has stood still for 2 s; the other metrics may be as old";
     let recovering = "Whether the server lost its disk, and may not vote yet";
     let rows = [
         ("has_quorum", quorum, u64::from(verdict.has_quorum())),
+        ("stalled", stalled, u64::from(report.stalled.is_some())),
         ("recovering", recovering, u64::from(report.status.recovery.is_some())),
     ];
     gauges(to, None, rows)
+}
+
+/// A stalled server's status is old, and the others have replaced it.
+fn leads(report: &Report, status: &Status) -> bool {
+    report.stalled.is_none() && status.role == Standing::Leading
+}
+
+fn groups(report: &Report, to: &mut DescriptorEncoder<'_>) -> Result<(), Error> {
+    let mut gauge = |name, help, value: &dyn Fn(&GroupReport) -> Option<u64>| {
+        let each =
+            report.groups.iter().filter_map(|it| Some(([("group", it.group.to_string())], value(it)?)));
+        family(to, name, help, None, each, ConstGauge::new)
+    };
+    let own = |value: fn(&Status) -> u64| {
+        move |it: &GroupReport| it.status.as_ref().filter(|_| it.is_member).map(value)
+    };
+    let quorum = "Whether the server hears as many of the group's voters as it takes to write";
+    gauge("group_has_quorum", quorum, &|it| {
+        Some((report.stalled.is_none() && it.verdict.has_quorum()).into())
+    })?;
+    let member = "Whether the server is a member of the group; if not, it forwards";
+    gauge("group_member", member, &|it| Some(it.is_member.into()))?;
+    gauge("group_voters", "How many servers vote in the group", &|it| {
+        Some(it.membership.voters.len().into())
+    })?;
+    let leading =
+        |it: &GroupReport| Some(it.status.as_ref().is_some_and(|status| leads(report, status)).into());
+    gauge("group_leading", "Whether the server leads the group", &leading)?;
+    gauge("group_view_number", "At a member: the number of the promised view", &own(|it| it.view.number))?;
+    gauge(
+        "group_committed_slot",
+        "At a member: the last slot known to be chosen",
+        &own(|it| it.committed.0),
+    )?;
+    gauge("group_applied_slot", "At a member: the last slot applied", &own(|it| it.applied.0))
 }
 
 fn disk(report: &Report, on_disk: BytesOnDisk, to: &mut DescriptorEncoder<'_>) -> Result<(), Error> {
@@ -146,7 +182,7 @@ fn state(report: &Report, to: &mut DescriptorEncoder<'_>) -> Result<(), Error> {
     gauges(to, seconds, [("up_time", "Time since the server was started", to_seconds(report.uptime))])?;
     let rows = [
         ("boots", "How often the server was started on its data", status.boots),
-        ("leading", "Whether the server leads", (status.role == Standing::Leading).into()),
+        ("leading", "Whether the server leads group 0", leads(report, status).into()),
         ("view_number", "The number of the promised view", status.view.number),
         ("view_leader", "The server that may lead the promised view", status.view.leader.0.into()),
         ("committed_slot", "The last slot known to be chosen with all below it", status.committed.0),
@@ -154,7 +190,7 @@ fn state(report: &Report, to: &mut DescriptorEncoder<'_>) -> Result<(), Error> {
         ("voters", "How many servers vote", status.membership.voters.len().into()),
     ];
     gauges(to, None, rows)?;
-    let remaining = status.lease_remaining_ms.unwrap_or(0.0) / 1_000.0;
+    let remaining = status.lease_remaining_ms.filter(|_| report.stalled.is_none()).unwrap_or(0.0) / 1_000.0;
     let rows = [
         ("lease_remaining", "What is left of the lease; 0 without one", remaining),
         ("lease_term", "The term of a lease; 0 if leases are off", to_seconds(report.lease_term)),

@@ -90,6 +90,25 @@ const row = (server, status, peer, isRemoved) => {
   return made;
 };
 
+const groupRow = (group) => {
+  const made = document.createElement("tr"), names = element("groups").tHead.rows[0].cells;
+  const cells = [
+    [group.group],
+    [group.verdict.text, kinds[group.verdict.health] ?? "bad"],
+    [group.leader ?? "–"],
+    [group.voters.join(", ")],
+    [group.learners.join(", ") || "–"],
+    [group.role ?? "forwards", group.role === "leading" ? "good" : ""],
+    [group.committed == null ? "–" : whole(group.committed), "number"],
+  ];
+  for (const [text, kind] of cells) {
+    const one = node("td", text, kind);
+    one.dataset.name = names[made.cells.length].textContent;
+    made.append(one);
+  }
+  return made;
+};
+
 // How much faster a peer's clock runs than this server's, and how far that may be off.
 const pace = ({ clock, clock_apart }) => {
   if (!clock) return clock_apart ? `too ${clock_apart === "faster" ? "fast" : "slow"}` : "–";
@@ -109,7 +128,8 @@ const show = (report) => {
   decide(report.verdict.text, kinds[report.verdict.health] ?? "bad");
   say("who", `as server ${report.server} of cluster ${report.cluster} sees it, ${report.address ?? ""}`);
   document.title = `${report.verdict.text}: server ${report.server}, Leasehold`;
-  say("role", standing(status));
+  const isRemoved = status.role === "removed" && !report.groups.some((group) => group.member);
+  say("role", status.role === "removed" && !isRemoved ? "left group 0" : standing(status));
   element("role").className = `big ${status.role === "leading" ? "good" : ""}`;
   say("view", `view ${status.view}`);
   const lease = status.lease_remaining_ms;
@@ -127,9 +147,11 @@ const show = (report) => {
   if (work.length > POINTS_MAX) work.shift();
   drawPlots();
 
-  const rows = [[report.server, row(report, status, null)], ...report.peers.map((peer) => [peer.server, row(peer, peer.status, peer, status.role === "removed")])];
+  const rows = [[report.server, row(report, status, null)], ...report.peers.map((peer) => [peer.server, row(peer, peer.status, peer, isRemoved)])];
   rows.sort((one, other) => one[0] - other[0]);
   element("servers").tBodies[0].replaceChildren(...rows.map(([, made]) => made));
+  element("several").hidden = report.groups.length < 2;
+  element("groups").tBodies[0].replaceChildren(...report.groups.map(groupRow));
   list("tally", Object.entries(report.tally).map(([name, count]) => [name.replaceAll("_", " "), count]));
   const dropped = report.drops.filter((drop) => drop.count > 0).map((drop) => [drop.text, drop.count]);
   list("drops", dropped.length ? dropped : [["none", 0]]);
@@ -163,8 +185,8 @@ const forget = () => {
   ["role", "lease", "uptime"].forEach((id) => say(id, "unknown"));
   ["view", "clocks", "boots"].forEach((id) => say(id, ""));
   element("lease-bar").style.width = "0";
-  const passing = ["role", "lease", "loss", "round trip", "heard"];
-  for (const { cells } of element("servers").tBodies[0].rows) {
+  const passing = ["role", "lease", "loss", "round trip", "heard", "health", "leader", "this server"];
+  for (const { cells } of document.querySelectorAll("tbody tr")) {
     for (const cell of cells) if (passing.includes(cell.dataset.name)) cell.textContent = "–";
   }
 };

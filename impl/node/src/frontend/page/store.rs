@@ -4,19 +4,21 @@
 //! `If-None-Match: *` never overwrites. Another site's script cannot write: PUT and DELETE need a CORS preflight, which is never
 //! granted.
 
+use std::pin::pin;
 use std::time::Duration;
 
 use http_body_util::{BodyExt, LengthLimitError, Limited};
 use hyper::body::{Body as _, Bytes, Incoming};
 use hyper::header::{ACCEPT_RANGES, CONTENT_RANGE, ETAG, HeaderValue, ORIGIN};
 use hyper::{Method, Request, StatusCode};
+use leasehold_engine::clock::millis;
 use leasehold_engine::host::NodeError;
 use leasehold_store::client::{ClientError, REQUEST_BYTES_MAX};
 use leasehold_store::kv::router::{OVER_QUOTA, Router};
 use leasehold_store::kv::{Action, Change, Condition, Entry, Lifetime, Outcome, Question, Reply, Step};
 use leasehold_transport::Role;
 use percent_encoding::percent_decode_str;
-use spec::Slot;
+use spec::{Slot, Span};
 use tokio::time::{Instant, timeout, timeout_at};
 
 use super::http::{self, Answer};
@@ -28,6 +30,11 @@ use crate::handle::Handle;
 const BODY_TIMEOUT: Duration = Duration::from_secs(10);
 /// Timeout for the cluster's response.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(5);
+/// How often a waiting request checks whether its group has lost its majority.
+const LOOK_EVERY: Duration = Duration::from_millis(100);
+/// For so long after its start, a server may have yet to hear from a group.
+const HEARD_WITHIN: Span = millis(2_000);
+const UNCHANGED: &str = "nothing was changed";
 const MEDIA_TYPE: &str = "application/octet-stream";
 
 /// The store, and the role given to anyone who can reach the page.
@@ -103,8 +110,8 @@ impl Store {
     }
 
     async fn read(&self, key: &[u8], action: Action, deadline: Instant) -> Result<Option<Entry>, Answer> {
-        let reply = timeout_at(deadline, self.groups.ask(Question::Read(vec![Step::new(key, action)]))).await;
-        let reply = reply.map_err(|_| late("nothing was changed"))?.map_err(|error| failed(&error))?;
+        let asked = self.groups.ask(Question::Read(vec![Step::new(key, action)]));
+        let reply = self.await_group(key, asked, deadline, UNCHANGED).await?;
         Ok(match outcomes(reply)? {
             [Outcome::Found(entry)] => Some(entry),
             _ => None,
@@ -113,11 +120,11 @@ impl Store {
 
     /// None if the step's condition does not hold.
     async fn write(&self, step: Step, deadline: Instant) -> Result<Option<Answer>, Answer> {
-        let steps = vec![Step::new(step.key.clone(), Action::Look), step];
-        let applied = timeout_at(deadline, self.groups.change(Change::steps(steps))).await;
+        let key = step.key.clone();
+        let applied = self.groups.change(Change::steps(vec![Step::new(key.clone(), Action::Look), step]));
         let unknown = "the outcome is unknown: the change may have been made, or may be later. Retry only if it is \
                        conditional (If-Match, If-None-Match) or idempotent";
-        let (changed, reply) = applied.map_err(|_| late(unknown))?.map_err(|error| failed(&error))?;
+        let (changed, reply) = self.await_group(&key, applied, deadline, unknown).await?;
         let mut answer = match outcomes(reply)? {
             [Outcome::NotFound, Outcome::Done] => http::empty(StatusCode::CREATED),
             [_, Outcome::Done] => http::empty(StatusCode::NO_CONTENT),
@@ -126,6 +133,32 @@ impl Store {
         };
         answer.headers_mut().insert(ETAG, revision(changed));
         Ok(Some(answer))
+    }
+
+    /// Runs a request for a key. `so` says what follows from giving it up.
+    ///
+    /// The page has few connections, so a request for a group without a majority does not keep one from the other groups.
+    async fn await_group<T>(
+        &self,
+        key: &[u8],
+        request: impl Future<Output = Result<T, NodeError>>,
+        deadline: Instant,
+        so: &str,
+    ) -> Result<T, Answer> {
+        let (mut request, mut so_far) = (pin!(request), UNCHANGED);
+        loop {
+            let (group, report) = (self.groups.group_of(key), self.groups.reach().report());
+            if report.is_some_and(|report| report.uptime >= HEARD_WITHIN && report.is_down_alone(group)) {
+                let sentence =
+                    format!("this key is in group {group}, of whose servers no majority answers; {so_far}");
+                return Err(http::say(StatusCode::SERVICE_UNAVAILABLE, &sentence));
+            }
+            match timeout_at(deadline.min(Instant::now() + LOOK_EVERY), &mut request).await {
+                Ok(result) => return result.map_err(|error| failed(&error)),
+                Err(_) if Instant::now() >= deadline => return Err(late(so)),
+                Err(_) => so_far = so,
+            }
+        }
     }
 }
 

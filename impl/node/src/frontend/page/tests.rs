@@ -303,15 +303,32 @@ fn the_status_is_one_object_with_a_schema() {
 }
 
 #[test]
-fn health_is_the_verdict_as_a_status_and_a_sentence() {
+fn health_is_the_verdict_of_a_fresh_report_as_a_status_and_a_sentence() {
     let latest = latest();
     let page = page(Arc::clone(&latest));
-    let answer = get(&page, "/health", "localhost");
-    let verdict = latest.report().unwrap().verdict();
-    assert!(
-        answer.starts_with("HTTP/1.1 200") && answer.ends_with(&format!("\r\n\r\n{verdict}\n")),
-        "{answer}"
-    );
+    // Nothing is published, as when a sync blocks the server's thread.
+    let stalled = (0..600).find_map(|_| {
+        std::thread::sleep(Duration::from_millis(100));
+        Some(get(&page, "/health", "localhost")).filter(|answer| !answer.starts_with("HTTP/1.1 200"))
+    });
+    assert!(stalled.is_some_and(|it| it.starts_with("HTTP/1.1 503") && it.contains("\r\n\r\nstalled: ")));
+    let metrics = talk(&page, "GET /metrics HTTP/1.1\r\nHost: localhost\r\nAccept: */*\r\n\r\n");
+    for line in [
+        "stalled 1",
+        "leading 0",
+        "has_quorum 0",
+        "group_leading{group=\"0\"} 0",
+        "lease_remaining_seconds 0.0",
+    ] {
+        assert!(metrics.contains(&format!("\nleasehold_{line}\n")), "{line}: {metrics}");
+    }
+    assert!(metrics.contains("text/plain; version=0.0.4") && !metrics.contains("# EOF"), "{metrics}");
+    // On a busy machine a report may be old before it is asked for.
+    let fresh = (0..30).find_map(|_| {
+        latest.publish(report(), &Events::new(LocalTime(0)));
+        Some(get(&page, "/health", "localhost")).filter(|answer| answer.starts_with("HTTP/1.1 200"))
+    });
+    assert!(fresh.unwrap().ends_with(&format!("\r\n\r\n{}\n", report().verdict())));
     latest.close();
     let answer = get(&page, "/health", "localhost");
     assert!(answer.starts_with("HTTP/1.1 503") && answer.contains("has stopped"), "{answer}");

@@ -4,12 +4,13 @@ use std::any::Any;
 
 use leasehold_engine::state_machine::{AppliedLog, Frozen, Loader, NotASnapshot, StateMachine};
 use spec::shard::GroupId;
-use spec::{LocalTime, ServerId, Slot};
+use spec::{Epoch, LocalTime, ServerId, Slot};
 
 use super::{LONG_TICK_BYTES, Store};
 use crate::kv::control::{Control, Inquiry, Trailer};
 use crate::kv::holds::Hold;
 use crate::kv::lifetimes::{Ages, Lifetimes};
+use crate::kv::placement::{self, Placement};
 use crate::kv::quota::OverQuota;
 use crate::kv::recency::Recency;
 use crate::kv::request::{Change, Key, Tick};
@@ -22,6 +23,9 @@ impl StateMachine for Store {
     fn apply(&mut self, slot: Slot, update: &[u8]) -> Vec<u8> {
         self.recency.begin(slot, self.sharing.revision(slot));
         let Ok((change, suffix)) = postcard::take_from_bytes::<Change<&[u8]>>(update) else {
+            if let Some(placement) = Placement::decode(update).filter(|_| self.is_strict()) {
+                placement.record(&mut self.sharing); // Nobody reads the reply.
+            }
             let reply = match Hold::decode(update) {
                 Some(hold) => self.hold(slot, hold),
                 None => Control::decode(update).map_or(Reply::Malformed, |it| self.control(slot, it)),
@@ -55,6 +59,19 @@ impl StateMachine for Store {
 
     fn removed(&self) -> &[(GroupId, Slot)] {
         &self.sharing.retired.removed
+    }
+
+    fn recorded_members(&self) -> &[(GroupId, Epoch)] {
+        &self.sharing.members
+    }
+
+    fn record_members(&self, group: GroupId, epoch: &Epoch) -> Option<Vec<u8>> {
+        let placement = Placement { group, epoch: epoch.clone() };
+        (self.is_strict() && placement.is_news(&self.sharing)).then(|| placement.encode())
+    }
+
+    fn needs_operator(&self, update: &[u8]) -> bool {
+        placement::needs_operator(update)
     }
 
     fn was_refused(&self, result: &[u8]) -> bool {
