@@ -1,16 +1,21 @@
-//! Several groups: sharding one store ([`shards`]) and merging their logs into one order ([`merging`]).
+//! Several groups: sharding one store ([`shards`]) and merging their logs into one order ([`merging`]). Smaller models cover reads
+//! across groups, revisions, a group's removal, and a change of every group's members.
 //!
 //! A group is modelled as one machine that never fails, as the scopes of `model check` justify: it processes entries in order and
 //! answers from its latest state. Everything else may fail. Each rule is dropped in turn, and the shortest counterexample shows
 //! why it is needed.
 
+mod members;
 pub mod merging;
+mod reads;
+mod removal;
+mod revisions;
 pub mod shards;
 
 use std::fmt::{Debug, Display};
 use std::hash::Hash;
 
-use stateright::{Checker, Expectation, Model};
+use stateright::{Checker, Expectation, Model, Property};
 
 /// A rule that is left out.
 #[derive(Clone, Copy, Debug)]
@@ -33,40 +38,70 @@ pub struct Found {
     pub fallen: Vec<(&'static str, Vec<String>)>,
 }
 
+/// One of the models.
+struct Family {
+    /// The name and purpose of each scope.
+    scopes: Vec<(&'static str, &'static str)>,
+    variants: Vec<Told>,
+    /// Explores the scope with this index, under the variant with that one.
+    explore: fn(usize, Option<usize>) -> Found,
+}
+
+fn families() -> [Family; 6] {
+    macro_rules! family {
+        ($model:ident) => {
+            Family {
+                scopes: $model::SCOPES.map(|scope| (scope.name, scope.purpose)).into(),
+                variants: $model::VARIANTS.map(|(_, told)| told).into(),
+                explore: |scope, variant| {
+                    let variant = variant.map(|variant| $model::VARIANTS[variant]);
+                    explore($model::System { scope: $model::SCOPES[scope], variant })
+                },
+            }
+        };
+    }
+    [
+        family!(shards),
+        family!(merging),
+        family!(reads),
+        family!(revisions),
+        family!(removal),
+        family!(members),
+    ]
+}
+
 /// Explores every scope under the correct rules.
 pub fn explore_scopes() -> Vec<(&'static str, Found)> {
-    let shards = shards::SCOPES.map(|scope| (scope.name, explore(shards::System { scope, variant: None })));
-    let merging =
-        merging::SCOPES.map(|scope| (scope.name, explore(merging::System { scope, variant: None })));
-    shards.into_iter().chain(merging).collect()
+    let of_family = |Family { scopes, explore, .. }| {
+        scopes.into_iter().enumerate().map(move |(scope, (name, _))| (name, explore(scope, None)))
+    };
+    families().into_iter().flat_map(of_family).collect()
 }
 
 /// What the scope of that name explores, in a line.
 pub fn purpose(name: &str) -> Option<&'static str> {
-    let shards = shards::SCOPES.map(|scope| (scope.name, scope.purpose));
-    let merging = merging::SCOPES.map(|scope| (scope.name, scope.purpose));
-    shards.into_iter().chain(merging).find(|(other, _)| *other == name).map(|(_, purpose)| purpose)
+    let mut scopes = families().into_iter().flat_map(|family| family.scopes);
+    scopes.find(|(other, _)| *other == name).map(|(_, purpose)| purpose)
 }
 
 /// Every rule that can be left out.
 pub fn variants() -> impl Iterator<Item = Told> {
-    shards::VARIANTS
-        .into_iter()
-        .map(|(_, told)| told)
-        .chain(merging::VARIANTS.into_iter().map(|(_, told)| told))
+    families().into_iter().flat_map(|family| family.variants)
 }
 
 /// The shortest run, in any scope, that violates the property which this rule protects.
 pub fn shortest_run(told: &Told) -> Option<Vec<String>> {
-    let named = |other: &Told| other.name == told.name;
-    let shards = shards::VARIANTS.into_iter().filter(|(_, told)| named(told)).flat_map(|variant| {
-        shards::SCOPES.map(|scope| explore(shards::System { scope, variant: Some(variant) }))
-    });
-    let merging = merging::VARIANTS.into_iter().filter(|(_, told)| named(told)).flat_map(|variant| {
-        merging::SCOPES.map(|scope| explore(merging::System { scope, variant: Some(variant) }))
-    });
-    let runs = shards.chain(merging).flat_map(|found| found.fallen);
-    runs.map(|(_, run)| run).min_by_key(Vec::len)
+    families().into_iter().find_map(|Family { scopes, variants, explore }| {
+        let variant = variants.iter().position(|other| other.name == told.name)?;
+        let runs = (0..scopes.len()).flat_map(|scope| explore(scope, Some(variant)).fallen);
+        runs.map(|(_, run)| run).min_by_key(Vec::len)
+    })
+}
+
+/// All properties, or the one that a variant violates: stateright finds the shortest run only if it has no other to look for.
+fn properties_for<M: Model>(variant: Option<Told>, mut all: Vec<Property<M>>) -> Vec<Property<M>> {
+    all.retain(|property| variant.is_none_or(|told| told.falls == property.name));
+    all
 }
 
 fn explore<M>(system: M) -> Found
