@@ -5,6 +5,7 @@
 //! - `reads, 1 client, lease`: the latency of a get that the leader answers alone. It cannot beat one `floor/ping-pong`.
 //! - `reads, 1 client, quorum`: the same with leases off, so that the leader asks a quorum first.
 //! - `updates, N clients`: throughput in a closed loop. An iteration is N updates, so its time is also their mean latency.
+//! - `MGET, 32 clients` and `pipeline of SETs`: what requests across groups cost, by Redis' protocol, with one group and with three.
 //! - `pause, leader killed`: the longest time without a completed update when the leader gets SIGKILL under a load of 16 clients.
 
 #[path = "../disk.rs"]
@@ -12,6 +13,7 @@ mod disk;
 #[path = "../harness.rs"]
 mod harness;
 mod program;
+mod redis;
 mod servers;
 
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -53,6 +55,7 @@ fn main() {
         for clients in [64, 256, 1024] {
             operations(&mut group, &format!("updates, {clients} clients"), DEFAULTS, &updates(clients));
         }
+        redis::across_groups(&mut group);
         pauses(&mut group);
     });
 }

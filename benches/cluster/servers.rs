@@ -46,14 +46,18 @@ pub(crate) struct Cluster {
 impl Cluster {
     /// Starts new servers with the TOML in `settings`, and waits until all follow one leader.
     pub(crate) fn start(setup: Setup, settings: &str) -> Result<Self, Failure> {
+        Self::start_each(setup, |_| settings.into())
+    }
+
+    /// The same, with each server's own settings.
+    pub(crate) fn start_each(setup: Setup, settings: impl Fn(u8) -> String) -> Result<Self, Failure> {
         static HANDLER: Once = Once::new();
         let (within, _) = (disk::directory(), program::path()?);
         HANDLER.call_once(|| ctrlc::set_handler(on_interrupt).expect("no other handler is set"));
         let addresses = free_addresses(setup.servers.into()).map_err(Failure::runtime)?;
         let destination = {
             let mut running = running();
-            let servers =
-                running.insert(LocalServers::new(within, addresses, setup.has_keys, |_| settings.into())?);
+            let servers = running.insert(LocalServers::new(within, addresses, setup.has_keys, settings)?);
             servers.log_to_files();
             for server in 0..setup.servers {
                 servers.init(server)?;
