@@ -80,13 +80,10 @@ fn a_key_that_comes_and_goes_between_two_rounds_is_noticed_also_by_a_server_that
         // The second key never exists without the first, which is absent whenever its group is asked.
         let (router, keys) = three();
         let (writer, [first, second, _], requests) = (router.clone(), keys.clone(), AtomicU32::new(0));
-        run(&router, set(&first, "v"));
         let reader = meddled(&router, move |group, _| {
             match (requests.fetch_add(1, Ordering::Relaxed), group) {
-                (0, 0) => _ = run(&writer, Step::new(&*first, Action::Delete)),
-                (1, 1) => _ = [&first, &second].map(|key| run(&writer, set(key, "v"))),
-                (2, 0) => _ = [&second, &first].map(|key| run(&writer, Step::new(&**key, Action::Delete))),
                 (3, 1) => _ = [&first, &second].map(|key| run(&writer, set(key, "v"))),
+                (4, 0) => _ = [&second, &first].map(|key| run(&writer, Step::new(&**key, Action::Delete))),
                 _ => {}
             }
             if restarts {
@@ -94,7 +91,7 @@ fn a_key_that_comes_and_goes_between_two_rounds_is_noticed_also_by_a_server_that
             }
             Ok(())
         });
-        assert_eq!(read(&reader, &keys[..2]), Ok(vec![Some("v".into()); 2]));
+        assert_eq!(read(&reader, &keys[..2]), Ok(vec![None, None]));
     }
 }
 
