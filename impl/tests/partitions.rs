@@ -225,3 +225,24 @@ fn a_program_with_one_state_machine_does_not_start_with_several_groups() {
     let error = Node::start(&config, Store::default()).unwrap_err();
     assert!(error.to_string().contains("one state machine"), "{error}");
 }
+
+#[test]
+fn the_largest_value_moves_over_the_network_and_is_counted_and_listed() {
+    let data = tempfile::tempdir().unwrap();
+    let mut configs = configs(data.path(), 3);
+    configs.iter_mut().for_each(|config| config.groups = 2);
+    let _nodes: Vec<_> = configs.iter().map(start).collect();
+    let store = connect(&configs[0].destination(None).unwrap()).store();
+    let value = vec![b'v'; leasehold::client::REQUEST_BYTES_MAX - 6];
+    assert!(store.put("kk", &value).wait().is_err(), "one byte more is too much");
+    store.put("k", &value).wait().unwrap();
+    let (partition, from) = (partition_of(b"k", 2), partition_of(b"k", 2) % 2);
+    let way = leasehold::spec::shard::Move { from, to: 1 - from };
+    wait_until("the partition has moved", || store.move_partitions(vec![partition], way).wait().unwrap());
+    assert_eq!(store.count().wait().unwrap(), Ok(1));
+    let entries = crate::support::wait_for("a page is listed", || {
+        let listing = store.list("", true).wait().unwrap().ok()?;
+        Some(store.next_page(listing).wait().unwrap().ok()?.unwrap().0)
+    });
+    assert!(store.is_in(way.to, b"k") && entries.len() == 1 && entries[0].1.value == value);
+}
