@@ -164,7 +164,7 @@ impl Model for System {
         actions.push(Action::Fail);
         match state.run.groups {
             None if self.is(Variant::BelievesAnyServer) => {
-                actions.extend((INITIAL_GROUPS..=groups).map(Action::ReadDirectory))
+                actions.extend((INITIAL_GROUPS..=groups).map(Action::ReadDirectory));
             }
             None => actions.push(Action::ReadDirectory(groups)),
             Some(known) if read.len() < known => actions.push(Action::ReadMembers(read.len())),

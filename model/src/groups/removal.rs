@@ -227,10 +227,10 @@ impl Model for System {
                 state.prepared_parts += 1;
                 match group {
                     ADDED => {
-                        _ = state
+                        state
                             .added
                             .begin(TRANSACTION.slot, Part { others: [DIRECTORY].into(), ..lock(MOVES) })
-                            .ok()?
+                            .ok()?;
                     }
                     _ => state.directory.prepare(TRANSACTION, lock(STAYS)).ok()?,
                 }
