@@ -127,7 +127,9 @@ fn with_options_anywhere(command: clap::Command) -> clap::Command {
     }
     command.mut_args(|option| {
         let is_optional = !option.is_positional() && !option.is_required_set();
-        option.global(is_optional)
+        // In a subcommand's help, they follow its own options.
+        let place = option.get_display_order() + 100;
+        option.global(is_optional).display_order(place)
     })
 }
 

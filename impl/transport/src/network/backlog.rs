@@ -7,15 +7,13 @@ use std::collections::hash_map::Entry;
 use std::collections::{HashMap, VecDeque};
 use std::net::{IpAddr, SocketAddr};
 
-use crate::datagram::MESSAGE_BYTES_MAX;
-
 /// The most that waits for one destination: a few of the longest messages.
-const BYTES_PER_DESTINATION_MAX: usize = 4 * MESSAGE_BYTES_MAX;
+const BYTES_PER_DESTINATION_MAX: usize = 4 << 20;
 /// Beyond this in all, only a destination for which little waits may add more.
-const BYTES_SHARED_MAX: usize = 16 * MESSAGE_BYTES_MAX;
+const BYTES_SHARED_MAX: usize = 16 << 20;
 const LITTLE_BYTES: usize = 64 << 10;
 /// The most that waits in all.
-const BYTES_MAX: usize = BYTES_SHARED_MAX + 4 * MESSAGE_BYTES_MAX;
+const BYTES_MAX: usize = 20 << 20;
 
 #[derive(Debug, Default)]
 pub(super) struct Backlog {
