@@ -134,6 +134,8 @@ pub enum Cause {
     NotTakenOver(GroupId),
     #[error("another change of the members of group {0} came in between: see `leasehold members list`")]
     Superseded(GroupId),
+    #[error("{} left the cluster while the group was being founded, so the group should get no keys", name(*.0))]
+    LeftMeanwhile(ServerSet),
     #[error(
         "a cluster can have at most {GROUPS_MAX} groups, including removed ones, whose numbers are not used again"
     )]

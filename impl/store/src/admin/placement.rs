@@ -90,10 +90,16 @@ pub(super) async fn add(
     let client = progress.client;
     loop {
         let (plan, found) = plan_add(client, at, progress.options).await?;
-        let [step @ Step::Found { group, .. }] = plan.steps[..] else {
+        let [step @ Step::Found { group, servers }] = plan.steps[..] else {
             return Err(Cause::Client(ClientError::Unexpected));
         };
         if regroup(progress, step, &found).await? {
+            // A command that removes one of the founders later sees this group. One that has done so meanwhile may not have.
+            let first = survey::members(&client.in_group(DIRECTORY)).await.map_err(of_directory)?;
+            let gone = servers.intersection(first.epoch.removed);
+            if !gone.is_empty() {
+                return Err(Cause::LeftMeanwhile(gone));
+            }
             let members = survey::members(&client.in_group(group)).await;
             progress.outcome.members.insert(group, members.map_err(|error| Cause::of(group, error))?);
             progress.outcome.added = Some(group);
