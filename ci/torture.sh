@@ -4,9 +4,10 @@
 #
 # ci/torture.sh [--tries N] [--servers N] [--only NAME] [--seed N] [--json]: leaders die or go deaf under load on a
 # network that loses datagrams, one try each; impl/testkit/programs/torture/recipes.rs is the table.
-# ci/torture.sh --minutes N [--seed N] [--faults NAME,…] [--servers N] [--groups N] [--json]: one cluster under random faults that overlap, and
+# ci/torture.sh --minutes N [--seed N] [--faults NAME,…] [--servers N] [--groups N] [--keys N] [--json]: one cluster under random faults that overlap, and
 # whose kinds, lengths and pauses follow from the seed; impl/testkit/programs/torture/storm/faults.rs has them all. Every call of its clients is
-# written down, and judged for linearizability. With several groups, money goes between them while keys move, and all accounts are judged together.
+# written down, and judged for linearizability. With several groups, money goes between them while keys move, and all accounts are judged together;
+# and `leasehold` itself adds and removes groups, exports and watches, and is judged by what the clients were told. --keys fills the store first.
 #
 # --help says more. Linux, as root. What is known of whatever failed is left in target/torture.
 source "$(dirname "$0")/env.sh"

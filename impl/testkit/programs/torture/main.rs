@@ -3,6 +3,7 @@
 //! `ci/torture.sh` runs it as root in a private network. It follows the recipes in `recipes.rs`, one per try. With
 //! `--minutes`, one cluster must survive a storm of all the faults in `storm/faults.rs`.
 
+mod buffers;
 mod net;
 mod recipes;
 mod report;
@@ -51,9 +52,13 @@ struct Arguments {
     /// Number of servers (default: both 3 and 5; 5 in a storm)
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u8).range(3..=15))]
     servers: Option<u8>,
-    /// Number of groups in a storm. With several, money transfers and key moves run across them
+    /// Number of groups in a storm. With several, money transfers and key moves run across them, while the program's own commands
+    /// add and remove groups, export and watch
     #[arg(long, default_value_t = 1, value_name = "N", requires = "minutes", value_parser = clap::value_parser!(u16).range(1..=32))]
     groups: u16,
+    /// Fill the store with so many keys before a storm, and check at its end that none is lost
+    #[arg(long, default_value_t = 0, value_name = "N", requires = "minutes", value_parser = clap::value_parser!(u32).range(..=20_000_000))]
+    keys: u32,
     /// Run only this recipe
     #[arg(long, value_name = "NAME", value_parser = RECIPES.iter().map(|recipe| recipe.name).collect::<Vec<_>>())]
     only: Option<String>,
@@ -110,9 +115,9 @@ fn main() -> Result<ExitCode, Box<dyn Error>> {
 }
 
 fn storm(arguments: Arguments, minutes: f64) -> Result<ExitCode, Box<dyn Error>> {
-    let Arguments { program, servers, groups, seed, faults, logs, json, .. } = arguments;
+    let Arguments { program, servers, groups, keys, seed, faults, logs, json, .. } = arguments;
     let kinds = if faults.is_empty() { Kind::value_variants().to_vec() } else { faults };
-    let storm = Storm { program, servers: servers.unwrap_or(5), groups, minutes, seed, kinds, logs };
+    let storm = Storm { program, servers: servers.unwrap_or(5), groups, keys, minutes, seed, kinds, logs };
     net::build(storm.servers)?;
     let report = storm.run()?;
     report.print(json)?;
@@ -140,7 +145,7 @@ fn cases(arguments: &Arguments, servers: u8) -> Vec<Case> {
 fn attempt(arguments: &Arguments, case: Case, number: usize) -> Result<Duration, Box<dyn Error>> {
     let settings = if case.lease == Lease::Off { "lease_ms = 0\n" } else { "" };
     let mut scene = Scene {
-        servers: Servers::start(&arguments.program, case.servers, |_| settings.into(), false)?,
+        servers: Servers::start(&arguments.program, case.servers, |_| settings.into(), None)?,
         program: &arguments.program,
         loss: case.loss,
         number,

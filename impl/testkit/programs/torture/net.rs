@@ -11,6 +11,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use serde_json::Value;
 
 const PORT: u16 = 7000;
+const SUBNET: &str = "10.0.0.0/24";
 
 /// Where datagrams arrive.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -24,6 +25,11 @@ pub(crate) enum Place {
 /// The address of a server.
 pub(crate) fn address(server: u8) -> SocketAddr {
     ([10, 0, 0, server + 1], PORT).into()
+}
+
+/// The port of the server with this id, in a cluster of so many founders. A replacement shares its host with the server that it replaces.
+pub(crate) fn port(id: u8, founders: u8) -> u16 {
+    if id < founders { PORT } else { PORT + u16::from(id) }
 }
 
 /// Gives every server a namespace that a bridge joins to this program's own.
@@ -41,7 +47,7 @@ pub(crate) fn build(servers: u8) -> Result<(), Box<dyn Error>> {
         lines += &format!("link set {name} master bridge up\n");
         let inside = format!("addr add {ip}/24 dev eth0\nlink set lo up\nlink set eth0 up\n");
         run("ip", &["-batch", "-"], &std::mem::take(&mut lines))?;
-        run("ip", &["-netns", &name, "-batch", "-"], &inside)?;
+        ip_at(server, &inside)?;
     }
     Ok(())
 }
@@ -60,6 +66,8 @@ pub(crate) enum Rule {
     Table(Place, String),
     /// A queue on a server's network interface.
     Queue(u8),
+    /// A second address of a server's host.
+    Address(u8),
 }
 
 impl Rule {
@@ -78,6 +86,31 @@ impl Rule {
         let queue = "rate 200kbit burst 16kb latency 1s";
         run("tc", &tc(server, &format!("qdisc add dev eth0 root tbf {queue}")), "")?;
         Ok(Self::Queue(server))
+    }
+
+    /// Silently drops packets of more than 1,280 bytes that arrive at a place, like a tunnel without ICMP. It also counts those that
+    /// come close, since a sender that copes loses none.
+    pub(crate) fn small_mtu_at(place: Place) -> Result<Self, Box<dyn Error>> {
+        let rules =
+            "iifname != \"lo\" meta length > 1000 counter\n  iifname != \"lo\" meta length > 1280 drop";
+        Self::table(place, "input", rules)
+    }
+
+    /// Limits a server's outgoing traffic. The queue is long, so it is the sender's socket buffer that fills.
+    pub(crate) fn slow_from(server: u8, megabits: u32) -> Result<Self, Box<dyn Error>> {
+        let queue = format!("rate {megabits}mbit burst 32kb limit 20mb");
+        run("tc", &tc(server, &format!("qdisc add dev eth0 root tbf {queue}")), "")?;
+        Ok(Self::Queue(server))
+    }
+
+    /// Gives a server's host a second address, which its route prefers as the source.
+    pub(crate) fn second_address(server: u8) -> Result<Self, Box<dyn Error>> {
+        let second = second_ip(server);
+        ip_at(
+            server,
+            &format!("addr add {second}/24 dev eth0\nroute replace {SUBNET} dev eth0 src {second}\n"),
+        )?;
+        Ok(Self::Address(server))
     }
 
     fn table(place: Place, hook: &str, rule: &str) -> Result<Self, Box<dyn Error>> {
@@ -105,8 +138,24 @@ impl Rule {
                 run("tc", &tc(server, "qdisc del dev eth0 root"), "")?;
                 Ok(listed[0]["overlimits"].as_u64().unwrap_or(0))
             }
+            Self::Address(server) => {
+                let (first, second) = (address(server).ip(), second_ip(server));
+                ip_at(
+                    server,
+                    &format!("route replace {SUBNET} dev eth0 src {first}\naddr del {second}/24 dev eth0\n"),
+                )?;
+                Ok(0)
+            }
         }
     }
+}
+
+fn second_ip(server: u8) -> String {
+    format!("10.0.0.{}", server + 101)
+}
+
+fn ip_at(server: u8, lines: &str) -> Result<(), Box<dyn Error>> {
+    run("ip", &["-netns", &namespace(server), "-batch", "-"], lines).map(drop)
 }
 
 /// The arguments of `tc` for the network of a server.

@@ -22,8 +22,6 @@ use crate::net::{self, Place, Rule};
 /// Timeout for waiting for a leader.
 const LEADERLESS: Duration = Duration::from_secs(5);
 const LOOK_EVERY: Duration = Duration::from_millis(20);
-/// A disk holds a few segments of the log and two snapshots.
-const DISK_BYTES: u64 = 512 << 20;
 /// The name of the file that fills a disk.
 const FILLER: &str = "filler";
 
@@ -36,34 +34,35 @@ pub(crate) struct Servers {
     settings: Box<dyn Fn(u8) -> String>,
     /// Active rules that drop datagrams.
     rules: Vec<Rule>,
-    /// Whether each server has a disk of its own.
-    has_disks: bool,
+    /// The size of each server's own disk, if they have any.
+    disk_bytes: Option<u64>,
     /// Where clients find them.
     pub(crate) destination: Destination,
 }
 
 impl Servers {
-    /// Sets up and starts `count` servers. `settings` maps a server's id to configuration lines. With `has_disks`, each gets
+    /// Sets up and starts `count` servers. `settings` maps a server's id to configuration lines. With `disk_bytes`, each gets
     /// its own disk, which can be filled.
     pub(crate) fn start(
         program: &Path,
         count: u8,
         settings: impl Fn(u8) -> String + 'static,
-        has_disks: bool,
+        disk_bytes: Option<u64>,
     ) -> Result<Self, Box<dyn Error>> {
         let addresses = (0..count).map(net::address).collect();
         let mut local = LocalServers::new(&env::temp_dir(), addresses, true, &settings)?;
         local.log_to_files();
         let (ids, settings, destination) = ((0..count).collect(), Box::new(settings), local.destination()?);
-        let mut servers = Self { local, ids, settings, rules: Vec::new(), has_disks, destination };
+        let mut servers = Self { local, ids, settings, rules: Vec::new(), disk_bytes, destination };
+        servers.publish_client_config()?;
         (0..count).try_for_each(|server| servers.begin(program, server))?;
         Ok(servers)
     }
 
     /// Starts a server for the first time.
     fn begin(&mut self, program: &Path, server: u8) -> Result<(), Box<dyn Error>> {
-        if self.has_disks {
-            self.mount(server)?;
+        if let Some(bytes) = self.disk_bytes {
+            self.mount(server, bytes)?;
         }
         self.run(program, "init", server)?;
         self.launch(program, server)
@@ -79,20 +78,38 @@ impl Servers {
         self.local.addresses().len() < usize::from(SERVERS_MAX)
     }
 
-    /// Starts a server with a new id and disk in place of a permanently dead one. Returns the command that makes it a member,
-    /// for the caller to run.
-    pub(crate) fn replace(&mut self, program: &Path, server: u8) -> Result<Command, Box<dyn Error>> {
-        self.unmount(server)?;
+    /// Starts a server with a new id and disk at a place. It is no member yet. Returns the id of the server that had the place, which
+    /// is left as it is until it is [destroyed](Self::destroy).
+    pub(crate) fn replace(&mut self, program: &Path, server: u8) -> Result<u8, Box<dyn Error>> {
         let (old, new) = (self.id(server), u8::try_from(self.local.addresses().len())?);
         let mut address = net::address(server);
-        address.set_port(address.port() + u16::from(new));
+        address.set_port(net::port(new, self.size()));
         self.ids[usize::from(server)] = self.local.add(address, &self.settings)?;
         self.destination = self.local.destination()?;
+        self.publish_client_config()?;
         self.begin(program, server)?;
-        let mut command = Command::new(program);
-        command.args(["members", "--config"]).arg(self.local.client_config_path());
-        command.args(["replace", &old.to_string(), &new.to_string()]);
-        Ok(command)
+        Ok(old)
+    }
+
+    /// Kills the server with this id, if it runs, and throws its disk away.
+    pub(crate) fn destroy(&mut self, id: u8) -> Result<(), Box<dyn Error>> {
+        self.local.kill(id)?;
+        if self.disk_bytes.is_none() {
+            return Ok(());
+        }
+        let data = self.local.directory().join(id.to_string());
+        net::run("umount", &["--lazy".as_ref(), data.as_os_str(), memory(&data).as_os_str()], "").map(drop)
+    }
+
+    /// The operator's file. It lists every server so far, and commands may read it at any time.
+    pub(crate) fn client_config(&self) -> PathBuf {
+        self.local.directory().join("operator.toml")
+    }
+
+    fn publish_client_config(&self) -> io::Result<()> {
+        let next = self.client_config().with_extension("next");
+        fs::copy(self.local.client_config_path(), &next)?;
+        fs::rename(next, self.client_config())
     }
 
     /// The places of the running servers.
@@ -102,13 +119,14 @@ impl Servers {
     }
 
     /// Mounts a file system image for a server. The image is in memory, so that load on the host's disk does not matter.
-    fn mount(&self, server: u8) -> Result<(), Box<dyn Error>> {
-        let (data, memory) = (self.data(server), self.memory(server));
+    fn mount(&self, server: u8, bytes: u64) -> Result<(), Box<dyn Error>> {
+        let data = self.data(server);
+        let memory = memory(&data);
         fs::create_dir(&data)?;
         fs::create_dir(&memory)?;
         net::run("mount", &["-ttmpfs".as_ref(), "torture".as_ref(), memory.as_os_str()], "")?;
         let image = memory.join("disk");
-        File::create(&image)?.set_len(DISK_BYTES)?;
+        File::create(&image)?.set_len(bytes)?;
         net::run("mkfs.ext4", &["-q".as_ref(), "-m0".as_ref(), image.as_os_str()], "")?;
         net::run("mount", &["-oloop,discard".as_ref(), image.as_os_str(), data.as_os_str()], "").map(drop)
     }
@@ -142,8 +160,11 @@ impl Servers {
 
     /// Suspends or resumes a server.
     pub(crate) fn signal(&mut self, server: u8, signal: Signal) -> Result<(), Box<dyn Error>> {
-        let process = self.local.process(self.id(server)).ok_or("it runs")?;
-        Ok(kill_process(Pid::from_child(process), signal)?)
+        Ok(kill_process(self.pid(server)?, signal)?)
+    }
+
+    pub(crate) fn pid(&mut self, server: u8) -> Result<Pid, Box<dyn Error>> {
+        Ok(Pid::from_child(self.local.process(self.id(server)).ok_or("it runs")?))
     }
 
     /// Whether a server is suspended.
@@ -179,10 +200,11 @@ impl Servers {
     /// Fills what is left of a server's own disk.
     pub(crate) fn fill_disk(&self, server: u8) -> Result<(), Box<dyn Error>> {
         let filler = File::options().create(true).append(true).open(self.data(server).join(FILLER))?;
-        match fallocate(filler, FallocateFlags::empty(), 0, DISK_BYTES) {
+        let bytes = self.disk_bytes.ok_or("it has no disk of its own")?;
+        match fallocate(filler, FallocateFlags::empty(), 0, bytes) {
             // The filler took all free space.
             Err(Errno::NOSPC) => Ok(()),
-            other => Err(format!("a disk of {DISK_BYTES} bytes is not full: {other:?}").into()),
+            other => Err(format!("a disk of {bytes} bytes is not full: {other:?}").into()),
         }
     }
 
@@ -310,23 +332,14 @@ impl Servers {
         self.local.directory().join(self.id(server).to_string())
     }
 
-    /// The directory that holds a server's disk image.
-    fn memory(&self, server: u8) -> PathBuf {
-        self.data(server).with_extension("memory")
-    }
-
     pub(crate) fn log(&self, server: u8) -> PathBuf {
         self.local.log_path(self.id(server))
     }
+}
 
-    /// Unmounts the disk of a server that is down.
-    fn unmount(&self, server: u8) -> Result<(), Box<dyn Error>> {
-        if !self.has_disks {
-            return Ok(());
-        }
-        let (data, memory) = (self.data(server), self.memory(server));
-        net::run("umount", &["--lazy".as_ref(), data.as_os_str(), memory.as_os_str()], "").map(drop)
-    }
+/// The directory that holds the image of the disk which is mounted at `data`.
+fn memory(data: &Path) -> PathBuf {
+    data.with_extension("memory")
 }
 
 /// The directory for the trace of the server with this id, beside its configuration.
@@ -340,7 +353,7 @@ impl Drop for Servers {
         let _ = self.mend_network();
         for server in 0..self.size() {
             // Leftover mounts disappear with the namespace.
-            let _ = self.kill(server).and_then(|()| self.unmount(server));
+            let _ = self.destroy(self.id(server));
         }
     }
 }

@@ -46,6 +46,20 @@ impl<'a> Clients<'a> {
         Self { destination, begun: Instant::now(), seed, calls, void, is_over }
     }
 
+    /// Pauses, unless the storm ends first. Returns whether it goes on.
+    pub(super) fn rest(&self, length: Duration) -> bool {
+        let begun = Instant::now();
+        while !self.is_over.load(Ordering::Relaxed) && begun.elapsed() < length {
+            sleep(Duration::from_millis(PAUSE_MS_MAX));
+        }
+        !self.is_over.load(Ordering::Relaxed)
+    }
+
+    /// A number above every key that was used so far.
+    pub(super) fn keys_used(&self) -> u64 {
+        (self.calls.load(Ordering::Relaxed) / (KEYS * CALLS) + 1) * KEYS
+    }
+
     /// Runs one client until the storm ends.
     pub(super) fn run(&self, client: usize) -> Result<Histories, ClientError> {
         let mut rng = Rng::seeded(self.seed ^ (client as u64) << 32);
@@ -127,6 +141,11 @@ fn call(store: &StoreClient, key: u64, act: Act) -> Result<Option<i64>, ClientEr
 
 fn name(key: u64) -> String {
     format!("storm-{key}")
+}
+
+/// The inverse of [`name`].
+pub(super) fn key_of(name: &str) -> Option<u64> {
+    name.strip_prefix("storm-")?.parse().ok()
 }
 
 fn number(value: Option<Vec<u8>>) -> Result<Option<i64>, ClientError> {

@@ -3,17 +3,21 @@
 
 use std::error::Error;
 use std::fmt;
-use std::fs::File;
 use std::path::Path;
-use std::process::{Child, Command, Stdio};
+use std::thread::JoinHandle;
 use std::time::Duration;
 
 use clap::ValueEnum;
 use leasehold::client::Client;
+use leasehold::rng::Rng;
 use leasehold::spec::ServerId;
 use rustix::process::Signal;
 
+use super::LOOK_EVERY;
+use super::probe::{self, PROBE_MAX};
+use super::replacement::Replacement;
 use super::silence::Harm;
+use crate::buffers::Buffers;
 use crate::net::{Place, Rule};
 use crate::servers::Servers;
 
@@ -25,6 +29,8 @@ const UNNOTICED_MAX: Duration = Duration::from_secs(60);
 const TRANSFER: Duration = Duration::from_secs(2);
 /// How far a clock is set ahead by a restart, at most.
 const AHEAD_S_MAX: u64 = 1_000_000;
+/// A slow link's rate for each other server: three times what a leader sends to one.
+const SLOW_MEGABITS: u32 = 50;
 const DISK_FULL: &str = "the disk is full";
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug, ValueEnum)]
@@ -41,6 +47,8 @@ pub(crate) enum Kind {
     DiskLost,
     /// Kill a server and replace it with a new member
     Replaced,
+    /// Replace a running server, and destroy it once `leasehold members` says that it may be switched off
+    Retired,
     /// Drop all datagrams to a server
     Deaf,
     /// Drop all datagrams from a server
@@ -59,6 +67,12 @@ pub(crate) enum Kind {
     Twice,
     /// Delay the datagrams from a server by up to a second
     Late,
+    /// Silently drop all packets of more than 1,280 bytes
+    SmallMtu,
+    /// Give a server a slow link, and the socket buffers of a stock kernel
+    SlowLink,
+    /// Give a server's host a second address, from which it sends by default
+    TwoAddresses,
     /// Transfer leadership to a server
     Transfer,
 }
@@ -70,26 +84,45 @@ impl Kind {
 
     /// Whether it takes over the process or its disk. A server can have only one such fault at a time.
     pub(super) fn takes_process(self) -> bool {
-        matches!(
-            self,
-            Self::Killed | Self::Clock | Self::Stopped | Self::DiskFull | Self::DiskLost | Self::Replaced
-        )
+        matches!(self, Self::Killed | Self::Clock | Self::Stopped | Self::DiskFull | Self::DiskLost)
+            || self.replaces()
+            || self.is_probed()
     }
 
-    /// Whether the cluster may have only one at a time. Two servers that lost their disks cannot help each other.
-    pub(super) fn is_single(self) -> bool {
-        matches!(self, Self::DiskLost | Self::Replaced | Self::Loss | Self::Transfer)
+    /// Whether it uses up a server id.
+    pub(super) fn replaces(self) -> bool {
+        matches!(self, Self::Replaced | Self::Retired)
+    }
+
+    /// Whether it is a network that people have, on which the server must work as on any other.
+    fn is_probed(self) -> bool {
+        matches!(self, Self::SmallMtu | Self::SlowLink | Self::TwoAddresses)
+    }
+
+    /// Whether it has to wait for a fault of another kind, or of its own, to end.
+    pub(super) fn excludes(self, other: Self, is_same_server: bool) -> bool {
+        // Two servers that lost their disks cannot help each other.
+        let is_single = matches!(self, Self::DiskLost | Self::Loss | Self::SmallMtu | Self::Transfer);
+        let is_queue = |kind| matches!(kind, Self::Late | Self::SlowLink);
+        (self == other && (is_same_server || is_single))
+            || (self.replaces() && other.replaces())
+            || (is_same_server && is_queue(self) && is_queue(other))
     }
 
     /// This kind's duration, given that of other kinds.
     pub(super) fn lasts(self, others: Duration) -> Duration {
-        if self == Self::Transfer { TRANSFER } else { others }
+        match self {
+            Self::Transfer => TRANSFER,
+            Self::Retired => Duration::ZERO, // It consists of its repair.
+            _ => others,
+        }
     }
 
     /// The server or link that it impairs, if any.
     pub(super) fn harm(self, server: u8, other: u8) -> Option<Harm> {
         match self {
             Self::Loss | Self::Twice | Self::Transfer => None,
+            Self::SmallMtu | Self::SlowLink | Self::TwoAddresses => None,
             Self::OneWay | Self::Bridge => Some(Harm::Link(server, other)),
             _ => Some(Harm::Server(server)),
         }
@@ -108,8 +141,11 @@ pub(super) struct Fault {
     /// Whether it took effect; none before it is mended.
     pub(super) took: Option<bool>,
     rules: Vec<Rule>,
-    /// The process and command that make a new server a member.
-    joining: Option<(Child, Command)>,
+    replacement: Option<Replacement>,
+    /// The sizes to give back to the server's socket.
+    buffers: Option<Buffers>,
+    /// The check that keeps the fault up until it has ended.
+    probe: Option<JoinHandle<bool>>,
     /// The length of the server's log output when the fault started.
     said: u64,
     /// A random parameter whose meaning depends on the kind.
@@ -126,8 +162,22 @@ impl Fault {
         amount: u64,
     ) -> Outcome<Self> {
         let (said, ends) = (servers.said(server)?, begun + lasts);
-        let (took, rules, joining) = Default::default();
-        let mut fault = Self { kind, server, other, begun, lasts, ends, took, rules, joining, said, amount };
+        let (took, rules, replacement, buffers, probe) = Default::default();
+        let mut fault = Self {
+            kind,
+            server,
+            other,
+            begun,
+            lasts,
+            ends,
+            took,
+            rules,
+            replacement,
+            buffers,
+            probe,
+            said,
+            amount,
+        };
         let (at, from) =
             (Place::Server(server), |server| format!("ip saddr {}", crate::net::address(server).ip()));
         let others = (0..servers.size()).filter(|&other| other != server).map(Place::Server);
@@ -156,10 +206,24 @@ impl Fault {
             Kind::HeavyLoss => drop_at(at, &format!("numgen random mod 100 < {}", 6 + amount % 25))?,
             Kind::Twice => fault.rules.push(Rule::double_from(server)?),
             Kind::Late => fault.rules.push(Rule::delay_from(server)?),
+            Kind::Retired => {}
+            Kind::SmallMtu => {
+                for place in others.chain([at, Place::Clients]) {
+                    fault.rules.push(Rule::small_mtu_at(place)?);
+                }
+            }
+            Kind::SlowLink => {
+                fault.rules.push(Rule::slow_from(server, SLOW_MEGABITS * u32::from(servers.size() - 1))?);
+                fault.buffers = Some(Buffers::shrink(servers.pid(server)?)?);
+            }
+            Kind::TwoAddresses => fault.rules.push(Rule::second_address(server)?),
             Kind::Transfer => {
                 let client = Client::connect(&servers.destination)?.with_timeout(TRANSFER);
                 let _ = client.transfer(ServerId(servers.id(server))).wait(); // `mend` checks whether it leads.
             }
+        }
+        if kind.is_probed() {
+            fault.probe = Some(probe::begin(servers, server, amount)?);
         }
         Ok(fault)
     }
@@ -169,8 +233,25 @@ impl Fault {
         self.kind.harm(self.server, self.other)
     }
 
+    /// Whether it is to be kept up at this time.
+    pub(super) fn goes_on(&self, now: Duration) -> bool {
+        now < self.ends || self.probe.is_some()
+    }
+
     /// Sustains the fault until its scheduled end.
     pub(super) fn keep(&mut self, servers: &Servers, now: Duration) -> Outcome<()> {
+        if let Some(probe) = self.probe.take_if(|probe| probe.is_finished())
+            && !probe.join().unwrap_or(false)
+        {
+            let seconds = PROBE_MAX.as_secs();
+            return Err(format!(
+                "during {self}: a long value was not written, and read there, in {seconds} s"
+            )
+            .into());
+        }
+        if self.probe.is_some() {
+            self.ends = self.ends.max(now + LOOK_EVERY);
+        }
         if self.kind != Kind::DiskFull {
             return Ok(());
         }
@@ -188,6 +269,7 @@ impl Fault {
         for rule in self.rules.drain(..) {
             met += rule.remove()?;
         }
+        self.buffers.take().map_or(Ok(()), |buffers| buffers.apply())?;
         self.took = Some(match self.kind {
             Kind::Killed => servers.launch(program, server).map(|()| true)?,
             Kind::Clock => {
@@ -197,14 +279,12 @@ impl Fault {
                 servers.lose_disk(program, server)?;
                 servers.launch(program, server).map(|()| true)?
             }
-            Kind::Replaced => {
-                let mut command = servers.replace(program, server)?;
-                let log = File::options().append(true).open(servers.log(server))?;
-                command.stdin(Stdio::null()).stderr(log);
-                self.said = 0;
-                self.joining = Some((command.spawn()?, command));
+            Kind::Replaced | Kind::Retired => {
+                let old = (server, self.kind == Kind::Retired);
+                self.replacement = Some(Replacement::begin(servers, program, old, Rng::seeded(self.amount))?);
                 true
             }
+            Kind::TwoAddresses => true,
             Kind::Stopped => {
                 let stood_still = servers.stands_still(server)?;
                 servers.signal(server, Signal::CONT)?;
@@ -221,14 +301,9 @@ impl Fault {
     }
 
     /// Whether the server takes part again, once it is mended.
-    pub(super) fn is_over(&mut self, servers: &Servers) -> Outcome<bool> {
-        if let Some((process, command)) = &mut self.joining {
-            let ended = process.try_wait()?;
-            if ended.is_some_and(|status| !status.success()) {
-                // Another fault interfered. Retry, as an operator would.
-                *process = command.spawn()?;
-            }
-            return Ok(ended.is_some_and(|status| status.success()));
+    pub(super) fn is_over(&mut self, servers: &mut Servers) -> Outcome<bool> {
+        if let Some(replacement) = &mut self.replacement {
+            return replacement.is_over(servers);
         }
         let words = match self.kind {
             Kind::Killed | Kind::Clock => "serving on",
@@ -244,7 +319,7 @@ impl fmt::Display for Fault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { kind, server, other, lasts, .. } = self;
         match kind {
-            Kind::Loss => f.write_str("everywhere")?,
+            Kind::Loss | Kind::SmallMtu => f.write_str("everywhere")?,
             Kind::OneWay | Kind::Bridge => write!(f, "servers {server} and {other}")?,
             _ => write!(f, "server {server}")?,
         }

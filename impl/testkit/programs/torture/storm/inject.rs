@@ -73,7 +73,7 @@ impl Storm {
         let (mut present, mut past) = (Vec::new(), Vec::new());
         while begun.elapsed() < until || !present.is_empty() {
             let now = begun.elapsed();
-            if next.kind == Kind::Replaced && !servers.can_replace() {
+            if next.kind.replaces() && !servers.can_replace() {
                 next = pack.next(now);
             }
             if now >= next.at
@@ -88,7 +88,7 @@ impl Storm {
             }
             for mut fault in mem::take(&mut present) {
                 let now = begun.elapsed();
-                if now < fault.ends {
+                if fault.goes_on(now) {
                     fault.keep(servers, now)?;
                 } else if fault.took.is_none() {
                     fault.mend(servers, &self.program)?;
@@ -120,7 +120,7 @@ impl Storm {
         let leader = servers.leads()?;
         let mut all: Vec<_> = (0..self.servers).collect();
         all.rotate_left(next.turn % usize::from(self.servers));
-        if next.kind == Kind::Replaced {
+        if next.kind.replaces() {
             // Oldest first, so that every server is eventually replaced.
             all.sort_by_key(|&server| servers.id(server));
         } else if next.at_leader {
@@ -129,9 +129,7 @@ impl Storm {
         let harms: Vec<_> = present.iter().filter_map(Fault::harm).collect();
         let is_away =
             |server| present.iter().any(|fault| fault.server == server && fault.kind.takes_process());
-        let repeats = |fault: &Fault, server| {
-            fault.kind == next.kind && (fault.server == server || next.kind.is_single())
-        };
+        let repeats = |fault: &Fault, server| next.kind.excludes(fault.kind, fault.server == server);
         let is_possible = |&(server, other): &(u8, u8)| {
             let harm = next.kind.harm(server, other);
             let with_it: Vec<_> = harms.iter().copied().chain(harm).collect();

@@ -4,8 +4,9 @@
 //! audit, which reads all keys atomically, sees which payments preceded it. The balances must match exactly those payments,
 //! which must include every payment that completed before the audit started, or before another included payment started.
 
+use std::collections::BTreeMap;
 use std::error::Error;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Mutex, MutexGuard};
 use std::thread::sleep;
 use std::time::Duration;
@@ -17,6 +18,8 @@ use leasehold::spec::shard::{GroupId, Move, Partition};
 
 use super::clients::Clients;
 
+/// What the names of all accounts and counters begin with.
+pub(super) const PREFIX: &str = "bank-";
 const ACCOUNTS: usize = 40;
 const PAYERS: usize = 3;
 /// The longest pause between two payments, and between two moves.
@@ -30,11 +33,13 @@ pub(super) struct Money {
     pub(super) payments: AtomicU64,
     pub(super) audits: AtomicU64,
     pub(super) moves: AtomicU64,
+    /// Set while somebody else moves partitions.
+    pub(super) is_mover_paused: AtomicBool,
     books: Mutex<Books>,
 }
 
 /// A number of payments for each payer.
-type Counts = [usize; PAYERS];
+pub(super) type Counts = [usize; PAYERS];
 
 #[derive(Clone, Copy)]
 struct Payment {
@@ -55,14 +60,23 @@ struct Books {
 impl Books {
     /// Checks an audit's result. `after` counts the payments known when it started.
     fn judge(&mut self, after: Counts, counts: Counts, accounts: &[i64]) -> Result<(), String> {
-        let lacks = |earlier: &Counts| earlier.iter().zip(&counts).any(|(earlier, seen)| seen < earlier);
-        if lacks(&after) {
+        if lacks(&counts, &after) {
             return Err(format!("an audit saw {counts:?} payments, and {after:?} had happened before"));
         }
+        let expected = self.balances(counts)?;
+        if accounts != expected {
+            return Err(format!("after {counts:?} payments the accounts had {accounts:?}, not {expected:?}"));
+        }
+        self.known = std::array::from_fn(|payer| self.known[payer].max(counts[payer]));
+        Ok(())
+    }
+
+    /// The balances after these payments, if there can have been a time when just they had happened.
+    fn balances(&self, counts: Counts) -> Result<[i64; ACCOUNTS], String> {
         let mut expected = [0; ACCOUNTS];
         for (begun, &count) in self.begun.iter().zip(&counts) {
             let seen = begun.get(..count).ok_or("an audit saw more payments than were begun")?;
-            if let Some(Payment { after, .. }) = seen.last().filter(|last| lacks(&last.after)) {
+            if let Some(Payment { after, .. }) = seen.last().filter(|last| lacks(&counts, &last.after)) {
                 return Err(format!("an audit saw {counts:?} payments, one of which came after {after:?}"));
             }
             for &Payment { from, to, amount, .. } in seen {
@@ -70,12 +84,16 @@ impl Books {
                 expected[to] += amount;
             }
         }
-        if accounts != expected {
-            return Err(format!("after {counts:?} payments the accounts had {accounts:?}, not {expected:?}"));
-        }
-        self.known = std::array::from_fn(|payer| self.known[payer].max(counts[payer]));
-        Ok(())
+        Ok(expected)
     }
+}
+
+fn lacks(counts: &Counts, earlier: &Counts) -> bool {
+    earlier.iter().zip(counts).any(|(earlier, seen)| seen < earlier)
+}
+
+fn count(number: i64) -> usize {
+    usize::try_from(number).unwrap_or(usize::MAX)
 }
 
 /// A client's role in the workload.
@@ -100,6 +118,7 @@ impl Money {
             let (done, ended) = match part {
                 Part::Payer(payer) => (&self.payments, self.pay(payer, &store, &mut rng)),
                 Part::Auditor => (&self.audits, self.audit(&store).map(|()| true)),
+                Part::Mover if self.is_mover_paused.load(Ordering::Relaxed) => (&self.moves, Ok(false)),
                 Part::Mover => (&self.moves, rearrange(&store, &mut rng).map_err(Box::from)),
             };
             match ended {
@@ -119,6 +138,30 @@ impl Money {
     /// The last audit.
     pub(super) fn end(&self, destination: &Destination) -> Result<(), Box<dyn Error>> {
         self.audit(&Client::connect(destination)?.store())
+    }
+
+    /// The payments that a read which begins now must see.
+    pub(super) fn known(&self) -> Counts {
+        self.books().known
+    }
+
+    /// Judges all accounts and counters, read after the payments `after`, as an audit.
+    pub(super) fn judge_state(&self, after: Counts, values: &BTreeMap<String, i64>) -> Result<(), String> {
+        let value = |key: String| values.get(&key).copied().unwrap_or(0);
+        let accounts: Vec<_> = (0..ACCOUNTS).map(account).map(value).collect();
+        self.books().judge(after, std::array::from_fn(|payer| count(value(counter(payer)))), &accounts)
+    }
+
+    /// Judges some of the accounts at one moment. Returns false if a counter is missing, so that the moment is not known.
+    pub(super) fn judge_part(&self, values: &BTreeMap<String, i64>) -> Result<bool, String> {
+        let counters = (0..PAYERS).filter_map(|payer| values.get(&counter(payer)).copied().map(count));
+        let Ok(counts) = Counts::try_from(counters.collect::<Vec<_>>()) else { return Ok(false) };
+        for (key, expected) in (0..).map(account).zip(self.books().balances(counts)?) {
+            if let Some(seen) = values.get(&key).filter(|&&seen| seen != expected) {
+                return Err(format!("after {counts:?} payments {key} had {seen}, not {expected}"));
+            }
+        }
+        Ok(true)
     }
 
     fn books(&self) -> MutexGuard<'_, Books> {
@@ -157,26 +200,27 @@ impl Money {
                 _ => 0,
             });
         }
-        let counts = std::array::from_fn(|payer| usize::try_from(numbers[payer]).unwrap_or(usize::MAX));
+        let counts = std::array::from_fn(|payer| count(numbers[payer]));
         Ok(self.books().judge(after, counts, &numbers[PAYERS..])?)
     }
 }
 
 fn account(number: usize) -> String {
-    format!("account-{number}")
+    format!("{PREFIX}account-{number}")
 }
 
 fn counter(payer: usize) -> String {
-    format!("payer-{payer}")
+    format!("{PREFIX}payer-{payer}")
 }
 
 /// Moves some partitions from one group to another. Returns whether any moved.
 fn rearrange(store: &StoreClient, rng: &mut Rng) -> Result<bool, ClientError> {
     let owners = store.partitions().wait()?;
-    let groups = store.shards().count() as u64;
-    let number = |number: u64| GroupId::try_from(number).unwrap_or(0);
-    let from = number(rng.below(groups));
-    let to = (from + 1 + number(rng.below(groups - 1))) % number(groups);
+    let groups: Vec<GroupId> = store.shards().map(|(group, _)| group).collect();
+    let [from, to] = [(); 2].map(|()| groups[usize::try_from(rng.below(groups.len() as u64)).unwrap_or(0)]);
+    if from == to || store.is_closed(to) {
+        return Ok(false);
+    }
     let mut of_group: Vec<Partition> =
         (0..).zip(&owners).filter(|(_, owner)| **owner == from).map(|(it, _)| it).collect();
     let count = usize::try_from(1 + rng.below(PARTITIONS_MAX)).unwrap_or(1).min(of_group.len());
@@ -205,5 +249,17 @@ mod tests {
         assert!(judge([0, 0, 0], [0, 1, 0], [-5, 5]).is_err(), "the later one without the earlier");
         assert!(judge([0, 0, 0], [1, 0, 0], [-5, 0]).is_err(), "half");
         assert!(judge([0, 0, 0], [2, 0, 0], [-10, 10]).is_err(), "twice");
+    }
+
+    #[test]
+    fn a_moment_with_half_a_payment_is_found() {
+        let money = Money::default();
+        money.books().begun[0].push(Payment { from: 0, to: 1, amount: 5, after: [0; 3] });
+        let judge = |paid, received| {
+            let counters = [(counter(0), paid), (counter(1), 0), (counter(2), 0)];
+            money.judge_part(&counters.into_iter().chain([(account(1), received)]).collect())
+        };
+        assert_eq!([judge(0, 0), judge(1, 5)], [Ok(true), Ok(true)]);
+        assert!(judge(1, 0).is_err() && judge(0, 5).is_err());
     }
 }

@@ -17,6 +17,9 @@ pub(crate) struct Report {
     pub(super) groups: u16,
     /// Payments between groups, audits, and moves of keys.
     pub(super) money: [u64; 3],
+    pub(super) commands: Commands,
+    /// How many keys the store was filled with.
+    pub(super) filled: u32,
     pub(super) elapsed: Duration,
     /// How long the replay of all traces took.
     pub(super) verified_in: Duration,
@@ -33,6 +36,19 @@ pub(crate) struct Report {
     pub(super) kinds: Vec<Told>,
     /// Violations found.
     pub(super) failures: Vec<String>,
+}
+
+/// What the program's own commands have done, besides replacing servers.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Commands {
+    pub(super) added: u64,
+    pub(super) removed: u64,
+    /// Runs of `leasehold groups` that were killed.
+    pub(super) interrupted: u64,
+    /// Exports that were judged.
+    pub(super) exports: u64,
+    /// Moments of a watch that were judged.
+    pub(super) moments: u64,
 }
 
 /// Statistics for one kind of fault.
@@ -98,6 +114,12 @@ impl Report {
             "payments": self.money[0],
             "audits": self.money[1],
             "moves": self.money[2],
+            "groups_added": self.commands.added,
+            "groups_removed": self.commands.removed,
+            "commands_interrupted": self.commands.interrupted,
+            "exports": self.commands.exports,
+            "watched_moments": self.commands.moments,
+            "filled_keys": self.filled,
             "seconds": self.elapsed.as_secs(),
             "verify_seconds": self.verified_in.as_secs(),
             "answered": self.answered,
@@ -117,13 +139,13 @@ impl Report {
             return writeln!(out, "{}", self.to_json());
         }
         writeln!(out, "Nobody was answered for (while a majority could talk, in ms):")?;
-        writeln!(out, "{:<12} tried  took effect  median   most", "fault")?;
+        writeln!(out, "{:<13} tried  took effect  median   most", "fault")?;
         let ms = |silence: Option<u64>| silence.map_or("-".into(), |silence| silence.to_string());
         for told in &self.kinds {
             let (median, most) = (ms(told.median()), ms(told.most()));
             writeln!(
                 out,
-                "{:<12} {:>5} {:>12} {median:>7} {most:>6}",
+                "{:<13} {:>5} {:>12} {median:>7} {most:>6}",
                 told.kind.name(),
                 told.tried,
                 told.took
@@ -142,6 +164,15 @@ impl Report {
         )?;
         if let (groups @ 2.., [payments, audits, moves]) = (self.groups, self.money) {
             writeln!(out, "{groups} groups: {payments} payments, {audits} audits, {moves} moves of keys")?;
+            let Commands { added, removed, interrupted, exports, moments } = self.commands;
+            writeln!(
+                out,
+                "Commands: {added} groups added, {removed} removed, {interrupted} runs interrupted; {exports} exports and {moments} \
+                 moments of a watch judged"
+            )?;
+        }
+        if self.filled > 0 {
+            writeln!(out, "The store was filled with {} keys, which were read at the end", self.filled)?;
         }
         self.failures().try_for_each(|failure| writeln!(out, "FAILED: {failure}"))
     }
