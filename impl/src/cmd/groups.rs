@@ -13,6 +13,7 @@ use leasehold::exit::{Exit, Failure, print};
 use leasehold::kv::control::{Inquiry, Report};
 use leasehold::kv::{Question, Reply};
 use leasehold::members::Members;
+use leasehold::pending::wait;
 use leasehold::spec::shard::{DIRECTORY, GroupId};
 use leasehold::spec::{ServerId, ServerSet};
 use serde_json::json;
@@ -93,9 +94,10 @@ pub(crate) fn run(arguments: Arguments) -> Result<Exit, Failure> {
         Action::Remove { group } => Command::RemoveGroup(*group),
     };
     if arguments.dry_run {
-        return dry_run(&plan::check(&client, command, options)?.steps, arguments.json);
+        return dry_run(&plan::check(&client, &command, &options)?.steps, arguments.json);
     }
-    let Outcome { done, added, moved, longest, .. } = plan::carry_out(&client, command, options, counter())?;
+    let Outcome { done, added, moved, longest, .. } =
+        plan::carry_out(&client, &command, &options, counter())?;
     let mut object = json!({"schema": JSON_SCHEMA, "command": "groups", "steps": plan::steps_json(&done)});
     let text = if let Some(group) = added {
         object["added"] = group.into();
@@ -121,7 +123,7 @@ pub(crate) fn run(arguments: Arguments) -> Result<Exit, Failure> {
 }
 
 /// Shows on a terminal how many partitions have moved. The next message overwrites that.
-fn counter() -> impl FnMut(Event) + Send + 'static {
+fn counter() -> impl FnMut(Event) {
     let mut moved = 0;
     move |event| {
         if let Event::Done(Step::Move { partitions, .. }) = event
@@ -146,13 +148,14 @@ fn dry_run(steps: &[Step], json: bool) -> Result<Exit, Failure> {
 
 /// Adds a group, for the demo.
 pub(super) fn add(store: &StoreClient, voters: Option<ServerSet>) -> Result<GroupId, Failure> {
-    let outcome = plan::carry_out(&store.of_key(&[]), Command::AddGroup(voters), Options::default(), |_| ())?;
+    let outcome =
+        plan::carry_out(&store.of_key(&[]), &Command::AddGroup(voters), &Options::default(), |_| ())?;
     outcome.added.ok_or_else(|| Failure::runtime("no group was added"))
 }
 
 /// Spreads the partitions, for the demo. Returns how many moved, and the longest time that one was unavailable.
 pub(super) fn divide(store: &StoreClient, over: BTreeSet<GroupId>) -> Result<(usize, Duration), Failure> {
-    let outcome = plan::carry_out(&store.of_key(&[]), Command::Spread(over), Options::default(), |_| ())?;
+    let outcome = plan::carry_out(&store.of_key(&[]), &Command::Spread(over), &Options::default(), |_| ())?;
     Ok((outcome.moved, outcome.longest))
 }
 
@@ -172,9 +175,9 @@ fn list(client: &Client, json: bool) -> Result<Exit, Failure> {
     for owner in store.partitions().wait().map_err(|error| plan::unread(DIRECTORY, error))? {
         *partitions.entry(owner).or_default() += 1;
     }
-    let (groups, asking) = (store.shards().map(|(group, _)| group).collect(), client.clone());
+    let groups = store.shards().map(|(group, _)| group).collect();
     let (mut rows, mut failure) = (Vec::new(), None);
-    for (group, members) in plan::wait(async move { admin::members_of(&asking, &groups).await }) {
+    for (group, members) in wait(admin::members_of(client, &groups)) {
         let mut row =
             Row { group, partitions: partitions.get(&group).copied().unwrap_or(0), ..Row::default() };
         let counted = members.and_then(|Members { epoch, leader, .. }| {

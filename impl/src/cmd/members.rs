@@ -10,6 +10,7 @@ use leasehold::admin::{self, Command, Event, Outcome, Plan};
 use leasehold::client::{Client, ClientError, Destination, TIMEOUT};
 use leasehold::exit::{Exit, Failure, print};
 use leasehold::members::{Contact, Contacts, Members, name};
+use leasehold::pending::wait;
 use leasehold::spec::shard::{DIRECTORY, GroupId};
 use leasehold::spec::{Membership, SERVERS_MAX, ServerId, ServerSet};
 use serde_json::{Value, json};
@@ -134,15 +135,15 @@ pub(crate) fn run(arguments: Arguments) -> Result<Exit, Failure> {
     })?;
     let Some(command) = command else {
         arguments.group.map(|group| check_group(group, &Vec::from_iter(groups.clone()))).transpose()?;
-        return list(client, arguments.group.map_or(groups, |group| [group].into()), arguments.json);
+        return list(&client, &arguments.group.map_or(groups, |group| [group].into()), arguments.json);
     };
     options.patience = given.unwrap_or(options.patience);
     (options.group, options.groups) = (arguments.group, Some(groups));
     (options.contacts, options.phase2_quorum) = (contacts(&found), arguments.phase2_quorum);
     if arguments.dry_run {
-        return dry_run(&plan::check(&client, command, options)?, arguments.json);
+        return dry_run(&plan::check(&client, &command, &options)?, arguments.json);
     }
-    let Outcome { done, members, may_switch_off, .. } = plan::carry_out(&client, command, options, tell)?;
+    let Outcome { done, members, may_switch_off, .. } = plan::carry_out(&client, &command, &options, tell)?;
     warn_of_ids(&members);
     if arguments.json {
         let groups: Vec<_> = members.iter().map(|(&group, members)| object(group, members)).collect();
@@ -164,10 +165,9 @@ pub(crate) fn run(arguments: Arguments) -> Result<Exit, Failure> {
 
 /// The groups: from the store's directory, or else, for another state machine, from the leader.
 fn groups(client: &Client, found: &Found) -> Result<BTreeSet<GroupId>, Failure> {
-    let (client, timeout) = (client.clone(), client.timeout());
-    match plan::wait(async move { admin::groups(&client).await }) {
+    match wait(admin::groups(client)) {
         Ok(groups) => Ok(groups),
-        Err(ClientError::Unexpected) => Ok(found.groups(None, timeout)?.into_iter().collect()),
+        Err(ClientError::Unexpected) => Ok(found.groups(None, client.timeout())?.into_iter().collect()),
         Err(error) => Err(plan::unread(DIRECTORY, error)),
     }
 }
@@ -247,9 +247,9 @@ fn dry_run(Plan { steps, memberships, .. }: &Plan, json: bool) -> Result<Exit, F
 }
 
 /// Prints the members of the groups that answer, and fails if one does not.
-fn list(client: Client, groups: BTreeSet<GroupId>, json: bool) -> Result<Exit, Failure> {
+fn list(client: &Client, groups: &BTreeSet<GroupId>, json: bool) -> Result<Exit, Failure> {
     let (mut answered, mut failure) = (BTreeMap::new(), None);
-    for (group, members) in plan::wait(async move { admin::members_of(&client, &groups).await }) {
+    for (group, members) in wait(admin::members_of(client, groups)) {
         match members {
             Ok(members) => _ = answered.insert(group, members),
             Err(error) => failure = failure.or(Some(plan::unread(group, error))),

@@ -4,16 +4,10 @@ use leasehold::admin::{self, Cause, Command, Event, Options, Outcome, Plan, Step
 use leasehold::client::{Client, ClientError};
 use leasehold::config::NodeConfig;
 use leasehold::exit::{Exit, Failure};
-use leasehold::pending::Pending;
+use leasehold::pending::wait;
 use serde_json::Value;
 
 use super::{Servers, supply};
-
-/// Waits for a future, which the client's thread drives.
-pub(super) fn wait<T>(future: impl Future<Output = T> + Send + 'static) -> T {
-    let Ok(value) = Pending::<_, std::convert::Infallible>::begin(async { Ok(future.await) }).wait();
-    value
-}
 
 /// The default options, with the quorum that the client's file names. If that file is wrong, finding the servers says so.
 pub(super) fn options(servers: &Servers) -> Options {
@@ -23,20 +17,17 @@ pub(super) fn options(servers: &Servers) -> Options {
     options
 }
 
-pub(super) fn check(client: &Client, command: Command, options: Options) -> Result<Plan, Failure> {
-    let client = client.clone();
-    wait(async move { admin::plan(&client, &command, &options).await }).map_err(|error| failure(&error))
+pub(super) fn check(client: &Client, command: &Command, options: &Options) -> Result<Plan, Failure> {
+    wait(admin::plan(client, command, options)).map_err(|error| failure(&error))
 }
 
 pub(super) fn carry_out(
     client: &Client,
-    command: Command,
-    options: Options,
-    report: impl FnMut(Event) + Send + 'static,
+    command: &Command,
+    options: &Options,
+    report: impl FnMut(Event),
 ) -> Result<Outcome, Failure> {
-    let client = client.clone();
-    wait(async move { admin::run(&client, &command, &options, report).await })
-        .map_err(|error| failure(&error))
+    wait(admin::run(client, command, options, report)).map_err(|error| failure(&error))
 }
 
 fn failure(error: &admin::Error) -> Failure {
