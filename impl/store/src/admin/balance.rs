@@ -1,10 +1,51 @@
-//! Which partitions have to move for groups to have equal shares.
+//! Which partitions have to move for groups to have equal shares, and how many move at once.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use spec::shard::{GroupId, Move, Partition};
 
 use super::step::Step;
+
+/// Target time for moving one batch of partitions, whose keys are blocked meanwhile.
+const MOVE_TIME: Duration = Duration::from_millis(100);
+/// The highest target, well below the second after which a request that waits aborts the move.
+const MOVE_TIME_MAX: Duration = Duration::from_millis(600);
+
+/// How many partitions move at once.
+#[derive(Debug)]
+pub(super) struct Batch {
+    pub(super) partitions: usize,
+    /// The shortest time that a single one took.
+    least: Option<Duration>,
+}
+
+impl Default for Batch {
+    fn default() -> Self {
+        Self { partitions: 16, least: None }
+    }
+}
+
+impl Batch {
+    pub(super) fn shrink(&mut self) {
+        self.partitions = (self.partitions / 2).max(1);
+    }
+
+    /// Sizes the next batch by the time that one took. On distant servers or slow disks a move's rounds alone exceed the target, and
+    /// moving partitions singly would block them no shorter, and take a hundred times as long.
+    pub(super) fn adapt(&mut self, moved: usize, took: Duration) {
+        if moved == 1 {
+            self.least = Some(self.least.map_or(took, |least| least.min(took)));
+        }
+        let target =
+            self.least.map_or(MOVE_TIME, |least| (least + least / 2).clamp(MOVE_TIME, MOVE_TIME_MAX));
+        if took > target {
+            self.shrink();
+        } else {
+            self.partitions = self.partitions.max(2 * moved);
+        }
+    }
+}
 
 /// The next move and its partitions; none if all partitions are already spread evenly over the groups in `over`.
 pub(super) fn next_move(owners: &[GroupId], over: &BTreeSet<GroupId>) -> Option<(Move, Vec<Partition>)> {
@@ -58,6 +99,23 @@ mod tests {
         let mut counts = BTreeMap::new();
         owners.iter().for_each(|owner| *counts.entry(*owner).or_default() += 1);
         (counts, moved)
+    }
+
+    #[test]
+    fn batches_are_as_large_as_the_time_for_their_keys_allows_however_long_the_rounds_take() {
+        let sizes = |rounds_ms: usize, ms_each: usize| {
+            let mut batch = Batch::default();
+            let next = |_| {
+                let moved = batch.partitions;
+                batch.adapt(moved, Duration::from_millis((rounds_ms + moved * ms_each) as u64));
+                moved
+            };
+            (0..30).map(next).collect::<Vec<_>>()[20..].iter().copied().collect::<BTreeSet<_>>()
+        };
+        assert_eq!(sizes(5, 1), [64, 128].into());
+        assert_eq!(sizes(5, 20), [4, 8].into());
+        assert_eq!(sizes(300, 1), [128, 256].into());
+        assert_eq!(sizes(5, 700), [1].into());
     }
 
     #[test]

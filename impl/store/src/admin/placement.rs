@@ -1,7 +1,6 @@
 //! Decides where keys are stored: adds and removes groups, and moves partitions between them.
 
 use std::collections::BTreeSet;
-use std::time::Duration;
 
 use leasehold_engine::members::{Foundation, Intent, Members};
 use spec::shard::{DIRECTORY, GroupId, Move};
@@ -15,11 +14,6 @@ use super::{Options, Plan, balance};
 use crate::client::{Client, ClientError};
 use crate::kv::router::Groups;
 use crate::kv::{Change, GROUPS_MAX, Question, Reply};
-
-/// Target time for moving one batch of partitions, whose keys are blocked meanwhile.
-const MOVE_TIME: Duration = Duration::from_millis(100);
-/// Initial batch size, in partitions.
-const TOGETHER: usize = 16;
 
 /// The plan for a new group, and the update that founds it unless another takes its number first.
 pub(super) async fn plan_add(
@@ -145,12 +139,12 @@ pub(super) async fn spread(
     move_partitions(progress, &over).await
 }
 
-/// Moves partitions until they are spread evenly over the groups in `over`, in batches that take about [`MOVE_TIME`].
+/// Moves partitions until they are spread evenly over the groups in `over`, a batch at a time.
 async fn move_partitions(
     progress: &mut Progress<'_, impl FnMut(Event)>,
     over: &BTreeSet<GroupId>,
 ) -> Result<(), Cause> {
-    let (client, store, mut together) = (progress.client, progress.client.store(), TOGETHER);
+    let (client, store, mut batch) = (progress.client, progress.client.store(), balance::Batch::default());
     loop {
         let owners = owners(client).await?;
         let open: BTreeSet<_> = over.iter().copied().filter(|&group| !store.is_closed(group)).collect();
@@ -158,7 +152,7 @@ async fn move_partitions(
             return Err(Cause::Closed);
         }
         let Some((way, mut partitions)) = balance::next_move(&owners, &open) else { return Ok(()) };
-        partitions.truncate(together);
+        partitions.truncate(batch.partitions);
         let (Move { from, to }, count, begun) = (way, partitions.len(), client.now().await);
         let step = Step::Move { from, to, partitions: count };
         match store.move_partitions(partitions, way).await {
@@ -167,7 +161,7 @@ async fn move_partitions(
                 return Err(Cause::Blocked(progress.options.patience));
             }
             Ok(false) => {
-                together = (together / 2).max(1); // A conflict: a smaller batch may succeed.
+                batch.shrink(); // A conflict: a smaller batch may succeed.
                 continue;
             }
             Err(error) => {
@@ -183,7 +177,7 @@ async fn move_partitions(
         progress.outcome.moved += count;
         progress.outcome.longest = progress.outcome.longest.max(took);
         progress.note(step).await;
-        together = if took > MOVE_TIME { (together / 2).max(1) } else { (together * 2).min(owners.len()) };
+        batch.adapt(count, took);
     }
 }
 
