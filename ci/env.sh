@@ -14,6 +14,8 @@ export RUST_BACKTRACE="${RUST_BACKTRACE:-1}"
 export SOLVERS_REQUIRED="${SOLVERS_REQUIRED:-z3}"
 # So does the one that needs Node.js.
 export NODE_REQUIRED=1
+# And those that compare with redis-server.
+export REDIS_REQUIRED=1
 
 fail() {
     echo "error: $*" >&2

@@ -6,13 +6,15 @@
 # seed. And whole clusters whose servers have one thing wrong, which so many seeds must find.
 #
 # ci/test.sh --slow [NAME...]: the ignored tests of impl/tests, one at a time: floods (hostile), full load (load), Redis' own clients
-# (redis_clients) and wall clocks that jump (wall_clock). Some compare throughputs, so the machine should be idle.
+# (redis_clients), a million commands beside redis-server (differential), and wall clocks that jump (wall_clock).
+# Some compare throughputs, so the machine should be idle.
 source "$(dirname "$0")/env.sh"
 
 if [[ ${1:-} == --slow ]]; then
     need faketime
     need openssl
     need redis-benchmark redis-tools
+    need redis-server
     need pip3 python3-pip
     need npm
     exec cargo test --release --locked -p leasehold --test all -- --ignored --test-threads 1 --nocapture "${@:2}"
@@ -23,6 +25,7 @@ if [[ ${1:-} != --more ]]; then
         need_solver "$solver"
     done
     need node nodejs
+    need redis-server
     cargo test --workspace "$@"
     exit
 fi

@@ -1,5 +1,10 @@
 //! The Redis protocol on real servers: access control, and linearizability while leaders are killed.
 
+mod differential;
+mod pipelines;
+mod resp;
+mod sentinel;
+
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::io::{self, BufRead, BufReader, Read, Write};
@@ -114,6 +119,7 @@ fn with_clients_named_a_password_decides_who_may_do_what() {
     assert_eq!(ask(&["AUTH", "ann", "secret"]), "OK");
     wait_until("there is a leader", || ask(&["SET", "k", "v"]) == "OK");
     assert_eq!(ask(&["GET", "k"]), "v");
+    assert_eq!([ask(&["RESET"]), ask(&["SET", "k", "w"])], ["RESET", "NOAUTH"]);
     let is_gone = || stranger.0.get_mut().write_all(b"\r\n").is_err();
     wait_until("who has no password loses its place", is_gone);
 }
@@ -135,6 +141,40 @@ fn what_is_no_command_ends_its_connection_and_nothing_else() {
     page.read_to_string(&mut told).expect("it is over");
     assert!(told.starts_with("-ERR Protocol error") && told.lines().count() == 1, "{told}");
     assert_eq!(other.ask(&["PING"]).unwrap(), Ok(Some("PONG".into())));
+}
+
+#[test]
+fn a_key_lasts_as_long_as_its_lifetime_is_said_to() {
+    let (_cluster, doors) = start("");
+    let mut client = resp::Connection::new(doors[0]);
+    for poll in ["PTTL k", "SET other 1\nPTTL k"] {
+        wait_until("there is a leader", || client.ask("SET k v PX 900") == "+OK");
+        let mut promised = Instant::now();
+        wait_until("the key expires", || {
+            let asked = Instant::now();
+            let reply = client.ask_all(poll).pop().unwrap();
+            if let Ok(left) = reply[1..].parse() {
+                promised = promised.max(asked + Duration::from_millis(left));
+            }
+            reply == ":-2"
+        });
+        let early = promised.saturating_duration_since(Instant::now());
+        assert!(early <= Duration::from_millis(1), "gone {early:?} sooner than `{poll}` said");
+    }
+}
+
+#[test]
+fn an_idle_connection_is_probed() {
+    let (_cluster, doors) = start("");
+    let client = connect(doors[0]);
+    let ports =
+        [doors[0], client.0.get_ref().local_addr().unwrap()].map(|end| format!(":{:04X}", end.port()));
+    wait_until("the server's socket has a keep-alive timer", || {
+        std::fs::read_to_string("/proc/net/tcp").unwrap().lines().any(|line| {
+            let fields: Vec<_> = line.split_whitespace().collect();
+            fields[1].ends_with(&ports[0]) && fields[2].ends_with(&ports[1]) && fields[5].starts_with("02:")
+        })
+    });
 }
 
 /// A client operation: its key, the value written (unless it is a read), its start time and its response.

@@ -25,7 +25,7 @@ use spec::{Config, ConfigError, ServerId, Span};
 use thiserror::Error;
 
 pub use proportions::Warning;
-pub use redis::{RedisClient, RedisTls};
+pub use redis::{RedisAddress, RedisClient, RedisTls};
 use security::{Security, keys_of_servers};
 pub use security::{SecurityError, ServerKeys};
 
@@ -122,6 +122,10 @@ pub struct NodeConfig {
     /// The authorised Redis clients; if empty, anyone is admitted.
     #[serde(default)]
     pub redis_clients: Vec<RedisClient>,
+    /// The addresses at which Redis clients reach the servers, in the order of `servers`, for the answers to Sentinel's questions.
+    /// If empty, a server names only itself, by the address that the client has connected to.
+    #[serde(default)]
+    pub redis_servers: Vec<RedisAddress>,
     /// The directory for traces of handler inputs and executed effects, for `leasehold verify`; off by default. The latest 512
     /// MiB are kept.
     pub trace: Option<PathBuf>,
@@ -267,6 +271,7 @@ impl NodeConfig {
             redis: None,
             redis_tls: None,
             redis_clients: Vec::new(),
+            redis_servers: Vec::new(),
             trace: None,
             key: None,
             secret: Vec::new(),

@@ -28,6 +28,7 @@ use leasehold_transport::{Credentials, Socket};
 use spec::{Config, ConfigError, ServerId};
 
 use crate::config::NodeConfig;
+use crate::frontend::redis::RedisError;
 use crate::handle::LocalRequest;
 pub use crate::handle::{Handle, Pending};
 pub use error::StartError;
@@ -68,9 +69,9 @@ impl Node {
     /// socket.
     ///
     /// # Errors
-    /// The error that a start would return.
+    /// The error that a start would return; or that the certificate for Redis clients has expired, which a start only reports.
     pub fn check(config: &NodeConfig) -> Result<(), StartError> {
-        Plan::of(config).map(drop)
+        Ok(Plan::of(config)?.frontends.check_certificate()?)
     }
 
     /// Starts a server with an empty state machine, to which its log is applied.
@@ -188,6 +189,14 @@ impl Node {
     #[must_use]
     pub fn redis(&self) -> Option<SocketAddr> {
         self.frontends.redis()
+    }
+
+    /// Reads the files of `redis_tls` again, for the connections that begin from now on. Returns false if there are none.
+    ///
+    /// # Errors
+    /// If they are of no use, or the certificate has expired. The one before then stays in use.
+    pub fn reload_certificate(&self) -> Result<bool, RedisError> {
+        self.frontends.reload_certificate()
     }
 
     /// A cloneable handle for other threads. The node itself also dereferences to its handle.

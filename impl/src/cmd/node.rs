@@ -53,6 +53,7 @@ A configuration file:
   redis = \"127.0.0.1:6379\"    # serve the Redis protocol here; beyond loopback, the next two are required
   redis_tls = { certificate = \"server.crt\", key = \"server.pem\" }
   redis_clients = [{ name = \"ann\", password_sha256 = \"…\", role = \"read-write\" }]
+  redis_servers = [\"a.example:6379\", …]  # where Redis clients reach each server, for fail-over
   trace = \"trace\"             # record handler inputs and effects in this directory, for `leasehold verify`
   listen = \"0.0.0.0:7000\"     # the address to bind, if different from the one in `servers`
   phase1_quorum = 2           # how many servers elect a leader, and
@@ -130,12 +131,19 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
     Ok(Exit::Done)
 }
 
-fn reload(server: u8, _node: &Node) {
-    info!(
-        server,
-        what = "reloaded",
-        "server {server}: SIGHUP: there is no certificate to reload; other settings need a restart"
-    );
+fn reload(server: u8, node: &Node) {
+    let done = match node.reload_certificate() {
+        Ok(true) => "new Redis connections get the certificate that is in the files now",
+        Ok(false) => "there is no certificate to reload",
+        Err(error) => {
+            return warn!(
+                server,
+                what = "alarm",
+                "server {server}: SIGHUP: {error}. The certificate before stays in use"
+            );
+        }
+    };
+    info!(server, what = "reloaded", "server {server}: SIGHUP: {done}; other settings need a restart");
 }
 
 fn begin_in_memory(config: &mut NodeConfig) -> Result<MemoryLog, Failure> {

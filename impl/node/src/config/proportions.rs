@@ -117,6 +117,14 @@ impl NodeConfig {
                 "most networks fragment datagrams over {UNFRAGMENTED_BYTES} bytes: losing one piece loses all"
             ),
         );
+        let (listed, all) = (self.redis_servers.len(), servers.len());
+        warn(
+            listed == 0 || listed == all,
+            "redis_servers",
+            format!(
+                "it lists {listed} addresses for {all} servers: give one for each, in the order of `servers`"
+            ),
+        );
         warnings
     }
 }
@@ -133,7 +141,7 @@ mod tests {
     #[test]
     fn each_unwise_setting_is_named_and_the_defaults_are_not() {
         type Change = fn(&mut NodeConfig);
-        let table: [(Change, &[&str]); 16] = [
+        let table: [(Change, &[&str]); 17] = [
             (|_| {}, &[]),
             (|it| it.lease_ms = 0, &[]),
             (|it| it.servers[2] = it.servers[0].clone(), &["servers"]),
@@ -150,6 +158,7 @@ mod tests {
             (|it| (it.phase1_quorum, it.phase2_quorum) = (Some(1), Some(3)), &["phase2_quorum"]),
             (|it| it.phase2_quorum = Some(3), &["phase2_quorum", "phase1_quorum"]),
             (|it| it.datagram_bytes = Some(1_473), &["datagram_bytes"]),
+            (|it| it.redis_servers = vec!["a.example:1".parse().unwrap()], &["redis_servers"]),
         ];
         for (at, (change, keys)) in table.into_iter().enumerate() {
             let mut config = valid();

@@ -1,7 +1,10 @@
 //! Configuration for Redis clients.
 
+use std::net::SocketAddr;
 use std::path::PathBuf;
+use std::str::FromStr;
 
+use leasehold_engine::names::{Address, NotAnAddress};
 use leasehold_transport::Role;
 use ring::digest::{SHA256, SHA256_OUTPUT_LEN, digest};
 use serde::de::Error as _;
@@ -15,6 +18,38 @@ pub struct RedisTls {
     pub certificate: PathBuf,
     /// The certificate's private key.
     pub key: PathBuf,
+}
+
+/// Where Redis clients reach a server. A name stays as it is written, because clients compare it with the certificate.
+#[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct RedisAddress {
+    /// A host name, or an IP address without brackets.
+    pub host: String,
+    /// The TCP port.
+    pub port: u16,
+}
+
+impl From<SocketAddr> for RedisAddress {
+    fn from(address: SocketAddr) -> Self {
+        Self { host: address.ip().to_canonical().to_string(), port: address.port() }
+    }
+}
+
+impl FromStr for RedisAddress {
+    type Err = NotAnAddress;
+
+    fn from_str(text: &str) -> Result<Self, NotAnAddress> {
+        let port = text.parse::<Address>()?.port();
+        let host = text.rsplit_once(':').map_or(text, |(host, _)| host);
+        Ok(Self { host: host.trim_matches(['[', ']']).into(), port })
+    }
+}
+
+impl<'de> Deserialize<'de> for RedisAddress {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        String::deserialize(deserializer)?.parse().map_err(D::Error::custom)
+    }
 }
 
 /// A client of Redis' protocol.

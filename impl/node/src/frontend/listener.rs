@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
-use rustix::net::sockopt::set_tcp_user_timeout;
+use rustix::net::sockopt::{set_socket_keepalive, set_tcp_keepidle, set_tcp_keepintvl, set_tcp_user_timeout};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::runtime;
 use tokio::sync::{Semaphore, oneshot};
@@ -16,6 +16,8 @@ use tokio::sync::{Semaphore, oneshot};
 const READER_TIMEOUT_MS: u32 = 5_000;
 /// Delay after a failed accept, to avoid spinning when file descriptors run out.
 const PAUSE: Duration = Duration::from_millis(100);
+/// The interval between keep-alive probes that get no answer.
+const PROBE_INTERVAL: Duration = Duration::from_secs(10);
 
 /// A listener's configuration.
 pub(crate) struct ListenerConfig {
@@ -80,6 +82,14 @@ impl Drop for Listener {
             let _ = thread.join();
         }
     }
+}
+
+/// For a connection that lasts: probes its host after `idle`, and ends it when that has acknowledged nothing for `timeout`.
+pub(crate) fn keep_alive(connection: &TcpStream, idle: Duration, timeout: Duration) -> io::Result<()> {
+    set_tcp_user_timeout(connection, u32::try_from(timeout.as_millis()).unwrap_or(u32::MAX))?;
+    set_tcp_keepidle(connection, idle)?;
+    set_tcp_keepintvl(connection, PROBE_INTERVAL)?;
+    Ok(set_socket_keepalive(connection, true)?)
 }
 
 async fn accept_all<F>(listener: &TcpListener, config: &ListenerConfig, serve: impl Fn(TcpStream) -> F)

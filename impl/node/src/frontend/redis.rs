@@ -1,5 +1,5 @@
 //! Redis' commands on the key-value store: translates commands into updates and queries, and their results into replies.
-//! Nothing here reads or writes a socket.
+//! No public item here reads or writes a socket.
 //!
 //! A listener has a [`Session`] for each connection, and runs this loop. `propose` and `read` stand for the node.
 //!
@@ -31,19 +31,39 @@
 //! # Ok::<_, String>(())
 //! ```
 
+mod backend;
 mod batches;
+mod client;
 mod command;
+mod connection;
+mod cursors;
+mod error;
+mod expiry;
+mod info;
+mod inline;
+mod job;
+mod keyspace;
+mod limits;
 mod pattern;
+mod pipeline;
 mod resp;
 mod script;
+mod sentinel;
 mod server;
 mod session;
+mod stream;
+mod strings;
+mod table;
 mod task;
 #[cfg(test)]
 mod tests;
+mod tls;
+mod transaction;
 
-pub use command::credentials;
+pub use client::credentials;
+pub use cursors::Cursors;
+pub use error::RedisError;
 pub use resp::{Arguments, Frame, decode};
-pub use server::RedisError;
 pub(crate) use server::{Plan, Redis};
-pub use session::{Cursors, Request, Session};
+pub use session::Session;
+pub use task::Request;

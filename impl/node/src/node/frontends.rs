@@ -14,7 +14,7 @@ use super::notice::Notice;
 use super::quota_keeper::{LatestUsage, QuotaKeeper};
 use crate::config::NodeConfig;
 use crate::frontend::page::Page;
-use crate::frontend::redis::{self, Redis};
+use crate::frontend::redis::{self, Redis, RedisError};
 use crate::frontend::transaction_resolver;
 use crate::handle::Handle;
 use crate::memory::Limits;
@@ -32,6 +32,10 @@ impl FrontendPlan {
         Page::wanted(config)?;
         let redis = redis::Plan::of(config)?;
         Ok(Self { needs_store: redis.is_some() || config.page_store.is_some(), redis, is_store: false })
+    }
+
+    pub(super) fn check_certificate(&self) -> Result<(), RedisError> {
+        self.redis.as_ref().map_or(Ok(()), redis::Plan::check_certificate)
     }
 
     /// Checks the plan against the type of the state machine. Only the type tells the store from any other machine: `Node::start`
@@ -83,9 +87,15 @@ impl Frontends {
         self.redis.as_ref().map(Redis::address)
     }
 
-    /// A notice for each address that is served.
+    pub(super) fn reload_certificate(&self) -> Result<bool, RedisError> {
+        self.redis.as_ref().map_or(Ok(false), Redis::reload_certificate)
+    }
+
+    /// A notice for each address that is served, and an alarm if the certificate has expired.
     pub(super) fn notices(&self) -> impl Iterator<Item = Notice> {
-        self.page().map(Notice::Page).into_iter().chain(self.redis().map(Notice::Redis))
+        let expired = self.redis.as_ref().and_then(|redis| redis.check_certificate().err());
+        let alarm = expired.map(|error| Notice::Alarm(error.to_string()));
+        [self.page().map(Notice::Page), self.redis().map(Notice::Redis), alarm].into_iter().flatten()
     }
 }
 

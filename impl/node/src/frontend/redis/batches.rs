@@ -1,167 +1,193 @@
 //! Batches requests across connections. Requests that arrive while others are in flight are queued, then sent as one update or
 //! query: an agreement, a vote and a sync cost the same for one step as for a thousand.
+//!
+//! A request shares its fate only with requests for the same groups, and never with one that waits for a locked key.
 
-use std::collections::{BTreeMap, VecDeque};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use leasehold_engine::host::NodeError;
-use leasehold_store::kv::router::{OVER_QUOTA, Router};
-use leasehold_store::kv::{Change, Question, Reply, Step};
+use leasehold_engine::host::{Applied, NodeError};
+use leasehold_store::kv::router::{Groups, OVER_QUOTA, Router};
+use leasehold_store::kv::{Change, Question, Reply, STEPS_MAX, Step};
 use spec::shard::GroupId;
-use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
+use tokio::sync::oneshot;
 use tokio::time::timeout;
 
-use super::{Request, session};
-use crate::handle::Handle;
+use super::job::OnConflict;
+use super::limits::ANSWER_TIMEOUT;
+use super::task::{Request, size};
+use crate::handle::{Handle, Pending};
 
-/// Timeout for the store's response. Most clients have a longer one, so they get to see the error.
-pub(super) const ANSWER_TIMEOUT: Duration = Duration::from_secs(2);
-/// Maximum batches of each kind in flight: while one is agreed on, the next is being sent.
+/// Maximum batches in flight in a lane: while one is agreed on, the next is being sent.
 const UNDER_WAY_MAX: usize = 2;
 /// Maximum requests per batch, and approximate maximum bytes.
 const REQUESTS_MAX: usize = 256;
 const BYTES_MAX: usize = 64 * 1024;
+/// How long an update that is in no batch is pursued. Longer than its client waits, so that a slow transaction still unlocks its keys.
+const UPDATE_TIMEOUT: Duration = Duration::from_secs(10);
 
 type Answer = Result<Reply, NodeError>;
 
 /// The requests of all connections.
+#[derive(Debug)]
 pub(super) struct Batches {
     store: Router<Handle>,
-    updates: Lane,
-    queries: Lane,
+    /// The same store, for requests that must not wait for a lock.
+    impatient: Router<Impatient>,
+    /// Only those that are in use.
+    lanes: Mutex<BTreeMap<Route, Lane>>,
 }
 
-/// The queue for one kind of request.
+/// What the requests of a batch have in common.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+struct Route {
+    groups: BTreeSet<GroupId>,
+    is_update: bool,
+}
+
+/// The queue for one route.
+#[derive(Default, Debug)]
 struct Lane {
-    waiting: Mutex<VecDeque<Waiting>>,
-    places: Arc<Semaphore>,
+    waiting: VecDeque<Waiting>,
+    /// The tasks that send its batches.
+    senders: usize,
 }
 
+#[derive(Debug)]
 struct Waiting {
     request: Request,
+    on_conflict: OnConflict,
     done: oneshot::Sender<Answer>,
 }
 
 impl Batches {
-    pub(super) fn new(store: Router<Handle>) -> Self {
-        let lane = || Lane { waiting: Mutex::default(), places: Arc::new(Semaphore::new(UNDER_WAY_MAX)) };
-        Self { store, updates: lane(), queries: lane() }
+    pub(super) fn new(store: Router<Handle>) -> Arc<Self> {
+        let impatient = store.with(Impatient(store.reach().clone()));
+        Arc::new(Self { store, impatient, lanes: Mutex::default() })
     }
 
-    pub(super) fn are_for_several_groups(&self) -> bool {
-        self.store.groups().len() > 1
-    }
-
-    /// Sends a request to the cluster, alone or in a batch.
-    pub(super) async fn ask(&self, request: Request) -> Answer {
-        let lane = if matches!(request, Request::Update(_)) { &self.updates } else { &self.queries };
-        let (done, mut answer) = oneshot::channel();
-        lane.push(Waiting { request, done });
-        tokio::task::yield_now().await; // Let other ready connections enqueue their requests first.
-        // A batch may not include this request, so loop until it is answered or the queue is empty.
-        loop {
-            tokio::select! {
-                biased;
-                answer = &mut answer => return answer.unwrap_or(Err(NodeError::OutcomeUnknown)),
-                place = Arc::clone(&lane.places).acquire_owned() => {
-                    let batch = lane.take();
-                    let (Ok(place), false) = (place, batch.is_empty()) else { break };
-                    // Spawned, because the batch must finish even if this caller is cancelled.
-                    tokio::spawn(carry_out(self.store.clone(), batch, place));
-                }
-            }
+    /// Sends a request to the cluster, alone or in a batch. `groups` are those of its keys.
+    pub(super) async fn ask(
+        self: &Arc<Self>,
+        request: Request,
+        groups: BTreeSet<GroupId>,
+        on_conflict: OnConflict,
+    ) -> Answer {
+        let route = Route { groups, is_update: matches!(request, Request::Update(_)) };
+        let (done, answer) = oneshot::channel();
+        let waiting = Waiting { request, on_conflict, done };
+        if steps_of(&waiting.request).is_empty() {
+            self.send_alone(waiting);
+        } else {
+            self.enqueue(route, waiting);
         }
         answer.await.unwrap_or(Err(NodeError::OutcomeUnknown))
     }
-}
 
-impl Lane {
-    fn push(&self, waiting: Waiting) {
-        self.waiting.lock().unwrap_or_else(PoisonError::into_inner).push_back(waiting);
+    fn enqueue(self: &Arc<Self>, route: Route, waiting: Waiting) {
+        // Two transactions across the same groups would meet each other's locks.
+        let senders_max = if route.is_update && route.groups.len() > 1 { 1 } else { UNDER_WAY_MAX };
+        let mut lanes = self.lanes();
+        let lane = lanes.entry(route.clone()).or_default();
+        // Nothing else empties the queue of a group that has no majority.
+        while lane.waiting.front().is_some_and(|oldest| oldest.done.is_closed()) {
+            lane.waiting.pop_front();
+        }
+        lane.waiting.push_back(waiting);
+        if lane.senders < senders_max {
+            lane.senders += 1;
+            // It starts after the other connections that are ready have enqueued theirs.
+            let batches = Arc::clone(self);
+            tokio::spawn(async move {
+                while let Some(batch) = batches.take(&route) {
+                    batches.send_together(batch, route.is_update).await;
+                }
+            });
+        }
     }
 
-    /// Takes the next batch. Requests whose caller has gone are dropped unsent.
-    fn take(&self) -> Vec<Waiting> {
-        let mut waiting = self.waiting.lock().unwrap_or_else(PoisonError::into_inner);
-        let (mut batch, mut bytes) = (Vec::new(), 0);
+    /// Takes the next batch, or else ends the sender's turn. Requests whose caller has gone are dropped unsent.
+    fn take(&self, route: &Route) -> Option<Vec<Waiting>> {
+        let mut lanes = self.lanes();
+        let lane = lanes.get_mut(route)?;
+        let (mut batch, mut steps, mut bytes) = (Vec::new(), 0, 0);
         while batch.len() < REQUESTS_MAX
+            && lane
+                .waiting
+                .front()
+                .is_some_and(|next| steps == 0 || steps + steps_of(&next.request).len() <= STEPS_MAX)
             && bytes < BYTES_MAX
-            && let Some(next) = waiting.pop_front()
+            && let Some(next) = lane.waiting.pop_front()
         {
             if !next.done.is_closed() {
-                bytes += size(&next.request);
+                steps += steps_of(&next.request).len();
+                bytes += steps_of(&next.request).iter().map(size).sum::<usize>();
                 batch.push(next);
             }
         }
-        batch
-    }
-}
-
-async fn carry_out(store: Router<Handle>, mut batch: Vec<Waiting>, place: OwnedSemaphorePermit) {
-    if batch.len() == 1
-        && let Some(waiting) = batch.pop()
-    {
-        return carry_out_alone(store, waiting).await; // Holds the permit until it is done.
-    }
-    let place = Arc::new(place);
-    let mut by_group = BTreeMap::<GroupId, Vec<(Waiting, Vec<Step>)>>::new();
-    for waiting in batch {
-        let steps = steps_of(&waiting.request);
-        let group = steps.and_then(|steps| store.only_group(steps.iter().map(|step| step.key.as_slice())));
-        match steps.zip(group) {
-            Some((steps, group)) => {
-                let steps = steps.clone();
-                by_group.entry(group).or_default().push((waiting, steps));
+        if batch.is_empty() {
+            lane.senders -= 1;
+            if lane.senders == 0 {
+                lanes.remove(route);
             }
-            None => drop(tokio::spawn(carry_out_alone(store.clone(), waiting))),
+            return None;
+        }
+        Some(batch)
+    }
+
+    async fn send_together(self: &Arc<Self>, batch: Vec<Waiting>, is_update: bool) {
+        let steps = batch.iter().flat_map(|waiting| steps_of(&waiting.request)).cloned().collect();
+        let together = if is_update {
+            Request::Update(Change::steps(steps))
+        } else {
+            Request::Query(Question::Read(steps))
+        };
+        // The caller may have gone, in every case below.
+        match send(&self.impatient, together).await {
+            Ok(Reply::Outcomes(outcomes)) => {
+                let mut outcomes = outcomes.into_iter();
+                for Waiting { request, done, .. } in batch {
+                    let own = outcomes.by_ref().take(steps_of(&request).len()).collect();
+                    let _ = done.send(Ok(Reply::Outcomes(own)));
+                }
+            }
+            // A key is locked. Nothing was applied, here and in the next case.
+            Err(NodeError::Busy) => {
+                for waiting in batch {
+                    match waiting.on_conflict {
+                        OnConflict::Wait => self.send_alone(waiting),
+                        OnConflict::Split => drop(waiting.done.send(Ok(Reply::TooMuch))),
+                    }
+                }
+            }
+            // The batch, or one request in it, is too large for a message or for the quota.
+            Ok(Reply::TooMuch | OVER_QUOTA) | Err(NodeError::TooLong { .. }) if batch.len() > 1 => {
+                batch.into_iter().for_each(|waiting| self.send_alone(waiting));
+            }
+            answer => batch.into_iter().for_each(|Waiting { done, .. }| drop(done.send(answer.clone()))),
         }
     }
-    for requests in by_group.into_values() {
-        tokio::spawn(carry_out_together(store.clone(), requests, Arc::clone(&place)));
-    }
-}
 
-async fn carry_out_together(
-    store: Router<Handle>,
-    requests: Vec<(Waiting, Vec<Step>)>,
-    place: Arc<OwnedSemaphorePermit>,
-) {
-    let (mut steps, mut joined) = (Vec::new(), Vec::new());
-    for (waiting, more) in requests {
-        joined.push((waiting, more.len()));
-        steps.extend(more);
-    }
-    let Some((Waiting { request, .. }, _)) = joined.first() else { return };
-    let together = match request {
-        Request::Update(_) => Request::Update(Change::steps(steps)),
-        Request::Query(_) => Request::Query(Question::Read(steps)),
-    };
-    let answer = send(&store, together).await;
-    drop(place);
-    match answer {
-        Ok(Reply::Outcomes(outcomes)) => {
-            let mut outcomes = outcomes.into_iter();
-            for (Waiting { done, .. }, count) in joined {
-                // The caller may have gone, here and below.
-                let _ = done.send(Ok(Reply::Outcomes(outcomes.by_ref().take(count).collect())));
-            }
+    /// In a task of its own, because a transaction must finish even if its caller has gone.
+    fn send_alone(&self, Waiting { request, done, .. }: Waiting) {
+        if done.is_closed() {
+            return;
         }
-        // The batch, or one request in it, is too large for a message or for the quota. Nothing was applied.
-        Ok(Reply::TooMuch | OVER_QUOTA) | Err(NodeError::TooLong { .. }) => {
-            for (waiting, _) in joined {
-                tokio::spawn(carry_out_alone(store.clone(), waiting));
+        let store = self.store.clone();
+        tokio::spawn(async move {
+            if let Ok(answer) = timeout(UPDATE_TIMEOUT, send(&store, request)).await {
+                let _ = done.send(answer);
             }
-        }
-        _ => joined.into_iter().for_each(|(Waiting { done, .. }, _)| drop(done.send(answer.clone()))),
+        });
+    }
+
+    fn lanes(&self) -> MutexGuard<'_, BTreeMap<Route, Lane>> {
+        self.lanes.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-async fn carry_out_alone(store: Router<Handle>, Waiting { request, done }: Waiting) {
-    let _ = done.send(send(&store, request).await);
-}
-
-async fn send(store: &Router<Handle>, request: Request) -> Answer {
+async fn send(store: &Router<impl Groups<Error = NodeError>>, request: Request) -> Answer {
     match request {
         Request::Update(change) => store.change(change).await.map(|(_, reply)| reply),
         // The node retries until it gets a response, but no client waits that long.
@@ -172,91 +198,50 @@ async fn send(store: &Router<Handle>, request: Request) -> Answer {
 }
 
 /// The steps of a request that consists of nothing else, and so can be batched with others.
-fn steps_of(request: &Request) -> Option<&Vec<Step>> {
+fn steps_of(request: &Request) -> &[Step] {
     match request {
-        Request::Update(Change::Transaction { guards, steps }) if guards.is_empty() => Some(steps),
-        Request::Query(Question::Read(steps)) => Some(steps),
-        _ => None,
+        Request::Update(Change::Transaction { guards, steps }) if guards.is_empty() => steps,
+        Request::Query(Question::Read(steps)) => steps,
+        _ => &[],
     }
 }
 
-/// About how many bytes a request takes.
-fn size(request: &Request) -> usize {
-    let steps = steps_of(request).map_or(&[][..], Vec::as_slice);
-    steps.iter().map(session::size).sum()
+/// The node's groups, for a router that gives up with [`NodeError::Busy`] where it would wait.
+#[derive(Clone, Debug)]
+struct Impatient(Handle);
+
+impl Groups for Impatient {
+    type Error = NodeError;
+
+    fn propose(&self, group: GroupId, change: Vec<u8>) -> Pending<Applied> {
+        Groups::propose(&self.0, group, change)
+    }
+
+    fn read(&self, group: GroupId, question: Vec<u8>) -> Pending<Vec<u8>> {
+        Groups::read(&self.0, group, question)
+    }
+
+    async fn pause(&self, length: Duration) {
+        self.0.pause(length).await;
+    }
+
+    fn timeout(&self) -> Duration {
+        Duration::ZERO
+    }
+
+    fn late(&self) -> NodeError {
+        NodeError::Busy
+    }
+
+    /// Not `Busy`, after which the request is sent again.
+    fn unexpected() -> NodeError {
+        NodeError::OutcomeUnknown
+    }
+
+    fn is_removed(error: &NodeError) -> bool {
+        Handle::is_removed(error)
+    }
 }
 
 #[cfg(test)]
-mod tests {
-    use std::sync::mpsc;
-    use std::thread;
-
-    use leasehold_engine::state_machine::StateMachine;
-    use leasehold_store::kv::{Action, Lifetime, Store};
-    use leasehold_transport::Udp;
-    use spec::Slot;
-    use tokio::runtime;
-
-    use super::*;
-    use crate::handle::LocalRequest;
-
-    /// Sends requests concurrently to a store that ignores its first `unanswered` queries. Returns the responses.
-    fn ask(requests: Vec<Request>, unanswered: usize) -> Vec<Answer> {
-        let (orders, taken) = mpsc::channel();
-        let waker = Udp::bind("127.0.0.1:0".parse().unwrap()).unwrap().waker();
-        let batches = Arc::new(Batches::new(Router::new(Handle::new(0, orders, waker), 1)));
-        thread::spawn(move || {
-            let (mut store, mut slot, mut forgotten) = (Store::default(), 0, Vec::new());
-            for order in taken {
-                match order {
-                    LocalRequest::Propose(_, update, done) => {
-                        slot += 1;
-                        done.send(Ok((Slot(slot), store.apply(Slot(slot), &update.0)))).unwrap();
-                    }
-                    LocalRequest::Read(_, _, done) if forgotten.len() < unanswered => forgotten.push(done),
-                    LocalRequest::Read(_, query, done) => done.send(Ok(store.query(&query.0))).unwrap(),
-                    _ => unreachable!("a door asks nothing else"),
-                }
-            }
-        });
-        let runtime = runtime::Builder::new_current_thread().enable_time().build().unwrap();
-        runtime.block_on(async {
-            let ask = |request| {
-                let batches = Arc::clone(&batches);
-                tokio::spawn(async move { timeout(5 * ANSWER_TIMEOUT, batches.ask(request)).await })
-            };
-            let mut answers = Vec::new();
-            for asked in requests.into_iter().map(ask).collect::<Vec<_>>() {
-                answers.push(asked.await.unwrap().expect("an answer"));
-            }
-            answers
-        })
-    }
-
-    fn set(bytes: usize) -> Request {
-        let action = Action::Put { value: vec![0; bytes], lifetime: Lifetime::Endless };
-        Request::Update(Change::steps(vec![Step::new(b"k".to_vec(), action)]))
-    }
-
-    #[test]
-    fn a_request_that_is_too_long_fails_alone() {
-        let answers = ask(vec![set(1), set(2 << 20), set(1)], 0);
-        let failed: Vec<_> = answers.iter().map(Result::is_err).collect();
-        assert_eq!(failed, [false, true, false], "{:?}", answers[1]);
-    }
-
-    #[test]
-    fn requests_that_fill_a_batch_each_are_all_answered() {
-        assert!(ask(vec![set(70_000), set(70_000), set(70_000)], 0).iter().all(Result::is_ok));
-    }
-
-    #[test]
-    fn queries_without_an_answer_make_room_for_others() {
-        let query = || {
-            let key = vec![b'k'; BYTES_MAX];
-            Request::Query(Question::Read(vec![Step::new(key, Action::Get)]))
-        };
-        let answers = ask((0..=UNDER_WAY_MAX).map(|_| query()).collect(), UNDER_WAY_MAX);
-        assert_eq!(answers.iter().filter(|answer| answer.is_ok()).count(), 1);
-    }
-}
+mod tests;

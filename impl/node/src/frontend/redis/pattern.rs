@@ -61,7 +61,8 @@ fn set_has(set: &[u8], byte: u8) -> (bool, usize) {
             [] => return (is_in != is_negated, at),
             [b']', ..] => return (is_in != is_negated, at + 1),
             [b'\\', literal, ..] => (is_in, at) = (is_in || literal == byte, at + 2),
-            [from, b'-', to, ..] if to != b']' => {
+            // As in Redis, even `]` can end a range.
+            [from, b'-', to, ..] => {
                 (is_in, at) = (is_in || (from.min(to)..=from.max(to)).contains(&byte), at + 3);
             }
             [literal, ..] => (is_in, at) = (is_in || literal == byte, at + 1),
@@ -84,6 +85,7 @@ mod tests {
             ("h[a-b]llo", &["hallo", "hbllo"], &["hello", "h-llo"]),
             ("h[\\]x]", &["h]", "hx"], &["h\\"]),
             ("[a", &["a"], &["b"]),
+            ("[a-]", &["a", "^", "]"], &["-", "b"]),
             ("a\\*b*", &["a*b", "a*bc"], &["acb"]),
             ("user:*:name", &["user:1:name", "user::name:name"], &["user:1:names"]),
             ("", &[""], &["a"]),

@@ -1,10 +1,21 @@
 //! The scripts of lock recipes. There is no Lua here, but redis-py and others release and renew locks with a few fixed scripts,
 //! each of which maps to one step on the store.
 
-use leasehold_store::kv::{Action, Condition, Lifetime, Step};
+use std::collections::VecDeque;
+use std::sync::{Mutex, PoisonError};
 
-use super::resp::{Frame, bulk};
-use super::task::{Task, count, integer, take};
+use leasehold_store::kv::{Action, Condition, Lifetime, Step};
+use ring::digest::{SHA1_FOR_LEGACY_USE_ONLY, digest};
+
+use super::resp::{Arguments, Frame, array, bulk, is, number};
+use super::table::unknown_subcommand;
+use super::task::{Failure, Task, integer, successes, take, wrong_arity};
+
+/// The hashes of the texts that were recognised, oldest first. A hash means the same script everywhere, so one list serves all
+/// connections. A client that is told NOSCRIPT sends the text again.
+static LOADED: Mutex<VecDeque<(String, Script)>> = Mutex::new(VecDeque::new());
+const LOADED_MAX: usize = 256;
+const HASH_DIGITS: usize = 40;
 
 /// A script's action on the key, taken if its value equals the first argument.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -56,36 +67,58 @@ const TEXTS: [(&str, Script); 6] = [
     ),
 ];
 
-fn of_text(text: &[u8]) -> Result<Script, String> {
-    let text = String::from_utf8_lossy(text).to_ascii_lowercase().replace('"', "'");
-    let text: String = text.split_whitespace().collect();
-    let text = text.replace("iftonumber(newttl)<=0thenreturn1end", "");
-    let found = TEXTS.iter().find(|(known, _)| *known == text);
-    found.map(|&(_, script)| script).ok_or_else(|| {
-        "ERR Lua is not supported, except for common lock scripts. Use SET or DELEX with IFEQ, or MULTI with WATCH".into()
-    })
+/// Recognises a script, and remembers its hash. Returns both.
+fn load(text: &[u8]) -> Result<(String, Script), Failure> {
+    let plain = String::from_utf8_lossy(text).to_ascii_lowercase().replace('"', "'");
+    let plain: String = plain.split_whitespace().collect();
+    let plain = plain.replace("iftonumber(newttl)<=0thenreturn1end", "");
+    let Some(&(_, script)) = TEXTS.iter().find(|(known, _)| *known == plain) else {
+        return Err(Failure::Rejected(
+            "ERR Lua is not supported, and this is none of the lock scripts that Leasehold recognises. Use SET or \
+             DELEX with IFEQ, or MULTI with WATCH"
+                .into(),
+        ));
+    };
+    let hash = digest(&SHA1_FOR_LEGACY_USE_ONLY, text);
+    let hash: String = hash.as_ref().iter().map(|byte| format!("{byte:02x}")).collect();
+    if of_hash(hash.as_bytes()).is_none() {
+        let mut loaded = LOADED.lock().unwrap_or_else(PoisonError::into_inner);
+        if loaded.len() == LOADED_MAX {
+            loaded.pop_front();
+        }
+        loaded.push_back((hash.clone(), script));
+    }
+    Ok((hash, script))
+}
+
+fn of_hash(hash: &[u8]) -> Option<Script> {
+    let loaded = LOADED.lock().unwrap_or_else(PoisonError::into_inner);
+    let mut known = NAMES.into_iter().chain(loaded.iter().map(|(name, script)| (name.as_bytes(), *script)));
+    known.find(|(name, _)| hash.eq_ignore_ascii_case(name)).map(|(_, script)| script)
 }
 
 /// EVAL and EVALSHA.
-pub(super) fn run(name: &str, mut words: Vec<Vec<u8>>, arity: impl Fn() -> String) -> Result<Task, String> {
-    if words.len() < 4 {
-        return Err(arity());
+pub(super) fn eval(name: &str, mut words: Arguments) -> Result<Task, Failure> {
+    const NO_SCRIPT: &str = "NOSCRIPT No matching script. Please use EVAL.";
+    let mut arguments = words.split_off(2);
+    let [asked, keys] = take(words, name)?;
+    if name == "evalsha" && asked.len() != HASH_DIGITS {
+        return Err(NO_SCRIPT.into());
     }
-    let asked = words.remove(0);
-    let script = match NAMES.iter().find(|(sha, _)| asked.eq_ignore_ascii_case(sha)) {
-        Some(&(_, script)) if name == "EVALSHA" => script,
-        _ if name == "EVALSHA" => return Err("NOSCRIPT No matching script. Please use EVAL.".into()),
-        _ => of_text(&asked)?,
-    };
-    if words.remove(0) != b"1" {
-        return Err("ERR these scripts are for one key".into());
+    let keys = usize::try_from(integer(&keys)?).map_err(|_| "ERR Number of keys can't be negative")?;
+    if keys > arguments.len() {
+        return Err("ERR Number of keys can't be greater than number of args".into());
     }
-    let more = words.split_off(2);
-    let [key, token] = take(words, &arity)?;
+    let script = if name == "evalsha" { of_hash(&asked).ok_or(NO_SCRIPT)? } else { load(&asked)?.1 };
+    if keys != 1 || arguments.len() < 2 {
+        return Err(Failure::Rejected("ERR this lock script takes one key, and the lock's token".into()));
+    }
+    let more = arguments.split_off(2);
+    let [key, token] = take(arguments, name)?;
     let time = || {
-        let time = integer(more.first().ok_or_else(&arity)?)?;
-        let time = u64::try_from(time).ok().filter(|&time| time > 0);
-        time.ok_or_else(|| "ERR the time must be more than 0".to_owned())
+        let time = more.first().and_then(|time| u64::try_from(integer(time).ok()?).ok());
+        let refused = || Failure::Rejected("ERR this lock script takes a time of at least 1 ms".into());
+        time.filter(|&time| time > 0).ok_or_else(refused)
     };
     let action = match script {
         Script::Release => Action::Delete,
@@ -94,16 +127,21 @@ pub(super) fn run(name: &str, mut words: Vec<Vec<u8>>, arity: impl Fn() -> Strin
         }
         Script::Extend | Script::Renew => Action::Live(Lifetime::Millis(time()?)),
     };
-    Ok(Task { steps: vec![Step::new(key, action).only_if(Condition::Equals(token))], tell: count })
+    Ok(Task::new([Step::new(key, action).only_if(Condition::Equals(token))], successes))
 }
 
-/// SCRIPT LOAD.
-pub(super) fn load(words: &[Vec<u8>], arity: impl Fn() -> String) -> Result<Frame, String> {
-    let [load, text] = words else { return Err(arity()) };
-    if !load.eq_ignore_ascii_case(b"LOAD") {
-        return Err("ERR SCRIPT only has LOAD here".into());
+/// SCRIPT.
+pub(super) fn script(mut words: Arguments) -> Result<Frame, Failure> {
+    let subcommand = words.remove(0);
+    if is(&subcommand, "LOAD") {
+        let [text] = take(words, "script|load")?;
+        return Ok(bulk(load(&text)?.0));
     }
-    let script = of_text(text)?;
-    let (name, _) = NAMES.iter().find(|&&(_, named)| named == script).expect("each has a name");
-    Ok(bulk(*name))
+    if !is(&subcommand, "EXISTS") {
+        return Err(unknown_subcommand(&subcommand, "SCRIPT LOAD and EXISTS"));
+    }
+    if words.is_empty() {
+        return Err(Failure::Rejected(wrong_arity("script|exists")));
+    }
+    Ok(array(words.iter().map(|hash| number(of_hash(hash).is_some().into())).collect()))
 }

@@ -1,86 +1,63 @@
-//! One connection's state and pending commands.
+//! One connection's state and pending commands. They run strictly in their order, with the rights that the client has by then.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::fmt::Display;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
-use leasehold_engine::rng::Rng;
-use leasehold_store::kv::router::OVER_QUOTA;
-use leasehold_store::kv::{Action, Change, Condition, Guard, Outcome, Question, Reply, Step};
+use leasehold_store::kv::{Action, Guard, Reply, Step};
 use leasehold_transport::MESSAGE_BYTES_MAX;
-use redis_protocol::resp3::types::Resp3Frame;
 
+use super::client::{Client, WrongPassword};
 use super::command::{Command, parse};
-use super::pattern;
-use super::resp::{Arguments, Frame, array, bulk, encode, error, number, ok, simple};
-use super::task::Task;
+use super::cursors::Cursors;
+use super::job::{Job, OnConflict, Progress, refusal};
+use super::keyspace::{PagedSurvey, Survey};
+use super::pipeline::{Pipeline, Placement};
+use super::resp::{Arguments, Frame, array, bulk, error, excerpt, is, ok, simple};
+use super::sentinel::{Sentinel, Subscriptions};
+use super::task::{Request, Task, request};
+use super::transaction::{Multi, Part, Transaction, unchanged};
+use crate::config::RedisClient;
 
-/// The Redis version to report: its clients find most of what they expect.
-const REDIS_VERSION: &str = "7.4.0";
-/// Maximum steps, and approximate maximum bytes, in one batch of pipelined commands.
-const JOINED_STEPS_MAX: usize = 1024;
-const JOINED_BYTES_MAX: usize = 64 * 1024;
-/// Maximum steps in a client's transaction.
-const MULTI_STEPS_MAX: usize = 2048;
-/// Maximum keys and bytes that KEYS returns.
-const KEYS_MAX: usize = 100_000;
-const KEYS_BYTES_MAX: usize = 8 << 20;
-/// Maximum SCAN cursors, and maximum total size of their keys.
-const CURSORS_MAX: usize = 4096;
-const CURSORS_BYTES_MAX: usize = 16 << 20;
+/// The commands of a client that has not logged in, and those of a RESP2 client that has subscribed.
+const BEFORE_LOGIN: &[&str] = &["AUTH", "HELLO", "QUIT", "RESET"];
+const WHILE_SUBSCRIBED: &[&str] =
+    &["SUBSCRIBE", "PSUBSCRIBE", "UNSUBSCRIBE", "PUNSUBSCRIBE", "PING", "QUIT", "RESET"];
 
-/// A request to the store.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub enum Request {
-    /// An update to propose.
-    Update(Change),
-    /// A read-only query.
-    Query(Question),
-}
-
-/// The SCAN cursors of all of a server's connections: maps the number that a client holds to the key to resume from.
+/// What a session needs from its listener before it can go on.
 #[derive(Debug)]
-pub struct Cursors(Mutex<(u64, BTreeMap<u64, Vec<u8>>)>);
-
-impl Default for Cursors {
-    /// Starts at a random number, so that cursors from an earlier run are invalid. Small enough for clients that use floats.
-    fn default() -> Self {
-        Self(Mutex::new((Rng::from_system().next_u64() >> 13, BTreeMap::new())))
-    }
+pub(super) enum Need {
+    /// A command was run, and there may be more.
+    Nothing,
+    /// The result, through [`Session::answer`].
+    Store(Request, OnConflict),
+    /// The reply, through [`Session::reply`]; or else [`Session::survey_by_pages`].
+    Survey(Survey),
+    /// A pause, to slow down the guessing of passwords.
+    Delay,
 }
 
-impl Cursors {
-    pub(super) fn remember(&self, key: Vec<u8>) -> u64 {
-        let (last, keys) = &mut *self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        *last += 1;
-        keys.insert(*last, key);
-        while keys.len() > CURSORS_MAX || keys.values().map(Vec::len).sum::<usize>() > CURSORS_BYTES_MAX {
-            keys.pop_first();
-        }
-        *last
-    }
-
-    pub(super) fn key(&self, cursor: u64) -> Option<Vec<u8>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).1.get(&cursor).cloned()
-    }
+/// What the node's own listener adds to a session.
+#[derive(Debug)]
+pub(super) struct Surroundings {
+    pub(super) accounts: Arc<[RedisClient]>,
+    pub(super) placement: Arc<dyn Placement>,
+    pub(super) sentinel: Sentinel,
 }
 
 /// One connection. See the module documentation for usage.
 #[derive(Debug)]
 pub struct Session {
-    id: u64,
+    client: Client,
     cursors: Arc<Cursors>,
-    /// The RESP version.
-    version: u8,
-    name: Vec<u8>,
-    may_write: bool,
+    placement: Option<Arc<dyn Placement>>,
+    sentinel: Option<Sentinel>,
+    joins_commands: bool,
     waiting: VecDeque<Waiting>,
-    /// The normal and the current limit on steps per batch. The current one shrinks when a batch reads more than fits a reply.
-    joinable: usize,
-    joined_max: usize,
     under_way: Option<UnderWay>,
     watched: Vec<Guard>,
     multi: Option<Multi>,
+    subscriptions: Subscriptions,
     is_over: bool,
 }
 
@@ -88,35 +65,14 @@ pub struct Session {
 enum Waiting {
     Arguments(Arguments),
     Command(Command),
+    AllowWrites(bool),
 }
 
-/// The commands queued since MULTI.
-#[derive(Default, Debug)]
-struct Multi {
-    parts: Vec<Part>,
-    steps: usize,
-    bytes: usize,
-    /// Whether a command was rejected, so that EXEC will fail.
-    is_refused: bool,
-}
-
-/// A command queued between MULTI and EXEC.
-#[derive(Debug)]
-enum Part {
-    Said(Frame),
-    Task(Task),
-}
-
-/// The store request in flight.
 #[derive(Debug)]
 enum UnderWay {
-    Tasks(Vec<Task>),
-    Exec(Vec<Part>),
-    Watch(Vec<Vec<u8>>),
-    Scan { pattern: Vec<u8> },
-    Keys { pattern: Vec<u8>, found: Vec<Frame> },
-    Size,
-    Info,
+    Job(Box<dyn Job>),
+    /// The read of these keys' revisions.
+    Watch(Arguments),
 }
 
 impl Session {
@@ -124,30 +80,36 @@ impl Session {
     #[must_use]
     pub fn new(id: u64, cursors: Arc<Cursors>) -> Self {
         Self {
-            id,
+            client: Client::new(id, None),
             cursors,
-            version: 2,
-            name: Vec::new(),
-            may_write: true,
+            placement: None,
+            sentinel: None,
+            joins_commands: true,
             waiting: VecDeque::new(),
-            joinable: JOINED_STEPS_MAX,
-            joined_max: JOINED_STEPS_MAX,
             under_way: None,
             watched: Vec::new(),
             multi: None,
+            subscriptions: Subscriptions::default(),
             is_over: false,
         }
     }
 
-    /// Sets whether the client may write. The default is true.
+    pub(super) fn in_node(id: u64, cursors: Arc<Cursors>, surroundings: Surroundings) -> Self {
+        let Surroundings { accounts, placement, sentinel } = surroundings;
+        let client = Client::new(id, Some(accounts));
+        Self { client, placement: Some(placement), sentinel: Some(sentinel), ..Self::new(id, cursors) }
+    }
+
+    /// Sets whether the client may write, for the commands that are queued from now on. The default is true. A listener that
+    /// checks passwords must also notice RESET, which logs a client out.
     pub fn allow_writes(&mut self, may_write: bool) {
-        self.may_write = may_write;
+        self.waiting.push_back(Waiting::AllowWrites(may_write));
     }
 
     /// Disables batching of pipelined commands. For a store of several groups, where consecutive commands mostly go to different
     /// groups.
     pub fn join_nothing(&mut self) {
-        (self.joinable, self.joined_max) = (1, 1);
+        self.joins_commands = false;
     }
 
     /// Queues a command from the client.
@@ -159,7 +121,9 @@ impl Session {
 
     /// Queues, in order, the reply to a command that is not passed to [`Self::push`].
     pub fn say(&mut self, frame: Frame) {
-        self.waiting.push_back(Waiting::Command(Command::Say(frame)));
+        let is_error = matches!(frame, Frame::SimpleError { .. });
+        let command = if is_error { Command::Reject(frame) } else { Command::Say(frame) };
+        self.waiting.push_back(Waiting::Command(command));
     }
 
     /// Whether the client has quit. If so, close the connection once all replies are sent.
@@ -168,126 +132,205 @@ impl Session {
         self.is_over
     }
 
+    pub(super) fn is_logged_in(&self) -> bool {
+        self.client.is_logged_in()
+    }
+
+    pub(super) fn is_subscribed(&self) -> bool {
+        !self.subscriptions.is_empty()
+    }
+
     /// Runs queued commands until one needs the store, appending replies to `out`. Returns the next request, whose result must be
     /// passed to [`Self::answer`]; none if everything is answered.
     pub fn next(&mut self, out: &mut Vec<u8>) -> Option<Request> {
-        let (mut tasks, mut steps, mut bytes) = (Vec::<Task>::new(), 0, 0);
-        while let Some(waiting) = self.waiting.pop_front().filter(|_| !self.is_over) {
-            let command = match waiting {
-                Waiting::Arguments(words) => self.permit(parse(words)),
-                Waiting::Command(command) => command,
-            };
-            if let (Command::Task(task), None) = (&command, &self.multi) {
-                steps += task.steps.len();
-                bytes += task.steps.iter().map(size).sum::<usize>();
-                if tasks.is_empty() || (steps <= self.joined_max && bytes <= JOINED_BYTES_MAX) {
-                    let Command::Task(task) = command else { unreachable!("it was one") };
-                    tasks.push(task);
-                    continue;
-                }
+        loop {
+            match self.step(out)? {
+                Need::Store(request, _) => return Some(request),
+                Need::Survey(survey) => self.survey_by_pages(survey),
+                Need::Nothing | Need::Delay => {}
             }
-            if !tasks.is_empty() {
-                self.waiting.push_front(Waiting::Command(command)); // Runs after this batch.
-                break;
-            }
-            if let Some(request) = self.perform(command, out) {
-                return Some(request);
-            }
-        }
-        if tasks.is_empty() {
-            return None;
-        }
-        let request = ask(Vec::new(), tasks.iter());
-        self.under_way = Some(UnderWay::Tasks(tasks));
-        Some(request)
-    }
-
-    fn permit(&self, command: Command) -> Command {
-        match command {
-            Command::Task(Task { steps, .. }) if !self.may_write && !steps.iter().all(Step::only_reads) => {
-                Command::Say(error("NOPERM this client may only read"))
-            }
-            command => command,
         }
     }
 
-    fn perform(&mut self, command: Command, out: &mut Vec<u8>) -> Option<Request> {
-        if let Some(multi) = &mut self.multi
-            && !matches!(command, Command::Exec | Command::Discard | Command::Reset | Command::Quit)
-        {
-            let said = multi.add(command);
-            self.write(said, out);
-            return None;
-        }
-        let said = match command {
-            Command::Say(frame) => frame,
-            Command::Task(task) => {
-                let request = ask(Vec::new(), [&task].into_iter());
-                return self.begin(UnderWay::Tasks(vec![task]), request);
+    /// Runs or continues one command. None if everything is answered.
+    pub(super) fn step(&mut self, out: &mut Vec<u8>) -> Option<Need> {
+        Some(match &mut self.under_way {
+            Some(UnderWay::Job(job)) => {
+                let (request, on_conflict) = job.request();
+                Need::Store(request, on_conflict)
             }
-            Command::Scan { cursor, pattern, count } => {
-                let after = if cursor == 0 { None } else { self.cursors.key(cursor) };
-                if cursor == 0 || after.is_some() {
-                    let query = keys(&pattern, after, count);
-                    return self.begin(UnderWay::Scan { pattern }, query);
+            Some(UnderWay::Watch(keys)) => {
+                let looks = keys.iter().map(|key| Step::new(key.clone(), Action::Look)).collect();
+                Need::Store(request(Vec::new(), looks), OnConflict::Wait)
+            }
+            None => {
+                let command = self.next_command()?;
+                self.run(command, out)
+            }
+        })
+    }
+
+    /// Takes the result of the last request from [`Self::next`]: the store's reply, or an error message that begins with a code.
+    /// Appends the replies for the client to `out`.
+    pub fn answer(&mut self, answer: Result<Reply, impl Display>, out: &mut Vec<u8>) {
+        match (self.under_way.take(), answer.map_err(|message| message.to_string())) {
+            (Some(UnderWay::Job(mut job)), answer) => {
+                if job.answer(answer, &mut self.client, out) == Progress::Unfinished {
+                    self.under_way = Some(UnderWay::Job(job));
                 }
-                error(
-                    "ERR invalid cursor: continue a SCAN on the server where it began, before the cursor expires",
-                )
             }
-            Command::Keys { pattern, found, after } => {
-                let query = keys(&pattern, after, u32::MAX);
-                return self.begin(UnderWay::Keys { pattern, found }, query);
+            (Some(UnderWay::Watch(keys)), Ok(Reply::Outcomes(outcomes))) => {
+                self.watched.extend(keys.into_iter().zip(&outcomes).map(|(key, read)| unchanged(key, read)));
+                self.reply(ok(), out);
             }
-            Command::Size => return self.begin(UnderWay::Size, keys(b"", None, 0)),
-            Command::Info => return self.begin(UnderWay::Info, keys(b"", None, 0)),
-            Command::Watch(keys) if self.watched_bytes(&keys) > MESSAGE_BYTES_MAX => {
-                error("ERR the watched keys are longer than 1 MiB: UNWATCH them")
+            (Some(UnderWay::Watch(_)), other) => self.reply(error(&refusal(other)), out),
+            (None, _) => {}
+        }
+    }
+
+    /// Appends the reply to the command that is being run.
+    pub(super) fn reply(&self, frame: Frame, out: &mut Vec<u8>) {
+        self.client.write(frame, out);
+    }
+
+    pub(super) fn survey_by_pages(&mut self, survey: Survey) {
+        self.begin(PagedSurvey::new(survey));
+    }
+
+    fn next_command(&mut self) -> Option<Command> {
+        loop {
+            match self.waiting.pop_front().filter(|_| !self.is_over)? {
+                Waiting::Arguments(words) => return Some(self.admit(words)),
+                Waiting::Command(command) => return Some(command),
+                Waiting::AllowWrites(may_write) => self.client.allow_writes(may_write),
             }
-            Command::Watch(watched) => {
-                let look = watched.iter().map(|key| Step::new(key.clone(), Action::Look)).collect();
-                let query = Request::Query(Question::Read(look));
-                return self.begin(UnderWay::Watch(watched), query);
-            }
-            Command::Unwatch => {
-                self.watched.clear();
-                ok()
-            }
-            Command::Multi => {
-                self.multi = Some(Multi::default());
-                ok()
-            }
-            Command::Exec => return self.exec(out),
-            Command::Discard if self.multi.take().is_none() => error("ERR DISCARD without MULTI"),
-            Command::Discard => {
-                self.watched.clear();
-                ok()
-            }
-            Command::Hello { version, name } => {
-                self.version = version.unwrap_or(self.version);
-                self.name = name.unwrap_or_else(|| std::mem::take(&mut self.name));
-                self.hello()
-            }
-            Command::SetName(name) => {
-                self.name = name;
-                ok()
-            }
-            Command::GetName if self.name.is_empty() => Frame::Null,
-            Command::GetName => bulk(self.name.clone()),
-            Command::Id => number(i64::try_from(self.id).unwrap_or(i64::MAX)),
-            Command::Reset => {
-                (self.version, self.multi) = (2, None);
-                self.watched.clear();
-                self.name.clear();
-                simple("RESET")
-            }
-            Command::Quit => {
+        }
+    }
+
+    /// Parses a command, if the client may send it now.
+    fn admit(&self, words: Arguments) -> Command {
+        let is_among = |names: &[&str]| names.iter().any(|name| is(&words[0], name));
+        if !self.client.is_logged_in() && !is_among(BEFORE_LOGIN) {
+            return Command::Reject(error("NOAUTH Authentication required."));
+        }
+        if self.expects_only_messages() && !is_among(WHILE_SUBSCRIBED) {
+            return Command::Reject(error(&format!(
+                "ERR Can't execute '{}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed \
+                 in this context",
+                excerpt(&words[0].to_ascii_lowercase())
+            )));
+        }
+        parse(words, self.client.may_write())
+    }
+
+    /// In RESP2 a subscriber cannot tell replies from messages.
+    fn expects_only_messages(&self) -> bool {
+        self.is_subscribed() && self.client.speaks_resp2()
+    }
+
+    fn run(&mut self, command: Command, out: &mut Vec<u8>) -> Need {
+        let reply = match (command, &mut self.multi) {
+            (Command::Quit, _) => {
                 self.is_over = true;
                 ok()
             }
+            (Command::Reset, _) => {
+                self.client.reset();
+                self.subscriptions = Subscriptions::default();
+                self.end_transaction(simple("RESET"))
+            }
+            (Command::MalformedExec, _) => self.end_transaction(error(
+                "EXECABORT Transaction discarded because of: wrong number of arguments for 'exec' command",
+            )),
+            (Command::Discard, Some(_)) => self.end_transaction(ok()),
+            (Command::Exec, Some(_)) => {
+                let watched = std::mem::take(&mut self.watched);
+                match self.multi.take().and_then(|multi| multi.exec(watched)) {
+                    Some(transaction) => return self.begin(transaction),
+                    None => error("EXECABORT Transaction discarded because of previous errors."),
+                }
+            }
+            (command, Some(multi)) => queue(multi, command),
+
+            (Command::Say(frame) | Command::Reject(frame), None) => frame,
+            (Command::Task(task), None) if task.precondition.is_some() => {
+                return self.begin(Transaction::of(task));
+            }
+            (Command::Task(task), None) => {
+                let pipeline = self.join(task);
+                return self.begin(pipeline);
+            }
+            (Command::Scan(scan), None) => match scan.resume(&self.cursors) {
+                Ok(page) => return self.begin(page),
+                Err(reply) => reply,
+            },
+            (Command::Survey(survey), None) => return Need::Survey(survey),
+            (Command::Flush(flush), None) => return self.begin(flush),
+            (Command::Multi, None) => {
+                self.multi = Some(Multi::default());
+                ok()
+            }
+            (Command::Exec, None) => error("ERR EXEC without MULTI"),
+            (Command::Discard, None) => error("ERR DISCARD without MULTI"),
+            (Command::Watch(keys), None) => {
+                if self.watched_bytes(&keys) <= MESSAGE_BYTES_MAX {
+                    self.under_way = Some(UnderWay::Watch(keys));
+                    return Need::Nothing;
+                }
+                error("ERR the watched keys are longer than 1 MiB: UNWATCH them")
+            }
+            (Command::Unwatch, None) => self.end_transaction(ok()),
+            (Command::Ping(text), None) => match self.expects_only_messages() {
+                true => array(vec![bulk("pong"), bulk(text.unwrap_or_default())]),
+                false => pong(text),
+            },
+            (Command::Login(login), None) => {
+                let Err(WrongPassword) = self.client.log_in(login, out) else { return Need::Nothing };
+                self.reply(error("WRONGPASS invalid username-password pair or user is disabled."), out);
+                return if self.client.needs_password() { Need::Delay } else { Need::Nothing };
+            }
+            (Command::Client(command), None) => self.client.run(command),
+            (Command::Sentinel(question), None) => match &self.sentinel {
+                Some(sentinel) => sentinel.answer(question),
+                None => error("ERR SENTINEL is not supported by this listener"),
+            },
+            (Command::Subscription(subscription), None) => {
+                self.subscriptions.change(subscription).into_iter().for_each(|reply| self.reply(reply, out));
+                return Need::Nothing;
+            }
         };
-        self.write(said, out);
-        None
+        self.reply(reply, out);
+        Need::Nothing
+    }
+
+    fn begin(&mut self, job: impl Job + 'static) -> Need {
+        self.under_way = Some(UnderWay::Job(Box::new(job)));
+        Need::Nothing
+    }
+
+    /// A pipeline of `first` and the tasks that follow it. No task changes the client, so the next command may be parsed early.
+    fn join(&mut self, first: Task) -> Pipeline {
+        let mut pipeline = Pipeline::new(first, self.placement.clone());
+        while self.joins_commands
+            && let Some(command) = self.next_command()
+        {
+            let pushed = match command {
+                Command::Task(task) => pipeline.push(task).map_err(Command::Task),
+                other => Err(other),
+            };
+            if let Err(later) = pushed {
+                self.waiting.push_front(Waiting::Command(later));
+                break;
+            }
+        }
+        pipeline
+    }
+
+    /// Forgets the queued commands and the watched keys. Returns `reply`.
+    fn end_transaction(&mut self, reply: Frame) -> Frame {
+        self.multi = None;
+        self.watched.clear();
+        reply
     }
 
     /// The approximate size of the watched keys, with `more` added.
@@ -295,206 +338,23 @@ impl Session {
         let keys = self.watched.iter().map(|guard| &guard.key).chain(more);
         keys.map(|key| size_of::<Guard>() + key.len()).sum()
     }
+}
 
-    fn begin(&mut self, under_way: UnderWay, request: Request) -> Option<Request> {
-        self.under_way = Some(under_way);
-        Some(request)
-    }
-
-    fn exec(&mut self, out: &mut Vec<u8>) -> Option<Request> {
-        let Some(Multi { parts, is_refused, .. }) = self.multi.take() else {
-            self.write(error("ERR EXEC without MULTI"), out);
-            return None;
-        };
-        let watched = std::mem::take(&mut self.watched);
-        if is_refused {
-            self.write(error("EXECABORT Transaction discarded because of previous errors."), out);
-            return None;
-        }
-        let tasks =
-            parts.iter().filter_map(|part| if let Part::Task(task) = part { Some(task) } else { None });
-        let request = ask(watched, tasks);
-        self.begin(UnderWay::Exec(parts), request)
-    }
-
-    fn hello(&self) -> Frame {
-        let pairs = [
-            ("server", bulk("leasehold")),
-            ("version", bulk(REDIS_VERSION)),
-            ("proto", number(self.version.into())),
-            ("id", number(i64::try_from(self.id).unwrap_or(i64::MAX))),
-            ("mode", bulk("standalone")),
-            ("role", bulk("master")),
-            ("modules", array(Vec::new())),
-        ];
-        let data = pairs.into_iter().map(|(name, value)| (bulk(name), value)).collect();
-        Frame::Map { data, attributes: None }
-    }
-
-    /// Takes the result of the last request from [`Self::next`]: the store's reply, or an error message that begins with a code.
-    /// Appends the replies for the client to `out`.
-    pub fn answer(&mut self, answer: Result<Reply, impl Display>, out: &mut Vec<u8>) {
-        let Some(under_way) = self.under_way.take() else { return };
-        let reply = match answer {
-            Ok(reply) => reply,
-            Err(reason) => return self.refuse(&under_way, &reason.to_string(), out),
-        };
-        match (under_way, reply) {
-            (UnderWay::Tasks(tasks), Reply::Outcomes(mut outcomes)) => {
-                self.joined_max = self.joinable;
-                let mut outcomes = &mut outcomes[..];
-                tasks.iter().for_each(|task| self.write(task.say(&mut outcomes), out));
-            }
-            // The batch is too large for a reply or for the quota. Nothing was applied, so retry in halves.
-            (UnderWay::Tasks(tasks), Reply::TooMuch | OVER_QUOTA) if tasks.len() > 1 => {
-                self.joined_max = tasks.iter().map(|task| task.steps.len()).sum::<usize>() / 2;
-                for task in tasks.into_iter().rev() {
-                    self.waiting.push_front(Waiting::Command(Command::Task(task)));
-                }
-            }
-            (UnderWay::Exec(parts), Reply::Outcomes(mut outcomes)) => {
-                let mut outcomes = &mut outcomes[..];
-                let said = parts.into_iter().map(|part| match part {
-                    Part::Said(frame) => frame,
-                    Part::Task(task) => task.say(&mut outcomes),
-                });
-                self.write(array(said.collect()), out);
-            }
-            // A watched key has changed. RESP2 encodes a null array differently from a null string.
-            (UnderWay::Exec(_), Reply::Unmet(_)) if self.version == 2 => out.extend(b"*-1\r\n"),
-            (UnderWay::Exec(_), Reply::Unmet(_)) => self.write(Frame::Null, out),
-            (UnderWay::Watch(keys), Reply::Outcomes(outcomes)) => {
-                for (key, outcome) in keys.into_iter().zip(outcomes) {
-                    let condition = match outcome {
-                        Outcome::Found(entry) => Condition::UnchangedSince(entry.revision),
-                        _ => Condition::Absent,
-                    };
-                    self.watched.push(Guard { key, condition });
-                }
-                self.write(ok(), out);
-            }
-            (UnderWay::Scan { pattern }, Reply::Scanned { entries, more, .. }) => {
-                let last = entries.last().map(|(key, _)| key.clone()).filter(|_| more);
-                let cursor = last.map_or(0, |last| self.cursors.remember(last));
-                let found = entries.into_iter().filter(|(key, _)| pattern::matches(&pattern, key));
-                let found = found.map(|(key, _)| bulk(key)).collect();
-                self.write(array(vec![bulk(cursor.to_string()), array(found)]), out);
-            }
-            (UnderWay::Keys { pattern, mut found }, Reply::Scanned { entries, more, .. }) => {
-                let last = entries.last().map(|(key, _)| key.clone()).filter(|_| more);
-                let matching = entries.into_iter().filter(|(key, _)| pattern::matches(&pattern, key));
-                found.extend(matching.map(|(key, _)| bulk(key)));
-                let bytes: usize = found.iter().map(|key| key.encode_len(false)).sum();
-                if found.len() > KEYS_MAX || bytes > KEYS_BYTES_MAX {
-                    let text =
-                        format!("ERR there are more than {KEYS_MAX} such keys, or 8 MiB of them: use SCAN");
-                    self.write(error(&text), out);
-                } else if last.is_some() {
-                    self.waiting.push_front(Waiting::Command(Command::Keys { pattern, found, after: last }));
-                } else {
-                    self.write(array(found), out);
-                }
-            }
-            (UnderWay::Size, Reply::Scanned { total, .. }) => {
-                self.write(number(i64::try_from(total).unwrap_or(i64::MAX)), out);
-            }
-            (UnderWay::Info, Reply::Scanned { total, .. }) => self.write(bulk(info(total)), out),
-            (under_way, reply) => self.refuse(&under_way, refusal(&reply), out),
-        }
-    }
-
-    /// Replies with this error to every command in flight.
-    fn refuse(&self, under_way: &UnderWay, reason: &str, out: &mut Vec<u8>) {
-        let answers = if let UnderWay::Tasks(tasks) = under_way { tasks.len() } else { 1 };
-        (0..answers).for_each(|_| self.write(error(reason), out));
-    }
-
-    fn write(&self, frame: Frame, out: &mut Vec<u8>) {
-        encode(frame, self.version, out);
+/// Handles a command between MULTI and EXEC, and returns the reply.
+fn queue(multi: &mut Multi, command: Command) -> Frame {
+    match command {
+        Command::Task(task) => multi.queue(Part::Task(task)),
+        Command::Client(command) => multi.queue(Part::Client(command)),
+        Command::Say(frame) => multi.queue(Part::Said(frame)),
+        Command::Ping(text) => multi.queue(Part::Said(pong(text))),
+        Command::Unwatch => multi.queue(Part::Said(ok())), // EXEC checks the keys first, and then forgets them anyway.
+        Command::Multi => error("ERR MULTI calls can not be nested"),
+        Command::Watch(_) => error("ERR WATCH inside MULTI is not allowed"),
+        Command::Reject(frame) => multi.abort(frame),
+        _ => multi.abort(error("ERR this command is not possible between MULTI and EXEC")),
     }
 }
 
-impl Multi {
-    /// Queues a command for EXEC and returns the reply.
-    fn add(&mut self, command: Command) -> Frame {
-        let (part, steps, bytes) = match command {
-            Command::Say(frame @ Frame::SimpleError { .. }) => return self.refuse(frame),
-            Command::Say(frame) => {
-                let bytes = size_of::<Part>() + frame.encode_len(false);
-                (Part::Said(frame), 0, bytes)
-            }
-            Command::Task(task) => {
-                let (steps, bytes) = (task.steps.len(), task.steps.iter().map(size).sum());
-                (Part::Task(task), steps, bytes)
-            }
-            Command::Multi => return self.refuse(error("ERR MULTI calls can not be nested")),
-            Command::Watch(_) => return error("ERR WATCH inside MULTI is not allowed"),
-            _ => return self.refuse(error("ERR this command is not possible between MULTI and EXEC")),
-        };
-        self.steps += steps;
-        self.bytes += bytes;
-        if self.steps > MULTI_STEPS_MAX {
-            return self.refuse(error(&format!("ERR a transaction has at most {MULTI_STEPS_MAX} keys")));
-        }
-        if self.bytes > MESSAGE_BYTES_MAX {
-            return self.refuse(error("ERR a transaction has at most 1 MiB"));
-        }
-        if !self.is_refused {
-            self.parts.push(part);
-        }
-        simple("QUEUED")
-    }
-
-    /// Aborts the transaction and discards its commands.
-    fn refuse(&mut self, reason: Frame) -> Frame {
-        (self.is_refused, self.parts) = (true, Vec::new());
-        reason
-    }
-}
-
-/// One request for the steps of several tasks.
-fn ask<'a>(guards: Vec<Guard>, tasks: impl Iterator<Item = &'a Task>) -> Request {
-    let steps: Vec<_> = tasks.flat_map(|task| task.steps.iter().cloned()).collect();
-    if guards.is_empty() && steps.iter().all(Step::only_reads) {
-        Request::Query(Question::Read(steps))
-    } else {
-        Request::Update(Change::Transaction { guards, steps })
-    }
-}
-
-/// Asks for keys that may match a pattern.
-fn keys(pattern: &[u8], after: Option<Vec<u8>>, max: u32) -> Request {
-    let prefix = pattern::prefix(pattern).to_vec();
-    Request::Query(Question::Scan { prefix, after, max, values: false })
-}
-
-/// About how many bytes a step takes in an update.
-pub(super) fn size(step: &Step) -> usize {
-    let value = match &step.action {
-        Action::Put { value, .. } | Action::Append(value) => value.len(),
-        _ => 0,
-    };
-    let expected = if let Condition::Equals(value) = &step.condition { value.len() } else { 0 };
-    step.key.len() + value + expected
-}
-
-fn info(keys: u64) -> String {
-    let version = env!("CARGO_PKG_VERSION");
-    format!(
-        "# Server\r\nserver_name:leasehold\r\nleasehold_version:{version}\r\nredis_version:{REDIS_VERSION}\r\n\
-         redis_mode:standalone\r\n\r\n# Keyspace\r\ndb0:keys={keys}\r\n"
-    )
-}
-
-/// The error message for a reply that does not answer the request.
-fn refusal(reply: &Reply) -> &'static str {
-    match *reply {
-        OVER_QUOTA => {
-            "OOM the store's quota is exceeded. Nothing was changed. Delete keys, or raise the quota with `leasehold quota --set SIZE`"
-        }
-        Reply::TooMuch => {
-            "ERR the answer would be longer than 1 MiB, or there are too many keys. Nothing was changed"
-        }
-        _ => "ERR the servers run a release that does not support this. Nothing was changed",
-    }
+fn pong(text: Option<Vec<u8>>) -> Frame {
+    text.map_or_else(|| simple("PONG"), bulk)
 }

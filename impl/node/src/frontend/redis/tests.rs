@@ -1,3 +1,5 @@
+mod in_node;
+
 use std::sync::Arc;
 
 use leasehold_engine::clock::millis;
@@ -93,7 +95,8 @@ fn commands_are_answered_as_redis_does() {
         APPEND k x -> :2
         INCR k -> -ERR value is not an integer or out of range
         SET n 9223372036854775807 -> +OK
-        INCR n -> -ERR value is not an integer or out of range
+        INCR n -> -ERR increment or decrement would overflow
+        INCRBY n +5 -> -ERR value is not an integer or out of range
         MSET a 1 b 2 -> +OK
         MGET a none b -> *3 $1 1 $-1 $1 2
         EXISTS a a none -> :2
@@ -111,15 +114,19 @@ fn commands_are_answered_as_redis_does() {
 fn what_is_not_there_is_refused_by_name_with_what_there_is() {
     check(
         "LPUSH l 1 -> -ERR unknown command 'LPUSH': Leasehold has strings, their lifetimes and transactions
-        SETNX k v -> -ERR SETNX is not supported. Use SET key value NX
-        SET k v EXAT 5 -> -ERR EXAT is not supported: the servers use no wall clock. Use EX or PX
-        SET k v LOUD -> -ERR SET does not support 'LOUD', only NX, XX, IFEQ, EX, PX, KEEPTTL and GET
+        RENAME a b -> -ERR RENAME is not supported. Use SET and DEL between MULTI and EXEC
+        SUBSCRIBE news -> -ERR SUBSCRIBE, except to Sentinel's events, is not supported. To follow changes, use `leasehold kv watch`
+        SET k v EXAT 5 -> -ERR EXAT is not supported. Use EX or PX: the servers use no wall clock
+        SET k v LOUD -> -ERR syntax error: 'LOUD' is none of NX, XX, IFEQ, EX, PX, KEEPTTL, GET
         SET k v EX 0 -> -ERR invalid expire time in 'set' command
         SET k v NX XX -> -ERR syntax error
         GET -> -ERR wrong number of arguments for 'get' command
         MSET a 1 b -> -ERR wrong number of arguments for 'mset' command
-        SELECT 1 -> -ERR there is one database, 0
-        EXPIRE k 5 NX -> -ERR EXPIRE takes no options: use SET with KEEPTTL, or MULTI with WATCH
+        SELECT 1 -> -ERR DB index is out of range: there is one database, 0
+        EXPIRE k -9223372036854775808 -> -ERR invalid expire time in 'expire' command
+        SET k v EX 9223372036854775807 -> -ERR invalid expire time in 'set' command
+        SCAN 0 COUNT 0 -> -ERR syntax error
+        HELLO 2 AUTH x -> -ERR Syntax error in HELLO option 'AUTH'
         SCAN 99 -> -ERR invalid cursor: continue a SCAN on the server where it began, before the cursor expires",
     );
 }
@@ -233,7 +240,7 @@ fn an_option_needs_its_value_and_a_value_is_no_option() {
     let said = Server::default().say(&mut Session::new(7, Arc::default()), "SCAN 0 MATCH");
     assert!(said.contains("ERR syntax error"), "{said}");
     let hello: Vec<_> = "HELLO 3 SETNAME auth AUTH ann secret".split(' ').map(Vec::from).collect();
-    assert_eq!(super::command::credentials(&hello), Some((&b"ann"[..], &b"secret"[..])));
+    assert_eq!(credentials(&hello), Some((&b"ann"[..], &b"secret"[..])));
 }
 
 #[test]
@@ -300,13 +307,17 @@ fn the_scripts_of_locks_are_understood_and_no_others() {
     server.say(&mut other, "SET lock ann PX 100");
     assert_eq!(eval(&mut server, release, "1 lock bob"), ":0");
     assert_eq!(eval(&mut server, release, "1 lock ann"), ":1");
-    assert!(eval(&mut server, "return 1", "1 lock ann").starts_with("-ERR Lua is not supported"));
+    for arguments in ["0", "1 lock ann"] {
+        assert!(eval(&mut server, "return 1", arguments).starts_with("-ERR Lua is not supported"));
+    }
     let extend = "f335028e570b0f7f958d558097d9857b8dd9b09b";
     server.say(&mut other, "SET lock ann PX 100");
     assert_eq!(server.say(&mut other, &format!("EVALSHA {extend} 1 lock ann 50 0\nPTTL lock")), ":1 :150");
     assert_eq!(server.say(&mut other, &format!("EVALSHA {extend} 1 lock ann 50 1\nPTTL lock")), ":1 :50");
     assert_eq!(server.say(&mut other, &format!("EVALSHA {extend} 1 lock bob 50 1\nPTTL lock")), ":0 :50");
-    assert!(server.say(&mut other, "EVALSHA 0 1 lock ann").starts_with("-NOSCRIPT"));
+    for unknown in ["0 1 lock ann", &format!("{} 1 lock", "0".repeat(40))] {
+        assert!(server.say(&mut other, &format!("EVALSHA {unknown}")).starts_with("-NOSCRIPT"));
+    }
 }
 
 #[test]
@@ -334,8 +345,7 @@ fn commands_are_taken_off_once_they_are_whole_and_nothing_else_is_a_command() {
     assert_eq!(decode(b"PING  x\r\n"), Ok(Some((vec![b"PING".to_vec(), b"x".to_vec()], 9))));
     assert_eq!(decode(b"\r\n"), Ok(Some((Vec::new(), 2))));
     let deep = b"*1\r\n".repeat(100_000);
-    for wrong in [&deep[..], b"*-1\r\n", b"*99999999\r\n", b"*1\r\n:1\r\n", b"*1\r\n$-1\r\n", b"*1\r\n$x\r\n"]
-    {
+    for wrong in [&deep[..], b"*99999999\r\n", b"*1\r\n:1\r\n", b"*1\r\n$-1\r\n", b"*1\r\n$x\r\n"] {
         assert!(decode(wrong).unwrap_err().starts_with("ERR Protocol error"));
     }
     assert!(decode(&vec![b'x'; 3 << 20]).is_err());
@@ -353,6 +363,157 @@ fn what_a_web_page_has_a_browser_send_is_refused_before_its_body() {
             let (words, bytes) = command.expect("a refusal comes first");
             assert_ne!(words.concat(), b"SETkv", "{request}");
             rest = &rest[bytes..];
+        }
+    }
+}
+
+#[test]
+fn a_script_is_known_by_its_own_hash_once_it_is_loaded() {
+    let text =
+        "if redis.call('get',KEYS[1])==ARGV[1] then return redis.call('del',KEYS[1]) else return 0 end";
+    let hash = "b998f9dfb154cdbea8cda65ad5177aadf0e945a2"; // From `sha1sum`.
+    let (mut server, mut ann, mut bob) = (Server::default(), session(), session());
+    assert_eq!(server.say(&mut ann, &format!("SCRIPT EXISTS {hash}")), "*1 :0");
+    ann.push(["SCRIPT", "LOAD", text].map(Vec::from).into());
+    assert_eq!(server.serve(&mut ann), format!("$40 {hash}"));
+    let release = format!("SET lock bob\nSCRIPT EXISTS {hash}\nEVALSHA {hash} 1 lock bob");
+    assert_eq!(server.say(&mut bob, &release), "+OK *1 :1 :1");
+    assert!(server.say(&mut ann, "SCRIPT LOAD return").starts_with("-ERR Lua is not supported"));
+}
+
+#[test]
+fn an_inline_command_ends_at_its_line_feed_and_may_quote_words() {
+    let words =
+        |line: &[u8]| decode(line).map(|command| command.map(|(words, bytes)| (words.join(&b'|'), bytes)));
+    assert_eq!(words(b"DEL a\nGET b\r\n"), Ok(Some((b"DEL|a".into(), 6))));
+    assert_eq!(
+        words(b"SET a\"b c\" '\\'\\n' \"\\x41\\n\" ''\n"),
+        Ok(Some((b"SET|ab c|'\\n|A\n|".into(), 30)))
+    );
+    assert_eq!(words(b"*-1\r\n"), Ok(Some((Vec::new(), 5))));
+    for line in [&b"SET a \"x\n"[..], b"SET a 'x'y\n"] {
+        assert_eq!(words(line), Err("ERR Protocol error: unbalanced quotes in request".into()));
+    }
+}
+
+#[test]
+fn the_older_and_newer_forms_of_set_and_expire_work() {
+    check(
+        "SETNX k 1 -> :1
+        SETNX k 2 -> :0
+        SET k 2 XX XX -> +OK
+        GETSET k 3 -> $1 2
+        MSETNX new 1 k 1 -> :0
+        MSETNX new 1 other 2 -> :1
+        EXPIRE k 100 XX -> :0
+        EXPIRE k 100 GT -> :0
+        EXPIRE k 100 NX -> :1
+        EXPIRE k 200 NX -> :0
+        EXPIRE k 200 LT -> :0
+        EXPIRE k 200 GT XX -> :1
+        GETEX k PX 5000 -> $1 3
+        TTL k -> :5
+        GETEX k PERSIST -> $1 3
+        EXPIRE k -1 LT -> :1
+        EXPIRE k 5 LT -> :0
+        SETEX k 7 v -> +OK
+        TTL k -> :7
+        PSETEX k 7 v -> +OK
+        PTTL k -> :7
+        FLUSHDB -> +OK
+        DBSIZE -> :0",
+    );
+}
+
+#[test]
+fn a_precondition_sees_the_commands_before_it_and_is_decided_again_if_its_key_changes() {
+    let (mut server, mut ann, mut bob) = (Server::default(), session(), session());
+    let count = "MULTI\nINCR k\nEXPIRE k 60 NX\nMSETNX k 0 other 0\nEXEC";
+    assert!(server.say(&mut ann, count).ends_with("*3 :1 :1 :0"));
+    assert!(server.say(&mut ann, count).ends_with("*3 :2 :0 :0"));
+    assert!(server.say(&mut ann, "MULTI\nSET k 5 IFEQ 2\nEXPIRE k 60 NX\nEXEC").ends_with("*2 +OK :1"));
+
+    ann.push(["EXPIRE", "k", "100", "GT"].map(Vec::from).into());
+    let Some(Request::Query(read)) = ann.next(&mut Vec::new()) else { panic!("it reads first") };
+    ann.answer(Reply::decode(&server.store.query(&read.encode())), &mut Vec::new());
+    server.say(&mut bob, "EXPIRE k 500");
+    assert_eq!(server.say(&mut ann, "TTL k"), ":0 :500");
+}
+
+#[test]
+fn only_what_redis_would_not_queue_or_we_cannot_run_aborts_a_transaction() {
+    let (mut server, mut session) = (Server::default(), session());
+    let mut exec =
+        |command| server.say(&mut session, &format!("DEL b\nMULTI\n{command}\nSET b 1\nEXEC\nEXISTS b"));
+    for command in
+        ["INCRBY a x", "SET a 1 EX 0", "MULTI", "WATCH a", "UNWATCH", "CLIENT SETNAME a", "MSET a 1 b"]
+    {
+        assert!(exec(command).ends_with("+OK :1"), "{command}");
+    }
+    for command in ["GET", "SET a 1 EXAT 5", "EVAL return 0", "SELECT 1", "KEYS *", "FLUSHDB"] {
+        assert!(exec(command).ends_with("previous errors. :0"), "{command}");
+    }
+    assert!(exec("EXEC x").ends_with("'exec' command +OK -ERR EXEC without MULTI :1"));
+}
+
+#[test]
+fn flushdb_deletes_many_pages_and_says_so_if_it_stops_in_between() {
+    let (mut server, mut session) = (Server::default(), session());
+    let sets: String = (0..3000).map(|key| format!("SET {key} 1\n")).collect();
+    server.say(&mut session, &sets);
+    session.push(vec![b"FLUSHDB".into()]);
+    let mut out = Vec::new();
+    while let Some(request) = session.next(&mut out) {
+        let answer = match request {
+            _ if server.store.entries().count() < 3000 => Err("CLUSTERDOWN nothing was changed"),
+            Request::Query(query) => Ok(Reply::decode(&server.store.query(&query.encode())).unwrap()),
+            Request::Update(update) => Ok(server.store.change(Slot(100), &update)),
+        };
+        session.answer(answer, &mut out);
+    }
+    assert!(out.starts_with(b"-UNKNOWN the store stopped answering after at least 1024 keys were deleted"));
+    assert_eq!(server.say(&mut session, "DBSIZE\nFLUSHDB\nDBSIZE"), ":1976 +OK :0");
+}
+
+#[test]
+fn a_long_scan_displaces_the_cursor_of_no_other() {
+    let cursors = Cursors::default();
+    let waiting = cursors.remember(b"a".into());
+    let last = (0..70_000).fold(0, |cursor, _| {
+        cursors.retire(cursor);
+        cursors.remember(b"b".into())
+    });
+    assert_eq!(cursors.key(waiting), Some(b"a".into()));
+    assert!(cursors.key(last - 1).is_some(), "a client may retry");
+}
+
+#[test]
+fn the_server_describes_itself_in_the_forms_that_clients_parse() {
+    let (mut server, mut session) = (Server::default(), session());
+    let mut say = |command: &str| server.say(&mut session, command);
+    assert_eq!(say("CONFIG GET nosuch\nCONFIG GET appendo*"), "*0 *2 $10 appendonly $3 yes");
+    assert!(say("HELLO 3").starts_with("%7 $6 server $9 leasehold $7 version "));
+    assert_eq!(say("CONFIG GET APPENDONLY"), "%1 $10 appendonly $3 yes");
+    assert_eq!(say("COMMAND COUNT"), format!(":{}", table::COMMANDS.len()));
+    assert!(say("COMMAND INFO mset").starts_with("*1 *10 $4 mset :-3 *1 +write :1 :-1 :2"));
+    assert_eq!(say("INFO replication"), "$48 # Replication role:master connected_slaves:0");
+    let keyspace = info::Sections(vec![b"keyspace".into()]).reply(Some((2, Some(1))));
+    assert_eq!(keyspace, resp::bulk("# Keyspace\r\ndb0:keys=2,expires=1,avg_ttl=0\r\n"));
+}
+
+#[test]
+fn every_command_has_a_parser_and_is_in_the_manual_and_none_writes_for_a_reader() {
+    let manual =
+        std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/redis.md")).unwrap();
+    for command in table::COMMANDS {
+        assert!(manual.contains(&format!("`{}", command.name.to_ascii_uppercase())), "{}", command.name);
+        for (arguments, may_write) in (0..6).flat_map(|arguments| [(arguments, true), (arguments, false)]) {
+            let (mut server, mut session) = (Server::default(), session());
+            server.say(&mut session, "SET 1 1");
+            session.allow_writes(may_write);
+            let said = server.say(&mut session, &format!("{}{}", command.name, " 1".repeat(arguments)));
+            assert!(!said.is_empty() && !said.contains("no parser"), "{said}");
+            assert!(may_write || server.updates == 1, "{}", command.name);
         }
     }
 }

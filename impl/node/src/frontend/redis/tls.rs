@@ -1,0 +1,193 @@
+//! The listener's certificate: read from its files at the start, and again on request.
+
+use std::fs;
+use std::io;
+use std::path::Path;
+use std::sync::{Arc, PoisonError, RwLock};
+
+use tokio_rustls::TlsAcceptor;
+use tokio_rustls::rustls::pki_types::pem::{self, PemObject};
+use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer, UnixTime};
+use tokio_rustls::rustls::{self, ServerConfig, crypto};
+use webpki::{EndEntityCert, KeyUsage};
+
+use super::error::RedisError;
+use crate::config::RedisTls;
+
+const MINUTE_S: u64 = 60;
+const HOUR_S: u64 = 60 * MINUTE_S;
+const DAY_S: u64 = 24 * HOUR_S;
+
+#[derive(Debug)]
+pub(super) struct Tls {
+    files: RedisTls,
+    in_use: RwLock<Identity>,
+}
+
+#[derive(Debug)]
+struct Identity {
+    config: Arc<ServerConfig>,
+    certificate: CertificateDer<'static>,
+}
+
+impl Tls {
+    /// Takes an expired certificate too: that must not keep a server from voting.
+    pub(super) fn load(files: &RedisTls) -> Result<Self, RedisError> {
+        Ok(Self { files: files.clone(), in_use: RwLock::new(Identity::read(files)?) })
+    }
+
+    /// Reads the files again, for the connections that begin from now on. A failure changes nothing.
+    pub(super) fn reload(&self) -> Result<(), RedisError> {
+        let renewed = Identity::read(&self.files)?;
+        renewed.check_dates(&self.files)?;
+        *self.in_use.write().unwrap_or_else(PoisonError::into_inner) = renewed;
+        Ok(())
+    }
+
+    /// Fails if clients refuse the certificate today.
+    pub(super) fn check_dates(&self) -> Result<(), RedisError> {
+        self.in_use.read().unwrap_or_else(PoisonError::into_inner).check_dates(&self.files)
+    }
+
+    pub(super) fn acceptor(&self) -> TlsAcceptor {
+        Arc::clone(&self.in_use.read().unwrap_or_else(PoisonError::into_inner).config).into()
+    }
+}
+
+impl Identity {
+    fn read(files: &RedisTls) -> Result<Self, RedisError> {
+        let (chain, key) = (read_chain(&files.certificate)?, read_key(&files.key)?);
+        let certificate = chain[0].clone();
+        #[allow(
+            deprecated,
+            reason = "the other provider has post-quantum algorithms, and needs a compiler for C"
+        )]
+        let provider = crypto::ring::default_provider();
+        let config = ServerConfig::builder_with_provider(Arc::new(provider))
+            .with_safe_default_protocol_versions()?
+            .with_no_client_auth()
+            .with_single_cert(chain, key);
+        let config = config.map_err(|error| match error {
+            rustls::Error::InconsistentKeys(_) => {
+                let certificate = files.certificate.display();
+                unusable(&files.key, format!("this is not the key of the first certificate in {certificate}"))
+            }
+            rustls::Error::General(reason) => unusable(
+                &files.key,
+                format!("{reason}. Use RSA of 2048 to 4096 bits, P-256, P-384 or Ed25519"),
+            ),
+            error => error.into(),
+        })?;
+        Ok(Self { config: Arc::new(config), certificate })
+    }
+
+    fn check_dates(&self, files: &RedisTls) -> Result<(), RedisError> {
+        let Ok(parsed) = EndEntityCert::try_from(&self.certificate) else { return Ok(()) };
+        // Without roots this always fails, but it checks the dates before it looks for an issuer.
+        let verified =
+            parsed.verify_for_usage(&[], &[], &[], UnixTime::now(), KeyUsage::server_auth(), None, None);
+        let reason = match verified {
+            Err(webpki::Error::CertExpired { time, not_after }) => {
+                format!(
+                    "the certificate expired {} ago, so clients refuse it. Renew it",
+                    between(not_after, time)
+                )
+            }
+            Err(webpki::Error::CertNotValidYet { time, not_before }) => format!(
+                "the certificate becomes valid only in {}, so clients refuse it. Is this machine's clock right?",
+                between(time, not_before)
+            ),
+            _ => return Ok(()),
+        };
+        Err(unusable(&files.certificate, reason))
+    }
+}
+
+/// At least one certificate, with the server's own first.
+fn read_chain(path: &Path) -> Result<Vec<CertificateDer<'static>>, RedisError> {
+    let chain: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&read(path)?).collect();
+    let chain = chain.map_err(|source| RedisError::File { path: path.into(), source })?;
+    let reason = match chain.first().map(EndEntityCert::try_from) {
+        Some(Ok(_)) => return Ok(chain),
+        None => "there is no certificate in it. It should be in PEM format, with a line `-----BEGIN CERTIFICATE-----`".into(),
+        Some(Err(webpki::Error::UnsupportedCertVersion)) => {
+            "this is a version 1 certificate, and version 3 is needed. Issue it again with an extension, such as \
+             `subjectAltName` (`openssl x509 -req` takes those with `-extfile`)"
+                .into()
+        }
+        Some(Err(error)) => format!("the certificate cannot be parsed: {error}"),
+    };
+    Err(unusable(path, reason))
+}
+
+fn read_key(path: &Path) -> Result<PrivateKeyDer<'static>, RedisError> {
+    let text = read(path)?;
+    // The label of PKCS #8, and the header of the older formats.
+    let has = |marker| String::from_utf8_lossy(&text).contains(marker);
+    if has("-----BEGIN ENCRYPTED PRIVATE KEY-----") || has("Proc-Type: 4,ENCRYPTED") {
+        let reason = "the key is encrypted, and a server cannot ask for its passphrase. `openssl pkey -in THIS -out NEW` \
+                      writes it without one";
+        return Err(unusable(path, reason.into()));
+    }
+    PrivateKeyDer::from_pem_slice(&text).map_err(|source| RedisError::File { path: path.into(), source })
+}
+
+/// A file's bytes, without the byte order mark that some editors add.
+fn read(path: &Path) -> Result<Vec<u8>, RedisError> {
+    let bytes = fs::read(path)
+        .map_err(|error| RedisError::File { path: path.into(), source: pem::Error::Io(error) })?;
+    Ok(bytes.strip_prefix("\u{FEFF}".as_bytes()).unwrap_or(&bytes).to_vec())
+}
+
+fn unusable(path: &Path, reason: String) -> RedisError {
+    RedisError::File {
+        path: path.into(),
+        source: pem::Error::Io(io::Error::new(io::ErrorKind::InvalidData, reason)),
+    }
+}
+
+fn between(earlier: UnixTime, later: UnixTime) -> String {
+    let seconds = later.as_secs().saturating_sub(earlier.as_secs());
+    let units = [(DAY_S, "days"), (HOUR_S, "hours"), (MINUTE_S, "minutes")];
+    let (length, unit) = units.into_iter().find(|(length, _)| seconds >= 2 * length).unwrap_or((1, "s"));
+    format!("{} {unit}", seconds / length)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// What OpenSSL 3.0 makes with `x509 -req` and no extensions.
+    const VERSION_1: &str = "-----BEGIN CERTIFICATE-----
+MIIBJDCBywIUAvtrwjuEH787SSqVy6hPbO7fVbUwCgYIKoZIzj0EAwIwFDESMBAG
+A1UEAwwJbG9jYWxob3N0MCAXDTI2MTIyNjA5NTc1MloYDzIxMjYxMjAyMDk1NzUy
+WjAUMRIwEAYDVQQDDAlsb2NhbGhvc3QwWTATBgcqhkjOPQIBBggqhkjOPQMBBwNC
+AATCbWxkhSmtcgAFYzpEiuXfdlVP7uYShJWfORx4pFcIJs0HGuzK9BhtItjmsuwk
+YZpYU9Tbe1Nec/SZBrE+UmneMAoGCCqGSM49BAMCA0gAMEUCIQCSC0YKbtNGpxaS
+VLTC8qVIlXR2Q/WeJeJdQGN7zzZxKgIgNHzAEKuVN55zqRw/oMsqMP217NpYQwY3
+H3MXRxGSK5A=
+-----END CERTIFICATE-----
+";
+
+    fn refusal<T: std::fmt::Debug>(text: &str, read: fn(&Path) -> Result<T, RedisError>) -> String {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        fs::write(&file, text).unwrap();
+        let message = read(file.path()).unwrap_err().to_string();
+        assert!(message.contains(file.path().to_str().unwrap()), "{message}");
+        message
+    }
+
+    #[test]
+    fn useless_files_are_refused_with_their_cause() {
+        for text in [VERSION_1.into(), format!("\u{FEFF}{}", VERSION_1.replace('\n', "\r\n"))] {
+            assert!(refusal(&text, read_chain).contains("a version 1 certificate"));
+        }
+        assert!(refusal("", read_chain).contains("there is no certificate"));
+        assert!(refusal(VERSION_1, read_key).ends_with("It should be in PEM format"));
+        for start in
+            ["-----BEGIN ENCRYPTED PRIVATE KEY-----\n", "Proc-Type: 4,ENCRYPTED\nDEK-Info: AES-128-CBC,00\n"]
+        {
+            assert!(refusal(start, read_key).contains("the key is encrypted"));
+        }
+    }
+}
