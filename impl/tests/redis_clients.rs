@@ -1,13 +1,27 @@
 //! Unmodified Redis clients against three servers.
 
+use std::io::{BufRead, BufReader};
 use std::net::SocketAddr;
-use std::process::Command;
+use std::path::Path;
+use std::process::{Command, Stdio};
 use std::thread::{scope, sleep};
 use std::time::Duration;
 
+use leasehold::Node;
+use leasehold::config::RedisTls;
+use leasehold::kv::Store;
+use leasehold::node::Notice;
 use leasehold::testbed::free_addresses;
 
-use crate::support::{Cluster, stdout_of};
+use crate::support::{Cluster, Running, configs, stdout_of, wait_for, wait_until};
+
+const REDIS_PY: &str = "redis==8.2.1";
+const PIP: &str = "python3 -m pip install --quiet --target $D/python";
+const PYTHON: &str = "env PYTHONPATH=$D/python python3";
+const NPM: &str = "npm install --no-audit --no-fund --ignore-scripts --prefix $D";
+const NODE: &str = "env NODE_PATH=$D/node_modules node";
+const CERTIFY: &str = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 1 -subj /CN=localhost \
+         -addext subjectAltName=DNS:localhost -keyout $D/tls.key -out $D/tls.crt";
 
 /// A shell command in which `$D` is the cluster's directory.
 fn shell(cluster: &Cluster, line: &str) -> Command {
@@ -22,6 +36,11 @@ fn run(cluster: &Cluster, line: &str) -> String {
 
 /// Three servers and their ports. The last requires TLS and the password `secret`.
 fn start() -> (Cluster, Vec<u16>) {
+    start_with(|server, _| (server == 2, String::new()))
+}
+
+/// `settings` says whether a server requires TLS and the password, and gives its other settings.
+fn start_with(settings: impl Fn(u8, &[SocketAddr]) -> (bool, String)) -> (Cluster, Vec<u16>) {
     const GUARDED: &str = r#"
         redis_tls = { certificate = "tls.crt", key = "tls.key" }
         redis_clients = [{ name = "ann", role = "read-write",
@@ -29,14 +48,15 @@ fn start() -> (Cluster, Vec<u16>) {
     "#;
     let doors = free_addresses(3).unwrap();
     let settings = |server: u8| {
-        format!("redis = \"{}\"\n{}", doors[usize::from(server)], if server == 2 { GUARDED } else { "" })
+        let (is_guarded, more) = settings(server, &doors);
+        format!(
+            "redis = \"{}\"\n{more}\n{}",
+            doors[usize::from(server)],
+            if is_guarded { GUARDED } else { "" }
+        )
     };
     let cluster = Cluster::new(free_addresses(3).unwrap(), false, settings);
-    run(
-        &cluster,
-        "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 1 -subj /CN=localhost \
-         -addext subjectAltName=IP:127.0.0.1 -keyout $D/tls.key -out $D/tls.crt",
-    );
+    run(&cluster, CERTIFY);
     let cluster = cluster.launched();
     cluster.client().store().put("colour", "blue").wait().unwrap();
     cluster.await_equal();
@@ -56,6 +76,12 @@ fn redis_cli_works_at_every_server_also_with_tls_and_a_password() {
     }
     assert_eq!(cli(2, "MULTI\nSET colour red\nINCR counter\nEXEC"), "OK\nQUEUED\nQUEUED\nOK\n4");
     assert_eq!(cli(1, "GET colour"), "red");
+    run(
+        &cluster,
+        &format!("mv $D/tls.crt $D/old.crt && {CERTIFY} && kill -HUP {}", cluster.process_ids()[2]),
+    );
+    wait_until("the server has the renewed certificate", || cluster.said(2).contains("in the files now"));
+    assert_eq!(cli(2, "GET colour"), "red");
     let without_tls = format!("redis-cli -p {} --user ann --pass secret GET colour || true", ports[2]);
     assert_ne!(run(&cluster, &without_tls), "red");
 }
@@ -64,23 +90,22 @@ fn redis_cli_works_at_every_server_also_with_tls_and_a_password() {
 #[ignore = "installs redis-py: ci/test.sh --slow"]
 fn a_lock_of_redis_py_expires_and_only_its_holder_releases_it() {
     let (cluster, ports) = start();
-    run(&cluster, "python3 -m pip install --target $D/python redis");
-    let python = "PYTHONPATH=$D/python python3";
-    run(&cluster, &format!("{python} examples/lock.py 127.0.0.1:{}", ports[1]));
-    run(&cluster, &format!("{python} tests/redis_clients/locks.py {} {}", ports[0], ports[1]));
+    run(&cluster, &format!("{PIP} {REDIS_PY}"));
+    run(&cluster, &format!("{PYTHON} examples/lock.py 127.0.0.1:{}", ports[1]));
+    run(&cluster, &format!("{PYTHON} tests/redis_clients/locks.py {} {}", ports[0], ports[1]));
 }
 
 #[test]
 #[ignore = "installs ioredis: ci/test.sh --slow"]
 fn redis_benchmark_and_ioredis_see_no_error_while_the_leader_is_killed() {
     let (mut cluster, ports) = start();
-    run(&cluster, "npm install --no-audit --no-fund --prefix $D ioredis");
+    run(&cluster, &format!("{NPM} ioredis@6.2.0"));
     let leader = cluster.leader();
     let port = ports[usize::from(leader == 0)];
     let clients = [
         format!("redis-benchmark -p {port} -t set,get -c 64 -q -n 25000 2>&1"),
         format!("redis-benchmark -p {port} -t set,get -c 64 -q -n 400000 -P 16 2>&1"),
-        format!("NODE_PATH=$D/node_modules node tests/redis_clients/count.js {port}"),
+        format!("{NODE} tests/redis_clients/count.js {port}"),
     ];
     scope(|scope| {
         for mut client in clients.map(|line| shell(&cluster, &line)) {
@@ -93,4 +118,106 @@ fn redis_benchmark_and_ioredis_see_no_error_while_the_leader_is_killed() {
         cluster.kill(leader);
     });
     assert_eq!(run(&cluster, &format!("redis-cli -p {port} GET colour")), "blue");
+}
+
+#[test]
+#[ignore = "installs libraries: ci/test.sh --slow"]
+fn caches_sessions_and_locks_of_python_work_unchanged() {
+    let (cluster, ports) = start_with(|_, _| (false, "groups = 3".into()));
+    let libraries = "redlock-py==1.0.8 django==5.2.20 flask==3.1.3 flask-session==0.8.0 flask-caching==2.5.1 \
+                     dogpile.cache==1.5.0 aiocache==0.12.3";
+    run(&cluster, &format!("{PIP} {REDIS_PY} {libraries}"));
+    println!("{}", run(&cluster, &format!("{PYTHON} tests/redis_clients/libraries.py {}", ports[1])));
+}
+
+/// Each client keeps writing through the first server, which is killed, and ends when it has read the key `killed`.
+fn outlive_their_server(installed: &Path, is_guarded: bool, has_addresses: bool, libraries: &[&str]) {
+    println!("TLS and passwords: {is_guarded}; `redis_servers`: {has_addresses}");
+    let (mut cluster, ports) = start_with(|_, addresses| {
+        let named: Vec<_> = addresses.iter().map(|address| format!("localhost:{}", address.port())).collect();
+        (is_guarded, if has_addresses { format!("redis_servers = {named:?}") } else { String::new() })
+    });
+    let ca = if is_guarded { cluster.directory().join("tls.crt") } else { "-".into() };
+    let arguments = format!("{} {} {} {}", ca.display(), ports[0], ports[1], ports[2]);
+    let start = |library: &&str| {
+        let line = match *library {
+            "redis-py" => format!("exec {PYTHON} tests/redis_clients/failover.py {arguments}"),
+            _ => format!("exec {NODE} tests/redis_clients/failover.js {library} {arguments}"),
+        };
+        let mut client =
+            Running(shell(&cluster, &line).env("D", installed).stdout(Stdio::piped()).spawn().unwrap());
+        let mut said = BufReader::new(client.0.stdout.take().unwrap()).lines().map(Result::unwrap);
+        assert_eq!(said.next(), Some(ports[0].to_string()), "the server that {library} uses");
+        (client, said)
+    };
+    let clients: Vec<_> = libraries.iter().map(start).collect();
+    cluster.kill(0);
+    cluster.client().store().put("killed", "yes").wait().unwrap();
+    for (mut client, said) in clients {
+        assert!(wait_for("the client finds another server", || client.0.try_wait().unwrap()).success());
+        said.for_each(|line| println!("{line}"));
+    }
+}
+
+#[test]
+#[ignore = "installs three clients: ci/test.sh --slow"]
+fn clients_of_sentinel_outlive_their_server_also_with_tls_and_passwords() {
+    let installed = tempfile::tempdir().unwrap();
+    let install = format!("{PIP} {REDIS_PY} && {NPM} ioredis@6.2.0 redis@6.4.0 redis5@npm:redis@5.8.3");
+    stdout_of(Command::new("sh").args(["-c", &install]).env("D", installed.path()));
+    outlive_their_server(installed.path(), false, false, &["redis-py", "ioredis", "redis"]);
+    outlive_their_server(installed.path(), true, true, &["redis-py", "ioredis", "redis", "redis5"]);
+    // The certificate has no IP address, and only Python says in its handshake which name it expects.
+    outlive_their_server(installed.path(), true, false, &["redis-py"]);
+}
+
+#[test]
+#[ignore = "needs openssl and redis-cli: ci/test.sh --slow"]
+fn a_renewed_certificate_is_served_after_a_reload_and_a_useless_one_is_named() {
+    let directory = tempfile::tempdir().unwrap();
+    let path = |name: &str| directory.path().join(name);
+    let run = |line: &str| stdout_of(Command::new("sh").args(["-c", line]).current_dir(&directory));
+    // Only `openssl ca` takes dates in every version.
+    let authority = "[ca]\ndefault_ca = it\n[it]\ndatabase = index\nserial = serial\nnew_certs_dir = .\npolicy = any\n\
+                     unique_subject = no\ndefault_md = sha256\nx509_extensions = names\n[any]\ncommonName = supplied\n\
+                     [names]\nsubjectAltName = DNS:localhost\n";
+    std::fs::write(path("ca.cnf"), authority).unwrap();
+    run("touch index; echo 01 > serial");
+    let issue = |dates: &str| {
+        run(&format!(
+            "openssl req -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -subj /CN=localhost -keyout key -out csr && \
+             openssl ca -batch -notext -config ca.cnf -selfsign -keyfile key -in csr -out crt {dates}"
+        ))
+    };
+    let mut config = configs(directory.path(), 1).remove(0);
+    config.redis = Some("127.0.0.1:0".parse().unwrap());
+    config.redis_tls = Some(RedisTls { certificate: path("crt"), key: path("key") });
+
+    let expired = "-startdate 20200101000000Z -enddate 20200102000000Z";
+    issue(expired);
+    assert!(Node::check(&config).unwrap_err().to_string().contains("the certificate expired"));
+    let (tell, notices) = std::sync::mpsc::channel();
+    let node =
+        Node::start_with(&config, Store::default(), move |notice| drop(tell.send(notice.clone()))).unwrap();
+    assert!(notices.try_iter().any(|it| matches!(it, Notice::Alarm(alarm) if alarm.contains("expired"))));
+
+    let port = node.redis().unwrap().port();
+    let is_served =
+        || run(&format!("redis-cli -p {port} --tls --cacert trusted PING || true")).trim() == "PONG";
+    issue("-days 1");
+    run("cp crt trusted");
+    Node::check(&config).unwrap();
+    assert!(!is_served());
+    assert!(node.reload_certificate().unwrap() && is_served());
+
+    let refusal = || node.reload_certificate().unwrap_err().to_string();
+    run("openssl pkey -in key -aes128 -passout pass:secret -out locked && mv locked key");
+    assert!(refusal().contains("the key is encrypted"), "{}", refusal());
+    issue(expired);
+    assert!(refusal().contains("the certificate expired"), "{}", refusal());
+    issue("-startdate 20990101000000Z -enddate 20990102000000Z");
+    assert!(refusal().contains("becomes valid only in"), "{}", refusal());
+    run("cp trusted crt");
+    assert!(refusal().contains("not the key of"), "{}", refusal());
+    assert!(is_served());
 }
