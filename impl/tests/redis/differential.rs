@@ -168,11 +168,12 @@ fn compare(groups: u16, commands: usize, longest: usize) {
     while compared < commands {
         let mut pairs = [0, 1, 2].map(|server| systems.connect(server));
         let run = (0..PIPELINES_PER_RUN).try_for_each(|round| {
-            let pair = &mut pairs[generator.below(3)];
-            let is_mixed = round > 0 && (pair.is_in_multi || generator.below(4) > 0);
+            let is_first = round < pairs.len();
+            let pair = &mut pairs[if is_first { round } else { generator.below(3) }];
+            let is_mixed = !is_first && (pair.is_in_multi || generator.below(4) > 0);
             let length = 1 + generator.below(if is_mixed { 30 } else { longest });
             let pipeline = match round {
-                0 => generator.first_commands(),
+                _ if is_first => generator.first_commands(),
                 _ if is_mixed => generator.mixed(length, &mut pair.is_in_multi),
                 _ => generator.ordinary(length),
             };

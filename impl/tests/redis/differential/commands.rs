@@ -134,7 +134,7 @@ impl Generator {
         all[self.below(all.len())]
     }
 
-    /// Makes both servers know the script that is called by its hash.
+    /// Empties the store, and loads the script that is called by its hash. Each server must be told that by itself.
     pub(super) fn first_commands(&mut self) -> Vec<Words> {
         ["FLUSHDB SYNC|ASYNC?", "SCRIPT LOAD release"].map(|template| self.expand(template, false)).into()
     }
