@@ -17,15 +17,15 @@ use leasehold::config::NodeConfig;
 use leasehold::kv::{Action, Change, Condition, Lifetime, Reply, Step, Store, partition_of};
 use leasehold::node::Node;
 use leasehold::pending::wait;
-use leasehold::spec::Slot;
 use leasehold::spec::shard::{GroupId, Move};
+use leasehold::spec::{ServerId, Slot};
 use leasehold::testbed::{FreshKeys, free_addresses};
 use leasehold::{StateMachine, data};
 use leasehold_transport::{Entropy, PrivateKey};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
-use crate::support::{PROGRAM, connect};
+use crate::support::{Cluster, PROGRAM, connect, wait_for};
 
 type Pairs = BTreeMap<String, String>;
 
@@ -193,6 +193,41 @@ fn an_export_is_exact_although_keys_move_and_groups_come_and_go_after_its_first_
     expected.entry("000001".into()).and_modify(|value| value.push('w'));
     expected.extend(["witness", "000002"].map(|key| (key.into(), "new".into())));
     assert!(found.unwrap() == (expected, true));
+}
+
+#[test]
+fn a_group_without_a_majority_stops_an_export_only_if_it_has_keys() {
+    let mut cluster = Cluster::start();
+    let (client, voters) = (cluster.client(), [1, 2].map(ServerId).into_iter().collect());
+    client.store().put("key", "v").wait().unwrap();
+    let group = client.store().add_group(Some(voters)).wait().unwrap().unwrap();
+    cluster.kill(2);
+    let hasty = client.with_timeout(Duration::from_millis(500));
+    let done = wait_for("an export leaves the group out", || {
+        wait(export(&hasty, b"", Vec::new())).ok().filter(|done| done.left_out == [group].into())
+    });
+    let mut pairs = Vec::new();
+    let keep = |pair| {
+        pairs.push(pair);
+        Ok::<_, FeedError>(())
+    };
+    done.for_each(keep).unwrap();
+    assert_eq!(pairs, [("key".into(), "v".into(), None)]);
+
+    cluster.launch(2);
+    let (partitions, way) = (vec![partition_of(b"key", 1)], Move { from: 0, to: group });
+    wait_for("the key moves", || {
+        client.store().move_partitions(partitions.clone(), way).wait().unwrap().then_some(())
+    });
+    cluster.kill(2);
+    // The group answers until its leader's lease ends.
+    wait_for("an export fails", || match wait(export(&hasty, b"", Vec::new())) {
+        Ok(done) => {
+            assert!(done.slots.contains_key(&group));
+            None
+        }
+        Err(error) => Some(error),
+    });
 }
 
 /// Runs `check` while payments between accounts never pause, and partitions move if `moves` is set.

@@ -60,7 +60,7 @@ pub const GROUPS_MAX: u16 = 64;
 const PARTITIONS: u16 = 4096;
 
 /// The number of partitions in a store founded with `initial_groups` groups: a multiple of `initial_groups`.
-fn partitions(initial_groups: u16) -> u16 {
+pub(crate) fn partitions(initial_groups: u16) -> u16 {
     let initial_groups = initial_groups.max(1);
     initial_groups * PARTITIONS.div_ceil(initial_groups)
 }

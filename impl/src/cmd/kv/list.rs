@@ -56,11 +56,15 @@ fn write(
     failed: impl Fn(io::Error) -> Failure,
 ) -> Result<String, Failure> {
     let slots: Vec<_> = export.slots.values().map(ToString::to_string).collect();
+    for group in &export.left_out {
+        eprintln!("warning: group {group} does not answer. It has no keys, and is left out");
+    }
+    let needs = if export.left_out.is_empty() { "write access" } else { "a majority in every group" };
     let apart = match export.is_one_moment {
-        true => "",
-        false => {
-            ", each group at a slightly different time: no transaction is split, but a single point in time needs write access"
-        }
+        true => String::new(),
+        false => format!(
+            ", each group at a slightly different time: no transaction is split, but a single point in time needs {needs}"
+        ),
     };
     let (mut lines, mut count, mut summary) = (Lines::new(out), 0_u64, None);
     if format == Format::Backup {

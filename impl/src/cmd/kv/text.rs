@@ -28,7 +28,7 @@ pub(super) fn readable(bytes: &[u8]) -> String {
 /// A value as one line of JSON that is safe on a terminal. Any parser reads the same strings from it.
 pub(super) fn json(value: &Value) -> String {
     let line = value.to_string();
-    if line.bytes().all(|byte| byte < 0x7f) {
+    if line.is_ascii() && !line.contains('\x7f') {
         return line; // It has no lower controls.
     }
     let mut safe = String::with_capacity(line.len());

@@ -29,8 +29,8 @@ const PAUSE: Duration = Duration::from_millis(5);
 
 #[derive(Debug, Default)]
 pub(super) struct Cutter {
-    /// Whether the servers have refused a freeze.
-    is_read_only: bool,
+    /// Whether the servers have refused a freeze, or a group cannot take part in one.
+    cannot_freeze: bool,
     /// Whether the transactions that were under way when the feed began are dealt with.
     is_past_start: bool,
 }
@@ -49,11 +49,11 @@ impl Cutter {
             }
             let writes = merge.writes();
             merge.catch_up(sink).await?;
-            if (self.is_read_only || merge.writes() == writes)
+            if (self.cannot_freeze || merge.writes() == writes)
                 && self.complete_transactions(merge, sink).await?
             {
                 let is_simultaneous = merge.is_still().await?;
-                if is_simultaneous || (self.is_read_only && attempt >= CONTENT_FROM) {
+                if is_simultaneous || (self.cannot_freeze && attempt >= CONTENT_FROM) {
                     return Ok(is_simultaneous);
                 }
             }
@@ -69,12 +69,13 @@ impl Cutter {
 
     /// Freezes all groups; none if this client may not.
     pub(super) async fn freeze(&mut self, merge: &Merge) -> Result<Option<Frozen>, FeedError> {
-        if self.is_read_only {
+        self.cannot_freeze |= !merge.silent().is_empty();
+        if self.cannot_freeze {
             return Ok(None);
         }
         let frozen = merge.client().store().freeze().await;
-        self.is_read_only = matches!(frozen, Err(ClientError::Forbidden));
-        Ok(if self.is_read_only { None } else { Some(frozen?) })
+        self.cannot_freeze = matches!(frozen, Err(ClientError::Forbidden));
+        Ok(if self.cannot_freeze { None } else { Some(frozen?) })
     }
 
     /// Reads on until no transaction is split. Returns false if it gives up.
@@ -84,8 +85,8 @@ impl Cutter {
         sink: &mut impl FnMut(Applied) -> Result<(), E>,
     ) -> Result<bool, E> {
         // After a failure this is done again, which also forgets a transaction that names a group where it never was.
-        if !std::mem::take(&mut self.is_past_start) && !pass_start(merge, sink).await? {
-            return Ok(false);
+        if !std::mem::take(&mut self.is_past_start) {
+            pass_start(merge, sink).await?;
         }
         for _ in 0..SLOTS_MAX {
             let next = match merge.lagging() {
@@ -117,17 +118,16 @@ pub(super) async fn follow_to<E: From<FeedError>>(
     Ok(())
 }
 
-/// Reads past the transactions that had committed in some groups before the feed began, and so cannot be seen whole. Returns false
-/// if one of them does not end in time.
+/// Reads past the transactions that had committed in some groups before the feed began, and so cannot be seen whole.
 async fn pass_start<E: From<FeedError>>(
     merge: &mut Merge,
     sink: &mut impl FnMut(Applied) -> Result<(), E>,
-) -> Result<bool, E> {
+) -> Result<(), E> {
     // A transaction that has committed anywhere is prepared or has ended in all its groups.
     let (mut early, mut waited) = (prepared(merge).await?, Duration::ZERO);
     while !early.is_empty() {
         if waited >= merge.client().timeout() {
-            return Ok(false);
+            return Err(FeedError::from(merge.client().late()).into());
         }
         merge.client().pause(PAUSE).await;
         waited += PAUSE;
@@ -139,11 +139,11 @@ async fn pass_start<E: From<FeedError>>(
     let unfinished = prepared(merge).await?;
     merge.catch_up(sink).await?;
     split.difference(&unfinished).for_each(|&id| merge.forget(id));
-    Ok(true)
+    Ok(())
 }
 
 /// The transactions that are prepared in any group.
-async fn prepared(merge: &Merge) -> Result<BTreeSet<TransactionId>, FeedError> {
+pub(super) async fn prepared(merge: &Merge) -> Result<BTreeSet<TransactionId>, FeedError> {
     let mut all = BTreeSet::new();
     for group in merge.slots().into_keys() {
         match ask(&merge.client().in_group(group), &Question::Unfinished).await {

@@ -35,8 +35,8 @@ pub enum FeedError {
     Start(String),
     /// No consistent state was reached.
     #[error(
-        "writes never paused long enough to find a consistent state: try again under a lighter load, and with a key that \
-         may write, which can pause them for a moment"
+        "writes never paused long enough to find a consistent state: try again under a lighter load, or pause them for a \
+         moment, which takes a key that may write and a majority in every group"
     )]
     TooBusy,
     /// Keys moved during an export from servers that do not report which.
@@ -45,6 +45,11 @@ pub enum FeedError {
          when `leasehold groups` has finished"
     )]
     Regrouped,
+    /// An export has left out a group without partitions, which turns out to matter.
+    #[error(
+        "group {0} did not answer, and takes part in a move or a transaction: export again when `leasehold status` finds it well"
+    )]
+    Silent(GroupId),
     /// The export's [`Scratch`](super::Scratch) failed.
     #[error("the export's temporary data: {0}")]
     Scratch(io::Error),

@@ -13,7 +13,7 @@ use std::time::Duration;
 use spec::Slot;
 use spec::shard::GroupId;
 
-use super::cut::{Cutter, follow_to};
+use super::cut::{Cutter, follow_to, prepared};
 use super::error::FeedError;
 use super::merge::{Merge, Purpose};
 use super::spill::{Edit, Pair, Scratch, Spill};
@@ -44,6 +44,8 @@ pub struct Export<S> {
     pub is_one_moment: bool,
     /// An upper bound on the revisions up to the cut.
     pub revision: Slot,
+    /// The groups that are not in `slots` because they have no partitions and did not answer. No writes can be paused then.
+    pub left_out: BTreeSet<GroupId>,
     spill: Spill<S>,
 }
 
@@ -61,9 +63,16 @@ impl<S: Scratch> Export<S> {
 /// to `scratch`. If several groups are being written, their writes pause for a moment.
 ///
 /// # Errors
-/// If a group does not answer, or is written faster than this client can read.
+/// If a group that has partitions does not answer, or is written faster than this client can read.
 pub async fn export<S: Scratch>(client: &Client, prefix: &[u8], scratch: S) -> Result<Export<S>, FeedError> {
     let mut merge = Merge::begin(client, prefix, &Start::Now, Purpose::Export).await?;
+    let left_out = merge.silent().clone();
+    // Only its coordinator knows whether such a transaction has committed, and its keys may have been moved since.
+    if !left_out.is_empty()
+        && let Some(id) = prepared(&merge).await?.into_iter().find(|id| left_out.contains(&id.coordinator))
+    {
+        return Err(FeedError::Silent(id.coordinator));
+    }
     let groups = merge.slots().into_keys().map(|group| (group, GroupCopy::default())).collect();
     let mut copy = StoreCopy { client, prefix, groups, spill: Spill::new(scratch), revision: Slot::NONE };
     while copy.read_pages().await? {
@@ -91,6 +100,7 @@ pub async fn export<S: Scratch>(client: &Client, prefix: &[u8], scratch: S) -> R
                 revision: copy.revision_max(&slots),
                 slots,
                 is_one_moment,
+                left_out,
                 spill: copy.spill,
             });
         }

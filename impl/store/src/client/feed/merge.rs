@@ -39,6 +39,8 @@ pub(super) struct Merge {
     feeds: BTreeMap<GroupId, GroupFeed>,
     /// The groups that the directory has removed, as far as its feed was read. Their feeds stay until they are read to the end.
     retired: BTreeSet<GroupId>,
+    /// The groups that had no partitions and did not answer at the start. They are not followed, as if they were removed.
+    silent: BTreeSet<GroupId>,
     split: BTreeMap<TransactionId, Split>,
     /// For a group whose next slot brings partitions, and their old group: how far that one's log went when the slot was known.
     sources: BTreeMap<(GroupId, GroupId), Slot>,
@@ -53,19 +55,20 @@ impl Merge {
         start: &Start,
         purpose: Purpose,
     ) -> Result<Self, FeedError> {
-        let Position { slots, removed } = start.resolve(client).await?;
+        let Position { slots, removed, silent } = start.resolve(client, purpose == Purpose::Export).await?;
         let mut merge = Self {
             client: client.clone(),
             prefix: prefix.to_vec(),
             purpose,
             feeds: BTreeMap::new(),
             retired: BTreeSet::new(),
+            silent,
             split: BTreeMap::new(),
             sources: BTreeMap::new(),
             writes: 0,
         };
         slots.into_iter().for_each(|(group, slot)| merge.add(group, slot));
-        merge.retired = removed;
+        merge.retired = &removed | &merge.silent;
         Ok(merge)
     }
 
@@ -80,6 +83,10 @@ impl Merge {
 
     pub(super) fn client(&self) -> &Client {
         &self.client
+    }
+
+    pub(super) fn silent(&self) -> &BTreeSet<GroupId> {
+        &self.silent
     }
 
     pub(super) fn writes(&self) -> u64 {
@@ -199,6 +206,11 @@ impl Merge {
                 break;
             }
             group = source;
+        }
+        let others =
+            self.head(group).and_then(|it| it.commit.as_ref()).filter(|it| it.moves).map(|it| &it.others);
+        if let Some(&silent) = others.and_then(|others| others.intersection(&self.silent).next()) {
+            return Err(FeedError::Silent(silent));
         }
         Ok(self.take(group))
     }

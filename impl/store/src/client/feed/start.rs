@@ -5,13 +5,13 @@ use std::fmt::{self, Display, Formatter};
 use std::str::FromStr;
 
 use spec::Slot;
-use spec::shard::{DIRECTORY, GroupId};
+use spec::shard::{DIRECTORY, GroupId, Partition};
 
 use super::error::FeedError;
 use super::group::{FOUNDED, GroupFeed};
 use crate::client::{Client, ClientError};
 use crate::kv::effect::Regroup;
-use crate::kv::{Question, Reply};
+use crate::kv::{Question, Reply, partitions};
 
 /// A slot for each of some groups.
 pub(super) type Slots = BTreeMap<GroupId, Slot>;
@@ -69,13 +69,15 @@ impl FromStr for Start {
 pub(super) struct Position {
     pub(super) slots: Slots,
     pub(super) removed: BTreeSet<GroupId>,
+    /// The groups that are left out, because they have no partitions and do not answer.
+    pub(super) silent: BTreeSet<GroupId>,
 }
 
 impl Start {
     /// Finds out which groups the slots belong to, and checks them.
-    pub(super) async fn resolve(&self, client: &Client) -> Result<Position, FeedError> {
+    pub(super) async fn resolve(&self, client: &Client, may_leave_out: bool) -> Result<Position, FeedError> {
         let (as_of, reply) = ask(&client.in_group(DIRECTORY), &Question::Directory).await?;
-        let Reply::Directory { initial_groups, groups: ever, removed, version, .. } = reply else {
+        let Reply::Directory { initial_groups, groups: ever, moved, removed, version, .. } = reply else {
             return Err(ClientError::Unexpected.into());
         };
         let mut removed: BTreeSet<_> = removed.into_iter().collect();
@@ -83,14 +85,19 @@ impl Start {
         let (first, given) = match self {
             Self::Now => {
                 let others = present.iter().copied().filter(|&group| group != DIRECTORY);
-                let mut slots = Slots::from([(DIRECTORY, as_of)]);
-                for (group, last) in last_slots(client, others).await? {
+                let (mut slots, mut silent) = (Slots::from([(DIRECTORY, as_of)]), BTreeSet::new());
+                let owners = owners(initial_groups, moved);
+                for (group, last) in ask_last_slots(client, others).await {
                     match last {
-                        Last::Chosen(slot) => _ = slots.insert(group, slot),
-                        Last::Removed(_) => _ = removed.insert(group),
+                        Ok(Last::Chosen(slot)) => _ = slots.insert(group, slot),
+                        Ok(Last::Removed(_)) => _ = removed.insert(group),
+                        Err(ClientError::NoAnswer(_)) if may_leave_out && !owners.contains(&group) => {
+                            silent.insert(group);
+                        }
+                        Err(error) => return Err(error.into()),
                     }
                 }
-                return Ok(Position { slots, removed });
+                return Ok(Position { slots, removed, silent });
             }
             Self::Slots(slots) => (slots.first(), slots.len()),
             Self::Groups(slots) => (slots.get(&DIRECTORY), slots.len()),
@@ -140,12 +147,19 @@ impl Start {
         }
         let least = |group| if group < initial_groups { Slot::NONE } else { FOUNDED };
         let slots = slots.into_iter().map(|(group, first)| (group, before(first).max(least(group))));
-        Ok(Position { slots: slots.collect(), removed })
+        Ok(Position { slots: slots.collect(), removed, silent: BTreeSet::new() })
     }
 
     fn unfit(&self, why: &str) -> FeedError {
         FeedError::Start(format!("{self} {why}"))
     }
+}
+
+/// The groups that have partitions.
+fn owners(initial_groups: u16, moved: Vec<(Partition, GroupId)>) -> BTreeSet<GroupId> {
+    let moved: BTreeMap<_, _> = moved.into_iter().collect();
+    let owner = |partition| moved.get(&partition).copied().unwrap_or(partition % initial_groups.max(1));
+    (0..partitions(initial_groups)).map(owner).collect()
 }
 
 fn before(slot: Slot) -> Slot {
@@ -183,15 +197,22 @@ pub(super) async fn last_slots(
     client: &Client,
     groups: impl IntoIterator<Item = GroupId>,
 ) -> Result<BTreeMap<GroupId, Last>, ClientError> {
+    ask_last_slots(client, groups).await.into_iter().map(|(group, last)| Ok((group, last?))).collect()
+}
+
+async fn ask_last_slots(
+    client: &Client,
+    groups: impl IntoIterator<Item = GroupId>,
+) -> Vec<(GroupId, Result<Last, ClientError>)> {
     let ask = |group| (group, client.in_group(group).read_as_of(Question::Read(Vec::new()).encode()));
-    let mut slots = BTreeMap::new();
+    let mut slots = Vec::new();
     for (group, answer) in groups.into_iter().map(ask).collect::<Vec<_>>() {
         match answer.await {
-            Err(ClientError::Removed(last)) => slots.insert(group, Last::Removed(last)),
-            answer => slots.insert(group, Last::Chosen(answer?.0)),
-        };
+            Err(ClientError::Removed(last)) => slots.push((group, Ok(Last::Removed(last)))),
+            answer => slots.push((group, answer.map(|(last, _)| Last::Chosen(last)))),
+        }
     }
-    Ok(slots)
+    slots
 }
 
 /// Asks a group's leader. Returns the reply, and the slot that it reflects.
