@@ -53,7 +53,7 @@ fn each_format_has_its_bytes() {
         versioned(1, &[&[2], records]),
         versioned(2, &[&[2], records, sharing]),
         versioned(3, &[&[3], records, pending, sharing, retired]),
-        versioned(4, &[&[3], records, pending, sharing, retired, &[0xE8, 7, 7], &[1, 7, 0]]),
+        versioned(4, &[&[3], records, pending, sharing, retired, &[0xE8, 7, 7], &[1, 7, 0, 0]]),
     ];
     assert_eq!(in_every_format().iter().map(|store| store.snapshot().unwrap()).collect::<Vec<_>>(), expected);
 }
