@@ -9,14 +9,12 @@ use super::step::Step;
 
 /// Target time for moving one batch of partitions, whose keys are blocked meanwhile.
 const MOVE_TIME: Duration = Duration::from_millis(100);
-/// The highest target, well below the second after which a request that waits aborts the move.
-const MOVE_TIME_MAX: Duration = Duration::from_millis(600);
 
 /// How many partitions move at once.
 #[derive(Debug)]
 pub(super) struct Batch {
     pub(super) partitions: usize,
-    /// The shortest time that a single one took.
+    /// The shortest time that a move took since one partition last moved alone.
     least: Option<Duration>,
 }
 
@@ -34,11 +32,8 @@ impl Batch {
     /// Sizes the next batch by the time that one took. On distant servers or slow disks a move's rounds alone exceed the target, and
     /// moving partitions singly would block them no shorter, and take a hundred times as long.
     pub(super) fn adapt(&mut self, moved: usize, took: Duration) {
-        if moved == 1 {
-            self.least = Some(self.least.map_or(took, |least| least.min(took)));
-        }
-        let target =
-            self.least.map_or(MOVE_TIME, |least| (least + least / 2).clamp(MOVE_TIME, MOVE_TIME_MAX));
+        self.least = if moved == 1 { Some(took) } else { self.least.map(|least| least.min(took)) };
+        let target = self.least.map_or(MOVE_TIME, |least| MOVE_TIME.max(least + least / 2));
         if took > target {
             self.shrink();
         } else {
@@ -115,7 +110,8 @@ mod tests {
         assert_eq!(sizes(5, 1), [64, 128].into());
         assert_eq!(sizes(5, 20), [4, 8].into());
         assert_eq!(sizes(300, 1), [128, 256].into());
-        assert_eq!(sizes(5, 700), [1].into());
+        assert_eq!(sizes(900, 4), [64, 128].into());
+        assert_eq!(sizes(5, 700), [1, 2].into());
     }
 
     #[test]

@@ -56,7 +56,7 @@ const DISK_BYTES: u64 = 512 << 20;
 const DISK_COPIES: u64 = 6;
 /// The operator's least pause, and how many of them a long storm has: a group is added after every other.
 const OPERATOR_PAUSE: Duration = Duration::from_secs(3);
-const OPERATOR_PAUSES_MAX: f64 = 100.0;
+const OPERATOR_PAUSES_MAX: f64 = 90.0;
 /// The file with the commands that were run, and what they said.
 const COMMANDS_LOG: &str = "commands.log";
 /// Polling interval for starting and ending faults.

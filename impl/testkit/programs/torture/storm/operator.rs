@@ -18,6 +18,8 @@ use super::report::Commands;
 /// The percentage of commands that are interrupted, and the time within which that happens.
 const INTERRUPTED: u64 = 30;
 const INTERRUPTED_WITHIN_MS: u64 = 1_500;
+/// One group in so many is removed before it has had keys.
+const ROUNDS_PER_EMPTY_GROUP: u64 = 8;
 
 pub(super) struct Operator<'a> {
     pub(super) program: &'a Program<'a>,
@@ -49,6 +51,10 @@ impl Operator<'_> {
                 return Err(format!("the groups are {after:?}, and `groups add` said: {}", added.said).into());
             }
             self.counts.added += 1;
+            if self.counts.added % ROUNDS_PER_EMPTY_GROUP == 1 {
+                new.into_iter().try_for_each(|group| self.remove(&store, group))?;
+                continue;
+            }
             while self.clients.rest(Duration::ZERO) && !self.command(&store, &["spread"])?.succeeded() {}
             self.program.start("transfer", &[], Stdio::null())?.wait(|| false)?;
             let old: Vec<_> = before.into_iter().filter(|&group| group != DIRECTORY).collect();

@@ -44,6 +44,9 @@ pub(super) fn run(
         });
         read.map_err(|_| "the watch's reader panicked")?.map_err(|error| format!("in a watch: {error}"))?;
         let said = ended?.said;
+        if from.is_some() && said.contains("no answer") && !said.contains("watching from") {
+            continue; // It has not begun, so the place to resume is still good.
+        }
         from = said.split_once("Resume with --from ").map(|(_, from)| from.trim().to_owned());
         if from.is_none() {
             mirror.values.clear();
