@@ -24,6 +24,7 @@ mod reductions;
 mod refinement;
 mod releases;
 mod saved;
+mod shards;
 mod simulate;
 mod table;
 mod tlc;

@@ -21,7 +21,7 @@ use crate::probes::scope;
 const DRIFT: &str = "lease={lease_term=4, grant_term=6, slow=2, fast=3}";
 
 /// Small scopes with every feature. All candidates are named, so that none is fixed.
-fn small_scopes() -> Vec<Scope> {
+pub(crate) fn small_scopes() -> Vec<Scope> {
     let bounds = [
         "servers=3; views=2; candidates=2; updates=2; begun=false".into(),
         "views=2; slots=2; updates=2; part_votes=1; retries=1; compactions=1".into(),
@@ -37,10 +37,10 @@ fn small_scopes() -> Vec<Scope> {
 }
 
 /// A ghost and the states of the servers.
-type Servers = (GhostRef, Vec<NodeRef>);
+pub(crate) type Servers = (GhostRef, Vec<NodeRef>);
 
 /// Shows every transition of the plain search to `visit`, and returns every state.
-fn plain(system: &System, mut visit: impl FnMut(&State, Action, &State)) -> HashSet<Servers> {
+pub(crate) fn plain(system: &System, mut visit: impl FnMut(&State, Action, &State)) -> HashSet<Servers> {
     let (mut memory, mut queue) = (Memory::default(), VecDeque::from([system.initial_state()]));
     let mut reached: HashSet<State> = queue.iter().copied().collect();
     while let Some(state) = queue.pop_front() {

@@ -14,7 +14,7 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use crate::scope::{Reductions, Scope};
-use crate::search::engine::{End, Limits};
+use crate::search::engine::{End, Found, Limits};
 use crate::state::State;
 use crate::system::properties::{PROPERTIES, REFINEMENT, can_fail};
 use crate::system::refinement::{Guard, Refused};
@@ -57,6 +57,18 @@ impl Request {
             all: false,
             only: None,
             without: None,
+        }
+    }
+
+    /// The system of the scope at this index, with the properties that are to be checked.
+    pub fn system(&self, index: usize) -> System {
+        let scope = &self.scopes[index];
+        let system = System::without_guard(scope, self.variant, self.reductions, self.without);
+        match (self.only, self.variant.falls()) {
+            (Some(property), _) => system.only(property),
+            (None, Some(property)) if self.all => system.until(property),
+            (None, Some(property)) => system.only(property),
+            (None, None) => system,
         }
     }
 
@@ -280,15 +292,7 @@ pub fn explore(request: &Request, index: usize, progress: &Progress) -> Outcome 
 
 /// Like `explore`, by this method.
 pub fn explore_by(method: Method, request: &Request, index: usize, progress: &Progress) -> Outcome {
-    let scope = &request.scopes[index];
-    let system = System::without_guard(scope, request.variant, request.reductions, request.without);
-    let system = match (request.only, request.variant.falls()) {
-        (Some(property), _) => system.only(property),
-        (None, Some(property)) if request.all => system.until(property),
-        (None, Some(property)) => system.only(property),
-        (None, None) => system,
-    };
-    search(method, &Arc::new(system), request, index, progress)
+    search(method, &Arc::new(request.system(index)), request, index, progress)
 }
 
 fn search(
@@ -299,7 +303,6 @@ fn search(
     progress: &Progress,
 ) -> Outcome {
     let started = Instant::now();
-    let wanted = system.looked_for();
     let limits = Limits {
         threads: request.workers,
         memory_bytes: request.memory_bytes.map(|bytes| bytes / request.side_by_side()),
@@ -315,6 +318,12 @@ fn search(
             reduced::search(system, &limits, reduced::Options { first, ..Default::default() }, counters)
         }
     };
+    outcome(system, found, &limits, started)
+}
+
+/// The outcome of a search of `system` within these limits, which began at `started`.
+pub fn outcome(system: &Arc<System>, found: Found<System>, limits: &Limits<'_>, started: Instant) -> Outcome {
+    let wanted = system.looked_for();
     let incomplete = match found.end {
         End::Interrupted => Some("it was interrupted"),
         End::Memory if limits.memory_bytes.is_none() => {

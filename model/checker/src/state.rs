@@ -27,7 +27,7 @@ use crate::variants::rules::Watched;
 pub const NOW: LocalTime = LocalTime(0);
 
 /// A message in flight.
-#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Envelope {
     pub from: ServerId,
     /// The sender's incarnation: which of its disks it had.
@@ -50,7 +50,7 @@ pub struct Kept {
 }
 
 /// A message that waits for its sender's disk.
-#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Held {
     pub to: ServerId,
     pub message: Message<Value>,
@@ -161,7 +161,7 @@ pub enum Broken {
 }
 
 /// Ghost state: facts about the run so far that an observer knows and no server does.
-#[derive(Clone, Default, PartialEq, Eq, Hash)]
+#[derive(Clone, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Ghost {
     /// Updates that clients have submitted, as bits.
     pub submitted: u16,
@@ -191,7 +191,7 @@ pub struct Ghost {
 }
 
 /// A slot's value, reduced to what the observer needs. Ordered, for use as a key.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Choice {
     /// A no-op.
     NoOp,

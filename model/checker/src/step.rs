@@ -231,6 +231,16 @@ impl Stepper {
         self.messages.update(messages);
     }
 
+    /// Interns a server that another process computed. `node` is given the reference to its facts.
+    pub(crate) fn import_node(&self, facts: Facts, node: impl FnOnce(FactsRef) -> Node) -> NodeRef {
+        self.nodes.intern_quickly(node(self.facts.intern_quickly(facts)))
+    }
+
+    /// Interns a message that another process computed.
+    pub(crate) fn import_message(&self, message: Envelope) -> MessageRef {
+        self.messages.intern(message)
+    }
+
     /// A server's initial disk contents.
     fn first_disk(&self, me: ServerId) -> Durable<Value> {
         let sessions = (1..=self.scope.sessions())

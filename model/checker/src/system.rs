@@ -2,6 +2,7 @@
 //! one handler call at one server. Messages stay in a set, which models loss, duplication and reordering.
 
 pub mod branch_coverage;
+pub mod findings;
 pub mod liveness;
 pub mod memory;
 pub mod observer;
@@ -200,6 +201,11 @@ impl System {
     /// The observer, which decides what is chosen.
     pub fn observer(&self) -> &Observer {
         &self.observer
+    }
+
+    /// What computes and interns the states of servers.
+    pub(crate) fn stepper(&self) -> &Stepper {
+        &self.stepper
     }
 
     /// The machine that judges the steps.
@@ -452,9 +458,14 @@ impl System {
     pub(crate) fn is_within(&self, local: &Local) -> bool {
         let overflows = !local.outside && local.sent.iter().any(|message| message.0.index >= MESSAGES_MAX);
         if overflows {
-            self.overflow.store(true, Ordering::Relaxed);
+            self.note_overflow();
         }
         !local.outside && !overflows
+    }
+
+    /// Notes that a state was left out, because it cannot hold one of its messages.
+    pub(crate) fn note_overflow(&self) {
+        self.overflow.store(true, Ordering::Relaxed);
     }
 
     /// The single next-state function. Returns `None` if the action leaves the scope or changes nothing. `memory` is the

@@ -14,6 +14,8 @@ pub mod table;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::Instant;
 
+use serde::{Deserialize, Serialize};
+
 use level::{CHUNK, Chunk, Filling, Level, Link, Links};
 use table::Table;
 
@@ -68,7 +70,7 @@ pub struct Limits<'a> {
 
 impl Limits<'_> {
     /// The limit that ends a search which now takes so many bytes, if any.
-    pub(super) fn reached(&self, bytes: usize) -> Option<End> {
+    pub fn reached(&self, bytes: usize) -> Option<End> {
         if self.stop.load(Ordering::Relaxed) {
             return Some(End::Interrupted);
         }
@@ -89,7 +91,7 @@ pub struct Progress {
 }
 
 /// Why a search ended.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum End {
     /// Every reachable state was expanded.
     Exhausted,

@@ -9,7 +9,8 @@
 //! - **Fixed candidates** ([`candidates`]): of interchangeable servers, only the first few stand for election.
 //!
 //! Each thread (`worker.rs`) takes work from `agenda.rs`, computes successors (`expand.rs`) from its tables of local transitions
-//! (`rows.rs`), and checks the properties (`inspect.rs`). `trace.rs` turns a violation into a run.
+//! (`rows.rs`), and checks the properties (`inspect.rs`). `trace.rs` turns a violation into a run. A search on several processes
+//! has a [`shard`] in place of each thread and the agenda.
 
 mod agenda;
 mod antichain;
@@ -19,20 +20,22 @@ mod inspect;
 mod messages;
 mod rows;
 mod sets;
+pub mod shard;
 mod trace;
 mod worker;
 
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Mutex, OnceLock};
 
-use crate::search::engine::{self, End, Found, Limits, Progress};
+use crate::search::engine::{self, End, Found, Limits, Path, Progress};
 use crate::search::shorten;
 use crate::state::{GhostRef, NodeRef};
 use crate::system::{Action, System};
 use agenda::{Agenda, Pending};
 use expand::Expander;
 use inspect::Violation;
-use sets::{Sets, StateSet};
+use sets::{Sets, StateSet, fingerprint};
+use trace::Chain;
 use worker::Worker;
 
 /// Is shown a state set: its ghost, and the states of each server.
@@ -59,6 +62,9 @@ impl Default for Options<'_> {
 
 /// The memory for the plain search of a scope whose states seem to have no end, unless there is another limit.
 const UNBOUNDED_BYTES_MAX: usize = 256 << 20;
+
+/// A chain of so many state sets is taken for one without end. Those of the table have fewer than fifty.
+const DEPTH_MAX: usize = 400;
 
 /// The parent of the first state set.
 const NO_PARENT: u32 = u32::MAX;
@@ -111,18 +117,9 @@ pub fn search(
         worker.run();
     });
     let traced = search.traced(&mut worker.expander, start);
-    let plain = Limits { threads: 1, memory_bytes: Some(options.plain_bytes_max), ..*limits };
-    let (violated, mut broken) = (traced.len(), shorten::runs(system, traced, &plain));
-    let mut end = search.end.get().copied().unwrap_or(End::Exhausted);
-    if violated > 0 && broken.is_empty() {
-        end = End::Broken;
-    } else if violated == 0 && search.unbounded.load(Ordering::Relaxed) {
-        // Wrong handlers can have endless runs. A breadth-first search still gets to a violation that lies beside them.
-        let limits =
-            Limits { memory_bytes: Some(limits.memory_bytes.unwrap_or(UNBOUNDED_BYTES_MAX)), ..plain };
-        let found = engine::search_until(system, &limits, options.first, &Progress::default());
-        (end, broken) = (if found.end == End::Broken { End::Broken } else { end }, found.broken);
-    }
+    let end = search.end.get().copied().unwrap_or(End::Exhausted);
+    let unbounded = search.unbounded.load(Ordering::Relaxed);
+    let (end, broken) = conclude(system, limits, options, (end, unbounded), traced);
     Found {
         end,
         transitions: progress.transitions.load(Ordering::Relaxed),
@@ -131,6 +128,28 @@ pub fn search(
         peak_bytes: search.peak_bytes.load(Ordering::Relaxed),
         broken,
     }
+}
+
+/// How a search has ended, and a short run for each property that it saw violated. `traced` has the actions that led there.
+fn conclude(
+    system: &System,
+    limits: &Limits<'_>,
+    options: Options<'_>,
+    (mut end, unbounded): (End, bool),
+    traced: Vec<(u32, Vec<Action>)>,
+) -> (End, Vec<(u32, Path<System>)>) {
+    let plain = Limits { threads: 1, memory_bytes: Some(options.plain_bytes_max), ..*limits };
+    let (violated, mut broken) = (traced.len(), shorten::runs(system, traced, &plain));
+    if violated > 0 && broken.is_empty() {
+        end = End::Broken;
+    } else if violated == 0 && unbounded {
+        // Wrong handlers can have endless runs. A breadth-first search still gets to a violation that lies beside them.
+        let limits =
+            Limits { memory_bytes: Some(limits.memory_bytes.unwrap_or(UNBOUNDED_BYTES_MAX)), ..plain };
+        let found = engine::search_until(system, &limits, options.first, &Progress::default());
+        (end, broken) = (if found.end == End::Broken { End::Broken } else { end }, found.broken);
+    }
+    (end, broken)
 }
 
 /// How an expanded state set was reached.
@@ -198,7 +217,8 @@ impl Search<'_> {
             let links = std::iter::successors(Some(&self.links[*link as usize]), parent);
             let mut chain: Vec<_> = links.map(|link| link.fingerprint).collect();
             chain.reverse();
-            let actions = trace::actions(expander, start, &chain[1..], violation);
+            let chain = Chain { first: start, others: &chain[1..], fingerprint: |_, set| fingerprint(set) };
+            let actions = trace::actions(expander, &chain, violation);
             let bits = (0..u64::BITS).filter(|bit| violation.properties & (1 << bit) != 0);
             traced.extend(bits.map(|bit| (bit, actions.clone())));
         }

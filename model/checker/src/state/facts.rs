@@ -1,12 +1,13 @@
 //! Per-server input to the properties. It has few distinct values, and a search evaluates each combination once.
 
+use serde::{Deserialize, Serialize};
 use spec::{History, Incarnation, Slot};
 
 use crate::scope::Value;
 use crate::state::{Choice, Kept};
 
 /// The part of a server's state that properties depend on.
-#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Facts {
     /// The values that it considers committed.
     pub committed: Vec<(Slot, Choice)>,

@@ -41,6 +41,16 @@ pub fn content_hash(value: &impl Hash) -> u64 {
     hasher.finish()
 }
 
+/// A hash of 128 bits. Two words, because a `u128` would pad the entries of a table.
+pub(crate) type Wide = [u64; 2];
+
+/// A hash that stands for one of as many values as there are global states. The chance that two of 10^12 coincide is 10^-15.
+#[inline]
+pub(crate) fn wide_hash(value: &impl Hash) -> Wide {
+    let half = |seed| foldhash::quality::FixedState::with_seed(seed).hash_one(value);
+    [half(0x243f_6a88_85a3_08d3), half(0xa409_3822_299f_31d0)]
+}
+
 /// Feeds the standard hasher all bytes at once; feeding it number by number is several times slower.
 struct Buffered(Vec<u8>);
 

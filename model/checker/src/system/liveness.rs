@@ -17,15 +17,13 @@
 mod network;
 
 use std::collections::{BTreeMap, VecDeque};
-use std::hash::{BuildHasher, Hash, Hasher};
 use std::sync::{Mutex, RwLock};
 
-use foldhash::quality::FixedState;
 use foldhash::{HashMap, HashSet};
 use spec::{Message, Role, ServerId, Slot, Span, Timer};
 
 use crate::scope::{SERVERS_MAX, Scope, Value};
-use crate::state::intern::{Interner, Memo};
+use crate::state::intern::{Interner, Memo, Wide, wide_hash};
 use crate::state::{Choice, MessageRef, NodeRef};
 use crate::step::{Input, Local, Stepper, timer_bit};
 use crate::variants::Variant;
@@ -155,7 +153,7 @@ pub struct Liveness {
     ends: Mutex<HashSet<&'static [End]>>,
     histories: Interner<Settled>,
     /// Schedules from different states soon run into each other. These are the moments that they passed, by their hashes.
-    successes: [RwLock<HashMap<u64, Success>>; 16],
+    successes: [RwLock<HashMap<Wide, Success>>; 16],
 }
 
 impl Liveness {
@@ -244,8 +242,8 @@ impl Liveness {
         run.story.unwrap_or_default()
     }
 
-    fn successes(&self, moment: u64) -> &RwLock<HashMap<u64, Success>> {
-        &self.successes[usize::from(moment.to_le_bytes()[0]) % self.successes.len()]
+    fn successes(&self, moment: Wide) -> &RwLock<HashMap<Wide, Success>> {
+        &self.successes[usize::from(moment[0].to_le_bytes()[0]) % self.successes.len()]
     }
 
     fn kept(&self, new: Vec<End>) -> &'static [End] {
@@ -344,16 +342,15 @@ impl<'a> Run<'a> {
     }
 
     /// A hash of all that decides how the schedule goes on, while no message is in flight.
-    fn moment(&self) -> u64 {
-        let mut hasher = FixedState::default().build_hasher();
-        self.network.hash(&mut hasher);
+    fn moment(&self) -> Wide {
+        let mut servers = [None; SERVERS_MAX];
         for (at, (server, timers)) in self.servers.iter().zip(&self.timers).enumerate() {
             if self.network != Network::Gone(id(at)) {
-                server.hash(&mut hasher);
-                timers.iter().for_each(|due| hasher.write_i64(due.map_or(i64::MIN, |due| due - self.now)));
+                servers[at] =
+                    Some((server.0.index, timers.map(|due| due.map_or(i64::MIN, |due| due - self.now))));
             }
         }
-        hasher.finish()
+        wide_hash(&(self.network, servers))
     }
 
     /// Checks that servers which have settled serve a new request, and returns what they had settled on. The time that this

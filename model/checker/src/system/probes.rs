@@ -96,6 +96,12 @@ impl Reached {
         }
     }
 
+    /// Notes a probe that another process has reached.
+    pub(crate) fn add(&self, name: &str) {
+        let place = wide_mask(&[name]).trailing_zeros() as usize;
+        self.reached[place / 64].fetch_or(1 << (place % 64), Ordering::Relaxed);
+    }
+
     /// Each wanted probe, and whether it was reached.
     pub(crate) fn list(&self) -> Vec<(&'static str, bool)> {
         let of_half = |half: usize| {

@@ -3,6 +3,7 @@
 
 use std::cell::RefCell;
 
+use serde::{Deserialize, Serialize};
 use spec::rules::{Admission, Choice, Departure, Promises};
 use spec::{
     Command, Config, Epoch, Grant, Incarnation, LocalTime, Membership, Paxos, Phase, RecoveryRound, Rules,
@@ -15,8 +16,25 @@ use super::Variant;
 pub type Branch = (&'static str, &'static str);
 
 /// A variant's rules, recording the outcome of each call for [`take_outcomes`].
-#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+#[serde(into = "Option<usize>", try_from = "Option<usize>")]
 pub struct Watched(pub Variant);
+
+/// The variant's row in the table. A bare [`Variant`] is always read back as the correct rules, which a search must not do.
+impl From<Watched> for Option<usize> {
+    fn from(Watched(variant): Watched) -> Self {
+        super::all().position(|description| description.variant == variant)
+    }
+}
+
+impl TryFrom<Option<usize>> for Watched {
+    type Error = &'static str;
+
+    fn try_from(row: Option<usize>) -> Result<Self, Self::Error> {
+        let Some(row) = row else { return Ok(Self(Variant::Correct)) };
+        super::all().nth(row).map(|description| Self(description.variant)).ok_or("there is no such variant")
+    }
+}
 
 thread_local! {
     /// The outcomes since they were last taken.

@@ -7,15 +7,19 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Condvar, Mutex, MutexGuard};
 
+use foldhash::HashMap;
+
 use super::antichain::Antichain;
-use super::sets::StateSet;
+use super::expand::Expander;
+use super::sets::{StateSet, fingerprint};
+use crate::scope::SERVERS_MAX;
 use crate::state::{Ghost, NodeRef, Spent};
 
 /// A part's rank, and a hash of its ghost and classes.
 pub(super) type PartId = (u64, u64);
 
 /// How far a run has come. This only orders the work: a wrong rank costs time, and changes no result.
-pub(super) fn rank(ghost: &Ghost, servers: &[NodeRef]) -> u64 {
+fn rank(ghost: &Ghost, servers: &[NodeRef]) -> u64 {
     // A quorum's votes are dropped when they choose a value, and some when a disk is lost, so these events weigh more.
     const CHOSEN: usize = 16;
     const WIPED: u64 = 64;
@@ -30,6 +34,24 @@ pub(super) fn rank(ghost: &Ghost, servers: &[NodeRef]) -> u64 {
     let asked = ghost.submitted.count_ones()
         + [ghost.reads, ghost.retries, ghost.resigns].map(u32::from).iter().sum::<u32>();
     servers.iter().map(server).sum::<u64>() + decided as u64 + u64::from(asked) + ghost.visible.0
+}
+
+/// The rank and hash of each part, by its ghost and classes.
+#[derive(Default)]
+pub(super) struct PartIds(HashMap<(usize, [u64; SERVERS_MAX]), PartId>);
+
+impl PartIds {
+    /// The part of a set that is reached from one of rank `least`. Ranks never fall, so the search ends even if [`rank`] does.
+    pub(super) fn of(&mut self, expander: &mut Expander<'_>, set: &StateSet, least: u64) -> PartId {
+        let nodes = expander.example(set);
+        let classes = nodes.map(|node| expander.class(node));
+        let servers = &nodes[..expander.closures.len()];
+        let (rank, hash) = *self
+            .0
+            .entry((set.ghost.0.index, classes))
+            .or_insert_with(|| (rank(&set.ghost, servers), fingerprint(&(set.ghost, classes))));
+        (rank.max(least), hash)
+    }
 }
 
 /// A state set that was reached and not yet looked at.

@@ -85,6 +85,10 @@ impl Antichain {
         }
     }
 
+    pub(super) fn sets(&self) -> impl Iterator<Item = StateSet> {
+        self.members.iter().map(|member| member.set)
+    }
+
     pub(super) fn len(&self) -> usize {
         self.members.len()
     }
@@ -102,6 +106,7 @@ impl Member {
             missing |= small.signatures[place] & !self.signatures[place];
         }
         missing == 0
+            && small.set.ghost == self.set.ghost
             && small.set.messages.is_subset(&self.set.messages)
             && (0..SERVERS_MAX).all(|place| sets.is_subset(small.set.servers[place], self.set.servers[place]))
     }

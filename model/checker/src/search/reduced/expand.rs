@@ -68,6 +68,10 @@ impl<'a> Expander<'a> {
         &self.closer.rows
     }
 
+    pub(super) fn rows_mut(&mut self) -> &mut Rows<'a> {
+        &mut self.closer.rows
+    }
+
     pub(super) fn class(&mut self, node: NodeRef) -> u64 {
         self.closer.rows.row(node).class
     }

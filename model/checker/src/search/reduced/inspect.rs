@@ -11,8 +11,9 @@ use spec::ServerId;
 use super::closure::Step;
 use super::expand::Expander;
 use super::rows::Rows;
-use super::sets::{Aspect, LocalSet, Projection, StateSet, each_combination, fingerprint};
+use super::sets::{Aspect, LocalSet, Projection, StateSet, each_combination};
 use crate::scope::SERVERS_MAX;
+use crate::state::intern::{Wide, wide_hash};
 use crate::state::{GhostRef, MessageSet, NodeRef, Peer, State};
 use crate::system::properties::{REFINEMENT, place};
 use crate::system::tick::Tick;
@@ -28,13 +29,13 @@ pub(super) struct Violation {
 }
 
 /// The memory of what was checked is emptied at this size. Checking something again changes no result.
-const CHECKED_MAX: usize = 1 << 22;
+const CHECKED_MAX: usize = 1 << 21;
 
 /// One thread's record of what it has checked.
 #[derive(Default)]
 pub(super) struct Inspector {
     /// Hashes of the projections and combinations that were evaluated.
-    checked: HashSet<u64>,
+    checked: HashSet<Wide>,
     /// Whether the verdict on a step depends on other servers or the network, by the ghost and the step's address.
     reads_others: HashMap<(usize, usize), bool>,
     /// What was found and not yet collected.
@@ -70,7 +71,7 @@ impl Inspector {
         let facts = locals().map(LocalSet::facts);
         self.each_new(
             facts,
-            fingerprint(&(0, set.ghost)),
+            wide_hash(&(0, set.ghost.0.index)),
             example,
             |state| system.broken_by_facts(state),
             None,
@@ -78,7 +79,7 @@ impl Inspector {
         if let Some(liveness) = system.liveness.as_ref().filter(|_| system.checks_recovery()) {
             let restarted =
                 locals().map(|local| local.projection(Aspect::Recovery, |node| liveness.summary(node)));
-            let chosen = fingerprint(&(1, &set.ghost.chosen));
+            let chosen = wide_hash(&(1, &set.ghost.chosen));
             self.each_new(restarted, chosen, example, |state| system.broken_by_more(state), None);
         }
     }
@@ -116,10 +117,10 @@ impl Inspector {
                 return;
             }
         }
-        let own = Projection { examples: Box::new([(0, before.nodes[me])]), hash: 0 };
+        let own = Projection { examples: Box::new([(0, before.nodes[me])]), hash: [0; 2] };
         let peers =
             rows.servers().map(|(at, _)| if at == me { &own } else { rows.sets[set.servers[at]].peers() });
-        self.each_new(peers, fingerprint(&(2, set.ghost, address, guarded)), &before, judge, action);
+        self.each_new(peers, wide_hash(&(2, set.ghost.0.index, address, guarded)), &before, judge, action);
     }
 
     /// Refinement, of ticks.
@@ -144,12 +145,14 @@ impl Inspector {
     fn each_new<'p>(
         &mut self,
         projections: impl Iterator<Item = &'p Projection> + Clone,
-        seed: u64,
+        seed: Wide,
         example: &State,
         violated: impl Fn(&State) -> u64,
         action: Option<Action>,
     ) {
-        let whole = projections.clone().fold(!seed, |hash, projection| fingerprint(&(hash, projection.hash)));
+        let whole = projections
+            .clone()
+            .fold(seed.map(|half| !half), |hash, projection| wide_hash(&(hash, projection.hash)));
         if !self.checked.insert(whole) {
             return;
         }

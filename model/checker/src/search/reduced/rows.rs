@@ -4,8 +4,9 @@ use foldhash::HashMap;
 use spec::{Message, ServerId};
 
 use super::messages::{Messages, Verdicts};
-use super::sets::{SetId, Sets, fingerprint};
+use super::sets::{SetId, Sets, StateSet, fingerprint};
 use crate::scope::SERVERS_MAX;
+use crate::state::intern::Wide;
 use crate::state::{MESSAGES_MAX, MessageRef, NodeRef, Spent};
 use crate::step::Input;
 use crate::system::observer::Judged;
@@ -75,7 +76,7 @@ pub(super) struct Rows<'a> {
     of_nodes: Vec<Option<Box<Asked>>>,
     of_sets: HashMap<SetId, Box<Asked>>,
     /// The sets that this thread has met, by their hashes.
-    known: HashMap<u64, SetId>,
+    known: HashMap<Wide, SetId>,
 }
 
 /// The caches of sets are emptied at this size. They fill again with what the search is working on.
@@ -170,11 +171,18 @@ impl<'a> Rows<'a> {
 
     /// The set of these states, which are all different.
     pub(super) fn intern(&mut self, nodes: impl Iterator<Item = NodeRef> + Clone) -> SetId {
-        let hash = nodes.clone().fold(0_u64, |sum, node| sum.wrapping_add(node.0.hash));
+        let hash = Sets::hash(nodes.clone());
         if self.known.len() > CACHED_SETS_MAX {
             self.known.clear();
         }
         *self.known.entry(hash).or_insert_with(|| self.sets.intern(hash, nodes))
+    }
+
+    /// A fingerprint that is the same in every process, whatever its indices. The set's messages must be [known](Self::learn).
+    pub(super) fn content_fingerprint(&self, set: &StateSet) -> u64 {
+        let messages =
+            set.messages.indices().fold(0_u64, |sum, at| sum.wrapping_add(self.messages[at].0.hash));
+        fingerprint(&(set.servers.map(|id| self.sets[id].hash), set.ghost, messages))
     }
 
     /// What these servers say of all known messages, in every one of their states.

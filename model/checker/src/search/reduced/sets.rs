@@ -9,6 +9,7 @@ use foldhash::quality::FixedState;
 
 use super::messages::Messages;
 use crate::scope::SERVERS_MAX;
+use crate::state::intern::{Wide, wide_hash};
 use crate::state::{GhostRef, NodeRef, Peer};
 
 /// Every global state with this ghost and these messages in which each server is in one of its local states.
@@ -18,6 +19,13 @@ pub(super) struct StateSet {
     pub(super) servers: [SetId; SERVERS_MAX],
     pub(super) ghost: GhostRef,
     pub(super) messages: Messages,
+}
+
+impl StateSet {
+    /// Its numbers of messages and of local states. A set can only be covered by one that is no smaller.
+    pub(super) fn size(&self, sets: &Sets, servers: usize) -> (u32, usize) {
+        (self.messages.len(), self.servers[..servers].iter().map(|&id| sets[id].nodes.len()).sum())
+    }
 }
 
 /// A hash that stands for a value, barring collisions. It is the same in every run.
@@ -30,8 +38,10 @@ pub(super) type SetId = u32;
 
 /// Some states of one server.
 pub(super) struct LocalSet {
-    /// The states, by rising index.
+    /// The states, in the order of their [`Sets`].
     pub(super) nodes: Box<[NodeRef]>,
+    /// The same in every process.
+    pub(super) hash: u64,
     /// A bit for each state, so that most sets are told from a superset at a glance.
     pub(super) signature: u64,
     projections: [OnceLock<Projection>; 3],
@@ -53,7 +63,7 @@ pub(super) struct Projection {
     /// One state for each value of the aspect, with the hash of that value.
     pub(super) examples: Box<[(u64, NodeRef)]>,
     /// Identifies the set of values.
-    pub(super) hash: u64,
+    pub(super) hash: Wide,
 }
 
 impl LocalSet {
@@ -79,7 +89,7 @@ impl LocalSet {
             let mut examples: Vec<_> = self.nodes.iter().map(|&node| (value(node), node)).collect();
             examples.sort_by_key(|&(hash, _)| hash);
             examples.dedup_by_key(|&mut (hash, _)| hash);
-            let hash = examples.iter().fold(0, |all, (hash, _)| fingerprint(&(all, hash)));
+            let hash = examples.iter().fold([0; 2], |all, (hash, _)| wide_hash(&(all, hash)));
             Projection { examples: examples.into(), hash }
         })
     }
@@ -89,20 +99,36 @@ impl LocalSet {
 #[derive(Default)]
 pub(super) struct Sets {
     all: boxcar::Vec<LocalSet>,
-    by_hash: [Mutex<HashMap<u64, SetId>>; 16],
+    by_hash: [Mutex<HashMap<Wide, SetId>>; 16],
     nodes: AtomicUsize,
+    by_content: bool,
 }
 
 impl Sets {
-    /// The set of these states, which are all different.
-    pub(super) fn intern(&self, hash: u64, nodes: impl Iterator<Item = NodeRef>) -> SetId {
-        let shard = &self.by_hash[usize::from(hash.to_le_bytes()[0]) % self.by_hash.len()];
+    /// Sets whose states are ordered by their content, and not by when they were first seen. Which state of a silent cycle counts as
+    /// its root depends on that order, so only then do all processes compute the same successors.
+    pub(super) fn ordered_by_content() -> Self {
+        Self { by_content: true, ..Self::default() }
+    }
+
+    /// The hash of a set of these states, in any order.
+    #[inline]
+    pub(super) fn hash(nodes: impl Iterator<Item = NodeRef>) -> Wide {
+        nodes.fold([0; 2], |[contents, indices]: Wide, node| {
+            [contents.wrapping_add(node.0.hash), indices.wrapping_add(fingerprint(&node.0.index))]
+        })
+    }
+
+    /// The set of these states, which are all different and have this [hash](Self::hash).
+    pub(super) fn intern(&self, hash: Wide, nodes: impl Iterator<Item = NodeRef>) -> SetId {
+        let shard = &self.by_hash[usize::from(hash[0].to_le_bytes()[0]) % self.by_hash.len()];
         *shard.lock().expect("no panics while held").entry(hash).or_insert_with(|| {
             let mut nodes: Box<[NodeRef]> = nodes.collect();
-            nodes.sort_unstable_by_key(|node| node.0.index);
+            nodes.sort_unstable_by_key(|node| (self.by_content.then_some(node.0.hash), node.0.index));
             self.nodes.fetch_add(nodes.len(), Ordering::Relaxed);
             let signature = nodes.iter().fold(0, |bits, node| bits | 1 << (node.0.hash % 64));
-            let id = self.all.push(LocalSet { nodes, signature, projections: Default::default() });
+            let id =
+                self.all.push(LocalSet { nodes, hash: hash[0], signature, projections: Default::default() });
             SetId::try_from(id).expect("there are fewer than 2^32 sets")
         })
     }
@@ -131,13 +157,13 @@ impl std::ops::Index<SetId> for Sets {
 /// Calls `visit` with each way to choose one example of each projection, and with a hash of the choice and of `seed`.
 pub(super) fn each_combination(
     choices: &[&[(u64, NodeRef)]],
-    seed: u64,
+    seed: Wide,
     nodes: &mut [NodeRef],
-    visit: &mut impl FnMut(u64, &[NodeRef]),
+    visit: &mut impl FnMut(Wide, &[NodeRef]),
 ) {
     let Some((last, others)) = choices.split_last() else { return visit(seed, nodes) };
     for &(hash, node) in *last {
         nodes[others.len()] = node;
-        each_combination(others, fingerprint(&(seed, hash)), nodes, visit);
+        each_combination(others, wide_hash(&(seed, hash)), nodes, visit);
     }
 }

@@ -7,7 +7,8 @@ use spec::ServerId;
 use super::closure::Closure;
 use super::expand::{Expander, Move};
 use super::inspect::Violation;
-use super::sets::{StateSet, fingerprint};
+use super::rows::Rows;
+use super::sets::StateSet;
 use crate::state::NodeRef;
 use crate::step::Input;
 use crate::system::Action;
@@ -28,18 +29,44 @@ enum Next {
     End,
 }
 
-/// The actions from `first` to a violation. `chain` has the fingerprint of each state set after the first.
+/// A chain of state sets.
+pub(super) struct Chain<'a> {
+    pub(super) first: StateSet,
+    /// The fingerprint of each further set, before it was saturated.
+    pub(super) others: &'a [u64],
+    pub(super) fingerprint: fn(&Rows<'_>, &StateSet) -> u64,
+}
+
+impl Chain<'_> {
+    /// Its last set, which `expander` has then saturated last. `None` if a set lacks the successor that the chain names.
+    pub(super) fn last(&self, expander: &mut Expander<'_>) -> Option<StateSet> {
+        let mut set = expander.saturate(self.first)?;
+        for &wanted in self.others {
+            let (_, next) = self.successor(expander, &set, wanted)?;
+            set = expander.saturate(next)?;
+        }
+        Some(set)
+    }
+
+    fn successor(
+        &self,
+        expander: &mut Expander<'_>,
+        set: &StateSet,
+        wanted: u64,
+    ) -> Option<(Move, StateSet)> {
+        let mut all = Vec::new();
+        expander.successors(set, &mut |how, next| all.push((how, next)));
+        all.into_iter().rfind(|(_, next)| (self.fingerprint)(expander.rows(), next) == wanted)
+    }
+}
+
+/// The actions that lead along a chain to a violation in its last set.
 ///
 /// Some of them may do nothing in a run of single states, which drops dead messages sooner.
-pub(super) fn actions(
-    expander: &mut Expander<'_>,
-    first: StateSet,
-    chain: &[u64],
-    violation: &Violation,
-) -> Vec<Action> {
+pub(super) fn actions(expander: &mut Expander<'_>, chain: &Chain<'_>, violation: &Violation) -> Vec<Action> {
     let mut nodes = violation.nodes;
     let mut backwards: Vec<Action> = violation.action.into_iter().collect();
-    for Stage { closed, closures, next } in stages(expander, first, chain).iter().rev() {
+    for Stage { closed, closures, next } in stages(expander, chain).iter().rev() {
         match *next {
             Next::Move(Move::Step(place, label)) => {
                 let Closure { nodes: sources, visible, .. } = &closures[place];
@@ -76,21 +103,16 @@ pub(super) fn actions(
 }
 
 /// Repeats the search along one chain, and keeps what it does not.
-fn stages(expander: &mut Expander<'_>, mut set: StateSet, chain: &[u64]) -> Vec<Stage> {
-    let (mut stages, mut chain) = (Vec::new(), chain.iter());
+fn stages(expander: &mut Expander<'_>, chain: &Chain<'_>) -> Vec<Stage> {
+    let (mut stages, mut set, mut others) = (Vec::new(), chain.first, chain.others.iter());
     loop {
         let closed = expander.close(&set);
         let (closures, free) = (expander.closures.clone(), expander.free_messages(&closed));
         let next = if !free.is_empty() {
             set = StateSet { messages: closed.messages.or(&free), ..closed };
             Next::Send
-        } else if let Some(&wanted) = chain.next() {
-            let mut taken = None;
-            expander.successors(&closed, &mut |how, next| {
-                if fingerprint(&next) == wanted {
-                    taken = Some((how, next));
-                }
-            });
+        } else if let Some(&wanted) = others.next() {
+            let taken = chain.successor(expander, &closed, wanted);
             let (how, next) = taken.expect("a state set always has the same successors");
             set = next;
             Next::Move(how)

@@ -5,16 +5,12 @@ use std::sync::atomic::Ordering;
 
 use foldhash::{HashMap, HashSet};
 
-use super::agenda::{Agenda, Part, PartId, Pending, rank};
+use super::agenda::{Agenda, Part, PartId, PartIds, Pending};
 use super::expand::Expander;
 use super::inspect::{Inspector, probe_with_others};
 use super::rows::Rows;
 use super::sets::{StateSet, fingerprint};
-use super::{Link, Search, candidates};
-use crate::scope::SERVERS_MAX;
-
-/// A chain of so many state sets is taken for one without end. Those of the table have fewer than fifty.
-const DEPTH_MAX: usize = 400;
+use super::{DEPTH_MAX, Link, Search, candidates};
 
 /// A thread reports its counts and successors, and looks at the limits, after so many expansions.
 const BATCH: usize = 256;
@@ -27,8 +23,7 @@ pub(super) struct Worker<'a> {
     outgoing: HashMap<PartId, Vec<Pending>>,
     /// The fingerprints of the sets that were met during the work on the present part.
     met: HashSet<u64>,
-    /// The rank and hash of each part, by its ghost and classes.
-    ranks: HashMap<(usize, [u64; SERVERS_MAX]), PartId>,
+    parts: PartIds,
     successors: Vec<StateSet>,
     transitions: usize,
     expanded: usize,
@@ -55,7 +50,7 @@ impl<'a> Worker<'a> {
             inspector: Inspector::default(),
             outgoing: HashMap::default(),
             met: HashSet::default(),
-            ranks: HashMap::default(),
+            parts: PartIds::default(),
             successors: Vec::new(),
             transitions: 0,
             expanded: 0,
@@ -78,9 +73,7 @@ impl<'a> Worker<'a> {
     fn exhaust(&mut self, id: PartId, part: &mut Part) {
         let sets = &self.search.sets;
         let servers = usize::from(self.search.system.scope.servers);
-        let size = |set: &StateSet| {
-            (set.messages.len(), set.servers[..servers].iter().map(|&id| sets[id].nodes.len()).sum::<usize>())
-        };
+        let size = |set: &StateSet| set.size(sets, servers);
         self.met = HashSet::default();
         part.pending.retain(|pending| self.met.insert(fingerprint(&pending.set)));
         let mut queue: BinaryHeap<_> =
@@ -142,16 +135,9 @@ impl<'a> Worker<'a> {
         link
     }
 
-    /// The part of a set that is reached from one of rank `least`. Ranks never fall, so the search ends even if [`rank`] does.
+    /// The part of a set that is reached from one of rank `least`.
     pub(super) fn part_of(&mut self, set: &StateSet, least: u64) -> PartId {
-        let nodes = self.expander.example(set);
-        let classes = nodes.map(|node| self.expander.class(node));
-        let servers = &nodes[..self.expander.closures.len()];
-        let (rank, hash) = *self
-            .ranks
-            .entry((set.ghost.0.index, classes))
-            .or_insert_with(|| (rank(&set.ghost, servers), fingerprint(&(set.ghost, classes))));
-        (rank.max(least), hash)
+        self.parts.of(&mut self.expander, set, least)
     }
 
     /// Publishes counts and successors, and ends the search at a limit.
