@@ -6,6 +6,7 @@ mod messages;
 
 pub(crate) mod check;
 mod deprecated;
+mod distribution;
 pub(crate) mod explore;
 pub(crate) mod groups;
 mod names;
@@ -22,6 +23,7 @@ pub(crate) mod tour;
 pub(crate) mod variants;
 
 use std::io::{ErrorKind, Write};
+use std::time::{Duration, Instant};
 
 use model::exit::{Exit, Failure};
 use model::scope::Reductions;
@@ -49,6 +51,13 @@ pub(crate) fn program() -> String {
         (false, _) if called.is_empty() => "model".into(),
         (false, _) => called,
     }
+}
+
+/// Parses a time in seconds, such as 60 or 0.5.
+pub(crate) fn seconds(text: &str) -> Result<Duration, String> {
+    let parsed = text.parse().ok().filter(|&number: &f64| number > 0.0).map(Duration::try_from_secs_f64);
+    let limit = parsed.and_then(Result::ok).filter(|&limit| Instant::now().checked_add(limit).is_some());
+    limit.ok_or_else(|| "a number of seconds above 0, such as 60".into())
 }
 
 /// All reductions, or none.

@@ -20,7 +20,7 @@ pub enum Exit {
     Survived = 13,
     /// Interrupted, or a limit was reached: no verdict on the unexplored or unproved rest.
     Incomplete = 14,
-    /// A saved counterexample is damaged; it was left as it is.
+    /// A saved counterexample or a checkpoint is damaged; it was left as it is.
     DamagedData = 20,
     /// Ctrl-C with nothing to report.
     Interrupted = 130,

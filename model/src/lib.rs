@@ -13,7 +13,7 @@
 //! - [`tell`] presents the results as text, diagrams, files and tables.
 //!
 //! The layers up to [`search`] are in the folder `checker`. `check` uses the reduced search there, or with `--engine` the plain one or
-//! stateright's; tests compare all three.
+//! stateright's; tests compare all three. The folder `distributed` runs the reduced search on several processes.
 //!
 //! **To follow a check**: `cmd/check.rs` calls `search.rs`. The plain engine is the easiest to read: it expands each state by `search/space.rs`.
 //! `system.rs` lists the actions, and `system/memory.rs` caches their results. `step.rs` computes a new one: `give` in `variants/boundary.rs` calls the

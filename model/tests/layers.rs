@@ -13,7 +13,7 @@ struct Package {
     layers: &'static [&'static [&'static str]],
 }
 
-const PACKAGES: &[Package] = &[CHECKER, MODEL, TRANSPORT, BENCHES];
+const PACKAGES: &[Package] = &[CHECKER, DISTRIBUTED, MODEL, TRANSPORT, BENCHES];
 
 /// The cluster's crates. Cargo keeps the layers between them.
 const CLUSTER: &[&str] = &["src", "engine/src", "store/src", "node/src", "testkit/src"];
@@ -42,6 +42,20 @@ const CHECKER: Package = Package {
         &["paxos_model"],
         &["search"],
         &["deprecated"],
+        &["lib"],
+    ],
+};
+
+const DISTRIBUTED: Package = Package {
+    source: concat!(env!("CARGO_MANIFEST_DIR"), "/distributed/src"),
+    roots: &["crate"],
+    layers: &[
+        &["error", "status"],
+        &["connection", "file", "hosts", "identity"],
+        &["exchange", "mesh"],
+        &["checkpoint"],
+        &["rounds"],
+        &["process"],
         &["lib"],
     ],
 };

@@ -2,6 +2,9 @@
 
 mod architecture;
 mod command;
+// Its processes have loopback addresses of their own, which other systems lack.
+#[cfg(target_os = "linux")]
+mod distributed;
 mod docs;
 mod durability;
 mod engine;

@@ -18,9 +18,10 @@ use model::tell::saved::Saved;
 use model::variants::{self, Variant};
 
 use super::deprecated::{self, Bounds};
+use super::distribution::{self, Distribution, Searched};
 use super::progress::{columns, line, show, stop_on_interrupt};
 use super::save::{Place, prepare_report, write_report};
-use super::{own, print, program, reductions, scope_named, variant_named};
+use super::{own, print, program, reductions, scope_named, seconds, variant_named};
 
 /// The command line of `model check`.
 #[derive(Args)]
@@ -45,7 +46,7 @@ pub(crate) struct Arguments {
     /// How many scopes to explore side by side (default: one for each core)
     #[arg(long, value_name = "N")]
     threads: Option<usize>,
-    /// How many threads share one scope (default: 1, or all cores for a single scope)
+    /// How many threads share one scope (default: 1, or all cores for a single scope in one process)
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=256))]
     workers: Option<u16>,
     /// Stop with partial results before the search exceeds this much memory
@@ -80,6 +81,8 @@ pub(crate) struct Arguments {
     profile: bool,
     #[command(flatten)]
     bounds: Bounds,
+    #[command(flatten)]
+    distribution: Distribution,
 }
 
 #[derive(Clone, Copy, ValueEnum)]
@@ -109,12 +112,6 @@ fn gibibytes(text: &str) -> Result<usize, String> {
     }
 }
 
-pub(crate) fn seconds(text: &str) -> Result<Duration, String> {
-    let parsed = text.parse().ok().filter(|&number: &f64| number > 0.0).map(Duration::try_from_secs_f64);
-    let limit = parsed.and_then(Result::ok).filter(|&limit| Instant::now().checked_add(limit).is_some());
-    limit.ok_or_else(|| "a number of seconds above 0, such as 60".into())
-}
-
 pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
     if arguments.list {
         print(&list())?;
@@ -123,8 +120,14 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
     let variant = variant_named(arguments.variant.as_deref())?;
     let cores = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
     let (scopes, method) = (arguments.scopes(variant)?, arguments.method());
+    let distribution = &arguments.distribution;
+    if distribution.is_asked() && method.engine != Engine::Reduced {
+        let message = "only the reduced search has processes and checkpoints; leave out --engine";
+        return Err(Failure::new(Exit::Usage, message));
+    }
     // The other engines serve the variants, and find the same counterexample every time only with one thread.
-    let shares = arguments.deep || (scopes.len() == 1 && method.engine == Engine::Reduced);
+    let is_alone = arguments.deep || (scopes.len() == 1 && method.engine == Engine::Reduced);
+    let shares = is_alone && !distribution.has_processes();
     let request = Request {
         scopes,
         variant,
@@ -138,12 +141,20 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
     if arguments.profile {
         return deprecated::profile(&request);
     }
-    let place = Place::prepare(arguments.save.as_deref())?;
-    prepare_report(arguments.report.as_deref())?;
+    if distribution.is_child() {
+        return distribution::serve(distribution, method, &request);
+    }
+    let place = distribution.writes_files().then(|| Place::prepare(arguments.save.as_deref())).transpose()?;
+    let report = arguments.report.as_deref().filter(|_| distribution.writes_files());
+    prepare_report(report)?;
     let begun = Instant::now();
-    let mut outcomes = search(&request, arguments)?;
-    let saved = save_all(&place, &request, &mut outcomes);
-    if let Some(directory) = &arguments.report {
+    let Searched { mut outcomes, details } = if distribution.is_asked() {
+        distribution::search(distribution, method, &request, arguments.json)?
+    } else {
+        Searched { outcomes: search(&request, arguments)?, details: Vec::new() }
+    };
+    let saved = place.map(|place| save_all(&place, &request, &mut outcomes)).unwrap_or_default();
+    if let Some(directory) = report {
         let moment = SystemTime::now();
         let page =
             page::check_of(method.engine, &Checked { variant, outcomes: &outcomes, saved: &saved, moment });
@@ -153,6 +164,9 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
         let mut json = report::json(variant, &outcomes);
         json["engine"] = method.engine.name().into();
         json["counts"] = method.engine.counts().into();
+        for (at, details) in details.into_iter().enumerate() {
+            details.into_iter().for_each(|(key, value)| json["scopes"][at][key] = value);
+        }
         print(&format!("{json}\n"))?;
     } else {
         print(&report::text_of(method, variant, &outcomes, &program(), arguments.verbose))?;
@@ -282,6 +296,7 @@ impl Arguments {
 
     fn engine(&self) -> Engine {
         match self.engine {
+            None if self.distribution.is_asked() => Engine::Reduced,
             // A variant's scope is small, and its counterexample must be a shortest one.
             None if self.no_reductions || self.is_variant_in_its_scope() => Engine::Plain,
             None | Some(EngineName::Reduced) => Engine::Reduced,

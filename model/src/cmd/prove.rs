@@ -18,11 +18,11 @@ use model::proof::select;
 use model::proof::solver::{self, Kind, Solver};
 use model::tell::page;
 
-use super::check::seconds;
 use super::names::unknown;
 use super::print;
 use super::progress::{draw, line};
 use super::save::{prepare_report, write_quietly, write_report};
+use super::seconds;
 use super::text::read_text;
 
 const EXAMPLES: &str = "\

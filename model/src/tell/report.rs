@@ -267,7 +267,7 @@ fn coverage(engine: Engine, outcomes: &[Outcome]) -> String {
     }
     if engine == Engine::Reduced {
         return text
-            + "State sets are told apart by 64-bit fingerprints; model/README.md gives the chance of a collision.\n\n";
+            + "State sets are told apart by fingerprints of 64 bits or more; model/README.md gives the chance of a collision.\n\n";
     }
     let chance: f64 = outcomes.iter().map(Outcome::collision_chance).sum();
     text + &format!("Chance that two states shared a fingerprint, and one was left out: {chance:.0e}.\n\n")

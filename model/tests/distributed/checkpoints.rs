@@ -1,0 +1,113 @@
+//! A search that is interrupted or killed is no pass, and when it is resumed it ends as an undisturbed one does.
+
+use std::fs;
+use std::hash::{BuildHasher, RandomState};
+use std::time::Duration;
+
+use model::exit::Exit;
+
+use super::processes::{checkpoint_files, directory, latest_checkpoint, run, start, start_hosts};
+
+/// The shortest interval. A search then has hundreds of checkpoints however fast the machine is, and spends much of its time on them.
+const ALWAYS: &str = "--checkpoint-every 0.000001";
+
+/// Kills one process at a random moment, in each of three runs with other numbers of processes.
+fn assert_survives_three_kills(test: &str, scope: &str, every: &str) {
+    let directory = directory(test);
+    let saved = directory.join("saved");
+    let undisturbed = run(&directory, &format!("check {scope} --json --processes 1")).with(Exit::Done, &[]);
+    let check = format!("check {scope} --json --checkpoint saved");
+    for (count, resume) in [(3, ""), (2, "--resume"), (4, "--resume")] {
+        let random = |below: u64| RandomState::new().hash_one(()) % below;
+        let (number, victim) =
+            (latest_checkpoint(&saved) + 2 + random(6), usize::try_from(random(4)).unwrap() % count);
+        let mut hosts = start_hosts(&directory, count, &format!("{check} {every} {resume}"));
+        hosts[0].wait_for_checkpoint(&saved, number);
+        std::thread::sleep(Duration::from_micros(random(20_000)));
+        println!("process {victim} of {count} is killed after checkpoint {}", latest_checkpoint(&saved));
+        drop(hosts.remove(victim));
+        for host in hosts {
+            let report = host
+                .wait()
+                .with(Exit::Incomplete, &[&format!("process {victim} ("), "is gone", "--resume"])
+                .json();
+            assert_eq!((&report["complete"], &report["ok"]), (&false.into(), &false.into()));
+        }
+    }
+    let resumed = run(&directory, &format!("{check} --resume --processes 2")).with(Exit::Done, &[]);
+    assert!(resumed.json()["scopes"][0]["resumed"].as_u64().unwrap() > 0);
+    assert_eq!(resumed.result(), undisturbed.result());
+    assert_eq!(fs::read_dir(&saved).unwrap().count(), 2, "only the last checkpoint is kept");
+}
+
+#[test]
+fn a_search_that_is_killed_three_times_ends_as_an_undisturbed_one() {
+    assert_survives_three_kills("killed", "retries", ALWAYS);
+}
+
+#[test]
+#[ignore = "it takes long: ci/distributed.sh"]
+fn so_does_a_deep_scope() {
+    assert_survives_three_kills("deep-killed", "five-forgotten", "--checkpoint-every 0.06");
+}
+
+#[test]
+fn ctrl_c_writes_a_checkpoint_on_one_machine() {
+    let directory = directory("interrupted");
+    let check = "check deep-lease-crash --json --checkpoint saved --checkpoint-every 1000";
+    let mut search = start(&directory, check);
+    search.wait_for_checkpoint(&directory.join("saved"), 1);
+    search.signal("INT");
+    let stopped = search.wait().with(Exit::Incomplete, &["--resume"]).json();
+    assert_eq!(latest_checkpoint(&directory.join("saved")), 2);
+    let resumed = run(&directory, &format!("{check} --resume --max-memory 0.000001"))
+        .with(Exit::Incomplete, &[])
+        .json();
+    assert_eq!(resumed["scopes"][0]["resumed"], stopped["scopes"][0]["distinct"]);
+}
+
+#[test]
+fn machines_need_not_share_the_directory() {
+    let directory = directory("apart");
+    let undisturbed = run(&directory, "check unrest --json --processes 1").with(Exit::Done, &[]);
+    let check = "check unrest --json --checkpoint saved-{}";
+    for host in start_hosts(&directory, 2, &format!("{check} --max-memory 0.001")) {
+        assert!(
+            host.wait().with(Exit::Incomplete, &[]).json()["scopes"][0]["distinct"].as_u64().unwrap() > 1
+        );
+    }
+    let missing = checkpoint_files(&directory.join("saved-1")).pop().unwrap();
+    let missing = missing.file_name().unwrap().to_str().unwrap();
+    run(&directory, "check unrest --checkpoint saved-0 --resume")
+        .with(Exit::DamagedData, &["not whole", missing]);
+    // A third machine joins, and the second time there is nothing left to do.
+    for _ in 0..2 {
+        for host in start_hosts(&directory, 3, &format!("{check} --resume")) {
+            assert_eq!(host.wait().with(Exit::Done, &[]).result(), undisturbed.result());
+        }
+    }
+}
+
+#[test]
+fn a_violation_is_traced_back_through_a_checkpoint() {
+    let directory = directory("violated");
+    let check = "check --variant thesis-grant-forgotten --json --checkpoint saved";
+    let stopped =
+        run(&directory, &format!("{check} --processes 3 --max-memory 0.0003")).with(Exit::Incomplete, &[]);
+    assert!(stopped.json()["scopes"][0]["distinct"].as_u64().unwrap() > 1);
+    run(&directory, &format!("{check} --resume --processes 2 --save run.json")).with(Exit::Violated, &[]);
+    run(&directory, "replay run.json").with(Exit::Violated, &[]);
+}
+
+#[test]
+#[ignore = "it waits for the time-out: ci/distributed.sh"]
+fn a_process_that_falls_silent_stops_the_others() {
+    let directory = directory("silent");
+    let mut hosts = start_hosts(&directory, 3, "check deep-lease-crash --checkpoint saved");
+    hosts[0].wait_for_checkpoint(&directory.join("saved"), 1);
+    let stopped = hosts.remove(1);
+    stopped.signal("STOP");
+    for host in hosts {
+        host.wait().with(Exit::Incomplete, &["process 1 (", "silent"]);
+    }
+}
