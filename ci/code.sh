@@ -3,7 +3,7 @@
 # operating system.
 #
 # `spec` may use serde only; `model` and `leasehold` not each other, but for tests that ask for it; the engine no library of a front
-# end; no direct dependency has two versions; nothing needs a later Rust than the workspace says.
+# end, and `model` timely only with its feature; no direct dependency has two versions; nothing needs a later Rust than the workspace says.
 # shellcheck disable=SC2016 # the dollars in quotes are jq's
 source "$(dirname "$0")/env.sh"
 need jq
@@ -39,6 +39,8 @@ none "model and leasehold depend on each other" \
      | select((.name | test("^(model|leasehold)")) and .name[:5] != $name[:5] and (.optional | not)) | "\($name) -> \(.name)"'
 heavy=$(cargo tree --locked --package leasehold-engine --prefix none | grep -E '^(hyper|rustls|clap|redis-protocol) ' || true)
 [[ -z $heavy ]] || fail "the engine depends on what only front ends and commands need:"$'\n'"$heavy"
+heavy=$(cargo tree --locked --package model --edges normal,build --prefix none | grep '^timely' || true)
+[[ -z $heavy ]] || fail "model compiles timely without the feature distributed:"$'\n'"$heavy"
 none "direct dependencies in several versions" \
     '([.packages[] | {name, version}] | group_by(.name) | map(select(length > 1))) as $twice
      | ('"$MEMBERS"' | map(.dependencies[].name) | unique) as $direct
