@@ -29,12 +29,16 @@ use spec::{Config, ConfigError, ServerId};
 
 use crate::config::NodeConfig;
 use crate::frontend::redis::RedisError;
+#[doc(hidden)]
+pub use crate::frontend::transaction_resolver::resolve_abandoned;
 use crate::handle::LocalRequest;
 pub use crate::handle::{Handle, Pending};
 pub use error::StartError;
 use frontends::{FrontendPlan, Frontends};
 pub use notice::Notice;
 pub(crate) use quota_keeper::LatestUsage;
+#[doc(hidden)]
+pub use quota_keeper::QuotaKeeper;
 use server_thread::{GroupStarter, Machines, Notify, ServerThread};
 use server_type::Machine;
 

@@ -2,15 +2,16 @@
 //! especially read-only ones.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::future::{Future, poll_fn};
 use std::io;
+use std::pin::{Pin, pin};
 use std::thread;
 use std::time::Duration;
 
 use leasehold_engine::status::Standing;
-use leasehold_store::kv::router::Router;
+use leasehold_store::kv::router::{Groups, Router};
+use spec::shard::GroupId;
 use tokio::runtime;
-use tokio::task::JoinSet;
-use tokio::time::{sleep, timeout};
 
 use crate::handle::Handle;
 
@@ -23,31 +24,35 @@ const POLL_INTERVAL: Duration = Duration::from_secs(2);
 /// If the thread cannot be spawned.
 pub(crate) fn start(store: Router<Handle>) -> io::Result<()> {
     let runtime = runtime::Builder::new_current_thread().enable_time().build()?;
-    thread::Builder::new()
-        .name("resolver".into())
-        .spawn(move || runtime.block_on(resolve_abandoned(store)))
-        .map(drop)
+    let handle = store.reach().clone();
+    let resolve = move || runtime.block_on(resolve_abandoned(store, || groups_led(&handle)));
+    thread::Builder::new().name("resolver".into()).spawn(resolve).map(drop)
 }
 
-/// All groups of a round are tended side by side, so that one without a majority holds up no other.
-async fn resolve_abandoned(store: Router<Handle>) {
-    let mut known = BTreeMap::<_, BTreeSet<_>>::new();
-    sleep(POLL_INTERVAL).await;
-    while let Some(status) = store.reach().status() {
-        let mut round = JoinSet::new();
-        for group in 0..status.groups {
-            let status = store.reach().group(group).status(); // None if the group is not on this server.
-            if status.is_some_and(|status| status.role == Standing::Leading) {
-                let (store, mut known) = (store.clone(), known.remove(&group).unwrap_or_default());
-                round.spawn(async move {
-                    let _ = timeout(POLL_INTERVAL, store.tend(group, &mut known)).await; // The next round retries.
-                    (group, known)
-                });
-            }
+/// None once the server has stopped.
+fn groups_led(handle: &Handle) -> Option<Vec<GroupId>> {
+    let leads =
+        |&group: &GroupId| handle.group(group).status().is_some_and(|it| it.role == Standing::Leading);
+    Some((0..handle.status()?.groups).filter(leads).collect())
+}
+
+/// Resolves them in the groups that `led` returns, until it returns none. All groups of a round are tended side by side, so that one
+/// without a majority holds up no other. What is not done at the end of a round is left to the next.
+pub async fn resolve_abandoned<G: Groups>(store: Router<G>, led: impl Fn() -> Option<Vec<GroupId>>) {
+    let (store, mut known) = (&store, BTreeMap::<_, BTreeSet<_>>::new());
+    store.reach().pause(POLL_INTERVAL).await;
+    while let Some(groups) = led() {
+        known = groups.into_iter().map(|group| (group, known.remove(&group).unwrap_or_default())).collect();
+        let mut round: Vec<Pin<Box<dyn Future<Output = ()> + '_>>> =
+            vec![Box::pin(async { _ = store.learn().await })];
+        for (&group, known) in &mut known {
+            round.push(Box::pin(async move { _ = store.tend(group, known).await }));
         }
-        let pause = sleep(POLL_INTERVAL);
-        let _ = timeout(POLL_INTERVAL, store.learn()).await;
-        pause.await;
-        known = round.join_all().await.into_iter().collect();
+        let mut over = pin!(store.reach().pause(POLL_INTERVAL));
+        poll_fn(|context| {
+            round.retain_mut(|task| task.as_mut().poll(context).is_pending());
+            over.as_mut().poll(context)
+        })
+        .await;
     }
 }

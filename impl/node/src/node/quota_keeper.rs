@@ -7,18 +7,20 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, PoisonError};
 
-use leasehold_engine::clock::millis;
+use leasehold_engine::clock::{Clock, millis};
 use leasehold_engine::host::{Applied, NodeError};
 use leasehold_engine::rng::Rng;
+use leasehold_engine::server::Server;
 use leasehold_engine::state_machine::StateMachine;
 use leasehold_engine::status::Standing;
+use leasehold_engine::storage::Storage;
 use leasehold_store::kv::control::{Control, Inquiry, Report};
 use leasehold_store::kv::{GROUPS_MAX, Reply, Usage};
+use leasehold_transport::Network;
 use spec::shard::{DIRECTORY, GroupId};
 use spec::{LocalTime, ServerId, Slot, Span};
 use tokio::sync::oneshot::{self, Receiver, error::TryRecvError};
 
-use super::server_type::NodeServer;
 use crate::memory::{DEFAULT_QUOTA_MAX, Limits};
 
 /// How often the stores are looked at.
@@ -47,8 +49,12 @@ impl LatestUsage {
     }
 }
 
-pub(super) struct QuotaKeeper {
+/// One server's part in keeping the quota.
+#[derive(Debug)]
+pub struct QuotaKeeper {
     me: ServerId,
+    /// Names the roll calls.
+    rng: Rng,
     /// The largest quota that fits this server's memory.
     affords: u64,
     latest: LatestUsage,
@@ -66,13 +72,19 @@ pub(super) struct QuotaKeeper {
 
 impl QuotaKeeper {
     pub(super) fn new(me: ServerId, limits: Limits, latest: LatestUsage) -> Self {
+        Self { latest, ..Self::affording(me, limits.affordable_quota(), Rng::from_system()) }
+    }
+
+    /// One that asks the system neither for its memory nor for randomness.
+    #[must_use]
+    pub fn affording(me: ServerId, affords: u64, rng: Rng) -> Self {
         let (proposed, nearly_full) = Default::default();
-        let (affords, look_at) = (limits.affordable_quota(), LocalTime(i64::MIN));
         Self {
             me,
             affords,
-            latest,
-            look_at,
+            rng,
+            latest: LatestUsage::default(),
+            look_at: LocalTime(i64::MIN),
             eager_until: None,
             proposed,
             call: None,
@@ -83,7 +95,10 @@ impl QuotaKeeper {
     }
 
     /// Does what is due. Returns alarms.
-    pub(super) fn tend(&mut self, server: &mut NodeServer) -> Vec<String> {
+    pub fn tend(
+        &mut self,
+        server: &mut Server<impl Clock, impl Storage, impl Network, impl StateMachine>,
+    ) -> Vec<String> {
         let now = server.now();
         if now < self.look_at {
             return Vec::new();
@@ -122,7 +137,7 @@ impl QuotaKeeper {
     /// Takes this server's next step towards the first quota. Returns an alarm if that takes long.
     fn call_the_roll(
         &mut self,
-        server: &mut NodeServer,
+        server: &mut Server<impl Clock, impl Storage, impl Network, impl StateMachine>,
         reports: &BTreeMap<GroupId, Report>,
     ) -> Option<String> {
         let roll = &reports[&DIRECTORY].roll_call;
@@ -149,7 +164,7 @@ impl QuotaKeeper {
             }
             Some((_, until)) if now < until => None,
             _ => {
-                let call = Rng::from_system().next_u64();
+                let call = self.rng.next_u64();
                 self.call = Some((call, now + CALL_INTERVAL));
                 self.calls = self.calls.saturating_add(1);
                 self.propose(server, DIRECTORY, Control::Call(call));
@@ -164,7 +179,12 @@ impl QuotaKeeper {
         }
     }
 
-    fn propose(&mut self, server: &mut NodeServer, group: GroupId, control: Control) {
+    fn propose(
+        &mut self,
+        server: &mut Server<impl Clock, impl Storage, impl Network, impl StateMachine>,
+        group: GroupId,
+        control: Control,
+    ) {
         self.proposed.entry(group).or_insert_with(|| {
             let (done, result) = oneshot::channel();
             server.propose(group, control.encode().into(), done);
@@ -199,7 +219,7 @@ impl QuotaKeeper {
     }
 }
 
-fn leads(server: &NodeServer, group: GroupId) -> bool {
+fn leads(server: &Server<impl Clock, impl Storage, impl Network, impl StateMachine>, group: GroupId) -> bool {
     server.status(group).is_some_and(|status| status.role == Standing::Leading)
 }
 
