@@ -7,7 +7,8 @@ use spec::shard::{DIRECTORY, GroupId, Move, Partition};
 
 use super::commit::Prepared;
 use super::{Groups, REMOVED, Router, decode_applied};
-use crate::kv::control::Inquiry;
+use crate::kv::control::{Control, Inquiry, Report};
+use crate::kv::quota::Quota;
 use crate::kv::{
     Action, Change, Condition, Entry, Guard, Lifetime, Prepare, Question, Reply, Step, partition_of,
 };
@@ -20,6 +21,7 @@ impl<G: Groups> Router<G> {
     /// Moves partitions between groups online. Returns false, and changes nothing, if there was a conflict.
     pub async fn move_partitions(&self, partitions: &[Partition], way: Move) -> Result<bool, G::Error> {
         self.learn().await?; // A key's partition depends on the initial number of groups.
+        self.share_quota(way.to).await?;
         let moves: Vec<_> = partitions.iter().map(|&partition| (partition, way)).collect();
         let part = || Prepare { moves: moves.clone(), ..Prepare::default() };
         let groups: BTreeSet<_> = [DIRECTORY, way.from, way.to].into();
@@ -45,6 +47,23 @@ impl<G: Groups> Router<G> {
         self.finish(&prepared, committed).await;
         let _ = self.learn().await; // An error would hide that the move is done, and the next denial teaches as much.
         Ok(committed)
+    }
+
+    /// Gives a new group the store's quota, which its leader would fetch a moment later. Until then the group answers as earlier
+    /// releases do, which report the slot of a plain put as its revision: lower than those that the keys had before the move.
+    async fn share_quota(&self, group: GroupId) -> Result<(), G::Error> {
+        if group != DIRECTORY
+            && self.quota(group).await?.is_none()
+            && let Some(quota) = self.quota(DIRECTORY).await?
+        {
+            self.propose(group, Control::Adopt(quota).encode()).await?;
+        }
+        Ok(())
+    }
+
+    /// None also if the group is removed, or its leader runs an earlier release.
+    async fn quota(&self, group: GroupId) -> Result<Option<Quota>, G::Error> {
+        Ok(Report::of(&self.question(group, Inquiry::Report.encode()).await?).and_then(|report| report.quota))
     }
 
     /// Copies the partitions' contents from the old group to the new one. They are locked meanwhile.
