@@ -17,6 +17,7 @@ done
 built_files=$(git ls-files -- ':(glob)**/target/**')
 [[ -z $built_files ]] || fail "what a build wrote is kept by git: $(head -1 <<<"$built_files")"
 echo "all code is formatted"
+ci/planted.sh --check
 ! git grep -n '#\[test\]' -- model/src model/checker || fail "these tests never run (model/Cargo.toml): they belong to model/tests"
 
 metadata=$(mktemp)

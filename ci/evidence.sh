@@ -6,6 +6,8 @@
 #   traces        throughput with a trace and without, ROUNDS=30 times in turns
 #   storms        real processes under faults: 30 minutes with one group, and 15 with three
 #   simulation    SEEDS=1000 runs with one group, and as many with several
+#   operations    SEEDS=1000 runs of an operator's commands
+#   planted       those runs with bugs put in, one at a time
 #   detection     servers are built with each of the model's variants; one that is not found must have a reason
 source "$(dirname "$0")/env.sh"
 need jq
@@ -61,6 +63,15 @@ simulation() {
     grep '^| ' "$scratch/runs" | sort
 }
 
+operations() {
+    SEEDS="${SEEDS:-1000}" cargo test --quiet --release --locked -p leasehold-testkit --lib operations::tests::every -- --nocapture | tee "$scratch/runs" >&2
+    grep '^| ' "$scratch/runs"
+}
+
+planted() {
+    ci/planted.sh
+}
+
 detection() {
     cargo run --quiet --release --locked -p leasehold --features variants --example detection
 }
@@ -68,10 +79,10 @@ detection() {
 if (($# == 0)); then
     ci/evidence.sh traces
     # The simulations take the CPU time that the storms leave.
-    printf '%s\n' 'ci/evidence.sh storms' 'chrt --idle 0 ci/evidence.sh simulation detection' | xargs -P 2 -L 1 env
+    printf '%s\n' 'ci/evidence.sh storms' 'chrt --idle 0 ci/evidence.sh simulation operations planted detection' | xargs -P 2 -L 1 env
 fi
 for part in "$@"; do
-    [[ $part =~ ^(traces|storms|simulation|detection)$ ]] || fail "there is no part '$part': traces, storms, simulation or detection"
+    [[ $part =~ ^(traces|storms|simulation|operations|planted|detection)$ ]] || fail "there is no part '$part': traces, storms, simulation, operations, planted or detection"
     "$part" >"$scratch/tables"
     flock docs sed -i -e "/<!-- $part -->/,/<!-- \/$part -->/{//!d}" -e "/<!-- $part -->/r $scratch/tables" docs/evidence.md
 done

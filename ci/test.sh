@@ -34,7 +34,7 @@ for seed in ${PROPERTY_SEEDS:-1 2 3 4 5}; do
     echo "PROPERTY_SEED=$seed"
     PROPERTY_SEED=$seed PROPERTY_CASES=8000 cargo test --quiet --locked -p spec --test properties
 done
-SEEDS="${SEEDS:-1000}" cargo test -p leasehold -p leasehold-testkit --release --locked --lib --test all -- simulation:: sim::router
+SEEDS="${SEEDS:-1000}" cargo test -p leasehold -p leasehold-testkit --release --locked --lib --test all -- simulation:: sim::router sim::operations
 
 need jq
 readonly VARIANTS=(quorum-half lowest-view grant-forgotten wiped-disk)

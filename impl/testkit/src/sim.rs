@@ -16,6 +16,7 @@
 //!
 //! The world is apart from what runs in it (`sim/workload.rs`). By default that is a ledger (`sim/ledger.rs`).
 //! [`Plan::with_shards`] adds a key-value store of several groups, with its own clients (`sim/payments.rs`).
+//! [`operations`] runs the real commands of an operator on a store.
 //!
 //! [`Findings`] are gathered throughout. The run fails, reporting its last events, as soon as
 //!
@@ -44,6 +45,7 @@ mod ledger;
 mod links;
 mod machine;
 mod members;
+pub mod operations;
 mod payers;
 pub(crate) mod payments;
 mod program;

@@ -61,7 +61,7 @@ pub(super) type Sent = (i64, SocketAddr, Vec<u8>);
 #[derive(Debug)]
 pub(super) struct Hardware {
     rng: Rng,
-    /// The number of groups on its server.
+    /// The number of groups that its server always has.
     groups: u16,
     /// The world's time at the beginning of the current step.
     pub(super) world: i64,
@@ -80,7 +80,7 @@ pub(super) struct Hardware {
     /// Whether a snapshot's record was logged since the last trim.
     may_trim: bool,
     /// The settings that its data was created with.
-    settings: Option<Settings>,
+    pub(super) settings: Option<Settings>,
     /// The sync in flight: its number of records and its completion time.
     syncing: Option<(usize, i64)>,
     /// The number of records ever made durable on this disk.
@@ -292,14 +292,21 @@ impl Hardware {
 
     /// Whether the disk was created by `recover`, and some group's recovery is not yet durable.
     pub(super) fn recovers(&self) -> bool {
-        let has_recovered = |group| {
-            self.of_group(group).rev().find_map(|record| match record {
-                Record::Recovering(_) => Some(false),
-                Record::Recovered { .. } => Some(true),
-                _ => None,
-            })
+        (0..self.groups).any(|group| self.recovers_in(group))
+    }
+
+    fn recovers_in(&self, group: u16) -> bool {
+        let has_recovered = |record: &Record<_>| match record {
+            Record::Recovering(_) => Some(false),
+            Record::Recovered { .. } => Some(true),
+            _ => None,
         };
-        self.incarnation > 0 && (0..self.groups).any(|group| has_recovered(group) != Some(true))
+        self.incarnation > 0 && self.of_group(group).rev().find_map(has_recovered) != Some(true)
+    }
+
+    /// Whether a group has durably made up for whatever the disk has lost of it.
+    pub(super) fn is_whole_in(&self, group: u16) -> bool {
+        !self.recovers_in(group) && !self.lacks_records_of(group)
     }
 
     /// Whether a group's log, including unsynced records, has a snapshot up to this slot.
@@ -335,10 +342,12 @@ impl Hardware {
 
     /// Whether some group has not yet relearnt its damaged records.
     pub(super) fn lacks_records(&self) -> bool {
-        (0..self.groups).any(|group| {
-            let durable: Durable<Payload> = self.of_group(group).cloned().collect();
-            durable.lacks > durable.history.committed()
-        })
+        (0..self.groups).any(|group| self.lacks_records_of(group))
+    }
+
+    fn lacks_records_of(&self, group: u16) -> bool {
+        let durable: Durable<Payload> = self.of_group(group).cloned().collect();
+        durable.lacks > durable.history.committed()
     }
 
     /// Whether a kind of fault may strike by chance now.

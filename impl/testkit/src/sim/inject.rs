@@ -123,7 +123,12 @@ impl<W: Workload> World<W> {
             return None;
         }
         self.next_fault = self.now + self.rng.up_to(self.plan.fault_every.times(2)).0;
-        let server = self.any(self.servers.len());
+        let server = if self.layout.is_operated {
+            let there: Vec<_> = self.there().collect();
+            there[self.any(there.len())]
+        } else {
+            self.any(self.servers.len())
+        };
         let which = self.any(self.plan.strikes.len());
         Some(Strike { at: self.now, fault: self.plan.strikes[which], server, rng: self.rng.clone() })
     }

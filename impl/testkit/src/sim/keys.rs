@@ -31,7 +31,12 @@ pub(super) struct Keys {
 
 impl Keys {
     /// The keys of a run; none if it uses no keys.
-    pub(super) fn of(plan: &Plan, addresses: &[SocketAddr], clients: u8) -> Option<Self> {
+    pub(super) fn of(
+        plan: &Plan,
+        addresses: &[SocketAddr],
+        clients: u8,
+        last_only_reads: bool,
+    ) -> Option<Self> {
         if !plan.keys {
             return None;
         }
@@ -43,7 +48,7 @@ impl Keys {
         let known_clients = clients.iter().enumerate().map(|(index, key)| ClientKeys {
             name: index.to_string(),
             key: vec![key.public()],
-            role: Role::Operator,
+            role: if last_only_reads && index + 1 == clients.len() { Role::ReadOnly } else { Role::Operator },
         });
         Some(Self {
             secret: Secret::generate(&mut entropy),
@@ -54,8 +59,11 @@ impl Keys {
         })
     }
 
-    pub(super) fn of_server(&self, id: u8) -> Credentials {
-        self.credentials(&self.servers[usize::from(id)])
+    /// Those of a server whose file lists so many servers.
+    pub(super) fn of_server(&self, id: u8, listed: usize) -> Credentials {
+        let mut credentials = self.credentials(&self.servers[usize::from(id)]);
+        credentials.servers.truncate(listed);
+        credentials
     }
 
     pub(super) fn of_client(&self, index: u8) -> Credentials {

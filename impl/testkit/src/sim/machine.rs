@@ -26,6 +26,8 @@ pub(super) struct Machine {
     pub(super) process: Option<SimServer>,
     /// The process's next deadline, cached at its last step: querying it at every event took much of the run time.
     pub(super) deadline: Option<LocalTime>,
+    /// When its program next needs a step.
+    pub(super) wakes: Option<i64>,
     /// The traces written by this machine's server processes.
     pub(super) record: Memory,
     /// Records found in the log at start-up, for groups founded at run time.
@@ -56,6 +58,7 @@ impl Machine {
             hardware: Rc::new(RefCell::new(hardware)),
             process: None,
             deadline: None,
+            wakes: None,
             record: Memory::new(TRACE_FILE_BYTES),
             of_founded: BTreeMap::new(),
             boots: 0,
@@ -85,8 +88,8 @@ impl Machine {
         let is_asked = !hardware.arrived.is_empty() || self.order.is_some();
         let waiting = is_asked.then_some(self.busy_until);
         let timer = self.deadline.map(|at| hardware.world_time(at).max(self.busy_until));
-        let disk = hardware.disk_ends().map(|at| at.max(self.busy_until));
-        waiting.into_iter().chain(timer).chain(disk).min()
+        let others = hardware.disk_ends().into_iter().chain(self.wakes).map(|at| at.max(self.busy_until));
+        waiting.into_iter().chain(timer).chain(others).min()
     }
 }
 

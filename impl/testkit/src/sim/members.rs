@@ -8,7 +8,7 @@ use leasehold_node::node::GROUP;
 use spec::{Membership, ServerId, ServerSet, Span};
 
 use super::machine::{NEVER, Order, SimServer};
-use super::workload::Workload;
+use super::workload::{Chore, Workload};
 use super::world::World;
 
 /// With fewer voters, a lost disk may have held the only copy of some data.
@@ -29,9 +29,26 @@ impl<W: Workload> World<W> {
 
     /// Switches off removed servers that are recovering: the peers they would ask may be gone, and no others contact them.
     pub(super) fn switch_off_who_lacks_all(&mut self) {
+        if self.layout.is_operated {
+            return;
+        }
         for index in self.removed() {
             if self.servers[index].hardware.borrow().recovers() {
                 self.switch_off(index);
+            }
+        }
+    }
+
+    pub(super) fn carry_out(&mut self, chore: Chore) {
+        match chore {
+            Chore::Start(index) => {
+                (self.servers[index].starts_at, self.listed) = (self.now, self.listed.max(index + 1));
+            }
+            Chore::Destroy(index) => {
+                self.switch_off(index);
+                let mut hardware = self.servers[index].hardware.borrow_mut();
+                hardware.durable.clear();
+                hardware.snapshots.clear();
             }
         }
     }

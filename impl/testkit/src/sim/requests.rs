@@ -24,7 +24,7 @@ pub(super) struct Requests<A: Application> {
 
 impl<A: Application> Requests<A> {
     pub(super) fn layout(plan: &Plan) -> Layout {
-        Layout { groups: 1, founds: false, clients: plan.clients }
+        Layout { groups: 1, founds: false, clients: plan.clients, is_operated: false }
     }
 
     pub(super) fn new(wiring: &mut Wiring<'_>, application: A) -> Self {

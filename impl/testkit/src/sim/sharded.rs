@@ -29,7 +29,12 @@ pub(super) struct Sharded {
 
 impl Sharded {
     pub(super) fn layout(plan: &Plan) -> Layout {
-        Layout { groups: 1 + plan.shards, founds: payers::founds(plan), clients: plan.clients + PAYERS }
+        Layout {
+            groups: 1 + plan.shards,
+            founds: payers::founds(plan),
+            clients: plan.clients + PAYERS,
+            is_operated: false,
+        }
     }
 
     pub(super) fn new(wiring: &mut Wiring<'_>) -> Self {

@@ -133,6 +133,11 @@ impl SnapshotStore {
         self.kept.keys().rev().filter(|&&(of, _)| of == group).map(|&(_, slot)| slot).collect()
     }
 
+    /// The snapshots that can be read, with their groups.
+    pub(super) fn intact(&self) -> Vec<(u16, Content)> {
+        self.kept.keys().filter_map(|&(group, slot)| Some((group, self.read(group, slot).ok()?))).collect()
+    }
+
     pub(super) fn open(&self, group: u16, slot: Slot) -> Body {
         Body::in_memory(self.kept.get(&(group, slot)).cloned().unwrap_or_default(), slot, "simulated".into())
     }

@@ -28,6 +28,9 @@ pub(super) struct Layout {
     pub(super) founds: bool,
     /// How many clients need keys.
     pub(super) clients: u8,
+    /// Whether the workload's operator changes the members, and not the world. Spares then wait to be [started](Chore::Start), and
+    /// the last client's key may only read.
+    pub(super) is_operated: bool,
 }
 
 /// What a workload is built from.
@@ -51,9 +54,21 @@ impl Wiring<'_> {
 pub(super) struct Scene<'a> {
     /// The true time, in nanoseconds.
     pub(super) now: i64,
+    pub(super) servers: &'a [Machine],
     pub(super) findings: &'a mut Findings,
     /// What the clients send. The world puts it on the network afterwards.
     pub(super) sent: Vec<Flight>,
+    /// What the world is to do afterwards.
+    pub(super) chores: Vec<Chore>,
+}
+
+/// What an operator does to a server's machine.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Chore {
+    /// Sets up a spare, and starts it. From then on it is in the file of every server that starts.
+    Start(usize),
+    /// Switches it off for good, and destroys its disk.
+    Destroy(usize),
 }
 
 /// The clients' request rate.
@@ -74,11 +89,27 @@ pub(super) trait Workload {
     /// An empty state machine for a group, each time that a server starts it. `cost` is that server's account.
     fn machine(&mut self, server: usize, group: u16, cost: &StateCost) -> Box<dyn StateMachine>;
 
+    /// The true time, at the start of each event.
+    fn set_time(&mut self, _now: i64) {}
+
     /// Lets the program that embeds a server make requests.
     fn before_step(&mut self, server: usize, process: &mut SimServer, begins: bool);
 
+    /// Shows a server after each of its steps.
+    fn observe(&mut self, _server: usize, _process: &SimServer) {}
+
     /// Lets that program take its answers. Not called if the power failed during the step.
     fn after_step(&mut self, server: usize, findings: &mut Findings);
+
+    /// When that program next needs a step, if the server has no other reason for one.
+    fn wakes(&self, _server: usize) -> Option<i64> {
+        None
+    }
+
+    /// Whether any one disk may be lost or damaged now; none if every server has every group, so that the world can tell.
+    fn may_lose_a_disk(&self, _servers: &[Machine]) -> Option<bool> {
+        None
+    }
 
     /// A server's process has ended, and its program with it.
     fn on_down(&mut self, server: usize);
@@ -109,6 +140,11 @@ pub(super) trait Workload {
 
     /// Whether all is answered and the servers have settled.
     fn is_at_rest(&self, servers: &[Machine]) -> bool;
+
+    /// What keeps it from coming to rest, for the report of a failure.
+    fn waits_for(&self, _servers: &[Machine]) -> Option<String> {
+        None
+    }
 
     /// The last checks, once it is at rest.
     fn finish(&mut self, servers: &[Machine], findings: &mut Findings);

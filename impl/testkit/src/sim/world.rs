@@ -76,7 +76,7 @@ pub(super) struct Duel {
 
 pub(super) struct World<W> {
     pub(super) plan: Plan,
-    layout: Layout,
+    pub(super) layout: Layout,
     pub(super) workload: W,
     pub(super) faults: Faults,
     /// The strikes so far.
@@ -85,6 +85,8 @@ pub(super) struct World<W> {
     pub(super) now: i64,
     pub(super) servers: Vec<Machine>,
     pub(super) addresses: Vec<SocketAddr>,
+    /// How many of them are in the file of a server that starts now.
+    pub(super) listed: usize,
     /// None if the network is unauthenticated.
     keys: Option<Keys>,
     pub(super) links: Links,
@@ -111,9 +113,12 @@ impl<W: Workload> World<W> {
         let mut rng = Rng::seeded(!plan.seed);
         let all = plan.servers + plan.spares;
         let addresses: Vec<SocketAddr> = (0..all).map(|id| ([10, 0, 0, id + 1], 1000).into()).collect();
-        let hardware = |_| Hardware::new(Rng::seeded(rng.next_u64()), layout.groups, faults.kinds);
-        let servers = (0..all).map(hardware).map(Machine::new).collect();
-        let (keys, judge) = (Keys::of(&plan, &addresses, layout.clients), Judge::default());
+        let (listed, everywhere) = if layout.is_operated { (plan.servers, 1) } else { (all, layout.groups) };
+        let hardware = |_| Hardware::new(Rng::seeded(rng.next_u64()), everywhere, faults.kinds);
+        let mut servers: Vec<_> = (0..all).map(hardware).map(Machine::new).collect();
+        servers[listed.into()..].iter_mut().for_each(|spare| spare.starts_at = NEVER);
+        let (keys, judge) =
+            (Keys::of(&plan, &addresses, layout.clients, layout.is_operated), Judge::default());
         let workload = workload(&mut Wiring {
             plan: &plan,
             servers: &addresses,
@@ -134,6 +139,7 @@ impl<W: Workload> World<W> {
             now: 0,
             servers,
             addresses,
+            listed: listed.into(),
             layout,
             workload,
             faults,
@@ -161,7 +167,13 @@ impl<W: Workload> World<W> {
         while !self.is_at_rest() {
             self.advance(false, false)?;
             if self.now > faults_end + AFTERWARDS.0 + REST_WITHIN.0 {
-                return Err(self.report("the cluster does not come to rest after the faults"));
+                let waits =
+                    self.workload.waits_for(&self.servers).map(|what| format!(": it waits for {what}"));
+                let complaint = format!(
+                    "the cluster does not come to rest after the faults{}",
+                    waits.unwrap_or_default()
+                );
+                return Err(self.report(&complaint));
             }
         }
         self.workload.finish(&self.servers, &mut self.findings);
@@ -190,6 +202,7 @@ impl<W: Workload> World<W> {
     /// Advances to the next event and processes it.
     pub(super) fn advance(&mut self, begins: bool, faults: bool) -> Result<(), String> {
         self.now = self.next_event(begins).max(self.now);
+        self.workload.set_time(self.now);
         self.deliver();
         for index in 0..self.servers.len() {
             self.start_if_due(index)?;
@@ -208,11 +221,19 @@ impl<W: Workload> World<W> {
 
     /// Lets the workload act, and puts what its clients send on the network.
     fn with_workload(&mut self, act: impl FnOnce(&mut W, &mut Scene<'_>)) {
-        let mut scene = Scene { now: self.now, findings: &mut self.findings, sent: Vec::new() };
+        let mut scene = Scene {
+            now: self.now,
+            servers: &self.servers,
+            findings: &mut self.findings,
+            sent: Vec::new(),
+            chores: Vec::new(),
+        };
         act(&mut self.workload, &mut scene);
-        for (from, to, datagram) in scene.sent {
+        let Scene { sent, chores, .. } = scene;
+        for (from, to, datagram) in sent {
             self.fly(self.now, from, to, datagram);
         }
+        chores.into_iter().for_each(|chore| self.carry_out(chore));
     }
 
     fn look_at_votes(&mut self, index: usize) {
@@ -264,21 +285,21 @@ impl<W: Workload> World<W> {
             server: ServerId(id),
             generation: Generation::new(server.hardware.borrow().incarnation, server.boots),
             log_position: position,
-            addresses: self.addresses.iter().copied().map(Some).collect(),
+            addresses: self.addresses[..self.listed].iter().copied().map(Some).collect(),
             datagram_bytes: self.plan.datagram_bytes,
             rules: self.plan.rules,
         };
         let hardware = || Rc::clone(&server.hardware);
         let (clock, disk) = (SimClock(hardware()), SimDisk(hardware()));
         let mut rng = Rng::seeded(self.rng.next_u64());
-        let credentials = self.keys.as_ref().map(|keys| keys.of_server(id));
+        let credentials = self.keys.as_ref().map(|keys| keys.of_server(id, self.listed));
         let (network, bytes) = (SimNetwork(hardware()), self.plan.datagram_bytes);
         let socket = keys::socket(network, setup.origin(), bytes, credentials, rng.next_u64());
         let slots = self.plan.snapshot_slots;
         let process = Server::new(setup, clock, disk, socket, rng);
         let process = process.with_snapshots(SnapshotPolicy { slots, ..SnapshotPolicy::default() });
         let mut process = process.with_trace(server.record.clone());
-        let protocol = self.plan.protocol(id, &self.addresses);
+        let protocol = self.plan.protocol(id, &self.addresses[..self.listed]);
         process.begin_heartbeats();
         for group in GROUP..self.layout.groups {
             let records = records.iter().filter(|(of, _)| *of == group).map(|(_, record)| record.clone());
@@ -321,7 +342,7 @@ impl<W: Workload> World<W> {
             process.next_founded(|group| server.of_founded.contains_key(&group))
         {
             let id = u8::try_from(index).unwrap_or(u8::MAX);
-            let protocol = self.plan.protocol(id, &self.addresses);
+            let protocol = self.plan.protocol(id, &self.addresses[..self.listed]);
             let records = server.of_founded.remove(&group).unwrap_or_default();
             let machine = self.workload.machine(index, group, &server.hardware.borrow().cost);
             let begun = process.found_group(group, protocol, &foundation, records, machine);
@@ -339,6 +360,7 @@ impl<W: Workload> World<W> {
         }
         let stepped = process.step();
         server.deadline = process.next_deadline();
+        self.workload.observe(index, process);
         let (sent, dead) = {
             let mut hardware = server.hardware.borrow_mut();
             let computed = hardware.cost.take();
@@ -350,6 +372,7 @@ impl<W: Workload> World<W> {
         self.check_clock_alarms(index);
         if !dead {
             self.workload.after_step(index, &mut self.findings);
+            self.servers[index].wakes = self.workload.wakes(index);
         }
         if let Err(error) = stepped
             && !matches!(error, Stopped::Disk(_))
@@ -384,13 +407,16 @@ impl<W: Workload> World<W> {
             hardware.damage_log();
             self.votes.lost(index, hardware.position);
         }
-        (server.process, server.order) = (None, None);
+        (server.process, server.order, server.wakes) = (None, None, None);
         self.workload.on_down(index);
         server.starts_at = self.now + self.rng.up_to(down).0;
     }
 
     /// Whether all other servers' disks are complete. Data damaged on two servers at once might have no copy left.
     pub(super) fn are_others_whole(&self, index: usize) -> bool {
+        if let Some(may_lose) = self.workload.may_lose_a_disk(&self.servers) {
+            return may_lose;
+        }
         if self.layout.founds {
             return false; // Which servers hold a full copy of which group is not known here.
         }

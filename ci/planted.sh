@@ -1,0 +1,52 @@
+#!/usr/bin/env bash
+# Puts bugs into the commands and the store, one at a time, and has the simulation of operations find each within SEEDS=200 seeds.
+# Prints the table of docs/evidence.md. It works on a copy of the sources, in target/planted.
+#
+# A bug is a patch in ci/planted/. Its first line says what is wrong, and the one that begins with `Complaint:` has a regular
+# expression for what the simulation must say.
+#
+# ci/planted.sh NAME...: only these.
+# ci/planted.sh --check: only whether the patches still apply. If one does not, make its change by hand and save `git diff` anew.
+source "$(dirname "$0")/env.sh"
+
+if [[ ${1:-} == --check ]]; then
+    for patch in ci/planted/*.patch; do
+        git apply --check "$patch" || fail "$patch no longer applies: make its change by hand, and save \`git diff\` anew"
+    done
+    exit
+fi
+
+need patch
+patches=(ci/planted/*.patch)
+if (($#)); then
+    patches=()
+    for name in "$@"; do
+        [[ -f ci/planted/$name.patch ]] || fail "there is no ci/planted/$name.patch"
+        patches+=("ci/planted/$name.patch")
+    done
+fi
+
+work=$(realpath -m "${CARGO_TARGET_DIR:-target}/planted")
+rm -rf "$work/sources"
+mkdir -p "$work/sources"
+# With new times, so that nothing is kept that was built with a patch.
+git ls-files -z | tar --create --null --files-from - | tar --extract --touch --directory "$work/sources"
+
+echo '| bug | first seed that finds it | what the simulation says |'
+echo '| --- | ---: | --- |'
+missed=()
+for patch in "${patches[@]}"; do
+    patch --quiet --directory "$work/sources" --strip 1 <"$patch"
+    log=$work/$(basename "$patch" .patch).log
+    (cd "$work/sources" && FAILURES=1 SEEDS="${SEEDS:-200}" CARGO_TARGET_DIR=$work/target \
+        cargo test --quiet --locked -p leasehold-testkit --lib operations::tests::every) >"$log" 2>&1 || true
+    patch --quiet --reverse --directory "$work/sources" --strip 1 <"$patch"
+    complaint=$(sed -n 's/^Complaint: //p' "$patch")
+    if found=$(grep -E -m 1 "^seed [0-9]+, at [0-9]+ ms: .*($complaint)" "$log"); then
+        seed=${found#seed }
+        echo "| $(head -1 "$patch") | ${seed%%,*} | ${found#* ms: } |"
+    else
+        missed+=("$log")
+    fi
+done
+((${#missed[@]} == 0)) || fail "some bugs were not found, or not by the expected check: see ${missed[*]}"

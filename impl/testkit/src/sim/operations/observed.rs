@@ -1,0 +1,119 @@
+//! A server's store, which shows the reference each update that it is the first to apply.
+
+use std::any::Any;
+use std::cell::Cell;
+use std::rc::Rc;
+
+use leasehold_engine::state_machine::{AppliedLog, Frozen, Loader, NotASnapshot, StateMachine};
+use leasehold_store::kv::{Change, Reply, Store};
+use spec::shard::{DIRECTORY, GroupId};
+use spec::{Epoch, LocalTime, ServerId, Slot};
+
+use super::context::Context;
+use super::reference::Update;
+
+pub(super) struct Observed {
+    store: Store,
+    group: GroupId,
+    /// The last slot of this group that any server has applied.
+    furthest: Rc<Cell<Slot>>,
+    context: Rc<Context>,
+}
+
+impl Observed {
+    pub(super) fn new(group: GroupId, furthest: Rc<Cell<Slot>>, context: Rc<Context>) -> Self {
+        Self { store: Store::shard(group, context.data.groups), group, furthest, context }
+    }
+
+    fn show(&self, slot: Slot, update: &[u8], result: &[u8]) {
+        let Self { store, group, furthest, context } = self;
+        if slot <= furthest.get() {
+            return;
+        }
+        furthest.set(slot);
+        // The store's other updates, for quotas and holds, change no key.
+        let (Some(change), Ok(reply)) = (Change::decode(update), Reply::decode(result)) else { return };
+        let regroups = matches!(change, Change::Found { .. } | Change::Close(_) | Change::Remove { .. });
+        let update = Update { group: *group, slot, change, reply, store, now: context.now.get() };
+        match context.reference.borrow_mut().follow(&update) {
+            Ok(mover) if *group == DIRECTORY && (regroups || mover.is_some()) => {
+                context.topology.borrow_mut().follow_directory(store, mover);
+            }
+            followed => context.check(format_args!("slot {slot} of group {group}"), followed.map(drop)),
+        }
+    }
+}
+
+// A method that is not passed on would silently leave part of the store out of the simulation.
+#[deny(clippy::missing_trait_methods)]
+impl StateMachine for Observed {
+    fn apply(&mut self, slot: Slot, update: &[u8]) -> Vec<u8> {
+        self.apply_with_notes(slot, update, &mut Vec::new())
+    }
+
+    fn apply_with_notes(&mut self, slot: Slot, update: &[u8], notes: &mut Vec<u8>) -> Vec<u8> {
+        let result = self.store.apply_with_notes(slot, update, notes);
+        self.show(slot, update, &result);
+        result
+    }
+
+    fn query(&self, query: &[u8]) -> Vec<u8> {
+        self.store.query(query)
+    }
+
+    fn query_log(&self, query: &[u8], log: &dyn AppliedLog) -> Option<Vec<u8>> {
+        self.store.query_log(query, log)
+    }
+
+    fn was_refused(&self, result: &[u8]) -> bool {
+        self.store.was_refused(result)
+    }
+
+    fn note_time(&mut self, now: LocalTime) {
+        self.store.note_time(now);
+    }
+
+    fn pass_time(&mut self, server: ServerId, now: LocalTime) -> Option<Vec<u8>> {
+        self.store.pass_time(server, now)
+    }
+
+    fn founded(&self) -> &[Vec<u8>] {
+        self.store.founded()
+    }
+
+    fn removed(&self) -> &[(u16, Slot)] {
+        self.store.removed()
+    }
+
+    fn recorded_members(&self) -> &[(u16, Epoch)] {
+        self.store.recorded_members()
+    }
+
+    fn record_members(&self, group: u16, epoch: &Epoch) -> Option<Vec<u8>> {
+        self.store.record_members(group, epoch)
+    }
+
+    fn needs_operator(&self, update: &[u8]) -> bool {
+        self.store.needs_operator(update)
+    }
+
+    fn snapshot(&self) -> Option<Vec<u8>> {
+        self.store.snapshot()
+    }
+
+    fn restore(&mut self, snapshot: &[u8]) -> Result<(), NotASnapshot> {
+        self.store.restore(snapshot)
+    }
+
+    fn freeze(&self) -> Option<Frozen> {
+        self.store.freeze()
+    }
+
+    fn loader(&self) -> Option<Loader> {
+        self.store.loader()
+    }
+
+    fn install(&mut self, loaded: &mut (dyn Any + Send)) -> Result<(), NotASnapshot> {
+        self.store.install(loaded)
+    }
+}
