@@ -77,7 +77,8 @@ fn explain(error: FeedError, resume: Option<&Start>) -> Failure {
         FeedError::Client(error) => failure(&error),
         other => Failure::runtime(other),
     };
-    let advice = resume.map(|start| format!(". Resume with --from {start}")).unwrap_or_default();
+    let stop = if message.ends_with('?') { "" } else { "." };
+    let advice = resume.map(|start| format!("{stop} Resume with --from {start}")).unwrap_or_default();
     Failure::new(exit, format!("{message}{advice}"))
 }
 
