@@ -49,7 +49,7 @@ criterion() (
     bench --test --save-baseline unused
 
     groups=$(bench --list | sed -n 's,/.*,,p' | sort -u | xargs)
-    [[ $groups == 'cluster codec floor handlers log search' ]] || fail "the groups are: $groups"
+    [[ $groups == 'cluster codec floor handlers log search simulation' ]] || fail "the groups are: $groups"
     groups=$(bench floor --save-baseline codec log --list | sed -n 's,/.*,,p' | sort -u | xargs)
     [[ $groups == 'floor log' ]] || fail "the filters 'floor log' select: $groups"
 

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # What a user gets without this checkout. Every library and both commands are packaged, and built from the packages alone. `cargo install
-# --git` installs the commands. The README's program embeds a node through a git dependency. Everything runs outside the checkout.
+# --git` installs the commands. The README's program embeds a node through a git dependency, and docs/embed.md's is
+# tested as that page says. Everything runs outside the checkout.
 #
 # Git gives what is committed, so commit first.
 # shellcheck disable=SC2016 # the dollars in quotes are jq's
@@ -88,11 +89,41 @@ embedded() {
     echo "the README's program embeds a node, and finds its state again"
 }
 
-# Each of the three may be named alone.
+# All blocks of docs/embed.md in that language.
+manual_blocks() {
+    sed -n "/^\`\`\`$1/,/^\`\`\`/{/^\`\`\`/!p}" "$CHECKOUT/docs/embed.md" | sed "s,REPOSITORY,$REPOSITORY,"
+}
+
+# A new crate, filled from the text of docs/embed.md alone. Its test passes, and finds the mistake that the page suggests.
+manual() {
+    local began
+    cd "$work"
+    cargo new --quiet --vcs none seats
+    cd seats
+    sed -i '/^\[dependencies\]/,$d' Cargo.toml
+    manual_blocks toml >>Cargo.toml
+    manual_blocks rust >src/main.rs
+    cargo test --quiet --no-run
+    began=$SECONDS
+    cargo test --quiet >said 2>&1 && grep -q ' 1 passed' said || fail "the manual's test does not pass: $(cat said)"
+    echo "the manual's test passes in $((SECONDS - began)) s"
+    [[ $(printf 'take 12a ann\nwho 12a\n' | cargo run --quiet -- 0 127.0.0.1:0 | xargs) == 'ann ann' ]] ||
+        fail "the manual's program does not give out a seat"
+
+    sed -i 's/self.0 = seats;/self.0.extend(seats);/' src/main.rs
+    ! cargo test --quiet >said 2>&1 && grep -q 'merges the snapshot into the old state' said ||
+        fail "the manual's test does not find a restore that merges: $(cat said)"
+    ! bash -c "$(sed -n 's/^Repeat it: //p' said)" >again 2>&1 && grep -q 'merges the snapshot into the old state' again ||
+        fail "the line in the report does not repeat the failure: $(cat again)"
+    cd "$CHECKOUT"
+    echo "it finds a restore that merges, and the line in its report repeats that"
+}
+
+# Each of the four may be named alone.
 parts=("$@")
-((${#parts[@]})) || parts=(from_packages installed embedded)
+((${#parts[@]})) || parts=(from_packages installed embedded manual)
 for part in "${parts[@]}"; do
-    [[ $part =~ ^(from_packages|installed|embedded)$ ]] || fail "usage: ci/packages.sh [from_packages | installed | embedded]..."
+    [[ $part =~ ^(from_packages|installed|embedded|manual)$ ]] || fail "usage: ci/packages.sh [from_packages | installed | embedded | manual]..."
     # Cargo takes packaged sources and those from git for unchanged, and would reuse our crates of an earlier commit.
     rm -rf "$CARGO_TARGET_DIR"/*/.fingerprint/{spec,model,leasehold,cluster}-*
     "$part"

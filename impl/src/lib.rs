@@ -97,6 +97,8 @@
 //! [`Node::handle`] gives what can be cloned and moved to other threads and tasks. Many updates can be under way at
 //! once, and every server answers reads. `examples/counter.rs` is a whole program with three servers and a client.
 //!
+//! [`sim::Simulation`] tests your machine in simulated clusters under faults, from an ordinary `#[test]`.
+//!
 //! Have cargo optimise dependencies in development, too, in the `Cargo.toml` of your workspace. Without it handshakes take
 //! many times as long, and a busy machine does little else:
 //!
@@ -135,7 +137,7 @@ pub use leasehold_node::{config, config::NodeConfig, data, node, node::Node};
 #[doc(inline)]
 pub use leasehold_store::{admin, client, client::Client, kv, kv::Store};
 #[doc(inline)]
-pub use leasehold_testkit::testbed;
+pub use leasehold_testkit::{sim, testbed};
 pub use spec;
 
 // Released paths. They are documented in the crates that define them.
@@ -148,5 +150,5 @@ pub use {
     leasehold_node::frontend::{page, redis},
     leasehold_node::{exit, memory_log, refound},
     leasehold_store::pending,
-    leasehold_testkit::{fuzzing, load, sim},
+    leasehold_testkit::{fuzzing, load},
 };

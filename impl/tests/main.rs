@@ -18,6 +18,7 @@ mod golden;
 mod hostile;
 mod invariant;
 mod keys;
+mod kit;
 mod lineage;
 mod load;
 mod members;

@@ -1,11 +1,14 @@
 //! Whole clusters under faults, from seeds. To run one again: `SEED=17 cargo test -p leasehold --test all simulation::`;
 //! to run more of them: `SEEDS=20000`.
 
+mod ledger;
+
 use std::collections::BTreeSet;
 use std::panic::catch_unwind;
 
 use leasehold::clock::millis;
-use leasehold::sim::{Class, Fault, Findings, Plan};
+use leasehold::sim::{Class, Fault, Findings, Plan, Simulation};
+use ledger::Ledger;
 
 /// How many seeds are run in order, from 0. The full tier runs 1,000.
 const SEEDS: u64 = 16;
@@ -22,11 +25,30 @@ fn number(name: &str) -> Option<u64> {
     Some(text.parse().unwrap_or_else(|error| panic!("{name}={text}: {error}")))
 }
 
+/// The one seed that is asked for, if any.
+fn chosen_seed() -> Option<u64> {
+    number("LEASEHOLD_SEED").or_else(|| number("SEED"))
+}
+
+/// Runs the ledger as users run their machines. One update in ten is longer than a small datagram.
+fn run_ledger(plan: Plan) -> Result<Findings, String> {
+    let seed = plan.seed;
+    let simulation = Simulation::new(move || Ledger::new(seed.is_multiple_of(2)))
+        .updates(|rng| vec![0xA5_u8; if rng.percent(10) { rng.below(3_000).try_into().unwrap() } else { 0 }])
+        .plans(move |_| plan.clone())
+        .seeds(seed..seed + 1)
+        .shrink_runs(chosen_seed().is_some());
+    simulation.run().map_err(|failure| failure.to_string())
+}
+
 /// Runs a seed. A failed assertion in a handler is also reported with its seed.
 fn run(plan: &Plan) -> Result<Findings, String> {
     let seed = plan.seed;
-    let findings =
-        catch_unwind(|| plan.run()).unwrap_or_else(|_| Err(format!("seed {seed}: panicked, see above")))?;
+    let findings = if plan.shards == 0 {
+        run_ledger(plan.clone())?
+    } else {
+        catch_unwind(|| plan.run()).unwrap_or_else(|_| Err(format!("seed {seed}: panicked, see above")))?
+    };
     let kinds = findings.faults.kinds().count();
     if findings.simulated_ms < SIMULATED_MS || kinds < KINDS || findings.acknowledged + findings.reads == 0 {
         return Err(format!("seed {seed}: this run proves little: {findings:?}"));
@@ -45,7 +67,7 @@ fn invites_rare_faults(seed: u64) -> bool {
 
 /// Runs each seed's plan on two threads and sums the findings. `SEED` and `SEEDS` select other seeds.
 fn run_all(seeds: impl Iterator<Item = u64>, plan: impl Fn(u64) -> Plan + Sync) -> (Findings, bool) {
-    let seeds: Vec<u64> = match (number("SEED"), number("SEEDS")) {
+    let seeds: Vec<u64> = match (chosen_seed(), number("SEEDS")) {
         (Some(seed), _) => vec![seed],
         (None, Some(count)) => (0..count).collect(),
         (None, None) => seeds.collect(),

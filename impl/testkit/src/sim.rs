@@ -1,6 +1,9 @@
 //! A whole cluster in one thread: several servers, on simulated clocks, disks and a simulated
 //! network, with clients and faults. Everything follows from a seed, so whatever fails can be run again.
 //!
+//! **To test a state machine of your own, start at [`Simulation`].** The rest of this page describes the harsher runs of
+//! [`Plan::of_seed`], with which Leasehold tests itself.
+//!
 //! A run lasts a minute of simulated time and has two phases. First every kind of [`Fault`] is injected: disks, links, clocks and
 //! processes fail at any write, sync or send. Then the faults stop, and every client request must be answered.
 //!
@@ -54,6 +57,7 @@ mod requests;
 #[cfg(test)]
 mod router_tests;
 mod sharded;
+mod simulation;
 mod snapshot_store;
 #[cfg(test)]
 mod snapshot_tests;
@@ -69,7 +73,7 @@ mod world;
 
 use leasehold_engine::clock::millis;
 use leasehold_engine::handlers::Rules;
-use leasehold_engine::rng::Rng;
+pub use leasehold_engine::rng::Rng;
 use leasehold_node::config::LEASE_MS_DEFAULT;
 use spec::Span;
 
@@ -78,6 +82,7 @@ use inject::{DUELS, LASTING, STRIKES, with_bad_clocks};
 use ledger::Ledger;
 use requests::Requests;
 use sharded::Sharded;
+pub use simulation::{Cause, Failure, Simulation};
 use world::{Faults, World};
 
 /// The parameters of a run.

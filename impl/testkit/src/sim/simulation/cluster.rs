@@ -1,0 +1,148 @@
+//! One run of a cluster, and how it is shrunk if no trial explains its failure.
+
+use std::collections::BTreeSet;
+use std::rc::Rc;
+
+use leasehold_engine::clock::NANOS_PER_MILLI;
+use spec::Span;
+
+use super::failure::{Cause, Explanation};
+use super::history::{Blame, History, Id};
+use super::panics::catch;
+use super::shrink::shrink;
+use super::subject::Subject;
+use super::symptom::quoted;
+use super::traffic::Traffic;
+use crate::sim::fault::Fault;
+use crate::sim::requests::Requests;
+use crate::sim::world::{Faults, Strike, World};
+use crate::sim::{Findings, Plan};
+
+/// How many runs are spent on each of the strikes, the kinds of fault and the updates.
+const SHRINK_RUNS: usize = 50;
+/// How many strikes, and how many updates, a report lists.
+const LINES_SHOWN: usize = 20;
+
+/// All that a run follows from.
+#[derive(Clone)]
+pub(super) struct Scenario {
+    plan: Plan,
+    kinds: Vec<Fault>,
+    /// These strikes in place of random ones.
+    strikes: Option<Vec<Strike>>,
+    /// Only these updates.
+    updates: Option<BTreeSet<Id>>,
+}
+
+pub(super) struct Run {
+    /// The findings, or what went wrong.
+    pub(super) outcome: Result<Findings, String>,
+    pub(super) history: History,
+    /// The servers' states and the last events of a failed run.
+    details: String,
+    struck: Vec<Strike>,
+    ended: i64,
+}
+
+impl Run {
+    /// What went wrong, without the numbers, which change as the run shrinks.
+    fn signature(&self) -> Option<(Blame, String)> {
+        let mut words = self.outcome.as_ref().err()?.lines().next()?.rsplit("\", ").next()?.to_string();
+        words.retain(char::is_alphabetic);
+        Some((self.history.blame, words))
+    }
+}
+
+impl Scenario {
+    pub(super) fn new(plan: Plan, kinds: Vec<Fault>) -> Self {
+        Self { plan, kinds, strikes: None, updates: None }
+    }
+
+    pub(super) fn run(&self, subject: &Rc<Subject>) -> Run {
+        let faults = Faults {
+            kinds: self.kinds.iter().copied().collect(),
+            script: self.strikes.clone().map(Into::into),
+        };
+        let mut world =
+            World::new(self.plan.clone(), Requests::<Traffic>::layout(&self.plan), faults, |wiring| {
+                let traffic = Traffic::new(wiring, subject, self.updates.clone());
+                Requests::new(wiring, traffic)
+            });
+        let mut details = String::new();
+        let outcome = catch(|| world.run()).unwrap_or_else(|panic| {
+            Err(format!("Leasehold {panic}\nwhat happened last:{}", world.trace.tail()))
+        });
+        let outcome = outcome.map_err(|report| {
+            let first_line = || report.lines().next().unwrap_or_default().into();
+            let complaint = world.judge.complaint().unwrap_or_else(first_line);
+            details = report.split_once(&complaint).map_or("", |(_, details)| details).into();
+            complaint
+        });
+        let history = world.workload.application.history.take();
+        Run { outcome, history, details, struck: std::mem::take(&mut world.struck), ended: world.now }
+    }
+
+    /// Explains a failed run by the cluster alone. Returns none if the machine does not fail in the same way again.
+    pub(super) fn explain(
+        mut self,
+        subject: &Rc<Subject>,
+        mut run: Run,
+        shrinks: bool,
+    ) -> Option<Explanation> {
+        let (seen, signature) = (run.outcome.clone().err()?, run.signature());
+        let cause = if run.history.blame == Blame::Machine { Cause::Unexplained } else { Cause::Leasehold };
+        if cause == Cause::Unexplained && self.run(subject).outcome != run.outcome {
+            return None;
+        }
+        if shrinks {
+            self.plan.faults_for = self.plan.faults_for.min(Span(run.ended + 1));
+            let (strikes, kinds) = (run.struck.clone(), self.kinds.clone());
+            let updates = run.history.proposals().keys().copied().collect();
+            let mut fails = |smaller: &Self| {
+                let again = smaller.run(subject);
+                (again.signature() == signature).then(|| run = again).is_some()
+            };
+            self.reduce(strikes, |it, strikes| it.strikes = Some(strikes.into()), &mut fails);
+            self.reduce(updates, |it, ids| it.updates = Some(ids.iter().copied().collect()), &mut fails);
+            self.reduce(kinds, |it, kinds| it.kinds = kinds.into(), &mut fails);
+        }
+        let (case, updates) = (self.describe(&run), run.history.proposals().len());
+        Some(Explanation { cause, seen, case, updates, needs_time: false })
+    }
+
+    fn reduce<T: Clone>(
+        &mut self,
+        items: Vec<T>,
+        set: fn(&mut Self, &[T]),
+        fails: &mut impl FnMut(&Self) -> bool,
+    ) {
+        let mut runs = 0..SHRINK_RUNS;
+        shrink(items, |items| {
+            let mut smaller = self.clone();
+            set(&mut smaller, items);
+            (runs.next().is_some() && fails(&smaller)).then(|| *self = smaller).is_some()
+        });
+    }
+
+    fn describe(&self, run: &Run) -> String {
+        let strike =
+            |it: &Strike| format!("at {} ms: {:?}, server {}", it.at / NANOS_PER_MILLI, it.fault, it.server);
+        let kinds =
+            if self.kinds.len() == Fault::ALL.len() { "all".into() } else { format!("{:?}", self.kinds) };
+        format!(
+            "The smallest run found has {} servers.\n  kinds of fault: {kinds}{}{}\nAt {} ms: {}{}",
+            self.plan.servers,
+            list("faults injected", run.struck.iter().map(strike)),
+            list("updates proposed", run.history.proposals().values().map(|update| quoted(update))),
+            run.ended / NANOS_PER_MILLI,
+            run.outcome.as_ref().err().map_or("", String::as_str),
+            run.details,
+        )
+    }
+}
+
+fn list(title: &str, lines: impl ExactSizeIterator<Item = String>) -> String {
+    let (count, mut text) = (lines.len(), String::new());
+    lines.take(LINES_SHOWN).for_each(|line| text.push_str(&format!("\n    {line}")));
+    format!("\n  {title}: {count}{text}{}", if count > LINES_SHOWN { "\n    ..." } else { "" })
+}
