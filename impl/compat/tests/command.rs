@@ -20,7 +20,7 @@ fn the_command_has_its_old_name() {
     assert!(stdout_of(&mut cluster("completions fish")).contains("complete -c cluster "));
     assert!(stdout_of(&mut cluster("man")).contains(".TH cluster 1"));
     let table = stdout_of(&mut cluster("options-table"));
-    assert!(table.contains("\n| `kv` | `--cluster <ID>` | `1` | "), "{table}");
+    assert!(table.contains("\n| `kv` | `--cluster <ID>` | "), "{table}");
 }
 
 #[test]

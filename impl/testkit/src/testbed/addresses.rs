@@ -2,8 +2,11 @@
 
 use std::hash::{BuildHasher, RandomState};
 use std::io;
+use std::iter;
 use std::net::{Ipv4Addr, SocketAddr, TcpListener, UdpSocket};
 use std::ops::Range;
+use std::sync::LazyLock;
+use std::sync::atomic::{AtomicUsize, Ordering};
 
 /// Below the kernel's ephemeral range, so no other socket gets one by chance before the server starts or while it is down.
 const PORTS: Range<u16> = 10_240..32_768;
@@ -13,11 +16,15 @@ const PORTS: Range<u16> = 10_240..32_768;
 /// # Errors
 /// If too few ports are free.
 pub fn free_addresses(count: usize) -> io::Result<Vec<SocketAddr>> {
-    // Start at a random port, so that concurrent programs try different ones.
-    let begin = RandomState::new().hash_one(count) % PORTS.len() as u64;
-    let ports = PORTS.cycle().skip(usize::try_from(begin).unwrap_or(0)).take(PORTS.len());
-    let free: Vec<_> =
-        ports.map(|port| SocketAddr::from((Ipv4Addr::LOCALHOST, port))).filter(is_free).take(count).collect();
+    // Concurrent programs start at different ports. Within one, no port is given out twice until all have been: its server may not
+    // have started yet.
+    static NEXT: LazyLock<AtomicUsize> = LazyLock::new(|| {
+        AtomicUsize::new(usize::try_from(RandomState::new().hash_one(0) >> 40).unwrap_or(0))
+    });
+    let next = || PORTS.clone().nth(NEXT.fetch_add(1, Ordering::Relaxed) % PORTS.len());
+    let addresses =
+        iter::from_fn(next).take(PORTS.len()).map(|port| SocketAddr::from((Ipv4Addr::LOCALHOST, port)));
+    let free: Vec<_> = addresses.filter(is_free).take(count).collect();
     if free.len() < count {
         return Err(io::Error::new(io::ErrorKind::AddrInUse, format!("fewer than {count} ports are free")));
     }
@@ -31,6 +38,12 @@ fn is_free(address: &SocketAddr) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_port_that_nobody_has_bound_yet_is_not_given_out_again() {
+        let all: std::collections::BTreeSet<_> = (0..100).flat_map(|_| free_addresses(10).unwrap()).collect();
+        assert_eq!(all.len(), 1000);
+    }
 
     #[test]
     fn addresses_are_different_free_and_not_among_those_that_the_kernel_gives_out() {
