@@ -59,6 +59,8 @@ struct Tenure {
     view: View,
     from: i64,
     until: i64,
+    /// Whether the trace ends within it, so that `until` is only when it would have run out.
+    is_cut_off: bool,
 }
 
 /// The chosen commands and leases seen so far, across all servers.
@@ -67,6 +69,8 @@ pub struct Judge {
     /// Each slot's command hash and the first server seen to learn it, by group and page.
     chosen: BTreeMap<(u16, u64), Box<Page>>,
     tenures: Vec<Tenure>,
+    /// When a server first heard that the leader of a group's view had given up its lease.
+    released: BTreeMap<(u16, View), i64>,
 }
 
 /// Slots that differ only in their lowest byte. They are learnt consecutively, so they are stored together.
@@ -106,7 +110,21 @@ impl Judge {
     pub(super) fn held(&mut self, server: ServerId, lease: &Lease, clocks: &Clocks) {
         let Lease { group, view, from, until } = *lease;
         let (from, until) = (clocks.wall(from), clocks.wall(until));
-        self.tenures.push(Tenure { group, server, view, from, until });
+        self.tenures.push(Tenure { group, server, view, from, until, is_cut_off: false });
+    }
+
+    /// Records a lease that the server still held where its trace ends.
+    pub(super) fn held_to_the_end(&mut self, server: ServerId, lease: &Lease, clocks: &Clocks) {
+        self.held(server, lease, clocks);
+        if let Some(tenure) = self.tenures.last_mut() {
+            tenure.is_cut_off = true;
+        }
+    }
+
+    /// Records the arrival of a `Release`.
+    pub(super) fn released(&mut self, group: u16, view: View, wall: i64) {
+        let first = self.released.entry((group, view)).or_insert(wall);
+        *first = wall.min(*first);
     }
 
     /// Records a server's start, which ends any lease it held.
@@ -117,6 +135,11 @@ impl Judge {
 
     /// The first time that two servers held a lease at once.
     pub(super) fn held_twice(&mut self) -> Option<Violation> {
+        // A killed server's trace lacks its last moments. If it handed over in those, only the others' traces say so.
+        for tenure in self.tenures.iter_mut().filter(|tenure| tenure.is_cut_off) {
+            let released = self.released.get(&(tenure.group, tenure.view));
+            tenure.until = released.map_or(tenure.until, |&wall| wall.min(tenure.until));
+        }
         self.tenures.sort_by_key(|tenure| (tenure.group, tenure.from));
         let mut latest: Option<Tenure> = None;
         for &tenure in &self.tenures {

@@ -123,7 +123,7 @@ impl ServerRun {
     pub(super) fn end(mut self, judge: &mut Judge) -> Disk {
         for group in self.groups.values_mut() {
             if let Some(lease) = group.lease.take() {
-                judge.held(self.server, &lease, &self.clocks);
+                judge.held_to_the_end(self.server, &lease, &self.clocks);
             }
         }
         if self.synced < self.known_from {
@@ -277,6 +277,9 @@ impl ServerRun {
                     );
                 }
             }
+        }
+        if let Input::Receive { message: Message::Release { view }, .. } = &input {
+            judge.released(id, *view, self.clocks.wall(now));
         }
         group.now = now;
         let input = if self.is_format_6 { format_6::equivalent(&group.replica, input) } else { input };

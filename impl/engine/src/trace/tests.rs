@@ -24,6 +24,27 @@ fn two_servers_that_held_the_lease_at_once_are_found_and_a_handover_is_none() {
 }
 
 #[test]
+fn a_release_ends_a_lease_only_where_its_holders_trace_is_cut_off() {
+    let mut clocks = Clocks::default();
+    clocks.note(LocalTime(0), 0);
+    let lease = |server, from| {
+        let from = LocalTime(0) + millis(from);
+        Lease { group: 0, view: View::new(1, ServerId(server)), from, until: from + millis(250) }
+    };
+    let overlaps = |is_cut_off, released: View| {
+        let mut judge = Judge::default();
+        let held = if is_cut_off { Judge::held_to_the_end } else { Judge::held };
+        held(&mut judge, ServerId(0), &lease(0, 0), &clocks);
+        judge.held(ServerId(1), &lease(1, 100), &clocks);
+        judge.released(0, released, millis(90).0);
+        judge.held_twice().is_some()
+    };
+    assert!(!overlaps(true, lease(0, 0).view));
+    assert!(overlaps(false, lease(0, 0).view), "its own trace shows that it kept the lease");
+    assert!(overlaps(true, View::new(7, ServerId(0))));
+}
+
+#[test]
 fn a_disk_that_takes_no_trace_ends_the_trace_with_one_alarm() {
     #[derive(Debug)]
     struct Full;

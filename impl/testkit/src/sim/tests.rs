@@ -56,6 +56,22 @@ pub(crate) fn traces(seed: u64, lasts_ms: i64) -> Vec<Vec<(String, Vec<u8>)>> {
     let mut world = calm_of(seed, lasts_ms);
     world.servers.iter_mut().for_each(|server| server.record = Memory::new(16 << 10));
     run_until(&mut world, lasts_ms);
+    take_traces(&mut world)
+}
+
+/// The same after a hand-over, one file for each server, and who handed over.
+pub(crate) fn traces_of_handover() -> (Vec<Vec<(String, Vec<u8>)>>, usize) {
+    let mut world = calm(4_000);
+    world.servers.iter_mut().for_each(|server| server.record = Memory::new(64 << 20));
+    run_until(&mut world, 3_000);
+    let leader = world.leader.expect("somebody leads");
+    let heir = ServerId(u8::from(leader == 0));
+    assert!(world.servers[leader].process.as_mut().unwrap().transfer(GROUP, heir));
+    run_until(&mut world, 4_000);
+    (take_traces(&mut world), leader)
+}
+
+fn take_traces(world: &mut World) -> Vec<Vec<(String, Vec<u8>)>> {
     let take = |server: &mut Machine| {
         server.process = None;
         server.record.take()
@@ -146,6 +162,22 @@ fn updates_go_on_while_the_disk_of_the_leader_or_a_follower_hangs_for_a_while() 
         // A leader that cannot write for a long time is replaced.
         assert!(findings.leader_changes <= u64::from(with_leader), "{findings:?}");
     }
+}
+
+#[test]
+fn a_server_whose_background_sync_hangs_says_so_and_is_counted_as_down() {
+    let mut world = calm(20_000);
+    run_until(&mut world, 5_000);
+    let leader = world.leader.expect("somebody leads");
+    let hanging = (leader + 1) % 3;
+    world.servers[hanging].hardware.borrow_mut().hangs_until = millis(15_000).0;
+    run_until(&mut world, 13_000);
+    let verdict = |server: usize| {
+        let report = world.servers[server].process.as_ref().unwrap().report();
+        report.unwrap().verdict().to_string()
+    };
+    assert!(verdict(hanging).starts_with("stalled"), "{}", verdict(hanging));
+    assert!(verdict(leader).contains("1 of 3 servers down"), "{}", verdict(leader));
 }
 
 /// One client of the leader, on sound links, that pauses for up to `think_ms` between updates.

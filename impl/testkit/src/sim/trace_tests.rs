@@ -10,7 +10,7 @@ use leasehold_engine::trace::replay::{Disk, ServerRun};
 use leasehold_engine::trace::{Entry, Origin, Time, Verdict, Verifier, Violation, shorten};
 use spec::{Durable, Input, Message, Record, ServerId, Span, View};
 
-use crate::sim::tests::traces;
+use crate::sim::tests::{traces, traces_of_handover};
 
 const SHORT_MS: i64 = 3_000;
 
@@ -191,6 +191,18 @@ fn servers_that_take_different_commands_for_chosen_are_found_though_each_did_wha
         verdict.violations.iter().any(|found| found.happened.contains("considers another one chosen")),
         "{verdict:?}"
     );
+}
+
+#[test]
+fn a_leader_that_was_killed_before_its_trace_told_of_its_handover_overlaps_with_nobody() {
+    let (mut traces, leader) = traces_of_handover();
+    let mut opened = Opened::new(traces[leader].remove(0));
+    let resigned =
+        opened.after(0, |entry| matches!(entry, Entry::Input { input, .. } if **input == Input::Resign));
+    opened.entries.truncate(resigned);
+    traces[leader] = vec![(opened.name.clone(), opened.close())];
+    let verdict = verdict(traces.iter().flatten());
+    assert!(verdict.violations.is_empty() && verdict.leases >= 2, "{verdict:?}");
 }
 
 #[test]
