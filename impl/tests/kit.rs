@@ -176,6 +176,12 @@ fn correct_machines_with_snapshots_pass() {
 }
 
 #[test]
+fn a_server_recovers_its_disk_though_the_others_trim_their_logs_faster_than_it_asks_again() {
+    let findings = simulation::<Members<false>>().seeds(99..100).shrink_runs(false).check();
+    assert!(findings.faults.of(Fault::WipedDisk) > 0 && findings.snapshots_fetched > 0, "{findings:?}");
+}
+
+#[test]
 fn correct_machines_that_only_grow_or_know_the_time_pass() {
     passes::<Registry<false>>();
     passes::<Timer<false>>();
