@@ -118,6 +118,12 @@ pub trait StateMachine {
         )))
     }
 
+    /// About the most that a snapshot would take now, if that is known in constant time. A large state's next snapshot waits for a
+    /// log as large as the last one; with this, it waits less once the state has shrunk.
+    fn snapshot_bytes_max(&self) -> Option<u64> {
+        None
+    }
+
     /// A view of the present state that later updates do not change. Another thread makes it write the bytes that [`Self::snapshot`]
     /// would return now. Making the view should take constant time, as the clone of a persistent map does.
     ///
@@ -213,6 +219,10 @@ impl<S: StateMachine + ?Sized> StateMachine for Box<S> {
 
     fn snapshot(&self) -> Option<Vec<u8>> {
         (**self).snapshot()
+    }
+
+    fn snapshot_bytes_max(&self) -> Option<u64> {
+        (**self).snapshot_bytes_max()
     }
 
     fn restore(&mut self, snapshot: &[u8]) -> Result<(), NotASnapshot> {

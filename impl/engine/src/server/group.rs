@@ -108,6 +108,7 @@ impl<S: StateMachine> Group<S> {
             snapshots.release_if_due(applied, applied_bytes, policy);
         }
         let policy = snapshots.in_turn(policy, replica.config().me, &replica.epoch().membership);
+        host.machine().snapshot_bytes_max().into_iter().for_each(|bytes| snapshots.note_size_max(bytes));
         snapshots.note_repair(replica.repairing().is_some());
         if !snapshots.is_due(applied, applied_bytes, policy, is_sending) {
             return None;

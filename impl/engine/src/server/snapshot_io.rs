@@ -10,7 +10,7 @@ use super::group_table::GroupTable;
 use super::snapshot_fetch::Received;
 use super::snapshot_receive::Failure;
 use super::snapshot_send::Served;
-use super::snapshots::Origin;
+use super::snapshots::{Origin, log_bytes};
 use crate::clock::{Clock, Steady};
 use crate::state_machine::{NotASnapshot, StateMachine};
 use crate::storage::task::discard;
@@ -26,9 +26,17 @@ pub(super) fn begin_due<C: Clock, D: Storage, N: Network, S: StateMachine>(
 ) {
     let (policy, all, hosted) =
         (groups.snapshot_policy(), groups.total_progress(), groups.hosted().len() as u64);
-    let mut now = clock.now();
+    let (shared_log, states) = groups.hosted().fold((0, 0), |(log, states), group| {
+        let work = group.host.work();
+        (log + log_bytes(work.applied, work.applied_bytes), states + group.snapshots.state_bytes())
+    });
+    let (share, mut now) = (policy.shared_by(hosted), clock.now());
     for group in groups.hosted_mut() {
-        if let Some((head, state)) = group.snapshot_if_due(policy, now) {
+        if hosted > 1 {
+            group.snapshots.limit_shared_log(shared_log, states, policy);
+        }
+        if let Some((head, state)) = group.snapshot_if_due(share, now) {
+            group.snapshots.note_shared_log(shared_log);
             let begun = std::mem::replace(&mut now, clock.now());
             alarms.extend(group.alarm_if_slow("snapshot", "`freeze`", now - begun));
             let (snapshot, state) = (head.protocol.clone(), group.snapshots.measure(state));

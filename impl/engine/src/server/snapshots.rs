@@ -12,7 +12,7 @@
 //! snapshot. They drop a few thousand at a time, because freeing millions would stall the server.
 //!
 //! Groups share a log, which starts at the oldest record that any of them needs. So a quiet group logs a checkpoint now and then;
-//! otherwise the log would never be trimmed.
+//! otherwise the log would never be trimmed. They also share the interval's bytes, so that their logs in memory do not add up.
 
 use std::collections::VecDeque;
 use std::io::{self, Write};
@@ -28,6 +28,10 @@ use crate::state_machine::Frozen;
 const INTERVALS_PUT_OFF_MAX: u64 = 8;
 /// A state up to this size follows the policy alone: its snapshots cost little, however often they are taken.
 const SMALL_STATE_BYTES: u64 = 1 << 20;
+/// Groups that share an interval get at least this many bytes each.
+const SHARE_BYTES_MIN: u64 = 1 << 20;
+/// A group takes a snapshot at the latest when the shared log since its last one is this many times all states and an interval.
+const SHARED_LOG_TIMES_MAX: u64 = 2;
 /// About what a slot takes in memory beside its update.
 const SLOT_BYTES: u64 = 112;
 /// Back-off after a fetched snapshot could not be written: the disk may be full, and would reject the next one too.
@@ -52,6 +56,12 @@ impl SnapshotPolicy {
         Self { slots: part(self.slots), bytes: part(self.bytes) }
     }
 
+    /// The policy for each of so many groups at one server.
+    pub(super) fn shared_by(self, groups: u64) -> Self {
+        let bytes = (self.bytes / groups.max(1)).max(SHARE_BYTES_MIN);
+        if bytes < self.bytes { Self { slots: self.slots.min(bytes / SLOT_BYTES), bytes } } else { self }
+    }
+
     fn is_reached(self, slots: u64, bytes: u64, intervals: u64) -> bool {
         slots >= self.slots.saturating_mul(intervals) || bytes >= self.bytes.saturating_mul(intervals)
     }
@@ -61,6 +71,11 @@ impl SnapshotPolicy {
         let part = |done: u64, interval: u64| done.saturating_mul(1000) / interval.max(1);
         part(slots, self.slots) + part(bytes, self.bytes)
     }
+}
+
+/// About what a log of so many slots and bytes of updates takes in memory.
+pub(super) fn log_bytes(slots: u64, bytes: u64) -> u64 {
+    bytes + slots * SLOT_BYTES
 }
 
 /// Repeated checkpoints take up at most `1 / REPEATED_PART` of the log.
@@ -79,6 +94,8 @@ pub(super) struct Progress {
     tried: Slot,
     /// Total bytes of updates applied at the last attempt.
     tried_bytes: u64,
+    /// The [size](log_bytes) of what all groups had applied at the last attempt.
+    tried_shared: u64,
     /// Whether a snapshot was attempted since the start.
     has_tried: bool,
     /// The last slot of the latest snapshot whose record is in the log.
@@ -154,6 +171,31 @@ impl Progress {
         })
     }
 
+    pub(super) fn state_bytes(&self) -> u64 {
+        self.state_bytes.load(Ordering::Relaxed)
+    }
+
+    /// Notes that the state has at most this size now. After deletions, the log must not wait for the size that it once had.
+    pub(super) fn note_size_max(&self, bytes: u64) {
+        if bytes < self.state_bytes() {
+            self.state_bytes.store(bytes, Ordering::Relaxed);
+        }
+    }
+
+    /// Schedules a snapshot if the group keeps too much of the shared log, all of which a start loads. `shared` is the
+    /// [size](log_bytes) of what all groups have applied, and `states` that of their states.
+    pub(super) fn limit_shared_log(&mut self, shared: u64, states: u64, policy: SnapshotPolicy) {
+        let most = states.saturating_add(policy.bytes).saturating_mul(SHARED_LOG_TIMES_MAX);
+        if shared.saturating_sub(self.tried_shared) > most {
+            (self.is_asked_for, self.tried_shared) = (true, shared);
+        }
+    }
+
+    /// Notes the size of the shared log at a snapshot attempt.
+    pub(super) fn note_shared_log(&mut self, shared: u64) {
+        self.tried_shared = shared;
+    }
+
     pub(super) fn logged(&self) -> Slot {
         self.logged
     }
@@ -218,8 +260,8 @@ impl Progress {
         }
         let (slots, bytes) = self.since_try(applied, applied_bytes);
         let (intervals, sizes) = if is_sending { (INTERVALS_PUT_OFF_MAX, 2) } else { (1, 1) };
-        let state = self.state_bytes.load(Ordering::Relaxed);
-        let is_worth_it = state <= SMALL_STATE_BYTES || bytes + slots * SLOT_BYTES >= state * sizes;
+        let state = self.state_bytes();
+        let is_worth_it = state <= SMALL_STATE_BYTES || log_bytes(slots, bytes) >= state * sizes;
         let is_far = policy.is_reached(slots, bytes, intervals) && is_worth_it;
         (slots > 0 || self.is_unwritten) && (self.is_asked_for || is_far)
     }
@@ -377,6 +419,39 @@ mod tests {
             progress.released(Slot::NONE).is_some()
         });
         assert_eq!(released, [false, true]);
+    }
+
+    #[test]
+    fn a_state_that_has_shrunk_does_not_wait_for_a_log_of_its_former_size() {
+        let (policy, progress) = (SnapshotPolicy::default(), Progress::since(Slot::NONE).with_size(4 << 30));
+        let is_due_at = |size| {
+            progress.note_size_max(size);
+            progress.is_due(Slot(9), policy.bytes, policy, false)
+        };
+        assert_eq!([8 << 30, 1 << 30, 10 << 20].map(is_due_at), [false, false, true]);
+    }
+
+    #[test]
+    fn the_logs_of_many_groups_take_no_more_memory_than_that_of_one() {
+        let policy = SnapshotPolicy::default();
+        assert_eq!(policy.shared_by(1), policy);
+        for groups in [2, 8, 64] {
+            let SnapshotPolicy { slots, bytes } = policy.shared_by(groups);
+            assert!(groups * log_bytes(slots, 0).max(bytes) <= policy.bytes, "{groups} groups");
+        }
+        let short = SnapshotPolicy { slots: 500, bytes: 1_000 };
+        assert_eq!(short.shared_by(8), short);
+    }
+
+    #[test]
+    fn a_large_group_with_few_writes_does_not_keep_the_shared_log_for_long() {
+        const GIB: u64 = 1 << 30;
+        let (policy, mut progress) = (SnapshotPolicy::default(), Progress::since(Slot::NONE).with_size(GIB));
+        let is_due_at = |shared| {
+            progress.limit_shared_log(shared, 2 * GIB, policy);
+            progress.is_due(Slot(9), shared / 16, policy, false)
+        };
+        assert_eq!([4 * GIB, 5 * GIB].map(is_due_at), [false, true]);
     }
 
     #[test]

@@ -58,7 +58,7 @@ impl Store {
         Report { keys, bytes, quota, partitions: self.partitions(), roll_call: self.roll_call.clone() }
     }
 
-    fn bytes(&self) -> u64 {
+    pub(super) fn bytes(&self) -> u64 {
         self.records.bytes() + self.lifetimes.bytes()
     }
 

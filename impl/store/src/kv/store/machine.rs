@@ -74,6 +74,10 @@ impl StateMachine for Store {
         placement::needs_operator(update)
     }
 
+    fn snapshot_bytes_max(&self) -> Option<u64> {
+        Some(self.bytes())
+    }
+
     fn was_refused(&self, result: &[u8]) -> bool {
         // Without other groups and holds only limits refuse, and no longer result needs decoding.
         if self.sharing.shard.is_whole() && self.holds.is_empty() && result.len() > 2 {

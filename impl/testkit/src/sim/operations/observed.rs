@@ -93,6 +93,10 @@ impl StateMachine for Observed {
         self.store.record_members(group, epoch)
     }
 
+    fn snapshot_bytes_max(&self) -> Option<u64> {
+        self.store.snapshot_bytes_max()
+    }
+
     fn needs_operator(&self, update: &[u8]) -> bool {
         self.store.needs_operator(update)
     }
