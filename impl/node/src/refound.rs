@@ -251,7 +251,9 @@ impl Survivors {
         let Epoch { name, membership, .. } = epoch;
         let quorum = if *name == Slot::NONE { self.settings.phase2_quorum } else { membership.phase2_quorum };
         let speaks = |Start { disk, durable, .. }: &&Start<'_>| {
-            let is_voter = membership.incarnation(disk.server) == Some(durable.incarnation);
+            // A disk that was recovered in this epoch holds all votes that the other voters had.
+            let counts = |named| named == durable.incarnation || durable.attempted.epoch == *name;
+            let is_voter = membership.incarnation(disk.server).is_some_and(counts);
             is_voter && disk.is_whole && !durable.recovering && durable.lacks <= certain
         };
         starts.iter().filter(speaks).count() + usize::from(quorum) > usize::from(membership.voters.len())

@@ -18,12 +18,9 @@ pub(super) fn from_some(servers: &[Machine], context: &Context, rng: &mut Rng) {
     salvage(&survivors, context, false);
 }
 
-/// After the faults, all disks together must give one state. But `refound` does not count a disk that was recovered since the last
-/// change of members towards a quorum, so with several of those it may warn.
+/// After the faults, all disks together must give one state.
 pub(super) fn from_all(servers: &[Machine], context: &Context) {
-    let all: Vec<_> = there(servers).collect();
-    let recovered = all.iter().filter(|(_, server)| server.hardware.borrow().incarnation > 0).count();
-    salvage(&all, context, recovered < 2);
+    salvage(&there(servers).collect::<Vec<_>>(), context, true);
 }
 
 fn salvage(survivors: &[(usize, &Machine)], context: &Context, is_enough: bool) {
