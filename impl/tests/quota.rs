@@ -103,9 +103,19 @@ fn an_import_that_meets_the_quota_says_how_far_it_came_and_not_that_nothing_was_
     let line = |key| format!("{{\"key\":\"{key:04}\",\"value\":\"{}\"}}\n", "v".repeat(1000));
     let file = cluster.directory().join("pairs");
     std::fs::write(&file, (0..600).map(line).collect::<String>()).unwrap();
-    let refused = leasehold(&cluster, &format!("kv import {}", file.display()));
+    let (import, store) = (format!("kv import {}", file.display()), cluster.client().store());
+    let said = String::from_utf8(leasehold(&cluster, &import).stderr).unwrap();
+    assert!(
+        said.contains("takes 640800 bytes") && said.contains("--set 1MB`. Nothing was imported"),
+        "{said}"
+    );
+    assert_eq!(store.usage().wait().unwrap()[&0].keys, 0, "what cannot fit is not begun");
+
+    assert!(leasehold(&cluster, "quota --set 700kB").status.success());
+    store.put("other", vec![0; 400_000]).wait().unwrap();
+    let refused = leasehold(&cluster, &import);
     let said = String::from_utf8_lossy(&refused.stderr).to_lowercase();
-    assert!(cluster.client().store().usage().wait().unwrap()[&0].keys > 0, "{said}");
+    assert!(store.usage().wait().unwrap()[&0].keys > 1, "{said}");
     assert!(said.contains("quota is exceeded") && said.contains("continue with --skip"), "{said}");
     assert!(!refused.status.success() && !said.contains("nothing was"), "{said}");
 }

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant, SystemTime};
 
 use leasehold::client::{ClientError, REQUEST_BYTES_MAX, StoreClient};
 use leasehold::exit::{Exit, Failure};
-use leasehold::kv::{Action, Change, Lifetime, Outcome, Question, Reply, STEPS_MAX, Step};
+use leasehold::kv::{Action, Change, Lifetime, Outcome, Question, Reply, STEPS_MAX, Step, Usage};
 use leasehold::spec::Slot;
 use leasehold::spec::shard::GroupId;
 
@@ -32,6 +32,10 @@ const REVISION_TIME: Duration = Duration::from_micros(4);
 const REVISIONS_UNSEEN: u64 = 1 << 40;
 /// Servers raise their revisions to less than this.
 const REVISIONS_END: u64 = 1 << 48;
+/// A new store gets its quota just after its first write. An input that a default quota might not hold waits so long for that.
+const QUOTA_WAIT: Duration = Duration::from_secs(2);
+const QUOTA_LOOK_EVERY: Duration = Duration::from_millis(20);
+const FITS_ANY_DEFAULT_BYTES: u64 = 16 << 20;
 
 /// Imports the pairs after the first `skip` lines of a file, or of standard input if it is `-`.
 pub(super) fn run(store: &StoreClient, path: &Path, skip: u64) -> Result<Exit, Failure> {
@@ -41,8 +45,11 @@ pub(super) fn run(store: &StoreClient, path: &Path, skip: u64) -> Result<Exit, F
     let named = |Failure { exit, message }| Failure::new(exit, format!("{name}{message}"));
     let file = open(path).map_err(untouched)?;
     let file = encoding::to_utf8(file).map_err(named).map_err(untouched)?;
-    let Checked { revision, is_sorted } = check(&file, skip).map_err(named).map_err(untouched)?;
+    let Checked { revision, is_sorted, bytes } = check(&file, skip).map_err(named).map_err(untouched)?;
     let first = raise_revisions(store, revision).map_err(untouched)?;
+    if is_sorted {
+        check_quota(store, bytes).map_err(untouched)?;
+    }
     let mut import = Import::new(store, skip, is_sorted);
     import.put_all(&file).map_err(|Failure { exit, message }| {
         let Import { done, imported, .. } = import;
@@ -104,10 +111,12 @@ struct Checked {
     revision: Option<Slot>,
     /// Whether its keys ascend, so that none comes twice.
     is_sorted: bool,
+    /// What its pairs count against the quota.
+    bytes: u64,
 }
 
 fn check(file: &File, skip: u64) -> Result<Checked, Failure> {
-    let (mut last, mut is_sorted) = (None, true);
+    let (mut last, mut is_sorted, mut counted) = (None, true, 0);
     let revision = read(file, skip, |line, pair| {
         if bytes_of(&pair) > REQUEST_BYTES_MAX {
             let bytes =
@@ -118,12 +127,35 @@ fn check(file: &File, skip: u64) -> Result<Checked, Failure> {
                 )));
             }
         }
+        counted += Usage::of_pair(&pair.0, &pair.1, pair.2.is_some());
         let key = Some(pair.0);
         is_sorted &= last < key;
         last = key;
         Ok(())
     })?;
-    Ok(Checked { revision, is_sorted })
+    Ok(Checked { revision, is_sorted, bytes: counted })
+}
+
+/// Fails if the quota cannot hold so many bytes, whatever they replace. A restore would otherwise stop halfway.
+fn check_quota(store: &StoreClient, bytes: u64) -> Result<(), Failure> {
+    let begun = Instant::now();
+    loop {
+        let usage = store.usage().wait().map_err(|error| failure_of_part(&error))?;
+        let held = usage.values().map(|usage| usage.bytes).sum();
+        match usage.values().find_map(|usage| usage.quota) {
+            Some(quota) if bytes > quota.max(held) => {
+                let enough = (bytes + bytes / 4).div_ceil(1_000_000);
+                return Err(Failure::runtime(format!(
+                    "the quota is exceeded: the input takes {bytes} bytes in the store, whose quota is {quota}. If the servers \
+                     have four times as much memory, run `leasehold quota --set {enough}MB`"
+                )));
+            }
+            None if bytes > FITS_ANY_DEFAULT_BYTES && begun.elapsed() < QUOTA_WAIT => {
+                thread::sleep(QUOTA_LOOK_EVERY)
+            }
+            _ => return Ok(()),
+        }
+    }
 }
 
 /// Clients may hold revisions of the cluster that the input came from, so a restore must not give them out again. A backup is

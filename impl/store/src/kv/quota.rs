@@ -5,6 +5,9 @@
 use serde::{Deserialize, Serialize};
 use spec::Slot;
 
+use super::lifetimes::EXPIRY_OVERHEAD;
+use super::records::RECORD_OVERHEAD;
+
 /// A group's size, and its limit.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
 #[non_exhaustive]
@@ -17,6 +20,15 @@ pub struct Usage {
     pub quota: Option<u64>,
     /// This group's part of the quota, in proportion to its partitions.
     pub share: Option<u64>,
+}
+
+impl Usage {
+    /// What one pair counts against the quota.
+    #[must_use]
+    pub fn of_pair(key: &[u8], value: &[u8], expires: bool) -> u64 {
+        let lifetime = if expires { key.len() as u64 + EXPIRY_OVERHEAD } else { 0 };
+        (key.len() + value.len()) as u64 + RECORD_OVERHEAD + lifetime
+    }
 }
 
 /// The quota of a whole store.
