@@ -8,11 +8,11 @@ use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
 use leasehold::admin::{self, Event, Options};
-use leasehold::client::Client;
+use leasehold::client::{Client, ClientError};
 use leasehold::config::NodeConfig;
 use leasehold::data;
-use leasehold::kv::Store;
-use leasehold::members::{Contact, Members};
+use leasehold::kv::{Change, Store};
+use leasehold::members::{Contact, Foundation, Members};
 use leasehold::node::Node;
 use leasehold::spec::{ServerId, ServerSet};
 use leasehold::testbed::free_addresses;
@@ -192,6 +192,20 @@ fn no_group_is_founded_on_a_dead_server_and_an_empty_one_is_removed_without_its_
     let listed = cluster.assert_says("groups list", 0, &["4096"]);
     assert_eq!(listed.lines().count(), 2, "{listed}");
     cluster.assert_says("members remove 2", 0, &["server 2 may be switched off"]);
+    assert_has_every_key(&cluster.client());
+}
+
+#[test]
+fn a_group_that_was_founded_while_one_of_its_servers_left_gets_no_keys() {
+    let cluster = Cluster::start(0, "");
+    let found = Change::Found { group: 1, foundation: Foundation::like(&cluster.members(0)).encode() };
+    cluster.assert_says("members remove 2", 0, &["server 2 may be switched off"]);
+    let refused = cluster.client().store().add_group(Some(set(&[1, 2]))).wait();
+    assert!(matches!(refused, Err(ClientError::NotTheseMembers(_))), "{refused:?}");
+    cluster.client().propose(found.encode()).wait().unwrap();
+    cluster.assert_says("groups spread", 1, &["group 1 gets no keys", "server 2", "Nothing was changed"]);
+    cluster.assert_says("members --group 1 remove 2", 0, &[]);
+    cluster.assert_says("groups spread", 0, &["2048 partitions moved"]);
     assert_has_every_key(&cluster.client());
 }
 

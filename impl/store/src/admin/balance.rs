@@ -9,6 +9,8 @@ use super::step::Step;
 
 /// Target time for moving one batch of partitions, whose keys are blocked meanwhile.
 const MOVE_TIME: Duration = Duration::from_millis(100);
+/// After so many conflicts in a row the batch is halved. A single one says little: a freeze conflicts with a move of any size.
+const CONFLICTS_MAX: u32 = 3;
 
 /// How many partitions move at once.
 #[derive(Debug)]
@@ -16,25 +18,36 @@ pub(super) struct Batch {
     pub(super) partitions: usize,
     /// The shortest time that a move took since one partition last moved alone.
     least: Option<Duration>,
+    /// The conflicts since the last move.
+    conflicts: u32,
 }
 
 impl Default for Batch {
     fn default() -> Self {
-        Self { partitions: 16, least: None }
+        Self { partitions: 16, least: None, conflicts: 0 }
     }
 }
 
 impl Batch {
-    pub(super) fn shrink(&mut self) {
+    pub(super) fn note_conflict(&mut self) {
+        self.conflicts += 1;
+        if self.conflicts.is_multiple_of(CONFLICTS_MAX) {
+            self.shrink();
+        }
+    }
+
+    fn shrink(&mut self) {
         self.partitions = (self.partitions / 2).max(1);
     }
 
     /// Sizes the next batch by the time that one took. On distant servers or slow disks a move's rounds alone exceed the target, and
-    /// moving partitions singly would block them no shorter, and take a hundred times as long.
-    pub(super) fn adapt(&mut self, moved: usize, took: Duration) {
+    /// moving partitions singly would block them no shorter, and take a hundred times as long. For the same reason a batch
+    /// whose keys fit one page is never too large.
+    pub(super) fn adapt(&mut self, moved: usize, pages: usize, took: Duration) {
+        self.conflicts = 0;
         self.least = if moved == 1 { Some(took) } else { self.least.map(|least| least.min(took)) };
         let target = self.least.map_or(MOVE_TIME, |least| MOVE_TIME.max(least + least / 2));
-        if took > target {
+        if pages > 1 && took > target {
             self.shrink();
         } else {
             self.partitions = self.partitions.max(2 * moved);
@@ -102,7 +115,7 @@ mod tests {
             let mut batch = Batch::default();
             let next = |_| {
                 let moved = batch.partitions;
-                batch.adapt(moved, Duration::from_millis((rounds_ms + moved * ms_each) as u64));
+                batch.adapt(moved, 2, Duration::from_millis((rounds_ms + moved * ms_each) as u64));
                 moved
             };
             (0..30).map(next).collect::<Vec<_>>()[20..].iter().copied().collect::<BTreeSet<_>>()
@@ -112,6 +125,18 @@ mod tests {
         assert_eq!(sizes(300, 1), [128, 256].into());
         assert_eq!(sizes(900, 4), [64, 128].into());
         assert_eq!(sizes(5, 700), [1, 2].into());
+    }
+
+    #[test]
+    fn uneven_rounds_and_single_conflicts_do_not_shrink_a_batch_of_few_keys() {
+        let mut batch = Batch::default();
+        for took_ms in [120, 900, 400, 700] {
+            batch.note_conflict();
+            batch.adapt(batch.partitions, 1, Duration::from_millis(took_ms));
+        }
+        assert_eq!(batch.partitions, 256);
+        (0..2 * CONFLICTS_MAX).for_each(|_| batch.note_conflict());
+        assert_eq!(batch.partitions, 64);
     }
 
     #[test]

@@ -137,6 +137,12 @@ pub enum Cause {
     #[error("{} left the cluster while the group was being founded, so the group should get no keys", name(*.0))]
     LeftMeanwhile(ServerSet),
     #[error(
+        "group {group} gets no keys while it counts on {}, which the cluster has removed. Change its members with `leasehold \
+         members --group {group}`, or run `leasehold groups remove {group}`",
+        name(*.servers)
+    )]
+    CountsOnRemoved { group: GroupId, servers: ServerSet },
+    #[error(
         "a cluster can have at most {GROUPS_MAX} groups, including removed ones, whose numbers are not used again"
     )]
     TooManyGroups,

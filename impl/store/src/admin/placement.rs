@@ -119,15 +119,24 @@ pub(super) async fn plan_spread(
     Ok((plan_moves(client, owners(client).await?, &over).await?, over))
 }
 
-/// The moves, if every group that takes part in one answers.
+/// The moves, if every group that takes part in one answers, and none gets keys that counts on a removed server.
 async fn plan_moves(client: &Client, owners: Vec<GroupId>, over: &BTreeSet<GroupId>) -> Result<Plan, Cause> {
     let steps = balance::moves(owners, over);
     let ends = steps.iter().flat_map(|step| match *step {
         Step::Move { from, to, .. } => vec![from, to],
         _ => Vec::new(),
     });
-    let involved = ends.collect();
-    survey::members_of_all(client, &involved).await?;
+    let involved = ends.chain([DIRECTORY]).collect();
+    let members = survey::members_of_all(client, &involved).await?;
+    // A group may have been founded on a server just as that was told that it may be switched off.
+    let removed = members.get(&DIRECTORY).map_or(ServerSet::EMPTY, |first| first.epoch.removed);
+    for (&group, Members { epoch, .. }) in &members {
+        let servers = removed.intersection(epoch.membership.members().collect());
+        let gets_keys = steps.iter().any(|step| matches!(*step, Step::Move { to, .. } if to == group));
+        if gets_keys && !servers.is_empty() {
+            return Err(Cause::CountsOnRemoved { group, servers });
+        }
+    }
     Ok(Plan { steps, ..Plan::default() })
 }
 
@@ -155,13 +164,13 @@ async fn move_partitions(
         partitions.truncate(batch.partitions);
         let (Move { from, to }, count, begun) = (way, partitions.len(), client.now().await);
         let step = Step::Move { from, to, partitions: count };
-        match store.move_partitions(partitions, way).await {
-            Ok(true) => {}
-            Ok(false) if progress.is_out_of_patience().await => {
+        let pages = match store.move_in_pages(&partitions, way).await {
+            Ok(Some(pages)) => pages,
+            Ok(None) if progress.is_out_of_patience().await => {
                 return Err(Cause::Blocked(progress.options.patience));
             }
-            Ok(false) => {
-                batch.shrink(); // A conflict: a smaller batch may succeed.
+            Ok(None) => {
+                batch.note_conflict();
                 continue;
             }
             Err(error) => {
@@ -172,12 +181,12 @@ async fn move_partitions(
                     cause => cause,
                 });
             }
-        }
+        };
         let took = since(client, begun).await;
         progress.outcome.moved += count;
         progress.outcome.longest = progress.outcome.longest.max(took);
         progress.note(step).await;
-        batch.adapt(count, took);
+        batch.adapt(count, pages, took);
     }
 }
 

@@ -5,9 +5,10 @@ use std::time::Duration;
 
 use leasehold_engine::members::Foundation;
 use spec::shard::{DIRECTORY, GroupId, Move, Partition};
-use spec::{ServerSet, Slot};
+use spec::{Refusal, ServerSet, Slot};
 
 use super::{Client, ClientError, Pending};
+use crate::admin;
 use crate::kv::router::{self, Listing, Router, Unsteady};
 use crate::kv::{Action, Change, Entry, Outcome, Question, Reply, Step, Usage};
 
@@ -179,11 +180,16 @@ impl StoreClient {
     }
 
     /// Creates an empty group on these servers, or by default on the first group's. Returns its number once it is up, or
-    /// `None` if the cluster has had [`GROUPS_MAX`](crate::kv::GROUPS_MAX) groups.
+    /// `None` if the cluster has had [`GROUPS_MAX`](crate::kv::GROUPS_MAX) groups. Servers that are no members of the first group
+    /// are refused as [`ClientError::NotTheseMembers`]. [`admin::Command::AddGroup`] also checks that they are up.
     pub fn add_group(&self, voters: Option<ServerSet>) -> Pending<Option<GroupId>> {
         let router = self.0.clone();
         Pending::begin(async move {
-            let members = router.reach().in_group(DIRECTORY).members().await?;
+            let members = admin::members(&router.reach().in_group(DIRECTORY)).await?;
+            let strangers = voters.unwrap_or_default().without(members.epoch.membership.members().collect());
+            if !strangers.is_empty() {
+                return Err(ClientError::NotTheseMembers(Refusal::Missing(strangers)));
+            }
             let like = Foundation::like(&members);
             let foundation = if let Some(voters) = voters { like.at(voters) } else { like };
             let Some(group) = router.found(foundation.encode()).await.map_err(midway)? else {
@@ -215,6 +221,15 @@ impl StoreClient {
     pub fn move_partitions(&self, partitions: Vec<Partition>, way: Move) -> Pending<bool> {
         let router = self.0.clone();
         Pending::begin(async move { router.move_partitions(&partitions, way).await })
+    }
+
+    /// Like [`Self::move_partitions`]. Returns in how many pages the keys were read.
+    pub(crate) async fn move_in_pages(
+        &self,
+        partitions: &[Partition],
+        way: Move,
+    ) -> Result<Option<usize>, ClientError> {
+        self.0.move_in_pages(partitions, way).await
     }
 
     /// Makes every later revision, in every group, higher than `at_least`, so that a store which is restored from a backup

@@ -20,6 +20,15 @@ const FEW_PARTITIONS: usize = 64;
 impl<G: Groups> Router<G> {
     /// Moves partitions between groups online. Returns false, and changes nothing, if there was a conflict.
     pub async fn move_partitions(&self, partitions: &[Partition], way: Move) -> Result<bool, G::Error> {
+        Ok(self.move_in_pages(partitions, way).await?.is_some())
+    }
+
+    /// The same. Returns in how many pages the keys were read; none if there was a conflict.
+    pub(crate) async fn move_in_pages(
+        &self,
+        partitions: &[Partition],
+        way: Move,
+    ) -> Result<Option<usize>, G::Error> {
         self.learn().await?; // A key's partition depends on the initial number of groups.
         self.share_quota(way.to).await?;
         let moves: Vec<_> = partitions.iter().map(|&partition| (partition, way)).collect();
@@ -31,22 +40,22 @@ impl<G: Groups> Router<G> {
             Ok(prepared) => prepared,
             Err((group, reply)) => {
                 self.heed(group, &reply, &mut waited).await?;
-                return Ok(false);
+                return Ok(None);
             }
         };
-        match self.copy(partitions, way, &prepared).await {
-            Ok(true) => {}
-            Ok(false) => return Ok(false),
+        let pages = match self.copy(partitions, way, &prepared).await {
+            Ok(Some(pages)) => pages,
+            Ok(None) => return Ok(None),
             Err(error) => {
                 self.give_up(&prepared).await;
                 return Err(error);
             }
-        }
+        };
         let (id, since) = (prepared.id, prepared.slots[&DIRECTORY]);
         let committed = self.end(DIRECTORY, id, true, since).await?;
         self.finish(&prepared, committed).await;
         let _ = self.learn().await; // An error would hide that the move is done, and the next denial teaches as much.
-        Ok(committed)
+        Ok(committed.then_some(pages))
     }
 
     /// Gives a new group the store's quota, which its leader would fetch a moment later. Until then the group answers as earlier
@@ -66,13 +75,20 @@ impl<G: Groups> Router<G> {
         Ok(Report::of(&self.question(group, Inquiry::Report.encode()).await?).and_then(|report| report.quota))
     }
 
-    /// Copies the partitions' contents from the old group to the new one. They are locked meanwhile.
-    async fn copy(&self, partitions: &[Partition], way: Move, prepared: &Prepared) -> Result<bool, G::Error> {
+    /// Copies the partitions' contents from the old group to the new one. They are locked meanwhile. Returns the number of
+    /// pages; none if the move was aborted.
+    async fn copy(
+        &self,
+        partitions: &[Partition],
+        way: Move,
+        prepared: &Prepared,
+    ) -> Result<Option<usize>, G::Error> {
         let initial_groups = self.read_directory(|directory| directory.initial_groups);
         // The groups know all partitions of the move by now. One marks a part as a move's, and leaves room for the largest pair.
         let moves: Vec<_> = partitions.iter().take(1).map(|&partition| (partition, way)).collect();
         let (id, part) = (Some(prepared.id), || Prepare { moves: moves.clone(), ..Prepare::default() });
         let mut left: Vec<(_, Option<Vec<u8>>)> = vec![(partitions, None)];
+        let mut pages = 0;
         while let Some((partitions, after)) = left.pop() {
             if partitions.len() > FEW_PARTITIONS
                 && after.as_ref().is_some_and(|key| key.len() > LONG_KEY_BYTES)
@@ -81,8 +97,9 @@ impl<G: Groups> Router<G> {
                 continue;
             }
             let reply = self.contents(way.from, partitions, after).await?;
+            pages += 1;
             if reply == REMOVED {
-                return Ok(false); // This move was aborted, and another one has emptied the group.
+                return Ok(None); // This move was aborted, and another one has emptied the group.
             }
             let Reply::Scanned { mut entries, more, .. } = reply else { return Err(G::unexpected()) };
             left.extend(more.then(|| (partitions, entries.last().map(|(key, _)| key.clone()))));
@@ -108,10 +125,10 @@ impl<G: Groups> Router<G> {
             }
             if !is_prepared {
                 self.give_up(prepared).await;
-                return Ok(false);
+                return Ok(None);
             }
         }
-        Ok(true)
+        Ok(Some(pages))
     }
 
     /// A page of some partitions' contents. Its last key may be of another partition.
