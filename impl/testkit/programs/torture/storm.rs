@@ -232,9 +232,9 @@ impl Storm {
             let watches = scope.spawn(move || watches::run(program, clients, money).map_err(text));
             (ended(operator, &mut failures), ended(exports, &mut failures), ended(watches, &mut failures))
         });
-        if failures.is_empty() && [commands.added, commands.removed, exports, moments].contains(&0) {
+        if failures.is_empty() && [commands.spread, commands.emptied, exports, moments].contains(&0) {
             failures.push(
-                "no group was added or removed, or nothing exported or watched: a longer storm is needed"
+                "no group was filled, or removed with keys, or nothing exported or watched: a longer storm is needed"
                     .into(),
             );
         }

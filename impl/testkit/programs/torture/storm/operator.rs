@@ -56,11 +56,14 @@ impl Operator<'_> {
                 continue;
             }
             while self.clients.rest(Duration::ZERO) && !self.command(&store, &["spread"])?.succeeded() {}
+            self.counts.spread += u64::from(self.clients.rest(Duration::ZERO));
             self.program.start("transfer", &[], Stdio::null())?.wait(|| false)?;
             let old: Vec<_> = before.into_iter().filter(|&group| group != DIRECTORY).collect();
             let chosen = usize::try_from(self.rng.below(old.len() as u64))?;
             if self.clients.rest(self.pause) {
+                let removed = self.counts.removed;
                 self.remove(&store, old[chosen])?;
+                self.counts.emptied += self.counts.removed - removed;
             }
         }
         Ok(self.counts)

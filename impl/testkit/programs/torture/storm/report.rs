@@ -42,7 +42,11 @@ pub(crate) struct Report {
 #[derive(Clone, Copy, Default)]
 pub(super) struct Commands {
     pub(super) added: u64,
+    /// Runs of `groups spread` that ended.
+    pub(super) spread: u64,
     pub(super) removed: u64,
+    /// The removed groups that had keys.
+    pub(super) emptied: u64,
     /// Runs of `leasehold groups` that were killed.
     pub(super) interrupted: u64,
     /// Exports that were judged.
@@ -116,6 +120,8 @@ impl Report {
             "moves": self.money[2],
             "groups_added": self.commands.added,
             "groups_removed": self.commands.removed,
+            "groups_removed_with_keys": self.commands.emptied,
+            "spreads": self.commands.spread,
             "commands_interrupted": self.commands.interrupted,
             "exports": self.commands.exports,
             "watched_moments": self.commands.moments,
@@ -164,11 +170,11 @@ impl Report {
         )?;
         if let (groups @ 2.., [payments, audits, moves]) = (self.groups, self.money) {
             writeln!(out, "{groups} groups: {payments} payments, {audits} audits, {moves} moves of keys")?;
-            let Commands { added, removed, interrupted, exports, moments } = self.commands;
+            let Commands { added, spread, removed, emptied, interrupted, exports, moments } = self.commands;
             writeln!(
                 out,
-                "Commands: {added} groups added, {removed} removed, {interrupted} runs interrupted; {exports} exports and {moments} \
-                 moments of a watch judged"
+                "Commands: {added} groups added, {spread} spreads, {removed} groups removed ({emptied} with keys), {interrupted} runs \
+                 interrupted; {exports} exports and {moments} moments of a watch judged"
             )?;
         }
         if self.filled > 0 {
