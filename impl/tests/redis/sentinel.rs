@@ -1,5 +1,7 @@
 //! Sentinel's questions on real servers. `redis_clients` has the real clients.
 
+use std::io::ErrorKind;
+
 use leasehold::testbed::free_addresses;
 
 use super::resp::Connection;
@@ -23,6 +25,9 @@ fn a_server_names_itself_while_it_reaches_a_majority_and_then_sends_its_clients_
     assert!(client.ask("INFO").contains("role:master"), "clients wait for INFO before they use a connection");
     assert!(client.ask("SET k v").starts_with("-UNKNOWN"));
     assert!(client.receive().is_err(), "the connection is closed");
+    let mut client = Connection::new(servers[0]);
+    assert!(client.ask("DBSIZE").starts_with("-CLUSTERDOWN"));
+    assert_eq!(client.receive().unwrap_err().kind(), ErrorKind::UnexpectedEof);
     cluster.launch(1);
     let mut client = Connection::new(servers[0]);
     wait_until("it names itself again", || client.ask(ADDRESS).starts_with('*'));

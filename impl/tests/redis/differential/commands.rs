@@ -182,6 +182,10 @@ impl Generator {
                 words[0].make_ascii_lowercase();
             }
             commands.push(words);
+            // Redis 7.0 keeps the name from a HELLO that then fails.
+            if is_odd && template.starts_with("HELLO") {
+                commands.push(self.expand("CLIENT SETNAME known", false));
+            }
         }
         commands
     }

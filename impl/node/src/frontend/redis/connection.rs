@@ -8,7 +8,7 @@ use tokio::time::{Instant, sleep, timeout_at};
 
 use super::backend::Backend;
 use super::limits::{COMMAND_TIMEOUT, IDLE_TIMEOUT, READ_AHEAD_BYTES_MAX};
-use super::resp::{decode, error};
+use super::resp::{Frame, decode, error};
 use super::session::{Need, Session};
 use super::stream::{CHUNK_BYTES, Input, Stream};
 
@@ -102,7 +102,14 @@ impl<'a, S: AsyncRead + AsyncWrite> Connection<'a, S> {
                     }
                 }
                 Need::Survey(survey) => match self.backend.survey(&survey).await {
-                    Some(reply) => self.session.reply(reply, &mut self.out),
+                    Some(reply) => {
+                        let is_sent_away =
+                            matches!(reply, Frame::SimpleError { .. }) && self.backend.sends_clients_away();
+                        self.session.reply(reply, &mut self.out);
+                        if is_sent_away {
+                            return Ok(false);
+                        }
+                    }
                     None => self.session.survey_by_pages(survey),
                 },
                 Need::Delay => sleep(WRONG_PASSWORD_DELAY).await,
