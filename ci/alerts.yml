@@ -64,6 +64,7 @@ tests:
     interval: 10s
     input_series:
       - {series: 'leasehold_stalled{job="one",instance="a"}', values: 0 1x20}
+      - {series: 'leasehold_verdict{job="one",instance="a",health="waiting",text="stalled"}', values: _ 1x20}
       - {series: 'leasehold_stalled{job="one",instance="b"}', values: 0x21}
       - {series: 'leasehold_view_changes_total{job="one",instance="b"}', values: 1x21}
       - {series: 'leasehold_group_view_number{job="one",instance="b",group="2"}', values: 1+1x21}
@@ -73,6 +74,7 @@ tests:
         exp_alerts:
           - exp_labels: {job: one, instance: a, severity: critical}
             exp_annotations: {summary: "a stands still: its disk may be hung"}
+      - {alertname: LeaseholdWritesWait, eval_time: 1m}
       - {alertname: LeaseholdUnstable, eval_time: 1m}
       - alertname: LeaseholdUnstable
         eval_time: 3m

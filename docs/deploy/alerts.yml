@@ -4,7 +4,8 @@ groups:
     rules:
       # The verdict's words are looked up, and are no label of the alarm: `for` would begin again whenever they change.
       - alert: LeaseholdWritesWait
-        expr: max by (job) (leasehold_verdict{health="waiting"})
+        # A stalled server speaks only for itself, and has its own alarm.
+        expr: max by (job) (leasehold_verdict{health="waiting"} unless on (job, instance) leasehold_stalled == 1)
         for: 10s
         labels: {severity: critical}
         annotations:
