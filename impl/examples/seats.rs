@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 use std::error::Error;
-use std::{env, io};
+use std::{env, io, process};
 
 use leasehold::spec::Slot;
 use leasehold::state_machine::NotASnapshot;
@@ -44,7 +44,14 @@ impl StateMachine for Seats {
     }
 }
 
-fn main() -> Result<(), Box<dyn Error>> {
+fn main() {
+    if let Err(error) = serve() {
+        eprintln!("error: {error}");
+        process::exit(1);
+    }
+}
+
+fn serve() -> Result<(), Box<dyn Error>> {
     let server = env::args().nth(1).ok_or("usage: seats SERVER ADDRESS...")?.parse()?;
     let addresses = env::args().skip(2).map(|address| address.parse()).collect::<Result<_, _>>()?;
     let config = NodeConfig::new(server, format!("data-{server}").into(), addresses);
