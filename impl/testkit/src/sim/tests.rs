@@ -166,12 +166,11 @@ fn updates_go_on_while_the_disk_of_the_leader_or_a_follower_hangs_for_a_while() 
 
 #[test]
 fn a_server_whose_background_sync_hangs_says_so_and_is_counted_as_down() {
-    let mut world = calm(20_000);
-    run_until(&mut world, 5_000);
+    let mut world = with_one_client(2_000); // With many updates its buffer would fill, and block its thread.
     let leader = world.leader.expect("somebody leads");
     let hanging = (leader + 1) % 3;
-    world.servers[hanging].hardware.borrow_mut().hangs_until = millis(15_000).0;
-    run_until(&mut world, 13_000);
+    world.servers[hanging].hardware.borrow_mut().hangs_until = millis(9_500).0;
+    run_until(&mut world, 9_000);
     let verdict = |server: usize| {
         let report = world.servers[server].process.as_ref().unwrap().report();
         report.unwrap().verdict().to_string()
