@@ -81,9 +81,20 @@ def lead(cluster, server):
     wait_for(f"server {server} leads", lambda: cluster.attempt(*transfer).returncode == 0)
 
 
+def back_up_and_restore(cluster, program):
+    """An operator may well use the new program before the first server does."""
+    cluster.ask("kv", "put", "backed-up", "v", program=program)
+    cluster.ask("kv", "export", "--to", "backup", program=program)
+    cluster.ask("kv", "delete", "backed-up", program=program)
+    cluster.ask("kv", "import", "backup", program=program)
+    if cluster.ask("kv", "get", "backed-up", program=program).strip() != "v":
+        raise RuntimeError("the import has not restored the key")
+
+
 def upgrade(cluster, old, new):
     cluster.found(range(FOUNDERS))
     cluster.await_well()
+    back_up_and_restore(cluster, new)
     load = Load(cluster)
     with ThreadPoolExecutor(FOUNDERS + 1) as pool:
         clients = [pool.submit(load.write_by_redis, server) for server in range(FOUNDERS)]

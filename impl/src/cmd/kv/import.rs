@@ -140,7 +140,10 @@ fn check(file: &File, skip: u64) -> Result<Checked, Failure> {
 fn check_quota(store: &StoreClient, bytes: u64) -> Result<(), Failure> {
     let begun = Instant::now();
     loop {
-        let usage = store.usage().wait().map_err(|error| failure_of_part(&error))?;
+        let usage = match store.usage().wait() {
+            Err(ClientError::Unexpected) => return Ok(()), // Servers of an earlier release have no quota.
+            usage => usage.map_err(|error| failure_of_part(&error))?,
+        };
         let held = usage.values().map(|usage| usage.bytes).sum();
         match usage.values().find_map(|usage| usage.quota) {
             Some(quota) if bytes > quota.max(held) => {
@@ -161,8 +164,8 @@ fn check_quota(store: &StoreClient, bytes: u64) -> Result<(), Failure> {
 /// Clients may hold revisions of the cluster that the input came from, so a restore must not give them out again. A backup is
 /// always restored; a plain export is taken to be if the store is empty. Returns the revision that all later ones are above.
 fn raise_revisions(store: &StoreClient, highest: Option<Slot>) -> Result<Option<Slot>, Failure> {
-    store.partitions().wait().map_err(|error| failure(&error))?;
-    if highest.is_none() && !is_empty(store)? {
+    let owners = store.partitions().wait().map_err(|error| failure(&error))?;
+    if highest.is_none() && !is_empty(store, &owners)? {
         return Ok(None);
     }
     let now = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
@@ -189,10 +192,10 @@ fn first_revision(highest: Slot, now: Duration) -> Slot {
     Slot(by_clock.unwrap_or(highest.0.saturating_add(REVISIONS_UNSEEN)))
 }
 
-fn is_empty(store: &StoreClient) -> Result<bool, Failure> {
+fn is_empty(store: &StoreClient, owners: &[GroupId]) -> Result<bool, Failure> {
     let count = Question::Scan { prefix: Vec::new(), after: None, max: 0, values: false };
     let begun = Instant::now();
-    for (_, client) in store.shards() {
+    for (_, client) in store.shards().filter(|(group, _)| owners.contains(group)) {
         loop {
             let reply = client.read(count.encode()).wait().map_err(|error| failure(&error))?;
             match Reply::decode(&reply).unwrap_or(Reply::Malformed) {

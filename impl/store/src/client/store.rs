@@ -245,7 +245,7 @@ impl StoreClient {
         })
     }
 
-    /// Fetches the size and quota of each group.
+    /// Fetches the size and quota of each group. One without partitions is left out if it does not answer.
     pub fn usage(&self) -> Pending<BTreeMap<GroupId, Usage>> {
         let router = self.0.clone();
         Pending::begin(async move { router.usage().await })

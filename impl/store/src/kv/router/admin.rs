@@ -7,18 +7,22 @@ use spec::Slot;
 use spec::shard::{DIRECTORY, GroupId};
 
 use super::commit::Prepared;
-use super::{Groups, REMOVED, Router, TIMEOUT};
+use super::{Directory, Groups, REMOVED, Router, TIMEOUT};
 use crate::kv::control::{Control, Inquiry, Report};
 use crate::kv::transaction::AHEAD_MAX;
 use crate::kv::{Change, Prepare, Question, Reply, Usage};
 
 impl<G: Groups> Router<G> {
-    /// The size and quota of each group.
+    /// The size and quota of each group. One without partitions is left out if it does not answer.
     pub async fn usage(&self) -> Result<BTreeMap<GroupId, Usage>, G::Error> {
         self.learn().await?;
-        let mut usage = BTreeMap::new();
+        let (mut usage, owners) = (BTreeMap::new(), self.read_directory(Directory::owners));
         for group in self.groups() {
-            usage.extend(self.report(group).await?.map(|report| (group, report.usage())));
+            match self.report(group).await {
+                Ok(report) => usage.extend(report.map(|report| (group, report.usage()))),
+                Err(error) if group == DIRECTORY || owners.contains(&group) => return Err(error),
+                Err(_) => {}
+            }
         }
         Ok(usage)
     }
@@ -48,23 +52,27 @@ impl<G: Groups> Router<G> {
                 return Ok(false);
             }
         };
-        // The groups' leaders would do this by themselves, a little later.
-        self.learn().await?;
-        for group in self.groups().into_iter().filter(|&group| group != DIRECTORY) {
+        // The groups' leaders would do this by themselves, a little later. That is soon enough for a group without keys.
+        for group in self.other_owners().await? {
             self.propose(group, Control::Adopt(quota).encode()).await?;
         }
         Ok(true)
     }
 
-    /// Raises every group's revisions above `at_least`.
+    /// The groups that have partitions now, except the directory.
+    async fn other_owners(&self) -> Result<BTreeSet<GroupId>, G::Error> {
+        self.learn().await?;
+        Ok(&self.read_directory(Directory::owners) - &[DIRECTORY].into())
+    }
+
+    /// Raises the revisions of all later changes above `at_least`.
     pub async fn raise_revisions(&self, at_least: Slot) -> Result<(), G::Error> {
         if at_least.0 >= AHEAD_MAX {
             return Err(G::unexpected());
         }
-        // The directory goes first. It takes part in every move, so groups that are founded later inherit its revisions.
+        // The directory goes first. It takes part in every move, so groups that get partitions later inherit its revisions.
         self.raise_group(DIRECTORY, at_least.next()).await?;
-        self.learn().await?;
-        for group in self.groups().into_iter().filter(|&group| group != DIRECTORY) {
+        for group in self.other_owners().await? {
             self.raise_group(group, at_least.next()).await?;
         }
         Ok(())
