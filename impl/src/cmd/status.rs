@@ -29,7 +29,8 @@ Examples:
 The first line says whether the cluster works, in all its groups. It is based on the servers that you list, so list all of them.
 `all well` means that every voter of every group is up and has caught up: of three or more, any one may be stopped now.
 
-Exit codes: 0 writes are answered, or --watch was stopped · 1 writes wait in some group, or no server answered";
+Exit codes: 0 writes are answered, too few servers were named to tell, or --watch was stopped · 1 writes wait in some group, or no
+server answered";
 
 #[derive(Args, Debug)]
 #[command(after_help = EXAMPLES)]

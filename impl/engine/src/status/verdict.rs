@@ -33,11 +33,11 @@ enum Finding {
     Stalled,
     /// The reporting server was removed from all groups.
     Removed,
-    /// Only this many servers were asked.
-    TooFewAsked(u8),
     NoAnswer,
     NoQuorum,
     NoLeader,
+    /// Only this many servers were asked.
+    TooFewAsked(u8),
     Works,
 }
 
@@ -324,10 +324,10 @@ mod tests {
             assert_eq!(verdict.to_string(), text);
             assert_eq!(verdict.has_quorum(), groups.iter().all(Verdict::has_quorum));
         }
-        assert_eq!(
-            silent.of_some(3, first(6).voters).to_string(),
-            "only 3 of 6 servers asked: name all of them"
-        );
+        let elsewhere = silent.of_some(3, first(6).voters);
+        assert_eq!(elsewhere.to_string(), "only 3 of 6 servers asked: name all of them");
+        let beside = |first| Verdict::of_groups([(0, first), (1, elsewhere)]).health();
+        assert_eq!([well, no_quorum].map(beside), [Health::Unknown, Health::Waiting]);
     }
 
     #[test]
