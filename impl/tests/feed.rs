@@ -384,6 +384,19 @@ fn a_stale_read_finds_a_key_whose_first_group_is_removed() {
 }
 
 #[test]
+fn a_watch_whose_reader_has_gone_names_no_slot_to_resume_from() {
+    let server = Server::start(1);
+    server.put("key", "unread");
+    let (reader, writer) = std::io::pipe().unwrap();
+    drop(reader);
+    let mut watch = Command::new(PROGRAM);
+    watch.args(["kv", "--timeout-ms", "60000", "--config", "client.toml", "watch", "--from", "1"]);
+    let output = watch.current_dir(server.directory.path()).stdout(writer).output().unwrap();
+    let said = String::from_utf8_lossy(&output.stderr);
+    assert!(output.status.success() && !said.contains("resume"), "{said}");
+}
+
+#[test]
 fn servers_without_notes_give_exact_exports_and_a_watch_marks_what_it_cannot_confirm() {
     let server = Server::start_with(2, WithoutNotes);
     server.put("first", "0");

@@ -31,6 +31,8 @@ pub(super) struct Wanted {
 /// Why a watch ends.
 enum End {
     Enough,
+    /// The reader has gone, and may not have read all that was written.
+    Closed,
     Feed(FeedError),
     Output(io::Error),
 }
@@ -62,6 +64,7 @@ pub(super) fn watch(client: &Client, wanted: &Wanted) -> Result<Exit, Failure> {
             eprintln!("resume with --from {}", watcher.resume());
             Ok(Exit::Done)
         }
+        End::Closed => Ok(Exit::Done),
         End::Feed(error) => Err(explain(error, Some(&watcher.resume()))),
         End::Output(error) => Err(Failure::stdout(&error)),
     }
@@ -145,7 +148,7 @@ impl Printer<'_> {
 
 fn write(lines: &str) -> Result<(), End> {
     io::stdout().lock().write_all(lines.as_bytes()).map_err(|error| match error.kind() {
-        ErrorKind::BrokenPipe => End::Enough, // The reader has seen enough.
+        ErrorKind::BrokenPipe => End::Closed,
         _ => End::Output(error),
     })
 }
