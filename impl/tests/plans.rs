@@ -168,6 +168,7 @@ fn no_server_leaves_the_first_group_while_another_needs_it() {
     assert_eq!(cluster.members(0).epoch, before);
     let said = cluster.assert_says("members --group 1 replace 3 2", 0, &["of group 1 are server 2 now"]);
     assert!(!said.contains("switched off"), "{said}");
+    cluster.assert_says("members --group 0 --dry-run remove 3", 0, &["the members of group 0 would be"]);
 }
 
 #[test]
@@ -193,6 +194,28 @@ fn no_group_is_founded_on_a_dead_server_and_an_empty_one_is_removed_without_its_
     assert_eq!(listed.lines().count(), 2, "{listed}");
     cluster.assert_says("members remove 2", 0, &["server 2 may be switched off"]);
     assert_has_every_key(&cluster.client());
+}
+
+#[test]
+fn an_empty_group_without_a_majority_holds_up_neither_an_import_nor_the_quota() {
+    let mut cluster = Cluster::start(0, "");
+    cluster.assert_says("quota --set 1GB", 0, &[]);
+    cluster.assert_says("groups add --at 1,2", 0, &["group 1 exists"]);
+    let backup = cluster.directory.path().join("backup");
+    cluster.assert_says(&format!("kv export --to {}", backup.display()), 0, &[]);
+    cluster.stop(&[2]);
+    let import = format!("kv --timeout-ms 5000 import {}", backup.display());
+    cluster.assert_says(&import, 0, &["16 pairs imported", "revisions go on above"]);
+    cluster.assert_says("quota --timeout-ms 5000 --set 2GB", 0, &["quota: 2000000000", "group 0: 16 keys"]);
+}
+
+#[test]
+fn a_spread_over_a_group_that_is_being_removed_is_refused() {
+    let cluster = Cluster::start(0, "");
+    cluster.assert_says("groups add", 0, &["group 1 exists"]);
+    cluster.client().propose(Change::Close(1).encode()).wait().unwrap();
+    cluster.assert_says("groups spread --over 0,1", 2, &["is being removed", "Nothing was changed"]);
+    cluster.assert_says("groups spread", 0, &[]);
 }
 
 #[test]

@@ -138,10 +138,11 @@ pub(crate) fn run(arguments: Arguments) -> Result<Exit, Failure> {
         return list(&client, &arguments.group.map_or(groups, |group| [group].into()), arguments.json);
     };
     options.patience = given.unwrap_or(options.patience);
+    let all_groups = groups.len();
     (options.group, options.groups) = (arguments.group, Some(groups));
     (options.contacts, options.phase2_quorum) = (contacts(&found), arguments.phase2_quorum);
     if arguments.dry_run {
-        return dry_run(&plan::check(&client, &command, &options)?, arguments.json);
+        return dry_run(&plan::check(&client, &command, &options)?, all_groups, arguments.json);
     }
     let Outcome { done, members, may_switch_off, .. } = plan::carry_out(&client, &command, &options, tell)?;
     warn_of_ids(&members);
@@ -154,7 +155,7 @@ pub(crate) fn run(arguments: Arguments) -> Result<Exit, Failure> {
         return Ok(Exit::Done);
     }
     let memberships = members.into_iter().map(|(group, members)| (group, members.epoch.membership)).collect();
-    for (of, membership) in distinct(&memberships) {
+    for (of, membership) in distinct(&memberships, all_groups) {
         eprintln!("the members{of} are {} now{}", name(membership.members().collect()), learners(membership));
     }
     if !may_switch_off.is_empty() {
@@ -200,11 +201,13 @@ fn warn_of_ids(groups: &BTreeMap<GroupId, Members>) {
     }
 }
 
-/// Each membership with the words that name its group; or just one, without any, if all groups have the same.
-fn distinct(groups: &BTreeMap<GroupId, Membership>) -> Vec<(String, &Membership)> {
+/// Each membership with the words that name its group; or just one, without any, if all of the cluster's groups have the same.
+fn distinct(groups: &BTreeMap<GroupId, Membership>, all_groups: usize) -> Vec<(String, &Membership)> {
     let roles = |membership: &Membership| (membership.voters, membership.learners, may_fail(membership));
     match groups.get(&DIRECTORY) {
-        Some(first) if groups.values().all(|other| roles(other) == roles(first)) => {
+        Some(first)
+            if groups.len() >= all_groups && groups.values().all(|other| roles(other) == roles(first)) =>
+        {
             vec![(String::new(), first)]
         }
         _ => groups.iter().map(|(group, membership)| (format!(" of group {group}"), membership)).collect(),
@@ -225,7 +228,7 @@ fn ids(servers: ServerSet) -> Vec<ServerId> {
 }
 
 /// Prints the steps, the members that each group would have, and how many failures they would tolerate.
-fn dry_run(Plan { steps, memberships, .. }: &Plan, json: bool) -> Result<Exit, Failure> {
+fn dry_run(Plan { steps, memberships, .. }: &Plan, all_groups: usize, json: bool) -> Result<Exit, Failure> {
     if json {
         let groups = memberships.iter().map(|(group, it)| {
             json!({"group": group, "voters": ids(it.voters), "learners": ids(it.learners), "may_fail": may_fail(it)})
@@ -235,7 +238,7 @@ fn dry_run(Plan { steps, memberships, .. }: &Plan, json: bool) -> Result<Exit, F
         return Ok(Exit::Done);
     }
     plan::print_steps(steps);
-    for (of, membership) in distinct(memberships) {
+    for (of, membership) in distinct(memberships, all_groups) {
         let (all, learners) = (name(membership.members().collect()), learners(membership));
         eprintln!(
             "the members{of} would be {all}{learners}, and {} of the voters may fail",

@@ -148,7 +148,9 @@ pub enum Cause {
     TooManyGroups,
     #[error("group 0 knows where every key is, and cannot be removed. `spread --over` takes its keys away")]
     FirstGroup,
-    #[error("these groups are being removed and accept no keys: finish with `leasehold groups remove`")]
+    #[error(
+        "a group that was named is being removed, and accepts no keys: finish with `leasehold groups remove`"
+    )]
     Closed,
     #[error(
         "other transactions or moves have kept partitions locked for {} ms. Is another `leasehold groups` running?",

@@ -112,10 +112,10 @@ pub(super) async fn plan_spread(
 ) -> Result<(Plan, BTreeSet<GroupId>), Cause> {
     let directory = directory(client).await?;
     over.iter().try_for_each(|&group| directory.check(group))?;
-    let over = if over.is_empty() { &directory.groups } else { over } - &directory.closed;
-    if over.is_empty() {
+    if !over.is_disjoint(&directory.closed) {
         return Err(Cause::Closed);
     }
+    let over = if over.is_empty() { &directory.groups } else { over } - &directory.closed;
     Ok((plan_moves(client, owners(client).await?, &over).await?, over))
 }
 
