@@ -76,6 +76,26 @@ fn beyond_the_quota_every_port_refuses_growth_by_name_and_serves_reads_and_delet
 }
 
 #[test]
+fn under_a_memory_cap_a_client_that_never_stops_is_refused_and_no_server_dies() {
+    let mut cluster = Cluster::new(free_addresses(3).unwrap(), false, |_| String::new());
+    for server in 0..3 {
+        let mut capped = Command::new("sh");
+        capped.args(["-c", "ulimit -d 720000 && exec \"$@\"", "sh", PROGRAM]);
+        cluster.launch_by(server, capped).unwrap();
+    }
+    let store = cluster.client().store();
+    store.put("first", "v").wait().unwrap();
+    let quota = wait_for("there is a quota", || store.usage().wait().unwrap()[&0].quota);
+    assert_eq!(quota, 16 << 20);
+    let refused = (0..200).find_map(|key| store.put(key.to_string(), vec![0; 200_000]).wait().err());
+    assert!(matches!(refused, Some(ClientError::OverQuota)), "{refused:?}");
+    assert!(store.delete("0").wait().unwrap());
+    store.put("last", "v").wait().unwrap();
+    cluster.await_equal();
+    assert_eq!(cluster.statuses().len(), 3);
+}
+
+#[test]
 fn the_first_quota_waits_for_every_server_and_reaches_groups_that_are_added_later() {
     let mut cluster = Cluster::new(free_addresses(3).unwrap(), false, |_| String::new());
     (0..2).for_each(|server| cluster.launch(server));

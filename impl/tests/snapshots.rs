@@ -5,11 +5,14 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc;
 use std::thread;
+use std::time::Duration;
 
 use crate::support::{self, TIMEOUT, configs};
+use leasehold::StateMachine;
 use leasehold::config::NodeConfig;
 use leasehold::kv::{Change, Store};
 use leasehold::node::{Node, Notice};
+use leasehold::spec::Slot;
 use leasehold::status::Status;
 
 const EVERY: u64 = 50;
@@ -131,4 +134,37 @@ fn a_snapshot_that_cannot_be_written_is_an_alarm_and_the_log_is_kept() {
     fs::remove_dir_all(cluster.directory(0).join("0.unfinished")).unwrap();
     let node = cluster.start(0);
     wait_for(&node, |status| status.counters.applied >= 120);
+}
+
+#[test]
+fn a_machine_whose_snapshot_takes_half_a_lease_is_told_what_to_implement() {
+    struct Slow(Duration);
+    impl StateMachine for Slow {
+        fn apply(&mut self, _: Slot, _: &[u8]) -> Vec<u8> {
+            Vec::new()
+        }
+
+        fn query(&self, _: &[u8]) -> Vec<u8> {
+            Vec::new()
+        }
+
+        fn snapshot(&self) -> Option<Vec<u8>> {
+            thread::sleep(self.0);
+            Some(Vec::new())
+        }
+    }
+    let cluster = Cluster::new(1);
+    let config = &cluster.configs[0];
+    let (alarms, alarmed) = mpsc::channel();
+    let machine = Slow(Duration::from_millis(config.lease_ms.into()) / 2);
+    let node = Node::start_with(config, machine, move |notice| {
+        if let Notice::Alarm(alarm) = notice {
+            let _ = alarms.send(alarm.clone());
+        }
+    });
+    let node = node.unwrap();
+    (0..EVERY).for_each(|_| drop(node.propose(vec![0]).wait()));
+    support::wait_until("the alarm names `freeze`", || {
+        alarmed.try_iter().any(|alarm| alarm.contains("in the `snapshot`") && alarm.contains("`freeze`"))
+    });
 }
