@@ -3,7 +3,7 @@
 use std::fs;
 use std::process::Command;
 
-use crate::support::{Cluster, PROGRAM, assert_there, put, wait_for, wait_until};
+use crate::support::{Cluster, PROGRAM, assert_there, put, stdout_of, wait_for, wait_until};
 use leasehold::status::Status;
 use leasehold::testbed::free_addresses;
 
@@ -49,4 +49,30 @@ fn a_server_that_catches_up_by_a_snapshot_takes_its_leaders_lineage() {
     cluster.launch(2);
     let stored = |server: u8| fs::read(cluster.directory().join(format!("{server}/lineage"))).ok();
     assert_eq!(Some(wait_for("it has a lineage", || stored(2))), stored(0));
+}
+
+#[test]
+fn refound_refuses_a_disk_of_an_earlier_cluster_and_counts_no_disk_that_replaces_a_lost_one() {
+    let [old, new] = [(); 2].map(|()| {
+        let mut cluster = Cluster::start();
+        put(&cluster.client(), 0);
+        let has_lineage = |server| cluster.directory().join(format!("{server}/lineage")).exists();
+        wait_until("all have learnt it", || (0..3).all(has_lineage));
+        (0..3).for_each(|server| cluster.kill(server));
+        cluster
+    });
+    let refound = |other: &Cluster| {
+        let disks = [new.directory().join("0"), other.directory().join("1")];
+        String::from_utf8(Command::new(PROGRAM).arg("refound").args(disks).output().unwrap().stderr).unwrap()
+    };
+    assert!(refound(&old).contains("`lineage`"), "{}", refound(&old));
+    assert!(refound(&new).contains("1 keys") && !refound(&new).contains("warning"), "{}", refound(&new));
+    for (command, is_started) in [("recover", false), ("recover", true), ("init", false)] {
+        fs::remove_dir_all(new.directory().join("1")).unwrap();
+        stdout_of(Command::new(PROGRAM).args([command, "--config"]).arg(new.config_path(1)));
+        if is_started {
+            new.run_briefly(1);
+        }
+        assert!(refound(&new).contains("warning: too few disks"), "{command}: {}", refound(&new));
+    }
 }

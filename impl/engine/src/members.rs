@@ -88,7 +88,9 @@ impl Foundation {
     }
 
     /// The initial records of a founding member: the members' incarnations. A later incarnation has to recover.
-    pub(crate) fn records(&self, me: ServerId) -> Vec<Record<Payload>> {
+    #[doc(hidden)]
+    #[must_use]
+    pub fn records(&self, me: ServerId) -> Vec<Record<Payload>> {
         let mut records = Vec::new();
         for (&server, &incarnation) in &self.0.membership.incarnations {
             if server == me {
@@ -195,8 +197,10 @@ pub fn explain(refusal: Refusal) -> String {
     match refusal {
         Refusal::NoQuorums => "these members cannot form a majority. Name at least one voter".into(),
         Refusal::Removed(servers) => format!(
-            "{} was removed earlier, and ids cannot be reused. Set it up as a new server with the next free id",
-            name(servers)
+            "{} {} removed earlier, and a group takes no id twice. Set it up as a new server with the next free id; or, if it is \
+             still in group 0, found a new group on it",
+            name(servers),
+            if servers.len() == 1 { "was" } else { "were" }
         ),
         Refusal::Missing(servers) => format!(
             "in the new membership, {} did not answer the leader recently or fell too far behind, and without them there \

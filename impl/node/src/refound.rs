@@ -18,8 +18,8 @@ use leasehold_engine::storage::checkpoint;
 use leasehold_engine::storage::snapshot::{self, Content};
 use leasehold_engine::storage::wal::{self, Examination, Identity, LogError, SettingsError, examine};
 use spec::{
-    Command, Config, Delivery, Durable, Effect, Effects, Epoch, LocalTime, Paxos, Record, Replica, ServerId,
-    Slot, Span,
+    Command, Config, Delivery, Durable, Effect, Effects, Epoch, Incarnation, LocalTime, Paxos, Record,
+    Replica, ServerId, Slot, Span,
 };
 pub use store::{GroupSalvage, Salvage};
 use thiserror::Error;
@@ -38,7 +38,8 @@ pub enum RefoundError {
     Open(PathBuf),
     /// The directories are not from different servers of one cluster.
     #[error(
-        "{} belongs to {theirs}, and {} to {ours}: give directories of different servers in one cluster",
+        "{} belongs to {theirs}, and {} to {ours}: give directories of different servers in one cluster. \
+         An earlier cluster with the same id has another number in its file `lineage`",
         .other.display(), .first.display()
     )]
     Apart {
@@ -78,8 +79,9 @@ pub struct Disk {
     records: Vec<(u16, Record<Payload>)>,
     /// Each with its group, oldest first.
     snapshots: Vec<(u16, Snapshot)>,
-    /// False if its log could not be read to the end.
+    /// False if its log could not be read to the end, or is as empty as `init` leaves it.
     is_whole: bool,
+    incarnation: Incarnation,
 }
 
 #[derive(Debug)]
@@ -99,14 +101,22 @@ impl Disk {
     ) -> Self {
         snapshots.sort_by_key(|(_, content)| content.slot());
         let snapshots = snapshots.into_iter().map(|(group, content)| (group, Snapshot::Read(content.into())));
-        Self { server, records, snapshots: snapshots.collect(), is_whole: true }
+        Self { server, records, snapshots: snapshots.collect(), is_whole: true, incarnation: 0 }
+    }
+
+    /// Says which of its server's disks this is. One that replaces a lost disk has no votes until its records show a recovery.
+    #[must_use]
+    pub fn of_incarnation(self, incarnation: Incarnation) -> Self {
+        Self { incarnation, ..self }
     }
 
     fn examined(identity: Identity, found: Examination) -> Self {
         let snapshots =
             found.snapshots.into_iter().map(|it| (it.group, Snapshot::File(identity, it.slot, it.path)));
-        let (server, is_whole) = (ServerId(identity.server), found.problem.is_none());
-        Self { server, records: found.records, snapshots: snapshots.collect(), is_whole }
+        let (server, is_whole) =
+            (ServerId(identity.server), found.problem.is_none() && !found.records.is_empty());
+        let incarnation = found.incarnation;
+        Self { server, records: found.records, snapshots: snapshots.collect(), is_whole, incarnation }
     }
 
     fn records_of(&self, group: u16) -> Vec<Record<Payload>> {
@@ -114,8 +124,14 @@ impl Disk {
     }
 
     /// A group's state on this disk, starting from its newest intact snapshot.
-    fn start(&self, group: u16, founded: Option<&Content>) -> Option<Start<'_>> {
-        let records = self.records_of(group);
+    fn start(
+        &self,
+        group: u16,
+        foundation: Option<&Foundation>,
+        founded: Option<&Content>,
+    ) -> Option<Start<'_>> {
+        let mut records = foundation.map_or_else(Vec::new, |it| it.records(self.server));
+        records.extend(self.records_of(group));
         let snapshots = self.snapshots.iter().rev().filter(|(of, _)| *of == group);
         let contents = snapshots.filter_map(|(_, snapshot)| match snapshot {
             Snapshot::File(identity, slot, path) => {
@@ -163,10 +179,14 @@ impl Survivors {
             let Some(identity) = found.identity else {
                 return Err(found.problem.map_or(RefoundError::Empty, RefoundError::Log));
             };
-            if let Some((first, _)) =
-                disks.iter().find(|(it, _)| it.cluster != identity.cluster || *it == identity)
-            {
-                let (first, ours) = (directories[0].clone(), *first);
+            let lineage = wal::noted_lineage(directory);
+            let is_apart = |(first, (ours, _)): &(&PathBuf, &(Identity, _))| {
+                let is_earlier =
+                    wal::noted_lineage(first).zip(lineage).is_some_and(|(one, other)| one != other);
+                ours.cluster != identity.cluster || *ours == identity || is_earlier
+            };
+            if let Some((first, &(ours, _))) = directories.iter().zip(&disks).find(is_apart) {
+                let first = first.clone();
                 return Err(RefoundError::Apart { first, ours, other: directory.clone(), theirs: identity });
             }
             settings = settings.or(wal::noted_settings(directory)?);
@@ -219,7 +239,7 @@ impl Survivors {
     ) -> Result<(Left<S>, bool), RefoundError> {
         let founded = foundation.map(|foundation| checkpoint::founded(foundation, &machine));
         let starts: Vec<_> =
-            self.disks.iter().filter_map(|disk| disk.start(group, founded.as_ref())).collect();
+            self.disks.iter().filter_map(|disk| disk.start(group, foundation, founded.as_ref())).collect();
         let best = starts.iter().max_by_key(|start| start.durable.history.committed());
         let Start { durable, content, .. } = best.ok_or(RefoundError::NoStart(group))?;
         let (mut durable, certain) = (durable.clone(), durable.history.committed());
@@ -254,7 +274,8 @@ impl Survivors {
             // A disk that was recovered in this epoch holds all votes that the other voters had.
             let counts = |named| named == durable.incarnation || durable.attempted.epoch == *name;
             let is_voter = membership.incarnation(disk.server).is_some_and(counts);
-            is_voter && disk.is_whole && !durable.recovering && durable.lacks <= certain
+            let is_recovering = durable.recovering || disk.incarnation > durable.incarnation;
+            is_voter && disk.is_whole && !is_recovering && durable.lacks <= certain
         };
         starts.iter().filter(speaks).count() + usize::from(quorum) > usize::from(membership.voters.len())
     }

@@ -68,6 +68,8 @@ pub use damage::DamagedRange;
 pub use error::{Damage, LogError};
 use format::{FRAME_HEADER_BYTES, FrameKind, Label, Position, SEGMENT_HEADER_BYTES, SegmentHeader};
 pub use inspect::{Examination, examine};
+#[doc(hidden)]
+pub use lineage::read as noted_lineage;
 pub use lock::Holder;
 use preallocation::Preallocated;
 use replay::Replay;
@@ -75,7 +77,6 @@ pub use replay::{SegmentState, SegmentSummary, TornTail};
 pub use segment::LogOptions;
 use segment::{Place, Segment, Write, Writer};
 pub use settings::SettingsError;
-#[doc(hidden)]
 pub use settings::{check_settings, noted as noted_settings};
 use snapshot_writer::SnapshotWriter;
 pub use snapshots::SnapshotSummary;

@@ -15,7 +15,8 @@ fn text(lineage: u64) -> String {
 }
 
 /// The stored lineage. A missing or damaged file gives none, and the server learns it again.
-pub(super) fn read(dir: &Path) -> Option<u64> {
+#[must_use]
+pub fn read(dir: &Path) -> Option<u64> {
     let found = fs::read_to_string(dir.join(FILE)).ok()?;
     u64::from_str_radix(found.get(..16)?, 16).ok().filter(|&lineage| text(lineage) == found)
 }

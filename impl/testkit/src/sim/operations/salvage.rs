@@ -30,6 +30,7 @@ fn salvage(survivors: &[(usize, &Machine)], context: &Context, is_enough: bool) 
     let copy = |&(index, server): &(usize, &Machine)| {
         let hardware = server.hardware.borrow();
         Disk::new(id(index), hardware.durable.clone(), hardware.snapshots.intact())
+            .of_incarnation(hardware.incarnation)
     };
     let salvaged = Survivors::of(settings, survivors.iter().map(copy).collect()).store();
     let checked = match &salvaged {
