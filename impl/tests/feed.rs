@@ -196,13 +196,13 @@ fn an_export_is_exact_although_keys_move_and_groups_come_and_go_after_its_first_
 }
 
 #[test]
-fn a_group_without_a_majority_stops_an_export_only_if_it_has_keys() {
+fn a_group_without_a_majority_stops_an_export_or_a_watch_only_if_it_has_keys() {
     let mut cluster = Cluster::start();
     let (client, voters) = (cluster.client(), [1, 2].map(ServerId).into_iter().collect());
     client.store().put("key", "v").wait().unwrap();
     let group = client.store().add_group(Some(voters)).wait().unwrap().unwrap();
     cluster.kill(2);
-    let hasty = client.with_timeout(Duration::from_millis(500));
+    let hasty = client.clone().with_timeout(Duration::from_millis(500));
     let done = wait_for("an export leaves the group out", || {
         wait(export(&hasty, b"", Vec::new())).ok().filter(|done| done.left_out == [group].into())
     });
@@ -213,12 +213,27 @@ fn a_group_without_a_majority_stops_an_export_only_if_it_has_keys() {
     };
     done.for_each(keep).unwrap();
     assert_eq!(pairs, [("key".into(), "v".into(), None)]);
+    let watch = |start| wait(Watcher::begin(&hasty, b"", start, None));
+    let new = wait_for("a watch leaves it out", || {
+        watch(Start::Now).ok().filter(|it| it.left_out().contains(&group))
+    });
+    let mut resumed = wait(Watcher::begin(&client, b"", new.resume(), None)).unwrap();
+    let mut seen = 0;
+    let mut advance = || {
+        wait(resumed.advance(&mut |_| {
+            seen += 1;
+            Ok::<_, FeedError>(())
+        }))
+    };
+    client.store().put("key", "w").wait().unwrap();
 
     cluster.launch(2);
     let (partitions, way) = (vec![partition_of(b"key", 1)], Move { from: 0, to: group });
     wait_for("the key moves", || {
         client.store().move_partitions(partitions.clone(), way).wait().unwrap().then_some(())
     });
+    let ended = wait_for("the watch ends", || advance().err());
+    assert!(matches!(ended, FeedError::Silent(silent) if silent == group) && seen == 1, "{ended}, {seen}");
     cluster.kill(2);
     // The group answers until its leader's lease ends.
     wait_for("an export fails", || match wait(export(&hasty, b"", Vec::new())) {

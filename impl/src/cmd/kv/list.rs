@@ -55,7 +55,11 @@ fn write(
     out: impl Write,
     failed: impl Fn(io::Error) -> Failure,
 ) -> Result<String, Failure> {
-    let slots: Vec<_> = export.slots.values().map(ToString::to_string).collect();
+    // As a watch takes them: with their groups' numbers if one is missing.
+    let name = |(group, slot)| {
+        if export.left_out.is_empty() { format!("{slot}") } else { format!("{group}:{slot}") }
+    };
+    let slots: Vec<_> = export.slots.iter().map(name).collect();
     for group in &export.left_out {
         eprintln!("warning: group {group} does not answer. It has no keys, and is left out");
     }

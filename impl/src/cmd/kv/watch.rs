@@ -48,6 +48,9 @@ pub(super) fn watch(client: &Client, wanted: &Wanted) -> Result<Exit, Failure> {
     let interrupted = on_interrupt()?;
     let begun = wait(Watcher::begin(client, &wanted.prefix, wanted.start.clone(), wanted.moments));
     let mut watcher = begun.map_err(|error| explain(error, None))?;
+    for group in watcher.left_out() {
+        eprintln!("warning: group {group} has no keys, and is left out. The watch ends if it gets any");
+    }
     eprintln!("watching from slot {}", watcher.resume());
     let mut printer =
         Printer { wanted, interrupted, printed: 0, unmarked: false, names_groups: false, warned: [false; 2] };
@@ -74,7 +77,7 @@ pub(super) fn watch(client: &Client, wanted: &Wanted) -> Result<Exit, Failure> {
 fn explain(error: FeedError, resume: Option<&Start>) -> Failure {
     let Failure { exit, message } = match error {
         FeedError::Start(why) => return Failure::usage(format!("--from {why}. {START_ANEW}")),
-        FeedError::Trimmed { .. } | FeedError::Removed(_) => {
+        FeedError::Trimmed { .. } | FeedError::Removed(_) | FeedError::Silent(_) => {
             return Failure::runtime(format!("{error}. {START_ANEW}"));
         }
         FeedError::Client(error) => failure(&error),
@@ -137,7 +140,7 @@ impl Printer<'_> {
         if !is_simultaneous && !std::mem::replace(&mut self.warned[1], true) {
             eprintln!(
                 "warning: a moment with \"simultaneous\":false splits no transaction, but has each group at a slightly \
-                 different time: a single point in time needs write access"
+                 different time: a single point in time needs write access, and every group"
             );
         }
         let (groups, slots): (Vec<_>, Vec<_>) = slots.iter().map(|(&group, slot)| (group, slot.0)).unzip();

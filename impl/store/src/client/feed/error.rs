@@ -45,9 +45,9 @@ pub enum FeedError {
          when `leasehold groups` has finished"
     )]
     Regrouped,
-    /// An export has left out a group without partitions, which turns out to matter.
+    /// A group without partitions was left out, and turns out to matter.
     #[error(
-        "group {0} did not answer, and takes part in a move or a transaction: export again when `leasehold status` finds it well"
+        "group {0} was left out, but takes part in a move or a transaction: begin again when `leasehold status` finds it well"
     )]
     Silent(GroupId),
     /// The export's [`Scratch`](super::Scratch) failed.

@@ -39,7 +39,7 @@ pub(super) struct Merge {
     feeds: BTreeMap<GroupId, GroupFeed>,
     /// The groups that the directory has removed, as far as its feed was read. Their feeds stay until they are read to the end.
     retired: BTreeSet<GroupId>,
-    /// The groups that had no partitions and did not answer at the start. They are not followed, as if they were removed.
+    /// The groups without partitions that were left out at the start. They are not followed, as if they were removed.
     silent: BTreeSet<GroupId>,
     split: BTreeMap<TransactionId, Split>,
     /// For a group whose next slot brings partitions, and their old group: how far that one's log went when the slot was known.
@@ -55,7 +55,7 @@ impl Merge {
         start: &Start,
         purpose: Purpose,
     ) -> Result<Self, FeedError> {
-        let Position { slots, removed, silent } = start.resolve(client, purpose == Purpose::Export).await?;
+        let Position { slots, removed, silent } = start.resolve(client).await?;
         let mut merge = Self {
             client: client.clone(),
             prefix: prefix.to_vec(),
@@ -101,12 +101,8 @@ impl Merge {
     /// Where another feed would go on. It names the groups unless their order tells them.
     pub(super) fn resume(&self) -> Start {
         let next = self.feeds.iter().map(|(&group, feed)| (group, feed.taken().next()));
-        match self
-            .feeds
-            .keys()
-            .zip(0..)
-            .all(|(&group, place)| group == place && !self.retired.contains(&group))
-        {
+        let is_in_place = |(&group, place)| group == place && !self.retired.contains(&group);
+        match self.silent.is_empty() && self.feeds.keys().zip(0..).all(is_in_place) {
             true => Start::Slots(next.map(|(_, slot)| slot).collect()),
             false => Start::Groups(next.collect()),
         }
@@ -207,10 +203,14 @@ impl Merge {
             }
             group = source;
         }
-        let others =
-            self.head(group).and_then(|it| it.commit.as_ref()).filter(|it| it.moves).map(|it| &it.others);
-        if let Some(&silent) = others.and_then(|others| others.intersection(&self.silent).next()) {
-            return Err(FeedError::Silent(silent));
+        if let Some(Commit { moves: true, others, sources, .. }) =
+            self.head(group).and_then(|it| it.commit.as_ref())
+        {
+            // A watch may have been resumed without a group whose last changes it had not seen.
+            let sources = sources.iter().filter(|_| self.purpose == Purpose::Watch);
+            if let Some(&silent) = others.iter().chain(sources).find(|it| self.silent.contains(it)) {
+                return Err(FeedError::Silent(silent));
+            }
         }
         Ok(self.take(group))
     }

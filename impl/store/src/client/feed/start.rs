@@ -18,7 +18,8 @@ pub(super) type Slots = BTreeMap<GroupId, Slot>;
 
 /// The first slots that a watch reports. As text it is `12,40`, or with the groups' numbers `0:12,2:40`.
 ///
-/// Groups that were added after the first group's slot may be left out: they are followed from their beginning.
+/// Groups that were added after the first group's slot may be left out: they are followed from their beginning. A list with the
+/// groups' numbers may also leave out those without partitions, which are then not followed.
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub enum Start {
@@ -69,29 +70,29 @@ impl FromStr for Start {
 pub(super) struct Position {
     pub(super) slots: Slots,
     pub(super) removed: BTreeSet<GroupId>,
-    /// The groups that are left out, because they have no partitions and do not answer.
+    /// The groups that are left out, because they have no partitions, and do not answer or were not named.
     pub(super) silent: BTreeSet<GroupId>,
 }
 
 impl Start {
     /// Finds out which groups the slots belong to, and checks them.
-    pub(super) async fn resolve(&self, client: &Client, may_leave_out: bool) -> Result<Position, FeedError> {
+    pub(super) async fn resolve(&self, client: &Client) -> Result<Position, FeedError> {
         let (as_of, reply) = ask(&client.in_group(DIRECTORY), &Question::Directory).await?;
         let Reply::Directory { initial_groups, groups: ever, moved, removed, version, .. } = reply else {
             return Err(ClientError::Unexpected.into());
         };
         let mut removed: BTreeSet<_> = removed.into_iter().collect();
         let present: Vec<_> = (0..ever).filter(|group| !removed.contains(group)).collect();
+        let owners = owners(initial_groups, moved);
         let (first, given) = match self {
             Self::Now => {
                 let others = present.iter().copied().filter(|&group| group != DIRECTORY);
                 let (mut slots, mut silent) = (Slots::from([(DIRECTORY, as_of)]), BTreeSet::new());
-                let owners = owners(initial_groups, moved);
                 for (group, last) in ask_last_slots(client, others).await {
                     match last {
                         Ok(Last::Chosen(slot)) => _ = slots.insert(group, slot),
                         Ok(Last::Removed(_)) => _ = removed.insert(group),
-                        Err(ClientError::NoAnswer(_)) if may_leave_out && !owners.contains(&group) => {
+                        Err(ClientError::NoAnswer(_)) if !owners.contains(&group) => {
                             silent.insert(group);
                         }
                         Err(error) => return Err(error.into()),
@@ -123,7 +124,9 @@ impl Start {
             Self::Slots(slots) if !is_any_gone && (then.len()..=present.len()).contains(&given) => {
                 present.iter().copied().zip(slots.iter().copied()).collect()
             }
-            Self::Groups(slots) if then.iter().all(|group| slots.contains_key(group)) => slots.clone(),
+            Self::Groups(slots) if then.intersection(&owners).all(|group| slots.contains_key(group)) => {
+                slots.clone()
+            }
             _ => {
                 let names = then.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");
                 return Err(self.unfit(&format!(
@@ -145,9 +148,10 @@ impl Start {
                 )));
             }
         }
+        let silent = then.into_iter().filter(|group| !slots.contains_key(group)).collect();
         let least = |group| if group < initial_groups { Slot::NONE } else { FOUNDED };
         let slots = slots.into_iter().map(|(group, first)| (group, before(first).max(least(group))));
-        Ok(Position { slots: slots.collect(), removed, silent: BTreeSet::new() })
+        Ok(Position { slots: slots.collect(), removed, silent })
     }
 
     fn unfit(&self, why: &str) -> FeedError {

@@ -1,6 +1,6 @@
 //! Follows the store's changes in all groups.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use spec::Slot;
@@ -45,7 +45,7 @@ impl Watcher {
     /// Begins a watch. With `moments` it advances from one [`Moment`] to the next at that interval, and [`Start::Now`] is one.
     ///
     /// # Errors
-    /// If `start` does not fit the cluster, or a group does not answer.
+    /// If `start` does not fit the cluster, or a group with partitions does not answer.
     pub async fn begin(
         client: &Client,
         prefix: &[u8],
@@ -58,6 +58,12 @@ impl Watcher {
             cutter.reach(&mut merge, &mut |_| Ok::<_, FeedError>(())).await?;
         }
         Ok(Self { merge, cutter, moments: moments.map(|every| (every, Duration::ZERO)) })
+    }
+
+    /// The groups without partitions that are not followed. The watch fails if one of them gets any.
+    #[must_use]
+    pub fn left_out(&self) -> &BTreeSet<GroupId> {
+        self.merge.silent()
     }
 
     /// Where another watch would go on: after the last slot that was given to a sink.

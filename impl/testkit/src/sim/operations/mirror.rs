@@ -51,7 +51,7 @@ pub(super) async fn watch(
     let watched = follow(&client, &context, &mirror, activity).await;
     if let Err(error) = &watched {
         context.check(format_args!("{activity:?}"), may_happen(error));
-        if matches!(error, FeedError::Trimmed { .. } | FeedError::Removed(_)) {
+        if matches!(error, FeedError::Trimmed { .. } | FeedError::Removed(_) | FeedError::Silent(_)) {
             mirror.take(); // It has said that it missed changes.
         }
     }
