@@ -320,7 +320,8 @@ fn targets(
     let in_scope = groups.iter().filter(|(group, _)| options.group.is_none_or(|only| only == **group));
     let mut targets: BTreeMap<_, _> =
         in_scope.map(|(&group, members)| (group, Target::unchanged(members, options))).collect();
-    let anchor = targets[&options.group.unwrap_or(DIRECTORY)];
+    let first = options.group.unwrap_or(DIRECTORY);
+    let anchor = targets[&first];
     let mut is_old_gone = false;
     if let Command::Remove(old) | Command::Replace { old, .. } = *command {
         is_old_gone = targets.values().all(|target| !target.members().contains(old));
@@ -348,7 +349,11 @@ fn targets(
                 }
                 target.remove(one(old));
             }
-            Command::Set(named) => target.set(group, named, anchor.lasting_learners())?,
+            Command::Set(named) => {
+                let mut anchor = anchor;
+                anchor.set(first, named, ServerSet::EMPTY)?;
+                target.set(group, named, anchor.lasting_learners())?;
+            }
             _ => {}
         }
     }

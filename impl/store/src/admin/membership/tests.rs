@@ -97,6 +97,12 @@ fn a_group_that_the_old_server_left_long_ago_does_not_get_the_new_one() {
 }
 
 #[test]
+fn a_learner_that_gets_a_vote_in_the_first_group_joins_the_others_with_one() {
+    let all = (&[2, 3, 4][..], &[][..]);
+    assert_leads_to(&[(&[0, 1, 2], &[3, 4]), (&[0, 1, 2, 3], &[])], &Command::Set(set(all.0)), &[all, all]);
+}
+
+#[test]
 fn a_learner_stays_one_unless_it_is_named_in_the_place_of_a_voter() {
     let (before, named) = (&[(&[0, 1, 2][..], &[3][..])], |servers| Command::Set(set(servers)));
     assert_leads_to(before, &named(&[0, 1, 2, 3]), before);
