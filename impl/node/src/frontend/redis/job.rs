@@ -2,8 +2,8 @@
 
 use std::fmt::Debug;
 
-use leasehold_store::kv::Reply;
 use leasehold_store::kv::router::OVER_QUOTA;
+use leasehold_store::kv::{Reply, STEPS_MAX};
 
 use super::client::Client;
 use super::task::Request;
@@ -44,8 +44,9 @@ pub(super) fn refusal(answer: Answer) -> String {
                 .into()
         }
         Ok(Reply::TooMuch) => {
-            "ERR the answer would be longer than 1 MiB, or there are too many keys. Nothing was changed"
-                .into()
+            format!(
+                "ERR the answer would be longer than 1 MiB, or there are more than {STEPS_MAX} keys. Nothing was changed"
+            )
         }
         Ok(_) => "ERR the servers run a release that does not support this. Nothing was changed".into(),
     }

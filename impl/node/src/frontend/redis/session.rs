@@ -56,6 +56,8 @@ pub struct Session {
     waiting: VecDeque<Waiting>,
     under_way: Option<UnderWay>,
     watched: Vec<Guard>,
+    /// Whether a WATCH has failed. A client that pipelines it has not seen that, and relies on it.
+    misses_watch: bool,
     multi: Option<Multi>,
     subscriptions: Subscriptions,
     is_over: bool,
@@ -88,6 +90,7 @@ impl Session {
             waiting: VecDeque::new(),
             under_way: None,
             watched: Vec::new(),
+            misses_watch: false,
             multi: None,
             subscriptions: Subscriptions::default(),
             is_over: false,
@@ -183,7 +186,10 @@ impl Session {
                 self.watched.extend(keys.into_iter().zip(&outcomes).map(|(key, read)| unchanged(key, read)));
                 self.reply(ok(), out);
             }
-            (Some(UnderWay::Watch(_)), other) => self.reply(error(&refusal(other)), out),
+            (Some(UnderWay::Watch(_)), other) => {
+                self.misses_watch = true;
+                self.reply(error(&refusal(other)), out);
+            }
             (None, _) => {}
         }
     }
@@ -243,6 +249,9 @@ impl Session {
                 "EXECABORT Transaction discarded because of: wrong number of arguments for 'exec' command",
             )),
             (Command::Discard, Some(_)) => self.end_transaction(ok()),
+            (Command::Exec, Some(_)) if self.misses_watch => {
+                self.end_transaction(error("EXECABORT Transaction discarded because a WATCH failed."))
+            }
             (Command::Exec, Some(_)) => {
                 let watched = std::mem::take(&mut self.watched);
                 match self.multi.take().and_then(|multi| multi.exec(watched)) {
@@ -277,6 +286,7 @@ impl Session {
                     self.under_way = Some(UnderWay::Watch(keys));
                     return Need::Nothing;
                 }
+                self.misses_watch = true;
                 error("ERR the watched keys are longer than 1 MiB: UNWATCH them")
             }
             (Command::Unwatch, None) => self.end_transaction(ok()),
@@ -330,6 +340,7 @@ impl Session {
     fn end_transaction(&mut self, reply: Frame) -> Frame {
         self.multi = None;
         self.watched.clear();
+        self.misses_watch = false;
         reply
     }
 

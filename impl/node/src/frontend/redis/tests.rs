@@ -181,6 +181,19 @@ fn a_transaction_is_one_update_and_fails_if_a_watched_key_was_changed() {
 }
 
 #[test]
+fn no_transaction_runs_without_a_watch_that_has_failed() {
+    let (mut server, mut session) = (Server::default(), session());
+    session.push(vec!["WATCH".into(), "k".into()]);
+    assert!(session.next(&mut Vec::new()).is_some());
+    session.answer(Err("CLUSTERDOWN no majority"), &mut Vec::new());
+    let (transaction, aborted) = ("MULTI\nSET k 1\nEXEC\nEXISTS k", "because a WATCH failed. :0");
+    assert!(server.say(&mut session, transaction).ends_with(aborted));
+    server.say(&mut session, &format!("WATCH {0} x{0}", "x".repeat(600_000)));
+    assert!(server.say(&mut session, transaction).ends_with(aborted));
+    assert!(server.say(&mut session, transaction).ends_with("+OK :1"));
+}
+
+#[test]
 fn commands_that_are_sent_together_reach_the_store_together_and_are_answered_in_their_order() {
     let (mut server, mut session) = (Server::default(), session());
     let sets: String = (0..100).map(|key| format!("SET {key} {key}\n")).collect();
@@ -203,7 +216,7 @@ fn answers_that_fit_no_message_together_are_asked_for_apart() {
     let all = server.say(&mut session, "GET a\nGET b\nGETDEL c\nGET d\nDBSIZE\nGET none");
     assert_eq!(all, format!("{}:3 $-1", format!("$400000 {long} ").repeat(4)));
     let refused =
-        "-ERR the answer would be longer than 1 MiB, or there are too many keys. Nothing was changed";
+        "-ERR the answer would be longer than 1 MiB, or there are more than 4096 keys. Nothing was changed";
     server.say(&mut session, &format!("SET c {long}"));
     assert_eq!(server.say(&mut session, "MGET a b c"), refused);
 }

@@ -97,6 +97,9 @@ impl Identity {
                 "the certificate becomes valid only in {}, so clients refuse it. Is this machine's clock right?",
                 between(time, not_before)
             ),
+            Err(webpki::Error::InvalidCertValidity) => {
+                "the certificate ends before it begins, so clients refuse it. Issue it again".into()
+            }
             _ => return Ok(()),
         };
         Err(unusable(&files.certificate, reason))
