@@ -37,7 +37,7 @@ use std::time::Duration;
 use clap::Args;
 use leasehold::client::{Destination, groups, settings};
 use leasehold::config::{DEFAULT_CLUSTER, NodeConfig, SecurityError, datagram_bytes_between};
-use leasehold::exit::Failure;
+use leasehold::exit::{Exit, Failure};
 use leasehold::names::{Address, Resolver};
 use leasehold::wire::Settings;
 
@@ -154,4 +154,9 @@ impl Servers {
         destination.groups = settings.map_or(1, |settings| settings.groups);
         Ok(Found { destination, settings, is_in_order: false })
     }
+}
+
+/// The failure to report a change that was made. Its exit code must not be one that says that nothing was changed.
+fn unreported(Failure { message, .. }: Failure) -> Failure {
+    Failure::new(Exit::OutcomeUnknown, format!("the change was made, but its result is lost: {message}"))
 }

@@ -124,6 +124,9 @@ fn no_command_panics_on_a_stream_that_takes_nothing() {
         ("kv --config 0.toml --timeout-ms 60000 list", 1),
         ("kv --config 0.toml --timeout-ms 60000 export", 1),
         ("kv --config 0.toml --timeout-ms 60000 get missing", 1),
+        ("kv --config 0.toml --timeout-ms 60000 add n", 24),
+        ("kv --config 0.toml --timeout-ms 60000 put --if-absent k w", 1),
+        ("quota --config 0.toml --timeout-ms 60000 --set 1GB", 24),
         ("status --config 0.toml", 1),
         ("members --config 0.toml --timeout-ms 60000 list", 1),
         ("groups --config 0.toml --timeout-ms 60000 list", 1),
@@ -144,6 +147,33 @@ fn no_command_panics_on_a_stream_that_takes_nothing() {
                 "{line}: {status}"
             );
         }
+    }
+}
+
+#[test]
+fn an_export_does_not_replace_the_file_that_its_output_is_appended_to() {
+    let here = Installation::new();
+    fs::write(here.path("log"), "earlier").unwrap();
+    let log = File::options().append(true).open(here.path("log")).unwrap();
+    let refused = here.command("kv --config 0.toml export --to /dev/stdout").stdout(log).output().unwrap();
+    assert_eq!(
+        (refused.status.code(), &*fs::read_to_string(here.path("log")).unwrap()),
+        (Some(2), "earlier")
+    );
+}
+
+#[test]
+fn config_check_finds_what_would_fail_at_the_ports_or_the_data() {
+    let here = Installation::new();
+    let good = fs::read_to_string(here.path("0.toml")).unwrap();
+    for (text, cause) in [
+        (format!("{good}page = '127.0.0.1:7'\nredis = '127.0.0.1:7'\n"), "`page` has this port too"),
+        (good.replace("'data'", "'0.toml'"), "this is a file"),
+    ] {
+        fs::write(here.path("bad.toml"), text).unwrap();
+        let checked = here.command("config check bad.toml").output().unwrap();
+        let said = String::from_utf8_lossy(&checked.stderr);
+        assert!(checked.status.code() == Some(2) && said.contains(cause), "{said}");
     }
 }
 

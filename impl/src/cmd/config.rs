@@ -1,6 +1,7 @@
 //! `leasehold config check`: whether a node would start with a file, and whether it should.
 
 use std::fs;
+use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand};
@@ -53,6 +54,9 @@ pub(crate) fn run(action: &Action) -> Result<Exit, Failure> {
             key_of(&config, &error).map_or_else(|| file.display().to_string(), |key| place(file, &text, key));
         return Err(Failure::new(error.exit(), format!("{at}: {error}")));
     }
+    if let Some((key, reason)) = obstacle(&config).filter(|&(key, _)| key != "data" || !memory_log) {
+        return Err(Failure::usage(format!("{}: {reason}", place(file, &text, key))));
+    }
     let not_durable = memory_log.then(|| Warning { key: "memory_log", reason: memory_log::WARNING.into() });
     let warnings: Vec<_> = config
         .warnings()
@@ -76,6 +80,22 @@ fn load(file: &Path) -> Result<(String, NodeConfig, bool), Failure> {
     let (config, memory_log) = NodeConfig::load_with_memory_log(file).map_err(|error| usage(&error))?;
     let text = fs::read_to_string(file).map_err(|error| usage(&error))?;
     Ok((text, config, memory_log))
+}
+
+/// A setting that would fail only when the node binds its ports or opens its data, and why.
+fn obstacle(config: &NodeConfig) -> Option<(&'static str, &'static str)> {
+    let collide = |(page, redis): (SocketAddr, SocketAddr)| {
+        let overlap = page.ip() == redis.ip() || page.ip().is_unspecified() || redis.ip().is_unspecified();
+        page.port() == redis.port() && page.port() != 0 && page.is_ipv4() == redis.is_ipv4() && overlap
+    };
+    if config.page.zip(config.redis).is_some_and(collide) {
+        return Some(("redis", "`page` has this port too. Give each its own"));
+    }
+    let is_file = fs::metadata(&config.data).is_ok_and(|found| !found.is_dir());
+    is_file.then_some((
+        "data",
+        "this is a file. Name a directory, or a path where `leasehold init` may make one",
+    ))
 }
 
 /// The setting that a start error refers to; none if the error already names the file or setting.

@@ -114,7 +114,7 @@ pub(crate) fn run(arguments: Arguments) -> Result<Exit, Failure> {
         }
     };
     if arguments.json {
-        print(&object)?;
+        print(&object).map_err(super::unreported)?;
     } else {
         eprintln!("{text}");
     }

@@ -151,7 +151,8 @@ pub(crate) fn run(arguments: Arguments) -> Result<Exit, Failure> {
         print(&json!({
             "schema": JSON_SCHEMA, "command": "members", "groups": groups,
             "steps": plan::steps_json(&done), "may_switch_off": ids(may_switch_off),
-        }))?;
+        }))
+        .map_err(super::unreported)?;
         return Ok(Exit::Done);
     }
     let memberships = members.into_iter().map(|(group, members)| (group, members.epoch.membership)).collect();

@@ -1,14 +1,16 @@
 //! `leasehold quota`: shows how full the store is, and sets its quota.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use clap::Args;
 use leasehold::client::{Client, ClientError};
 use leasehold::exit::{Exit, Failure, print};
 use leasehold::kv::Usage;
+use leasehold::spec::shard::GroupId;
 use serde_json::json;
 
-use super::{JSON_SCHEMA, Servers, kv};
+use super::{JSON_SCHEMA, Servers, kv, unreported};
 
 const EXAMPLES: &str = "\
 Examples:
@@ -67,8 +69,15 @@ pub(crate) fn run(arguments: Arguments) -> Result<Exit, Failure> {
         return Err(Failure::runtime(format!("nothing was changed: {NO_QUOTA}")));
     }
     let usage = store.usage().wait().map_err(failed)?;
+    report(usage, arguments.json).map_err(|failure| match arguments.set {
+        Some(_) => unreported(failure),
+        None => failure,
+    })
+}
+
+fn report(usage: BTreeMap<GroupId, Usage>, json: bool) -> Result<Exit, Failure> {
     let quota = usage.values().next().and_then(|usage| usage.quota);
-    if arguments.json {
+    if json {
         let groups = usage.iter().map(|(group, Usage { keys, bytes, share, .. })| {
             json!({"group": group, "keys": keys, "bytes": bytes, "quota_bytes": share})
         });

@@ -73,7 +73,7 @@ pub(crate) fn run(arguments: Arguments) -> Result<Exit, Failure> {
             }
             _ => object["groups"] = leaders.into(),
         }
-        print(&object)?;
+        print(&object).map_err(super::unreported)?;
     }
     Ok(Exit::Done)
 }

@@ -174,7 +174,7 @@ pub enum ClientError {
     Closed,
     /// The change would grow the key-value store beyond its quota.
     #[error(
-        "the store's quota is exceeded; nothing was changed. Delete keys, or raise the quota with `leasehold quota --set SIZE`"
+        "the store's quota is exceeded; nothing was changed. Delete keys, or raise the quota with `leasehold quota --set SIZE`. Each group has a share of it"
     )]
     OverQuota,
 }

@@ -84,12 +84,14 @@ pub(super) fn read(
 ) -> Result<Option<Slot>, Failure> {
     let (mut header, mut trailer) = (None::<Header>, None::<Trailer>);
     let (mut summary, mut bytes, mut is_empty) = (Summary::default(), Vec::new(), true);
+    let mut lines = 0;
     for number in 1.. {
         bytes.clear();
         let unread = |error| Failure::runtime(format!("line {number}: {error}"));
         if input.read_until(b'\n', &mut bytes).map_err(unread)? == 0 {
             break;
         }
+        lines = number;
         let bad = |reason: &str| Failure::usage(format!("line {number}: {reason}"));
         let line = bytes.strip_prefix(BYTE_ORDER_MARK).filter(|_| number == 1).unwrap_or(&bytes).trim_ascii();
         if line.is_empty() {
@@ -101,10 +103,12 @@ pub(super) fn read(
         if std::mem::take(&mut is_empty) && line.starts_with(b"{\"backup\":") {
             header = Some(parse_header(line).map_err(|reason| bad(&reason))?);
             summary.add(line);
-        } else if header.is_some()
-            && line.starts_with(b"{\"crc32c\":")
+        } else if line.starts_with(b"{\"crc32c\":")
             && let Ok(last) = serde_json::from_slice(line)
         {
+            if header.is_none() {
+                return Err(bad("a backup ends here, but its first line is missing: use another copy"));
+            }
             trailer = Some(last);
         } else {
             summary.add_pair(line);
@@ -123,6 +127,9 @@ pub(super) fn read(
     let Trailer { crc32c, keys } = summary.trailer();
     let fault = match (header, trailer) {
         _ if is_empty => "the input is empty, as a failed export leaves it: use another copy".into(),
+        _ if skip > lines => {
+            format!("the input has only {lines} lines, and --skip is {skip}. Is it the same file?")
+        }
         (None, _) => return Ok(None),
         (Some(_), None) => format!("the backup is cut short after {keys} keys: use another copy"),
         (Some(_), Some(last)) if last.keys != keys => {
@@ -208,9 +215,13 @@ mod tests {
             (whole.replace("\"backup\":1", "\"backup\":2"), "format 2"),
             (whole.repeat(2), "line 5: the backup has ended"),
             ("\n \n".into(), "empty"),
+            (whole.split_once('\n').unwrap().1.into(), "its first line is missing"),
         ] {
             let said = found(&input).unwrap_err();
             assert!(said.contains(cause), "{input}: {said}");
         }
+        let skipping =
+            |lines| read(whole.as_bytes(), lines, |_, _| Ok(())).map_err(|failure| failure.message);
+        assert!(skipping(4).is_ok() && skipping(5).unwrap_err().contains("only 4 lines"));
     }
 }

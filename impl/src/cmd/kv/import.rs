@@ -62,8 +62,12 @@ pub(super) fn run(store: &StoreClient, path: &Path, skip: u64) -> Result<Exit, F
         (Some(_), 0, 0) => eprintln!("0 pairs imported: the backup is whole, but empty"),
         (_, imported, _) => eprintln!("{imported} pairs imported"),
     }
-    if let Some(first) = first.filter(|_| revision.is_some()) {
-        eprintln!("revisions go on above {first}");
+    match first {
+        Some(first) if revision.is_some() => eprintln!("revisions go on above {first}"),
+        None if skip == 0 => eprintln!(
+            "the store was not empty, so its revisions were not raised. To restore a lost cluster, import into an empty one"
+        ),
+        _ => {}
     }
     Ok(Exit::Done)
 }

@@ -1,8 +1,9 @@
 //! Where the lines of `kv list` and `kv export` go. An export that fails or is killed never looks complete.
 
-use std::fs::{self, File};
+use std::fs::{self, File, Metadata};
 use std::io::{self, Write};
 use std::os::fd::AsFd;
+use std::os::unix::fs::{MetadataExt, fchown};
 use std::path::{Path, PathBuf};
 
 use leasehold::exit::Failure;
@@ -12,6 +13,8 @@ use tempfile::NamedTempFile;
 const BUFFER_BYTES: usize = 64 * 1024;
 /// How many bytes a write leaves for the next: a line's closing brace and line feed.
 const HELD_BYTES: usize = 2;
+/// As many symbolic links in a row as Linux follows.
+const LINKS_MAX: usize = 40;
 
 /// Buffers lines. Only the last write ends at the end of a line, so that `kv import` refuses what a killed export leaves behind.
 pub(super) struct Lines<W> {
@@ -55,13 +58,15 @@ pub(super) struct Replacement {
 impl Replacement {
     /// Checks that the file can be written, before any time is spent on its contents.
     pub(super) fn of(given: &Path) -> Result<Self, Failure> {
-        // Follows a symbolic link, as a shell's `>` does.
-        let path = fs::canonicalize(given).unwrap_or_else(|_| given.into());
-        if fs::metadata(&path).is_ok_and(|found| !found.is_file()) {
-            return Err(Failure::usage(format!(
-                "{} is not a regular file: name one, or use `--to -` for standard output",
-                given.display()
-            )));
+        let refuse = |what| {
+            let advice = "name a file, or use `--to -` for standard output";
+            Err(Failure::usage(format!("{} {what}: {advice}", given.display())))
+        };
+        let Some(path) = follow_links(given) else { return refuse("is a loop of symbolic links") };
+        match fs::metadata(given) {
+            Ok(found) if !found.is_file() => return refuse("is not a regular file"),
+            Ok(found) if is_stdout(&found) => return refuse("is open as standard output"),
+            _ => {}
         }
         let parent = path.parent().filter(|parent| !parent.as_os_str().is_empty());
         let directory = parent.unwrap_or(Path::new(".")).to_owned();
@@ -81,6 +86,9 @@ impl Replacement {
         prefix.push(".");
         let new = tempfile::Builder::new().prefix(&prefix).suffix(".partial").tempfile_in(&self.directory)?;
         if let Ok(old) = fs::metadata(&self.path) {
+            // Only root may give a file away, but its owner may choose among its own groups.
+            let _ = fchown(&new, Some(old.uid()), Some(old.gid()))
+                .or_else(|_| fchown(&new, None, Some(old.gid())));
             new.as_file().set_permissions(old.permissions())?;
         }
         Ok(new)
@@ -98,9 +106,42 @@ impl Replacement {
     }
 }
 
+/// The file that a shell's `>` would write, even if it does not exist yet. None if the links never end.
+fn follow_links(given: &Path) -> Option<PathBuf> {
+    let mut path = given.to_owned();
+    for _ in 0..LINKS_MAX {
+        let Ok(target) = fs::read_link(&path) else { return Some(path) };
+        path = path.parent()?.join(target);
+    }
+    None
+}
+
+fn is_stdout(file: &Metadata) -> bool {
+    let out = stdout().ok().and_then(|out| out.metadata().ok());
+    out.is_some_and(|out| (out.dev(), out.ino()) == (file.dev(), file.ino()))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_replacement_follows_links_and_keeps_the_owner() {
+        let directory = tempfile::tempdir().unwrap();
+        let [link, target, circle] = ["link", "target", "circle"].map(|name| directory.path().join(name));
+        std::os::unix::fs::symlink("target", &link).unwrap();
+        let replace = || {
+            let replacement = Replacement::of(&link).unwrap();
+            replacement.commit(replacement.begin().unwrap()).unwrap();
+            assert!(link.is_symlink());
+            fs::metadata(&target).map(|it| (it.uid(), it.gid())).unwrap()
+        };
+        let mine = replace();
+        let is_given_away = std::os::unix::fs::chown(&target, Some(4242), Some(4242)).is_ok();
+        assert_eq!(replace(), if is_given_away { (4242, 4242) } else { mine });
+        std::os::unix::fs::symlink("circle", &circle).unwrap();
+        assert!(Replacement::of(&circle).is_err_and(|failure| failure.message.contains("loop")));
+    }
 
     #[test]
     fn what_is_written_before_the_end_never_ends_with_a_whole_line() {

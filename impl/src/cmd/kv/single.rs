@@ -13,7 +13,7 @@ use leasehold::spec::shard::DIRECTORY;
 use serde_json::{Map, Value};
 
 use super::{failure, refused, text};
-use crate::cmd::JSON_SCHEMA;
+use crate::cmd::{JSON_SCHEMA, unreported};
 
 /// How long a stale read waits before it looks for its key again.
 const STALE_PAUSE: Duration = Duration::from_millis(2);
@@ -85,8 +85,9 @@ pub(super) fn change(
         _ => (Told::new("not found"), Some("")),
     };
     let revision = if why.is_none() && done != "deleted" { Some(revision) } else { told.revision };
-    print(&Told { revision, ..told }, json).map_err(|error| Failure::stdout(&error))?;
-    let Some(why) = why else { return Ok(Exit::Done) };
+    let printed = print(&Told { revision, ..told }, json).map_err(|error| Failure::stdout(&error));
+    let Some(why) = why else { return printed.map(|()| Exit::Done).map_err(unreported) };
+    printed?;
     eprintln!("nothing was changed{}{why}", if why.is_empty() { "" } else { ": " });
     Ok(Exit::Runtime)
 }
@@ -216,5 +217,7 @@ fn object(told: &Told) -> Value {
 /// Parses a duration given in seconds.
 pub(super) fn seconds(text: &str) -> Result<Duration, String> {
     let seconds = text.parse().ok().and_then(|seconds| Duration::try_from_secs_f64(seconds).ok());
-    seconds.filter(|time| time.as_millis() > 0).ok_or_else(|| "expected at least 0.001 seconds".into())
+    seconds
+        .filter(|time| time.as_millis() > 0)
+        .ok_or_else(|| "expected a number of seconds, from 0.001 to 1e19".into())
 }
