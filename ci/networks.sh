@@ -6,7 +6,7 @@
 # shellcheck disable=SC2317 # functions are called by name
 source "$(dirname "$0")/env.sh"
 [[ $EUID -eq 0 ]] || fail "only root may have network namespaces: sudo ci/networks.sh"
-readonly ALL=(second_address second_ipv6_address own_name_on_loopback dual_stack small_mtu slow_link shallow_queue haproxy)
+readonly ALL=(second_address second_ipv6_address own_name_on_loopback dual_stack small_mtu slow_link slow_catch_up shallow_queue haproxy)
 
 if [[ ${1:-} != inside ]]; then
     need ip iproute2
@@ -109,10 +109,10 @@ works_from_every_machine() {
     done
 }
 
-# The limit of Linux before 6.18. It holds for the whole machine, so the buffers of the running servers' sockets are shrunk instead.
+# stock_buffers SERVER...: the limit of Linux before 6.18. It holds for the whole machine, so the buffers of the running servers' sockets are shrunk instead.
 stock_buffers() {
     local server
-    for server in 0 1 2; do
+    for server in "$@"; do
         python3 - "$(ip netns pids "m$server")" <<'END'
 import ctypes, os, socket, sys
 PIDFD_GETFD, STOCK_BYTES = 438, 212_992
@@ -166,11 +166,30 @@ case_small_mtu() {
 case_slow_link() {
     for machine in 0 1 2 3; do on "$machine" tc qdisc add dev eth root tbf rate 100mbit burst 32kb limit 20mb; done
     start 10.0.0.1
-    stock_buffers
+    stock_buffers 0 1 2
     write_and_read 3 1000000
     await "every follower has the value" is_well 3
     client 3 status --json | jq --exit-status '[.servers[].counters.datagrams_unsent] == [0, 0, 0]' >/dev/null ||
         fail "a server dropped datagrams for lack of room"
+}
+
+# A follower that lags asks again sooner than a slow link delivers. Copies of the answer must not fill the link.
+case_slow_catch_up() {
+    start 10.0.0.1
+    await "server 0 leads" client 3 transfer --to 0 2>/dev/null
+    local follower sent
+    follower=$(ip netns pids m2)
+    kill "$follower"
+    await "server 2 has stopped" test ! -e "/proc/$follower"
+    client 3 bench --clients 16 --value-size 4000 --rate 1000 --warm-up 0 --seconds 4 >/dev/null 2>&1
+    kill -STOP "$(ip netns pids m1)"
+    on 0 tc qdisc add dev eth root tbf rate 50mbit burst 32kb limit 20mb
+    stock_buffers 0
+    on 2 "$program" node --config 2.toml 2>>2.log &
+    await "server 2 has caught up" grep -q 'caught up to slot' 2.log
+    await "writes are answered" client 3 kv put k v 2>/dev/null
+    sent=$(tc -netns m0 -json -statistics qdisc show dev eth | jq '.[0].bytes')
+    ((sent < 50000000)) || fail "the leader sent $sent bytes for 16 MB of values"
 }
 
 # A switch before the client holds a quarter of a long answer, and drops the rest.

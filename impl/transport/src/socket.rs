@@ -103,6 +103,12 @@ impl<N: Network> Socket<N> {
         self.outbox.flush(&mut self.way, &mut self.counters);
     }
 
+    /// How many datagrams to this address wait in this process, because the link is slower than the sender.
+    #[must_use]
+    pub fn waiting(&self, to: SocketAddr) -> usize {
+        self.way.network().waiting(to)
+    }
+
     /// The network's clock: time since an arbitrary origin.
     #[must_use]
     pub fn now(&self) -> Duration {

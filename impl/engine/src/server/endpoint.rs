@@ -6,7 +6,7 @@ use std::io;
 use std::net::SocketAddr;
 
 use leasehold_transport::{Network, PublicKey, Received, Socket};
-use spec::{LocalTime, Message, ServerId, Span};
+use spec::{LocalTime, Message, ServerId, ServerSet, Span};
 
 use super::lineage::Claim;
 use crate::clock::{millis, to_duration};
@@ -17,6 +17,8 @@ use crate::wire::{GROUP, PeerMessage, Request, Response};
 
 /// How long a message that is to leave [soon](spec::When::Soon) waits for another to the same server.
 const SOON: Span = millis(2);
+/// A link is congested if more datagrams than this wait for it. At 100 Mbit/s they take 6 ms.
+const CONGESTED_DATAGRAMS: usize = 64;
 
 /// A message that waits to share a datagram.
 #[derive(Debug)]
@@ -70,6 +72,13 @@ impl<N: Network> Endpoint<N> {
 
     pub(super) fn is_server(&self, address: SocketAddr) -> bool {
         self.addresses.values().any(|server| *server == address)
+    }
+
+    /// The servers whose links are behind with what was sent to them.
+    pub(super) fn congested(&self) -> ServerSet {
+        let behind =
+            self.addresses.iter().filter(|(_, address)| self.socket.waiting(**address) > CONGESTED_DATAGRAMS);
+        behind.map(|(&server, _)| server).collect()
     }
 
     pub(super) fn set_keys(&mut self, server: ServerId, keys: Vec<PublicKey>) {

@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use spec::{Effect, Effects, Input, LocalTime, Message, Record, ServerId, When};
+use spec::{Effect, Effects, Input, LocalTime, Message, Record, ServerId, ServerSet, Timer, When};
 
 use super::endpoint::Endpoint;
 use super::group::Group;
@@ -24,13 +24,15 @@ pub(super) struct Io<D, N> {
     to_self: VecDeque<(u16, Message<Payload>)>,
     /// The effect buffer; empty between calls, and kept to reuse its allocation.
     effects: Effects<Payload>,
+    /// The servers that get no values in answer to the input at hand.
+    spared: ServerSet,
     rng: Rng,
 }
 
 impl<D: Storage, N: Network> Io<D, N> {
     pub(super) fn new(storage: D, endpoint: Endpoint<N>, rng: Rng) -> Self {
         let (journal, effects) = (Journal::new(storage), Effects::new());
-        Self { journal, endpoint, to_self: VecDeque::new(), effects, rng }
+        Self { journal, endpoint, to_self: VecDeque::new(), effects, spared: ServerSet::EMPTY, rng }
     }
 
     /// Gives a group's handlers an input at `now`, and executes their effects. All inputs go through here.
@@ -46,6 +48,14 @@ impl<D: Storage, N: Network> Io<D, N> {
         if let Some(recorder) = self.recorder() {
             recorder.input(group.id, now, &input);
         }
+        // These inputs repeat until they succeed. On a slow link each would add a copy of what still waits, and delay the
+        // renewals of the lease behind it. To the handlers, what is left out is lost.
+        if matches!(
+            input,
+            Input::Timeout(Timer::Retry) | Input::Receive { message: Message::CatchUp { .. }, .. }
+        ) {
+            self.spared = self.endpoint.congested();
+        }
         let mut effects = std::mem::take(&mut self.effects);
         #[cfg(not(feature = "variants"))]
         let listed = {
@@ -55,7 +65,7 @@ impl<D: Storage, N: Network> Io<D, N> {
         #[cfg(feature = "variants")]
         let listed = crate::handlers::step_of_variant(&mut group.replica, input, now, &mut effects);
         self.execute(listed, group, now);
-        self.effects = effects;
+        (self.effects, self.spared) = (effects, ServerSet::EMPTY);
     }
 
     /// The trace recorder, if tracing is on.
@@ -110,7 +120,9 @@ impl<D: Storage, N: Network> Io<D, N> {
         }
         if to == self.endpoint.me() {
             self.to_self.push_back((group, message));
-        } else {
+        } else if !(self.spared.contains(to)
+            && matches!(message, Message::Propose { .. } | Message::Commit { .. }))
+        {
             self.endpoint.send(to, group, &PeerMessage::Protocol(&message));
         }
     }
