@@ -158,7 +158,7 @@ fn check_quota(store: &StoreClient, bytes: u64) -> Result<(), Failure> {
                 )));
             }
             None if bytes > FITS_ANY_DEFAULT_BYTES && begun.elapsed() < QUOTA_WAIT => {
-                thread::sleep(QUOTA_LOOK_EVERY)
+                thread::sleep(QUOTA_LOOK_EVERY);
             }
             _ => return Ok(()),
         }
