@@ -152,7 +152,7 @@ impl Store {
 /// Like [`Store::page`], of an earlier state.
 fn page_of_view(view: &View, prefix: &[u8], after: Option<&[u8]>, values: bool) -> Reply {
     let clock = Lifetimes::new(view.clock.0, view.clock.1);
-    let lives_ms = |record: &Record| record.end().map(|end| clock.left(end));
+    let lives_ms = |record: &Record| record.end().map(|end| clock.left(end).max((!view.is_strict).into()));
     let of_record = |record: &Record| Entry {
         value: if values { record.value().to_vec() } else { Vec::new() },
         revision: record.revision().max(view.since),

@@ -23,6 +23,8 @@ pub(super) struct View {
     pub(super) clock: (u64, Slot),
     /// The lowest revision.
     pub(super) since: Slot,
+    /// Whether a key is gone as soon as its time is up. If not, it stays until a tick removes it.
+    pub(super) is_strict: bool,
 }
 
 #[derive(Debug)]

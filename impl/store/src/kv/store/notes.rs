@@ -86,8 +86,9 @@ impl Store {
         }
     }
 
+    /// Zero only if reads no longer find the key: an export leaves it out then.
     fn lives(&self, record: &Record) -> Option<u64> {
-        record.end().map(|end| self.lifetimes.left(end))
+        record.end().map(|end| self.lifetimes.left(end).max((!self.is_expired(record)).into()))
     }
 
     /// Looks the key up only if any key expires.

@@ -6,6 +6,7 @@ use spec::shard::{Move, TransactionId};
 use super::Store;
 use crate::kv::holds::Hold;
 use crate::kv::observation::{Observation, Reading, Subject};
+use crate::kv::record::Record;
 use crate::kv::request::{Action, Change, Lifetime, Step};
 use crate::kv::views::View;
 use crate::kv::{Reply, encode};
@@ -33,8 +34,8 @@ impl Store {
             },
             Subject::Count => (Vec::new(), self.partitions()),
             Subject::List { .. } => {
-                let (clock, since) = (self.lifetimes.clock(), self.since);
-                self.views.keep(stamp, || View { records: self.records.clone(), clock, since });
+                let (clock, since, is_strict) = (self.lifetimes.clock(), self.since, self.is_strict());
+                self.views.keep(stamp, || View { records: self.records.clone(), clock, since, is_strict });
                 (Vec::new(), self.partitions())
             }
         };
@@ -76,8 +77,13 @@ impl Store {
         };
         // A locked key outlives its time, which a view does not show.
         let has_overdue = self.lifetimes.has_overdue();
+        // One that has arrived with no time left is not overdue until a tick has started its lifetime.
+        let is_spent = |key: &Vec<u8>| {
+            self.records.get(key).and_then(Record::end).is_some_and(|end| self.lifetimes.left(end) == 0)
+        };
         let (&id, _) = self.sharing.shard.prepared().iter().find(|(_, part)| {
             (has_overdue && !part.keys.is_empty())
+                || (!self.lifetimes.is_empty() && part.keys.values().flatten().any(is_spent))
                 || part.moves.values().any(|&Move { from, to }| from == own || to == own)
                 || part.work.iter().flat_map(|portion| &portion.steps).any(concerns)
         })?;

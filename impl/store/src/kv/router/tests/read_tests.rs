@@ -122,6 +122,15 @@ fn a_hold_stops_only_writes_to_its_keys_and_a_writer_ends_one_that_was_abandoned
 }
 
 #[test]
+fn a_listing_has_a_key_without_time_left_just_if_a_read_finds_it() {
+    for (router, is_there) in [(router(3), true), (three().0, false)] {
+        run(&router, Step::new("k", Action::Put { value: "v".into(), lifetime: Lifetime::Millis(0) }));
+        assert_eq!(read(&router, &["k".into()]).unwrap()[0].is_some(), is_there);
+        assert_eq!(all_keys(&router), Ok(is_there.into()));
+    }
+}
+
+#[test]
 fn a_listing_stays_that_of_its_moment_while_keys_change_and_move_and_says_when_it_is_lost() {
     let (router, _) = three();
     let (keys, value): (Vec<_>, _) =
