@@ -59,8 +59,11 @@ pub(crate) fn traces(seed: u64, lasts_ms: i64) -> Vec<Vec<(String, Vec<u8>)>> {
     take_traces(&mut world)
 }
 
+/// The name and contents of each of a server's trace files.
+type TraceFiles = Vec<(String, Vec<u8>)>;
+
 /// The same after a hand-over, one file for each server, and who handed over.
-pub(crate) fn traces_of_handover() -> (Vec<Vec<(String, Vec<u8>)>>, usize) {
+pub(crate) fn traces_of_handover() -> (Vec<TraceFiles>, usize) {
     let mut world = calm(4_000);
     world.servers.iter_mut().for_each(|server| server.record = Memory::new(64 << 20));
     run_until(&mut world, 3_000);
