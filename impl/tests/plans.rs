@@ -210,6 +210,17 @@ fn an_empty_group_without_a_majority_holds_up_neither_an_import_nor_the_quota() 
 }
 
 #[test]
+fn a_member_that_may_have_missed_the_new_servers_is_named() {
+    let mut cluster = Cluster::start(2, "");
+    cluster.stop(&[1]);
+    cluster.assert_says(
+        "members set 1,3,4",
+        0,
+        &["warning: server 1 is silent", "servers 0, 2 may be switched off"],
+    );
+}
+
+#[test]
 fn a_spread_over_a_group_that_is_being_removed_is_refused() {
     let cluster = Cluster::start(0, "");
     cluster.assert_says("groups add", 0, &["group 1 exists"]);

@@ -146,6 +146,9 @@ pub(crate) fn run(arguments: Arguments) -> Result<Exit, Failure> {
     }
     let Outcome { done, members, may_switch_off, .. } = plan::carry_out(&client, &command, &options, tell)?;
     warn_of_ids(&members);
+    if let Some(first) = members.get(&DIRECTORY).filter(|_| !may_switch_off.is_empty()) {
+        warn_of_silent(first);
+    }
     if arguments.json {
         let groups: Vec<_> = members.iter().map(|(&group, members)| object(group, members)).collect();
         print(&json!({
@@ -199,6 +202,16 @@ fn warn_of_ids(groups: &BTreeMap<GroupId, Members>) {
     if let Some(Members { epoch, .. }) = groups.values().next() {
         let removed = epoch.removed.iter().map(|server| server.0).max();
         supply::of_server_ids(&epoch.membership, removed).inspect(|warning| eprintln!("{warning}"));
+    }
+}
+
+/// A member learns of new servers only from those that it knows, and these may be about to go.
+fn warn_of_silent(Members { epoch, ready, .. }: &Members) {
+    for server in epoch.membership.members().filter(|&server| !ready.contains(server)) {
+        eprintln!(
+            "warning: server {server} is silent or lags. If it knows none of the servers that stay, add them to its configuration \
+             and restart it"
+        );
     }
 }
 

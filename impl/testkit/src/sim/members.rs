@@ -7,6 +7,7 @@ use leasehold_engine::rng::Rng;
 use leasehold_node::node::GROUP;
 use spec::{Membership, ServerId, ServerSet, Span};
 
+use super::Fault;
 use super::machine::{NEVER, Order, SimServer};
 use super::workload::{Chore, Workload};
 use super::world::World;
@@ -44,6 +45,11 @@ impl<W: Workload> World<W> {
             Chore::Start(index) => {
                 (self.servers[index].starts_at, self.listed) = (self.now, self.listed.max(index + 1));
             }
+            Chore::Restart(index) if self.servers[index].process.is_some() => {
+                self.servers[index].hardware.borrow_mut().crash(Fault::Kill);
+                self.go_down(index, Span::ZERO);
+            }
+            Chore::Restart(_) => {}
             Chore::Destroy(index) => {
                 self.switch_off(index);
                 let mut hardware = self.servers[index].hardware.borrow_mut();

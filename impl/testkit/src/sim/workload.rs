@@ -67,6 +67,8 @@ pub(super) struct Scene<'a> {
 pub(super) enum Chore {
     /// Sets up a spare, and starts it. From then on it is in the file of every server that starts.
     Start(usize),
+    /// Restarts it, with the file that lists the spares.
+    Restart(usize),
     /// Switches it off for good, and destroys its disk.
     Destroy(usize),
 }

@@ -12,7 +12,7 @@ use leasehold_engine::state_machine::StateMachine;
 use leasehold_store::client::Client;
 use leasehold_store::kv::router::Router;
 use spec::shard::GroupId;
-use spec::{ServerId, Slot, Span};
+use spec::{ServerId, ServerSet, Slot, Span};
 
 use super::activity::{Activity, Counts};
 use super::context::{Context, Data, Stage};
@@ -21,12 +21,13 @@ use super::node::Node;
 use super::observed::Observed;
 use super::operator::Operator;
 use super::process::{Process, Settings, Signal, Stop, Task};
+use super::topology::id;
 use super::{readers, salvage, writers};
 use crate::sim::Findings;
 use crate::sim::links::Flight;
-use crate::sim::machine::{Machine, SimServer};
+use crate::sim::machine::{Machine, SimServer, there};
 use crate::sim::state_cost::StateCost;
-use crate::sim::workload::{Layout, Pace, Scene, Wiring, Workload};
+use crate::sim::workload::{Chore, Layout, Pace, Scene, Wiring, Workload};
 
 /// The longest pause between two processes of one role, and of a process.
 const RESTS_MAX: Span = millis(800);
@@ -105,6 +106,8 @@ pub(super) struct Cluster {
     /// The last slot of each group that any server has applied.
     furthest: BTreeMap<GroupId, Rc<Cell<Slot>>>,
     salvages_at: i64,
+    /// The servers that the operator has restarted with a newer file.
+    reconfigured: ServerSet,
 }
 
 impl Cluster {
@@ -145,6 +148,7 @@ impl Cluster {
             nodes: wiring.servers.iter().map(|_| None).collect(),
             salvages_at: rng.up_to(SALVAGES_EVERY_MAX).0,
             furthest: BTreeMap::new(),
+            reconfigured: ServerSet::EMPTY,
             processes: 0,
             kills_each_kind: wiring.plan.seed.is_multiple_of(2),
             context,
@@ -230,6 +234,21 @@ impl Cluster {
         seat.next = if seat.is_finished { i64::MAX } else { scene.now + 1 + self.rng.up_to(RESTS_MAX).0 };
     }
 
+    /// A server that was cut off while all the members that it knows were replaced needs a newer file (`docs/operate.md`).
+    fn reconfigure_stranded(&mut self, scene: &mut Scene<'_>) {
+        let present: ServerSet = there(scene.servers).map(|(index, _)| id(index)).collect();
+        for index in self.context.topology.borrow().servers(scene.servers) {
+            let Some(process) = &scene.servers[index].process else { continue };
+            let mut known = process.all_members();
+            known.remove(id(index));
+            let is_stranded = !known.is_empty() && known.intersection(present).is_empty();
+            if is_stranded && !self.reconfigured.contains(id(index)) {
+                self.reconfigured.insert(id(index));
+                scene.chores.push(Chore::Restart(index));
+            }
+        }
+    }
+
     /// What the present one of the last stages still waits for.
     fn awaited(&self, servers: &[Machine]) -> Option<String> {
         let (stage, reference) = (self.context.stage.get(), self.context.reference.borrow());
@@ -300,6 +319,9 @@ impl Workload for Cluster {
             Stage::LastCommand if self.awaited(scene.servers).is_none() => stage.set(Stage::LastWrites),
             Stage::LastWrites if self.awaited(scene.servers).is_none() => stage.set(Stage::LastReads),
             _ => {}
+        }
+        if !faults {
+            self.reconfigure_stranded(scene);
         }
         for index in 0..self.seats.len() {
             if self.seats[index].next <= now {
