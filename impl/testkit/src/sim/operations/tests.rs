@@ -7,7 +7,7 @@ use std::sync::Mutex;
 use super::*;
 
 /// How many seeds the fast tier runs. Between them they try every command.
-const SEEDS: u64 = 8;
+const SEEDS: u64 = 10;
 /// So many also meet the rarer faults.
 const MANY: u64 = 100;
 
