@@ -125,14 +125,19 @@ impl Cluster {
 
     /// A key of a configured group.
     fn key(&self, group: u16) -> String {
-        let mut keys = (0..).map(|number| format!("key{number}"));
+        self.key_like("key", group)
+    }
+
+    fn key_like(&self, prefix: &str, group: u16) -> String {
+        let mut keys = (0..).map(|number| format!("{prefix}{number}"));
         keys.find(|key| partition_of(key.as_bytes(), self.groups) % self.groups == group).unwrap()
     }
 
     /// Writes and reads a key of a group as a front end of this server would.
     fn assert_serves(&self, server: usize, group: u16) {
-        let (key, value) =
-            (self.key(group).into_bytes(), Rng::from_system().next_u64().to_le_bytes().to_vec());
+        // A key of its own: an earlier write of unknown outcome may still be applied.
+        let key = self.key_like("served", group).into_bytes();
+        let value = Rng::from_system().next_u64().to_le_bytes().to_vec();
         let handle = self.node(server).group(group);
         let put = handle.propose(Change::Put { key: key.clone(), value: value.clone() }.encode());
         let (done, result) = std::sync::mpsc::channel();
