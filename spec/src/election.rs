@@ -69,7 +69,8 @@ impl<V: Value, R: Rules> Replica<V, R> {
 
     /// The view that this server would attempt next.
     pub fn next_view(&self) -> View {
-        self.rules.next_view(self.config.me, self.epoch.name, self.durable.attempted, self.seen)
+        let seen = self.rules.view_to_exceed(self.epoch.name, self.durable.promised, self.seen);
+        self.rules.next_view(self.config.me, self.epoch.name, self.durable.attempted, seen)
     }
 
     /// `starts_prepare`, Figure 5.5.
@@ -93,17 +94,16 @@ impl<V: Value, R: Rules> Replica<V, R> {
     pub(crate) fn send_prepare(&self, effects: &mut Effects<V>) {
         let Role::Preparing(preparing) = &self.role else { return };
         for to in self.members().filter(|to| !preparing.promises.contains_key(to)) {
-            self.send_prepare_to(to, effects);
+            self.send_prepare_to(to, false, effects);
         }
     }
 
-    pub(crate) fn send_prepare_to(&self, to: ServerId, effects: &mut Effects<V>) {
+    /// Asks for what is missing of one promise. `answers_part`: a part of it has just arrived.
+    pub(crate) fn send_prepare_to(&self, to: ServerId, answers_part: bool, effects: &mut Effects<V>) {
         let Role::Preparing(Preparing { view, reported, .. }) = &self.role else { return };
         let own = self.durable.history.committed();
-        let (hears, missing) = match reported.get(&to) {
-            Some(reported) => (true, &reported.missing[..]),
-            None => (false, &[Slots::ALL][..]),
-        };
+        let missing = reported.get(&to).map_or(&[Slots::ALL][..], |reported| &reported.missing);
+        let hears = self.rules.says_it_hears(reported.contains_key(&to), answers_part);
         for &Slots { above, up_to } in missing {
             effects.send_when_durable(
                 to,
@@ -139,7 +139,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
         if !self.rules.counts_promise_lacking(&reported.missing) {
             preparing.reported.insert(from, reported);
             if more || about.up_to == Slot::LAST {
-                self.send_prepare_to(from, effects); // No more comes of itself: what is missing is late or lost.
+                self.send_prepare_to(from, true, effects); // No more comes of itself: what is missing is late or lost.
             }
             return;
         }
@@ -259,6 +259,28 @@ mod tests {
         give(&mut replica, OTHER, reject(MINE, HIGHER));
         assert_eq!((replica.seen(), replica.next_view()), (HIGHER, View::new(5, ME)));
         assert!(matches!(replica.role(), Role::Preparing(_)), "the others may yet make a quorum");
+    }
+
+    #[test]
+    fn only_the_answer_to_a_part_of_a_promise_says_that_the_candidate_hears() {
+        let mut replica = start(three());
+        replica.campaign(NOW, &mut Effects::new());
+        let (view, committed, up_to) = (MINE, Slot::NONE, Slot(1));
+        let part =
+            Message::Promise { view, committed, reports: [].into(), above: committed, up_to, more: true };
+        let rest = |hears| (OTHER, Message::Prepare { view, committed: up_to, up_to: Slot::LAST, hears });
+        assert_eq!(sent(&give(&mut replica, OTHER, part)), [rest(true)]);
+        for timer in [Timer::Retry, Timer::Election] {
+            assert!(sent(&fire(&mut replica, timer, NOW)).contains(&rest(false)), "{timer:?}");
+        }
+    }
+
+    #[test]
+    fn a_server_that_has_heard_of_a_later_epoch_stands_above_its_own_promise() {
+        let mut replica = start(three());
+        give(&mut replica, OTHER, prepare(HIGHER, 0));
+        give(&mut replica, OTHER, prepare(View { epoch: Slot(1), ..View::new(1, OTHER) }, 1));
+        assert_eq!(replica.next_view(), View::new(5, ME));
     }
 
     #[test]

@@ -256,7 +256,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
             && first <= view.epoch
             && self.epoch.membership.voters.contains(to)
         {
-            self.send_prepare_to(to, effects);
+            self.send_prepare_to(to, false, effects);
         }
     }
 

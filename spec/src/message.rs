@@ -54,7 +54,7 @@ pub enum Message<V> {
         committed: Slot,
         /// The last slot that it needs a report about; [`Slot::LAST`] unless it asks for a part that was lost.
         up_to: Slot,
-        /// Whether it has received a part of this acceptor's promise already, and so is making progress.
+        /// Whether it answers a part of this acceptor's promise, and so shows that the candidate is making progress.
         hears: bool,
     },
     /// Phase 1, acceptor: the view is promised. What there is to report may take several of these; the promise counts

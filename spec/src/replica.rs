@@ -314,6 +314,13 @@ impl<V: Value, R: Rules> Replica<V, R> {
         }
     }
 
+    /// Forgets how often questions were repeated in vain, so that the model can take servers for equal that differ only in that.
+    #[doc(hidden)]
+    pub fn forget_backoff(&mut self) {
+        self.catching_up = None;
+        self.recovering.iter_mut().for_each(Recovering::forget_backoff);
+    }
+
     /// Applies a record to `durable` at once, and asks the caller to write it. It is not on disk when this returns.
     pub(crate) fn persist(&mut self, record: Record<V>, effects: &mut Effects<V>) {
         self.durable.apply_by(&self.rules, record.clone());

@@ -458,6 +458,23 @@ pub trait Rules {
         !lags
     }
 
+    /// Does a Prepare that is sent again say that its candidate hears the acceptor, which then goes on waiting for it? The candidate
+    /// `has_part` of that acceptor's promise, and the Prepare `answers_part` that has just arrived.
+    ///
+    /// Only in such an answer. A part that arrived earlier shows nothing: the candidate may have gone deaf since, and its timer
+    /// would keep the acceptor from electing another for ever. Safety does not rest on it.
+    fn says_it_hears(&self, has_part: bool, answers_part: bool) -> bool {
+        has_part && answers_part
+    }
+
+    /// Which view must a server's next attempt exceed, if it has `promised` one view and has `seen` another?
+    ///
+    /// The highest that it has seen, unless that is of a later `epoch` than its own. Such a view says nothing about the numbers
+    /// in use here, and an attempt below its own promise would be refused for ever. Safety does not rest on it.
+    fn view_to_exceed(&self, epoch: Slot, promised: View, seen: View) -> View {
+        if seen.epoch > epoch { promised } else { seen }
+    }
+
     /// May a server that lost its disk vote, promise, grant, lead, or report to another recovering server?
     ///
     /// Not while it is `recovering` (K0). It does not know what it promised, and its report would be mistaken for a
@@ -506,6 +523,23 @@ pub trait Rules {
     /// Only if that view is higher (I4). For each slot an acceptor keeps the vote of the highest view.
     fn keeps_reported_vote(&self, held: View, reported: View) -> bool {
         reported > held
+    }
+
+    /// Does a recovery wait until the server has learnt a later epoch, which somebody has `heard_of`, or has `promised` a view in?
+    ///
+    /// Only for a promise, because whoever gave it knows the change as chosen. Hearsay may be all that is left of that epoch: then
+    /// the change must be chosen once more, which can take this server's vote. In the later epoch it recovers anew
+    /// ([`Self::has_recovered`]), so safety does not rest on it.
+    fn recovery_awaits_epoch(&self, _heard_of: bool, promised: bool) -> bool {
+        promised
+    }
+
+    /// Does a recovering server ask for the next slots as soon as it has installed another server's snapshot?
+    ///
+    /// Yes. By the end of its back-off a busy source has trimmed those too, and offers the next snapshot, for ever. Safety does
+    /// not rest on it.
+    fn asks_after_snapshot(&self) -> bool {
+        true
     }
 
     /// When may a recovering server take part again, if the last report arrived at `told` and no grant lasts longer

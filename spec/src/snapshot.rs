@@ -127,6 +127,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
             Role::Leading(leading) => leading.drop_requests(slot),
             Role::Follower | Role::Preparing(_) => {}
         }
+        self.recover_after_snapshot();
         self.advance_committed(now, effects);
     }
 

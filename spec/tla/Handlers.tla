@@ -98,7 +98,7 @@ StartPrepare(n, view, stalled) ==
                            !.elections = @ + 1], AttemptRecord(view)),
          SendPrepare)
 
-NextViewOf(n) == NextView(n.me, n.epoch, n.durable.attempted, n.seen)
+NextViewOf(n) == NextView(n.me, n.epoch, n.durable.attempted, ViewToExceed(n.epoch, n.durable.promised, n.seen))
 
 \* No sign of a leader (4.3.1).  If nobody is ahead, the view that is being prepared will do.
 Campaign(n) ==

@@ -46,6 +46,9 @@ ValueToPropose(slot, promises) ==
 \* A new leader's own updates begin above all that older views may have left.
 FirstFreeSlot(committed, reported) == Max(committed, reported) + 1
 
+\* A view of a later epoch says nothing about the numbers in use in this one.
+ViewToExceed(epoch, promised, seen) == IF Epoch(seen) > epoch THEN promised ELSE seen
+
 \* A number above every number seen of the epoch, never one of its own again (5.3 takes the clock).
 NextView(me, epoch, attempted, seen) ==
     LET Seen(view) == IF Epoch(view) = epoch THEN Number(view) ELSE 0

@@ -327,14 +327,50 @@ fn a_recovery_does_not_go_on_where_one_server_is_a_quorum() {
 }
 
 #[test]
-fn a_report_that_names_a_later_epoch_keeps_the_recovery_from_ending() {
+fn a_server_that_forgets_its_backoff_is_as_before_it_asked_again() {
+    let mut replica = noted();
+    _ = [Timer::Retry, Timer::CatchUp].map(|timer| fire(&mut replica, timer, NOW));
+    assert_ne!(replica, noted());
+    replica.forget_backoff();
+    assert_eq!(replica, noted());
+}
+
+const LATER: View = View { epoch: Slot(5), ..VIEW };
+
+/// A server to which all have reported, the last with these views.
+fn told_of(last_promised: View, last_seen: View) -> Replica<u8> {
     let mut replica = noted();
     give(&mut replica, OTHER, told(1, vec![], None));
     assert_eq!(replica.seen(), View::NONE, "views of its own epoch count once it has recovered");
-    let later = View { epoch: Slot(5), ..VIEW };
     let mut report = told(1, vec![], None);
-    let Message::DiskLoss(DiskLoss::Told { seen, .. }) = &mut report else { unreachable!() };
-    *seen = later;
+    let Message::DiskLoss(DiskLoss::Told { promised, seen, .. }) = &mut report else { unreachable!() };
+    (*promised, *seen) = (last_promised, last_seen);
     give(&mut replica, THIRD, report);
-    assert_eq!((replica.seen(), replica.recovering().unwrap().until), (later, None));
+    replica
+}
+
+#[test]
+fn a_promise_in_a_later_epoch_keeps_the_recovery_from_ending() {
+    let replica = told_of(LATER, LATER);
+    assert_eq!((replica.seen(), replica.recovering().unwrap().until), (LATER, None));
+}
+
+#[test]
+fn hearsay_of_a_later_epoch_does_not_and_no_promised_view_is_attempted_again() {
+    let mut replica = told_of(MINE, LATER);
+    fire(&mut replica, Timer::Retry, LocalTime(20));
+    assert_eq!(replica.recovering(), None);
+    assert_eq!((replica.durable().attempted, replica.next_view()), (VIEW, View::new(4, ME)));
+}
+
+#[test]
+fn it_asks_for_what_follows_a_snapshot_at_once_unless_all_have_reported() {
+    let install = |mut replica: Replica<u8>| {
+        let mut effects = Effects::new();
+        replica.install(Snapshot { slot: Slot(3), ..Snapshot::default() }, NOW, &mut effects);
+        sent(effects.as_slice())
+    };
+    let tell = recovery(DiskLoss::Tell { incarnation: NEW, first: Slot(4) });
+    assert_eq!(install(noted()), [(OTHER, tell.clone()), (THIRD, tell)]);
+    assert_eq!(install(told_of(VIEW, VIEW)), []);
 }
