@@ -216,6 +216,9 @@ impl<V: Value, R: Rules> Replica<V, R> {
     pub fn receive(&mut self, from: ServerId, message: Message<V>, now: LocalTime, effects: &mut Effects<V>) {
         let led = speaks_for(&message);
         if !self.may_send(from, led, &message) {
+            if matches!(message, Message::DiskLoss(DiskLoss::Note(_))) {
+                self.on_note_of_unknown_voter(from, effects);
+            }
             return;
         }
         // It takes no part in an epoch before it knows all earlier slots. It asks for them also while it recovers:

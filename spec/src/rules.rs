@@ -534,6 +534,14 @@ pub trait Rules {
         promised
     }
 
+    /// Does a server ask for chosen values when another, which it has never known as a voter, asks it to note a new disk?
+    ///
+    /// Yes. The other recovers in an epoch that this server has missed, may be the last to know of it, and stands for nothing
+    /// that would tell. Safety does not rest on it.
+    fn asks_unknown_voter(&self) -> bool {
+        true
+    }
+
     /// Does a recovering server ask for the next slots as soon as it has installed another server's snapshot?
     ///
     /// Yes. By the end of its back-off a busy source has trimmed those too, and offers the next snapshot, for ever. Safety does

@@ -335,6 +335,14 @@ fn a_server_that_forgets_its_backoff_is_as_before_it_asked_again() {
     assert_eq!(replica, noted());
 }
 
+#[test]
+fn who_recovers_as_a_voter_and_is_not_known_as_one_is_asked_for_its_epoch() {
+    let (mut replica, stranger) = (start(three()), ServerId(7));
+    let asked = sent(&give(&mut replica, stranger, recovery(DiskLoss::Note(NEW))));
+    assert_eq!(asked, [(stranger, Message::CatchUp { first: Slot(1), last: Slot::LAST })]);
+    assert_eq!(replica, start(three()), "it notes nothing");
+}
+
 const LATER: View = View { epoch: Slot(5), ..VIEW };
 
 /// A server to which all have reported, the last with these views.
