@@ -27,7 +27,7 @@ use std::time::{Duration, Instant};
 
 use model::exit::{Exit, Failure};
 use model::scope::Reductions;
-pub(crate) use names::{variant_described, variant_named};
+pub(crate) use names::{Rules, variant_described};
 pub(crate) use own::scope_named;
 
 /// Prints to standard output. A broken pipe (`model … | head -1`) is not an error.

@@ -8,7 +8,9 @@ mod pairs;
 mod queues;
 mod table;
 mod tlc;
+mod topics;
 mod variants;
+mod widened;
 
 use serde::{Deserialize, Serialize};
 use spec::{Config, ConfigError, DiskLoss, Membership, Message, ServerId, ServerSet, SessionId, Slot, Span};
@@ -18,6 +20,7 @@ pub use features::FEATURES;
 pub use limits::Limits;
 pub use table::SCOPES;
 pub use tlc::TLC_SCOPES;
+pub use topics::{table, topics};
 pub use variants::VARIANT_SCOPES;
 
 /// The most servers that a scope can have.
@@ -83,10 +86,13 @@ pub const RESTART_CLOCKS: Clocks = Clocks { lease_term: 2, grant_term: 3, ..SHOR
 /// The election timeout in clock units, and also its maximum jitter.
 const ELECTION_TIMEOUT: i64 = 12;
 
-/// How often a leader without a lease confirms its view.
-const RENEW_INTERVAL: Span = Span(60);
+/// How often a leader without a lease confirms its view: three times in an election timeout, as in the cluster.
+const RENEW_INTERVAL: Span = Span(ELECTION_TIMEOUT / 3);
 
-/// The election timeout in `patient` scopes, where followers wait for that confirmation.
+/// The same in `patient` scopes, where a leader takes long to find that it has stalled.
+const LONG_RENEW_INTERVAL: Span = Span(60);
+
+/// The election timeout in those scopes.
 const LONG_ELECTION_TIMEOUT: Span = Span(72);
 
 /// Which reductions are on.
@@ -216,8 +222,7 @@ pub struct Scope {
     /// Whether it must also recover with any one server permanently gone, deaf or mute, or any one link cut one way.
     #[serde(alias = "one_gone")]
     pub one_fault: bool,
-    /// Whether the election timeout outlasts the silence allowed to a leader without a lease, so that no election masks work
-    /// that the leader leaves undone.
+    /// Whether the servers must recover before a stalled leader would prepare again, so that no election masks work that it leaves undone.
     pub patient: bool,
     /// The probes that must be reached, by name.
     #[serde(skip)]
@@ -309,6 +314,7 @@ impl Scope {
             drift_ppm: (fast - slow) * DRIFT_MILLIONTHS / slow,
             renew_interval: match self.lease {
                 Some(_) => Span(clocks.slow.min(clocks.lease_term.saturating_sub(1)).into()),
+                None if self.patient => LONG_RENEW_INTERVAL,
                 None => RENEW_INTERVAL,
             },
             // In a scope any timer may fire at any time; these delays matter only for recovery.
@@ -435,8 +441,9 @@ impl Scope {
     }
 
     /// An update's session and sequence number: the first in its own session, or with `one_client` the next in the shared one.
+    /// The session of an update beyond the scope's was never opened.
     pub fn request(&self, value: Value) -> (SessionId, u64) {
-        if self.one_client {
+        if self.one_client && value < self.updates {
             return (SessionId(Slot(1)), u64::from(value) + 1);
         }
         (SessionId(Slot(u64::from(value) + 1)), 1)
@@ -569,11 +576,11 @@ impl Scope {
             parts.push("forwarding".into());
         }
         if self.recovery {
-            parts
-                .push(if self.patient { "recovery with a long election timeout" } else { "recovery" }.into());
-        }
-        if self.one_fault {
-            parts.push("also with any one server gone, deaf or mute, or any one link cut one way".into());
+            let faults = if self.one_fault { " beside a lasting fault" } else { "" };
+            parts.push(format!(
+                "recovery{faults}{}",
+                if self.patient { " with a long election timeout" } else { "" }
+            ));
         }
         parts.join(", ")
     }
@@ -585,18 +592,24 @@ impl Scope {
         !self.disks_fail() && self.out_of_bound.is_none()
     }
 
+    /// Whether the protocol promises progress in this configuration. It does not if a server restarts with other terms, because a
+    /// grantor refuses a lease that is longer than its grant.
+    pub const fn promises_progress(&self) -> bool {
+        self.restart_lease.is_none()
+    }
+
     /// Whether disks can lose durable state; most reductions assume that they cannot.
     pub fn disks_fail(&self) -> bool {
         self.wipes > 0 || self.damages > 0
     }
 }
 
-/// The default, deep, variant and TLC scopes.
+/// The default, widened, deep, variant and TLC scopes.
 pub fn all() -> impl Iterator<Item = &'static Scope> {
-    SCOPES.iter().chain(DEEP_SCOPES).chain(VARIANT_SCOPES).chain(TLC_SCOPES)
+    SCOPES.iter().chain(widened::all()).chain(DEEP_SCOPES).chain(VARIANT_SCOPES).chain(TLC_SCOPES)
 }
 
-/// Looks up a default, deep, variant or TLC scope by name.
+/// Looks up a default, widened, deep, variant or TLC scope by name.
 pub fn named(name: &str) -> Option<&'static Scope> {
     // Two had other names in the first release.
     let name = match name {

@@ -16,6 +16,7 @@ use std::time::{Duration, Instant};
 use crate::scope::{Reductions, Scope};
 use crate::search::engine::{End, Found, Limits};
 use crate::state::State;
+use crate::system::liveness::RecoveryTimes;
 use crate::system::properties::{PROPERTIES, REFINEMENT, can_fail};
 use crate::system::refinement::{Guard, Refused};
 use crate::system::{Action, System};
@@ -64,7 +65,7 @@ impl Request {
     pub fn system(&self, index: usize) -> System {
         let scope = &self.scopes[index];
         let system = System::without_guard(scope, self.variant, self.reductions, self.without);
-        match (self.only, self.variant.falls()) {
+        match (self.only, system.followed().and_then(|variant| variant.falls)) {
             (Some(property), _) => system.only(property),
             (None, Some(property)) if self.all => system.until(property),
             (None, Some(property)) => system.only(property),
@@ -263,20 +264,30 @@ pub fn run_by(
     progress: &Progress,
     tell: &(dyn Fn(&Outcome) + Sync),
 ) -> Vec<Outcome> {
+    run_timed(method, request, progress, tell).into_iter().map(|(outcome, _)| outcome).collect()
+}
+
+/// Like `run_by`, with the worst times to recover that were found in each scope.
+pub fn run_timed(
+    method: Method,
+    request: &Request,
+    progress: &Progress,
+    tell: &(dyn Fn(&Outcome) + Sync),
+) -> Vec<(Outcome, RecoveryTimes)> {
     let queue: Mutex<VecDeque<usize>> = Mutex::new((0..request.scopes.len()).collect());
-    let outcomes: Vec<Mutex<Option<Outcome>>> = request.scopes.iter().map(|_| Mutex::default()).collect();
+    let outcomes: Vec<Mutex<Option<_>>> = request.scopes.iter().map(|_| Mutex::default()).collect();
     std::thread::scope(|threads| {
         for _ in 0..request.side_by_side() {
             threads.spawn(|| {
                 loop {
                     let next = queue.lock().expect("no panics while held").pop_front();
                     let Some(index) = next else { break };
-                    let outcome = explore_by(method, request, index, progress);
+                    let (outcome, times) = explore_timed(method, request, index, progress);
                     if method.stops_at_first && !outcome.holds() {
                         progress.stop.store(true, Ordering::Relaxed);
                     }
                     tell(&outcome);
-                    *outcomes[index].lock().expect("no panics while held") = Some(outcome);
+                    *outcomes[index].lock().expect("no panics while held") = Some((outcome, times));
                     progress.done[index].store(true, Ordering::Relaxed);
                 }
             });
@@ -292,8 +303,27 @@ pub fn explore(request: &Request, index: usize, progress: &Progress) -> Outcome 
 
 /// Like `explore`, by this method.
 pub fn explore_by(method: Method, request: &Request, index: usize, progress: &Progress) -> Outcome {
-    search(method, &Arc::new(request.system(index)), request, index, progress)
+    explore_timed(method, request, index, progress).0
 }
+
+fn explore_timed(
+    method: Method,
+    request: &Request,
+    index: usize,
+    progress: &Progress,
+) -> (Outcome, RecoveryTimes) {
+    let mut system = Arc::new(request.system(index));
+    let mut outcome = search(method, &system, request, index, progress);
+    if outcome.incomplete == Some(DROPS_LIVE_MESSAGES) {
+        system = Arc::new(system.keeping_messages(request.reductions, request.without));
+        outcome = search(method, &system, request, index, progress);
+    }
+    (outcome, system.recovery_times())
+}
+
+/// Why a search that found nothing has not seen every run.
+const DROPS_LIVE_MESSAGES: &str =
+    "a handler acts on a message that was dropped as dead; set every_message = true";
 
 fn search(
     method: Method,
@@ -333,6 +363,9 @@ pub fn outcome(system: &Arc<System>, found: Found<System>, limits: &Limits<'_>, 
         End::Time => Some("its time was up"),
         End::Broken if found.broken.is_empty() => {
             Some("a set of states violates a property and no run was found for it; try --no-reductions")
+        }
+        End::Exhausted if found.broken.is_empty() && system.drops_live_messages() => {
+            Some(DROPS_LIVE_MESSAGES)
         }
         End::Exhausted | End::Broken => overflow(system),
     };

@@ -35,7 +35,7 @@ pub struct Envelope {
     pub to: ServerId,
     pub message: Message<Value>,
     /// The snapshot that accompanies a [`Message::SnapshotOffer`]. The envelope's delivery time models the whole transfer. It
-    /// may arrive unrequested, because the requester may have restarted since.
+    /// is installed if the receiver asks for it, or needs it no longer.
     pub snapshot: Option<Kept>,
 }
 
@@ -69,8 +69,7 @@ pub struct Node {
     pub held: Vec<Held>,
     /// The state machine: the updates that were applied, in order.
     pub applied: Vec<(Slot, Value)>,
-    /// The armed timers, as bits (see [`timer_bit`](crate::step::timer_bit)), if the scope tracks them. Any timer may fire at
-    /// any time, so they matter only for recovery.
+    /// The armed timers, as bits (see [`timer_bit`](crate::step::timer_bit)), if the scope tracks them.
     pub armed: u8,
     /// The snapshots on its disk: the one that its durable records name, and later ones.
     pub snapshots: Vec<Kept>,

@@ -4,6 +4,7 @@
 pub mod boundary;
 pub mod durability;
 mod run;
+pub(crate) mod timers;
 
 use spec::{
     Change, Command, Config, Delivery, Durable, Effect, Effects, Input as Core, LocalTime, Membership,
@@ -17,9 +18,11 @@ use crate::state::{
     waiting_reads,
 };
 use crate::variants::Variant;
+use crate::variants::added::{self, Added};
 use crate::variants::rules::{self, Branch, Watched};
 pub use durability::covered;
 use run::Run;
+pub use timers::timer_bit;
 
 /// An input to one server.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
@@ -30,12 +33,11 @@ pub enum Input {
     Elect,
     /// The renewal timer fires.
     Renew,
-    /// The retransmission timer fires. This is redundant in a network that duplicates messages, so it is used only for
-    /// recovery: when messages in flight are dropped, or a disk was lost or damaged.
+    /// The retransmission timer fires.
     Retry,
-    /// The timer for forwarding pending requests fires. Used only to check recoverability.
+    /// The timer for forwarding pending requests fires.
     Forward,
-    /// The timer for re-requesting chosen values fires. Used only to check recoverability, and the limit of its back-off.
+    /// The timer for re-requesting chosen values fires.
     CatchUp,
     /// A client submits an update.
     Submit(Value),
@@ -64,6 +66,7 @@ pub enum Input {
 
 impl Input {
     /// A unique code for each input.
+    #[inline]
     pub fn code(self) -> u64 {
         let (kind, argument) = match self {
             Self::Deliver(message) => (0, message.0.index as u64),
@@ -145,10 +148,24 @@ impl Local {
     }
 }
 
+/// Like [`Local`], with the server by value: it takes memory only for as long as the caller keeps it.
+pub(crate) struct Computed {
+    pub(crate) node: Node,
+    /// Whether the server differs from what it was.
+    pub(crate) changed: bool,
+    pub(crate) sent: Vec<MessageRef>,
+    pub(crate) events: Vec<Event>,
+    pub(crate) effects: Vec<Effect<Value>>,
+    pub(crate) armed: Vec<(Timer, Span, Span)>,
+    /// Whether the server went on answering its own messages until the step was cut short.
+    pub(crate) endless: bool,
+}
+
 /// Runs inputs for the servers of one scope.
 pub struct Stepper {
     scope: Scope,
     variant: Variant,
+    added: Option<Added>,
     own_at_once: bool,
     nodes: Interner<Node>,
     messages: Interner<Envelope>,
@@ -160,6 +177,7 @@ impl Stepper {
     /// step that releases them.
     pub fn new(scope: Scope, variant: Variant, own_at_once: bool) -> Self {
         Self {
+            added: Added::of(&scope),
             scope,
             variant,
             own_at_once,
@@ -171,10 +189,10 @@ impl Stepper {
 
     /// A server's initial state, with every client session open.
     pub fn first(&self, me: ServerId) -> NodeRef {
-        let durable = self.first_disk(me);
+        let (_variant, durable) = (added::set_in_force(self.added), self.first_disk(me));
         let (replica, effects) = self.start_replica(self.scope.config(me), durable.clone());
         let armed = effects.as_slice().iter().filter_map(|effect| match effect {
-            Effect::Arm { timer, .. } if self.scope.recovery => Some(timer_bit(*timer)),
+            Effect::Arm { timer, .. } if self.tracks_timers() => Some(timer_bit(*timer)),
             _ => None,
         });
         self.nodes.intern_quickly(Node {
@@ -259,7 +277,18 @@ impl Stepper {
     /// Imports a server into this stepper: all its records become durable, held messages are dropped, and the counters that
     /// the scope bounds are reset.
     pub fn afresh(&self, node: &Node) -> NodeRef {
-        self.nodes.intern_quickly(Node {
+        self.intern(self.flushed(node))
+    }
+
+    /// Keeps a server for as long as the process runs.
+    pub(crate) fn intern(&self, node: Node) -> NodeRef {
+        self.nodes.intern_quickly(node)
+    }
+
+    /// Like `afresh`, by value.
+    pub(crate) fn flushed(&self, node: &Node) -> Node {
+        let _variant = added::set_in_force(self.added);
+        Node {
             durable: node.replica.durable().clone(),
             unwritten: Vec::new(),
             held: Vec::new(),
@@ -272,7 +301,7 @@ impl Stepper {
             compactions: 0,
             facts: self.facts(&node.replica, node.replica.durable(), &node.applied, &node.snapshots),
             ..node.clone()
-        })
+        }
     }
 
     /// The command that submits an update.
@@ -283,17 +312,28 @@ impl Stepper {
 
     /// Applies `input` to `node` using the real handlers. Also returns the rule outcomes.
     pub fn step(&self, node: NodeRef, input: Input) -> (Local, Vec<Branch>) {
-        let mut run = Run::new(self, Node::clone(&node), input);
+        let Computed { node: next, changed, sent, events, effects, armed, .. } = self.compute(&node, input);
+        let outside = self.is_outside(&next);
+        let node = if changed { self.intern(next) } else { node };
+        (Local { node, sent, events, outside, effects, armed }, rules::take_outcomes())
+    }
+
+    /// Whether a server has gone beyond the bounds of the scope.
+    fn is_outside(&self, node: &Node) -> bool {
+        let beyond = |leading: &spec::Leading<Value>| {
+            leading.lease.requested > self.scope.rounds.into()
+                || leading.proposals.keys().next_back().is_some_and(|slot| slot.0 > self.scope.highest_slot())
+        };
+        node.elections > self.scope.views_each
+            || matches!(node.replica.role(), Role::Leading(leading) if beyond(leading))
+    }
+
+    /// Like `step`, but interns no server, and leaves the rule outcomes on this thread.
+    pub(crate) fn compute(&self, node: &Node, input: Input) -> Computed {
+        let _variant = added::set_in_force(self.added);
+        let mut run = Run::new(self, node.clone(), input);
         let mut effects = Effects::new();
-        match input {
-            Input::Elect => run.disarm(Timer::Election),
-            Input::Renew => run.disarm(Timer::Renew),
-            Input::Retry => run.disarm(Timer::Retry),
-            Input::Forward => run.disarm(Timer::Forward),
-            Input::CatchUp => run.disarm(Timer::CatchUp),
-            Input::Crash(_) | Input::Wipe | Input::Damage(_) => run.node.armed = 0,
-            _ => {}
-        }
+        run.node.armed = timers::still_armed(node.armed, input);
         let replica = &mut run.node.replica;
         let mut give = |replica: &mut _, input| self.variant.give(replica, input, NOW, &mut effects);
         match input {
@@ -301,7 +341,7 @@ impl Stepper {
                 let (from, incarnation, message) =
                     (envelope.from, envelope.incarnation, envelope.message.clone());
                 give(replica, Core::Receive { from, incarnation, message });
-                if let Some(kept) = &envelope.snapshot {
+                if let Some(kept) = envelope.snapshot.as_ref().filter(|_| run.awaits(&envelope, &effects)) {
                     run.install(kept.clone(), &mut effects);
                 }
             }
@@ -371,11 +411,15 @@ impl Stepper {
                 replica.forget_expired(self.variant.time_of_reads(replica.config()));
             }
         }
-        self.variant.afterwards(input, &node, &mut run.node);
+        self.variant.afterwards(input, node, &mut run.node);
         run.carry_out(&mut effects);
-        run.note_lost_reads(&node);
-        let outcomes = rules::take_outcomes();
-        (run.finish(node), outcomes)
+        run.note_lost_reads(node);
+        self.settle_timers(node, input, &mut run.node);
+        if self.only_repeats(node, input, &run.node) {
+            run.sent.clear();
+            run.node.held.clone_from(&node.held);
+        }
+        run.finish(node)
     }
 
     fn start_replica(
@@ -388,17 +432,6 @@ impl Stepper {
             Replica::start(self.variant.config(config), Watched(self.variant), durable, NOW, &mut effects)
                 .unwrap_or_else(|error| panic!("scope {}: {error}", self.scope.name));
         (replica, effects)
-    }
-}
-
-/// A timer as a bit of [`Node::armed`].
-pub fn timer_bit(timer: Timer) -> u8 {
-    match timer {
-        Timer::Election => 1,
-        Timer::Renew => 2,
-        Timer::Retry => 4,
-        Timer::Forward => 8,
-        Timer::CatchUp => 0, // Every commit notice arms it, so nothing depends on whether it is armed.
     }
 }
 

@@ -1,6 +1,7 @@
 //! The global transition system, built directly on the handlers: the actions and the single next-state function. An action is
 //! one handler call at one server. Messages stay in a set, which models loss, duplication and reordering.
 
+mod audit;
 pub mod branch_coverage;
 pub mod findings;
 pub mod liveness;
@@ -16,24 +17,26 @@ use std::collections::BTreeSet;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
-use spec::{Role, ServerId, ServerSet, Slot};
+use spec::{Recovering, Role, ServerId, ServerSet, Slot, Timer};
 
 #[doc(hidden)] // Its path in the first release.
 pub use crate::scope::Reductions;
 use crate::scope::{SERVERS_MAX, Scope};
 use crate::state::intern::Memo;
 use crate::state::{Ghost, GhostRef, MESSAGES_MAX, MessageRef, MessageSet, NOW, NodeRef, Peer, Spent, State};
+use crate::step::timers::{TIMERS, is_armed};
 use crate::step::{Input, Local, Stepper};
+use crate::system::audit::Audit;
 use crate::system::branch_coverage::Coverage;
-use crate::system::liveness::{Amiss, Happened, Liveness};
+use crate::system::liveness::{Amiss, Happened, Lasso, Liveness, RecoveryTimes};
 use crate::system::memory::Memory;
 use crate::system::observer::{Judged, Observer};
 use crate::system::probes::{Reached, Witness};
 use crate::system::properties::{PROPERTIES, Property, RECOVERABILITY, REFINEMENT, Seen};
 use crate::system::refinement::{Guard, Machine, Refused, Whole};
 use crate::system::tick::Tick;
-use crate::variants::Variant;
 use crate::variants::rules::{self, Branch};
+use crate::variants::{self, Description, Variant};
 
 /// One step of the whole system.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
@@ -69,6 +72,7 @@ pub struct System {
     /// The probes that the scope must reach.
     reached: Reached,
     overflow: AtomicBool,
+    audit: Audit,
 }
 
 impl System {
@@ -107,6 +111,7 @@ impl System {
             only: None,
             until: None,
             overflow: AtomicBool::new(false),
+            audit: Audit::default(),
         }
     }
 
@@ -117,11 +122,26 @@ impl System {
         self
     }
 
+    /// A fresh system like this one that drops no message.
+    pub(crate) fn keeping_messages(&self, reductions: Reductions, guard: Option<Guard>) -> Self {
+        let scope = Scope { every_message: true, ..self.scope.clone() };
+        Self {
+            only: self.only,
+            until: self.until,
+            ..Self::without_guard(&scope, self.variant, reductions, guard)
+        }
+    }
+
     /// Checks all properties until this one is violated.
     #[must_use]
     pub fn until(mut self, property: &'static str) -> Self {
         self.until = Some(property);
         self
+    }
+
+    /// The variant that the servers follow; `None` for the correct rules.
+    pub fn followed(&self) -> Option<&'static Description> {
+        variants::followed(self.variant, &self.scope)
     }
 
     /// Whether the dead-message and symmetry reductions are on, in that order.
@@ -159,11 +179,11 @@ impl System {
         })
     }
 
-    /// The memory that the local states and their steps take, roughly. It is never freed.
+    /// The memory that the local states and their steps take, roughly. Only that of the schedules is ever freed.
     pub(crate) fn bytes(&self) -> usize {
         /// Measured in scopes of several kinds, with a step's share of the state that it leads to.
         const STEP_BYTES: usize = 1400;
-        self.steps.load(Ordering::Relaxed) * STEP_BYTES
+        self.steps.load(Ordering::Relaxed) * STEP_BYTES + self.liveness.as_ref().map_or(0, Liveness::bytes)
     }
 
     /// The rule outcomes of a step at one server, in call order.
@@ -238,6 +258,16 @@ impl System {
         let (servers, liveness) = (&state.nodes[..usize::from(self.scope.servers)], self.liveness.as_ref()?);
         let amiss = liveness.attempt(servers, &state.ghost.chosen).err()?;
         Some((amiss, liveness.story(servers, amiss)))
+    }
+
+    /// The run in which a state fails to recover. `None` if it recovers or the scope does not check.
+    pub fn lasso(&self, state: &State) -> Option<Lasso> {
+        self.liveness.as_ref()?.lasso(&state.nodes[..usize::from(self.scope.servers)], &state.ghost.chosen)
+    }
+
+    /// The longest that the states which were checked so far took to recover.
+    pub fn recovery_times(&self) -> RecoveryTimes {
+        self.liveness.as_ref().map(Liveness::times).unwrap_or_default()
     }
 
     /// The checked properties, as a bitmask over [`PROPERTIES`].
@@ -395,20 +425,36 @@ impl System {
                 add(Input::Doubt(if doubted == others { ServerSet::EMPTY } else { others }));
             }
         }
-        if node.replica.repairing().is_some() {
-            add(Input::Retry);
-        }
-        let recovering = node.replica.recovering();
-        if recovering.is_some_and(|it| it.until.map_or(scope.limits.backoff, |until| until <= NOW)) {
-            add(Input::Retry);
-        }
-        if scope.limits.backoff {
-            add(Input::CatchUp);
-        }
+        self.timeouts(node, add);
         let crashes = total(|spent| spent.crashes);
         if node.crashes < scope.crashes && scope.crashes_together.is_none_or(|limit| crashes < limit) {
             let unwritten = u8::try_from(node.unwritten.len()).unwrap_or(u8::MAX);
             (0..=unwritten).for_each(|kept| add(Input::Crash(kept)));
+        }
+    }
+
+    /// The timers that may fire, other than those of elections and renewals that the bounds count.
+    fn timeouts(&self, node: NodeRef, add: &mut impl FnMut(Input)) {
+        let (limits, replica) = (self.scope.limits, &node.replica);
+        let waits = replica.recovering().is_some() || replica.repairing().is_some();
+        let recovery_is_due = |it: &Recovering| it.until.map_or(limits.backoff, |until| until <= NOW);
+        for (timer, input) in TIMERS {
+            let is_armed = limits.timers && is_armed(&node, timer);
+            let fires = match timer {
+                Timer::Election => is_armed && (node.leads() || waits),
+                Timer::Renew => is_armed && !node.leads(),
+                Timer::Retry => {
+                    is_armed
+                        || replica.repairing().is_some()
+                        || replica.recovering().is_some_and(recovery_is_due)
+                }
+                Timer::Forward => is_armed,
+                Timer::CatchUp if limits.repeats => is_armed,
+                Timer::CatchUp => limits.timers || limits.backoff,
+            };
+            if fires {
+                add(input);
+            }
         }
     }
 

@@ -2,17 +2,19 @@
 //! names; a check that no variant can fail would prove nothing. A few are deliberately harmless: these *controls* must pass.
 //!
 //! - [`table`] describes them: what each does, who shipped it, and which property it violates in which scope.
+//! - `added` has those that came after [`Variant`] was released, which can get no more values.
 //! - [`rules`] replaces functions of [`spec::Rules`].
 //! - [`boundary`] injects faults outside the handlers: inputs, effects, configuration, disk. `step/boundary.rs` has those
 //!   specific to the model's servers: clock ticks and state rollback.
 
+pub(crate) mod added;
 pub mod boundary;
 pub mod rules;
 pub mod table;
 
 use spec::Paxos;
 
-use crate::scope::Reductions;
+use crate::scope::{Reductions, Scope};
 pub use table::Variant;
 
 /// Readers of a server's records interpret them by the correct rules.
@@ -30,6 +32,7 @@ impl From<Variant> for Paxos {
 
 /// A variant's name, origin and expected violation.
 pub struct Description {
+    /// [`Variant::Correct`] if that enum cannot hold it: then the scope says which it is, see [`apply`].
     pub variant: Variant,
     /// Its name on the command line; a literal reading of the thesis begins with `thesis-`.
     pub name: &'static str,
@@ -67,14 +70,42 @@ impl Description {
     }
 }
 
-/// All variants, in [`table`] order.
+/// The variants that a [`Variant`] can stand for, in [`table`] order. [`catalog`] has all.
 pub fn all() -> impl Iterator<Item = &'static Description> {
     table::TABLE.iter()
 }
 
-/// The variant of that name, or former name.
+/// The variant of that name, or former name, among those of [`all`].
 pub fn named(name: &str) -> Option<&'static Description> {
     all().find(|description| description.is_called(name))
+}
+
+/// Every variant. To check one, give a search its `variant` and the scope from [`apply`].
+pub fn catalog() -> impl Iterator<Item = &'static Description> {
+    all().chain(added::TABLE.iter().map(|(_, description)| description))
+}
+
+/// The variant of that name, or former name, in the [`catalog`].
+pub fn find(name: &str) -> Option<&'static Description> {
+    catalog().find(|description| description.is_called(name))
+}
+
+/// The scope in which to check a variant, or with `None` the correct rules.
+///
+/// A variant that must violate safety is searched for that alone. Those that [`Variant`] holds need no repeating timer for it.
+pub fn apply(description: Option<&Description>, scope: &Scope) -> Scope {
+    let mut scope = scope.clone();
+    scope.limits.variant = description.filter(|it| it.variant == Variant::Correct).map(|it| it.name);
+    if description.and_then(|it| it.falls).is_some_and(|falls| falls != "recoverability") {
+        (scope.recovery, scope.one_fault) = (false, false);
+        scope.limits.timers &= scope.limits.variant.is_some();
+    }
+    scope
+}
+
+/// The variant that the servers of a scope follow, if a search is given `variant`. `None` for the correct rules.
+pub fn followed(variant: Variant, scope: &Scope) -> Option<&'static Description> {
+    variant.description().or_else(|| find(scope.limits.variant?))
 }
 
 impl Variant {

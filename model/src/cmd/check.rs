@@ -9,19 +9,19 @@ use std::time::{Duration, Instant, SystemTime};
 
 use clap::{Args, ValueEnum};
 use model::exit::{Exit, Failure};
-use model::scope::{DEEP_SCOPES, Reductions, SCOPES, Scope, TLC_SCOPES, VARIANT_SCOPES};
+use model::scope::{self, DEEP_SCOPES, Reductions, Scope, TLC_SCOPES, VARIANT_SCOPES};
 use model::search::{self, Engine, Method, Outcome, Progress, Request};
 use model::tell::page::{self, Checked};
 use model::tell::published;
 use model::tell::report::{self, grouped};
 use model::tell::saved::Saved;
-use model::variants::{self, Variant};
+use model::variants;
 
 use super::deprecated::{self, Bounds};
 use super::distribution::{self, Distribution, Searched};
 use super::progress::{columns, line, show, stop_on_interrupt};
 use super::save::{Place, prepare_report, write_report};
-use super::{own, print, program, reductions, scope_named, seconds, variant_named};
+use super::{Rules, own, print, program, reductions, scope_named, seconds};
 
 /// The command line of `model check`.
 #[derive(Args)]
@@ -70,7 +70,7 @@ pub(crate) struct Arguments {
     /// Write a self-contained HTML report to this directory
     #[arg(long, value_name = "DIR")]
     report: Option<PathBuf>,
-    /// Explore without reductions
+    /// Explore without reductions, and with every timer and its back-off
     #[arg(long)]
     no_reductions: bool,
     /// The search to use
@@ -117,9 +117,10 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
         print(&list())?;
         return Ok(Exit::Done);
     }
-    let variant = variant_named(arguments.variant.as_deref())?;
+    let rules = Rules::named(arguments.variant.as_deref())?;
+    let variant = rules.variant();
     let cores = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
-    let (scopes, method) = (arguments.scopes(variant)?, arguments.method());
+    let (scopes, method) = (arguments.scopes(rules)?, arguments.method());
     let distribution = &arguments.distribution;
     if distribution.is_asked() && method.engine != Engine::Reduced {
         let message = "only the reduced search has processes and checkpoints; leave out --engine";
@@ -148,10 +149,10 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
     let report = arguments.report.as_deref().filter(|_| distribution.writes_files());
     prepare_report(report)?;
     let begun = Instant::now();
-    let Searched { mut outcomes, details } = if distribution.is_asked() {
+    let Searched { mut outcomes, times, details } = if distribution.is_asked() {
         distribution::search(distribution, method, &request, arguments.json)?
     } else {
-        Searched { outcomes: search(&request, arguments)?, details: Vec::new() }
+        search(&request, arguments)?
     };
     let saved = place.map(|place| save_all(&place, &request, &mut outcomes)).unwrap_or_default();
     if let Some(directory) = report {
@@ -160,29 +161,37 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
             page::check_of(method.engine, &Checked { variant, outcomes: &outcomes, saved: &saved, moment });
         write_report(directory, "check.html", &page)?;
     }
+    let worst = report::worst_times(outcomes.iter().zip(&times));
     if arguments.json {
         let mut json = report::json(variant, &outcomes);
         json["engine"] = method.engine.name().into();
         json["counts"] = method.engine.counts().into();
+        json["recovery_timeouts"] = report::times_json(&worst);
+        for (at, times) in times.iter().enumerate() {
+            json["scopes"][at]["recovery_timeouts"] = report::times_json(times);
+        }
         for (at, details) in details.into_iter().enumerate() {
             details.into_iter().for_each(|(key, value)| json["scopes"][at][key] = value);
         }
         print(&format!("{json}\n"))?;
     } else {
-        print(&report::text_of(method, variant, &outcomes, &program(), arguments.verbose))?;
-        let left_out = arguments.takes_the_table() && outcomes.len() < SCOPES.len();
-        if left_out && report::exit(variant, &outcomes) == Exit::Done {
-            print(&match method.engine {
+        let mut notes = report::times_line(&worst);
+        if arguments.takes_the_table() && outcomes.len() < scope::table().count() {
+            notes += &match method.engine {
                 Engine::Reduced => report::larger(&outcomes, begun.elapsed(), &program()),
                 engine => report::too_large_for(engine, &outcomes, &program()),
-            })?;
+            };
         }
+        if !notes.is_empty() && report::exit(variant, &outcomes) == Exit::Done {
+            print(&format!("\n{notes}"))?;
+        }
+        print(&report::text_of(method, variant, &outcomes, &program(), arguments.verbose))?;
     }
     Ok(report::exit(variant, &outcomes))
 }
 
 /// Explores the scopes. A line of the table appears as soon as its scope and those before it have ended.
-fn search(request: &Request, arguments: &Arguments) -> Result<Vec<Outcome>, Failure> {
+fn search(request: &Request, arguments: &Arguments) -> Result<Searched, Failure> {
     let progress = Arc::new(Progress::new(request.scopes.len()));
     stop_on_interrupt(&progress)?;
     let method = arguments.method();
@@ -198,20 +207,29 @@ fn search(request: &Request, arguments: &Arguments) -> Result<Vec<Outcome>, Fail
         rows.violated |= !outcome.holds();
         let cut_short = method.stops_at_first && rows.violated && outcome.holds() && !outcome.complete();
         let shown = !arguments.json && (outcome.begun() || !outcome.holds()) && !cut_short;
-        let due = rows.add(outcome.scope.name, if shown { table.row(outcome) } else { String::new() });
+        let row = || topic(request, arguments, outcome.scope.name) + &table.row(outcome);
+        let due = rows.add(outcome.scope.name, if shown { row() } else { String::new() });
         // A write error will recur later and is reported then.
         let _ = line.suspend(|| print(&due));
     };
-    let as_published = request.variant == Variant::Correct && request.reductions == Reductions::ON;
+    let as_published = arguments.variant.is_none() && request.reductions == Reductions::ON;
     let known: Option<usize> =
         names.iter().map(|name| size(method.engine, name).filter(|_| as_published)).sum();
     let far = || far(method.engine, &progress, known, begun.elapsed());
     Ok(std::thread::scope(|threads| {
         threads.spawn(|| show(&line, &names, &progress, far));
-        let outcomes = search::run_by(method, request, &progress, &tell);
+        let (outcomes, times) = search::run_timed(method, request, &progress, &tell).into_iter().unzip();
         progress.stop.store(true, Ordering::Relaxed);
-        outcomes
+        Searched { outcomes, times, details: Vec::new() }
     }))
+}
+
+/// The heading above a scope's line, if the table is explored and a topic begins there.
+fn topic(request: &Request, arguments: &Arguments, name: &str) -> String {
+    let is_asked = |scope: &&Scope| request.scopes.iter().any(|asked| asked.name == scope.name);
+    let begun = scope::topics()
+        .find_map(|(topic, mut scopes)| (scopes.find(is_asked)?.name == name).then_some(topic));
+    begun.filter(|_| arguments.takes_the_table()).map_or_else(String::new, |topic| format!("\n{topic}\n"))
 }
 
 /// Puts the lines of the table in the order of the scopes.
@@ -280,7 +298,7 @@ impl Arguments {
     }
 
     fn is_variant_in_its_scope(&self) -> bool {
-        let variant = self.variant.as_deref().and_then(variants::named);
+        let variant = self.variant.as_deref().and_then(variants::find);
         variant.is_some_and(|variant| !self.names_scopes() || self.scopes == [variant.scope])
     }
 
@@ -315,21 +333,22 @@ impl Arguments {
         }
     }
 
-    fn scopes(&self, variant: Variant) -> Result<Vec<Scope>, Failure> {
+    fn scopes(&self, rules: Rules) -> Result<Vec<Scope>, Failure> {
         let named = self.scopes.iter().map(|name| scope_named(name));
         let own = self.scope.iter().map(|file| own::read(file));
         let asked: Vec<_> = named.chain(own).chain(self.bounds.scope()).collect::<Result<_, _>>()?;
-        Ok(match variant.description() {
+        let scopes = match rules.0 {
             _ if !asked.is_empty() => asked,
             Some(description) => vec![scope_named(description.scope)?],
             None if self.deep => DEEP_SCOPES.to_vec(),
-            None => SCOPES.iter().filter(|scope| self.takes(scope)).cloned().collect(),
-        })
+            None => scope::table().filter(|scope| self.takes(scope)).cloned().collect(),
+        };
+        Ok(scopes.iter().map(|scope| rules.scope(scope, self.no_reductions)).collect())
     }
 }
 
 fn list() -> String {
-    let (default, large): (Vec<_>, Vec<_>) = SCOPES.iter().partition(|scope| !scope.large);
+    let (default, large): (Vec<_>, Vec<_>) = scope::table().partition(|scope| !scope.large);
     let tables = [
         ("Scopes of check", default),
         ("Added by check --all", large),
@@ -346,7 +365,7 @@ fn list() -> String {
         text += "\n";
     }
     text += "Variants:\n";
-    for variant in variants::all() {
+    for variant in variants::catalog() {
         let becomes = variant.falls.map_or_else(|| "is harmless".into(), |falls| format!("breaks '{falls}'"));
         let _ = writeln!(
             text,

@@ -55,6 +55,8 @@ pub(crate) struct Distribution {
 /// What a search returns to `check`.
 pub(crate) struct Searched {
     pub(super) outcomes: Vec<Outcome>,
+    /// The worst times to recover in each scope.
+    pub(super) times: Vec<model::system::liveness::RecoveryTimes>,
     /// Further keys for the JSON object of each scope.
     pub(super) details: Vec<Map<String, Value>>,
 }

@@ -9,7 +9,7 @@ use model::tell::explore::server::{Pages, World};
 use model::tell::explore::{self, Error};
 use model::tell::saved::Saved;
 
-use super::{print, reductions, scope_named, variant_named};
+use super::{Rules, print, reductions, scope_named};
 
 /// The command line of `model explore`.
 #[derive(Args)]
@@ -66,13 +66,14 @@ fn export(world: &World, file: &Path) -> Result<Exit, Failure> {
 
 /// The scope and variant named on the command line.
 fn named(arguments: &Arguments) -> Result<World, Failure> {
-    let variant = variant_named(arguments.variant.as_deref())?;
-    let default = variant.description().map_or("agreement", |description| description.scope);
-    let scope = scope_named(arguments.scope.as_deref().unwrap_or(default))?;
-    if let Some(property) = variant.falls() {
+    let rules = Rules::named(arguments.variant.as_deref())?;
+    let default = rules.0.map_or("agreement", |description| description.scope);
+    let scope =
+        rules.scope(&scope_named(arguments.scope.as_deref().unwrap_or(default))?, arguments.no_reductions);
+    if let Some(property) = rules.0.and_then(|description| description.falls) {
         eprintln!("Searching {} for a state that breaks '{property}' …", scope.name);
     }
-    Ok(World::new(&scope, variant, reductions(arguments.no_reductions)))
+    Ok(World::new(&scope, rules.variant(), reductions(arguments.no_reductions)))
 }
 
 /// The scope and the run of a file.

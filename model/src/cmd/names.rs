@@ -13,15 +13,35 @@ pub(crate) fn table_scope(name: &str) -> Result<Scope, Failure> {
     scope::named(name).cloned().ok_or_else(|| unknown("scope", name, names, LIST))
 }
 
-/// The variant of that name; the correct rules if none is named.
-pub(crate) fn variant_named(name: Option<&str>) -> Result<Variant, Failure> {
-    name.map_or(Ok(Variant::Correct), |name| Ok(variant_described(name)?.variant))
+/// The rules that a command line asks for: a variant's, or the correct ones.
+#[derive(Clone, Copy)]
+pub(crate) struct Rules(pub(crate) Option<&'static Description>);
+
+impl Rules {
+    /// The variant of that name; the correct rules if none is named.
+    pub(crate) fn named(name: Option<&str>) -> Result<Self, Failure> {
+        name.map(variant_described).transpose().map(Self)
+    }
+
+    /// What a search is given beside the scope from [`Self::scope`].
+    pub(crate) fn variant(self) -> Variant {
+        self.0.map_or(Variant::Correct, |description| description.variant)
+    }
+
+    /// A scope for these rules. Without reductions every timer fires, all that it sends is delivered, and servers keep their back-off.
+    pub(crate) fn scope(self, scope: &Scope, no_reductions: bool) -> Scope {
+        let mut scope = variants::apply(self.0, scope);
+        scope.limits.timers |= no_reductions;
+        scope.limits.repeats |= no_reductions;
+        scope.limits.backoff |= no_reductions;
+        scope
+    }
 }
 
 /// The description of the variant of that name.
 pub(crate) fn variant_described(name: &str) -> Result<&'static Description, Failure> {
-    let names = variants::all().flat_map(|variant| variant.alias.into_iter().chain([variant.name]));
-    variants::named(name).ok_or_else(|| unknown("variant", name, names, LIST))
+    let names = variants::catalog().flat_map(|variant| variant.alias.into_iter().chain([variant.name]));
+    variants::find(name).ok_or_else(|| unknown("variant", name, names, LIST))
 }
 
 /// The error for an unknown name. Suggests the nearest name, and the `list` command.

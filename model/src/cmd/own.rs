@@ -38,7 +38,8 @@ pub(crate) fn read(path: &Path) -> Result<Scope, Failure> {
 fn parse(text: &str) -> Result<Scope, String> {
     let mut given: Map<String, Value> = toml::from_str(text).map_err(|error| explain(&error, text))?;
     let base = match given.remove(LIKE) {
-        None => Scope::custom(),
+        None if given.contains_key("recovery") || given.contains_key("restart_lease") => Scope::custom(),
+        None => Scope { recovery: true, one_fault: true, ..Scope::custom() },
         Some(Value::String(name)) => table_scope(&name).map_err(|error| at_its_line(text, &error.message))?,
         Some(_) => return Err(at_its_line(text, "like must be the name of a scope, in quotes")),
     };

@@ -15,7 +15,7 @@ use model::tell::{diagram, notation, report, why, words};
 use model::variants::Variant;
 use serde_json::{Value, json};
 
-use super::{print, variant_named};
+use super::{print, variant_described};
 
 const EXAMPLES: &str = "\
 Examples:
@@ -68,12 +68,14 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
 
 /// The saved system, with other rules if requested.
 fn system(arguments: &Arguments, saved: &Saved) -> Result<System, Failure> {
-    let variant = match &arguments.variant {
-        _ if arguments.correct => Some(Variant::Correct),
-        Some(name) => Some(variant_named(Some(name))?),
-        None => None,
+    let system = match &arguments.variant {
+        _ if arguments.correct => saved.system(Some(Variant::Correct)),
+        Some(name) => {
+            Saved { variant: Some(variant_described(name)?.name.into()), ..saved.clone() }.system(None)
+        }
+        None => saved.system(None),
     };
-    saved.system(variant).map_err(|what| Failure::new(Exit::Usage, format!("cannot replay: {what}")))
+    system.map_err(|what| Failure::new(Exit::Usage, format!("cannot replay: {what}")))
 }
 
 fn exit(replayed: &Replay) -> Exit {
@@ -107,7 +109,7 @@ fn enter() -> bool {
 }
 
 fn heading(system: &System, saved: &Saved) -> String {
-    let rules = match system.variant.description() {
+    let rules = match system.followed() {
         Some(description) => format!("variant {}: {}", description.name, description.deviation),
         None => "the correct rules".into(),
     };
@@ -183,7 +185,7 @@ fn as_json(system: &System, saved: &Saved, replayed: &Replay) -> Value {
         "command": "replay",
         "ok": exit(replayed) == Exit::Done,
         "scope": saved.scope.name,
-        "variant": system.variant.description().map(|description| description.name),
+        "variant": system.followed().map(|description| description.name),
         "property": saved.property,
         "fails_after_step": replayed.violated,
         "why": replayed.violated.map(|place| why::why(system, &saved.property, &replayed.run[..=place])),

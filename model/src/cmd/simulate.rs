@@ -20,11 +20,10 @@ use model::tell::report::{self, grouped};
 use model::tell::saved::Saved;
 use model::tell::why::reason;
 use model::tell::words::steps;
-use model::variants::Variant;
 use serde_json::{Value, json};
 
 use super::save::Place;
-use super::{print, program, reductions, scope_named, variant_named};
+use super::{Rules, print, program, reductions, scope_named};
 
 const EXAMPLES: &str = "\
 Examples:
@@ -121,12 +120,11 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
 
 fn plan(arguments: &Arguments) -> Result<Plan, Failure> {
     let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+    let scope = arguments.scope.as_deref().map_or_else(|| Ok(wide(arguments.servers)), scope_named)?;
+    let rules = Rules::named(arguments.variant.as_deref())?;
     Ok(Plan {
-        scope: match &arguments.scope {
-            Some(name) => scope_named(name)?,
-            None => wide(arguments.servers),
-        },
-        variant: variant_named(arguments.variant.as_deref())?,
+        scope: rules.scope(&scope, arguments.no_reductions),
+        variant: rules.variant(),
         reductions: reductions(arguments.no_reductions),
         // Short enough to retype.
         seed: arguments.seed.unwrap_or(u64::from(since.subsec_nanos()) ^ since.as_secs() & 0xffff),
@@ -284,7 +282,7 @@ impl Summary<'_> {
         match (&self.failure, self.interrupted) {
             (Some(_), _) => Exit::Violated,
             (None, true) => Exit::Incomplete,
-            (None, false) if self.plan.variant != Variant::Correct => Exit::Survived,
+            (None, false) if self.arguments.variant.is_some() => Exit::Survived,
             (None, false) => Exit::Done,
         }
     }
@@ -339,7 +337,7 @@ impl Summary<'_> {
             "command": "simulate",
             "ok": self.exit() == Exit::Done,
             "complete": !self.interrupted,
-            "variant": plan.variant.description().map(|description| description.name),
+            "variant": model::variants::followed(plan.variant, &plan.scope).map(|description| description.name),
             "seed": plan.seed,
             "first": self.arguments.first,
             "bounds": plan.scope,

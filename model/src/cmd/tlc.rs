@@ -13,7 +13,7 @@ use model::tlc::{self, REPLACEMENTS, SHARED};
 use model::variants::Variant;
 use serde_json::json;
 
-use super::{print, scope_named, variant_named};
+use super::{Rules, print, scope_named};
 
 /// How many states of each side are printed where the two differ.
 const SHOWN: usize = 3;
@@ -48,7 +48,14 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
     };
     let scope = scope_named(name)?;
     let reductions = tlc::shared(name).map_or(Reductions::ON, |shared| shared.reductions);
-    let variant = variant_named(arguments.variant.as_deref())?;
+    let rules = Rules::named(arguments.variant.as_deref())?;
+    let variant = rules.variant();
+    if let Some(added) = rules.0.filter(|_| variant == Variant::Correct) {
+        return Err(Failure::new(Exit::Usage, format!("spec/tla does not have the variant {}", added.name)));
+    }
+    // The module has neither repeating timers nor schedules, which the scopes of the table add to their bounds.
+    let mut scope = Scope { recovery: false, one_fault: false, ..scope };
+    scope.limits.timers = false;
     let configuration =
         tlc::configuration(&scope, variant, reductions).map_err(|error| Failure::new(Exit::Usage, error))?;
     if arguments.configuration {

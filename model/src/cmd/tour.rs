@@ -44,7 +44,8 @@ fn tell(stop: &Stop, explained: &mut BTreeSet<String>) -> Result<(), Failure> {
     let description = variant_described(stop.variant)?;
     let scope = scope_named(description.scope)?;
     let failure = |error| Failure::new(Exit::Survived, error);
-    let world = World::new(&scope, description.variant, Reductions::ON);
+    let world =
+        World::new(&model::variants::apply(Some(description), &scope), description.variant, Reductions::ON);
     let (run, turn) = (world.run().map_err(failure)?, world.turn().map_err(failure)?);
     if let Some(note) = set_up_slots(&scope).filter(|note| explained.insert(note.clone())) {
         print(&format!("\n{}\n", wrapped(&note)))?;

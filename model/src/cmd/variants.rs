@@ -51,7 +51,7 @@ pub(crate) struct Arguments {
 
 pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
     let variants: Vec<_> = if arguments.names.is_empty() {
-        variants::all().collect()
+        variants::catalog().collect()
     } else {
         arguments.names.iter().map(|name| variant_described(name)).collect::<Result<_, _>>()?
     };

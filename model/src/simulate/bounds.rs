@@ -3,7 +3,7 @@
 use spec::ServerId;
 
 use super::Random;
-use crate::scope::{CLOCKS, Limits, OutOfBound, Scope};
+use crate::scope::{CLOCKS, OutOfBound, Scope};
 use crate::system::probes::PROBES;
 
 /// The name of the [`wide`] bounds.
@@ -80,7 +80,6 @@ pub(super) fn draw(bounds: &Scope, number: u64, random: &mut Random) -> Scope {
         draw_members(&mut scope, random);
         draw_faults(&mut scope, random);
         draw_limits(&mut scope, bounds, random);
-        scope.recovery &= must_recover(&scope);
     } else if bounds.name == WIDE {
         (scope.change, scope.other_change, scope.out_of_bound) = (None, None, None);
         (scope.wipes, scope.damages, scope.pre_votes) = (0, 0, false);
@@ -134,7 +133,7 @@ fn draw_limits(scope: &mut Scope, bounds: &Scope, random: &mut Random) {
     scope.part_votes = small(2);
     scope.catch_up_max = small(3);
     scope.sessions_max = small(8);
-    let mut limits = Limits::NONE;
+    let mut limits = scope.limits;
     limits.window = small(3);
     limits.window_values = small(3);
     limits.list_values = small(3);
@@ -142,12 +141,4 @@ fn draw_limits(scope: &mut Scope, bounds: &Scope, random: &mut Random) {
     limits.waiting_max = small(3);
     limits.backoff = small(4).is_some();
     scope.limits = limits;
-}
-
-/// Whether the protocol promises to recover from every state of a scope. It does not if a second disk fails before the first is
-/// recovered, or if a quorum needs the failed one; and a leader that doubts all other clocks never holds a lease.
-fn must_recover(scope: &Scope) -> bool {
-    let config = scope.config(ServerId(0));
-    let has_spare = scope.change.is_none() && config.phase1_quorum.max(config.phase2_quorum) < config.servers;
-    scope.out_of_bound.is_none() && scope.wipes + scope.damages <= u8::from(has_spare)
 }

@@ -20,7 +20,7 @@ use crate::tell::notation;
 use crate::tell::replay::replay;
 use crate::tell::report::{self, grouped, sentence};
 use crate::tell::saved::Saved;
-use crate::variants::Variant;
+use crate::variants::{Description, Variant};
 
 const ERRATA: &str = spec::sources::ERRATA;
 const README: &str = include_str!("../../README.md");
@@ -49,7 +49,8 @@ pub fn check_of(engine: Engine, checked: &Checked<'_>) -> String {
     }
     sections.push(("properties", "Properties", held(checked.outcomes)));
     sections.push(("probes", "Probes", probes(checked.outcomes)));
-    if checked.variant == Variant::Correct {
+    let followed = report::followed(checked.variant, checked.outcomes);
+    if followed.is_none() {
         sections.push((
             "branches",
             "Branches of the handlers and outcomes of the rules",
@@ -59,11 +60,11 @@ pub fn check_of(engine: Engine, checked: &Checked<'_>) -> String {
     sections.push(("variants", "Variants", all_variants()));
     sections.push(("limits", "What this covers, and what not", limits()));
     sections.push(("errata", "Where the handlers differ from the thesis", errata()));
-    page(&title(checked.variant), &lead(engine, checked), &sections)
+    page(&title(followed), &lead(engine, checked), &sections)
 }
 
-fn title(variant: Variant) -> String {
-    match variant.description() {
+fn title(variant: Option<&Description>) -> String {
+    match variant {
         Some(description) => format!("Leasehold: the variant {}", description.name),
         None => "Leasehold: every reachable state of its scopes".into(),
     }
@@ -73,7 +74,8 @@ fn title(variant: Variant) -> String {
 fn lead(engine: Engine, checked: &Checked<'_>) -> String {
     let Checked { variant, outcomes, moment, .. } = *checked;
     let exit = report::exit(variant, outcomes);
-    let good = exit == Exit::Done || (exit == Exit::Violated && variant != Variant::Correct);
+    let good =
+        exit == Exit::Done || (exit == Exit::Violated && report::followed(variant, outcomes).is_some());
     let class = if good { "good" } else { "bad" };
     let sum = |count: fn(&Outcome) -> usize| grouped(outcomes.iter().map(count).sum());
     let seconds: f64 = outcomes.iter().map(|outcome| outcome.elapsed.as_secs_f64()).sum();
@@ -216,7 +218,7 @@ fn coverage(outcomes: &[Outcome]) -> String {
 }
 
 fn all_variants() -> String {
-    let rows: Vec<_> = crate::variants::all()
+    let rows: Vec<_> = crate::variants::catalog()
         .map(|variant| {
             vec![
                 Cell::Code(variant.name.into()),

@@ -7,34 +7,54 @@ use std::time::Duration;
 use serde_json::{Value, json};
 
 use crate::exit::Exit;
-use crate::scope::{SCOPES, Scope};
+use crate::scope::{self, Scope};
 use crate::search::{Counterexample, Engine, Method, Outcome};
 use crate::system::branch_coverage::{actions, branches};
-use crate::system::properties::{PROPERTIES, RECOVERABILITY};
+use crate::system::liveness::{Reason, RecoveryTimes, Stuck};
+use crate::system::properties::{PROPERTIES, RECOVERABILITY, REFINEMENT};
 use crate::system::refinement::Guard;
 use crate::system::refinement::exercise::idle_guards;
 use crate::tell::published;
 use crate::tell::why::reason;
 use crate::tell::words::steps;
 use crate::variants::rules::Branch;
-use crate::variants::{Description, Variant};
+use crate::variants::{self, Description, Variant};
+
+/// The variant that the servers followed; `None` for the correct rules.
+pub(crate) fn followed(variant: Variant, outcomes: &[Outcome]) -> Option<&'static Description> {
+    outcomes.first().map_or(variant.description(), |first| variants::followed(variant, &first.scope))
+}
+
+/// The runs that violate a property.
+fn counterexamples(outcomes: &[Outcome]) -> impl Iterator<Item = &Counterexample> {
+    outcomes
+        .iter()
+        .flat_map(|outcome| &outcome.verdicts)
+        .filter_map(|verdict| verdict.counterexample.as_ref())
+}
+
+/// Whether the servers only fail to get their work done, and do no harm.
+fn is_only_stuck(found: &Counterexample) -> bool {
+    let lasso = || found.system.lasso(&found.path.last()?.0);
+    found.property == RECOVERABILITY
+        && lasso()
+            .is_none_or(|lasso| !matches!(lasso.reason, Reason::Unsafe(_) | Reason::Stuck(Stuck::Lost(_))))
+}
 
 /// The command's exit code.
 pub fn exit(variant: Variant, outcomes: &[Outcome]) -> Exit {
+    let followed = followed(variant, outcomes);
     if outcomes.iter().any(|outcome| !outcome.holds()) {
-        let control = variant != Variant::Correct && variant.falls().is_none();
-        let fell = outcomes.iter().flat_map(|outcome| &outcome.verdicts).filter(|verdict| !verdict.holds());
-        let stuck_only = fell.into_iter().all(|verdict| verdict.name == RECOVERABILITY);
-        return match variant {
-            Variant::Correct if stuck_only => Exit::NotReached,
-            _ if control => Exit::Survived,
+        return match followed {
+            None if counterexamples(outcomes).all(is_only_stuck) => Exit::NotReached,
+            Some(Description { falls: None, .. }) => Exit::Survived,
             _ => Exit::Violated,
         };
     }
     if outcomes.iter().any(|outcome| !outcome.complete()) {
         return Exit::Incomplete;
     }
-    if variant.falls().is_some() {
+    if followed.is_some_and(|variant| variant.falls.is_some()) {
         return Exit::Survived;
     }
     if outcomes.iter().any(|outcome| !outcome.all_reached()) || missed(variant, outcomes).next().is_some() {
@@ -50,13 +70,13 @@ pub fn exercised(outcomes: &[Outcome]) -> BTreeSet<Branch> {
 
 /// The scopes of the table that are not among these.
 fn left_out(outcomes: &[Outcome]) -> impl Iterator<Item = &'static Scope> {
-    SCOPES.iter().filter(|scope| outcomes.iter().all(|outcome| outcome.scope.name != scope.name))
+    scope::table().filter(|scope| outcomes.iter().all(|outcome| outcome.scope.name != scope.name))
 }
 
 /// The branches and outcomes that no scope of the table exercised, and the guards that refuse nothing; only known if all of
 /// them were explored.
 pub fn missed(variant: Variant, outcomes: &[Outcome]) -> impl Iterator<Item = Branch> {
-    let all = variant == Variant::Correct && left_out(outcomes).next().is_none();
+    let all = followed(variant, outcomes).is_none() && left_out(outcomes).next().is_none();
     let exercised = exercised(outcomes);
     let missed = branches().chain(actions()).filter(move |branch| all && !exercised.contains(branch));
     let guards = if all { idle_guards() } else { &[] };
@@ -68,7 +88,7 @@ pub fn json(variant: Variant, outcomes: &[Outcome]) -> Value {
     json!({
         "schema": 1,
         "command": "check",
-        "variant": variant.description().map(|description| description.name),
+        "variant": followed(variant, outcomes).map(|description| description.name),
         "complete": outcomes.iter().all(Outcome::complete),
         "left_out": left_out(outcomes).map(|scope| scope.name).collect::<Vec<_>>(),
         "missed": missed(variant, outcomes).map(|(of, what)| format!("{of}: {what}")).collect::<Vec<_>>(),
@@ -219,11 +239,7 @@ pub fn text_of(
             .collect::<String>();
         text += &coverage(method.engine, outcomes);
     }
-    let mut found: Vec<_> = outcomes
-        .iter()
-        .flat_map(|outcome| &outcome.verdicts)
-        .filter_map(|it| it.counterexample.as_ref())
-        .collect();
+    let mut found: Vec<_> = counterexamples(outcomes).collect();
     if method.stops_at_first {
         found.sort_by_key(|found| found.steps());
         found.truncate(1);
@@ -235,7 +251,10 @@ pub fn text_of(
         text += &format!("NEVER EXERCISED: {of}: {what}\n");
     }
     text += &conclusion_of(method.engine, variant, outcomes);
-    if method.stops_at_first && !found.is_empty() && variant.falls().is_none() {
+    if method.stops_at_first
+        && !found.is_empty()
+        && followed(variant, outcomes).is_none_or(|it| it.falls.is_none())
+    {
         text += "The check stopped at this violation. With --keep-going it looks for all others too.\n";
     }
     for one in &found {
@@ -347,7 +366,7 @@ pub fn conclusion(variant: Variant, outcomes: &[Outcome]) -> String {
 pub fn conclusion_of(engine: Engine, variant: Variant, outcomes: &[Outcome]) -> String {
     let states =
         format!("{} {}", grouped(outcomes.iter().map(|outcome| outcome.distinct).sum()), engine.counts());
-    match (exit(variant, outcomes), variant.description()) {
+    match (exit(variant, outcomes), followed(variant, outcomes)) {
         (Exit::Violated, Some(Description { name, deviation, falls: Some(falls), .. })) => {
             format!("The variant {name} ({deviation}) breaks '{falls}', as it should.\n")
         }
@@ -366,19 +385,47 @@ pub fn conclusion_of(engine: Engine, variant: Variant, outcomes: &[Outcome]) -> 
         (Exit::Survived, _) => {
             format!("The variant survived: in {states} the check cannot see what it does wrong.\n")
         }
+        (Exit::NotReached, _) if counterexamples(outcomes).next().is_some() => {
+            "A state cannot recover.\n".into()
+        }
         (Exit::NotReached, _) => {
-            "A probe or a branch was never reached, so a property may hold vacuously; or a state cannot recover.\n"
-                .into()
+            "A probe or a branch was never reached, so a property may hold vacuously.\n".into()
         }
         _ if engine == Engine::Reduced => all_hold(outcomes, &format!("every reachable state ({states})")),
         _ => all_hold(outcomes, &format!("all {states}")),
     }
 }
 
-/// The verdict of a check that passed. It names the two central properties, and those that no scope could have violated.
+/// The verdict of a check that passed: a line for each of safety, progress and refinement.
 fn all_hold(outcomes: &[Outcome], states: &str) -> String {
+    let scopes = |property| match (
+        outcomes.iter().filter(|outcome| outcome.tests(property)).count(),
+        outcomes.len(),
+    ) {
+        (0, _) => None,
+        (_, 1) => Some("the scope".to_string()),
+        (some, all) if some == all => Some(format!("all {all} scopes")),
+        (some, all) => Some(format!("{some} of {all} scopes")),
+    };
+    let mut checked = outcomes.iter().filter(|outcome| outcome.tests(RECOVERABILITY));
+    let faults =
+        if checked.all(|outcome| outcome.scope.one_fault) { ", also beside a lasting fault" } else { "" };
+    let progress = scopes(RECOVERABILITY).map_or("not checked".into(), |scopes| {
+        format!("a quorum recovers from every reachable state of {scopes}{faults}, without load and with it")
+    });
+    let refinement = scopes(REFINEMENT).map_or("not checked".into(), |scopes| {
+        format!("every step in {scopes} is allowed by the machines that are proved for any size")
+    });
+    format!("{}Progress:   {progress}.\nRefinement: {refinement}.\n", safety(outcomes, states))
+}
+
+/// Names the two central properties, and before that those that no scope could have violated.
+fn safety(outcomes: &[Outcome], states: &str) -> String {
     const CENTRAL: [&str; 2] = ["agreement", "lease exclusivity"];
-    let all = PROPERTIES.iter().map(|property| property.name);
+    let all = PROPERTIES
+        .iter()
+        .map(|property| property.name)
+        .filter(|name| ![RECOVERABILITY, REFINEMENT].contains(name));
     let (tested, untested): (Vec<_>, Vec<_>) =
         all.partition(|name| outcomes.iter().any(|outcome| outcome.tests(name)));
     let (named, more): (Vec<_>, Vec<_>) = tested.iter().partition(|name| CENTRAL.contains(name));
@@ -390,12 +437,41 @@ fn all_hold(outcomes: &[Outcome], states: &str) -> String {
         ),
     };
     let verb = if tested.len() == 1 { "holds" } else { "hold" };
-    let mut text =
-        sentence(&format!("{subject} {verb} in {states}, and every required probe was reached")) + "\n";
-    if !untested.is_empty() {
-        text += &format!("Not applicable within these bounds: {}.\n", untested.join(", "));
+    let skipped = match untested.join(", ") {
+        names if names.is_empty() => names,
+        names => format!("Not applicable within these bounds: {names}.\n"),
+    };
+    format!("{skipped}Safety:     {subject} {verb} in {states}, and every required probe was reached.\n")
+}
+
+/// The worst times to recover in all of these scopes. Those of `patient` ones are left out, whose timers are not in a cluster's proportions.
+pub fn worst_times<'a>(scopes: impl Iterator<Item = (&'a Outcome, &'a RecoveryTimes)>) -> RecoveryTimes {
+    let mut worst = RecoveryTimes::default();
+    scopes.filter(|(outcome, _)| !outcome.scope.patient).for_each(|(_, times)| worst.merge(times));
+    worst
+}
+
+/// The line on the worst times to recover; empty if there are none.
+pub fn times_line(times: &RecoveryTimes) -> String {
+    let told = |(fault, time): (&str, Option<f64>)| {
+        let beside = match fault {
+            "none" => "no fault".into(),
+            "cut" => "a link cut one way".into(),
+            fault => format!("a server {fault}"),
+        };
+        Some(format!("{:.1} with {beside}", time?))
+    };
+    let all: Vec<_> = times.by_fault().filter_map(told).collect();
+    if all.is_empty() {
+        String::new()
+    } else {
+        format!("Worst time to recover, in election timeouts: {}.\n", all.join(", "))
     }
-    text
+}
+
+/// The same for JSON: election timeouts by kind of fault.
+pub fn times_json(times: &RecoveryTimes) -> Value {
+    times.by_fault().map(|(fault, time)| (fault.to_string(), json!(time))).collect()
 }
 
 /// The note on scopes too large for the default check, which took `elapsed`.
@@ -413,9 +489,10 @@ pub fn larger(outcomes: &[Outcome], elapsed: Duration, program: &str) -> String 
 
 /// The note on the scopes that an engine which visits single states was not given.
 pub fn too_large_for(engine: Engine, outcomes: &[Outcome], program: &str) -> String {
-    let names: Vec<_> = left_out(outcomes).map(|scope| scope.name).collect();
+    let names: Vec<_> =
+        left_out(outcomes).map(|scope| scope.name).filter(|name| !name.ends_with('+')).collect();
     format!(
-        "Not explored, because this engine would take too long: {}.\n\
+        "Not explored, because this engine would take too long: the widened scopes, {}.\n\
          To try one all the same:    {program} check --engine {} NAME\n\
          All, by the reduced search: {program} check --all\n",
         names.join(", "),

@@ -110,11 +110,13 @@ impl Saved {
         let actions = found.path.iter().filter_map(|(_, action)| *action).map(Act::from);
         let words =
             steps(found).into_iter().map(|step| step.lines().map(|line| line.trim().into()).collect());
+        // A search keeps every message once it has seen a handler act on one that it took for dead.
+        let bounds = Scope { every_message: found.system.scope.every_message, ..scope.unnamed() };
         Self {
             schema: SCHEMA,
             format: FORMAT.into(),
-            scope: SavedScope { name: scope.name.into(), bounds: scope.unnamed() },
-            variant: variant.description().map(|description| description.name.into()),
+            scope: SavedScope { name: scope.name.into(), bounds },
+            variant: variants::followed(variant, scope).map(|description| description.name.into()),
             reductions,
             property: found.property.into(),
             why: reason(found),
@@ -190,13 +192,13 @@ impl Saved {
         Some(saved)
     }
 
-    /// The variant.
+    /// The variant, as far as that type can hold it; [`Self::scope`] has the rest.
     ///
     /// # Errors
     /// If there is none of that name.
     pub fn variant(&self) -> Result<Variant, String> {
         let Some(name) = &self.variant else { return Ok(Variant::Correct) };
-        variants::named(name)
+        variants::find(name)
             .map(|description| description.variant)
             .ok_or_else(|| format!("no variant is called '{name}'"))
     }
@@ -204,7 +206,9 @@ impl Saved {
     /// The saved bounds, under the saved name if that scope still exists.
     pub fn scope(&self) -> Scope {
         let name = scope::named(&self.scope.name).map_or(Scope::custom().name, |scope| scope.name);
-        Scope { name, ..self.scope.bounds.clone() }
+        let added =
+            self.variant.as_deref().and_then(variants::find).filter(|it| it.variant == Variant::Correct);
+        variants::apply(added, &Scope { name, ..self.scope.bounds.clone() })
     }
 
     fn check_scope(&self, variant: Variant) -> Result<(), String> {
@@ -223,9 +227,10 @@ impl Saved {
     /// # Errors
     /// If the bounds and the variant are incompatible.
     pub fn system(&self, variant: Option<Variant>) -> Result<System, String> {
+        let scope = if variant.is_some() { variants::apply(None, &self.scope()) } else { self.scope() };
         let variant = variant.map_or_else(|| self.variant(), Ok)?;
         self.check_scope(variant)?;
-        Ok(System::new(&self.scope(), variant, self.reductions))
+        Ok(System::new(&scope, variant, self.reductions))
     }
 }
 

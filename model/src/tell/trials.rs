@@ -74,7 +74,8 @@ impl Trial {
 pub fn scopes(variants: &[&'static Description]) -> Vec<Scope> {
     let scope = |description: &&Description| {
         let found = scope::named(description.scope);
-        found.unwrap_or_else(|| panic!("variant {}: there is no such scope", description.name)).clone()
+        let found = found.unwrap_or_else(|| panic!("variant {}: there is no such scope", description.name));
+        variants::apply(Some(description), found)
     };
     variants.iter().map(scope).collect()
 }
@@ -171,7 +172,7 @@ pub fn row(trial: &Trial, columns: Option<usize>) -> String {
 }
 
 fn cells(name: &str, steps: &str, told: &str, columns: Option<usize>) -> String {
-    let longest = variants::all().map(|variant| variant.name.len()).max().unwrap_or_default();
+    let longest = variants::catalog().map(|variant| variant.name.len()).max().unwrap_or_default();
     fitted(&format!("{name:longest$}  {steps:>5}  {told}"), columns)
 }
 

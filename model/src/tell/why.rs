@@ -2,17 +2,16 @@
 //!
 //! The last state is not enough, since votes are discarded once a value is chosen. So the whole run is read.
 
-use std::collections::{BTreeMap, HashSet};
+use std::collections::BTreeMap;
 
 use spec::{Effect, Membership, Message, Role, ServerId, ServerSet, Slot, View};
 
 use crate::search::Counterexample;
 use crate::state::{Broken, Choice, NOW, Node, State, letter, members};
 use crate::step::{Event, Local, durability};
-use crate::system::liveness::{Happened, Network};
 use crate::system::{Action, System};
-use crate::tell::refusal;
 use crate::tell::words::{self, the_servers};
+use crate::tell::{lasso, refusal};
 
 /// A run: states, each with the action taken from it.
 pub type Steps = [(State, Option<Action>)];
@@ -34,7 +33,7 @@ pub fn why(system: &System, property: &str, run: &Steps) -> String {
         "reads" => stale_read(system, run),
         "stable leader" => unseated(run),
         "refinement" => refused(system, run),
-        "recoverability" => wedged(system, last),
+        "recoverability" => system.lasso(last).map(|found| lasso::told(&system.scope, &found)),
         _ => None,
     };
     known.unwrap_or_else(|| format!("'{property}' does not hold after the last step"))
@@ -43,30 +42,6 @@ pub fn why(system: &System, property: &str, run: &Steps) -> String {
 /// Like `why`, for a counterexample.
 pub fn reason(found: &Counterexample) -> String {
     why(&found.system, found.property, &found.path)
-}
-
-/// Describes the failure to recover, then the schedule that led to it, one event per line. The schedule starts where the run
-/// ends.
-fn wedged(system: &System, last: &State) -> Option<String> {
-    const LINES_MAX: usize = 16;
-    let (amiss, story) = system.amiss(last)?;
-    // Deduplicate and truncate.
-    let mut told = HashSet::new();
-    let happened = |it: &Happened| words::happened(&system.scope, it.server, it.input, it.local);
-    let lines = story.iter().map(|it| (it.time, happened(it)));
-    let lines = lines.filter(|(_, line)| told.insert(line.clone())).take(LINES_MAX);
-    let lines: String = lines.map(|(time, line)| format!("\n  at time {time}: {line}")).collect();
-    let too_long = system.scope.message_max.map(|most| {
-        format!("messages with more than {most} value{} are lost", if most == 1 { "" } else { "s" })
-    });
-    let lasting = (amiss.network != Network::Whole).then(|| amiss.network.to_string());
-    let faults: Vec<_> = too_long.into_iter().chain(lasting).collect();
-    let except =
-        if faults.is_empty() { String::new() } else { format!(", except that {}", faults.join(" and ")) };
-    Some(format!(
-        "if every message now in flight is lost, and nothing fails after that{except}, the servers get stuck: {}.{lines}\n  and so on",
-        amiss.stuck
-    ))
 }
 
 fn refused(system: &System, run: &[(State, Option<Action>)]) -> Option<String> {

@@ -7,7 +7,6 @@ use spec::{
 use crate::scope::{Scope, Value};
 use crate::search::Counterexample;
 use crate::state::{Choice, State, letter};
-use crate::step::{Input, Local};
 use crate::system::tick::ClockFault;
 use crate::system::{Action, System};
 use crate::tell::act::Act;
@@ -250,12 +249,6 @@ pub fn step(system: &System, before: &State, performed: Action, after: &State) -
 pub fn remaining(rest: Span) -> String {
     let units = if rest == Span(1) { "unit" } else { "units" };
     format!("for {rest:?} more {units} by its own clock")
-}
-
-/// Describes a server's input and its effects on one line.
-pub(crate) fn happened(scope: &Scope, server: ServerId, input: Input, local: &Local) -> String {
-    let happened = act_in(scope, &Act::from(Action::At(server, input)));
-    [happened].into_iter().chain(effects(&local.effects)).collect::<Vec<_>>().join(", ")
 }
 
 /// The effects that a reader of a counterexample wants to know of; a message to several servers is one line.

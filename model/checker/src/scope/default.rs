@@ -89,7 +89,6 @@ pub(super) const PROTOCOL: &[Scope] = &[
         crashes: 1,
         compactions: 1,
         flush: true,
-        recovery: true,
         probes: &[
             SLOTS,
             CRASHES,
@@ -114,7 +113,6 @@ pub(super) const PROTOCOL: &[Scope] = &[
         updates: 1,
         views_each: 2,
         flush: true,
-        recovery: true,
         probes: &[
             SLOTS,
             VIEWS,
@@ -138,8 +136,6 @@ pub(super) const PROTOCOL: &[Scope] = &[
         views_each: 2,
         begun: true,
         candidates: Some(1),
-        recovery: true,
-        one_fault: true,
         probes: &["a leader that stays a member stands in the next epoch"],
         ..Scope::BASE
     },
@@ -281,7 +277,6 @@ pub(super) const PROTOCOL: &[Scope] = &[
         catch_up_max: Some(1),
         part_votes: Some(1),
         message_max: Some(1),
-        recovery: true,
         probes: &[SLOTS, PARTS, "a view is established", "a new leader proposes what an old one began"],
         ..Scope::BASE
     },
@@ -325,7 +320,6 @@ pub(super) const PROTOCOL: &[Scope] = &[
         rounds: 1,
         rounds_together: Some(1),
         compactions: 1,
-        recovery: true,
         probes: &[
             "a forgotten slot is asked for",
             "a lagging server is brought up to date by a snapshot",
@@ -342,7 +336,6 @@ pub(super) const PROTOCOL: &[Scope] = &[
         pre_votes: true,
         own_late: true,
         compactions: 1,
-        recovery: true,
         probes: &[
             SNAPSHOTS,
             PRE_VOTES,
@@ -375,7 +368,6 @@ pub(super) const PROTOCOL: &[Scope] = &[
         lease: Some(SHORT_CLOCKS),
         forward: true,
         flush: true,
-        recovery: true,
         probes: &[DRIFT, LATE_DISKS, "an update is forwarded", "a lease is acquired"],
         ..Scope::BASE
     },
@@ -450,8 +442,6 @@ pub(super) const PROTOCOL: &[Scope] = &[
         views: 3,
         crashes: 1,
         crashes_together: Some(1),
-        recovery: true,
-        one_fault: true,
         probes: &[VIEWS, CRASHES, "a view is established", "a restarted server votes"],
         ..Scope::BASE
     },
@@ -481,7 +471,6 @@ pub(super) const PROTOCOL: &[Scope] = &[
         candidates: Some(2),
         begun: true,
         damages: 1,
-        recovery: true,
         probes: &["a server whose disk was damaged takes part again"],
         ..Scope::BASE
     },
@@ -519,7 +508,6 @@ pub(super) const PROTOCOL: &[Scope] = &[
         crashes: 1,
         crashes_together: Some(1),
         compactions: 1,
-        recovery: true,
         probes: &[
             SLOTS,
             CRASHES,
@@ -536,6 +524,7 @@ pub(super) const PROTOCOL: &[Scope] = &[
     },
     Scope {
         name: "five",
+        large: true,
         purpose: "five servers, of which some cannot reach each other: a view may pass a leader by unseen",
         probes: &[FIVE_SERVERS, "a lease is acquired", "a lagging server is reconciled"],
         ..FIVE
@@ -546,8 +535,51 @@ pub(super) const PROTOCOL: &[Scope] = &[
         views: 3,
         crashes: 1,
         crashes_together: Some(1),
-        recovery: true,
         probes: &[SLOTS, VIEWS, CRASHES, "a view is established", "a new leader fills a hole"],
+        ..Scope::BASE
+    },
+    Scope {
+        name: "unaided",
+        purpose: "a leader gets everything done by itself, before it would give up and stand again",
+        patient: true,
+        forward: true,
+        candidates: Some(2),
+        begun: true,
+        probes: &[SLOTS, "a new leader fills a hole", "an update is forwarded"],
+        ..Scope::BASE
+    },
+    Scope {
+        name: "five-leaders",
+        purpose: "any two of five servers lead, and none is left out as being like another",
+        servers: 5,
+        slots: 0,
+        updates: 0,
+        views_each: 2,
+        probes: &[FIVE_SERVERS, "a view is established"],
+        ..Scope::BASE
+    },
+    Scope {
+        name: "five-proposers",
+        large: true,
+        purpose: "any two of five servers lead and propose, and none is left out as being like another",
+        servers: 5,
+        slots: 1,
+        updates: 1,
+        views_each: 2,
+        probes: &[FIVE_SERVERS, "a new leader proposes what an old one began"],
+        ..Scope::BASE
+    },
+    Scope {
+        name: "five-holders",
+        purpose: "any one of five servers leads and gets the lease",
+        servers: 5,
+        slots: 0,
+        updates: 0,
+        views: 1,
+        views_each: 2,
+        rounds: 1,
+        lease: Some(ONE_PACE),
+        probes: &[FIVE_SERVERS, LEASES],
         ..Scope::BASE
     },
     Scope {
@@ -609,8 +641,6 @@ pub(super) const PROTOCOL: &[Scope] = &[
         crashes: 1,
         crashes_together: Some(1),
         lease: Some(SHORT_CLOCKS),
-        recovery: true,
-        one_fault: true,
         probes: &[DRIFT, CRASHES, "a lease is acquired"],
         ..Scope::BASE
     },

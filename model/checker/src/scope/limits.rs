@@ -1,4 +1,5 @@
-//! The limits of [`spec::Config`] that suit a cluster and that no scope would ever fill, made small.
+//! The limits of [`spec::Config`] that suit a cluster and that no scope would ever fill, made small. New bounds of any kind go here too,
+//! because programs build a [`Scope`](super::Scope) whole and it can get no field.
 
 use serde::{Deserialize, Serialize};
 use spec::{Command, Config, SessionId, Slot, Update};
@@ -24,10 +25,20 @@ pub struct Limits {
     /// How many requests wait at one server, and how many reads ([`Config::waiting_max`]).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub waiting_max: Option<u8>,
-    /// Whether the timers fire that repeat a question for chosen values or for what a lost disk held, until their back-off is at its
-    /// limit. Other scopes leave repetition to the network.
+    /// Whether servers count how often they have repeated a question for chosen values or for what a lost disk held, up to the limit
+    /// of their back-off. These timers then fire even without `timers`.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub backoff: bool,
+    /// Whether every timer may fire whenever it is armed, also early. Otherwise repetition is left to the network, and a recovery's
+    /// timer fires only when its wait is over.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub timers: bool,
+    /// Whether what those timers send is delivered even if they change nothing at their server. Otherwise such a step is only judged.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub repeats: bool,
+    /// The name of a variant that the released enum of variants cannot hold, if the servers follow one.
+    #[serde(skip)]
+    pub(crate) variant: Option<&'static str>,
 }
 
 impl Limits {
@@ -39,6 +50,9 @@ impl Limits {
         slots_ahead_max: None,
         waiting_max: None,
         backoff: false,
+        timers: false,
+        repeats: false,
+        variant: None,
     };
 
     /// Whether nothing is set.
@@ -79,6 +93,8 @@ impl Limits {
             self.slots_ahead_max.map(|most| format!("votes up to {} ahead", count(most, "slot"))),
             self.waiting_max.map(|most| format!("room for {}", count(most, "waiting request"))),
             self.backoff.then(|| "questions repeated with back-off".into()),
+            self.timers
+                .then(|| if self.repeats { "all timers and what they repeat" } else { "all timers" }.into()),
         ]
         .into_iter()
         .flatten()

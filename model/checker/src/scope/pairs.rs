@@ -208,6 +208,7 @@ pub(super) const PAIRS: &[Scope] = &[
     },
     Scope {
         name: "five-reads",
+        large: true,
         purpose: "five servers confirm a read, and forget their logs",
         begun: true,
         views: 1,
@@ -241,6 +242,7 @@ pub(super) const PAIRS: &[Scope] = &[
     },
     Scope {
         name: "five-lost-grant",
+        large: true,
         purpose: "one of five servers loses its disk, and with it the grant of a lease",
         begun: true,
         views: 1,

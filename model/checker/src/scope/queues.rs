@@ -30,7 +30,6 @@ pub(super) const QUEUES: &[Scope] = &[
         limits: Limits { window: Some(1), ..Limits::NONE },
         crashes: 1,
         crashes_together: Some(1),
-        recovery: true,
         probes: &[SLOTS, CRASHES, "a request waits for the window", "a request that waited is proposed"],
         ..Scope::BASE
     },
@@ -40,8 +39,6 @@ pub(super) const QUEUES: &[Scope] = &[
         candidates: Some(2),
         pre_votes: true,
         limits: Limits { window: Some(1), ..Limits::NONE },
-        recovery: true,
-        one_fault: true,
         probes: &[SLOTS, PRE_VOTES, "chosen values are sent instead of a pre-vote"],
         ..Scope::BASE
     },
@@ -74,7 +71,6 @@ pub(super) const QUEUES: &[Scope] = &[
         updates: 3,
         forward: true,
         limits: Limits { window: Some(1), waiting_max: Some(1), ..Limits::NONE },
-        recovery: true,
         probes: &[
             SLOTS,
             FORWARDING,
@@ -93,7 +89,6 @@ pub(super) const QUEUES: &[Scope] = &[
         slots: 3,
         updates: 3,
         limits: Limits { slots_ahead_max: Some(2), ..Limits::NONE },
-        recovery: true,
         probes: &[
             SLOTS,
             "a request waits for the window",
@@ -111,8 +106,6 @@ pub(super) const QUEUES: &[Scope] = &[
         slots: 4,
         updates: 4,
         limits: Limits { window_values: Some(1), ..Limits::NONE },
-        recovery: true,
-        one_fault: true,
         probes: &[
             SLOTS,
             "a request waits for bytes of the window",

@@ -1,12 +1,12 @@
 //! The table of `check`, joined from three lists.
 
-use super::Scope;
 use super::default::PROTOCOL;
 use super::pairs::PAIRS;
 use super::queues::QUEUES;
+use super::{Limits, Scope};
 
-/// The scopes in the order in which `check` explores them: the central claim first, and the large ones, which only `--all` takes,
-/// last.
+/// The scopes of `check` with their narrow bounds: the central claim first, and the large ones, which only `--all` takes, last.
+/// [`topics`](super::topics) adds the widened ones.
 pub const SCOPES: &[Scope] = &{
     let mut all = [Scope::BASE; PROTOCOL.len() + PAIRS.len() + QUEUES.len()];
     let small = append(&mut all, 0, false);
@@ -21,7 +21,7 @@ const fn append(all: &mut [Scope], mut place: usize, large: bool) -> usize {
         let mut scopes = *list;
         while let [scope, rest @ ..] = scopes {
             if scope.large == large {
-                all[place] = Scope { large, ..*scope };
+                all[place] = in_full(scope);
                 place += 1;
             }
             scopes = rest;
@@ -29,4 +29,15 @@ const fn append(all: &mut [Scope], mut place: usize, large: bool) -> usize {
         lists = later;
     }
     place
+}
+
+/// Every scope of the table fires all timers, and checks recoverability beside each lasting fault if its configuration promises it.
+const fn in_full(scope: &Scope) -> Scope {
+    let promised = scope.promises_progress();
+    Scope {
+        recovery: promised,
+        one_fault: promised,
+        limits: Limits { timers: true, ..scope.limits },
+        ..*scope
+    }
 }

@@ -12,6 +12,9 @@ const APART: Scope = Scope { candidates: Some(2), begun: true, cut: Some([(0, 1)
 /// Two views, each with one lease request.
 const LEASE: Scope = Scope { slots: 0, updates: 0, rounds: 1, lease: Some(SHORT_CLOCKS), ..Scope::BASE };
 
+/// Recoverability, also beside each lasting fault.
+const RECOVERS: Scope = Scope { recovery: true, one_fault: true, ..Scope::BASE };
+
 pub const VARIANT_SCOPES: &[Scope] = &[
     Scope {
         name: "taken-in",
@@ -217,5 +220,50 @@ pub const VARIANT_SCOPES: &[Scope] = &[
         recovery: true,
         probes: &["a lagging server is brought up to date by a snapshot"],
         ..DUEL
+    },
+    Scope {
+        name: "parts-duel",
+        purpose: "promises travel in parts, and everything gets done beside a lasting fault",
+        part_votes: Some(1),
+        candidates: Some(2),
+        begun: true,
+        ..RECOVERS
+    },
+    Scope {
+        name: "lost-change",
+        purpose: "two members change, one loses its disk, and everything gets done",
+        founders: Some(2),
+        change: Some((1, 2)),
+        slots: 1,
+        updates: 0,
+        begun: true,
+        wipes: 1,
+        ..RECOVERS
+    },
+    Scope {
+        name: "lost-under-load",
+        purpose: "a server loses its disk, and recovers while the others go on",
+        slots: 1,
+        updates: 1,
+        views: 1,
+        candidates: Some(1),
+        begun: true,
+        wipes: 1,
+        ..RECOVERS
+    },
+    Scope {
+        name: "changed-late",
+        purpose: "a leader changes the members in its fourth view, and everything gets done beside a lasting fault",
+        servers: 4,
+        founders: Some(3),
+        change: Some((0, 3)),
+        slots: 1,
+        updates: 0,
+        views: 5,
+        views_each: 5,
+        candidates: Some(1),
+        resigns: 3,
+        begun: true,
+        ..RECOVERS
     },
 ];

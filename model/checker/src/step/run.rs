@@ -1,15 +1,18 @@
 //! Executes the effects of one input in order, as a caller of the handlers would.
 
 use spec::{
-    Delivery, Durable, Effect, Effects, History, Input as Core, Message, Outcome, Record, Replica, Role,
-    ServerId, Slot, Snapshot, Span, Timer, When,
+    Delivery, Durable, Effect, Effects, History, Input as Core, Message, Outcome, Record, Rules, ServerId,
+    Slot, Snapshot, Span, Timer, When,
 };
 
-use super::{Event, Input, Local, Stepper, durability, timer_bit};
+use super::{Computed, Event, Input, Stepper, durability, timer_bit};
 use crate::scope::Value;
-use crate::state::{Envelope, Held, Kept, MessageRef, NOW, Node, NodeRef};
+use crate::state::{Envelope, Held, Kept, MessageRef, NOW, Node};
 use crate::variants::boundary::Cause;
-use crate::variants::rules::Watched;
+
+/// How many of its own messages a server handles in one step. The rest go through the network, so that a handler which answers
+/// itself for ever cannot overflow the stack.
+const OWN_MESSAGES_MAX: usize = 256;
 
 /// One input being carried out.
 pub(super) struct Run<'a> {
@@ -20,12 +23,14 @@ pub(super) struct Run<'a> {
     pub(super) events: Vec<Event>,
     pub(super) effects: Vec<Effect<Value>>,
     pub(super) armed: Vec<(Timer, Span, Span)>,
+    /// How many of its own messages the server has handled.
+    own_messages: usize,
 }
 
 impl<'a> Run<'a> {
     pub(super) fn new(stepper: &'a Stepper, node: Node, input: Input) -> Self {
         let (sent, events, effects, armed) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
-        Self { stepper, node, input, sent, events, effects, armed }
+        Self { stepper, node, input, sent, events, effects, armed, own_messages: 0 }
     }
 
     /// Executes effects in order, including those of self-addressed messages that are handled at once.
@@ -41,7 +46,7 @@ impl<'a> Run<'a> {
             }
             self.effects.push(effect.clone());
             if let Effect::Persist(Record::Attempt(_)) = effect {
-                self.node.elections += 1;
+                self.node.elections = self.node.elections.saturating_add(1);
             }
             match effect {
                 Effect::Persist(record) if self.stepper.scope.flush => self.node.unwritten.push(record),
@@ -62,7 +67,7 @@ impl<'a> Run<'a> {
                 }
                 Effect::Deliver(Delivery::Refuse { .. }) => self.events.push(Event::Refused),
                 Effect::Deliver(Delivery::Restore(slot)) => self.restore(slot),
-                // The snapshot arrived with its offer, so there is nothing to fetch.
+                // The snapshot has travelled with its offer: see `awaits`.
                 Effect::Fetch { .. } | Effect::Deliver(_) | Effect::Arm { .. } => {}
             }
         }
@@ -77,15 +82,22 @@ impl<'a> Run<'a> {
     }
 
     fn arm(&mut self, timer: Timer, after: Span, spread: Span) {
-        if self.stepper.scope.recovery {
+        if self.stepper.tracks_timers() {
             self.node.armed |= timer_bit(timer);
         }
         self.armed.push((timer, after, spread));
     }
 
-    /// Disarms a timer that has fired.
-    pub(super) fn disarm(&mut self, timer: Timer) {
-        self.node.armed &= !timer_bit(timer);
+    /// Whether the snapshot that comes with an offer arrives, given what the handlers did about the offer. It does if they ask for
+    /// it. One that the server no longer needs, or whose sender it no longer hears, may be the late answer to an earlier request.
+    pub(super) fn awaits(&self, offer: &Envelope, effects: &Effects<Value>) -> bool {
+        let Message::SnapshotOffer { slot } = offer.message else { return false };
+        let replica = &self.node.replica;
+        let asks = |effect: &Effect<Value>| matches!(*effect, Effect::Fetch { from, slot: least } if from == offer.from && least <= slot);
+        let noted = replica.durable().incarnation_of(offer.to, offer.from);
+        effects.as_slice().iter().any(asks)
+            || slot <= replica.history().committed()
+            || !self.stepper.variant.counts_incarnation(noted, offer.incarnation)
     }
 
     /// Makes a snapshot durable, and tells the handlers.
@@ -142,7 +154,8 @@ impl<'a> Run<'a> {
         }
         self.events.extend(self.vote_of_later_disk(&message));
         let from = self.node.replica.config().me;
-        if to == from && own_at_once && !self.renews_without_end() {
+        if to == from && own_at_once && self.own_messages < OWN_MESSAGES_MAX && !self.renews_without_end() {
+            self.own_messages += 1;
             let mut effects = Effects::new();
             let incarnation = self.node.replica.durable().incarnation;
             self.node.replica.step(Core::Receive { from, incarnation, message }, NOW, &mut effects);
@@ -236,32 +249,19 @@ impl<'a> Run<'a> {
     }
 
     /// The result of the input, which found the server in state `was`.
-    pub(super) fn finish(mut self, was: NodeRef) -> Local {
+    pub(super) fn finish(mut self, was: &Node) -> Computed {
         // A snapshot is kept until the record of a later one is durable.
         let base = self.node.durable.history.base();
         self.node.snapshots.retain(|kept| kept.snapshot.slot >= base);
         // Most deliveries change nothing, and then the facts need not be derived again.
-        let unchanged = self.node == *was;
-        if !unchanged {
+        let changed = self.node != *was;
+        if changed {
             let Node { replica, durable, applied, snapshots, .. } = &self.node;
             self.node.facts = self.stepper.facts(replica, durable, applied, snapshots);
             (self.node.holder, self.node.readable) = (self.node.facts.holder, self.node.facts.readable);
         }
-        let scope = &self.stepper.scope;
-        let replica = &self.node.replica;
-        let beyond_rounds =
-            matches!(replica.role(), Role::Leading(leading) if leading.lease.requested > scope.rounds.into());
-        let outside = self.node.elections > scope.views_each
-            || highest_proposal(replica).0 > scope.highest_slot()
-            || beyond_rounds;
-        Local {
-            outside,
-            node: if unchanged { was } else { self.stepper.nodes.intern_quickly(self.node) },
-            sent: self.sent,
-            events: self.events,
-            effects: self.effects,
-            armed: self.armed,
-        }
+        let Self { node, sent, events, effects, armed, own_messages, .. } = self;
+        Computed { node, changed, sent, events, effects, armed, endless: own_messages == OWN_MESSAGES_MAX }
     }
 }
 
@@ -277,12 +277,4 @@ fn cause(input: Input) -> Cause {
 fn compacted(base: Slot) -> History<Value> {
     let snapshot = Snapshot { slot: base, ..Snapshot::default() };
     Durable::from_iter([Record::Snapshot(snapshot)]).history
-}
-
-/// The highest slot that a server proposes in.
-fn highest_proposal(replica: &Replica<Value, Watched>) -> Slot {
-    match replica.role() {
-        Role::Leading(leading) => leading.proposals.keys().next_back().copied().unwrap_or(Slot::NONE),
-        Role::Follower | Role::Preparing(_) => Slot::NONE,
-    }
 }

@@ -4,8 +4,9 @@ use serde::{Deserialize, Serialize};
 
 use super::System;
 use super::branch_coverage::{actions, branches};
+use super::liveness::RecoveryTimes;
 
-/// The probes that were reached, the branches that were exercised, and whether messages were too many.
+/// The probes that were reached, the branches that were exercised, whether messages were too many or wrongly dropped, and the times to recover.
 #[derive(Clone, Default, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Findings {
     /// In the order of [`System::probes`].
@@ -13,6 +14,8 @@ pub struct Findings {
     /// In the order of [`branches`], and then of [`actions`].
     branches: Vec<bool>,
     overflowed: bool,
+    drops_live_messages: bool,
+    recovery_times: RecoveryTimes,
 }
 
 impl Findings {
@@ -23,6 +26,8 @@ impl Findings {
             own.iter_mut().zip(other).for_each(|(own, other)| *own |= other);
         }
         self.overflowed |= other.overflowed;
+        self.drops_live_messages |= other.drops_live_messages;
+        self.recovery_times.merge(&other.recovery_times);
     }
 }
 
@@ -34,6 +39,8 @@ impl System {
             probes: self.probes().into_iter().map(|(_, reached)| reached).collect(),
             branches: branches().chain(actions()).map(|branch| exercised.contains(&branch)).collect(),
             overflowed: self.overflowed(),
+            drops_live_messages: self.drops_live_messages(),
+            recovery_times: self.recovery_times(),
         }
     }
 
@@ -43,6 +50,12 @@ impl System {
         probes.filter(|(_, reached)| **reached).for_each(|((name, _), _)| self.reached.add(name));
         let all = branches().chain(actions()).zip(&findings.branches);
         self.coverage.add(all.filter_map(|(branch, exercised)| exercised.then_some(branch)));
+        if let Some(liveness) = &self.liveness {
+            liveness.add_times(&findings.recovery_times);
+        }
+        if findings.drops_live_messages {
+            self.audit.fail();
+        }
         if findings.overflowed {
             self.note_overflow();
         }

@@ -54,12 +54,12 @@ pub const PROPERTIES: &[Property] = &[
     Property {
         name: "prefixes",
         says: "Applied histories are prefixes of one another, and no server skips an update that another applied (invariant I9).",
-        holds: prefixes,
+        holds: |seen| prefixes(seen.servers),
     },
     Property {
         name: "at most once",
         says: "No server applies an update twice (invariant I9).",
-        holds: at_most_once,
+        holds: |seen| at_most_once(seen.servers),
     },
     Property {
         name: "acknowledged survives",
@@ -98,7 +98,7 @@ pub const PROPERTIES: &[Property] = &[
     },
     Property {
         name: RECOVERABILITY,
-        says: "From every state, if all messages in flight are lost and then faults stop, the servers still finish all work.",
+        says: "From every state, if all messages in flight are lost and at most one fault lasts, a healthy quorum finishes all work and serves new requests and reads, without load and with it.",
         holds: recovers,
     },
 ];
@@ -141,17 +141,17 @@ fn learnt_is_chosen(seen: &Seen<'_>) -> bool {
     })
 }
 
-fn prefixes(seen: &Seen<'_>) -> bool {
-    let longest = seen.servers.iter().map(|server| &server.applied).max_by_key(|applied| applied.len());
+pub(super) fn prefixes(servers: &[FactsRef]) -> bool {
+    let longest = servers.iter().map(|server| &server.applied).max_by_key(|applied| applied.len());
     longest.is_none_or(|longest| {
-        seen.servers.iter().all(|server| {
+        servers.iter().all(|server| {
             longest.iter().take_while(|(slot, _)| *slot <= server.applied_to).eq(&server.applied)
         })
     })
 }
 
-fn at_most_once(seen: &Seen<'_>) -> bool {
-    seen.servers.iter().all(|server| {
+pub(super) fn at_most_once(servers: &[FactsRef]) -> bool {
+    servers.iter().all(|server| {
         let applied = &server.applied;
         applied
             .iter()

@@ -11,9 +11,9 @@
 //! - **F3** A slot durably committed at a server stays committed there, with its value or in a snapshot, and the
 //!   snapshot's slot never decreases.
 //!
-//! The rules decide whether a response counts only in its own view, so they are consulted: if they count responses from older
-//! views, no response is dead. A variant that rolls back durable state or reuses views breaks these facts, and must run
-//! without this reduction.
+//! These arguments are about what the handlers should do. That they do it is [audited](super::audit): each message that a receiver
+//! calls dead is given to its real handler. A variant that rolls back durable state or reuses views breaks the facts themselves,
+//! and must run without this reduction.
 
 use spec::{Message, Role, Rules, ServerId, Slot, View};
 
@@ -54,16 +54,15 @@ pub fn receiver_says(receiver: &Node, envelope: &Envelope) -> Says {
     match &envelope.message {
         // Below the durable promise it can only be rejected (F2), and the rejection is ignored (F1). Or the view is already
         // promised, and the repeated Promise goes to a server that has counted it or left the view.
-        Message::Prepare { view, .. } => [promised > *view, promised == *view],
+        Message::Prepare { view, hears, .. } => [promised > *view, promised == *view && !hears],
         // F1: only a candidate still waiting for this sender's promise acts on it.
         Message::Promise { view, .. } => {
             one(!awaits_promise(receiver, envelope.from, *view) && !rules.counts_promise(later(view), *view))
         }
-        // F1, or the candidate already knows of the promised view.
-        Message::Reject { view, promised } => {
-            one(!in_view(receiver, *view)
-                || (preparing(receiver, *view) && receiver.replica.seen() >= *promised))
-        }
+        // F1, or the candidate already knows of the promised view. A view that it has not attempted may be one of a pre-vote.
+        Message::Reject { view, promised } => one((!in_view(receiver, *view)
+            && receiver.durable.attempted >= *view)
+            || (preparing(receiver, *view) && receiver.replica.seen() >= *promised)),
         // Below the durable promise it can only be rejected (F2), and the rejection is ignored (F1). Or the response is a
         // value that the sender already knows (F3).
         Message::Propose { view, slot, .. } => [promised > *view, committed(receiver, *slot)],

@@ -11,6 +11,7 @@ use spec::{
 };
 
 use super::Variant;
+use super::added::Added;
 
 /// A code branch: the handler or rule, and its outcome.
 pub type Branch = (&'static str, &'static str);
@@ -402,6 +403,31 @@ rules! {
     #[outcomes(true => "yes", false => "no")]
     fn may_pre_vote(&self, lags: bool) -> bool {
         *self == Self::LaggingServerElected || Paxos.may_pre_vote(lags)
+    }
+
+    #[outcomes(true => "yes", false => "no")]
+    fn says_it_hears(&self, has_part: bool, answers_part: bool) -> bool {
+        Paxos.says_it_hears(has_part, answers_part || Added::DeafCandidateHears.is_in_force())
+    }
+
+    #[outcomes(view if *view == seen => "the highest seen", _ => "its own promise")]
+    fn view_to_exceed(&self, epoch: Slot, promised: View, seen: View) -> View {
+        if Added::ViewBelowOwnPromise.is_in_force() { seen } else { Paxos.view_to_exceed(epoch, promised, seen) }
+    }
+
+    #[outcomes(true => "yes", false => "no")]
+    fn recovery_awaits_epoch(&self, heard_of: bool, promised: bool) -> bool {
+        (heard_of && Added::RecoveryAwaitsHearsay.is_in_force()) || Paxos.recovery_awaits_epoch(heard_of, promised)
+    }
+
+    #[outcomes(_ => "yes")]
+    fn asks_unknown_voter(&self) -> bool {
+        !Added::UnknownVoterIgnored.is_in_force() && Paxos.asks_unknown_voter()
+    }
+
+    #[outcomes(_ => "yes")]
+    fn asks_after_snapshot(&self) -> bool {
+        !Added::SnapshotsForEver.is_in_force() && Paxos.asks_after_snapshot()
     }
 
     #[outcomes(true => "yes", false => "no")]

@@ -24,7 +24,7 @@ macro_rules! table {
 }
 
 /// Defaults for most variants.
-const BASE: Description = Description {
+pub(super) const BASE: Description = Description {
     variant: Variant::Correct,
     name: "",
     alias: None,
@@ -1123,7 +1123,7 @@ pub fn markdown() -> String {
         "| variant | what it does | seen in | rule | scope | falls | the machine refuses |\n\
          | --- | --- | --- | --- | --- | --- | --- |\n",
     );
-    for variant in super::all() {
+    for variant in super::catalog() {
         let falls = match (variant.falls, variant.harmless) {
             (Some(property), _) => property.to_string(),
             (None, why) => format!("nothing, it is a control: {}", why.unwrap_or_default()),

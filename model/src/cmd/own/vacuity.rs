@@ -100,8 +100,6 @@ fn features(scope: &Scope, allowed: &Allowed) -> Vec<Finding> {
         needs("out_of_bound", doubts.is_some(), doubts > Some(0), "unless leaders doubt that clock: set doubts to at least 1"),
         needs("out_of_bound", doubts.is_some(), !scope.still, "while time stands still: set still = false"),
         needs("crashes", scope.crashes > 0, allowed.crashes, "with crashes_together = 0: allow at least 1"),
-        needs("one_fault", scope.one_fault, scope.recovery, "unless recoverability is checked: add recovery = true"),
-        needs("one_fault", scope.one_fault, allowed.phase1.max(allowed.phase2) < allowed.founders, "where a quorum needs every founder: add servers, or make the quorums smaller"),
         needs("retries", scope.retries > 0, allowed.updates, UPDATES),
         needs("forward", scope.forward, allowed.updates, UPDATES),
         needs("forward", scope.forward, peers, PEERS),
@@ -204,6 +202,18 @@ fn qualifiers(scope: &Scope, allowed: &Allowed) -> Vec<Finding> {
             scope.still,
             scope.lease.is_some(),
             "without leases, since no time passes then: add lease = true",
+        ),
+        needs(
+            "one_fault",
+            scope.one_fault,
+            scope.recovery,
+            "unless recoverability is checked: add recovery = true",
+        ),
+        needs(
+            "one_fault",
+            scope.one_fault,
+            allowed.changes || allowed.phase1.max(allowed.phase2) < allowed.founders,
+            "where a quorum needs every founder: add servers, or make the quorums smaller",
         ),
         needs(
             "patient",

@@ -124,7 +124,7 @@ impl Behind {
     fn status(&self, judge: &System, mut view: Value) -> Value {
         let Completion { started, progress, outcome, .. } = &*self.completion;
         let (outcome, counters) = (outcome.get(), &progress.searches[0]);
-        let variant = judge.variant.description().map_or("correct rules", |variant| variant.name);
+        let variant = judge.followed().map_or("correct rules", |variant| variant.name);
         view["model"] = format!("PaxosModel ({variant}, scope {})", judge.scope.name).into();
         view["done"] = outcome.is_some_and(Outcome::complete).into();
         view["recent_path"] = match outcome.and_then(|outcome| outcome.incomplete) {
@@ -149,7 +149,7 @@ impl Behind {
             }
         }
         // The search of a variant ends at its violation, and so says nothing of the other properties.
-        if listed.is_empty() || judge.variant.falls().is_none() {
+        if listed.is_empty() || judge.followed().is_none_or(|variant| variant.falls.is_none()) {
             let tested = PROPERTIES.iter().filter(|property| can_fail(property.name, &judge.scope));
             let open: Vec<_> = tested.filter(|property| is_new(&listed, property.name)).collect();
             listed.extend(open.into_iter().map(|property| json!(["Always", property.name, null])));
@@ -207,7 +207,7 @@ fn properties(broken: &[&str], path: &str) -> Vec<Value> {
 fn reasons(system: &System, broken: &[&str], run: &Steps) -> String {
     let reason = |name: &&str| {
         let why = escaped(&sentence(&why(system, name, run)));
-        format!("<p>⚠️ Broken in this state: <b>{name}</b>. {why}</p>")
+        format!("<p style='white-space: pre-wrap'>⚠️ Broken in this state: <b>{name}</b>. {why}</p>")
     };
     broken.iter().map(reason).collect()
 }

@@ -74,10 +74,15 @@ const nothing = (story, why) => {
 const judge = (broken, otherwise) => {
   const seen = broken.filter((one) => one.seen), proof = broken.filter((one) => !one.seen);
   const reason = ({ name, why, says }) => {
-    // Where everything comes to a halt, the first line says what, and the others how.
-    const [first, ...rest] = why.split("\n");
+    // Of a lasso the first line says what goes wrong. Its parts follow, each a heading with indented lines.
+    const [first, ...parts] = why.split(/\n(?! )/);
+    const part = (text) => {
+      const [heading, ...lines] = text.split("\n");
+      return make("details", { open: !heading.startsWith("The way in") }, make("summary", {}, heading.replace(/:$/, "")),
+        make("ul", {}, ...lines.map((line) => make("li", {}, line.trim()))));
+    };
     return make("div", {}, make("p", {}, make("strong", {}, `Broken here: ${name}. `), first, " ", make("span", { className: "faint" }, `What must hold: ${says}`)),
-      rest.length ? make("details", {}, make("summary", {}, "What happens instead"), make("p", {}, rest.join("\n"))) : null);
+      ...parts.map(part));
   };
   element("verdict").className = seen.length ? "broken" : "";
   element("verdict").hidden = !broken.length && !otherwise;

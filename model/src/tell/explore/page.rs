@@ -45,7 +45,7 @@ fn tour() -> Value {
 /// The variants, grouped by the source of the mistake.
 pub fn menu() -> Value {
     let mut groups: BTreeMap<(u8, &str), Vec<Value>> = BTreeMap::new();
-    for variant in variants::all() {
+    for variant in variants::catalog() {
         let Description { name, deviation, source, falls, .. } = variant;
         let told = json!({ "name": name, "story": deviation, "source": source, "falls": falls });
         groups.entry(origin(source)).or_default().push(told);

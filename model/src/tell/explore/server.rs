@@ -30,7 +30,7 @@ const SAVED: &str = "saved";
 
 /// A scope's name for URLs: a custom scope's file name may contain reserved characters.
 fn plain(name: &str) -> String {
-    name.replace(|letter: char| !letter.is_ascii_alphanumeric() && !"-_.".contains(letter), "-")
+    name.replace(|letter: char| !letter.is_ascii_alphanumeric() && !"-_.+".contains(letter), "-")
 }
 
 /// A scope of a variant that the pages show.
@@ -52,7 +52,7 @@ pub struct World {
 impl World {
     /// A variant in a scope.
     pub fn new(scope: &Scope, variant: Variant, reductions: Reductions) -> Self {
-        let called = variant.description().map_or(CORRECT, |variant| variant.name);
+        let called = variants::followed(variant, scope).map_or(CORRECT, |variant| variant.name);
         Self {
             name: (called.into(), plain(scope.name)),
             scope: scope.clone(),
@@ -87,7 +87,7 @@ impl World {
             return Ok(known);
         }
         let variant = self.system.variant;
-        let run = match variant.falls() {
+        let run = match self.falls() {
             None => Run::new(),
             Some(property) => {
                 counterexample((&self.scope, variant, self.reductions), property, &self.system)?
@@ -114,12 +114,17 @@ impl World {
         Ok(told["differ"][0]["step"].as_u64().map_or(0, |step| usize::try_from(step).unwrap_or(1) - 1))
     }
 
+    /// The property that the variant must violate.
+    fn falls(&self) -> Option<&'static str> {
+        self.system.followed()?.falls
+    }
+
     /// This scope under the correct rules. Dead messages are kept, since the variant's run may deliver one.
     fn meant(&self) -> &System {
         self.meant.get_or_init(|| {
             let reductions = self.system.variant.reductions(self.reductions);
             let reductions = Reductions { drop_dead: false, symmetric: false, ..reductions };
-            System::new(&self.scope, Variant::Correct, reductions)
+            System::new(&variants::apply(None, &self.scope), Variant::Correct, reductions)
         })
     }
 
@@ -137,7 +142,7 @@ impl World {
 
     /// The world's description for the page.
     fn about(&self) -> Value {
-        let description = self.system.variant.description();
+        let description = self.system.followed();
         let told =
             |at: usize| json!({ "name": PROPERTIES[at].name, "says": PROPERTIES[at].says, "property": at });
         let looked_for = (0..PROPERTIES.len()).filter(|at| self.system.looked_for() & (1 << at) != 0);
@@ -162,7 +167,7 @@ impl World {
     /// If a page cannot represent this world.
     pub fn export(&self) -> Result<String, String> {
         let variant = self.system.variant;
-        if let Some(property) = variant.falls().filter(|property| !table::judges(property)) {
+        if let Some(property) = self.falls().filter(|property| !table::judges(property)) {
             return Err(format!(
                 "the variant breaks {property}, which only the handlers can check; choose another"
             ));
@@ -234,7 +239,7 @@ impl Pages {
         let (variant, scope) = match (asked.value("variant"), asked.value("scope")) {
             (None, _) => self.first.clone(),
             (Some(variant), scope) => {
-                let description = variants::named(variant);
+                let description = variants::find(variant);
                 let name = description.map_or(variant, |description| description.name);
                 let own = description.map_or("agreement", |description| description.scope);
                 (name.into(), scope.filter(|scope| !scope.is_empty()).unwrap_or(own).into())
@@ -244,13 +249,14 @@ impl Pages {
         if let Some(known) = worlds.get(&(variant.clone(), scope.clone())) {
             return Ok(Arc::clone(known));
         }
-        let rules = match variants::named(&variant) {
+        let description = variants::find(&variant);
+        let rules = match description {
             Some(description) => description.variant,
             None if variant == CORRECT => Variant::Correct,
             None => return Err((404, format!("no variant is called '{variant}'"))),
         };
         let bounds = scope::named(&scope).ok_or_else(|| (404, format!("no scope is called '{scope}'")))?;
-        let world = Arc::new(World::new(bounds, rules, self.reductions));
+        let world = Arc::new(World::new(&variants::apply(description, bounds), rules, self.reductions));
         worlds.insert((variant, scope), Arc::clone(&world));
         Ok(world)
     }

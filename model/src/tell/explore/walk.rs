@@ -121,7 +121,7 @@ impl<'a> Walk<'a> {
         let mut names = broken(self.system, &run);
         names.sort_by_key(|&name| name == REFINEMENT);
         let says = |name| PROPERTIES.iter().find(|property| property.name == name).map(|found| found.says);
-        let falls = self.system.variant.falls();
+        let falls = self.system.followed().and_then(|variant| variant.falls);
         let told = |name| {
             json!({
                 "name": name,

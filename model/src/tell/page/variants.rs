@@ -133,7 +133,14 @@ fn counterexamples(trials: &[Trial]) -> String {
         let Some(found) = trial.fell().and_then(|verdict| verdict.counterexample.as_ref()) else { continue };
         let name = trial.description.name;
         let Some(scope) = crate::scope::named(trial.description.scope) else { continue };
-        let saved = Saved::new((scope, trial.description.variant, Reductions::ON), found);
+        let saved = Saved::new(
+            (
+                &crate::variants::apply(Some(trial.description), scope),
+                trial.description.variant,
+                Reductions::ON,
+            ),
+            found,
+        );
         let summary = format!("{name}: {} after {} steps", found.property, found.steps());
         let _ = write!(
             text,

@@ -143,7 +143,7 @@ impl<'a> Rows<'a> {
         if step.sent.iter().any(|message| message.0.index >= self.messages.len()) {
             self.learn();
         }
-        let idle = step.node == node && step.sent.is_empty() && step.events.is_empty();
+        let idle = step.node == node && step.sent.is_empty() && step.quiet;
         if idle || !self.system.is_within(step) {
             return (step, None);
         }

@@ -25,12 +25,15 @@ pub enum Network {
 }
 
 impl Network {
-    /// All single faults; empty unless quorums of both phases survive the loss of any one server.
+    /// All single faults of the founders; empty unless quorums of both phases survive the loss of any one of them.
     pub fn with_one_fault(config: &Config) -> Vec<Self> {
-        if config.phase1_quorum.max(config.phase2_quorum) >= config.servers {
-            return Vec::new();
-        }
-        let servers = || config.founders().members();
+        let survives = config.phase1_quorum.max(config.phase2_quorum) < config.servers;
+        if survives { Self::faults(config.servers) } else { Vec::new() }
+    }
+
+    /// All single faults of so many servers.
+    pub(super) fn faults(servers: u8) -> Vec<Self> {
+        let servers = || (0..servers).map(ServerId);
         let links = servers().flat_map(|from| servers().map(move |to| (from, to)));
         let cuts = links.filter(|(from, to)| from != to).map(|(from, to)| Self::Cut { from, to });
         let alone = [Self::Gone, Self::Deaf, Self::Mute];
@@ -38,6 +41,7 @@ impl Network {
     }
 
     /// Whether a message arrives.
+    #[inline]
     pub fn delivers(self, sender: ServerId, receiver: ServerId) -> bool {
         match self {
             Self::Whole => true,
@@ -50,6 +54,7 @@ impl Network {
 
     /// The server that the fault exempts, with its clients; the rest are connected in both directions. For a cut link either
     /// end may be exempt, because the other may be the leader.
+    #[inline]
     pub fn excused(self) -> impl Iterator<Item = Option<ServerId>> + Clone {
         let (one, other) = match self {
             Self::Whole => (None, None),

@@ -1,0 +1,142 @@
+//! The order in which `check` explores and shows its scopes.
+
+use super::{SCOPES, Scope, widened};
+
+/// Each topic, and the names of its scopes.
+const TOPICS: &[(&str, &[&str])] = &[
+    (
+        "Views, slots and a lease that moves: the project's claim",
+        &["paxos-lease", "agreement", "lease", "paxos-lease-drift", "lease-crash"],
+    ),
+    (
+        "Elections and quorums",
+        &[
+            "comeback",
+            "every-message",
+            "all-must-vote",
+            "quorum",
+            "quorums",
+            "pre-votes",
+            "far-behind",
+            "recovery",
+            "unaided",
+            "lasting-crash",
+            "stalled",
+        ],
+    ),
+    (
+        "Leases and clocks",
+        &[
+            "renewal",
+            "lease-recovery",
+            "lease-rounds",
+            "stable",
+            "unrest",
+            "lease-pre-votes",
+            "lease-reconfigured",
+            "out-of-bound",
+        ],
+    ),
+    (
+        "Reads",
+        &[
+            "reads",
+            "confirmed-reads",
+            "read-queue",
+            "reads-crash",
+            "reads-pre-votes",
+            "reads-flush",
+            "reads-views",
+        ],
+    ),
+    ("Clients", &["forwarding", "lease-forwarding", "retries", "one-client", "evicted"]),
+    ("Restarts and late disks", &["flush", "late-disk", "reborn", "second-crash", "lease-flush"]),
+    (
+        "Catching up, and snapshots",
+        &["asked-for", "lagging", "lagging-candidate", "compaction", "second-snapshot"],
+    ),
+    (
+        "Limits of windows, queues and messages",
+        &[
+            "window",
+            "window-bytes",
+            "full-queue",
+            "slots-ahead",
+            "bytes-ahead",
+            "short-messages",
+            "three-slots",
+            "parts-flush",
+            "parts-forwarded",
+        ],
+    ),
+    (
+        "Changes of members",
+        &["replaced", "joined", "widened", "members", "members-lease", "second-change", "parts-members"],
+    ),
+    (
+        "Lost disks",
+        &[
+            "lost-disk",
+            "lost-grant",
+            "lost-terms",
+            "lost-two-leaders",
+            "lost-flush",
+            "lost-twice",
+            "lost-in-pieces",
+            "asks-again",
+            "lost-member",
+            "lost-snapshot",
+            "lost-clients",
+            "lost-parts",
+            "lost-comeback",
+        ],
+    ),
+    (
+        "Damaged disks",
+        &[
+            "damaged",
+            "damaged-two",
+            "damaged-lease",
+            "damaged-views",
+            "damaged-member",
+            "damaged-parts",
+            "damaged-reads",
+        ],
+    ),
+    (
+        "Five servers",
+        &[
+            "majorities",
+            "five-leaders",
+            "five-proposers",
+            "five-holders",
+            "five",
+            "five-parts",
+            "five-reads",
+            "five-pre-votes",
+            "five-narrowed",
+            "five-damaged",
+            "five-lost-grant",
+            "five-slots",
+        ],
+    ),
+];
+
+/// Each topic with its scopes, the project's claim first. A widened scope follows the one that it was made from.
+///
+/// # Panics
+/// If a topic names an unknown scope.
+pub fn topics() -> impl Iterator<Item = (&'static str, impl Iterator<Item = &'static Scope>)> {
+    let with_wider = |name: &&'static str| {
+        let narrow = SCOPES.iter().find(|scope| scope.name == *name);
+        [narrow.unwrap_or_else(|| panic!("the table has no scope {name}"))]
+            .into_iter()
+            .chain(widened::of(name))
+    };
+    TOPICS.iter().map(move |&(topic, names)| (topic, names.iter().flat_map(with_wider)))
+}
+
+/// All scopes of `check --all`, in the order of [`topics`].
+pub fn table() -> impl Iterator<Item = &'static Scope> {
+    topics().flat_map(|(_, scopes)| scopes)
+}

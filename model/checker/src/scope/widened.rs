@@ -1,0 +1,57 @@
+//! Wider bounds for the scopes of the table, as far as that is cheap. `NAME+` is a scope of the default check, and `NAME++` one of `--all`.
+//!
+//! A mistake at a limit does harm only if there is room behind it, and nobody knows beforehand where. So `ci/widen.py` chooses these
+//! bounds by rule, and writes `widened.txt`. The narrow scopes stay: they fail first, and single states can still be counted there.
+
+use std::sync::LazyLock;
+
+use super::{SCOPES, Scope};
+
+/// A line for each scope: its name, and `bound=value` for each bound that differs.
+const WIDENED: &str = include_str!("widened.txt");
+
+static ALL: LazyLock<Vec<Scope>> = LazyLock::new(|| WIDENED.lines().map(read).collect());
+
+pub(super) fn all() -> impl Iterator<Item = &'static Scope> {
+    ALL.iter()
+}
+
+/// The widened forms of a scope.
+pub(super) fn of(name: &'static str) -> impl Iterator<Item = &'static Scope> {
+    all().filter(move |scope| scope.name.trim_end_matches('+') == name)
+}
+
+fn read(line: &'static str) -> Scope {
+    let (name, bounds) = line.split_once(' ').unwrap_or_else(|| panic!("widened.txt: no bounds in '{line}'"));
+    let narrow = SCOPES.iter().find(|scope| scope.name == name.trim_end_matches('+'));
+    let narrow = narrow.unwrap_or_else(|| panic!("widened.txt: the table has no scope for {name}"));
+    let purpose = format!("the same with {}", bounds.replace(' ', ", ").replace('=', " = ")).leak();
+    let mut scope = Scope { name, purpose, large: name.ends_with("++"), ..narrow.clone() };
+    for bound in bounds.split(' ') {
+        let is_set =
+            bound.split_once('=').and_then(|(bound, value)| set(&mut scope, bound, value.parse().ok()?));
+        is_set.unwrap_or_else(|| panic!("widened.txt: {name} cannot have '{bound}'"));
+    }
+    scope
+}
+
+fn set(scope: &mut Scope, bound: &str, value: u8) -> Option<()> {
+    if bound == "repeats" {
+        scope.limits.repeats = value > 0;
+        return Some(());
+    }
+    *match bound {
+        "servers" => &mut scope.servers,
+        "slots" => &mut scope.slots,
+        "updates" => &mut scope.updates,
+        "views" => &mut scope.views,
+        "views_each" => &mut scope.views_each,
+        "candidates" => scope.candidates.as_mut()?,
+        "rounds" => &mut scope.rounds,
+        "rounds_together" => scope.rounds_together.as_mut()?,
+        "retries" => &mut scope.retries,
+        "compactions" => &mut scope.compactions,
+        _ => return None,
+    } = value;
+    Some(())
+}

@@ -1,0 +1,105 @@
+//! Why a state fails to recover.
+
+use spec::{ServerId, Slot};
+
+use super::Network;
+
+/// What goes wrong in a schedule.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+#[non_exhaustive]
+pub enum Reason {
+    /// One of the requirements that [`Stuck`] names.
+    Stuck(Stuck),
+    /// A read waits at this server.
+    ReadWaits(ServerId),
+    /// The servers settle, but a new read is not served.
+    NoRead,
+    /// This server has lost its disk, and does not finish its recovery.
+    Recovering(ServerId),
+    /// This server answers its own messages for ever.
+    Endless(ServerId),
+    /// The messages in flight grow without bound.
+    Flood,
+    /// The safety property of this name is violated.
+    Unsafe(&'static str),
+}
+
+impl Reason {
+    /// The nearest that [`Stuck`] has.
+    pub(super) fn as_stuck(self) -> Stuck {
+        match self {
+            Self::Stuck(stuck) => stuck,
+            Self::ReadWaits(server) => Stuck::Waiting(server),
+            Self::Recovering(server) => Stuck::MayNotVote(server),
+            Self::NoRead | Self::Endless(_) | Self::Flood | Self::Unsafe(_) => Stuck::NoProgress,
+        }
+    }
+}
+
+impl std::fmt::Display for Reason {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self {
+            Self::Stuck(stuck) => stuck.fmt(f),
+            Self::ReadWaits(server) => write!(f, "a read at server {server} still waits for its answer"),
+            Self::NoRead => write!(f, "a new read is not served"),
+            Self::Recovering(server) => write!(f, "server {server} does not finish recovering its lost disk"),
+            Self::Endless(server) => write!(f, "server {server} answers its own messages for ever"),
+            Self::Flood => write!(f, "the messages in flight grow without bound"),
+            Self::Unsafe(property) => write!(f, "'{property}' is violated"),
+        }
+    }
+}
+
+/// A requirement that stays unmet. [`Reason`] has more, and can grow.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub enum Stuck {
+    /// There is no leader that has finished its work (and holds the lease, if leases are on).
+    NoLeader,
+    /// A client waits for its answer.
+    Waiting(ServerId),
+    /// A server has not applied what another has.
+    Behind(ServerId),
+    /// A server with a damaged disk has not rejoined.
+    MayNotVote(ServerId),
+    /// A chosen value was lost, or never applied.
+    Lost(Slot),
+    /// The servers settled, but a new request was not served.
+    NoProgress,
+    /// A server stood for election with the pre-vote of one that is more than a window ahead of it.
+    LaggingCandidate(ServerId),
+}
+
+impl std::fmt::Display for Stuck {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self {
+            Self::NoLeader => write!(f, "no server leads with nothing left to finish"),
+            Self::Waiting(server) => write!(f, "a client of server {server} still waits for its answer"),
+            Self::Behind(server) => write!(f, "server {server} has not applied what others have"),
+            Self::MayNotVote(server) => write!(f, "server {server} still lacks what its disk lost"),
+            Self::Lost(slot) => write!(f, "what was chosen in slot {slot} is not applied everywhere"),
+            Self::NoProgress => write!(f, "a new request is not served"),
+            Self::LaggingCandidate(server) => {
+                write!(
+                    f,
+                    "server {server} stands for election, though it lags far behind one that could answer at once"
+                )
+            }
+        }
+    }
+}
+
+/// A failure to recover, and the network condition under which it occurred.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Amiss {
+    pub stuck: Stuck,
+    pub network: Network,
+}
+
+impl std::fmt::Display for Amiss {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self.network {
+            Network::Whole => self.stuck.fmt(f),
+            network => write!(f, "{}, if {network}", self.stuck),
+        }
+    }
+}

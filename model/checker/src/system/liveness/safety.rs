@@ -1,0 +1,83 @@
+//! Safety within a schedule. Its steps go beyond the scope's bounds, so the search has not judged them.
+//!
+//! A schedule has no ghost, or two that start from different states could not be merged. So it is judged by what any two servers
+//! show at one moment, and at its end by what had been chosen before it began.
+
+use std::collections::BTreeMap;
+
+use spec::Slot;
+
+use super::cache::Cache;
+use crate::scope::Scope;
+use crate::state::{Choice, Facts, FactsRef, Node};
+use crate::system::properties::{at_most_once, prefixes};
+
+/// The pairs of servers that one thread has found safe.
+#[derive(Default)]
+pub(super) struct Pairs(Cache<(), { 1 << 20 }>);
+
+impl Pairs {
+    /// A property that two different servers violate together, if any.
+    #[inline]
+    pub(super) fn violated(&mut self, one: FactsRef, other: FactsRef) -> Option<&'static str> {
+        let key = (one.0.index as u64) << 32 | other.0.index as u64;
+        if self.0.get(key).is_some() {
+            return None;
+        }
+        let violated = violated(one, other);
+        if violated.is_none() {
+            self.0.insert(key, ());
+        }
+        violated
+    }
+
+    pub(super) fn bytes(&self) -> usize {
+        self.0.bytes()
+    }
+}
+
+fn violated(one: FactsRef, other: FactsRef) -> Option<&'static str> {
+    let differs =
+        |(slot, value): &(Slot, Choice)| other.committed.iter().any(|(at, held)| at == slot && held != value);
+    // The other server may have answered a client from any slot that it has applied.
+    let is_stale =
+        |reader: &Facts, other: &Facts| reader.readable.is_some_and(|slot| slot < other.applied_to);
+    let verdicts = [
+        ("agreement", one.committed.iter().any(differs)),
+        ("prefixes", !prefixes(&[one, other])),
+        ("at most once", !at_most_once(&[one, other])),
+        ("lease exclusivity", one.holder && other.holder),
+        ("reads", is_stale(&one, &other) || is_stale(&other, &one)),
+    ];
+    verdicts.into_iter().find_map(|(property, is_violated)| is_violated.then_some(property))
+}
+
+/// What the servers have committed when they have settled.
+#[derive(Clone, PartialEq, Eq, Hash)]
+pub(super) struct Settled {
+    /// Slots up to here are in a snapshot, which retains only their updates.
+    base: Slot,
+    values: BTreeMap<Slot, Choice>,
+}
+
+impl Settled {
+    pub(super) fn of(node: &Node) -> Self {
+        Self { base: node.replica.history().base(), values: node.facts.committed.iter().copied().collect() }
+    }
+
+    /// The first of these slots whose chosen value is missing.
+    pub(super) fn lost(&self, scope: &Scope, chosen: &BTreeMap<Slot, Choice>) -> Option<Slot> {
+        chosen.iter().find(|&(&slot, &value)| !self.keeps(scope, slot, value)).map(|(&slot, _)| slot)
+    }
+
+    fn keeps(&self, scope: &Scope, slot: Slot, value: Choice) -> bool {
+        if slot > self.base {
+            return self.values.get(&slot) == Some(&value);
+        }
+        let Choice::Update(update) = value else { return true };
+        // A snapshot has an update once, however often it was decided, and not at all if its session was evicted.
+        let evicted = scope.sessions_max.map_or(0, |most| scope.sessions().saturating_sub(most.into()));
+        scope.request(update).0.0 <= Slot(evicted)
+            || self.values.range(..=slot).any(|(_, held)| *held == value)
+    }
+}

@@ -1,0 +1,100 @@
+//! The variants that [`Variant`](super::Variant) cannot hold, because programs match it whole. New ones go here.
+//!
+//! A server's rules are a `Variant` and nothing else. So the scope names such a variant, and whoever calls the handlers first puts it
+//! [in force](set_in_force) on its thread, where the rules find it.
+
+use std::cell::Cell;
+
+use super::Description;
+use super::table::BASE;
+use crate::scope::Scope;
+
+/// Makes an [`Added`] and its [`Description`] of each row.
+macro_rules! table {
+    ($($variant:ident { $($fields:tt)* },)*) => {
+        /// One of these variants.
+        #[derive(Clone, Copy, PartialEq, Eq, Debug)]
+        pub(crate) enum Added {
+            $($variant,)*
+        }
+
+        pub(super) static TABLE: &[(Added, Description)] = &[$((Added::$variant, Description { $($fields)* }),)*];
+    };
+}
+
+/// Defaults for the mistakes of earlier releases, which kept a group waiting.
+const WAITED: Description = Description {
+    source: "found by exploring this protocol",
+    falls: Some("recoverability"),
+    refused: "(safe: nothing gets done)",
+    ..BASE
+};
+
+table![
+    DeafCandidateHears {
+        name: "deaf-candidate-hears",
+        deviation: "a candidate that has one part of a promise says for ever that it hears the acceptor, which then elects no other",
+        rule: "says_it_hears",
+        scope: "parts-duel",
+        ..WAITED
+    },
+    RecoveryAwaitsHearsay {
+        name: "recovery-awaits-hearsay",
+        deviation: "a recovery waits to learn an epoch that the others have only heard of, and that only the lost disk knew",
+        rule: "recovery_awaits_epoch",
+        scope: "lost-change",
+        ..WAITED
+    },
+    UnknownVoterIgnored {
+        name: "unknown-voter-ignored",
+        deviation: "a server that has missed a change ignores the recovery of a new voter, who alone knows of that change",
+        rule: "asks_unknown_voter",
+        scope: "lost-change",
+        ..WAITED
+    },
+    SnapshotsForEver {
+        name: "snapshots-for-ever",
+        deviation: "after a snapshot a recovery waits for its timer, and by then the others have trimmed their logs again",
+        source: "found by the simulation",
+        rule: "asks_after_snapshot",
+        scope: "lost-under-load",
+        ..WAITED
+    },
+    ViewBelowOwnPromise {
+        name: "view-below-own-promise",
+        deviation: "a server that has heard of a later epoch forgets the views of its own, and asks for one below its promise",
+        rule: "view_to_exceed",
+        scope: "changed-late",
+        ..WAITED
+    },
+];
+
+thread_local! {
+    static IN_FORCE: Cell<Option<Added>> = const { Cell::new(None) };
+}
+
+impl Added {
+    /// The one that a scope names, if any.
+    pub(crate) fn of(scope: &Scope) -> Option<Self> {
+        let name = scope.limits.variant?;
+        TABLE.iter().find(|(_, description)| description.name == name).map(|&(added, _)| added)
+    }
+
+    /// Whether the handlers that run on this thread follow it.
+    pub(super) fn is_in_force(self) -> bool {
+        IN_FORCE.get() == Some(self)
+    }
+}
+
+/// Has the handlers on this thread follow a variant until the result is dropped.
+pub(crate) fn set_in_force(added: Option<Added>) -> impl Drop {
+    struct Restore(Option<Added>);
+
+    impl Drop for Restore {
+        fn drop(&mut self) {
+            IN_FORCE.set(self.0);
+        }
+    }
+
+    Restore(IN_FORCE.replace(added))
+}

@@ -1,0 +1,168 @@
+//! A failure to recover in words: the way in, the cycle, and what each stuck server waits for.
+
+use std::collections::HashSet;
+
+use spec::{Leading, Preparing, Recovering, Role, ServerId, ServerSet, Slot};
+
+use crate::scope::Scope;
+use crate::state::{Node, NodeRef};
+use crate::step::Input;
+use crate::system::liveness::{Cycle, Happened, Lasso, Network, Reason, Stuck};
+use crate::tell::words::{self, the_servers};
+
+/// The most events that are listed of the way in, and of the cycle.
+const EVENTS_MAX: usize = 24;
+
+/// A first line that says what goes wrong, and then each part under a heading. The lines of a part are indented.
+pub(super) fn told(scope: &Scope, lasso: &Lasso) -> String {
+    let is_harm = matches!(
+        lasso.reason,
+        Reason::Unsafe(_)
+            | Reason::Endless(_)
+            | Reason::Flood
+            | Reason::Stuck(Stuck::Lost(_) | Stuck::LaggingCandidate(_))
+    );
+    let outcome = if is_harm { "then" } else { "the servers get stuck:" };
+    let mut lines = vec![format!("{}, {outcome} {}.", premise(scope, lasso), lasso.reason)];
+    let mut part = |heading: &str, entries: Vec<String>| {
+        if !entries.is_empty() {
+            lines.push(format!("{heading}:"));
+            lines.extend(entries.into_iter().map(|entry| format!("  {entry}")));
+        }
+    };
+    part(if lasso.cycle.is_some() { "The way in" } else { "The run" }, events(scope, &lasso.way_in));
+    match &lasso.cycle {
+        Some(cycle) if cycle.events.is_empty() => part("The cycle", vec!["nothing happens any more".into()]),
+        Some(cycle) => part(&heading(cycle), events(scope, &cycle.events)),
+        None => {}
+    }
+    if !is_harm {
+        let asked = lasso.servers.iter().filter(|node| lasso.asked.contains(node.replica.config().me));
+        part("What the servers wait for", asked.map(|node| waiting(scope, node, &lasso.servers)).collect());
+    }
+    lines.join("\n")
+}
+
+fn premise(scope: &Scope, lasso: &Lasso) -> String {
+    let too_long = scope.message_max.map(|most| {
+        format!("messages with more than {most} value{} are lost", if most == 1 { "" } else { "s" })
+    });
+    let lasting = (lasso.network != Network::Whole).then(|| lasso.network.to_string());
+    let faults: Vec<_> = too_long.into_iter().chain(lasting).collect();
+    let except =
+        if faults.is_empty() { String::new() } else { format!(", except that {}", faults.join(" and ")) };
+    let load = if lasso.load { ", while requests and snapshots go on" } else { "" };
+    format!("if every message now in flight is lost, and nothing fails after that{except}{load}")
+}
+
+fn heading(cycle: &Cycle) -> String {
+    let every = if cycle.period == 1 {
+        "in each unit of time".into()
+    } else {
+        format!("every {} units of time", cycle.period)
+    };
+    let how = if cycle.is_exact { "for ever" } else { "with growing numbers, until the deadline" };
+    format!("The cycle, which repeats {every} {how}")
+}
+
+/// Each different event once. Of a long list the end is kept, because it leads to what matters.
+fn events(scope: &Scope, events: &[Happened]) -> Vec<String> {
+    let mut seen = HashSet::new();
+    let lines =
+        events.iter().map(|it| (it.time, event(scope, it))).filter(|(_, line)| seen.insert(line.clone()));
+    let mut lines: Vec<_> = lines.map(|(time, line)| format!("at time {time}: {line}")).collect();
+    if lines.len() > EVENTS_MAX + 1 {
+        let left_out = EVENTS_MAX / 3..lines.len() - 2 * EVENTS_MAX / 3;
+        lines.splice(left_out.clone(), [format!("({} more events)", left_out.len())]);
+    }
+    lines
+}
+
+fn event(scope: &Scope, &Happened { server, input, local, .. }: &Happened) -> String {
+    let does = match input {
+        // In a schedule this is the timer, and the server asks before it stands.
+        Input::Elect => format!("server {server} misses a leader"),
+        Input::Submit(_) => format!("a new request arrives at server {server}"),
+        _ => words::act_in(scope, &crate::system::Action::At(server, input).into()),
+    };
+    // Disks keep up in a schedule, so it makes no difference which messages wait for one.
+    let effects = words::effects(&local.effects)
+        .into_iter()
+        .map(|effect| effect.replace(" without waiting for its disk", ""));
+    [does].into_iter().chain(effects).collect::<Vec<_>>().join(", ")
+}
+
+/// What one server waits for.
+fn waiting(scope: &Scope, node: &Node, all: &[NodeRef]) -> String {
+    let replica = &node.replica;
+    let mut waits = match (replica.recovering(), replica.role()) {
+        (Some(recovering), _) => vec![of_recovery(node, recovering)],
+        _ if replica.repairing().is_some() => {
+            vec![format!(
+                "the chosen values up to slot {}, whose votes its disk has lost",
+                replica.durable().lacks
+            )]
+        }
+        (_, Role::Preparing(preparing)) => vec![of_candidate(node, preparing)],
+        (_, Role::Leading(leading)) => of_leader(scope, node, leading),
+        (_, Role::Follower) if all.iter().any(|other| matches!(other.replica.role(), Role::Leading(_))) => {
+            Vec::new()
+        }
+        (_, Role::Follower) if replica.epoch().membership.voters.contains(replica.config().me) => {
+            vec![format!("a leader, or a quorum of pre-votes for view {}", replica.next_view())]
+        }
+        (_, Role::Follower) => vec!["a leader; it knows of no vote of its own".into()],
+    };
+    let ahead = all.iter().map(|other| other.replica.history().committed()).max().unwrap_or(Slot::NONE);
+    if replica.seen().epoch > replica.epoch().name {
+        waits.push(format!(
+            "the change of members in slot {}, of which it has only heard",
+            replica.seen().epoch
+        ));
+    } else if replica.applied() < ahead {
+        waits.push(format!("slot {}, which another server knows as chosen", replica.applied().next()));
+    }
+    if replica.waiting().next().is_some() {
+        waits.push("the answer to a client's request".into());
+    }
+    let what = if waits.is_empty() { "nothing".into() } else { waits.join("; and for ") };
+    format!("server {} waits for {what}", replica.config().me)
+}
+
+/// The voters that are not among these.
+fn voters_but(node: &Node, these: impl IntoIterator<Item = ServerId>) -> ServerSet {
+    node.replica.epoch().membership.voters.without(these.into_iter().collect())
+}
+
+fn of_recovery(node: &Node, recovering: &Recovering) -> String {
+    let others = |answered: ServerSet| voters_but(node, answered.iter().chain([node.replica.config().me]));
+    match (others(recovering.noted), others(recovering.told)) {
+        (silent, _) if !silent.is_empty() => format!("{} to note its new disk", the_servers(silent.iter())),
+        (_, silent) if !silent.is_empty() => {
+            format!("the report of {} on what its lost disk held", the_servers(silent.iter()))
+        }
+        _ => "the end of its recovery, though all have reported".into(),
+    }
+}
+
+fn of_candidate(node: &Node, preparing: &Preparing<u8>) -> String {
+    let silent = voters_but(node, preparing.promises.keys().copied());
+    format!("a quorum of promises of view {}, and has none of {}", preparing.view, the_servers(silent.iter()))
+}
+
+fn of_leader(scope: &Scope, node: &Node, leading: &Leading<u8>) -> Vec<String> {
+    let next = node.replica.history().committed().next();
+    let slot = match leading.proposals.get(&next) {
+        Some(proposal) => {
+            let silent = voters_but(node, proposal.votes.iter());
+            Some(format!("a quorum of votes for slot {next}, and has none of {}", the_servers(silent.iter())))
+        }
+        None if next <= leading.reported || !leading.proposals.is_empty() => {
+            Some(format!("the value of slot {next}, for which it has proposed nothing"))
+        }
+        None => (!leading.pending.is_empty()).then(|| "room in its window".into()),
+    };
+    let lease = (scope.lease.is_some() && !node.holder).then(|| format!("a lease of view {}", leading.view));
+    let read = (!leading.reads.is_empty()).then(|| "the moment to serve a read".into());
+    [slot, lease, read].into_iter().flatten().collect()
+}
