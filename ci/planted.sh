@@ -6,11 +6,11 @@
 # expression for what the simulation must say.
 #
 # ci/planted.sh NAME...: only these.
-# ci/planted.sh --check: only whether the patches still apply. If one does not, make its change by hand and save `git diff` anew.
+# ci/planted.sh --check: only whether the patches, and those of ci/planted-handlers.sh, still apply. If one does not, make its change by hand and save `git diff` anew.
 source "$(dirname "$0")/env.sh"
 
 if [[ ${1:-} == --check ]]; then
-    for patch in ci/planted/*.patch; do
+    for patch in ci/planted/*.patch ci/planted-handlers/*.patch; do
         git apply --check "$patch" || fail "$patch no longer applies: make its change by hand, and save \`git diff\` anew"
     done
     exit

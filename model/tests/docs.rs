@@ -4,7 +4,7 @@ use std::fmt::Write;
 
 use crate::pages;
 use crate::pages::part;
-use model::scope::{DEEP_SCOPES, FEATURES, SCOPES, Scope};
+use model::scope::{self, DEEP_SCOPES, FEATURES, SCOPES, Scope};
 use model::system::probes::LIMITS;
 use model::system::properties::PROPERTIES;
 
@@ -28,7 +28,7 @@ fn the_tables_of_the_page_are_those_of_the_code() {
         "| scope | what it is for | bounds | transitions | states | depth | state sets |\n\
          | --- | --- | --- | ---: | ---: | ---: | ---: |\n",
     );
-    for scope in SCOPES {
+    for scope in scope::table() {
         let (name, counts) = (scope.name, counts(scope.name));
         let large = if scope.large { " (`--all`)" } else { "" };
         let _ = writeln!(table, "| `{name}` | {}{large} | {} | {counts} |", scope.purpose, scope.bounds());
@@ -60,9 +60,13 @@ fn the_tables_of_the_page_are_those_of_the_code() {
     hold("variants", &model::variants::table::markdown());
 }
 
-/// The first scope that must reach the probes of both features: one of the default check, if there is one.
+/// A scope that checks progress too, and must reach the probes of both features: one of the default check, if there is one.
 fn meeting(one: &str, other: &str) -> Option<&'static Scope> {
-    SCOPES.iter().find(|scope| scope.probes.contains(&one) && scope.probes.contains(&other))
+    let meets =
+        |scope: &&Scope| scope.one_fault && scope.probes.contains(&one) && scope.probes.contains(&other);
+    // Where only one server leads, less can go wrong.
+    let has_one_leader = |scope: &Scope| scope.views == 1 || scope.candidates == Some(1);
+    scope::table().filter(meets).min_by_key(|scope| (scope.large, has_one_leader(scope)))
 }
 
 /// The table of pairs. A cell has the number of a scope in the list below it.

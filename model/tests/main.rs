@@ -18,6 +18,7 @@ mod links;
 mod own;
 mod pages;
 mod probes;
+mod progress;
 mod proof;
 mod prover;
 mod published;

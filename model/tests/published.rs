@@ -39,7 +39,7 @@ fn large_scopes_come_last() {
 fn the_readme_publishes_the_counts_of_every_scope() {
     const SMALL: usize = 100_000;
     let uncounted: Vec<_> =
-        SCOPES.iter().map(|scope| scope.name).filter(|name| published::state_sets(name).is_none()).collect();
+        scope::table().map(|scope| scope.name).filter(|name| published::state_sets(name).is_none()).collect();
     assert_eq!(uncounted, [""; 0]);
     let published = |scope: &Scope| published::counts(scope.name).expect(scope.name);
     let small = SCOPES

@@ -27,7 +27,7 @@ fn properties() -> BTreeSet<&'static str> {
 }
 
 fn killed() -> impl Iterator<Item = &'static Description> {
-    variants::all().filter(|variant| variant.falls.is_some())
+    variants::catalog().filter(|variant| variant.falls.is_some())
 }
 
 #[test]
@@ -55,7 +55,7 @@ fn no_property_is_called_not_applicable_where_a_variant_breaks_it() {
 #[test]
 fn names_are_unique_and_the_first_ones_still_valid() {
     let names: Vec<_> =
-        variants::all().flat_map(|variant| [Some(variant.name), variant.alias]).flatten().collect();
+        variants::catalog().flat_map(|variant| [Some(variant.name), variant.alias]).flatten().collect();
     assert_eq!(names.iter().collect::<BTreeSet<_>>().len(), names.len(), "a name is given twice");
     for name in [
         "quorum-half",
@@ -72,7 +72,7 @@ fn names_are_unique_and_the_first_ones_still_valid() {
 #[test]
 fn every_variant_says_what_it_breaks_where_and_who_did() {
     let rules = rules();
-    for variant in variants::all() {
+    for variant in variants::catalog() {
         let name = variant.name;
         assert!(!variant.deviation.is_empty() && !variant.source.is_empty(), "{name}: undescribed");
         let at_the_boundary = ["boundary: ", "configuration: ", "environment: "];

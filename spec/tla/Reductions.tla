@@ -34,7 +34,7 @@ IsDead(m, sender, receiver) ==
           [] m.type = "Propose" -> \* F2, and the refusal meets nobody (F1); or F3 at both ends
                 /\ ~InView(sender, m.view)
                 /\ \/ disk.promised > m.view
-                   \/ IsCommitted(disk, m.slot) /\ IsCommitted(OnDisk(sender), m.slot)
+                   \/ IsCommitted(disk, m.slot) /\ IsCommitted(OnDisk(sender), m.slot) /\ disk.committed >= Epoch(m.view)
           [] m.type = "Accept" -> \* F1, or it is chosen there
                 ~(/\ Leads(receiver, m.view)
                   /\ m.slot \in DOMAIN receiver.lead.proposals

@@ -88,6 +88,9 @@ impl System {
         reductions: Reductions,
         guard: Option<Guard>,
     ) -> Self {
+        let liveness = scope.recovery.then(|| Liveness::new(&variant.scope(scope), variant));
+        let liveness =
+            if reductions == Reductions::OFF { liveness.map(Liveness::without_shortcuts) } else { liveness };
         let (scope, reductions) = (variant.scope(scope), variant.reductions(reductions));
         // Servers are interchangeable if each campaigns at most once, directly on timeout, none has a special role in a
         // membership change, and no disk or clock is worse than the others.
@@ -103,7 +106,7 @@ impl System {
             memory: Mutex::default(),
             observer: Observer::new(scope.clone(), variant),
             reached: Reached::new(scope.probes),
-            liveness: scope.recovery.then(|| Liveness::new(&scope, variant)),
+            liveness,
             drop_dead: reductions.drop_dead && !scope.every_message && !disks_fail,
             scope,
             variant,

@@ -531,6 +531,7 @@ pub(super) const PROTOCOL: &[Scope] = &[
     },
     Scope {
         name: "recovery",
+        large: true,
         purpose: "from every state, without further faults, everything gets done",
         views: 3,
         crashes: 1,

@@ -1,6 +1,6 @@
-//! Wider bounds for the scopes of the table, as far as that is cheap. `NAME+` is a scope of the default check, and `NAME++` one of `--all`.
+//! Wider bounds for the scopes of the table, as far as that is cheap. The widened form of `NAME` is called `NAME+`.
 //!
-//! A mistake at a limit does harm only if there is room behind it, and nobody knows beforehand where. So `ci/widen.py` chooses these
+//! A mistake at a limit does harm only if there is room behind it, and nobody knows beforehand where. So `model/examples/widen.rs` chooses these
 //! bounds by rule, and writes `widened.txt`. The narrow scopes stay: they fail first, and single states can still be counted there.
 
 use std::sync::LazyLock;
@@ -16,7 +16,7 @@ pub(super) fn all() -> impl Iterator<Item = &'static Scope> {
     ALL.iter()
 }
 
-/// The widened forms of a scope.
+/// The widened form of a scope, if it has one.
 pub(super) fn of(name: &'static str) -> impl Iterator<Item = &'static Scope> {
     all().filter(move |scope| scope.name.trim_end_matches('+') == name)
 }
@@ -26,7 +26,7 @@ fn read(line: &'static str) -> Scope {
     let narrow = SCOPES.iter().find(|scope| scope.name == name.trim_end_matches('+'));
     let narrow = narrow.unwrap_or_else(|| panic!("widened.txt: the table has no scope for {name}"));
     let purpose = format!("the same with {}", bounds.replace(' ', ", ").replace('=', " = ")).leak();
-    let mut scope = Scope { name, purpose, large: name.ends_with("++"), ..narrow.clone() };
+    let mut scope = Scope { name, purpose, ..narrow.clone() };
     for bound in bounds.split(' ') {
         let is_set =
             bound.split_once('=').and_then(|(bound, value)| set(&mut scope, bound, value.parse().ok()?));

@@ -53,6 +53,8 @@ pub struct Liveness {
     election_timeout: i64,
     /// The lasting faults.
     faults: Vec<Network>,
+    /// Whether a schedule may stand for another that has the same events.
+    has_shortcuts: bool,
     summaries: Memo<u64>,
     /// The steps of the schedules that were told.
     told: Memo<Local>,
@@ -82,12 +84,19 @@ impl Liveness {
             election_timeout: scope.config(ServerId(0)).election_timeout.0,
             scope,
             faults,
+            has_shortcuts: true,
             summaries: Memo::default(),
             told: Memo::default(),
             runners: Mutex::default(),
             bytes: AtomicUsize::new(0),
             times: Mutex::default(),
         }
+    }
+
+    /// Runs every schedule, also those for which another stands. The verdicts are the same.
+    #[must_use]
+    pub fn without_shortcuts(self) -> Self {
+        Self { has_shortcuts: false, ..self }
     }
 
     /// A hash of all that a schedule reads of a server.

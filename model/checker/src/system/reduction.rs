@@ -64,8 +64,11 @@ pub fn receiver_says(receiver: &Node, envelope: &Envelope) -> Says {
             && receiver.durable.attempted >= *view)
             || (preparing(receiver, *view) && receiver.replica.seen() >= *promised)),
         // Below the durable promise it can only be rejected (F2), and the rejection is ignored (F1). Or the response is a
-        // value that the sender already knows (F3).
-        Message::Propose { view, slot, .. } => [promised > *view, committed(receiver, *slot)],
+        // value that the sender already knows (F3), unless the view is of an epoch that is news to the receiver.
+        Message::Propose { view, slot, .. } => [
+            promised > *view,
+            committed(receiver, *slot) && receiver.durable.history.committed() >= view.epoch,
+        ],
         // F1, and a slot that is chosen there needs no more votes.
         Message::Accept { view, slot } => {
             one(!counts(receiver, *view, *slot) && !rules.counts_vote(later(view), *view))

@@ -38,6 +38,8 @@ pub(super) struct Inspector {
     checked: HashSet<Wide>,
     /// Whether the verdict on a step depends on other servers or the network, by the ghost and the step's address.
     reads_others: HashMap<(usize, usize), bool>,
+    /// Whether a state has failed to recover. A failing schedule runs until its deadline, so one is enough.
+    is_stuck: bool,
     /// What was found and not yet collected.
     pub(super) violations: Vec<Violation>,
 }
@@ -76,11 +78,20 @@ impl Inspector {
             |state| system.broken_by_facts(state),
             None,
         );
-        if let Some(liveness) = system.liveness.as_ref().filter(|_| system.checks_recovery()) {
+        if let Some(liveness) =
+            system.liveness.as_ref().filter(|_| system.checks_recovery() && !self.is_stuck)
+        {
             let restarted =
                 locals().map(|local| local.projection(Aspect::Recovery, |node| liveness.summary(node)));
             let chosen = wide_hash(&(1, &set.ghost.chosen));
-            self.each_new(restarted, chosen, example, |state| system.broken_by_more(state), None);
+            let is_stuck = Cell::new(false);
+            let violated = |state: &State| {
+                let violated = if is_stuck.get() { 0 } else { system.broken_by_more(state) };
+                is_stuck.set(is_stuck.get() || violated != 0);
+                violated
+            };
+            self.each_new(restarted, chosen, example, violated, None);
+            self.is_stuck = is_stuck.get();
         }
     }
 

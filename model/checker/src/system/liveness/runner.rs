@@ -174,14 +174,18 @@ impl Runner {
         }
         for &network in &liveness.faults {
             match network {
-                Network::Mute(_) => {}
-                Network::Cut { from, to } if whole.used & link(from, to) == 0 => self.note(network, whole),
+                Network::Mute(_) if liveness.has_shortcuts => {}
+                Network::Cut { from, to } if liveness.has_shortcuts && whole.used & link(from, to) == 0 => {
+                    self.note(network, whole)
+                }
                 _ => _ = self.with_and_without_load(&mut state, network)?,
             }
         }
         if self.worst != worst {
             let (gone, mute) = (Network::Gone(ServerId(0)), Network::Mute(ServerId(0)));
-            self.worst[RecoveryTimes::kind(mute)] = self.worst[RecoveryTimes::kind(gone)];
+            if liveness.has_shortcuts {
+                self.worst[RecoveryTimes::kind(mute)] = self.worst[RecoveryTimes::kind(gone)];
+            }
             liveness.add_times(&RecoveryTimes::of(self.worst, liveness.election_timeout));
         }
         self.checked.insert(key, ());
@@ -201,7 +205,7 @@ impl Runner {
         network: Network,
     ) -> Result<Success, Failure> {
         let both = match self.outcome(state, Conditions::of(network, true)) {
-            Ok(loaded) if loaded.used & LOAD_ACTED == 0 => loaded,
+            Ok(loaded) if state.liveness.has_shortcuts && loaded.used & LOAD_ACTED == 0 => loaded,
             loaded => {
                 let (idle, loaded) = (self.outcome(state, Conditions::of(network, false))?, loaded?);
                 Success { takes: idle.takes.max(loaded.takes), used: idle.used | loaded.used, ..idle }
@@ -214,6 +218,7 @@ impl Runner {
     /// How one schedule ends.
     fn outcome(&mut self, state: &mut Checked<'_>, conditions: Conditions) -> Result<Success, Failure> {
         let replaced = match conditions.network {
+            _ if !state.liveness.has_shortcuts => None,
             Network::Gone(server) => Some((usize::from(server.0), Start::default())),
             Network::Deaf(server) => Some((usize::from(server.0), self.deaf(state, server, conditions.load))),
             _ => None,

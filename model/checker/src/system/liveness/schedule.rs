@@ -52,7 +52,8 @@ impl Conditions {
     pub(super) fn code(self) -> u64 {
         let (kind, one, other) = match self.network {
             Network::Whole => (0, 0, 0),
-            Network::Gone(server) | Network::Mute(server) => (1, server.0, 0),
+            Network::Gone(server) => (1, server.0, 0),
+            Network::Mute(server) => (4, server.0, 0),
             Network::Deaf(server) => (2, server.0, 0),
             Network::Cut { from, to } => (3, from.0, to.0),
         };
@@ -177,8 +178,7 @@ impl<'a> Schedule<'a> {
             }
         }
         let mut present = (1 << starts.len()) - 1;
-        // Nobody can tell a mute server from one that is gone.
-        if let Network::Gone(server) | Network::Mute(server) = conditions.network {
+        if let Network::Gone(server) = conditions.network {
             present &= !bit(server);
             running[usize::from(server.0)] = Running::default();
         }
@@ -389,8 +389,7 @@ impl<'a> Schedule<'a> {
     /// Whether a pre-vote came from a server that is more than a window ahead. That server could answer clients at once, and the
     /// candidate only when it has caught up. Where a third server takes part, the sender may have got ahead since it sent that.
     fn lags_behind_sender(&self, server: ServerId, input: Input) -> bool {
-        let (2, false, Input::Deliver(pre_vote)) = (self.present.count_ones(), self.conditions.load, input)
-        else {
+        let (2, Input::Deliver(pre_vote)) = (self.present.count_ones(), input) else {
             return false;
         };
         let replica =

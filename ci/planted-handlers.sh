@@ -1,0 +1,35 @@
+#!/usr/bin/env bash
+# Puts bugs into the handlers, one at a time, and has the default `model check` find and explain each. It works on a copy of the
+# sources, in target/planted-handlers, where it leaves what each check printed.
+#
+# A bug is a patch in ci/planted-handlers/. Its first line says what is wrong, and the one that begins with `Complaint:` has a regular
+# expression for what the check must say.
+#
+# ci/planted-handlers.sh NAME...: only these.
+source "$(dirname "$0")/env.sh"
+need patch
+
+readonly VIOLATED=10 STUCK=12
+names=("$@")
+((${#names[@]})) || mapfile -t names < <(basename --suffix .patch ci/planted-handlers/*.patch)
+
+work=$(realpath -m "${CARGO_TARGET_DIR:-target}/planted-handlers")
+rm -rf "$work/sources"
+mkdir -p "$work/sources"
+# With new times, so that nothing is kept that was built with a patch.
+git ls-files -z | tar --create --null --files-from - | tar --extract --touch --directory "$work/sources"
+
+missed=()
+for name in "${names[@]}"; do
+    patch=ci/planted-handlers/$name.patch log=$work/$name.log code=0
+    [[ -f $patch ]] || fail "there is no $patch"
+    patch --quiet --directory "$work/sources" --strip 1 <"$patch"
+    (cd "$work/sources" && cargo run --quiet --locked -p model --target-dir "$work/target" -- check --save "$work/runs") >"$log" 2>&1 || code=$?
+    patch --quiet --reverse --directory "$work/sources" --strip 1 <"$patch"
+    if ((code == VIOLATED || code == STUCK)) && grep -qE "$(sed -n 's/^Complaint: //p' "$patch")" "$log"; then
+        echo "$name: $(grep -m 1 BROKEN "$log" | sed 's/ .*BROKEN//')"
+    else
+        missed+=("$log")
+    fi
+done
+((${#missed[@]} == 0)) || fail "some bugs were not found, or not by the expected check: see ${missed[*]}"
