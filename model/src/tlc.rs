@@ -179,6 +179,9 @@ pub fn invariant(property: &str) -> String {
 /// # Errors
 /// If the module lacks the variant or a feature of the scope; the error says which.
 pub fn configuration(scope: &Scope, variant: Variant, reductions: Reductions) -> Result<String, String> {
+    // TLC checks safety, and leaves repetition to the network.
+    let mut limits = scope.limits;
+    (limits.timers, limits.load) = (false, false);
     let missing = [
         (scope.forward, "forwarded updates"),
         (scope.reads > 0, "reads that wait"),
@@ -186,10 +189,9 @@ pub fn configuration(scope: &Scope, variant: Variant, reductions: Reductions) ->
         (scope.sessions_max.is_some(), "a limit of sessions"),
         (scope.catch_up_max.is_some(), "a limit of values in a message"),
         (scope.part_votes.is_some(), "promises in parts"),
-        (!scope.limits.is_none(), "limits of windows and queues"),
+        (!limits.is_none(), "limits of windows and queues"),
         (scope.pre_votes, "pre-votes"),
         (scope.compactions > 0, "snapshots"),
-        (scope.recovery, "recovery"),
         (scope.other_change.is_some() || scope.learners, "more than one membership change, or learners"),
         (scope.disks_fail(), "lost disks"),
         (scope.begun, "a leader from the beginning"),

@@ -91,16 +91,23 @@ fn each_way_to_end_has_its_exit_code() {
 fn check_says_a_line_a_scope_and_a_verdict_and_the_rest_if_asked() {
     let brief = printed(&["check", "forwarding", "evicted"], Exit::Done);
     let lines: Vec<_> = brief.lines().collect();
+    let endings = [
+        "Worst time to recover, in election timeouts: ",
+        "",
+        "Not applicable within these bounds: lease exclusivity, ",
+        "Safety:     agreement and 7 more properties hold in every ",
+        "Progress:   a healthy quorum recovers from every reachable state of both scopes, also beside a lasting fault and under load.",
+        "Refinement: every step in both scopes ",
+    ];
     assert!(
-        lines.len() == 6 && lines[4].starts_with("Agreement and 8 more properties hold in every "),
+        lines.len() == 10 && lines[4..].iter().zip(endings).all(|(line, ending)| line.starts_with(ending)),
         "{brief}"
     );
-    assert!(lines[5].starts_with("Not applicable within these bounds: lease exclusivity, "), "{brief}");
     let row = lines.iter().find(|line| line.starts_with("forwarding")).expect("it has a row");
     assert_eq!(row.split_whitespace().skip(1).take(5).collect::<Vec<_>>(), ["3", "2", "1", "1", "no"]);
     let leased = printed(&["check", "members-lease"], Exit::Done);
     assert!(
-        leased.contains("\nAgreement, lease exclusivity and 11 more properties hold in every "),
+        leased.contains("\nSafety:     agreement, lease exclusivity and 9 more properties hold in every "),
         "{leased}"
     );
     let all = printed(&["check", "forwarding", "--verbose"], Exit::Done);

@@ -48,7 +48,7 @@ fn the_menu_has_every_variant_and_few_groups_of_no_system() {
     let menu = menu();
     let groups = menu.as_array().expect("it is a list");
     let listed: usize = groups.iter().map(|group| group["variants"].as_array().map_or(0, Vec::len)).sum();
-    assert_eq!(listed, variants::all().count());
+    assert_eq!(listed, variants::catalog().count());
     let systems = groups.iter().filter_map(|group| group["of"].as_str()).filter(|of| !of.contains(' '));
     assert!(systems.clone().any(|of| of == "tikv") && systems.count() + 3 == groups.len(), "{menu}");
 }

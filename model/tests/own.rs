@@ -43,7 +43,7 @@ fn a_bound_without_effect_is_refused_with_its_line() {
             "line 2: lease has no effect with a term",
         ),
         ("slots=1; reads=1", "line 2: reads has no effect"),
-        ("slots=1; one_fault=true", "line 2: one_fault has no effect unless"),
+        ("recovery=false; one_fault=true", "line 2: one_fault has no effect unless"),
         ("servers=2; recovery=true; one_fault=true", "line 3: one_fault has no effect where"),
         ("slots=1; cut=[[7,8],[1,0],[2,0]]", "line 2: cut names server 8, but the servers are 0 to 2"),
         ("cut=[[1,1]]", "line 1: cut parts server 1 from itself"),

@@ -49,7 +49,12 @@ fn every_scope_of_the_table_has_one_topic_and_the_claim_comes_first() {
 fn every_scope_of_the_table_fires_all_timers_and_checks_progress_unless_its_servers_differ_in_their_terms() {
     for scope in scope::table() {
         assert!(scope.limits.timers && scope.validate().is_ok(), "{}", scope.name);
-        assert_eq!([scope.recovery, scope.one_fault], [scope.restart_lease.is_none(); 2], "{}", scope.name);
+        assert_eq!(
+            [scope.recovery, scope.one_fault, scope.limits.load],
+            [scope.restart_lease.is_none(); 3],
+            "{}",
+            scope.name
+        );
     }
 }
 
@@ -110,11 +115,16 @@ fn a_saved_lasso_keeps_its_variant_and_fails_no_more_under_the_correct_rules() {
 }
 
 #[test]
-fn two_holders_beyond_the_bounds_of_a_scope_are_called_by_their_name() {
-    // One view and no round: the search itself never sees a lease.
-    let scope = Scope { views: 1, rounds: 0, crashes: 0, ..named("lease-recovery") };
-    let (_, lasso) = stuck(&scope, variants::named("grants-uncounted").unwrap().variant);
-    assert!(matches!(lasso.reason, Reason::Unsafe("lease exclusivity" | "reads")), "{:?}", lasso.reason);
+fn harm_beyond_the_bounds_of_a_scope_is_called_by_its_name() {
+    // Without a slot the search itself never sees a vote.
+    let scope = Scope { slots: 0, updates: 0, ..named("forwarding") };
+    let (found, lasso) = stuck(&scope, variants::named("failed-write-reported-done").unwrap().variant);
+    assert_eq!(lasso.reason, Reason::Unsafe("covered by the disk"));
+    assert!(
+        why::reason(&found).contains(", then 'covered by the disk' is violated.\nThe run:"),
+        "{}",
+        why::reason(&found)
+    );
 }
 
 #[test]

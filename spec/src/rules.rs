@@ -2,6 +2,8 @@
 //! the disk (where each is sent), who may send what (`may_send` in `replica.rs`), and what a start finds on its disk (the
 //! [caller's contract](crate#the-contract-with-the-caller)).
 //!
+//! A few decisions on which only progress rests stand here too, and say so.
+//!
 //! The provided methods of [`Rules`] are the correct rules of Paxos with leader leases; [`Paxos`] uses them unchanged. The model
 //! replaces one at a time to show that each is needed. *The thesis* is Kai, *Empirical study of unstable leaders in Paxos*.
 //!

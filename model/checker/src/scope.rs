@@ -576,11 +576,13 @@ impl Scope {
             parts.push("forwarding".into());
         }
         if self.recovery {
-            let faults = if self.one_fault { " beside a lasting fault" } else { "" };
-            parts.push(format!(
-                "recovery{faults}{}",
-                if self.patient { " with a long election timeout" } else { "" }
-            ));
+            let ways = [
+                (self.one_fault, " beside a lasting fault"),
+                (self.limits.load, " under load"),
+                (self.patient, " with a long election timeout"),
+            ];
+            let ways: Vec<_> = ways.into_iter().filter_map(|(is_so, way)| is_so.then_some(way)).collect();
+            parts.push(format!("recovery{}", ways.join(" and")));
         }
         parts.join(", ")
     }

@@ -97,7 +97,7 @@ pub fn apply(description: Option<&Description>, scope: &Scope) -> Scope {
     let mut scope = scope.clone();
     scope.limits.variant = description.filter(|it| it.variant == Variant::Correct).map(|it| it.name);
     if description.and_then(|it| it.falls).is_some_and(|falls| falls != "recoverability") {
-        (scope.recovery, scope.one_fault) = (false, false);
+        (scope.recovery, scope.one_fault, scope.limits.load) = (false, false, false);
         scope.limits.timers &= scope.limits.variant.is_some();
     }
     scope

@@ -66,11 +66,10 @@ impl Identity {
             .and_then(|scope| model_checker::variants::followed(request.variant, scope));
         let mut identity = Self(Vec::new())
             .with("build of this program, whose handlers may differ", format!("{:016x}", build.0))
-            .with("variant", followed.map_or("none", |variant| variant.name));
+            .with("variant", followed.map_or("none", |variant| variant.name))
+            .with("choice of reductions", format!("{reductions:?}"));
         identity.0.push(Item { what: "scope".into(), value: format!("{bounds:?}"), shown: scopes });
-        identity
-            .with("choice of reductions", format!("{reductions:?}"))
-            .with("choice of properties", format!("{:?}", (all, only, without)))
+        identity.with("choice of properties", format!("{:?}", (all, only, without)))
     }
 
     #[must_use]

@@ -38,8 +38,7 @@ pub(crate) fn read(path: &Path) -> Result<Scope, Failure> {
 fn parse(text: &str) -> Result<Scope, String> {
     let mut given: Map<String, Value> = toml::from_str(text).map_err(|error| explain(&error, text))?;
     let base = match given.remove(LIKE) {
-        None if given.contains_key("recovery") || given.contains_key("restart_lease") => Scope::custom(),
-        None => Scope { recovery: true, one_fault: true, ..Scope::custom() },
+        None => unlike_any(&given),
         Some(Value::String(name)) => table_scope(&name).map_err(|error| at_its_line(text, &error.message))?,
         Some(_) => return Err(at_its_line(text, "like must be the name of a scope, in quotes")),
     };
@@ -60,8 +59,17 @@ fn parse(text: &str) -> Result<Scope, String> {
     scope.map_err(|what| at_its_line(text, &what))
 }
 
-/// The base scope with the given bounds in place of its own.
+/// What a file that names no scope begins with. Progress is checked in full, unless the file speaks of that.
+fn unlike_any(given: &Map<String, Value>) -> Scope {
+    let recovery = !given.contains_key("recovery");
+    let mut scope = Scope { recovery, one_fault: recovery, ..Scope::custom() };
+    scope.limits.load = recovery || given.get("recovery") == Some(&Value::Bool(true));
+    scope
+}
+
+/// The base scope with the given bounds in place of its own. It inherits no check of progress where none is promised.
 fn overridden(base: &Scope, mut given: Map<String, Value>) -> Result<Scope, String> {
+    let asks_for_recovery = given.contains_key("recovery");
     let mut bounds = serde_json::to_value(base.unnamed()).expect("it has string keys only");
     if let Some(pairs) = given.remove("cut") {
         bounds["cut"] = json!(cut(pairs)?);
@@ -82,7 +90,12 @@ fn overridden(base: &Scope, mut given: Map<String, Value>) -> Result<Scope, Stri
         limits.into_iter().for_each(|(name, limit)| bounds["limits"][name] = limit);
     }
     bounds.as_object_mut().expect("it is a struct").extend(given);
-    serde_json::from_value(bounds).map_err(|error| error.to_string())
+    let scope: Scope = serde_json::from_value(bounds).map_err(|error| error.to_string())?;
+    Ok(if scope.promises_progress() || asks_for_recovery {
+        scope
+    } else {
+        Scope { recovery: false, ..scope }
+    })
 }
 
 /// Up to three pairs of servers, as [`Scope::cut`] wants them: exactly three, each in ascending order.

@@ -11,7 +11,7 @@ use crate::system::liveness::{Cycle, Happened, Lasso, Network, Reason, Stuck};
 use crate::tell::words::{self, the_servers};
 
 /// The most events that are listed of the way in, and of the cycle.
-const EVENTS_MAX: usize = 24;
+const EVENTS_MAX: usize = 36;
 
 /// A first line that says what goes wrong, and then each part under a heading. The lines of a part are indented.
 pub(super) fn told(scope: &Scope, lasso: &Lasso) -> String {
@@ -22,7 +22,11 @@ pub(super) fn told(scope: &Scope, lasso: &Lasso) -> String {
             | Reason::Flood
             | Reason::Stuck(Stuck::Lost(_) | Stuck::LaggingCandidate(_))
     );
-    let outcome = if is_harm { "then" } else { "the servers get stuck:" };
+    let outcome = match lasso.cycle {
+        _ if is_harm => "then",
+        Some(_) => "the servers get stuck:",
+        None => "the servers miss their deadline:",
+    };
     let mut lines = vec![format!("{}, {outcome} {}.", premise(scope, lasso), lasso.reason)];
     let mut part = |heading: &str, entries: Vec<String>| {
         if !entries.is_empty() {
@@ -61,16 +65,26 @@ fn heading(cycle: &Cycle) -> String {
     } else {
         format!("every {} units of time", cycle.period)
     };
-    let how = if cycle.is_exact { "for ever" } else { "with growing numbers, until the deadline" };
+    let how = if cycle.is_exact { "for ever" } else { "with growing numbers" };
     format!("The cycle, which repeats {every} {how}")
 }
 
-/// Each different event once. Of a long list the end is kept, because it leads to what matters.
+/// Each different event once, and of many only the first of each kind. Of a list that is still long, the middle is left out.
 fn events(scope: &Scope, events: &[Happened]) -> Vec<String> {
     let mut seen = HashSet::new();
-    let lines =
-        events.iter().map(|it| (it.time, event(scope, it))).filter(|(_, line)| seen.insert(line.clone()));
-    let mut lines: Vec<_> = lines.map(|(time, line)| format!("at time {time}: {line}")).collect();
+    let mut told: Vec<_> = events
+        .iter()
+        .map(|it| (it, event(scope, it)))
+        .filter(|(_, line)| seen.insert(line.clone()))
+        .collect();
+    if told.len() > EVENTS_MAX {
+        let mut kinds = HashSet::new();
+        told.retain(|(it, line)| {
+            kinds.insert((it.server, line.replace(|letter: char| letter.is_ascii_digit(), "")))
+        });
+    }
+    let mut lines: Vec<_> =
+        told.into_iter().map(|(it, line)| format!("at time {}: {line}", it.time)).collect();
     if lines.len() > EVENTS_MAX + 1 {
         let left_out = EVENTS_MAX / 3..lines.len() - 2 * EVENTS_MAX / 3;
         lines.splice(left_out.clone(), [format!("({} more events)", left_out.len())]);

@@ -404,14 +404,19 @@ fn all_hold(outcomes: &[Outcome], states: &str) -> String {
     ) {
         (0, _) => None,
         (_, 1) => Some("the scope".to_string()),
+        (2, 2) => Some("both scopes".to_string()),
         (some, all) if some == all => Some(format!("all {all} scopes")),
         (some, all) => Some(format!("{some} of {all} scopes")),
     };
-    let mut checked = outcomes.iter().filter(|outcome| outcome.tests(RECOVERABILITY));
-    let faults =
-        if checked.all(|outcome| outcome.scope.one_fault) { ", also beside a lasting fault" } else { "" };
+    let all = |has: fn(&Scope) -> bool| outcomes.iter().all(|it| !it.tests(RECOVERABILITY) || has(&it.scope));
+    let also = match (all(|scope| scope.one_fault), all(|scope| scope.limits.load)) {
+        (true, true) => ", also beside a lasting fault and under load",
+        (true, false) => ", also beside a lasting fault",
+        (false, true) => ", also under load",
+        (false, false) => "",
+    };
     let progress = scopes(RECOVERABILITY).map_or("not checked".into(), |scopes| {
-        format!("a quorum recovers from every reachable state of {scopes}{faults}, without load and with it")
+        format!("a healthy quorum recovers from every reachable state of {scopes}{also}")
     });
     let refinement = scopes(REFINEMENT).map_or("not checked".into(), |scopes| {
         format!("every step in {scopes} is allowed by the machines that are proved for any size")

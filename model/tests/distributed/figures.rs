@@ -115,8 +115,14 @@ fn every_host_reports_the_same_and_only_the_first_saves() {
 #[test]
 fn four_processes_exhaust_a_scope_that_one_has_no_memory_for() {
     let directory = directory("memory");
+    // State sets divide among processes. The local states of schedules do not.
+    std::fs::write(
+        directory.join("sets.toml"),
+        "like = 'five-damaged'\nrecovery = false\nlimits = { timers = false }",
+    )
+    .unwrap();
     let check =
-        |options: &str| run(&directory, &format!("check five-damaged --max-memory 0.006 --json {options}"));
+        |options: &str| run(&directory, &format!("check sets.toml --max-memory 0.006 --json {options}"));
     for alone in ["--workers 1", "--processes 1 --checkpoint saved"] {
         assert_eq!(check(alone).with(Exit::Incomplete, &[]).json()["complete"], false);
     }

@@ -36,6 +36,9 @@ pub struct Limits {
     /// Whether what those timers send is delivered even if they change nothing at their server. Otherwise such a step is only judged.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub repeats: bool,
+    /// Whether recoverability is also checked while requests and snapshots go on.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub load: bool,
     /// The name of a variant that the released enum of variants cannot hold, if the servers follow one.
     #[serde(skip)]
     pub(crate) variant: Option<&'static str>,
@@ -52,6 +55,7 @@ impl Limits {
         backoff: false,
         timers: false,
         repeats: false,
+        load: false,
         variant: None,
     };
 

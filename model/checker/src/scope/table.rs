@@ -31,13 +31,13 @@ const fn append(all: &mut [Scope], mut place: usize, large: bool) -> usize {
     place
 }
 
-/// Every scope of the table fires all timers, and checks recoverability beside each lasting fault if its configuration promises it.
+/// Every scope of the table fires all timers, and checks recoverability beside each lasting fault and under load if its configuration promises it.
 const fn in_full(scope: &Scope) -> Scope {
     let promised = scope.promises_progress();
     Scope {
         recovery: promised,
         one_fault: promised,
-        limits: Limits { timers: true, ..scope.limits },
+        limits: Limits { timers: true, load: promised, ..scope.limits },
         ..*scope
     }
 }

@@ -1,7 +1,7 @@
 //! Minimal scopes for variants that the default scopes miss, or catch only after a long search. The correct rules pass an
 //! exhaustive search of each.
 
-use crate::scope::{ONE_PACE, SHORT_CLOCKS, Scope};
+use crate::scope::{Limits, ONE_PACE, SHORT_CLOCKS, Scope};
 
 /// One slot, two views, two updates: the smallest scope in which two leaders disagree.
 const DUEL: Scope = Scope { slots: 1, ..Scope::BASE };
@@ -12,8 +12,9 @@ const APART: Scope = Scope { candidates: Some(2), begun: true, cut: Some([(0, 1)
 /// Two views, each with one lease request.
 const LEASE: Scope = Scope { slots: 0, updates: 0, rounds: 1, lease: Some(SHORT_CLOCKS), ..Scope::BASE };
 
-/// Recoverability, also beside each lasting fault.
-const RECOVERS: Scope = Scope { recovery: true, one_fault: true, ..Scope::BASE };
+/// Recoverability, also beside each lasting fault and under load.
+const RECOVERS: Scope =
+    Scope { recovery: true, one_fault: true, limits: Limits { load: true, ..Limits::NONE }, ..Scope::BASE };
 
 pub const VARIANT_SCOPES: &[Scope] = &[
     Scope {

@@ -31,7 +31,8 @@ use crate::state::intern::{Memo, wide_hash};
 use crate::state::{Choice, NodeRef};
 use crate::step::{Local, Stepper};
 use crate::variants::{Variant, rules};
-use runner::{Failure, Runner};
+use lasso::Failure;
+use runner::Runner;
 use schedule::Conditions;
 
 pub use lasso::{Cycle, Happened, Lasso};

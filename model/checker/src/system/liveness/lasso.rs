@@ -7,12 +7,21 @@ use foldhash::HashMap;
 use spec::{ServerId, ServerSet};
 
 use super::goal::{Set, each};
-use super::runner::Failure;
-use super::schedule::{Given, Progress, Schedule};
+use super::schedule::{Conditions, Given, Progress, Schedule};
 use super::servers::{Servers, StateId};
 use super::{Liveness, Network, Reason};
 use crate::state::NodeRef;
 use crate::step::{Input, Local};
+
+/// A cycle is looked for during so many deadlines, because timers with different periods come round together only late.
+const DEADLINES: i64 = 5;
+
+/// A schedule that failed.
+#[derive(Clone, Copy)]
+pub(super) struct Failure {
+    pub(super) conditions: Conditions,
+    pub(super) reason: Reason,
+}
 
 /// One step in a schedule's trace.
 pub struct Happened {
@@ -33,11 +42,11 @@ pub struct Lasso {
     pub reason: Reason,
     /// What happens once.
     pub way_in: Vec<Happened>,
-    /// What happens from then on, again and again. `None` if the run ends with its harm, or repeats nothing before its deadline.
+    /// What happens from then on, again and again. `None` if the run ends with its harm, or is only too slow.
     pub cycle: Option<Cycle>,
     /// The servers that were to get their work done.
     pub asked: ServerSet,
-    /// Each server that runs, at the end.
+    /// Each server that runs, when it was last found short of the goal.
     pub servers: Vec<NodeRef>,
 }
 
@@ -48,7 +57,7 @@ pub struct Cycle {
     pub events: Vec<Happened>,
     /// The clock units that a turn takes.
     pub period: i64,
-    /// Whether all servers and timers return to what they were. Otherwise the same kinds of event repeat until the deadline, while
+    /// Whether all servers and timers return to what they were. Otherwise the same kinds of event repeat until long after the deadline, while
     /// numbers of rounds, views or slots grow.
     pub is_exact: bool,
 }
@@ -66,35 +75,35 @@ pub(super) struct Recording {
 }
 
 impl Recording {
-    /// Runs a schedule until it ends, repeats a moment or is past its deadline.
+    /// Runs a schedule until it ends, repeats a moment or is long past its deadline.
     pub(super) fn of(mut schedule: Schedule<'_>, deadline: i64) -> Self {
         schedule.given = Some(Vec::new());
-        let (mut times, mut asked) = (HashMap::default(), 0);
-        let is_harmless = schedule.advance().is_ok();
-        let exact = loop {
-            if !is_harmless {
-                break None;
-            }
+        let (horizon, mut times) = (DEADLINES * deadline, HashMap::default());
+        let (mut asked, mut states, mut exact) = (0, schedule.states(), None);
+        let mut goes_on = schedule.advance().is_ok();
+        while goes_on && schedule.now <= horizon {
             if let Some(earlier) = times.insert(schedule.moment(), schedule.now) {
-                break Some((earlier, schedule.now));
+                exact = Some((earlier, schedule.now));
+                break;
             }
-            match schedule.progress() {
-                Ok(Progress::Settled(_)) => {}
+            goes_on = match schedule.progress() {
+                Ok(Progress::Settled(_)) => true,
                 Ok(Progress::Unmet(servers, _)) => {
-                    asked = servers;
-                    match schedule.advance() {
-                        Ok(false) => break Some((schedule.now, schedule.now)),
-                        Ok(true) if schedule.now <= deadline => {}
-                        Ok(true) | Err(_) => break None,
+                    if schedule.now <= deadline {
+                        (asked, states) = (servers, schedule.states());
                     }
+                    let advanced = schedule.advance();
+                    exact = (advanced == Ok(false)).then_some((schedule.now, schedule.now));
+                    advanced == Ok(true)
                 }
-                Ok(Progress::Done | Progress::NotPromised) | Err(_) => break None,
-            }
-        };
-        let given = schedule.given.take().unwrap_or_default();
-        let growing = || (schedule.now > deadline).then(|| repeated_kinds(&given, deadline)).flatten();
+                Ok(Progress::Done | Progress::NotPromised) | Err(_) => false,
+            };
+        }
+        let mut given = schedule.given.take().unwrap_or_default();
+        let growing = || goes_on.then(|| repeated_kinds(&given, horizon)).flatten();
         let turn = exact.map(|turn| (turn, true)).or_else(|| Some((growing()?, false)));
-        Self { given, turn, asked, states: schedule.states() }
+        given.retain(|given| turn.is_some() || given.time <= deadline);
+        Self { given, turn, asked, states }
     }
 
     pub(super) fn lasso(self, liveness: &Liveness, servers: &Servers, failure: Failure) -> Lasso {
@@ -128,8 +137,8 @@ impl Recording {
 }
 
 /// The first turn of the shortest period with which the kinds of event repeat, throughout the last half of the run at least.
-fn repeated_kinds(given: &[Given], deadline: i64) -> Option<Turn> {
-    let units = usize::try_from(deadline).ok()?;
+fn repeated_kinds(given: &[Given], horizon: i64) -> Option<Turn> {
+    let units = usize::try_from(horizon).ok()?;
     let mut kinds: Vec<_> =
         (0..=units).map(|_| foldhash::quality::FixedState::default().build_hasher()).collect();
     for Given { time, server, input, .. } in given {

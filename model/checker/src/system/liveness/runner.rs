@@ -15,7 +15,7 @@ use spec::{ServerId, Slot};
 
 use super::cache::{Cache, mix};
 use super::goal::Verdict;
-use super::lasso::{Lasso, Recording};
+use super::lasso::{Failure, Lasso, Recording};
 use super::safety::Settled;
 use super::schedule::{Conditions, LOAD_ACTED, Progress, Running, Schedule, Tables, link};
 use super::servers::{Servers, StateId};
@@ -26,13 +26,6 @@ use crate::step::Input;
 
 /// A runner is emptied at this size. Running a schedule again changes no result.
 const BYTES_MAX: usize = 1 << 30;
-
-/// A schedule that failed.
-#[derive(Clone, Copy)]
-pub(super) struct Failure {
-    pub(super) conditions: Conditions,
-    pub(super) reason: Reason,
-}
 
 /// How a schedule ends from some moment on, if it does not fail.
 #[derive(Clone, Copy)]
@@ -204,7 +197,9 @@ impl Runner {
         state: &mut Checked<'_>,
         network: Network,
     ) -> Result<Success, Failure> {
-        let both = match self.outcome(state, Conditions::of(network, true)) {
+        let load = state.liveness.scope.limits.load;
+        let both = match self.outcome(state, Conditions::of(network, load)) {
+            only if !load => only?,
             Ok(loaded) if state.liveness.has_shortcuts && loaded.used & LOAD_ACTED == 0 => loaded,
             loaded => {
                 let (idle, loaded) = (self.outcome(state, Conditions::of(network, false))?, loaded?);
