@@ -5,6 +5,9 @@
 
 The code uses each item as a program would: it imports every path, calls every function, reads every field and implements every
 trait. So it survives additions, and moves behind re-exports, which a comparison of two lists would report.
+
+It also matches every enum without `_`, and takes every struct and variant apart without `..`, wherever a program can. So a new variant
+or field fails to compile, unless its type is `#[non_exhaustive]` or has a private field.
 """
 
 import json
@@ -12,6 +15,7 @@ import re
 import sys
 import textwrap
 from collections import Counter, defaultdict
+from collections.abc import Iterator
 from pathlib import Path
 
 FORMAT_VERSION = 57
@@ -41,11 +45,38 @@ class Crate:
         self.items = {int(key): item for key, item in document["index"].items()}
         self.places = {int(key): (tuple(it["path"]), it["kind"]) for key, it in document["paths"].items()}
         self.root = self.items[document["root"]]
+        for item in self.items.values():
+            self.strip_hidden(item)
         self.defined = {self.places[key]: item for key, item in self.items.items() if key in self.places}
+
+    def strip_hidden(self, item: dict) -> None:
+        """Drops what is `#[doc(hidden)]`. rustdoc would also drop what a hidden module defines and a visible one exports."""
+
+        def is_shown(key: int | None) -> bool:
+            if key is None:
+                return False
+            # A crate's root hides paths that earlier releases had, and they are promised like any other.
+            is_old_path = item is self.root and "use" in self.items[key]["inner"]
+            return is_old_path or {"other": "#[doc(hidden)]"} not in self.items[key]["attrs"]
+
+        it = kind_of(item)[1]
+        if not isinstance(it, dict):
+            return
+        shape = it.get("kind") if isinstance(it.get("kind"), dict) else {}
+        if "tuple" in shape:
+            shape["tuple"] = [key if is_shown(key) else None for key in shape["tuple"]]
+        named = shape.get("plain") or shape.get("struct") or {}
+        for owner, part in [(it, "items"), (it, "impls"), (it, "variants"), (named, "fields")]:
+            if not all(map(is_shown, owner.get(part, []))):
+                owner[part], owner[f"has_stripped_{part}"] = list(filter(is_shown, owner[part])), True
 
 
 def kind_of(item):
     return next(iter(item["inner"].items()))
+
+
+def is_exhaustive(item: dict) -> bool:
+    return "non_exhaustive" not in item["attrs"]
 
 
 class Workspace:
@@ -64,6 +95,8 @@ class Workspace:
         """The item that a `use` names, in whichever of our crates."""
         if key in crate.items:
             return crate, crate.items[key]
+        if key not in crate.places:
+            return None, None
         place = crate.places[key]
         home = self.crates.get(place[0][0])
         return home, home and home.defined.get(place)
@@ -240,24 +273,40 @@ class Writer:
         fields = [self.crate.items[key] for key in keys if key is not None]
         return [(field["name"], self.inferred(field["inner"]["struct_field"])) for field in fields]
 
-    def struct(self, it):
-        shape = it["kind"] if it["kind"] != "unit" else {"tuple": []}
-        for name, of in self.fields(shape["tuple"] if "tuple" in shape else shape["plain"]["fields"]):
-            yield f"let _: {of} = a.{name};"
+    def pattern(self, item: dict, shape: dict | str, binds: bool) -> tuple[str, list[tuple[str, str]], bool]:
+        """What follows the name in the pattern of a struct or variant, its public fields with their types, and whether it is whole."""
+        is_whole = is_exhaustive(item)
+        if isinstance(shape, str):
+            return "" if is_whole else " { .. }", [], is_whole
+        kind, it = next(iter(shape.items()))
+        is_whole &= None not in it if kind == "tuple" else not it["has_stripped_fields"]
+        fields = self.fields(it if kind == "tuple" else it["fields"])
+        bound = [f"v{field}" if kind == "tuple" else field for field, _ in fields]
+        parts = bound if binds else ["_"] * len(fields)
+        if kind == "tuple" and is_whole:
+            text = f"({', '.join(parts)})"
+        else:
+            parts = [part if part == field else f"{field}: {part}" for part, (field, _) in zip(parts, fields)]
+            text = f" {{ {', '.join(parts + ['..'] * (not is_whole))} }}"
+        return text, [(name if binds else field, of) for name, (field, of) in zip(bound, fields)], is_whole
 
-    def enum(self, name, it):
+    def struct(self, name: str, item: dict) -> Iterator[str]:
+        pattern, fields, is_whole = self.pattern(item, item["inner"]["struct"]["kind"], binds=False)
+        if is_whole:
+            # A bare name would pass as a new variable.
+            yield f"let {name}{pattern} = a;" if pattern else f"let _: {self.own} = {name};"
+        for field, of in fields:
+            yield f"let _: {of} = a.{field};"
+
+    def enum(self, name: str, item: dict) -> Iterator[str]:
+        it = item["inner"]["enum"]
         yield "match a {"
         for variant in (self.crate.items[key] for key in it["variants"]):
-            shape = variant["inner"]["variant"]["kind"]
-            if shape == "plain":
-                yield f"    {name}::{variant['name']} => {{}}"
-                continue
-            fields = self.fields(shape["tuple"] if "tuple" in shape else shape["struct"]["fields"])
-            names = [field if "struct" in shape else f"v{field}" for field, _ in fields]
-            pattern = f" {{ {', '.join(names + ['..'])} }}" if "struct" in shape else f"({', '.join(names)})"
-            reads = " ".join(f"let _: {of} = {field};" for field, (_, of) in zip(names, fields))
-            yield f"    {name}::{variant['name']}{pattern} => {{ {reads} }}"
-        yield "    _ => {}"
+            pattern, fields, _ = self.pattern(variant, variant["inner"]["variant"]["kind"], binds=True)
+            reads = "".join(f" let _: {of} = {field};" for field, of in fields)
+            yield f"    {name}::{variant['name']}{pattern} => {{{reads}{' ' * bool(reads)}}}"
+        if it["has_stripped_variants"] or not is_exhaustive(item):
+            yield "    _ => {}"
         yield "}"
 
     def implementations(self, keys, generics):
@@ -325,7 +374,7 @@ class Writer:
             self.lines.append(f"let _ = |a: &{name}| {{ let _: &{self.inferred(it['type'])} = a; }};")
         elif kind in ("struct", "enum"):
             self.own = name + self.applied(it["generics"])
-            uses = list(self.struct(it) if kind == "struct" else self.enum(name, it))
+            uses = list(self.struct(name, item) if kind == "struct" else self.enum(name, item))
             if uses:
                 self.emit((it["generics"],), f"a: {self.own}", "".join(f"\n        {use}" for use in uses).lstrip(" ") + "\n   ")
             self.implementations(it["impls"], it["generics"])
