@@ -3,11 +3,11 @@
 # with three, and no acknowledged write may be lost. That release's Python example runs against the result, and its example that needs
 # the feature `variants` compiles. The release is built from git's history, once; OLD=PROGRAM and NEW=PROGRAM name a `leasehold` to use.
 #
-# ci/releases.sh record [PART...]: records the commit that is checked out as a release, in tests/golden/COMMIT of impl, model and benches.
+# ci/releases.sh record [PART...]: records the commit that is checked out as a release, in tests/golden/COMMIT of impl, impl/compat, model and benches.
 # The parts are `programs`, `commands`, `files` and `keys`. PROGRAMS=DIRECTORY has its `leasehold`, `model` and `benches`, if they are built.
 source "$(dirname "$0")/env.sh"
 
-readonly LAST_RELEASE=06474b6 REDIS_PY_VERSION=8.2.1
+readonly LAST_RELEASE=e29b85a REDIS_PY_VERSION=8.2.1
 directory=$(realpath -m "${CARGO_TARGET_DIR:-target}/releases")
 mkdir -p "$directory"
 
@@ -35,14 +35,17 @@ upgrade() {
 # Uses of every public item, and the examples. Each becomes a module of a test program, which is all that is changed in them.
 record_programs() {
     local json=${CARGO_TARGET_DIR:-target}/doc of_impl=impl/tests/golden/$release/programs of_model=model/tests/golden/$release/programs
+    local of_compat=impl/compat/tests/golden/$release/programs
     mkdir "$of_impl" "$of_model"
+    mkdir -p "$of_compat"
     # Only rustdoc may see RUSTC_BOOTSTRAP: cargo would build everything again for it.
-    printf '#!/bin/sh\nRUSTC_BOOTSTRAP=1 exec rustdoc -Z unstable-options --output-format json "$@"\n' >"$directory/rustdoc"
+    printf '#!/bin/sh\nRUSTC_BOOTSTRAP=1 exec rustdoc -Z unstable-options --output-format json --document-hidden-items "$@"\n' >"$directory/rustdoc"
     chmod +x "$directory/rustdoc"
     rm -rf "$json"
     RUSTDOC=$directory/rustdoc cargo doc --quiet --locked --workspace --no-deps --lib
     record_paths "$json" "$of_impl" spec leasehold_{transport,engine,store,node,testkit} leasehold
-    record_paths "$json" "$of_model" model_checker model
+    record_paths "$json" "$of_model" model_checker model_distributed model
+    record_paths "$json" "$of_compat" cluster
     rm -r "$json"
 
     cp -r impl/examples/. impl/testkit/programs/. "$of_impl"
@@ -83,7 +86,7 @@ record_files() {
     ci/releases/files.py "$(program leasehold)" "$(program model)" {impl,model}"/tests/golden/$release"
 }
 
-# The tests that compare JSON keys, routes and metrics also write them.
+# The tests that compare JSON keys, routes and metrics also write them, and so does the test of a log with reused segments.
 record_keys() {
     need_solver z3
     RECORD_RELEASE=$release cargo test --workspace --locked --test all releases::
@@ -96,7 +99,7 @@ case ${1:-} in
         echo "the released examples compile with the feature variants"
         ;;
     record)
-        git diff --quiet HEAD -- ':(glob)**/src/**' impl/examples || fail "the code differs from the commit's: commit it first"
+        git diff --quiet HEAD -- ':(glob)**/src/**' impl/examples impl/testkit/programs || fail "the code differs from the commit's: commit it first"
         release=$(git rev-parse --short=7 HEAD)
         parts=("${@:2}")
         ((${#parts[@]})) || parts=(programs commands files keys)

@@ -12,11 +12,13 @@ import sys
 from pathlib import Path
 
 # What `--help` does not show.
-HIDDEN_COMMANDS = {"benches": ["node"]}
+HIDDEN_COMMANDS = {"benches": ["node"], "leasehold": ["options-table"]}
 HIDDEN_LINES = {
-    "leasehold": ["node --until-stdin-closes", "kv add key -1"]
+    "leasehold": ["node --until-stdin-closes", "kv add key -1", "demo --fail-overs 1", "bench --memory", "bench --csv"]
+    + [f"bench --key-distribution {distribution}" for distribution in ("uniform", "zipf")]
     + [f"node --log-level {level}" for level in ("off", "error", "warn", "info", "debug", "trace")],
-    "model": ["simulate --batch"],
+    "model": ["simulate --batch", "prove --workers 1", "check --profile", "check --engine own", "check --child 1", "check --lease"]
+    + [f"check --{bound} 1" for bound in ("servers", "slots", "views", "updates", "crashes", "compactions", "lease")],
 }
 # The first of these that a flag accepts is its value: a fraction or a list wherever one may stand.
 SAMPLES = ["127.0.0.1:1,127.0.0.1:2", "127.0.0.1:1", "1,2", "0.5", "1", "3", "100"]
@@ -32,6 +34,12 @@ def help_of(program, words):
 def section(text, title):
     found = re.search(rf"^{title}:\n((?:(?: .*)?\n)*)", text, re.MULTILINE)
     return found[1] if found else ""
+
+
+def options(text: str) -> str:
+    """The options, which may stand under headings of their own."""
+    titles = re.findall(r"^(\S.*):\n {2,6}-", text, re.MULTILINE)
+    return "".join(section(text, re.escape(title)) for title in titles)
 
 
 def values(program, words, description):
@@ -53,7 +61,7 @@ def lines(program, command):
             each = [[*given, value] for value in values(program, given, description)]
             yield from each
             given = each[0]
-    for short, long, takes_value, description in ENTRY.findall(section(text, "Options")):
+    for short, long, takes_value, description in ENTRY.findall(options(text)):
         for flag in filter(None, (short, long)):
             if takes_value:
                 yield from ([*command, flag, value] for value in values(program, [*command, flag], description))

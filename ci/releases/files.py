@@ -19,8 +19,8 @@ from cluster import FOUNDERS, Cluster, wait_for
 # The store's clock counts only while servers run, so such a key lives whenever the files are opened.
 LONG_TTL_S = 1_000_000
 BLOCK_BYTES = 4096
-# Between them their runs have elections, updates, leases, a crash, a snapshot and a change of members.
-VARIANTS = ["thesis-quorum-half", "thesis-grant-forgotten", "snapshot-without-epoch"]
+# Between them their runs have elections, updates, leases, a crash, a snapshot, a change of members, limits and a promise in parts.
+VARIANTS = ["thesis-quorum-half", "thesis-grant-forgotten", "snapshot-without-epoch", "middle-part-first", "lagging-server-elected"]
 SCOPE = """\
 like = "evicted"
 quorums = [2, 2]
@@ -28,10 +28,21 @@ slots = 1
 views = 2
 updates = 2
 """
+SCOPE_WITH_LIMITS = """\
+servers = 3
+quorums = [2, 2]
+slots = 2
+views = 2
+updates = 3
+lease = true
+limits = { window = 1, window_values = 1, list_values = 1, slots_ahead_max = 1, waiting_max = 1, backoff = true }
+"""
+QUOTA_BYTES = 123_456_789
 
 
 def fill(cluster, groups):
     store = redis.Redis(port=cluster.redis_ports[0], host="127.0.0.1")
+    wait_for("the quota is set", lambda: cluster.attempt("quota", "--config", "client.toml", "--set", QUOTA_BYTES).returncode == 0)
     for number in range(10, 30):
         store.set(f"key {number}", f"value {number}")
     store.set(b"\xff\x00", b"\xfe\x01")
@@ -75,6 +86,7 @@ def write_cluster(program, groups, to):
         fill(cluster, groups)
         export = cluster.ask("kv", "export")
         (to / "export.jsonl").write_text(export)
+        cluster.ask("kv", "export", "--to", to / "backup.jsonl")
         keys = filter(None, (json.loads(line).get("key") for line in export.splitlines()))
         revisions = {key: json.loads(cluster.ask("kv", "get", "--json", key))["revision"] for key in keys}
         (to / "revisions.json").write_text(json.dumps(revisions) + "\n")
@@ -103,6 +115,8 @@ def write_counterexamples(program, to):
         save(variant, "--variant", variant)
     (to / "scope.toml").write_text(SCOPE)
     save("scope", "--scope", "scope.toml", "--variant", VARIANTS[0])
+    (to / "limits.toml").write_text(SCOPE_WITH_LIMITS)
+    save("limits", "--scope", "limits.toml", "--variant", VARIANTS[0])
 
 
 if __name__ == "__main__":

@@ -11,6 +11,7 @@ mod page;
 mod programs;
 mod recorded;
 mod reports;
+mod reused_log;
 mod settings;
 
 #[test]

@@ -16,6 +16,11 @@ mod reports;
 #[path = "golden/06474b6/programs/mod.rs"]
 mod of_06474b6;
 
+#[allow(warnings, clippy::all, clippy::pedantic)]
+#[rustfmt::skip]
+#[path = "golden/e29b85a/programs/mod.rs"]
+mod of_e29b85a;
+
 use std::path::{Path, PathBuf};
 use std::process::Command;
 

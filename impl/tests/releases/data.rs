@@ -8,7 +8,7 @@ use std::path::Path;
 use leasehold::kv::Store;
 use leasehold::state_machine::StateMachine;
 use leasehold::storage::snapshot;
-use leasehold::storage::wal::Identity;
+use leasehold::storage::wal::{Identity, noted_lineage};
 use leasehold::testbed::free_addresses;
 use serde_json::{Value, json};
 use spec::Slot;
@@ -22,6 +22,8 @@ const MEMBERS: [u8; 3] = [0, 1, 3];
 /// What the keys that expire were given. The store's clock stands still between the recording and a test.
 const TTL_MS: u64 = 1_000_000_000;
 const HOUR_MS: u64 = 3_600_000;
+/// What the stores were given that have a quota.
+const QUOTA_BYTES: u64 = 123_456_789;
 
 /// Asserts that an export has every pair that was written, and none of those that were deleted or have expired.
 fn assert_whole(export: &str, source: &str) {
@@ -71,6 +73,9 @@ fn assert_cluster_continues(recorded: &Path, groups: &[u16]) {
     for group in members["groups"].as_array().unwrap() {
         assert_eq!(column(&group["members"], "server"), json!(MEMBERS));
         assert_eq!(column(&group["members"], "votes"), json!([true, true, true]));
+    }
+    if recorded::since("e29b85a", "").any(|release| recorded.starts_with(release)) {
+        assert_eq!(report(&mut cluster.client("quota --json"), 0)["quota_bytes"], QUOTA_BYTES);
     }
     // Clients may have kept revisions, as conditions or as fencing tokens.
     let revisions = recorded::read(&cluster.path("revisions.json"));
@@ -122,7 +127,7 @@ pub(super) fn restore_snapshots(
 }
 
 #[test]
-fn released_snapshots_of_store_formats_1_2_and_3_are_restored() {
+fn released_snapshots_of_store_formats_1_to_4_are_restored() {
     let mut formats = BTreeSet::new();
     for (name, founded) in [("one-group", 1), ("three-groups", 3)] {
         for (path, server) in
@@ -138,7 +143,7 @@ fn released_snapshots_of_store_formats_1_2_and_3_are_restored() {
             assert!(!pairs.contains_key("expired") && !pairs.contains_key("deleted"), "{pairs:?}");
         }
     }
-    assert!(formats.is_superset(&[1, 2, 3].into()), "{formats:?}");
+    assert!(formats.is_superset(&[1, 2, 3, 4].into()), "{formats:?}");
 }
 
 #[test]
@@ -148,6 +153,30 @@ fn a_released_export_is_imported() {
         let _server = cluster.start_alone("");
         stdout_of(cluster.client("kv import").arg(&path));
         assert_whole(&stdout_of(&mut cluster.client("kv export")), "the import");
+    }
+}
+
+#[test]
+fn a_released_backup_is_imported_with_higher_revisions_and_refused_once_it_is_altered() {
+    for path in recorded::since("e29b85a", "three-groups/backup.jsonl") {
+        let (cluster, backup) = (Installation::empty(), recorded::read(&path));
+        let _server = cluster.start_alone("");
+        cluster.write("altered", &backup.replace("value 10", "value 01"));
+        assert!(!cluster.client("kv import altered").output().unwrap().status.success());
+        stdout_of(cluster.client("kv import").arg(&path));
+        assert_whole(&stdout_of(&mut cluster.client("kv export")), "the import");
+        let bound = json_lines(&backup)[0]["revision"].as_u64().unwrap();
+        assert!(report(&mut cluster.client("kv get --json first"), 0)["revision"].as_u64() > Some(bound));
+    }
+}
+
+#[test]
+fn a_released_lineage_is_read() {
+    for path in recorded::since("e29b85a", "one-group") {
+        for data in MEMBERS.map(|server| path.join(server.to_string())) {
+            let written = u64::from_str_radix(&recorded::read(&data.join("lineage"))[..16], 16).unwrap();
+            assert_eq!(noted_lineage(&data), Some(written), "{}", data.display());
+        }
     }
 }
 

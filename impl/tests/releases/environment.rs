@@ -1,10 +1,10 @@
 //! The environment variables of the releases. Each is given a value that cannot be used, so that the error shows that it was read.
-//! `RUST_LOG` has no such value; `supervisors.rs` shows that it is read.
+//! `RUST_LOG` has no such value; `supervisors.rs` shows that it is read, and `kit.rs` the same of `LEASEHOLD_SEED`.
 
 use super::installation::Installation;
 use super::recorded;
 
-const CLIENTS: [&str; 5] = ["kv get k", "status", "transfer", "members list", "groups list"];
+const CLIENTS: [&str; 6] = ["kv get k", "status", "transfer", "members list", "groups list", "quota"];
 
 fn assert_read(installation: &Installation, line: &str, variables: &[(&str, &str)]) {
     let output = installation.command(line).envs(variables.iter().copied()).output().unwrap();
@@ -17,10 +17,19 @@ fn every_released_environment_variable_is_read() {
     let here = Installation::of(&recorded::directory("06474b6").join("one-group"));
     let servers = "servers = [\"127.0.0.1:1\", \"127.0.0.1:2\", \"127.0.0.1:3\", \"127.0.0.1:4\"]\n";
     here.write("client.toml", &(servers.to_owned() + &recorded::read(&here.path("shared.toml"))));
-    for line in CLIENTS {
-        assert_read(&here, line, &[("LEASEHOLD_SERVERS", "unusable")]);
-        assert_read(&here, line, &[("LEASEHOLD_CONFIG", "unusable")]);
-        assert_read(&here, line, &[("LEASEHOLD_CONFIG", "client.toml"), ("LEASEHOLD_KEY", "unusable")]);
+    for prefix in ["LEASEHOLD", "CLUSTER"] {
+        let [servers, config, key] = ["SERVERS", "CONFIG", "KEY"].map(|name| format!("{prefix}_{name}"));
+        for line in CLIENTS {
+            assert_read(&here, line, &[(&servers, "unusable")]);
+            assert_read(&here, line, &[(&config, "unusable")]);
+            assert_read(&here, line, &[(&config, "client.toml"), (&key, "unusable")]);
+        }
+        assert_read(&here, "bench", &[(&servers, "unusable")]);
     }
-    assert_read(&here, "bench", &[("LEASEHOLD_SERVERS", "unusable")]);
+    here.write("unusable", "a file, and no directory");
+    let output = here.command("bench --servers 1").env("LEASEHOLD_BENCH_DATA", "unusable").output().unwrap();
+    assert!(
+        !output.status.success() && String::from_utf8_lossy(&output.stderr).contains("unusable"),
+        "{output:?}"
+    );
 }

@@ -80,7 +80,7 @@ fn every_released_route_and_metric_is_served() {
         answer(page, "GET /kv/colour", "").0 == 404
     });
 
-    // Some keys and series are there only once the peers have been heard and measured.
+    // Some keys and series are there only once the peers have been heard and measured, and the store has its quota.
     wait_until("the status has every part", || {
         let status = get_json(page, "/status.json");
         facts.note_json("/status.json", &status);
@@ -89,7 +89,8 @@ fn every_released_route_and_metric_is_served() {
         };
         let metrics = get(page, "/metrics");
         note_metrics(&mut facts, &metrics);
-        !status["work"].is_null() && status["peers"].as_array().unwrap().iter().any(is_measured)
+        let has_quota = metrics.contains("leasehold_store_quota_bytes{");
+        has_quota && !status["work"].is_null() && status["peers"].as_array().unwrap().iter().any(is_measured)
     });
     facts.note_json("/history.json", &get_json(page, "/history.json"));
     let mut stream = answer(page, "GET /events", "").2.lines().map(Result::unwrap);

@@ -11,6 +11,11 @@ use crate::support::stdout_of;
 #[path = "../golden/06474b6/programs/mod.rs"]
 mod of_06474b6;
 
+#[allow(warnings, clippy::all, clippy::pedantic)]
+#[rustfmt::skip]
+#[path = "../golden/e29b85a/programs/mod.rs"]
+mod of_e29b85a;
+
 /// Runs an example as the test `test` in a process of its own, to read what it prints.
 fn assert_prints(test: &str, example: fn() -> Result<(), Box<dyn std::error::Error>>, expected: &str) {
     const IS_EXAMPLE: &str = "RUN_RELEASED_EXAMPLE";
@@ -30,4 +35,14 @@ fn the_counter_of_06474b6_counts() {
 #[test]
 fn the_lock_of_06474b6_fences() {
     assert_prints("the_lock_of_06474b6_fences", of_06474b6::lock::main, "she learns that she lost the lock");
+}
+
+#[test]
+fn the_counter_of_e29b85a_counts() {
+    assert_prints("the_counter_of_e29b85a_counts", of_e29b85a::counter::main, "a read says 42");
+}
+
+#[test]
+fn the_lock_of_e29b85a_fences() {
+    assert_prints("the_lock_of_e29b85a_fences", of_e29b85a::lock::main, "she learns that she lost the lock");
 }

@@ -4,7 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 /// The releases that `ci/releases.sh record` has recorded, oldest first.
-const RELEASES: &[&str] = &["06474b6"];
+const RELEASES: &[&str] = &["06474b6", "e29b85a"];
 
 pub(crate) fn directory(release: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/golden").join(release)
@@ -12,7 +12,13 @@ pub(crate) fn directory(release: &str) -> PathBuf {
 
 /// A file or directory as each release has left it.
 pub(crate) fn each(name: &str) -> impl Iterator<Item = PathBuf> {
-    RELEASES.iter().map(move |release| directory(release).join(name))
+    since(RELEASES[0], name)
+}
+
+/// The same, for what the releases before `first` did not write.
+pub(crate) fn since(first: &str, name: &str) -> impl Iterator<Item = PathBuf> {
+    let first = RELEASES.iter().position(|release| *release == first).expect("it is a release");
+    RELEASES[first..].iter().map(move |release| directory(release).join(name))
 }
 
 pub(crate) fn read(path: &Path) -> String {

@@ -66,6 +66,13 @@ fn the_reports_of_kv_keep_their_keys() {
         let printed = stdout_of(&mut here.client(&format!("kv {}", line.replace("--count 10", "--count 9"))));
         json_lines(&printed).iter().for_each(|object| facts.note_json(&format!("kv {line}"), object));
     }
+    stdout_of(&mut here.client("kv export --to backup"));
+    let backup = json_lines(&recorded::read(&here.path("backup")));
+    backup.iter().for_each(|object| facts.note_json("kv export --to", object));
+    for line in ["quota --json --set 100000000", "quota --json"] {
+        facts
+            .note_json(line, &await_report(&mut here.client(line), |quota| quota["quota_bytes"].is_number()));
+    }
     let line = "watch --from 1 --count 1000 --moments 10";
     let watch = here.client(&format!("kv {line}")).stdout(Stdio::piped()).stderr(Stdio::null()).spawn();
     let mut watch = Running(watch.unwrap());
@@ -93,6 +100,8 @@ fn the_reports_about_a_cluster_keep_their_keys() {
     retry("transfer --json --to 1", |_| true);
     retry("transfer --json --to 2 --group 0", |_| true);
     retry("members --json --dry-run remove 0", |_| true);
+    retry("groups --json --dry-run add", |_| true);
+    retry("groups --json --dry-run remove 1", |_| true);
     for line in ["members list", "groups list", "groups add", "groups remove 2", "groups spread"] {
         facts.note_json(line, &report(&mut here.client(&format!("{line} --json")), 0));
     }

@@ -1,6 +1,7 @@
 //! The settings of a configuration file keep their names, forms and meanings.
 
 use std::net::SocketAddr;
+use std::path::Path;
 
 use leasehold::config::NodeConfig;
 use leasehold_transport::Role;
@@ -9,7 +10,19 @@ use super::recorded;
 
 #[test]
 fn every_setting_of_06474b6_takes_effect() {
-    let directory = recorded::directory("06474b6");
+    assert_settings_of_06474b6(&recorded::directory("06474b6"));
+}
+
+#[test]
+fn every_setting_of_e29b85a_takes_effect() {
+    let directory = recorded::directory("e29b85a");
+    assert_settings_of_06474b6(&directory);
+    let config = NodeConfig::load(&directory.join("settings.toml")).unwrap();
+    let addresses = ["127.0.0.1:6379", "b.example:6379", "[::1]:6381", "127.0.0.1:6382"];
+    assert_eq!(config.redis_servers, addresses.map(|address| address.parse().unwrap()));
+}
+
+fn assert_settings_of_06474b6(directory: &Path) {
     let config = NodeConfig::load(&directory.join("settings.toml")).unwrap();
     let port = |port| Some(SocketAddr::from(([127, 0, 0, 1], port)));
     let file = |name| directory.join(name);

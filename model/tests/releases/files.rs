@@ -29,6 +29,11 @@ fn released_counterexamples_still_break_their_properties() {
     ] {
         recorded::each(file).for_each(|path| assert_replayed(&here, &path, property));
     }
+    for file in ["middle-part-first.json", "lagging-server-elected.json", "limits.json"] {
+        for path in recorded::since("e29b85a", file) {
+            assert_replayed(&here, &path, read(&path)["property"].as_str().expect("it names a property"));
+        }
+    }
 }
 
 #[test]
@@ -41,7 +46,7 @@ fn counterexamples_of_the_first_release_still_break_their_properties() {
 #[test]
 fn a_released_scope_file_has_the_bounds_that_it_had() {
     let here = scratch("scope");
-    for path in recorded::each("scope.toml") {
+    for path in recorded::each("scope.toml").chain(recorded::since("e29b85a", "limits.toml")) {
         report(
             command(&here, "check --json --variant thesis-quorum-half --save now.json --scope").arg(&path),
             10,

@@ -43,6 +43,9 @@ fn the_reports_keep_their_keys() {
     for (source, line, code) in [
         ("check", "check evicted --json", 0),
         ("check, violated", &format!("check evicted {broken}"), 10),
+        ("check --engine plain", "check evicted --engine plain --json", 0),
+        ("check --engine stateright", "check evicted --engine stateright --json", 0),
+        ("check --processes", "check evicted --processes 2 --json", 0),
         ("replay", "replay saved.json --json", 10),
         ("simulate", "simulate --scope evicted --seed 1 --walks 20 --json", 0),
         ("simulate, violated", &format!("simulate --scope evicted --seed 1 --walks 5000 {broken}"), 10),
