@@ -39,6 +39,8 @@ mod client;
 #[cfg(test)]
 mod clock_tests;
 mod duel;
+#[cfg(test)]
+mod election_tests;
 mod fault;
 mod hardware;
 mod inject;
