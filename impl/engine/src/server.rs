@@ -429,26 +429,9 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
         let next = |group: &mut Group<S>| Some((group.id, group.next_install(policy)?));
         let install = self.groups.hosted_mut().find_map(next);
         if let Some((id, snapshot)) = install {
-            let applied = self.groups.get(id).map(|group| group.replica.applied());
-            let is_fetched = applied.is_some_and(|applied| applied < snapshot.slot);
             self.input(id, Input::Install(snapshot));
-            if is_fetched {
-                self.hasten_recovery(id);
-            }
         }
         Ok(())
-    }
-
-    /// Has a recovering server ask for the slots after a fetched snapshot now. By the end of its back-off, a busy source would have
-    /// trimmed them too, and offer the next snapshot, for ever.
-    fn hasten_recovery(&mut self, id: u16) {
-        let Some(group) = self.groups.get_mut(id).filter(|it| it.replica.recovering().is_some()) else {
-            return;
-        };
-        let until = group.timers.arm(Timer::Retry, group.now, Span::ZERO, Span::ZERO, self.io.rng());
-        if let Some(recorder) = self.io.recorder() {
-            recorder.put_off(id, Timer::Retry, until);
-        }
     }
 
     fn end_snapshot_writes(&mut self) -> Result<(), Stopped> {
