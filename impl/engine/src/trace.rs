@@ -16,6 +16,7 @@ pub mod judge;
 mod recorder;
 #[doc(hidden)]
 pub mod replay;
+mod rules;
 mod series;
 #[doc(hidden)]
 pub mod shorten;
@@ -80,7 +81,7 @@ pub enum Entry<'a> {
     Appended { group: u16, record: Cow<'a, Record<Payload>> },
     /// The number of durable records.
     Synced { records: u64 },
-    /// The server moved a timer on its own: it postponed it, or brought a retry forward. Neither affects safety.
+    /// The server postponed a timer on its own, or in format 7 brought a retry forward. Neither affects safety.
     PutOff { group: u16, timer: Timer, until: LocalTime },
     /// The server has left a group for good.
     Left { group: u16 },

@@ -180,13 +180,31 @@ fn a_released_lineage_is_read() {
     }
 }
 
+fn assert_same_verdict(trace: &Path) {
+    let now = report(&mut Installation::of(trace).command("verify --json ."), 0);
+    let then: Value = serde_json::from_str(&recorded::read(&trace.join("verdict.json"))).unwrap();
+    for key in ["verified", "servers", "starts", "inputs", "slots", "leases", "nanos"] {
+        assert_eq!(now[key], then[key], "{}: {key}", trace.display());
+    }
+}
+
 #[test]
 fn a_released_trace_is_replayed_to_its_end() {
-    for path in recorded::each("trace") {
-        let now = report(&mut Installation::of(&path).command("verify --json ."), 0);
-        let then: Value = serde_json::from_str(&recorded::read(&path.join("verdict.json"))).unwrap();
-        for key in ["verified", "servers", "starts", "inputs", "slots", "leases", "nanos"] {
-            assert_eq!(now[key], then[key], "{key}");
+    recorded::each("trace").for_each(|path| assert_same_verdict(&path));
+}
+
+/// Each is a file that a simulated server of e29b85a wrote, in which that rule gave an answer that it no longer gives.
+#[test]
+fn a_released_trace_is_replayed_under_the_rules_of_its_release_and_fails_under_later_ones() {
+    for rule in ["asks_after_snapshot", "asks_unknown_voter", "view_to_exceed"] {
+        let path = recorded::directory("e29b85a").join("traces-of-old-rules").join(rule);
+        assert_same_verdict(&path);
+        let relabelled = Installation::of(&path);
+        for file in fs::read_dir(relabelled.path("")).unwrap().map(|entry| entry.unwrap().path()) {
+            if let Some(frames) = fs::read(&file).unwrap().strip_prefix(b"LEASTRC\x07") {
+                fs::write(&file, [b"LEASTRC\x08", frames].concat()).unwrap();
+            }
         }
+        assert_eq!(report(&mut relabelled.command("verify --json ."), 10)["verified"], false, "{rule}");
     }
 }

@@ -13,9 +13,9 @@ use thiserror::Error;
 use super::{Origin, shorten};
 
 /// The format's version. Version and magic number are read before anything else.
-const FORMAT: u8 = 7;
-/// The format before, which has the same bytes, and [other handlers](super::format_6).
-const FORMAT_6: u8 = 6;
+pub(super) const FORMAT: u8 = 8;
+/// The oldest format that is read. All since have the same bytes, and [other handlers](super::rules).
+const FORMAT_OLDEST: u8 = 6;
 const MAGIC: [u8; 7] = *b"LEASTRC";
 /// Length and checksum of a frame.
 pub const FRAME_HEADER_BYTES: usize = 8;
@@ -151,7 +151,7 @@ pub enum Unreadable {
     NoTrace,
     /// The file has a different format version.
     #[error(
-        "it is in format {0}, and this program reads formats {FORMAT_6} and {FORMAT}: use the version that wrote it"
+        "it is in format {0}, and this program reads formats {FORMAT_OLDEST} to {FORMAT}: use the version that wrote it"
     )]
     Format(u8),
     /// The file was written by another release, whose handlers may behave differently.
@@ -197,14 +197,14 @@ impl<'a> Frames<'a> {
             return Ok(Self { file, at: file.len() }); // The file had only just been created.
         }
         match file.strip_prefix(&MAGIC) {
-            Some([FORMAT | FORMAT_6, ..]) => Ok(Self { file, at: MAGIC.len() + 1 }),
+            Some([FORMAT_OLDEST..=FORMAT, ..]) => Ok(Self { file, at: MAGIC.len() + 1 }),
             Some([format, ..]) => Err(Unreadable::Format(*format)),
             _ => Err(Unreadable::NoTrace),
         }
     }
 
-    pub(super) fn is_format_6(&self) -> bool {
-        self.file.get(MAGIC.len()) == Some(&FORMAT_6)
+    pub(super) fn format(&self) -> u8 {
+        self.file.get(MAGIC.len()).copied().unwrap_or(FORMAT)
     }
 
     /// The entries of the next frame; none at the end, or where a crash cut a write short.

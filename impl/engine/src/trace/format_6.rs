@@ -2,10 +2,10 @@
 
 use spec::{Input, Message, Slot};
 
-use crate::handlers::Replica;
+use super::rules::Replica;
 use crate::payload::Payload;
 
-/// The input on which today's handlers do what those of format 6 did on `input`.
+/// The input on which the handlers of format 7 do what those of format 6 did on `input`.
 pub(super) fn equivalent(replica: &Replica, input: Input<Payload>) -> Input<Payload> {
     let Input::Receive { from, incarnation, message: Message::PreVoteRequest { view, committed } } = input
     else {
@@ -29,7 +29,7 @@ mod tests {
     use spec::{Command, Config, Durable, Effect, Effects, LocalTime, ServerId, Span, Timer, View};
 
     use super::*;
-    use crate::handlers::Rules;
+    use crate::trace::rules::RulesOf;
 
     const OTHER: ServerId = ServerId(1);
 
@@ -46,7 +46,7 @@ mod tests {
         let config = Config { window: 1, ..Config::new(ServerId(0), 3, Span(1000)) };
         let (now, effects) = (LocalTime(0), &mut Effects::new());
         let replica =
-            &mut Replica::start(config, Rules::default(), Durable::default(), now, effects).unwrap();
+            &mut Replica::start(config, RulesOf { format: 6 }, Durable::default(), now, effects).unwrap();
         sends(replica, Message::Commit { first: Slot(1), commands: vec![Command::NoOp; 3] });
         replica.step(Input::Timeout(Timer::Election), now, effects);
         let (view, committed) = (View::new(1, OTHER), Slot::NONE);

@@ -13,11 +13,12 @@ use spec::{
 };
 
 use super::deeds::{Deed, Deeds};
+use super::files::FORMAT;
 use super::format_6;
 use super::judge::{Clocks, Fault, Judge, Lease};
+use super::rules::{Replica, RulesOf};
 use super::series::Series;
 use super::{Entry, Start, State, Time};
-use crate::handlers::{Replica, Rules};
 use crate::payload::Payload;
 use crate::storage::checkpoint::checkpoint;
 
@@ -68,7 +69,7 @@ pub struct ServerRun {
     before: Disk,
     effects: Effects<Payload>,
     pub(super) clocks: Clocks,
-    pub(super) is_format_6: bool,
+    pub(super) rules: RulesOf,
 }
 
 #[derive(Debug)]
@@ -115,7 +116,7 @@ impl ServerRun {
             before,
             effects: Effects::new(),
             clocks: Clocks::default(),
-            is_format_6: false,
+            rules: RulesOf { format: FORMAT },
         }
     }
 
@@ -199,7 +200,7 @@ impl ServerRun {
         if let Some(before) = self.before.remove(&id) {
             covers(&durable, &before)?;
         }
-        let replica = Replica::start(config, Rules::default(), durable, now, &mut self.effects);
+        let replica = Replica::start(config, self.rules, durable, now, &mut self.effects);
         let Ok(replica) = replica else {
             return fault("a safe configuration", "the server's was unsafe");
         };
@@ -224,14 +225,15 @@ impl ServerRun {
 
     fn adopt(&mut self, state: State<'_>, judge: &mut Judge) -> Result<(), Fault> {
         let State { group: id, replica, timers, logged } = state;
+        let replica = self.rules.adopt(&replica);
         if let Some(group) = self.groups.get(&id) {
-            if group.replica == *replica {
+            if group.replica == replica {
                 return Ok(());
             }
             let ours = format!("the state to which the inputs lead: {}", words(&group.replica));
-            return fault(ours, format!("the server has another: {}", words(&*replica)));
+            return fault(ours, format!("the server has another: {}", words(&replica)));
         }
-        let mut group = Group::new(replica.into_owned(), LocalTime(i64::MIN), logged);
+        let mut group = Group::new(replica, LocalTime(i64::MIN), logged);
         group.timers.extend(timers);
         self.groups.insert(id, group);
         self.look_at(id, LocalTime(i64::MIN), judge)
@@ -282,7 +284,7 @@ impl ServerRun {
             judge.released(id, *view, self.clocks.wall(now));
         }
         group.now = now;
-        let input = if self.is_format_6 { format_6::equivalent(&group.replica, input) } else { input };
+        let input = if self.rules.format == 6 { format_6::equivalent(&group.replica, input) } else { input };
         group.replica.step(input, now, &mut self.effects);
         self.list(id);
         self.look_at(id, now, judge)

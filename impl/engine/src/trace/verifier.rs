@@ -5,9 +5,10 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use spec::ServerId;
 
-use super::files::Frames;
+use super::files::{FORMAT, Frames};
 use super::judge::{Fault, Judge};
 use super::replay::{Disk, ServerRun, words};
+use super::rules::RulesOf;
 use super::{Entry, Origin, Unreadable, Violation};
 
 /// Verifies trace files. Each server's files must be read in name order.
@@ -62,7 +63,7 @@ impl Verifier {
         let mut frames = Frames::new(file)?;
         let Some(mut body) = frames.next_body()? else { return Ok(()) };
         let Some((origin, number)) = frames.entry::<(Origin, u64)>(&mut body)? else { return Ok(()) };
-        if origin.version != env!("CARGO_PKG_VERSION") && !frames.is_format_6() {
+        if origin.version != env!("CARGO_PKG_VERSION") && frames.format() == FORMAT {
             return Err(Unreadable::Version(origin.version));
         }
         let expected = *self.cluster.get_or_insert(origin.cluster);
@@ -91,7 +92,7 @@ impl Verifier {
         };
         let server = servers.entry(id).or_insert(server);
         server.next = number + 1;
-        server.replay.is_format_6 = frames.is_format_6();
+        server.replay.rules = RulesOf { format: frames.format() };
         let mut inputs = 0;
         loop {
             while !server.has_failed
