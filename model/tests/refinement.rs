@@ -35,7 +35,9 @@ fn along_walks_the_file_allows_every_step_and_its_state_is_what_the_servers_show
             }
         }
     }
-    let never: Vec<_> = refinement::actions().filter(|name| !taken.contains(name)).collect();
+    // The first machine has no way back from a lost disk.
+    let actions = refinement::file().actions.iter().map(|action| action.name.as_str());
+    let never: Vec<_> = actions.filter(|name| *name != "lose" && !taken.contains(name)).collect();
     assert!(never.is_empty(), "the walks never take {never:?}");
 }
 

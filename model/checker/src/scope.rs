@@ -589,7 +589,7 @@ impl Scope {
 }
 
 impl Scope {
-    /// Whether disks and clocks meet the assumptions of the machine that the handlers refine.
+    /// Whether no disk fails and no clock leaves the drift bound. Refinement is checked either way.
     pub fn is_refined(&self) -> bool {
         !self.disks_fail() && self.out_of_bound.is_none()
     }

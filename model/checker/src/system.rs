@@ -32,7 +32,7 @@ use crate::system::liveness::{Amiss, Happened, Lasso, Liveness, RecoveryTimes};
 use crate::system::memory::Memory;
 use crate::system::observer::{Judged, Observer};
 use crate::system::probes::{Reached, Witness};
-use crate::system::properties::{PROPERTIES, Property, RECOVERABILITY, REFINEMENT, Seen};
+use crate::system::properties::{PROPERTIES, Property, RECOVERABILITY, Seen};
 use crate::system::refinement::{Guard, Machine, Refused, Whole};
 use crate::system::tick::Tick;
 use crate::variants::rules::{self, Branch};
@@ -176,7 +176,9 @@ impl System {
             let (local, outcomes) = self.stepper.step(node, input);
             let judged = Judged::new(&self.machine, &node, input, local);
             if !judged.outside {
-                self.coverage.add(branch_coverage::taken(&node, input, &judged).chain(outcomes));
+                let faults = self.machine.faults_taken(&node, input, &judged).map(|name| ("machine", name));
+                self.coverage
+                    .add(branch_coverage::taken(&node, input, &judged).chain(outcomes).chain(faults));
             }
             judged
         })
@@ -278,14 +280,9 @@ impl System {
         (0..PROPERTIES.len()).filter(|&at| self.judges(PROPERTIES[at].name)).map(|at| 1 << at).sum()
     }
 
-    /// Whether a property is checked. Recoverability must be enabled by the scope, and refinement needs disks and clocks that
-    /// meet the machine's assumptions; otherwise they would hold vacuously.
+    /// Whether a property is checked. Recoverability must be enabled by the scope; otherwise it would hold vacuously.
     fn judges(&self, property: &str) -> bool {
-        let asked = match property {
-            RECOVERABILITY => self.liveness.is_some(),
-            REFINEMENT => self.scope.is_refined(),
-            _ => true,
-        };
+        let asked = property != RECOVERABILITY || self.liveness.is_some();
         asked && self.only.is_none_or(|only| only == property)
     }
 

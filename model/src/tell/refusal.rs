@@ -10,14 +10,9 @@ pub fn mistake(refused: Refused) -> Option<&'static str> {
                 |(actions, name, _): &&(&[&str], &str, &str)| *name == guard && actions.contains(&action);
             GUARDS.iter().find(is_it).map(|(_, _, mistake)| *mistake)
         }
-        Refused::Set("vote", "left") => Some("votes in a view without also promising it"),
-        Refused::Set("promise", "report") => {
-            Some("sends a Promise that does not match the votes and chosen values that it holds")
+        Refused::Set(action, state) => {
+            SETS.iter().find(|it| (it.0, it.1) == (action, state)).map(|(_, _, mistake)| *mistake)
         }
-        Refused::Set("establish", "horizon") => {
-            Some("becomes leader and overlooks a slot that its promises reported")
-        }
-        Refused::Set(..) => None,
         Refused::Outside(Outside::Disk) => Some("loses or overwrites something that was durable on its disk"),
         Refused::Outside(Outside::Unwritten) => {
             Some("sends a message before the records that back it are durable")
@@ -41,10 +36,42 @@ pub fn explained(server: &str, refused: Refused) -> String {
 
 /// The functions of `spec` that should have prevented the step, as the machine's file names them.
 fn enforced_by(Guard(action, guard): Guard) -> String {
-    let actions = refinement::file().actions.iter().filter(|it| it.name == action);
+    let files = [refinement::file(), refinement::recovery_file()];
+    let actions = files.into_iter().filter_map(|file| file.action(action));
     let guard = actions.flat_map(|it| &it.guards).find(|it| it.name == guard);
     guard.map_or_else(String::new, |guard| format!(", enforced by {}", guard.doc))
 }
+
+/// An action, a part of the machine's state, and what a server does that changes it otherwise than the machine.
+const SETS: &[(&str, &str, &str)] = &[
+    ("attempt", "attempted", "prepares or leads a view that it has not just attempted"),
+    ("promise", "report", "sends a Promise that does not match the votes and chosen values that it holds"),
+    ("establish", "report", "counts or keeps a promise otherwise than its parts have reported"),
+    ("establish", "horizon", "leads and overlooks a slot that its promises reported"),
+    ("propose", "proposed", "forgets a proposal whose slot is not committed"),
+    ("vote", "left", "votes in a view without also promising it"),
+    ("vote", "voted", "sends an Accept without having voted in that view"),
+    ("vote", "disk", "takes its disk to hold something other than its records add up to"),
+    ("choose", "chosen", "notes a proposal as chosen without the votes of a phase-2 quorum"),
+    ("learn", "learnt", "takes a value for chosen that it has not learnt"),
+    ("change", "members", "takes other servers for the members than its epoch has"),
+    ("request", "requested", "notes a lease request otherwise than it has sent it"),
+    ("request", "owed", "lets a read wait for a round that was requested before the read arrived"),
+    ("grant", "granted", "notes a round as granted that it has not granted in that view"),
+    ("confirm", "granted", "notes a round as confirmed without the grants of a phase-2 quorum"),
+    ("doubt", "doubts", "doubts other clocks than it was told to"),
+    ("doubt", "void", "keeps a lease or a round although it has begun or ceased to doubt a clock"),
+    ("wipe", "quit", "recovers and may stand again for a view that it led with its lost disk"),
+    ("note", "noted", "takes its new incarnation for noted by a server that has not said so"),
+    ("note", "pledge", "notes a new incarnation and keeps a promise of the old one"),
+    ("note", "accept", "notes a new incarnation and keeps an unused vote of the old one"),
+    ("tell", "heard", "sends a Told that does not match the votes and chosen values that it holds"),
+    ("tell", "shut", "sends a Told with a lower promise or grant term than it holds"),
+    ("tell", "told", "takes slots for reported to its recovery that were not"),
+    ("finish", "voted", "drops a vote that was reported to its recovery"),
+    ("finish", "left", "drops a view or a grant term that was reported to its recovery"),
+    ("finish", "calm", "shortens its wait for the grants of its lost disk"),
+];
 
 /// The actions that have a guard, its name, and what a server does that violates it.
 const GUARDS: &[(&[&str], &str, &str)] = &[
@@ -52,6 +79,27 @@ const GUARDS: &[(&[&str], &str, &str)] = &[
     (&["promise"], "whole", "promises a view of new members before it knows every slot up to the change"),
     (&["promise"], "not-left", "promises a view below one that it has already promised"),
     (&["promise"], "no-lease", "promises a view while its lease grant to another server still runs"),
+    (&["promise"], "repaired", "promises a view before it knows the slots for which its disk has lost votes"),
+    (&["promise"], "calm", "takes part again while a grant of its lost disk may still run"),
+    (&["promise", "vote", "grant", "regrant"], "named", "answers for a disk that it has lost"),
+    (
+        &["attempt", "promise", "vote", "grant"],
+        "active",
+        "takes part before it has recovered what its lost disk held",
+    ),
+    (&["tell"], "active", "reports to a recovery although its own disk lacks votes"),
+    (
+        &["tell"],
+        "noted",
+        "asks for or sends a recovery's report before every other voter has noted the new incarnation",
+    ),
+    (&["finish"], "recovering", "ends a recovery without having lost its disk"),
+    (&["finish"], "told", "ends its recovery before every other voter has reported"),
+    (
+        &["finish"],
+        "long",
+        "ends its recovery and does not wait out a lease that its lost disk may have granted",
+    ),
     (&["establish"], "members", "becomes leader without knowing the members of its view"),
     (&["establish"], "quorum", "counts promises that are no phase-1 quorum for its view"),
     (&["propose"], "established", "proposes in a view for which it is not the elected leader"),
@@ -59,6 +107,7 @@ const GUARDS: &[(&[&str], &str, &str)] = &[
     (&["propose"], "unmarked", "proposes for a slot that it has already committed"),
     (&["propose"], "members", "proposes without knowing the members of its view"),
     (&["propose"], "quorum", "proposes without promises from a phase-1 quorum"),
+    (&["propose"], "open", "proposes for a slot that its promises have settled"),
     (&["propose"], "value", "proposes a value other than the highest-view vote that its promises reported"),
     (&["vote"], "whole", "votes in a view of new members before it knows every slot up to the change"),
     (&["vote"], "not-left", "votes in a view below one that it has promised"),
@@ -109,6 +158,8 @@ const GUARDS: &[(&[&str], &str, &str)] = &[
     ),
     (&["hold"], "members", "takes a lease without knowing the members of its view"),
     (&["hold"], "quorum", "counts grants that are no phase-2 quorum for one round"),
+    (&["hold"], "trusted", "takes a lease that rests on a clock that it doubts"),
+    (&["slip"], "doubted", "has a clock that leaves the drift bound while a lease may rest on it"),
     (&["forget"], "quit", "ends a grant early while the leader is still in that view"),
     (&["forget"], "remembered", "ends its grant because of a Release of another view"),
     (&["restart"], "joined", "restarts with a grant for a view that it has not promised"),
@@ -116,6 +167,7 @@ const GUARDS: &[(&[&str], &str, &str)] = &[
     (&["restart"], "long", "restarts and does not wait out a lease that it may have granted"),
     (&["serve"], "held", "serves reads under a lease that no quorum granted"),
     (&["serve"], "leads", "serves reads under the lease of a view that it has left"),
+    (&["serve"], "undoubted", "serves reads under a lease from before it began or ceased to doubt a clock"),
     (&["serve"], "in-time", "relies on its lease for longer than one lease term after the request"),
     (
         &["serve", "confirm"],

@@ -128,7 +128,6 @@ pub fn can_fail(property: &str, scope: &Scope) -> bool {
         "old views under a lease" => leases && values && scope.views > 1,
         "reads" => updates && (leases || scope.reads > 0),
         "stable leader" => leases,
-        REFINEMENT => scope.is_refined(),
         RECOVERABILITY => scope.recovery,
         _ => true,
     }

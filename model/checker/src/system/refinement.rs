@@ -7,6 +7,8 @@
 //! - `judge` and [`global`] collect facts about the machine's state: the first from one server's actions, state and messages,
 //!   once per local transition; the second from the other servers, at each transition with an action that needs them.
 //! - `evidence` evaluates the file's guards over those facts, once per distinct case.
+//! - `bookkeeping` and `promises` check each of the handlers' own records that those facts are taken from.
+//! - `fault` maps failing disks and clocks to actions, and `recovery` checks a lost disk against `spec/proof/recover.machine`.
 //! - [`guards`] names the guards and the other failures: an action that changes the state differently than in the machine,
 //!   and a violated assumption about disks or clocks.
 //! - [`exercise`] makes each guard reject something, so that none can be lost unnoticed.
@@ -14,21 +16,22 @@
 //!   run. With these, a test (`model/tests/refinement.rs`) checks that steps allowed by the collected facts are allowed by
 //!   the full state, that the file's `set`s produce the state that the servers show, and that steps rejected here are
 //!   rejected there by the same guard.
-//!
-//! Refinement is not checked when a clock exceeds the bound (`out-of-bound`) or disks fail (a scope's `wipes` and `damages`).
-//! The machine for disk failures is `spec/proof/recover.machine`, and the handlers are not checked against it.
 
 pub mod abstraction;
 pub mod act;
+mod bookkeeping;
 mod counting;
 mod evidence;
 pub mod exercise;
+mod fault;
 pub mod global;
 pub mod guards;
 pub mod history;
 pub mod interpret;
 mod judge;
 mod memberships;
+mod promises;
+mod recovery;
 
 use std::sync::OnceLock;
 
@@ -41,6 +44,7 @@ use crate::step::{Input, Local};
 use abstraction::Step;
 use act::{Act, Taken, When};
 use evidence::Guards;
+use fault::Fault;
 use global::Surroundings;
 pub use global::Whole;
 pub use guards::{Guard, Outside, Refused};
@@ -52,19 +56,27 @@ use judge::Judge;
 /// If the file is malformed, which the tests would catch.
 pub fn file() -> &'static machine::ast::Machine {
     static FILE: OnceLock<machine::ast::Machine> = OnceLock::new();
-    FILE.get_or_init(|| {
-        let machines = machine::machines().expect("the files are well-formed");
-        machines.into_iter().find(|machine| machine.name == "leasehold").expect("it is one")
-    })
+    FILE.get_or_init(|| named("leasehold"))
 }
 
-/// The action and guard for lost disks. They are proved but not checked here, since refinement is off when disks fail.
-const LOST_DISKS: (&str, &str) = ("lose", "named");
+/// The proved machine for lost disks, parsed from its file.
+///
+/// # Panics
+/// If the file is malformed, which the tests would catch.
+pub fn recovery_file() -> &'static machine::ast::Machine {
+    static FILE: OnceLock<machine::ast::Machine> = OnceLock::new();
+    FILE.get_or_init(|| named("recover"))
+}
 
-/// The actions that the handlers can take.
+fn named(name: &str) -> machine::ast::Machine {
+    let machines = machine::machines().expect("the files are well-formed");
+    machines.into_iter().find(|machine| machine.name == name).expect("it is one")
+}
+
+/// The actions that the handlers can take: those of the first machine, then those that the machine for lost disks adds.
 pub fn actions() -> impl Iterator<Item = &'static str> {
-    let all = file().actions.iter().map(|action| action.name.as_str());
-    all.filter(|name| *name != LOST_DISKS.0)
+    let added = recovery_file().actions.iter().filter(|action| file().action(&action.name).is_none());
+    file().actions.iter().chain(added).map(|action| action.name.as_str())
 }
 
 /// Whether the machine allows something, and if not, why.
@@ -75,8 +87,10 @@ pub struct Machine {
     clocks: Option<Clocks>,
     sessions: u64,
     flush: bool,
-    /// Whether checking is on. It is off with failing disks or out-of-bound clocks.
-    judges: bool,
+    highest_slot: u64,
+    disks_fail: bool,
+    /// Whose clock may leave the drift bound.
+    faulty_clock: Option<ServerId>,
     guards: Guards,
     /// Whether the members can change.
     changes: bool,
@@ -98,7 +112,9 @@ impl Machine {
             clocks: scope.lease,
             sessions: scope.sessions(),
             flush: scope.flush,
-            judges: scope.is_refined(),
+            highest_slot: scope.highest_slot(),
+            disks_fail: scope.disks_fail(),
+            faulty_clock: scope.out_of_bound.map(|clock| clock.server),
             guards: Guards::new(scope),
             changes: scope.changes().next().is_some(),
         }
@@ -122,15 +138,41 @@ impl Machine {
 
     /// Maps a step at one server to actions of the machine, and checks them against that server's knowledge.
     pub fn local(&self, was: &Node, input: Input, local: &Local) -> Meaning {
-        if !self.judges {
-            return Meaning { acts: Vec::new(), asks: Vec::new(), refused: None };
-        }
         let step = self.step(was, input, local);
         let acts = step.acts();
-        let refused = Judge::new(self, &step, &acts).judge().err();
+        let refused = self.judge(&step, &acts).err();
         let taken = acts.iter().filter(|(when, _)| *when != When::Counted).map(|(_, act)| act);
         let asks = taken.filter(|act| global::asks(was, act, self.changes)).cloned().collect();
         Meaning { acts, asks, refused }
+    }
+
+    /// Guards come first: a step that breaks one often leaves a wrong record too, and the guard says more.
+    fn judge(&self, step: &Step<'_>, acts: &[Taken]) -> Verdict {
+        let (faults, mut judge) = (self.faults(step), Judge::new(self, step, acts));
+        if self.disks_fail {
+            self.recovery_guards(step, &faults, acts)?;
+        }
+        judge.slips(&faults)?;
+        judge.judge()?;
+        judge.bookkeeping()?;
+        recovery::effects(step)
+    }
+
+    /// The names of the actions for failing disks and clocks that a step takes. [`Meaning`] has the others.
+    pub(crate) fn faults_taken(
+        &self,
+        was: &Node,
+        input: Input,
+        local: &Local,
+    ) -> impl Iterator<Item = &'static str> + use<> {
+        self.faults(&self.step(was, input, local)).into_iter().map(Fault::name)
+    }
+
+    /// Whether a server's own clock is the faulty one, and it therefore doubts all others.
+    fn doubts_own_clock(&self, node: &Node) -> bool {
+        let (me, doubted) = (node.replica.config().me, node.replica.doubted());
+        self.faulty_clock == Some(me)
+            && self.guards.memberships.servers().all(|id| id == me || doubted.contains(id))
     }
 
     /// Why the machine rejects a step given the other servers' state, if it does.

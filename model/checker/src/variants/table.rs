@@ -43,25 +43,20 @@ const OUT_OF_BOUND: Description = Description {
     source: "thesis 4.3.4, which takes the bound for granted",
     scope: "out-of-bound",
     falls: Some("lease exclusivity"),
-    refused: "(the machine knows of no clocks beyond the bound)",
     reductions: Reductions { symmetric: false, ..Reductions::ON },
     ..BASE
 };
 
-/// Disk loss rules out reductions. Refinement is not checked, as the machine does not model disk loss.
+/// Disk loss rules out reductions.
 const DISK_LOST: Description = Description {
     source: "this protocol's own recovery, as the machine `recover` has it",
     reductions: Reductions { drop_dead: false, symmetric: false, ..Reductions::ON },
-    refused: "(the machine knows of no lost disks)",
     ..BASE
 };
 
-/// Disk loss rules out reductions and the refinement check.
-const MEMBER_LOST: Description = Description {
-    reductions: Reductions { drop_dead: false, symmetric: false, ..Reductions::ON },
-    refused: "(the machine is not asked where disks are lost)",
-    ..BASE
-};
+/// Like `DISK_LOST`, for variants about the disks that a membership names.
+const MEMBER_LOST: Description =
+    Description { reductions: Reductions { drop_dead: false, symmetric: false, ..Reductions::ON }, ..BASE };
 
 table![
     // Variants of the two phases: what is promised, proposed, voted for, counted and learnt.
@@ -328,7 +323,7 @@ table![
         rule: "counts_promise_lacking",
         scope: "short-messages",
         falls: Some("agreement"),
-        refused: "propose.value",
+        refused: "establish sets report",
         ..BASE
     },
     PromiseInOnePiece {
@@ -759,18 +754,21 @@ table![
         name: "doubted-grants-count",
         deviation: "a lease rests on grants of a clock that is known to be beyond the bound",
         rule: "grants_to_rely_on",
+        refused: "hold.trusted",
         ..OUT_OF_BOUND
     },
     LeaseOutlastsDoubt {
         name: "lease-outlasts-doubt",
         deviation: "a leader that comes to doubt a clock keeps the lease that it holds",
         rule: "doubt_ends_lease",
+        refused: "serve.undoubted",
         ..OUT_OF_BOUND
     },
     RoundsOutlastDoubt {
         name: "rounds-outlast-doubt",
         deviation: "what a clock granted while it was in doubt counts when it no longer is",
         rule: "doubt_ends_rounds",
+        refused: "doubt sets void",
         ..OUT_OF_BOUND
     },
     // Variants of reads and answers.
@@ -830,6 +828,7 @@ table![
         rule: "takes_part",
         scope: "lost-disk-duel",
         falls: Some("agreement"),
+        refused: "promise.active",
         ..DISK_LOST
     },
     VotesWhileDamaged {
@@ -839,6 +838,7 @@ table![
         rule: "has_repaired",
         scope: "damaged",
         falls: Some("agreement"),
+        refused: "promise.repaired",
         ..DISK_LOST
     },
     OldIncarnationHeard {
@@ -847,6 +847,7 @@ table![
         rule: "counts_incarnation",
         scope: "lost-disk",
         falls: Some("learnt is chosen"),
+        refused: "choose.quorum",
         ..DISK_LOST
     },
     OldVotesKept {
@@ -855,6 +856,7 @@ table![
         rule: "forgets_old_incarnation",
         scope: "lost-disk",
         falls: Some("learnt is chosen"),
+        refused: "note sets accept",
         ..DISK_LOST
     },
     RecoversFromQuorum {
@@ -863,6 +865,7 @@ table![
         rule: "recovery_round_ends",
         scope: "lost-disk-duel",
         falls: Some("agreement"),
+        refused: "finish.told",
         ..DISK_LOST
     },
     ReportedVotesDropped {
@@ -871,6 +874,7 @@ table![
         rule: "keeps_reported_vote",
         scope: "lost-disk-duel",
         falls: Some("agreement"),
+        refused: "finish sets voted",
         ..DISK_LOST
     },
     RecoversWithoutWait {
@@ -879,6 +883,7 @@ table![
         rule: "recovery_wait_ends",
         scope: "lost-grant",
         falls: Some("lease exclusivity"),
+        refused: "finish.long",
         ..DISK_LOST
     },
     // Variants of how the members of a running group change.
@@ -929,6 +934,7 @@ table![
         rule: "is_named",
         scope: "lost-disk-duel",
         falls: Some("agreement"),
+        refused: "finish.told",
         ..MEMBER_LOST
     },
     RecoveredForEver {
@@ -938,6 +944,7 @@ table![
         rule: "has_recovered",
         scope: "lost-disk-alone",
         falls: Some("agreement"),
+        refused: "attempt.active",
         ..MEMBER_LOST
     },
     SnapshotWithoutEpoch {
@@ -1092,7 +1099,7 @@ table![
         rule: "boundary: the slots that a Promise is about",
         scope: "three-parts",
         falls: Some("agreement"),
-        refused: "propose.value",
+        refused: "establish sets report",
         ..BASE
     },
     ReadsShareConfirmation {

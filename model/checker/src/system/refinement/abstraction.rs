@@ -10,8 +10,8 @@
 //! - *serve* is taken in each state in which a read under the lease could be served: the model needs no read for that.
 
 use spec::{
-    Command, Delivery, Durable, Effect, Leading, Message, ReadId, Record, Role, ServerId, ServerSet, Slot,
-    Span, View,
+    Command, Delivery, Durable, Effect, Leading, Message, ReadId, Record, Report, Role, ServerId, ServerSet,
+    Slot, Span, View,
 };
 
 use super::act::{Act, Taken, When};
@@ -86,15 +86,56 @@ impl Step<'_> {
         })
     }
 
+    /// The records that the server asked to persist.
+    pub(super) fn records(&self) -> impl Iterator<Item = &Record<Value>> {
+        self.local.effects.iter().filter_map(|effect| match effect {
+            Effect::Persist(record) => Some(record),
+            _ => None,
+        })
+    }
+
     /// Whether the server asked to persist a matching record.
     pub fn asks_for(&self, is_it: impl Fn(&Record<Value>) -> bool) -> bool {
-        self.local.effects.iter().any(|effect| matches!(effect, Effect::Persist(record) if is_it(record)))
+        self.records().any(is_it)
+    }
+
+    /// Whether the server starts again from what its disk holds, if anything.
+    pub(super) fn restarts(&self) -> bool {
+        matches!(self.input, Input::Crash(_) | Input::Wipe | Input::Damage(_))
+    }
+
+    /// The server as its handlers found it. After a restart nothing earlier than the step's result is left of it.
+    pub(super) fn before(&self) -> &Node {
+        if self.restarts() { self.is } else { self.was }
+    }
+
+    /// Whether it notes a new incarnation of that server.
+    pub(super) fn notes(&self, other: ServerId) -> bool {
+        self.asks_for(|record| matches!(record, Record::Noted { server, .. } if *server == other))
+    }
+
+    /// Whether it begins or ceases to doubt a clock.
+    pub(super) fn changes_doubts(&self) -> bool {
+        self.was.replica.doubted() != self.is.replica.doubted()
+    }
+
+    /// The messages that it received from `from`, without the promises and votes of an incarnation that it knows to be over.
+    pub(super) fn received(&self, from: ServerId) -> impl Iterator<Item = &Message<Value>> {
+        let noted = self.was.replica.durable().incarnation_of(self.me(), from);
+        let arrived = match &self.input {
+            Input::Deliver(envelope) if envelope.from == from => {
+                let binds = matches!(envelope.message, Message::Promise { .. } | Message::Accept { .. });
+                (!binds || envelope.incarnation >= noted).then_some(&envelope.message)
+            }
+            _ => None,
+        };
+        let own = self.sent().filter(move |(to, _)| *to == from && from == self.me());
+        arrived.into_iter().chain(own.map(|(_, message)| message))
     }
 
     /// Whether it received a matching message from `from`, over the network or from itself in this step. None is ever forged.
     pub fn heard(&self, from: ServerId, is_it: impl Fn(&Message<Value>) -> bool) -> bool {
-        self.arrived().is_some_and(|(sender, message)| sender == from && is_it(message))
-            || (from == self.me() && self.sent().any(|(to, message)| to == from && is_it(message)))
+        self.received(from).any(is_it)
     }
 
     /// `before`, plus the senders of matching messages received in this step.
@@ -129,12 +170,13 @@ impl Scan<'_> {
         let Step { was, is, input, .. } = *self.step;
         self.leaves();
         match input {
-            Input::Tick(_) => self.now(Act::Tick),
+            Input::Tick(1..) => self.now(Act::Tick),
             Input::Flush => self.written(&was.unwritten),
             Input::Crash(kept) => {
                 self.written(&was.unwritten[..usize::from(kept).min(was.unwritten.len())]);
                 self.restarts();
             }
+            Input::Damage(_) => self.restarts(),
             _ => {}
         }
         // A view that starts in this step counts only the server's own messages, as they arrive.
@@ -185,7 +227,7 @@ impl Scan<'_> {
     /// Adds a Leave for the view that the server no longer acts in.
     fn leaves(&mut self) {
         let (was, is) = (view_of(self.step.was), view_of(self.step.is));
-        let restarts = matches!(self.step.input, Input::Crash(_));
+        let restarts = self.step.restarts();
         if let Some(view) = was.filter(|_| was != is || restarts) {
             self.now(Act::Leave { view });
         }
@@ -253,7 +295,7 @@ impl Scan<'_> {
 
     /// Adds a Forget for a release that matches the active grant, or ends it without matching.
     pub(super) fn releases(&mut self, view: View) {
-        let crash = matches!(self.step.input, Input::Crash(_));
+        let crash = self.step.restarts();
         let is = self.step.is.replica.grant();
         let was = if crash { is } else { self.step.was.replica.grant() };
         let Some(was) = was.filter(|grant| crash || grant.until > NOW) else { return };
@@ -270,8 +312,8 @@ impl Scan<'_> {
         let told =
             |(_, act): &Taken| matches!(act, Act::Grant { .. } | Act::Forget { .. } | Act::Restart { .. });
         // The judge refuses a Grant that may leave before its term is durable, so a grant lost in a crash before then was never given.
-        let unsaid =
-            matches!(self.step.input, Input::Crash(_)) && self.step.is.durable.grant_term == Span::ZERO;
+        // One that is lost with the disk is the business of the recovery.
+        let unsaid = self.step.restarts() && self.step.is.durable.grant_term == Span::ZERO;
         if !kept && !unsaid && !matches!(self.step.input, Input::Tick(_)) && !self.acts.iter().any(told) {
             self.now(Act::Forget { view: was.view });
         }
@@ -301,7 +343,12 @@ impl Scan<'_> {
             }
             Record::Promise(view) => self.durably(Act::Promise { view: *view }),
             Record::Vote { view, slot, command } => {
-                self.durably(Act::Vote { slot: *slot, view: *view, value: command.into() });
+                // A vote that a recovery takes over was cast by another server.
+                let is_it =
+                    |told: &Report<Value>| (told.view, told.slot, &told.command) == (*view, *slot, command);
+                if self.step.was.replica.recovering().is_none() || !self.step.told().iter().any(is_it) {
+                    self.durably(Act::Vote { slot: *slot, view: *view, value: command.into() });
+                }
             }
             Record::Learnt { slot, command } => {
                 self.chooses(*slot);
@@ -325,7 +372,7 @@ impl Scan<'_> {
                 }
                 self.advance();
             }
-            // Refinement is not checked in scopes with lost disks.
+            // The term is checked with each Grant, and the others are faults.
             Record::GrantTerm(_)
             | Record::Noted { .. }
             | Record::Recovering(_)
@@ -400,6 +447,13 @@ impl Scan<'_> {
                     self.now(Act::Propose { slot: *slot, view: *view, value: command.into() });
                 }
             }
+            // On a later disk the vote may be one that a recovery took over, and is cast only now.
+            Message::Accept { view, slot } if step.is.durable.incarnation > 0 => {
+                if let Some(held) = step.was.replica.history().entry(*slot).filter(|held| held.view == *view)
+                {
+                    self.durably(Act::Vote { slot: *slot, view: *view, value: Choice::from(&held.command) });
+                }
+            }
             Message::Renew { view, round, .. } => self.now(Act::Request { view: *view, round: *round }),
             Message::Grant { view, round, .. } => self.grants(message, (*view, *round)),
             _ => {}
@@ -424,7 +478,9 @@ impl Scan<'_> {
     fn marks(&mut self) {
         let is = self.step.is;
         let said = self.step.sent().filter_map(|(_, message)| match message {
-            Message::Committed { view, up_to } => Some((*view, *up_to)),
+            Message::Committed { view, up_to }
+            | Message::Propose { view, committed: up_to, .. }
+            | Message::Renew { view, committed: up_to, .. } => Some((*view, *up_to)),
             _ => None,
         });
         let leads = view_of(is).filter(|&view| leading(is, view).is_some());

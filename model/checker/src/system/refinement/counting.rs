@@ -30,6 +30,7 @@ impl Scan<'_> {
     pub(super) fn counts(&mut self) {
         if let Some(view) = view_of(self.step.is) {
             self.counts_promises(view);
+            self.proposes_unsent(view);
             self.counts_votes(view, |_| true);
             self.counts_grants(view);
         }
@@ -50,6 +51,20 @@ impl Scan<'_> {
                 self.now(Act::Establish { view, quorum: self.step.heard_of(before, is_promise) });
             }
             Role::Leading(_) | Role::Follower => {}
+        }
+    }
+
+    /// Adds a Propose for each new proposal. One that waits for the window would pass as a repetition when it is sent.
+    fn proposes_unsent(&mut self, view: View) {
+        let Some(is) = leading(self.step.is, view) else { return };
+        let was = leading(self.step.was, view);
+        for (&slot, proposal) in &is.proposals {
+            if was
+                .and_then(|was| was.proposals.get(&slot))
+                .is_none_or(|known| known.command != proposal.command)
+            {
+                self.now(Act::Propose { slot, view, value: Choice::from(&proposal.command) });
+            }
         }
     }
 
@@ -111,11 +126,19 @@ impl Scan<'_> {
             }
         }
         let (confirmed, until) = was.map_or((0, None), |was| (was.lease.confirmed, was.lease.until));
+        let confirms = is.lease.confirmed > confirmed;
+        // A sole voter gives its lease up for a doubt, and has another in the same step.
+        let until = until.filter(|_| !(confirms && self.step.changes_doubts()));
         let moved = is.lease.until.filter(|_| is.lease.until > until);
-        if is.lease.confirmed > confirmed
+        // Grants of doubted clocks confirm a round without making a lease, so the round that makes one may be an earlier one.
+        let doubts = !self.step.is.replica.doubted().is_empty();
+        if (confirms && !doubts)
             || (moved.is_some() && !matches!(self.step.input, Input::Tick(_) | Input::Crash(_)))
         {
-            let round = is.lease.confirmed;
+            let round = match self.step.arrived() {
+                Some((_, Message::Grant { round, .. })) if doubts && !confirms => *round,
+                _ => is.lease.confirmed,
+            };
             let is_grant = |message: &Message<Value>| matches!(message, Message::Grant { view: of, round: at, .. } if (*of, *at) == (view, round));
             let before = known(round).map_or(ServerSet::EMPTY, |known| known.grants);
             let quorum = self.step.heard_of(before, is_grant);

@@ -13,7 +13,7 @@ use super::act::Act;
 use super::guards::{Guard, Refused};
 use super::interpret::{Value, World};
 use super::memberships::{FOUNDERS, Memberships, mask, membership_of};
-use super::{Verdict, file};
+use super::{Verdict, file, recovery_file};
 use crate::machine::ast;
 use crate::scope::Scope;
 use crate::state::{Choice, Node};
@@ -23,6 +23,7 @@ const OTHERS: &[(Guard, bool)] = &[
     (Guard("propose", "fresh"), true),
     (Guard("propose", "members"), false),
     (Guard("propose", "quorum"), false),
+    (Guard("propose", "open"), false),
     (Guard("propose", "value"), false),
     (Guard("choose", "current"), false),
     (Guard("learn", "decided"), false),
@@ -45,6 +46,8 @@ pub(super) enum Asked {
     WithOthers,
     /// A single guard.
     Only(Guard),
+    /// The guards with these names.
+    These(&'static [&'static str]),
 }
 
 impl Asked {
@@ -54,6 +57,7 @@ impl Asked {
             Self::Alone => others.is_none_or(|(_, partly)| *partly),
             Self::WithOthers => others.is_some(),
             Self::Only(one) => one == guard,
+            Self::These(names) => names.contains(&guard.1),
         }
     }
 }
@@ -103,6 +107,8 @@ struct Fact {
 /// An action and the facts relevant to it.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub(super) struct Case {
+    /// Whether the action is of the machine for lost disks.
+    recovery: bool,
     action: &'static str,
     asked: Asked,
     /// The action's arguments, except quorums.
@@ -115,7 +121,16 @@ pub(super) struct Case {
 impl Case {
     pub(super) fn new<const N: usize>(action: &'static str, asked: Asked, elements: [u64; N]) -> Self {
         let arguments = elements.map(Value::Element).to_vec();
-        Self { action, asked, arguments, counted: None, facts: Vec::new() }
+        Self { recovery: false, action, asked, arguments, counted: None, facts: Vec::new() }
+    }
+
+    /// Like `new`, for an action of the machine for lost disks.
+    pub(super) fn recovery<const N: usize>(action: &'static str, asked: Asked, elements: [u64; N]) -> Self {
+        Self { recovery: true, ..Self::new(action, asked, elements) }
+    }
+
+    fn file(&self) -> &'static ast::Machine {
+        if self.recovery { recovery_file() } else { file() }
     }
 
     /// A case for an action with these arguments, quorums omitted.
@@ -208,7 +223,7 @@ impl Guards {
 
     /// Allows the action if the guards hold for some quorum. Otherwise reports the furthest guard that any quorum reached.
     fn evaluate(&self, case: &Case) -> Verdict {
-        let action = file().action(case.action).expect("the file has the action");
+        let action = case.file().action(case.action).expect("the file has the action");
         let named = |at: usize| Guard(&action.name, &action.guards[at].name);
         let asked = |at: &usize| case.asked.asks(named(*at)) && self.off != Some(named(*at));
         let mut refused = None;
@@ -231,7 +246,7 @@ impl Guards {
         if let Some(counted) = case.counted {
             return vec![mask(counted)];
         }
-        let phase = |name| action.parameters.iter().any(|one| is_of(one.sort, name));
+        let phase = |name| action.parameters.iter().any(|one| is_of(case, one.sort, name));
         match (phase("phase1"), phase("phase2")) {
             (true, _) => self.quorums[0].clone(),
             (_, true) => self.quorums[1].clone(),
@@ -240,18 +255,19 @@ impl Guards {
     }
 }
 
-fn is_of(sort: ast::Sort, name: &str) -> bool {
-    matches!(sort, ast::Sort::Declared(sort) if file().sorts[sort].name == name)
+fn is_of(case: &Case, sort: ast::Sort, name: &str) -> bool {
+    matches!(sort, ast::Sort::Declared(sort) if case.file().sorts[sort].name == name)
 }
 
 /// The arguments of an action in the order of the file.
 fn arguments(action: &ast::Action, case: &Case, quorum: u64) -> Vec<Value> {
     let mut given = case.arguments.iter().copied();
     let parameters = action.parameters.iter();
-    let argument = |one: &ast::Variable| match is_of(one.sort, "phase1") || is_of(one.sort, "phase2") {
-        true => Value::Element(quorum),
-        false => given.next().expect("the case has every argument"),
-    };
+    let argument =
+        |one: &ast::Variable| match is_of(case, one.sort, "phase1") || is_of(case, one.sort, "phase2") {
+            true => Value::Element(quorum),
+            false => given.next().expect("the case has every argument"),
+        };
     parameters.map(argument).collect()
 }
 
@@ -263,11 +279,11 @@ struct Known<'a> {
 
 impl World for Known<'_> {
     fn machine(&self) -> &ast::Machine {
-        file()
+        self.case.file()
     }
 
     fn says(&self, symbol: usize, arguments: &[Value]) -> Value {
-        let symbol = &file().symbols[symbol];
+        let symbol = &self.machine().symbols[symbol];
         let mut of = [0; 5];
         for (place, argument) in of.iter_mut().zip(arguments) {
             *place = argument.element();
@@ -293,12 +309,12 @@ impl World for Known<'_> {
 
     /// All servers; for other sorts only the elements in the case's facts, since nothing holds of the rest.
     fn elements(&self, sort: usize) -> Vec<u64> {
-        if file().sorts[sort].name == "server" {
+        if self.machine().sorts[sort].name == "server" {
             return self.guards.memberships.servers().map(server).collect();
         }
         let mut all = Vec::new();
         for fact in &self.case.facts {
-            let symbol = file().symbols.iter().find(|symbol| symbol.name == fact.piece);
+            let symbol = self.machine().symbols.iter().find(|symbol| symbol.name == fact.piece);
             let sorts = &symbol.unwrap_or_else(|| panic!("the machine has no '{}'", fact.piece)).arguments;
             let of = sorts.iter().zip(fact.of).filter(|(of, _)| **of == ast::Sort::Declared(sort));
             all.extend(of.map(|(_, element)| element));

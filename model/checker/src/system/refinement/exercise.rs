@@ -7,7 +7,9 @@ use std::sync::OnceLock;
 use spec::{ServerId, ServerSet, Slot, Span, View};
 
 use super::Judge;
+use super::abstraction::{Step, view_of};
 use super::act::{Act, Taken, When};
+use super::fault::Fault;
 use super::global::Whole;
 use super::guards::{Guard, Refused};
 use crate::scope::{self, Reductions, SHORT_CLOCKS, Scope};
@@ -16,7 +18,7 @@ use crate::step::Input;
 use crate::system::{Action, System};
 use crate::variants::Variant;
 
-/// The scopes to walk. They cover leases, restarts, delayed writes, unequal quorums, snapshots and reads.
+/// The scopes to walk. They cover leases, restarts, delayed writes, unequal quorums, snapshots, reads, damage and doubt.
 pub const WALKED: &[&str] = &[
     "lease",
     "reads",
@@ -35,7 +37,13 @@ pub const WALKED: &[&str] = &[
     "joined",
     "members",
     "members-lease",
+    "damaged",
+    "damaged-lease",
+    "out-of-bound",
 ];
+
+/// The scopes to walk in which a disk is lost.
+const WALKED_LOST: &[&str] = &["lost-two-leaders", "lost-grant"];
 
 /// A random walk driven by SplitMix64, with infrequent ticks. Returns each state with the action taken from it.
 pub fn walk(system: &System, seed: u64, steps: usize) -> Vec<(State, Option<Action>)> {
@@ -94,8 +102,8 @@ pub fn idle_without(off: Option<Guard>) -> Vec<Guard> {
     const REDUCTIONS: Reductions = Reductions { drop_dead: false, ..Reductions::ON };
     let mut idle: BTreeSet<_> = Guard::all().collect();
     for seed in 0..WALKS {
-        for scope in WALKED.iter().filter_map(|name| scope::named(name)).chain([&LEASED_SLOTS, &TWO_CHANGES])
-        {
+        let named = WALKED.iter().chain(WALKED_LOST).filter_map(|name| scope::named(name));
+        for scope in named.chain([&LEASED_SLOTS, &TWO_CHANGES]) {
             let system = System::without_guard(scope, Variant::Correct, REDUCTIONS, off);
             let mut forged = forgeries(&system);
             for (state, action) in walk(&system, seed, STEPS) {
@@ -126,15 +134,28 @@ fn forge(system: &System, before: &State, action: Action, forged: &[Vec<Taken>],
     let messages = system.in_flight(before);
     let in_flight = || messages.clone();
     let whole = Whole { before, after: &after, ghost: &after.ghost, was, in_flight: &in_flight };
+    let mut note = |verdict| {
+        if let Err(Refused::Guard(guard)) = verdict {
+            idle.remove(&guard);
+        }
+    };
+    for fault in [Fault::Slip { until: NOW }, Fault::Tell { to: server }, Fault::Finish { until: NOW }] {
+        note(Judge::new(machine, &step, &[]).slips(&[fault]));
+        note(machine.recovery_guards(&step, &[fault], &[]));
+    }
+    // Backwards, a change of doubts is one that keeps the lease.
+    if let (Input::Doubt(_), Some(view), Some(slot)) = (input, view_of(was), was.readable) {
+        let backwards = Step { was: &local.node, is: was, ..step };
+        note(Judge::new(machine, &backwards, &[(When::Now, Act::Serve { view, round: 1, slot })]).judge());
+    }
     for acts in forged {
         let alone = Judge::new(machine, &step, acts).judge();
+        if system.scope.wipes > 0 {
+            note(machine.recovery_guards(&step, &[], acts));
+        }
         let with_others =
             acts.iter().map(|(_, act)| machine.global(&whole, std::slice::from_ref(act)).map_or(Ok(()), Err));
-        for verdict in with_others.chain([alone]) {
-            if let Err(Refused::Guard(guard)) = verdict {
-                idle.remove(&guard);
-            }
-        }
+        with_others.chain([alone]).for_each(&mut note);
     }
 }
 
@@ -173,6 +194,7 @@ fn of_view(view: View) -> impl Iterator<Item = Act> {
         ]
     });
     [
+        Act::Attempt { view },
         Act::Promise { view },
         Act::Establish { view, quorum: ServerSet::EMPTY },
         Act::Forget { view },

@@ -161,7 +161,9 @@ impl Machine {
 
     /// Facts for a proposal: the servers that left lower views by the end of the step, their prior votes, and rival proposals.
     fn promises(&self, around: &Surroundings<'_>, (slot, of, what): (Slot, View, Choice)) -> Case {
-        let mut case = Case::new("propose", Asked::WithOthers, [slot.0, view(of), value(what)]);
+        // A disk that fails no longer shows what its server promised: the leader's own count is judged instead.
+        let asked = if self.disks_fail { Asked::These(&["fresh"]) } else { Asked::WithOthers };
+        let mut case = Case::new("propose", asked, [slot.0, view(of), value(what)]);
         let votes = around.before.votes.range((slot, of, Choice::NoOp)..);
         let voted = votes.take_while(|((at, view, _), _)| (*at, *view) == (slot, of));
         let on_its_way = (around.in_flight)().into_iter().filter_map(|message| match &message.message {
@@ -174,6 +176,9 @@ impl Machine {
         let others: BTreeSet<_> =
             voted.map(|((.., value), _)| *value).chain(on_its_way).filter(|other| *other != what).collect();
         others.into_iter().for_each(|other| case.is(true, "proposed", [slot.0, view(of), value(other)]));
+        if self.disks_fail {
+            return case;
+        }
         let nodes = [around.was, around.is].into_iter();
         case.governs(&self.guards.memberships, nodes, of);
         for id in self.guards.memberships.servers() {

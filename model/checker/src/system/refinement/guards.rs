@@ -2,20 +2,25 @@
 
 use std::fmt;
 
-use super::{LOST_DISKS, file};
+use super::{file, recovery_file};
+use crate::machine::ast::Machine;
+
+/// The guards that the machine for lost disks adds to the actions that both machines have.
+const TAKING_PART: [&str; 2] = ["active", "calm"];
 
 /// A guard of the machine: its action, and its name there.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Guard(pub &'static str, pub &'static str);
 
 impl Guard {
-    /// Every guard that can reject a step, in file order.
+    /// Every guard that can reject a step, in file order: those of the first machine, then those that the machine for lost disks adds.
     pub fn all() -> impl Iterator<Item = Self> {
-        file()
-            .actions
-            .iter()
-            .flat_map(|action| action.guards.iter().map(|guard| Self(&action.name, &guard.name)))
-            .filter(|guard| guard.1 != LOST_DISKS.1)
+        let of = |machine: &'static Machine| {
+            let actions = machine.actions.iter();
+            actions.flat_map(|action| action.guards.iter().map(|guard| Self(&action.name, &guard.name)))
+        };
+        let is_added = |guard: &Self| file().action(guard.0).is_none() || TAKING_PART.contains(&guard.1);
+        of(file()).chain(of(recovery_file()).filter(is_added))
     }
 }
 

@@ -10,12 +10,13 @@ use spec::{Effect, LocalTime, Message, Phase, ServerId, ServerSet, Slot, View};
 
 use super::abstraction::{floor, leading, view_of};
 use super::act::{Act, When};
+use super::fault::Fault;
 use super::file;
 use super::guards::{Guard, Refused};
 use super::interpret::{Structure, Value, World};
 use super::memberships::{FOUNDERS, Memberships, mask, membership_of, servers_of};
 use crate::scope::Scope;
-use crate::state::{Choice, NOW, Node, State};
+use crate::state::{Choice, NOW, Node, NodeRef, State};
 use crate::step::Input;
 use crate::system::{Action, System};
 
@@ -57,6 +58,23 @@ fn acts(system: &System, state: &State, action: Action) -> Vec<(ServerId, When, 
             all.retain(|(.., act)| *act != Act::Tick || !std::mem::replace(&mut ticked, true));
             all
         }
+    }
+}
+
+/// The faults of a step, each with its server and that server's state afterwards.
+fn faults(system: &System, state: &State, action: Action) -> Vec<(ServerId, Fault, NodeRef)> {
+    let of = |server: ServerId, input: Input| {
+        let (machine, local) = (system.machine(), system.local(state, server, input));
+        let faults = machine.faults(&machine.step(&state.nodes[usize::from(server.0)], input, local));
+        faults.into_iter().map(move |fault| (server, fault, local.node))
+    };
+    match (action, system.scope.lease) {
+        (Action::At(server, input), _) => of(server, input).collect(),
+        (Action::Tick(tick), Some(clocks)) => {
+            let step = |server| tick.step(server, clocks, system.scope.out_of_bound);
+            system.servers().flat_map(|server| of(server, Input::Tick(step(server)))).collect()
+        }
+        (Action::Tick(_), None) => Vec::new(),
     }
 }
 
@@ -220,7 +238,8 @@ impl History {
         let taken = acts(system, state, action)
             .into_iter()
             .filter(|(_, when, _)| matches!(when, When::Now | When::Written));
-        taken.map(|(.., act)| act.name()).collect()
+        let faults = faults(system, state, action).into_iter().map(|(_, fault, _)| fault.name());
+        faults.chain(taken.map(|(.., act)| act.name())).collect()
     }
 
     /// Applies a step, checking the file's guards.
@@ -228,6 +247,11 @@ impl History {
     /// # Errors
     /// The guard that does not hold.
     pub fn step(&mut self, system: &System, state: &State, action: Action) -> Result<(), Refused> {
+        // A clock has slipped once the tick is over; everything else happens in a world that has failed already.
+        let (slips, others): (Vec<_>, Vec<_>) = faults(system, state, action)
+            .into_iter()
+            .partition(|(_, fault, _)| matches!(fault, Fault::Slip { .. }));
+        others.into_iter().try_for_each(|fault| self.fails(system, fault))?;
         for (server, when, act) in acts(system, state, action) {
             match when {
                 When::Announced => {}
@@ -235,7 +259,29 @@ impl History {
                 When::Now | When::Written => self.take(server, &act)?,
             }
         }
-        Ok(())
+        slips.into_iter().try_for_each(|fault| self.fails(system, fault))
+    }
+
+    /// Takes the action of a fault, unless it is one of the machine for lost disks.
+    fn fails(
+        &mut self,
+        system: &System,
+        (server, fault, is): (ServerId, Fault, NodeRef),
+    ) -> Result<(), Refused> {
+        let n = element(server.0);
+        let arguments = match fault {
+            Fault::Damage { last } => vec![n, element(last.0)],
+            Fault::Lose => vec![n],
+            Fault::Doubt { clock } => {
+                if system.machine().doubts_own_clock(&is) != self.says("doubts", &[n, n]) {
+                    self.take_one("doubt", vec![vec![n, n]])?;
+                }
+                vec![n, element(clock.0)]
+            }
+            Fault::Slip { until } => vec![n, Value::Number(self.moment(until, self.rates.0))],
+            Fault::Wipe | Fault::Note { .. } | Fault::Tell { .. } | Fault::Finish { .. } => return Ok(()),
+        };
+        self.take_one(fault.name(), vec![arguments])
     }
 
     /// Checks one member of a quorum, by evaluating the quorum guard for it alone.
@@ -259,16 +305,20 @@ impl History {
 
     /// Takes an action. If the step leaves the quorum or value open, uses any that satisfies the guards.
     fn take(&mut self, server: ServerId, act: &Act) -> Result<(), Refused> {
-        let machine = self.structure.machine;
-        let action = machine.action(act.name()).expect("the file has this action");
+        self.take_one(act.name(), self.arguments(server, act))?;
+        self.relies(act)
+    }
+
+    /// Takes an action with the first of these lists of arguments that satisfies its guards.
+    fn take_one(&mut self, name: &str, candidates: Vec<Vec<Value>>) -> Result<(), Refused> {
+        let action = self.structure.machine.action(name).expect("the file has this action");
         let mut worst = None;
-        for arguments in self.arguments(server, act) {
-            let fails =
-                (0..action.guards.len()).find(|&guard| !self.guard_holds(act.name(), guard, &arguments));
+        for arguments in candidates {
+            let fails = (0..action.guards.len()).find(|&guard| !self.guard_holds(name, guard, &arguments));
             let Some(guard) = fails else {
                 self.structure.state = self.structure.after(action, &arguments);
                 self.now = self.now_of_state();
-                return self.relies(act);
+                return Ok(());
             };
             worst = worst.max(Some(guard));
         }
@@ -360,7 +410,11 @@ impl History {
                 vec![vec![n, self.view(view), Value::Number(self.moment(until, self.rates.0))]]
             }
             Act::Serve { view, round, slot } => {
-                vec![vec![self.view(view), element(round), element(slot.next().0)]]
+                // With doubts the latest round that is confirmed need not be the one that made the lease.
+                let first = if self.scope.out_of_bound.is_some() { 0 } else { round };
+                (first..=round)
+                    .map(|round| vec![self.view(view), element(round), element(slot.next().0)])
+                    .collect()
             }
             Act::Confirm { view, round, slot } => {
                 let round = element(round.unwrap_or(u64::MAX));

@@ -3,11 +3,12 @@
 //!
 //! Checks that need the other servers are in [`global`](super::global).
 
-use spec::{Durable, Effect, Entry, Grant, History, LocalTime, Message, Role, ServerSet, Slot, Span, View};
+use spec::{Durable, Entry, Grant, LocalTime, Message, Role, ServerSet, Slot, Span, View};
 
 use super::abstraction::{Step, floor, leading, view_of};
 use super::act::{Act, Taken, When};
 use super::evidence::{Asked, Case, NO_VALUE, server, value, view};
+use super::fault::Fault;
 use super::guards::{Guard, Outside, Refused};
 use super::{Machine, Verdict};
 use crate::scope::Value;
@@ -60,11 +61,14 @@ impl<'a> Judge<'a> {
         }
         self.machine.guards.judge(self.known(act))?;
         match *act {
+            Act::Propose { slot, view, value } if self.machine.disks_fail => {
+                self.machine.guards.judge(self.promised(slot, view, value))
+            }
             Act::Promise { view } => {
                 self.floor = self.floor.max(view);
                 self.reports(view)
             }
-            Act::Establish { view, .. } => self.establishes(view),
+            Act::Establish { view, quorum } => self.machine.establishes(self.step, view, quorum),
             Act::Vote { view, .. } => {
                 self.floor = self.floor.max(view);
                 let left = self.step.is.replica.durable().promised >= view;
@@ -100,6 +104,10 @@ impl<'a> Judge<'a> {
                 self.knows_all_before(&mut case, of);
                 self.left(&mut case, of, self.floor);
                 self.remembers(&mut case);
+                for (slot, learnt) in self.committed(0, step.is.durable.lacks.0 + 1) {
+                    case.is(true, "lacks", [me, slot]);
+                    case.is(learnt, "learnt", [me, slot, NO_VALUE]);
+                }
                 case
             }
             Act::Establish { view: of, quorum } => {
@@ -213,6 +221,7 @@ impl<'a> Judge<'a> {
                 let mut case = Case::of(act, Asked::Alone, [view(of), round]);
                 self.governs(&mut case, of);
                 self.each(quorum, |id| case.is(true, "granted", [id, view(of), round]));
+                self.each(step.is.replica.doubted(), |id| case.is(true, "doubts", [me, id]));
                 case
             }
             Act::Forget { view: of } => {
@@ -236,6 +245,7 @@ impl<'a> Judge<'a> {
                 case.is(round > 0 && until.is_some(), "held", [view(of), round]);
                 let left = self.acts.iter().any(|(_, act)| *act == Act::Leave { view: of });
                 case.is(left || view_of(step.is) != Some(of), "quit", [view(of)]);
+                case.is(step.changes_doubts() && !self.holds_anew(), "void", [view(of), round]);
                 case.number("at", [view(of), round], until.map_or(0, |until| (until - NOW).0));
                 self.reads(&mut case, of);
                 case
@@ -253,6 +263,50 @@ impl<'a> Judge<'a> {
                 unreachable!("a server alone has nothing to judge here")
             }
         }
+    }
+
+    /// The facts for a proposal, from the promises that the leader counted. It has them only while it establishes its view; later
+    /// it knows only that they said nothing of the slots above its horizon.
+    fn promised(&self, slot: Slot, of: View, what: Choice) -> Case {
+        let asked = Asked::These(&["members", "quorum", "open", "value"]);
+        let mut case = Case::new("propose", asked, [slot.0, view(of), value(what)]);
+        self.governs(&mut case, of);
+        for from in self.machine.guards.memberships.servers() {
+            let (id, heard) = (server(from), self.step.promise_of(from, of));
+            let (promised, closed) = match leading(self.step.was, of) {
+                Some(was) => (true, slot <= was.reported),
+                None => (
+                    self.machine.is_whole(self.step, &heard),
+                    slot <= heard.committed() || heard.report(slot).is_some_and(|report| report.committed),
+                ),
+            };
+            case.is(promised, "promised", [id, view(of)]);
+            case.is(closed, "closed", [id, view(of), slot.0]);
+            if let Some(report) = heard.report(slot) {
+                let vote = value(Choice::from(&report.command));
+                case.is(true, "report", [id, view(of), slot.0, view(report.view), vote]);
+            }
+        }
+        case
+    }
+
+    /// Checks a slip of the server's clock against its own lease. The model lets a clock slip only while every other leader doubts
+    /// it. A leader cannot doubt its own clock; it doubts all others instead, and then has no quorum.
+    pub(super) fn slips(&self, faults: &[Fault]) -> Verdict {
+        let (step, me) = (self.step, server(self.step.me()));
+        let Role::Leading(leading) = step.was.replica.role() else { return Ok(()) };
+        if !faults.iter().any(|fault| matches!(fault, Fault::Slip { .. })) {
+            return Ok(());
+        }
+        let mut case = Case::new("slip", Asked::Alone, [me]).until(0);
+        case.is(leading.lease.requested > 0, "requested", [view(leading.view), leading.lease.requested]);
+        case.is(self.machine.doubts_own_clock(step.was), "doubts", [me, me]);
+        self.machine.guards.judge(case)
+    }
+
+    /// Whether a quorum of grants gives it a new lease in this step.
+    pub(super) fn holds_anew(&self) -> bool {
+        self.acts.iter().any(|(_, act)| matches!(act, Act::Hold { until: Some(_), .. }))
     }
 
     fn each(&self, members: ServerSet, act: impl FnMut(u64)) {
@@ -281,8 +335,9 @@ impl<'a> Judge<'a> {
         }
     }
 
-    /// Records whether the server has left a view, given that it has left all below `floor`.
+    /// Records whether the server is out of a view: it has left all below `floor`, and may have lost its disk.
     fn left(&self, case: &mut Case, of: View, floor: View) {
+        case.is(self.step.is_lost(of), "lost", [server(self.step.me())]);
         case.is(of < floor, "left", [server(self.step.me()), view(of)]);
     }
 
@@ -327,7 +382,6 @@ impl<'a> Judge<'a> {
 
     /// A Promise's reports must match the server's history, because the machine assumes that they do.
     fn reports(&self, view: View) -> Verdict {
-        let Some(leader_committed) = self.step.heard_prepare(view) else { return Ok(()) };
         let Step { was, is, input, local, flush, .. } = *self.step;
         let honest = durability::sent(was, input, local, flush).iter().all(|sent| match sent.message {
             Message::Promise { view: of, committed, reports, above, up_to, .. } if *of == view => {
@@ -340,7 +394,8 @@ impl<'a> Judge<'a> {
                                     == (report.view, &report.command, report.committed)
                             })
                         })
-                        && unfinished(history, leader_committed)
+                        && history
+                            .above(history.committed())
                             .filter(|(slot, _)| above < slot && slot <= up_to)
                             .all(|(slot, _)| reports.iter().any(|report| report.slot == slot))
                 })
@@ -348,25 +403,6 @@ impl<'a> Judge<'a> {
             _ => true,
         });
         if honest { Ok(()) } else { Err(Refused::Set("promise", "report")) }
-    }
-
-    /// The horizon must be at or above every reported slot.
-    fn establishes(&self, view: View) -> Verdict {
-        let own = match self.step.was.replica.role() {
-            Role::Preparing(was) if was.view == view => was.promises.values().collect(),
-            _ => Vec::new(),
-        };
-        let before =
-            own.iter().flat_map(|said| said.reports.iter().map(|report| report.slot).chain([said.committed]));
-        let arrived = self.step.arrived().into_iter().flat_map(|(_, message)| match message {
-            Message::Promise { reports, committed, .. } => {
-                reports.iter().map(|report| report.slot).chain([*committed]).max()
-            }
-            _ => None,
-        });
-        let highest = before.chain(arrived).max().unwrap_or(Slot::NONE);
-        let known = leading(self.step.is, view).is_none_or(|leading| leading.reported >= highest);
-        if known { Ok(()) } else { Err(Refused::Set("establish", "horizon")) }
     }
 
     /// This server's proposal for a slot in the view, if it still has it.
@@ -406,13 +442,20 @@ impl<'a> Judge<'a> {
         let mut case = Case::new("serve", in_time, [view(of), round, 0]);
         case.number("now", [], (until - NOW).0 - 1);
         case.number("at", [view(of), round], (asked.min(NOW) - NOW).0);
-        case.number("term", [view(of)], self.machine.clocks.map_or(0, |clocks| clocks.lease_term.into()));
+        // A server that restarted with a shorter term has asked for no more than that.
+        let term = self.machine.clocks.map_or(0, |clocks| clocks.lease_term.into());
+        case.number("term", [view(of)], self.step.is.replica.config().lease_term.0.min(term));
         self.machine.guards.judge(case)
     }
 
     /// Checks the machine's assumptions about disks.
     fn disk(&self) -> Verdict {
-        let keeps = keeps(&self.step.was.durable, &self.step.is.durable);
+        let (was, is) = (&self.step.was.durable, &self.step.is.durable);
+        let keeps = match self.step.input {
+            Input::Wipe => is.incarnation > was.incarnation,
+            Input::Damage(_) => keeps(was, is, is.lacks),
+            _ => keeps(was, is, Slot::NONE),
+        };
         if keeps { Ok(()) } else { Err(Refused::Outside(Outside::Disk)) }
     }
 
@@ -452,22 +495,15 @@ impl<'a> Judge<'a> {
                 lease.map(rest).filter(|rest| *rest > Span::ZERO),
             )
         };
-        rests(self.step.is, Span::ZERO) == rests(self.step.was, Span(passed.into()))
-    }
-}
-
-impl Step<'_> {
-    /// The slot up to which a view's leader needs no reports, if its Prepare was received in this step.
-    fn heard_prepare(&self, view: View) -> Option<Slot> {
-        let said = |message: &Message<Value>| match message {
-            Message::Prepare { view: of, committed, .. } if *of == view => Some(*committed),
-            _ => None,
+        // A request that is a whole term old need not age any more.
+        let ages = |view| {
+            let (was, is) = (leading(self.step.was, view)?, leading(self.step.is, view)?);
+            let oldest = NOW - self.step.is.replica.config().lease_term;
+            let aged = was.lease.rounds.iter().map(|round| (round.sent - Span(passed.into())).max(oldest));
+            Some(is.lease.rounds.iter().map(|round| round.sent.max(oldest)).eq(aged))
         };
-        let own = self.local.effects.iter().filter_map(|effect| match effect {
-            Effect::Send { to, message, .. } if *to == self.me() => Some(message),
-            _ => None,
-        });
-        self.arrived().map(|(_, message)| message).into_iter().chain(own).find_map(said)
+        rests(self.step.is, Span::ZERO) == rests(self.step.was, Span(passed.into()))
+            && view_of(self.step.is).and_then(ages).unwrap_or(true)
     }
 }
 
@@ -476,14 +512,9 @@ fn asks_for(view: View) -> impl Fn(&Message<Value>) -> bool {
     move |message| matches!(message, Message::Prepare { view: of, .. } | Message::Renew { view: of, .. } if *of == view)
 }
 
-/// The entries that a Promise must report: every vote above both servers' committed prefixes.
-fn unfinished(history: &History<Value>, committed: Slot) -> impl Iterator<Item = (Slot, &Entry<Value>)> {
-    history.above(history.committed().max(committed))
-}
-
 /// Whether `is` preserves everything durable in `was`: views only increase, and a vote is replaced only by a vote of a higher
-/// view or by the chosen value.
-fn keeps(was: &Durable<Value>, is: &Durable<Value>) -> bool {
+/// view or by the chosen value. Slots up to `damaged` may be lost.
+fn keeps(was: &Durable<Value>, is: &Durable<Value>, damaged: Slot) -> bool {
     let kept = |slot: Slot, entry: &Entry<Value>| match is.history.entry(slot) {
         None => is.history.is_committed(slot),
         Some(now) if entry.committed => now.committed && now.command == entry.command,
@@ -494,6 +525,9 @@ fn keeps(was: &Durable<Value>, is: &Durable<Value>) -> bool {
     was.promised <= is.promised
         && was.attempted <= is.attempted
         && was.grant_term <= is.grant_term
-        && was.history.committed() <= is.history.committed()
-        && was.history.above(Slot::NONE).all(|(slot, entry)| kept(slot, entry))
+        && was.incarnation == is.incarnation
+        && was.lacks <= is.lacks
+        && was.noted.iter().all(|(server, noted)| is.noted.get(server) >= Some(noted))
+        && was.history.committed() <= is.history.committed().max(damaged)
+        && was.history.above(damaged).all(|(slot, entry)| kept(slot, entry))
 }

@@ -1,6 +1,6 @@
 //! The memberships of a scope and their quorums, as elements of the machine's sorts.
 
-use spec::{Membership, Paxos, Phase, Rules, ServerId, ServerSet, Slot};
+use spec::{Membership, Phase, ServerId, ServerSet, Slot};
 
 use crate::scope::Scope;
 
@@ -45,7 +45,7 @@ impl Memberships {
     /// The minimal quorums of every membership.
     pub(super) fn quorums(&self, phase: Phase) -> Vec<u64> {
         let of = |membership: &Membership| {
-            let is_quorum = |mask: u64| Paxos.is_quorum(membership, phase, members(mask));
+            let is_quorum = |mask: u64| is_quorum(membership, phase, members(mask));
             let spare =
                 |mask: u64| (0..self.servers).any(|id| mask & (1 << id) != 0 && is_quorum(mask & !(1 << id)));
             let all = (0..1_u64 << self.servers).filter(|&mask| is_quorum(mask) && !spare(mask));
@@ -57,6 +57,15 @@ impl Memberships {
         all.dedup();
         all
     }
+}
+
+/// Whether these servers include a quorum. The handlers' rule is not asked, because it is under test.
+pub(super) fn is_quorum(membership: &Membership, phase: Phase, servers: ServerSet) -> bool {
+    let needed = match phase {
+        Phase::One => membership.phase1_quorum,
+        Phase::Two => membership.phase2_quorum,
+    };
+    servers.intersection(membership.voters).len() >= needed
 }
 
 /// The number of the founders' membership.
