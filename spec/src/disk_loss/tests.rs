@@ -3,6 +3,7 @@
 use alloc::vec;
 
 use super::*;
+use crate::command::{Change, Command};
 use crate::config::{Config, ConfigError};
 use crate::effect::Effect;
 use crate::record::Durable;
@@ -109,6 +110,29 @@ fn a_snapshot_of_the_same_epoch_does_not_begin_a_recovery_anew() {
     let mut replica = noted();
     replica.install(Snapshot { slot: Slot(3), ..Snapshot::default() }, NOW, &mut Effects::new());
     assert_eq!(replica.recovering().map(|it| it.noted), Some([OTHER, THIRD].into_iter().collect()));
+}
+
+#[test]
+fn a_piece_that_ends_the_epoch_is_followed_by_the_first_round_and_not_by_the_next_piece() {
+    let mut replica = noted();
+    let membership = Membership::of([ME, OTHER, ServerId(3)].into_iter().collect());
+    let change = Change { nonce: 1, replaces: Slot::NONE, membership, contacts: vec![] };
+    let ends = Report { command: Command::Change(change.into()), committed: true, ..vote(1, VIEW, 1) };
+    let note = recovery(DiskLoss::Note(NEW));
+    let effects = give(&mut replica, OTHER, told(1, vec![ends], Some(2)));
+    assert_eq!(sent(&effects), [(OTHER, note.clone()), (ServerId(3), note)]);
+}
+
+#[test]
+fn a_recovery_shows_what_it_was_told() {
+    let mut replica = noted();
+    give(&mut replica, OTHER, told(1, vec![vote(1, VIEW, 5)], Some(2)));
+    let so_far = replica.recovering().unwrap();
+    assert_eq!([ME, OTHER].map(|server| so_far.asked(server)), [None, Some(Slot(2))]);
+    assert_eq!(
+        (so_far.promised(), so_far.seen(), so_far.grant_term()),
+        (VIEW, View::new(4, OTHER), Span(20))
+    );
 }
 
 #[test]
