@@ -8,7 +8,7 @@ use model::search::{self, Counterexample, Progress, Request};
 use model::system::System;
 use model::system::properties::REFINEMENT;
 use model::system::refinement::exercise::{WALKED, idle_guards, idle_without, walk};
-use model::system::refinement::history::History;
+use model::system::refinement::history::{History, lost_disk};
 use model::system::refinement::{self, Guard, Refused};
 use model::tell::words;
 use model::variants::{self, Variant};
@@ -38,6 +38,31 @@ fn along_walks_the_file_allows_every_step_and_its_state_is_what_the_servers_show
     // The first machine has no way back from a lost disk.
     let actions = refinement::file().actions.iter().map(|action| action.name.as_str());
     let never: Vec<_> = actions.filter(|name| *name != "lose" && !taken.contains(name)).collect();
+    assert!(never.is_empty(), "the walks never take {never:?}");
+}
+
+#[test]
+fn along_walks_with_a_lost_disk_the_file_for_lost_disks_allows_every_step() {
+    const WALKS: u64 = 150;
+    let named = |name| scope::named(name).expect("it is one").clone();
+    let leases =
+        Scope { rounds: 2, resigns: 1, crashes: 1, crashes_together: Some(1), ..named("lost-grant") };
+    let mut taken = BTreeSet::new();
+    for scope in [Scope { slots: 2, ..named("lost-two-leaders") }, leases] {
+        let scope = Scope { begun: false, views: 3, views_each: 2, ..scope };
+        for seed in 0..WALKS {
+            let system = System::new(&scope, Variant::Correct, Reductions::ON);
+            let run = walk(&system, seed, 150);
+            let at = |(step, what): (usize, String)| {
+                let steps: Vec<_> =
+                    run[..step].iter().filter_map(|(_, action)| action.map(words::action)).collect();
+                format!("{}, walk {seed}: {what} after\n{}", scope.name, steps.join("\n"))
+            };
+            taken.extend(lost_disk::along(&system, &run).unwrap_or_else(|wrong| panic!("{}", at(wrong))));
+        }
+    }
+    let actions = refinement::recovery_file().actions.iter().map(|action| action.name.as_str());
+    let never: Vec<_> = actions.filter(|name| !taken.contains(name)).collect();
     assert!(never.is_empty(), "the walks never take {never:?}");
 }
 

@@ -83,7 +83,7 @@ const GUARDS: &[(&[&str], &str, &str)] = &[
     (&["promise"], "calm", "takes part again while a grant of its lost disk may still run"),
     (&["promise", "vote", "grant", "regrant"], "named", "answers for a disk that it has lost"),
     (
-        &["attempt", "promise", "vote", "grant"],
+        &["attempt", "promise", "vote", "grant", "regrant"],
         "active",
         "takes part before it has recovered what its lost disk held",
     ),

@@ -232,7 +232,8 @@ impl Scan<'_> {
             self.now(Act::Leave { view });
         }
         let attempted = self.step.is.durable.attempted;
-        if restarts && attempted > View::NONE {
+        // After a recovery it may be another server's view.
+        if restarts && attempted > View::NONE && attempted.leader == self.step.me() {
             self.now(Act::Leave { view: attempted }); // It tells its peers so, whatever it remembers.
         }
     }
@@ -299,7 +300,8 @@ impl Scan<'_> {
         let is = self.step.is.replica.grant();
         let was = if crash { is } else { self.step.was.replica.grant() };
         let Some(was) = was.filter(|grant| crash || grant.until > NOW) else { return };
-        if was.view == view || is.is_none_or(|is| is.until <= NOW) {
+        let by_leader = self.step.heard(view.leader, |message| *message == Message::Release { view });
+        if (was.view == view && by_leader) || is.is_none_or(|is| is.until <= NOW) {
             self.now(Act::Forget { view });
         }
     }

@@ -45,7 +45,7 @@ pub const WALKED: &[&str] = &[
 /// The scopes to walk in which a disk is lost.
 const WALKED_LOST: &[&str] = &["lost-two-leaders", "lost-grant"];
 
-/// A random walk driven by SplitMix64, with infrequent ticks. Returns each state with the action taken from it.
+/// A random walk driven by SplitMix64, with infrequent ticks and failures of disks. Returns each state with the action taken from it.
 pub fn walk(system: &System, seed: u64, steps: usize) -> Vec<(State, Option<Action>)> {
     let mut random = seed;
     let mut next = |end: usize| {
@@ -56,7 +56,12 @@ pub fn walk(system: &System, seed: u64, steps: usize) -> Vec<(State, Option<Acti
     };
     let (mut state, mut run) = (system.initial_state(), Vec::new());
     for _ in 0..steps {
-        let actions = system.actions(&state);
+        let mut actions = system.actions(&state);
+        // A disk can fail from the first step on, when it has nothing to lose.
+        let fails = |action: &Action| matches!(action, Action::At(_, Input::Wipe | Input::Damage(_)));
+        if system.scope.disks_fail() && next(8) > 0 && !actions.iter().all(fails) {
+            actions.retain(|action| !fails(action));
+        }
         let (ticks, others): (Vec<_>, Vec<_>) =
             actions.into_iter().partition(|action| matches!(action, Action::Tick(_)));
         let choices = if ticks.is_empty() || (next(8) > 0 && !others.is_empty()) { others } else { ticks };

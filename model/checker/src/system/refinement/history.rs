@@ -4,6 +4,8 @@
 //! One tick of the model lasts `slow * fast` time units, so that any span on any clock takes a whole number of units of true
 //! time.
 
+pub mod lost_disk;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use spec::{Effect, LocalTime, Message, Phase, ServerId, ServerSet, Slot, View};
@@ -75,6 +77,30 @@ fn faults(system: &System, state: &State, action: Action) -> Vec<(ServerId, Faul
             system.servers().flat_map(|server| of(server, Input::Tick(step(server)))).collect()
         }
         (Action::Tick(_), None) => Vec::new(),
+    }
+}
+
+/// Takes an action with the first of these lists of arguments that satisfies its guards.
+fn take(structure: &mut Structure<'static>, name: &str, candidates: Vec<Vec<Value>>) -> Result<(), Refused> {
+    let action = structure.machine.action(name).expect("the file has this action");
+    let mut worst = None;
+    for mut arguments in candidates {
+        let fails =
+            action.guards.iter().position(|guard| !structure.value(&guard.term, &mut arguments).holds());
+        if fails.is_none() {
+            structure.state = structure.after(action, &arguments);
+            return Ok(());
+        }
+        worst = worst.max(fails);
+    }
+    let guard = worst.map_or("quorum", |guard| action.guards[guard].name.as_str());
+    Err(Refused::Guard(Guard(&action.name, guard)))
+}
+
+fn now(structure: &Structure<'_>) -> i64 {
+    match structure.says("now", &[]) {
+        Value::Number(now) => now,
+        other => panic!("now is {other:?}"),
     }
 }
 
@@ -309,28 +335,10 @@ impl History {
         self.relies(act)
     }
 
-    /// Takes an action with the first of these lists of arguments that satisfies its guards.
     fn take_one(&mut self, name: &str, candidates: Vec<Vec<Value>>) -> Result<(), Refused> {
-        let action = self.structure.machine.action(name).expect("the file has this action");
-        let mut worst = None;
-        for arguments in candidates {
-            let fails = (0..action.guards.len()).find(|&guard| !self.guard_holds(name, guard, &arguments));
-            let Some(guard) = fails else {
-                self.structure.state = self.structure.after(action, &arguments);
-                self.now = self.now_of_state();
-                return Ok(());
-            };
-            worst = worst.max(Some(guard));
-        }
-        let guard = worst.map_or("quorum", |guard| action.guards[guard].name.as_str());
-        Err(Refused::Guard(Guard(&action.name, guard)))
-    }
-
-    fn now_of_state(&self) -> i64 {
-        match self.structure.says("now", &[]) {
-            Value::Number(now) => now,
-            other => panic!("now is {other:?}"),
-        }
+        take(&mut self.structure, name, candidates)?;
+        self.now = now(&self.structure);
+        Ok(())
     }
 
     /// Checks that a read is allowed just before the holder's computed expiry, since it will serve reads until then.

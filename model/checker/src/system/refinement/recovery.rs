@@ -155,8 +155,11 @@ fn takes_part(step: &Step<'_>, act: &Act) -> Option<Case> {
         Act::Vote { slot, view: of, value: what } => {
             (Case::recovery("vote", asked, [me, slot.0, view(of), value(what)]), of)
         }
-        Act::Grant { view: of, round, .. } | Act::Regrant { view: of, round, .. } => {
+        Act::Grant { view: of, round, .. } => {
             (Case::recovery("grant", asked, [me, view(of), round]).until(0), of)
+        }
+        Act::Regrant { view: of, round, later } => {
+            (Case::recovery("regrant", asked, [me, view(of), round, later]), of)
         }
         _ => return None,
     };
@@ -180,7 +183,9 @@ pub(super) fn effects(step: &Step<'_>) -> Verdict {
     )?;
     // The machine's views name their leader's incarnation. The handlers' do not, so it must pass all that it may have led.
     let epoch = step.is.replica.epoch().name;
-    let passes = attempted.epoch == epoch && (so_far.seen().epoch != epoch || attempted >= so_far.seen());
+    let heard_of = [so_far.seen(), so_far.promised()];
+    let passes =
+        attempted.epoch == epoch && heard_of.iter().all(|view| view.epoch != epoch || attempted >= *view);
     require(passes, Refused::Set("wipe", "quit"))
 }
 
