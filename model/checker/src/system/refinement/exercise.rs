@@ -42,9 +42,6 @@ pub const WALKED: &[&str] = &[
     "out-of-bound",
 ];
 
-/// The scopes to walk in which a disk is lost.
-const WALKED_LOST: &[&str] = &["lost-two-leaders", "lost-grant"];
-
 /// A random walk driven by SplitMix64, with infrequent ticks and failures of disks. Returns each state with the action taken from it.
 pub fn walk(system: &System, seed: u64, steps: usize) -> Vec<(State, Option<Action>)> {
     let mut random = seed;
@@ -99,6 +96,9 @@ const TWO_CHANGES: Scope = Scope {
     ..Scope::BASE
 };
 
+/// Two servers, so that a short walk gets through the recovery of a lost disk.
+const LOST_PAIR: Scope = Scope { servers: 2, begun: true, wipes: 1, ..LEASED_SLOTS };
+
 /// The guards that reject nothing when `off` is disabled.
 pub fn idle_without(off: Option<Guard>) -> Vec<Guard> {
     const WALKS: u64 = 60;
@@ -107,8 +107,8 @@ pub fn idle_without(off: Option<Guard>) -> Vec<Guard> {
     const REDUCTIONS: Reductions = Reductions { drop_dead: false, ..Reductions::ON };
     let mut idle: BTreeSet<_> = Guard::all().collect();
     for seed in 0..WALKS {
-        let named = WALKED.iter().chain(WALKED_LOST).filter_map(|name| scope::named(name));
-        for scope in named.chain([&LEASED_SLOTS, &TWO_CHANGES]) {
+        let named = WALKED.iter().filter_map(|name| scope::named(name));
+        for scope in named.chain([&LEASED_SLOTS, &TWO_CHANGES, &LOST_PAIR]) {
             let system = System::without_guard(scope, Variant::Correct, REDUCTIONS, off);
             let mut forged = forgeries(&system);
             for (state, action) in walk(&system, seed, STEPS) {
