@@ -62,7 +62,11 @@ pub fn needs(
     solver: &Solver,
     (workers, stop): (usize, &AtomicBool),
 ) -> Result<Vec<Need>, String> {
-    parallel(parts, workers, |&part| need(machine, part, solver, stop)).into_iter().collect()
+    let named = |&part: &Part| {
+        let without = |why| format!("{why} ({} without {})", machine.name, part.name(machine));
+        need(machine, part, solver, stop).map_err(without)
+    };
+    parallel(parts, workers, named).into_iter().collect()
 }
 
 fn need(machine: &Machine, part: Part, solver: &Solver, stop: &AtomicBool) -> Result<Need, String> {
