@@ -5,13 +5,16 @@ use std::collections::BTreeSet;
 
 use model::scope::{self, Reductions, Scope};
 use model::search::{self, Counterexample, Progress, Request};
-use model::system::System;
+use model::state::Node;
+use model::step::{Local, Stepper};
 use model::system::properties::REFINEMENT;
 use model::system::refinement::exercise::{WALKED, idle_guards, idle_without, walk};
 use model::system::refinement::history::{History, lost_disk};
-use model::system::refinement::{self, Guard, Refused};
+use model::system::refinement::{self, Guard, Machine, Refused};
+use model::system::{Action, System};
 use model::tell::words;
 use model::variants::{self, Variant};
+use serde_json::{Value, json};
 
 #[test]
 fn along_walks_the_file_allows_every_step_and_its_state_is_what_the_servers_show() {
@@ -140,4 +143,59 @@ fn every_guard_refuses_something_and_is_missed_when_it_is_switched_off() {
     for guard in Guard::all().step_by(60) {
         assert_eq!(idle_without(Some(guard)), [guard], "{guard}");
     }
+}
+
+#[test]
+fn a_record_that_the_step_does_not_justify_is_refused() {
+    let no_view = json!(spec::View::NONE);
+    let stands = json!({"Preparing": {"view": no_view, "promises": {}, "reported": {}, "stalled": false}});
+    let everybody = json!((0..3).map(spec::ServerId).collect::<spec::ServerSet>());
+    for (scope, field, forged, refused) in [
+        ("lease", "/grant/round", json!(2), "grant sets granted"),
+        ("lease", "/role/Leading/lease/requested", json!(0), "request sets requested"),
+        ("lease", "/role/Leading/lease/rounds/0/sent", json!(1), "request sets requested"),
+        ("confirmed-reads", "/role/Leading/reads/0/after_round", json!(0), "request sets owed"),
+        ("out-of-bound", "/doubted", json!(spec::ServerSet::EMPTY), "doubt sets doubts"),
+        ("out-of-bound", "/role/Leading/lease/confirmed", json!(2), "confirm sets granted"),
+        ("agreement", "/role", stands, "attempt sets attempted"),
+        ("agreement", "/role/Preparing/promises/1/reports", json!([]), "establish sets report"),
+        ("agreement", "/role/Leading/reported", json!(0), "establish sets horizon"),
+        ("agreement", "/role/Leading/proposals", json!({}), "propose sets proposed"),
+        ("agreement", "/role/Leading/proposals/3/chosen", json!(true), "choose sets chosen"),
+        ("agreement", "/epoch/membership/learners", everybody.clone(), "change sets members"),
+        ("lost-grant", "/recovering/noted", everybody.clone(), "note sets noted"),
+        ("lost-grant", "/recovering/told", everybody, "tell sets told"),
+        ("lost-grant", "/recovering/promised", no_view, "finish sets left"),
+    ] {
+        let scope = scope::named(scope).expect("it is one");
+        assert!(
+            forgery_is_refused(scope, field, &forged, refused),
+            "{field} = {forged} is never '{refused}'"
+        );
+    }
+}
+
+/// Whether some step of a walk is refused for this reason, once a field of the replica that it leads to is overwritten.
+fn forgery_is_refused(scope: &Scope, field: &str, forged: &Value, reason: &str) -> bool {
+    let system = System::new(scope, Variant::Correct, Reductions::ON);
+    let (machine, stepper) = (Machine::new(scope), Stepper::new(scope.clone(), Variant::Correct, true));
+    (0..100).flat_map(|seed| walk(&system, seed, 60)).any(|(state, action)| {
+        let Some(Action::At(server, input)) = action else { return false };
+        let real = system.local(&state, server, input);
+        // JSON cannot hold a replica whose clients wait, because their requests are keys.
+        let Ok(mut replica) = serde_json::to_value(&real.node.replica) else { return false };
+        let Some(place) = replica.pointer_mut(field) else { return false };
+        place.clone_from(forged);
+        let replica = serde_json::from_value(replica).expect("the field has this type");
+        let local = Local {
+            node: stepper.afresh(&Node { replica, ..Node::clone(&real.node) }),
+            sent: real.sent.clone(),
+            events: real.events.clone(),
+            outside: false,
+            effects: real.effects.clone(),
+            armed: Vec::new(),
+        };
+        let refused = machine.local(&state.nodes[usize::from(server.0)], input, &local).refused;
+        refused.is_some_and(|refused| refused.to_string() == reason)
+    })
 }
