@@ -108,8 +108,11 @@ impl Scan<'_> {
         let own =
             |message: &Message<Value>| matches!(message, Message::Accept { slot: at, .. } if *at == slot);
         let known = view_of(was).and_then(|view| Some((view, leading(was, view)?.proposals.get(&slot)?)));
-        at_once.filter(|_| self.step.heard(self.step.me(), own)).or_else(|| {
-            let (view, proposal) = known.filter(|(_, known)| known.chosen || arrived.is_some_and(own))?;
+        // Its own vote may also come last, in answer to a proposal that it repeats.
+        let votes_itself = self.step.heard(self.step.me(), own);
+        at_once.filter(|_| votes_itself).or_else(|| {
+            let counts = votes_itself || arrived.is_some_and(own);
+            let (view, proposal) = known.filter(|(_, known)| known.chosen || counts)?;
             Some((view, Choice::from(&proposal.command), proposal.votes))
         })
     }

@@ -42,7 +42,7 @@ pub const WALKED: &[&str] = &[
     "out-of-bound",
 ];
 
-/// A random walk driven by SplitMix64, with infrequent ticks and failures of disks. Returns each state with the action taken from it.
+/// A random walk driven by SplitMix64, with infrequent ticks, faults and repetitions. Returns each state with the action taken from it.
 pub fn walk(system: &System, seed: u64, steps: usize) -> Vec<(State, Option<Action>)> {
     let mut random = seed;
     let mut next = |end: usize| {
@@ -54,10 +54,14 @@ pub fn walk(system: &System, seed: u64, steps: usize) -> Vec<(State, Option<Acti
     let (mut state, mut run) = (system.initial_state(), Vec::new());
     for _ in 0..steps {
         let mut actions = system.actions(&state);
-        // A disk can fail from the first step on, when it has nothing to lose.
-        let fails = |action: &Action| matches!(action, Action::At(_, Input::Wipe | Input::Damage(_)));
-        if system.scope.disks_fail() && next(8) > 0 && !actions.iter().all(fails) {
-            actions.retain(|action| !fails(action));
+        // A fault can come from the first step on, when it does no harm; and timers mostly repeat what is still in flight.
+        let is_rare = |action: &Action| {
+            let Action::At(_, input) = action else { return false };
+            matches!(input, Input::Wipe | Input::Damage(_) | Input::Doubt(_))
+                || matches!(input, Input::Retry | Input::Forward | Input::CatchUp)
+        };
+        if actions.iter().any(is_rare) && next(6) > 0 && !actions.iter().all(is_rare) {
+            actions.retain(|action| !is_rare(action));
         }
         let (ticks, others): (Vec<_>, Vec<_>) =
             actions.into_iter().partition(|action| matches!(action, Action::Tick(_)));
@@ -149,8 +153,9 @@ fn forge(system: &System, before: &State, action: Action, forged: &[Vec<Taken>],
         note(machine.recovery_guards(&step, &[fault], &[]));
     }
     // Backwards, a change of doubts is one that keeps the lease.
-    if let (Input::Doubt(_), Some(view), Some(slot)) = (input, view_of(was), was.readable) {
-        let backwards = Step { was: &local.node, is: was, ..step };
+    if let (Some(view), Some(slot)) = (view_of(was), was.readable) {
+        let doubts = system.local(before, server, Input::Doubt(system.servers().collect()));
+        let backwards = Step { was: &doubts.node, is: was, ..step };
         note(Judge::new(machine, &backwards, &[(When::Now, Act::Serve { view, round: 1, slot })]).judge());
     }
     for acts in forged {
