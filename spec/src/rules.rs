@@ -552,6 +552,13 @@ pub trait Rules {
         true
     }
 
+    /// Does a recovering server ask for the next piece of a report, given whether this piece has ended its epoch?
+    ///
+    /// Only if it has not. The recovery then begins anew, and nobody is asked to tell before the new voters have noted (K2).
+    fn asks_for_next_piece(&self, has_ended_epoch: bool) -> bool {
+        !has_ended_epoch
+    }
+
     /// When may a recovering server take part again, if the last report arrived at `told` and no grant lasts longer
     /// than `grant_term`?
     ///

@@ -33,6 +33,10 @@ impl Rules for RulesOf {
     fn asks_after_snapshot(&self) -> bool {
         if self.format <= 7 { false } else { Paxos.asks_after_snapshot() }
     }
+
+    fn asks_for_next_piece(&self, has_ended_epoch: bool) -> bool {
+        self.format <= 7 || Paxos.asks_for_next_piece(has_ended_epoch)
+    }
 }
 
 /// A replica in a replay.

@@ -7,7 +7,7 @@ use spec::{
 
 use super::{Computed, Event, Input, Stepper, durability, timer_bit};
 use crate::scope::Value;
-use crate::state::{Envelope, Held, Kept, MessageRef, NOW, Node};
+use crate::state::{Envelope, Held, Kept, NOW, Node};
 use crate::variants::boundary::Cause;
 
 /// How many of its own messages a server handles in one step. The rest go through the network, so that a handler which answers
@@ -19,7 +19,8 @@ pub(super) struct Run<'a> {
     pub(super) stepper: &'a Stepper,
     pub(super) node: Node,
     pub(super) input: Input,
-    pub(super) sent: Vec<MessageRef>,
+    /// They are interned last, because a scope has room for few messages, and not all of these may be kept.
+    pub(super) sent: Vec<Envelope>,
     pub(super) events: Vec<Event>,
     pub(super) effects: Vec<Effect<Value>>,
     pub(super) armed: Vec<(Timer, Span, Span)>,
@@ -163,8 +164,7 @@ impl<'a> Run<'a> {
         } else if !self.stepper.scope.cuts(from, to) && !self.stepper.scope.is_too_long(&message) {
             let snapshot = self.offered(&message);
             let incarnation = self.node.durable.incarnation;
-            let envelope = Envelope { from, incarnation, to, message, snapshot };
-            self.sent.push(self.stepper.messages.intern(envelope));
+            self.sent.push(Envelope { from, incarnation, to, message, snapshot });
         }
     }
 
@@ -260,7 +260,8 @@ impl<'a> Run<'a> {
             self.node.facts = self.stepper.facts(replica, durable, applied, snapshots);
             (self.node.holder, self.node.readable) = (self.node.facts.holder, self.node.facts.readable);
         }
-        let Self { node, sent, events, effects, armed, own_messages, .. } = self;
+        let Self { stepper, node, sent, events, effects, armed, own_messages, .. } = self;
+        let sent = sent.into_iter().map(|envelope| stepper.messages.intern(envelope)).collect();
         Computed { node, changed, sent, events, effects, armed, endless: own_messages == OWN_MESSAGES_MAX }
     }
 }

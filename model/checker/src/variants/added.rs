@@ -67,6 +67,16 @@ table![
         scope: "changed-late",
         ..WAITED
     },
+    PiecesAcrossEpochs {
+        name: "pieces-across-epochs",
+        deviation: "a recovery asks for the next piece of a report after a change, though the new voters have noted nothing",
+        source: "found by exploring this protocol",
+        rule: "asks_for_next_piece",
+        scope: "lost-member",
+        falls: Some("refinement"),
+        refused: "tell.noted",
+        ..BASE
+    },
 ];
 
 thread_local! {

@@ -431,6 +431,11 @@ rules! {
     }
 
     #[outcomes(true => "yes", false => "no")]
+    fn asks_for_next_piece(&self, has_ended_epoch: bool) -> bool {
+        Added::PiecesAcrossEpochs.is_in_force() || Paxos.asks_for_next_piece(has_ended_epoch)
+    }
+
+    #[outcomes(true => "yes", false => "no")]
     fn takes_part(&self, recovering: bool) -> bool {
         *self == Self::VotesWhileRecovering || Paxos.takes_part(recovering)
     }
