@@ -15,7 +15,7 @@ use model::scope::{self, SCOPES, SERVERS_MAX, Scope, UPDATES_MAX};
 use serde_json::Value;
 
 /// The seconds that one thread may take for a widened scope.
-const SECONDS_MAX: f64 = 0.7;
+const SECONDS_MAX: f64 = 0.9;
 
 /// A scope that has used this share of its time has no room for another step.
 const FULL: f64 = 0.6;

@@ -244,7 +244,8 @@ fn any_message_of_a_later_incarnation_notes_it() {
     assert_eq!(hear((OTHER, 2), recovery(DiskLoss::Noted(NEW))), [noted]);
     let tell = DiskLoss::Tell { incarnation: 1, first: Slot(1) };
     assert_eq!(hear((OTHER, 1), recovery(tell)), []);
-    assert_eq!(hear((ServerId(7), 9), recovery(DiskLoss::Note(9))), []);
+    let asks = Message::CatchUp { first: Slot(1), last: Slot::LAST };
+    assert_eq!(sent(&hear((ServerId(7), 9), recovery(DiskLoss::Note(9)))), [(ServerId(7), asks)]);
     assert_eq!(replica.durable().noted.len(), 1);
 }
 

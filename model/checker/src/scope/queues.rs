@@ -252,6 +252,21 @@ pub(super) const QUEUES: &[Scope] = &[
         ..Scope::BASE
     },
     Scope {
+        name: "lost-change-pieces",
+        purpose: "a server that lost its disk is told in pieces, and one of them changes the members",
+        begun: true,
+        views: 1,
+        candidates: Some(1),
+        slots: 2,
+        updates: 1,
+        founders: Some(2),
+        change: Some((1, 2)),
+        wipes: 1,
+        limits: Limits { list_values: Some(1), ..Limits::NONE },
+        probes: &[LOST_DISKS, MEMBERS, "a server that lost its disk is told in pieces"],
+        ..Scope::BASE
+    },
+    Scope {
         name: "asks-again",
         purpose: "servers repeat their questions until their back-off is at its limit",
         begun: true,

@@ -83,6 +83,7 @@ const TOPICS: &[(&str, &[&str])] = &[
             "lost-flush",
             "lost-twice",
             "lost-in-pieces",
+            "lost-change-pieces",
             "asks-again",
             "lost-member",
             "lost-snapshot",

@@ -72,7 +72,7 @@ table![
         deviation: "a recovery asks for the next piece of a report after a change, though the new voters have noted nothing",
         source: "found by exploring this protocol",
         rule: "asks_for_next_piece",
-        scope: "lost-member",
+        scope: "lost-change-pieces",
         falls: Some("refinement"),
         refused: "tell.noted",
         ..BASE

@@ -169,7 +169,7 @@ impl Runner {
             match network {
                 Network::Mute(_) if liveness.has_shortcuts => {}
                 Network::Cut { from, to } if liveness.has_shortcuts && whole.used & link(from, to) == 0 => {
-                    self.note(network, whole)
+                    self.note(network, whole);
                 }
                 _ => _ = self.with_and_without_load(&mut state, network)?,
             }

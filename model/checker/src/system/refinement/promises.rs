@@ -48,14 +48,15 @@ impl<'a> Heard<'a> {
 }
 
 impl Step<'_> {
-    /// What the server has heard of the promise of `from`. Nothing that it heard before it noted a new incarnation counts.
+    /// What the server has heard of the promise of `from`. Nothing that it heard before it noted a new incarnation counts, and nothing
+    /// that arrives once the promise is whole.
     pub(super) fn promise_of(&self, from: ServerId, view: View) -> Heard<'_> {
         let before = match self.was.replica.role() {
             Role::Preparing(was) if was.view == view && !self.restarts() && !self.notes(from) => {
-                let whole = was.promises.get(&from).map(|said| Part::kept(said, &[]));
-                whole.or_else(|| {
-                    was.reported.get(&from).map(|so_far| Part::kept(&so_far.said, &so_far.missing))
-                })
+                if let Some(said) = was.promises.get(&from) {
+                    return Heard(vec![Part::kept(said, &[])]);
+                }
+                was.reported.get(&from).map(|so_far| Part::kept(&so_far.said, &so_far.missing))
             }
             _ => None,
         };
