@@ -15,7 +15,10 @@ use model::scope::{self, SCOPES, SERVERS_MAX, Scope, UPDATES_MAX};
 use serde_json::Value;
 
 /// The seconds that one thread may take for a widened scope.
-const SECONDS_MAX: f64 = 0.9;
+const SECONDS_MAX: f64 = 0.7;
+
+/// The same for the first slot behind a limit or a second snapshot. A slot is dear, and a mistake there does no harm without it.
+const SECONDS_BEHIND_LIMIT: f64 = 4.0;
 
 /// A scope that has used this share of its time has no room for another step.
 const FULL: f64 = 0.6;
@@ -55,7 +58,10 @@ const BOUNDS: [Bound; 7] = [
             Some(())
         },
     },
-    Bound { is_its_own: |it| it.retries > 0, raise: |it| (it.updates > 0).then(|| it.retries += 1) },
+    Bound {
+        is_its_own: |it| it.retries > 0,
+        raise: |it| (it.updates > 0 && it.retries < 2).then(|| it.retries += 1),
+    },
     Bound { is_its_own: |it| it.compactions > 0, raise: |it| (it.slots > 0).then(|| it.compactions += 1) },
     Bound { is_its_own: |it| it.forward, raise: |it| (!it.limits.repeats).then(|| it.limits.repeats = true) },
     Bound {
@@ -107,7 +113,7 @@ struct Cost {
 ///
 /// # Errors
 /// If the program cannot be run, or the handlers fail in that scope.
-fn cost(program: &str, narrow: &Scope, wide: &Scope) -> Result<Option<Cost>, String> {
+fn cost(program: &str, narrow: &Scope, wide: &Scope, seconds_max: f64) -> Result<Option<Cost>, String> {
     let line = |(bound, value)| match bound {
         "repeats" => "limits = { repeats = true }\n".to_string(),
         _ => format!("{bound} = {value}\n"),
@@ -115,7 +121,7 @@ fn cost(program: &str, narrow: &Scope, wide: &Scope) -> Result<Option<Cost>, Str
     let text = format!("like = \"{}\"\n{}", narrow.name, changed(narrow, wide).map(line).collect::<String>());
     let file = std::env::temp_dir().join(format!("widen-{}-{}.toml", std::process::id(), narrow.name));
     std::fs::write(&file, &text).map_err(|error| format!("{}: {error}", file.display()))?;
-    let limit = SECONDS_MAX.to_string();
+    let limit = seconds_max.to_string();
     let output = Command::new(program)
         .args(["check", "--json", "--workers", "1", "--time-limit", &limit, "--scope"])
         .arg(&file)
@@ -134,16 +140,25 @@ fn cost(program: &str, narrow: &Scope, wide: &Scope) -> Result<Option<Cost>, Str
 
 /// The line of a scope, which is empty if it cannot be widened. `turn` says which bound comes first.
 fn widen(program: &str, narrow: &Scope, turn: usize) -> Result<String, String> {
-    let Some(mut spent) = cost(program, narrow, narrow)? else { return Ok(String::new()) };
+    let [slots, ..] = &BOUNDS;
+    let mut wide = narrow.clone();
+    let mut first = None;
+    if (slots.is_its_own)(narrow) && (slots.raise)(&mut wide).is_some() {
+        first = cost(program, narrow, &wide, SECONDS_BEHIND_LIMIT)?;
+    }
+    if first.is_none() {
+        (wide, first) = (narrow.clone(), cost(program, narrow, narrow, SECONDS_MAX)?);
+    }
+    let Some(mut spent) = first else { return Ok(String::new()) };
     let mut open: Vec<_> = BOUNDS.iter().cycle().skip(turn % BOUNDS.len()).take(BOUNDS.len()).collect();
     open.sort_by_key(|bound| !(bound.is_its_own)(narrow));
-    let mut wide = narrow.clone();
     for _ in 0..STEPS_MAX {
         for bound in std::mem::take(&mut open) {
             let mut next = wide.clone();
             if spent.seconds < FULL * SECONDS_MAX
                 && (bound.raise)(&mut next).is_some()
-                && let Some(cost) = cost(program, narrow, &next)?.filter(|cost| cost.sets > spent.sets)
+                && let Some(cost) =
+                    cost(program, narrow, &next, SECONDS_MAX)?.filter(|cost| cost.sets > spent.sets)
             {
                 (wide, spent) = (next, cost);
                 open.push(bound);

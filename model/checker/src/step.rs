@@ -57,8 +57,8 @@ pub enum Input {
     Compact,
     /// It loses its disk, and restarts in recovery with the next incarnation.
     Wipe,
-    /// Its disk loses the snapshot and the votes above it (true), or all slots outside the snapshot (false). It restarts with
-    /// its promise intact.
+    /// Its disk loses the snapshot and the votes above it (true), or all slots outside the snapshot (false); if it was damaged
+    /// before, only their votes. It restarts with its promise intact.
     Damage(bool),
     /// Sets the clocks that it suspects of exceeding the drift bound.
     Doubt(ServerSet),

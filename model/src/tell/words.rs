@@ -172,7 +172,9 @@ pub fn at_server(act: &Act) -> String {
             format!("crashes and restarts, {kept} unwritten records had reached its disk")
         }
         Act::Wipe { .. } => "loses its disk, and is to recover".into(),
-        Act::Damage { snapshot: false, .. } => "restarts with a disk that lost every vote and value".into(),
+        Act::Damage { snapshot: false, .. } => {
+            "restarts with a disk that lost every vote, and the first time every value".into()
+        }
         Act::Damage { snapshot: true, .. } => "restarts with a disk that lost its snapshot and votes".into(),
         Act::Doubt { clocks, .. } if clocks.is_empty() => "doubts no clock any more".into(),
         Act::Doubt { clocks, .. } => {

@@ -228,9 +228,11 @@ impl<'a> Run<'a> {
             self.node.snapshots.clear();
         } else {
             self.node.snapshots.retain(|kept| kept.snapshot.slot == base);
+        }
+        // A second damage spares the chosen values, so that the record of the loss meets a log that a repair has filled in.
+        if !snapshot && self.node.damages == 1 {
             let fresh = self.stepper.first_disk(self.node.replica.config().me).history;
-            let history = &mut self.node.durable.history;
-            *history = if base == Slot::NONE { fresh } else { compacted(base) };
+            self.node.durable.history = if base == Slot::NONE { fresh } else { compacted(base) };
         }
         self.node.durable.apply(lacks);
         self.node.durable.clone()
