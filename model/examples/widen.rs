@@ -63,7 +63,10 @@ const BOUNDS: [Bound; 7] = [
         raise: |it| (it.updates > 0 && it.retries < 2).then(|| it.retries += 1),
     },
     Bound { is_its_own: |it| it.compactions > 0, raise: |it| (it.slots > 0).then(|| it.compactions += 1) },
-    Bound { is_its_own: |it| it.forward, raise: |it| (!it.limits.repeats).then(|| it.limits.repeats = true) },
+    Bound {
+        is_its_own: |it| it.forward,
+        raise: |it| (!it.limits.repeats && !it.limits.backoff).then(|| it.limits.repeats = true),
+    },
     Bound {
         is_its_own: |it| it.views == 1 || it.candidates == Some(1),
         raise: |it| {

@@ -359,6 +359,7 @@ pub fn outcome(system: &Arc<System>, found: Found<System>, limits: &Limits<'_>, 
         End::Memory if limits.memory_bytes.is_none() => {
             Some("a run, or the states of one server, seem to have no end; try --engine plain")
         }
+        End::Memory if system.has_overgrown() => Some(OVERGROWN),
         End::Memory => Some("it would take more memory than it may"),
         End::Time => Some("its time was up"),
         End::Broken if found.broken.is_empty() => {
@@ -392,7 +393,14 @@ pub fn outcome(system: &Arc<System>, found: Found<System>, limits: &Limits<'_>, 
     }
 }
 
+const OVERGROWN: &str =
+    "the state of a server grows without bound; look for a list that a handler only adds to";
+
 fn overflow(system: &System) -> Option<&'static str> {
-    let reason = "it has more different messages than a state can hold; choose smaller bounds";
+    let reason = if system.has_overgrown() {
+        OVERGROWN
+    } else {
+        "it has more different messages than a state can hold; choose smaller bounds"
+    };
     system.overflowed().then_some(reason)
 }

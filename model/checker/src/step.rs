@@ -6,13 +6,15 @@ pub mod durability;
 mod run;
 pub(crate) mod timers;
 
+use std::sync::atomic::{AtomicBool, Ordering};
+
 use spec::{
     Change, Command, Config, Delivery, Durable, Effect, Effects, Input as Core, LocalTime, Membership,
     ReadId, Record, Replica, Role, ServerId, ServerSet, Slot, Span, Timer, Update, View,
 };
 
 use crate::scope::{Scope, Value};
-use crate::state::intern::Interner;
+use crate::state::intern::{Interner, deep_size};
 use crate::state::{
     Choice, Envelope, Facts, FactsRef, Kept, MessageRef, NOW, Node, NodeRef, members, next_read,
     waiting_reads,
@@ -23,6 +25,9 @@ use crate::variants::rules::{self, Branch, Watched};
 pub use durability::covered;
 use run::Run;
 pub use timers::timer_bit;
+
+/// A server in a search is a small fraction of this. Wrong handlers that add to a list with each message would fill any memory.
+const NODE_BYTES_MAX: u64 = 1 << 13;
 
 /// An input to one server.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
@@ -170,6 +175,7 @@ pub struct Stepper {
     nodes: Interner<Node>,
     messages: Interner<Envelope>,
     facts: Interner<Facts>,
+    has_overgrown: AtomicBool,
 }
 
 impl Stepper {
@@ -184,6 +190,7 @@ impl Stepper {
             nodes: Interner::default(),
             messages: Interner::default(),
             facts: Interner::default(),
+            has_overgrown: AtomicBool::new(false),
         }
     }
 
@@ -313,9 +320,18 @@ impl Stepper {
     /// Applies `input` to `node` using the real handlers. Also returns the rule outcomes.
     pub fn step(&self, node: NodeRef, input: Input) -> (Local, Vec<Branch>) {
         let Computed { node: next, changed, sent, events, effects, armed, .. } = self.compute(&node, input);
-        let outside = self.is_outside(&next);
+        let is_overgrown = changed && deep_size(&next) > NODE_BYTES_MAX;
+        if is_overgrown {
+            self.has_overgrown.store(true, Ordering::Relaxed);
+        }
+        let outside = is_overgrown || self.is_outside(&next);
         let node = if changed { self.intern(next) } else { node };
         (Local { node, sent, events, outside, effects, armed }, rules::take_outcomes())
+    }
+
+    /// Whether a step was left out, because the server's state had grown beyond all reason.
+    pub(crate) fn has_overgrown(&self) -> bool {
+        self.has_overgrown.load(Ordering::Relaxed)
     }
 
     /// Whether a server has gone beyond the bounds of the scope.

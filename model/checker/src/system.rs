@@ -349,10 +349,14 @@ impl System {
         self.reached.list()
     }
 
-    /// Whether the scope had more different messages than a state can hold, so that the exploration is not
-    /// complete.
+    /// Whether the scope had more different messages than a state can hold, or a server that grows without bound, so that the
+    /// exploration is not complete.
     pub fn overflowed(&self) -> bool {
-        self.overflow.load(Ordering::Relaxed)
+        self.overflow.load(Ordering::Relaxed) || self.has_overgrown()
+    }
+
+    pub(crate) fn has_overgrown(&self) -> bool {
+        self.stepper.has_overgrown()
     }
 
     /// The inputs enabled at one server, other than deliveries and ticks.

@@ -59,11 +59,11 @@ fn parse(text: &str) -> Result<Scope, String> {
     scope.map_err(|what| at_its_line(text, &what))
 }
 
-/// What a file that names no scope begins with. Progress is checked in full, unless the file speaks of that.
+/// What a file that names no scope begins with. Progress is checked in full, unless the file says otherwise.
 fn unlike_any(given: &Map<String, Value>) -> Scope {
-    let recovery = !given.contains_key("recovery");
+    let recovery = given.get("recovery") != Some(&Value::Bool(false));
     let mut scope = Scope { recovery, one_fault: recovery, ..Scope::custom() };
-    scope.limits.load = recovery || given.get("recovery") == Some(&Value::Bool(true));
+    scope.limits.load = recovery;
     scope
 }
 

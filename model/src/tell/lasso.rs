@@ -19,6 +19,7 @@ pub(super) fn told(scope: &Scope, lasso: &Lasso) -> String {
         lasso.reason,
         Reason::Unsafe(_)
             | Reason::Endless(_)
+            | Reason::Grows(_)
             | Reason::Flood
             | Reason::Stuck(Stuck::Lost(_) | Stuck::LaggingCandidate(_))
     );

@@ -225,6 +225,7 @@ pub(super) const PAIRS: &[Scope] = &[
     },
     Scope {
         name: "five-damaged",
+        large: true,
         purpose: "five servers, a damaged disk, a restart, and a client that asks again anywhere",
         begun: true,
         views: 1,

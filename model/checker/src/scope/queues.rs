@@ -267,6 +267,30 @@ pub(super) const QUEUES: &[Scope] = &[
         ..Scope::BASE
     },
     Scope {
+        name: "lost-in-parts",
+        purpose: "a server loses its disk while its promise travels in parts",
+        servers: 2,
+        begun: true,
+        part_votes: Some(1),
+        wipes: 1,
+        probes: &[SLOTS, LOST_DISKS, PARTS],
+        ..Scope::BASE
+    },
+    Scope {
+        name: "grown",
+        purpose: "the only founder takes two servers in, who may have to do without it",
+        founders: Some(1),
+        change: Some((0, 2)),
+        slots: 1,
+        updates: 0,
+        views: 3,
+        views_each: 2,
+        crashes: 1,
+        crashes_together: Some(1),
+        probes: &[CRASHES, MEMBERS],
+        ..Scope::BASE
+    },
+    Scope {
         name: "asks-again",
         purpose: "servers repeat their questions until their back-off is at its limit",
         begun: true,

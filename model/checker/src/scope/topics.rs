@@ -71,7 +71,16 @@ const TOPICS: &[(&str, &[&str])] = &[
     ),
     (
         "Changes of members",
-        &["replaced", "joined", "widened", "members", "members-lease", "second-change", "parts-members"],
+        &[
+            "replaced",
+            "joined",
+            "grown",
+            "widened",
+            "members",
+            "members-lease",
+            "second-change",
+            "parts-members",
+        ],
     ),
     (
         "Lost disks",
@@ -84,6 +93,7 @@ const TOPICS: &[(&str, &[&str])] = &[
             "lost-twice",
             "lost-in-pieces",
             "lost-change-pieces",
+            "lost-in-parts",
             "asks-again",
             "lost-member",
             "lost-snapshot",

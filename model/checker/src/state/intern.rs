@@ -51,6 +51,25 @@ pub(crate) fn wide_hash(value: &impl Hash) -> Wide {
     [half(0x243f_6a88_85a3_08d3), half(0xa409_3822_299f_31d0)]
 }
 
+/// The bytes of a value with all that it owns, roughly: as many as it gives to a hasher.
+pub(crate) fn deep_size(value: &impl Hash) -> u64 {
+    struct Counter(u64);
+
+    impl Hasher for Counter {
+        fn finish(&self) -> u64 {
+            self.0
+        }
+        #[inline]
+        fn write(&mut self, bytes: &[u8]) {
+            self.0 += bytes.len() as u64;
+        }
+    }
+
+    let mut counter = Counter(0);
+    value.hash(&mut counter);
+    counter.finish()
+}
+
 /// Feeds the standard hasher all bytes at once; feeding it number by number is several times slower.
 struct Buffered(Vec<u8>);
 

@@ -84,7 +84,11 @@ impl<'a> Worker<'a> {
                 continue;
             }
             let is_shallow = self.search.depth.load(Ordering::Relaxed) < DEPTH_MAX;
-            let Some(set) = self.expander.saturate(pending.set).filter(|_| is_shallow) else {
+            let Some(set) = self
+                .expander
+                .saturate(pending.set)
+                .filter(|_| is_shallow && !self.search.system.has_overgrown())
+            else {
                 return self.search.give_up();
             };
             part.expanded.insert(sets, &set);

@@ -18,6 +18,8 @@ pub enum Reason {
     Recovering(ServerId),
     /// This server answers its own messages for ever.
     Endless(ServerId),
+    /// A server's state grows without bound.
+    Grows(ServerId),
     /// The messages in flight grow without bound.
     Flood,
     /// The safety property of this name is violated.
@@ -31,7 +33,9 @@ impl Reason {
             Self::Stuck(stuck) => stuck,
             Self::ReadWaits(server) => Stuck::Waiting(server),
             Self::Recovering(server) => Stuck::MayNotVote(server),
-            Self::NoRead | Self::Endless(_) | Self::Flood | Self::Unsafe(_) => Stuck::NoProgress,
+            Self::NoRead | Self::Endless(_) | Self::Grows(_) | Self::Flood | Self::Unsafe(_) => {
+                Stuck::NoProgress
+            }
         }
     }
 }
@@ -44,6 +48,7 @@ impl std::fmt::Display for Reason {
             Self::NoRead => write!(f, "a new read is not served"),
             Self::Recovering(server) => write!(f, "server {server} does not finish recovering its lost disk"),
             Self::Endless(server) => write!(f, "server {server} answers its own messages for ever"),
+            Self::Grows(server) => write!(f, "the state of server {server} grows without bound"),
             Self::Flood => write!(f, "the messages in flight grow without bound"),
             Self::Unsafe(property) => write!(f, "'{property}' is violated"),
         }

@@ -9,10 +9,13 @@ use spec::{Delivery, Effect, Message, ServerId, Slot, Timer};
 
 use super::goal::Standing;
 use super::{Liveness, Reason};
-use crate::state::intern::{Wide, wide_hash};
+use crate::state::intern::{Wide, deep_size, wide_hash};
 use crate::state::{MessageRef, Node};
 use crate::step::timers::TIMERS;
 use crate::step::{Computed, Event, Input};
+
+/// Many times the log that a schedule under load can write before its deadline.
+const NODE_BYTES_MAX: u64 = 1 << 20;
 
 /// A state of one server.
 pub(super) type StateId = u32;
@@ -107,6 +110,7 @@ impl Servers {
         let Computed { node, changed, sent, events, effects, armed, endless } =
             liveness.stepper.compute(was, input);
         let me = was.replica.config().me;
+        let overgrown = (changed && deep_size(&node) > NODE_BYTES_MAX).then_some(Reason::Grows(me));
         let mut arms = [0; TIMERS.len()];
         for (timer, after, spread) in armed {
             let place = TIMERS.iter().position(|&(known, _)| known == timer).expect("all are listed");
@@ -125,7 +129,7 @@ impl Servers {
             changes_facts: node.facts != was.facts,
             serves_read: effects.iter().any(|effect| matches!(effect, Effect::Deliver(Delivery::Serve(_)))),
             stands_on_pre_vote: is_pre_vote && node.durable.attempted > was.durable.attempted,
-            wrong: endless.then_some(Reason::Endless(me)).or(uncovered),
+            wrong: endless.then_some(Reason::Endless(me)).or(uncovered).or(overgrown),
         };
         let to = if changed { self.add(liveness, node) } else { from };
         self.sent.extend(sent.into_iter().map(|message| Mail {
