@@ -180,8 +180,8 @@ pub fn invariant(property: &str) -> String {
 /// If the module lacks the variant or a feature of the scope; the error says which.
 pub fn configuration(scope: &Scope, variant: Variant, reductions: Reductions) -> Result<String, String> {
     // TLC checks safety, and leaves repetition to the network.
-    let mut limits = scope.limits;
-    (limits.timers, limits.load) = (false, false);
+    let mut scope = Scope { recovery: false, one_fault: false, ..scope.clone() };
+    (scope.limits.timers, scope.limits.load) = (false, false);
     let missing = [
         (scope.forward, "forwarded updates"),
         (scope.reads > 0, "reads that wait"),
@@ -189,7 +189,7 @@ pub fn configuration(scope: &Scope, variant: Variant, reductions: Reductions) ->
         (scope.sessions_max.is_some(), "a limit of sessions"),
         (scope.catch_up_max.is_some(), "a limit of values in a message"),
         (scope.part_votes.is_some(), "promises in parts"),
-        (!limits.is_none(), "limits of windows and queues"),
+        (!scope.limits.is_none(), "limits of windows and queues"),
         (scope.pre_votes, "pre-votes"),
         (scope.compactions > 0, "snapshots"),
         (scope.other_change.is_some() || scope.learners, "more than one membership change, or learners"),
@@ -202,7 +202,7 @@ pub fn configuration(scope: &Scope, variant: Variant, reductions: Reductions) ->
     }
     let mut text = format!("\\* {}: {}\n", scope.name, scope.bounds());
     text += "CONSTANTS\n";
-    for (name, value) in constants(scope, variant, reductions) {
+    for (name, value) in constants(&scope, variant, reductions) {
         let _ = writeln!(text, "    {name} = {value}");
     }
     if let Some(description) = variant.description() {

@@ -87,7 +87,7 @@ fn a_bound_without_effect_is_refused_with_its_line() {
         ("updates=1; one_client=true", "line 2: one_client has no effect"),
         ("views=1; views_each=2", "line 2: views_each has no effect"),
         ("still=true", "line 1: still has no effect"),
-        ("patient=true", "line 1: patient has no effect"),
+        ("patient=true; recovery=false", "line 1: patient has no effect"),
         ("\u{feff}slots=1\r\n\r\nreads=1\r\n", "line 3: reads has no effect"),
     ];
     for (text, told) in table {

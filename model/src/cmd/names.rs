@@ -29,11 +29,12 @@ impl Rules {
     }
 
     /// A scope for these rules. Without reductions every timer fires, all that it sends is delivered, and servers keep their back-off.
+    /// The scopes that exist for the comparison with TLC stay as its module is, which has none of that.
     pub(crate) fn scope(self, scope: &Scope, no_reductions: bool) -> Scope {
         let mut scope = variants::apply(self.0, scope);
-        scope.limits.timers |= no_reductions;
-        scope.limits.repeats |= no_reductions;
-        scope.limits.backoff |= no_reductions;
+        if no_reductions && model::tlc::SCOPES.iter().all(|shared| shared.name != scope.name) {
+            (scope.limits.timers, scope.limits.repeats, scope.limits.backoff) = (true, true, true);
+        }
         scope
     }
 }

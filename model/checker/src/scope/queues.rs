@@ -291,6 +291,19 @@ pub(super) const QUEUES: &[Scope] = &[
         ..Scope::BASE
     },
     Scope {
+        name: "lost-founder",
+        purpose: "the only founder takes two servers in, and any of the three loses its disk",
+        founders: Some(1),
+        change: Some((0, 2)),
+        slots: 1,
+        updates: 0,
+        views_each: 2,
+        candidates: Some(1),
+        wipes: 1,
+        probes: &[MEMBERS, LOST_DISKS],
+        ..Scope::BASE
+    },
+    Scope {
         name: "asks-again",
         purpose: "servers repeat their questions until their back-off is at its limit",
         begun: true,

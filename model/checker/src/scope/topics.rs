@@ -96,6 +96,7 @@ const TOPICS: &[(&str, &[&str])] = &[
             "lost-in-parts",
             "asks-again",
             "lost-member",
+            "lost-founder",
             "lost-snapshot",
             "lost-clients",
             "lost-parts",

@@ -1,7 +1,7 @@
 //! The probes that a custom scope must reach. Each is required only where the bounds certainly allow it, so a probe that is missed
 //! means that the handlers no longer do what they should.
 
-use model::scope::Scope;
+use model::scope::{Limits, Scope};
 
 use super::allowed::{Allowed, may_commit};
 
@@ -68,7 +68,7 @@ pub(super) fn required(scope: &Scope) -> Vec<&'static str> {
                 && Some(scope.slots) > scope.part_votes
                 && successors(2)
                 && phase1 > 1
-                && limits.is_none(),
+                && has_no_small_limit(*limits),
         ),
         (
             "a request waits for the window",
@@ -81,4 +81,10 @@ pub(super) fn required(scope: &Scope) -> Vec<&'static str> {
         ("a client is told that the server is busy", exceeds(limits.waiting_max)),
     ];
     table.into_iter().filter_map(|(probe, is_required)| is_required.then_some(probe)).collect()
+}
+
+/// Whether no window, queue or list of the handlers is made small.
+fn has_no_small_limit(mut limits: Limits) -> bool {
+    (limits.timers, limits.repeats, limits.load) = (false, false, false);
+    limits.is_none()
 }
