@@ -6,7 +6,7 @@ pub mod durability;
 mod run;
 pub(crate) mod timers;
 
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
 use spec::{
     Change, Command, Config, Delivery, Durable, Effect, Effects, Input as Core, LocalTime, Membership,
@@ -27,7 +27,10 @@ use run::Run;
 pub use timers::timer_bit;
 
 /// A server in a search is a small fraction of this. Wrong handlers that add to a list with each message would fill any memory.
-const NODE_BYTES_MAX: u64 = 1 << 13;
+const NODE_BYTES_MAX: usize = 1 << 15;
+
+/// Up to this size a server is counted with its step, by a fixed estimate.
+const NODE_BYTES_USUAL: usize = 1 << 11;
 
 /// An input to one server.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
@@ -176,6 +179,8 @@ pub struct Stepper {
     messages: Interner<Envelope>,
     facts: Interner<Facts>,
     has_overgrown: AtomicBool,
+    /// The memory of the servers that are larger than usual.
+    unusual_bytes: AtomicUsize,
 }
 
 impl Stepper {
@@ -191,6 +196,7 @@ impl Stepper {
             messages: Interner::default(),
             facts: Interner::default(),
             has_overgrown: AtomicBool::new(false),
+            unusual_bytes: AtomicUsize::new(0),
         }
     }
 
@@ -320,13 +326,21 @@ impl Stepper {
     /// Applies `input` to `node` using the real handlers. Also returns the rule outcomes.
     pub fn step(&self, node: NodeRef, input: Input) -> (Local, Vec<Branch>) {
         let Computed { node: next, changed, sent, events, effects, armed, .. } = self.compute(&node, input);
-        let is_overgrown = changed && deep_size(&next) > NODE_BYTES_MAX;
+        let bytes = if changed { deep_size(&next) } else { 0 };
+        if bytes > NODE_BYTES_USUAL {
+            self.unusual_bytes.fetch_add(bytes, Ordering::Relaxed);
+        }
+        let is_overgrown = bytes > NODE_BYTES_MAX;
         if is_overgrown {
             self.has_overgrown.store(true, Ordering::Relaxed);
         }
         let outside = is_overgrown || self.is_outside(&next);
         let node = if changed { self.intern(next) } else { node };
         (Local { node, sent, events, outside, effects, armed }, rules::take_outcomes())
+    }
+
+    pub(crate) fn unusual_bytes(&self) -> usize {
+        self.unusual_bytes.load(Ordering::Relaxed)
     }
 
     /// Whether a step was left out, because the server's state had grown beyond all reason.

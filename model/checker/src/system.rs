@@ -188,7 +188,9 @@ impl System {
     pub(crate) fn bytes(&self) -> usize {
         /// Measured in scopes of several kinds, with a step's share of the state that it leads to.
         const STEP_BYTES: usize = 1400;
-        self.steps.load(Ordering::Relaxed) * STEP_BYTES + self.liveness.as_ref().map_or(0, Liveness::bytes)
+        self.steps.load(Ordering::Relaxed) * STEP_BYTES
+            + self.stepper.unusual_bytes()
+            + self.liveness.as_ref().map_or(0, Liveness::bytes)
     }
 
     /// The rule outcomes of a step at one server, in call order.
@@ -483,14 +485,19 @@ impl System {
     fn begin(&self, state: State) -> State {
         let leads = |state: &State| matches!(state.nodes[0].replica.role(), Role::Leading(_));
         let mut state = self.next_state(&state, Action::At(ServerId(0), Input::Elect)).unwrap_or(state);
-        while !leads(&state) {
+        // Wrong handlers may go on changing for ever. No election needs a message more than once.
+        for _ in 0..MESSAGES_MAX {
+            if leads(&state) {
+                return state;
+            }
             let mut next = self.in_flight(&state).into_iter().filter_map(|message| {
                 let delivery = Action::At(message.to, Input::Deliver(message));
                 self.next_state(&state, delivery).filter(|next| next.nodes != state.nodes)
             });
-            state = next.next().unwrap_or_else(|| panic!("scope {}: nobody is elected", self.scope.name));
+            let Some(next) = next.next() else { break };
+            state = next;
         }
-        state
+        panic!("scope {}: nobody is elected", self.scope.name)
     }
 
     /// The state after a step at one server, before the ghost is updated; `None` if it is outside the scope.

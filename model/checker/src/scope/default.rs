@@ -562,12 +562,11 @@ pub(super) const PROTOCOL: &[Scope] = &[
     Scope {
         name: "five-proposers",
         large: true,
-        purpose: "any two of five servers lead and propose, and none is left out as being like another",
+        purpose: "any one of five servers leads and has two values chosen",
         servers: 5,
-        slots: 1,
-        updates: 1,
+        views: 1,
         views_each: 2,
-        probes: &[FIVE_SERVERS, "a new leader proposes what an old one began"],
+        probes: &[FIVE_SERVERS, SLOTS],
         ..Scope::BASE
     },
     Scope {

@@ -52,22 +52,22 @@ pub(crate) fn wide_hash(value: &impl Hash) -> Wide {
 }
 
 /// The bytes of a value with all that it owns, roughly: as many as it gives to a hasher.
-pub(crate) fn deep_size(value: &impl Hash) -> u64 {
-    struct Counter(u64);
+pub(crate) fn deep_size(value: &impl Hash) -> usize {
+    struct Counter(usize);
 
     impl Hasher for Counter {
         fn finish(&self) -> u64 {
-            self.0
+            self.0 as u64
         }
         #[inline]
         fn write(&mut self, bytes: &[u8]) {
-            self.0 += bytes.len() as u64;
+            self.0 += bytes.len();
         }
     }
 
     let mut counter = Counter(0);
     value.hash(&mut counter);
-    counter.finish()
+    counter.0
 }
 
 /// Feeds the standard hasher all bytes at once; feeding it number by number is several times slower.

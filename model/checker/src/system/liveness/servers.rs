@@ -15,7 +15,7 @@ use crate::step::timers::TIMERS;
 use crate::step::{Computed, Event, Input};
 
 /// Many times the log that a schedule under load can write before its deadline.
-const NODE_BYTES_MAX: u64 = 1 << 20;
+const NODE_BYTES_MAX: usize = 1 << 18;
 
 /// A state of one server.
 pub(super) type StateId = u32;
