@@ -60,7 +60,8 @@ fn every_scope_of_the_table_fires_all_timers_and_checks_progress_unless_its_serv
 
 #[test]
 fn what_each_timer_repeats_is_delivered_in_some_scope_of_the_default_check() {
-    let uses: [(&str, fn(&Scope) -> bool); 5] = [
+    type Uses = fn(&Scope) -> bool;
+    let uses: [(&str, Uses); 5] = [
         ("two leaders that propose", |it| it.views > 1 && it.slots > 0),
         ("forwarding", |it| it.forward),
         ("snapshots", |it| it.compactions > 0),

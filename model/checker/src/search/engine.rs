@@ -25,6 +25,9 @@ const ROOM_PER_STATE: usize = 16;
 /// Initial table buckets per thread. The spare quarter holds far more successors than a chunk ever has.
 const PLACES_PER_THREAD: usize = CHUNK * ROOM_PER_STATE * 32;
 
+/// Under any limit on memory, a space's caches may grow by this much. They are small beside the table, unless its handlers are wrong.
+const CACHES_BYTES_MIN: usize = 1 << 30;
+
 /// The interface between the search and a model.
 pub trait Space: Sync {
     /// A state of the whole system.
@@ -55,6 +58,10 @@ pub trait Space: Sync {
     fn pack(&self, state: &Self::State, words: &mut [u64]);
     /// The inverse of `pack`.
     fn unpack(&self, worker: &mut Self::Worker, words: &[u64]) -> Self::State;
+    /// The memory that the space itself has taken for what it has computed.
+    fn caches_bytes(&self) -> usize {
+        0
+    }
 }
 
 pub struct Limits<'a> {
@@ -167,6 +174,8 @@ struct Search<'a, S: Space> {
     fallen: u64,
     /// Whether one violation ends the search.
     first: bool,
+    /// The size of the space's caches at which the search ends.
+    caches_bytes_max: usize,
     found: Found<S>,
 }
 
@@ -188,6 +197,8 @@ impl<'a, S: Space> Search<'a, S> {
             shares: (0..limits.threads).map(|_| share()).collect(),
             fallen: 0,
             first: false,
+            caches_bytes_max: (limits.memory_bytes)
+                .map_or(usize::MAX, |limit| space.caches_bytes().saturating_add(limit.max(CACHES_BYTES_MIN))),
             found: Found {
                 end: End::Exhausted,
                 transitions: 0,
@@ -251,6 +262,7 @@ impl<'a, S: Space> Search<'a, S> {
                 next: &next,
                 before: self.distinct(),
                 fallen: self.fallen,
+                caches_bytes_max: self.caches_bytes_max,
             };
             match &mut self.shares[..] {
                 [alone] => round.run(alone),
@@ -274,7 +286,8 @@ impl<'a, S: Space> Search<'a, S> {
     /// The reason to stop before the level is fully expanded, if any.
     fn over(&mut self, level: &Level) -> Option<End> {
         self.note(level);
-        self.limits.reached(self.found.peak_bytes)
+        let caches_are_full = self.space.caches_bytes() > self.caches_bytes_max;
+        self.limits.reached(self.found.peak_bytes).or(caches_are_full.then_some(End::Memory))
     }
 
     /// Grows the table if needed and if the memory limit allows.
@@ -367,6 +380,7 @@ struct Round<'a, S: Space> {
     /// Distinct states before the round.
     before: usize,
     fallen: u64,
+    caches_bytes_max: usize,
 }
 
 impl<S: Space> Round<'_, S> {
@@ -378,7 +392,8 @@ impl<S: Space> Round<'_, S> {
             // Each thread checks only its own share of the free space, which needs no coordination.
             let room = self.table.limit().saturating_sub(self.before) / self.limits.threads;
             let late = self.limits.deadline.is_some_and(|deadline| Instant::now() >= deadline);
-            if share.distinct - begun > room || late || self.limits.stop.load(Ordering::Relaxed) {
+            let is_full = share.distinct - begun > room || self.space.caches_bytes() > self.caches_bytes_max;
+            if is_full || late || self.limits.stop.load(Ordering::Relaxed) {
                 return;
             }
             let taken = self.next.fetch_add(1, Ordering::Relaxed);

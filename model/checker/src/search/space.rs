@@ -26,6 +26,10 @@ impl Space for System {
         Worker::default()
     }
 
+    fn caches_bytes(&self) -> usize {
+        self.bytes()
+    }
+
     fn initial(&self) -> Vec<State> {
         vec![self.initial_state()]
     }
