@@ -107,7 +107,8 @@ fn features(scope: &Scope, allowed: &Allowed) -> Vec<Finding> {
         needs("damages", scope.damages > 0, values, VALUES),
         needs("damages", scope.damages > 0, peers, PEERS),
         (
-            scope.wipes > 0 && allowed.phase1.min(allowed.phase2) < 2,
+            // A sole founder can recover once it has taken others in.
+            scope.wipes > 0 && allowed.phase1.min(allowed.phase2) < 2 && !(allowed.founders == 1 && allowed.changes),
             "wipes cannot be recovered from where one server is a quorum: let at least 2 servers found the group".into(),
         ),
         needs("change", scope.change.is_some(), allowed.changes, SLOT),
