@@ -11,7 +11,7 @@
 //! - **F3** A slot durably committed at a server stays committed there, with its value or in a snapshot, and the
 //!   snapshot's slot never decreases.
 //!
-//! These arguments are about what the handlers should do. That they do it is [audited](super::audit): each message that a receiver
+//! These arguments are about what the handlers should do. That they do it is audited (`audit.rs`): each message that a receiver
 //! calls dead is given to its real handler. A variant that rolls back durable state or reuses views breaks the facts themselves,
 //! and must run without this reduction.
 
