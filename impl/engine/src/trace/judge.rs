@@ -1,4 +1,7 @@
-//! Cross-server checks: each group has one command per slot and one lease holder at a time.
+//! Cross-server checks: each group has one command per slot and in each epoch one lease holder at a time.
+//!
+//! A leader whose epoch has ended may still count down its lease while the new members grant another. It serves no read under it,
+//! because it must first apply the change that it proposed or was told of.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -39,6 +42,14 @@ pub struct Violation {
     pub happened: String,
 }
 
+impl Violation {
+    /// Whether two servers held a lease at once. Every other violation is found in one server's trace.
+    #[must_use]
+    pub fn is_overlap_of_leases(&self) -> bool {
+        self.file.is_empty()
+    }
+}
+
 impl fmt::Display for Violation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { server, file, inputs, input, expected, happened, .. } = self;
@@ -55,6 +66,7 @@ impl fmt::Display for Violation {
 #[derive(Clone, Copy, Debug)]
 struct Tenure {
     group: u16,
+    epoch: Slot,
     server: ServerId,
     view: View,
     from: i64,
@@ -108,9 +120,9 @@ impl Judge {
     }
 
     pub(super) fn held(&mut self, server: ServerId, lease: &Lease, clocks: &Clocks) {
-        let Lease { group, view, from, until } = *lease;
+        let Lease { group, epoch, view, from, until } = *lease;
         let (from, until) = (clocks.wall(from), clocks.wall(until));
-        self.tenures.push(Tenure { group, server, view, from, until, is_cut_off: false });
+        self.tenures.push(Tenure { group, epoch, server, view, from, until, is_cut_off: false });
     }
 
     /// Records a lease that the server still held where its trace ends.
@@ -133,17 +145,19 @@ impl Judge {
         own.for_each(|tenure| tenure.until = tenure.until.min(wall));
     }
 
-    /// The first time that two servers held a lease at once.
+    /// The first time that two servers held a lease of one epoch at once.
     pub(super) fn held_twice(&mut self) -> Option<Violation> {
         // A killed server's trace lacks its last moments. If it handed over in those, only the others' traces say so.
         for tenure in self.tenures.iter_mut().filter(|tenure| tenure.is_cut_off) {
             let released = self.released.get(&(tenure.group, tenure.view));
             tenure.until = released.map_or(tenure.until, |&wall| wall.min(tenure.until));
         }
-        self.tenures.sort_by_key(|tenure| (tenure.group, tenure.from));
+        self.tenures.sort_by_key(|tenure| (tenure.group, tenure.epoch, tenure.from));
         let mut latest: Option<Tenure> = None;
         for &tenure in &self.tenures {
-            if let Some(other) = latest.filter(|other| other.group == tenure.group) {
+            if let Some(other) =
+                latest.filter(|other| (other.group, other.epoch) == (tenure.group, tenure.epoch))
+            {
                 let both = Span(other.until.min(tenure.until) - tenure.from);
                 if other.server != tenure.server && both > LEASE_TOLERANCE {
                     let Tenure { group, server, view, from, .. } = tenure;
@@ -180,6 +194,8 @@ impl Judge {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Lease {
     pub(super) group: u16,
+    /// The name of the epoch that the holder was in.
+    pub(super) epoch: Slot,
     pub(super) view: View,
     pub(super) from: LocalTime,
     pub(super) until: LocalTime,
@@ -212,5 +228,33 @@ impl Clocks {
             }
             _ => wall.saturating_add(since),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The verdict on leases that are each given as server, epoch, and the seconds from and until.
+    fn verdict(leases: &[(u8, u64, i64, i64)]) -> Option<ServerId> {
+        let (mut judge, mut clocks) = (Judge::default(), Clocks::default());
+        clocks.note(LocalTime(0), 0);
+        for &(server, epoch, from, until) in leases {
+            let [from, until] = [from, until].map(|seconds| LocalTime(millis(1_000 * seconds).0));
+            let view = View::new(1, ServerId(server));
+            judge.held(ServerId(server), &Lease { group: 0, epoch: Slot(epoch), view, from, until }, &clocks);
+        }
+        judge.held_twice().filter(Violation::is_overlap_of_leases).map(|violation| violation.server)
+    }
+
+    #[test]
+    fn leases_may_overlap_only_if_they_are_of_different_epochs() {
+        assert_eq!(verdict(&[(0, 0, 0, 5), (1, 9, 3, 8)]), None);
+        assert_eq!(verdict(&[(0, 9, 0, 5), (1, 9, 3, 8)]), Some(ServerId(1)));
+        assert_eq!(
+            verdict(&[(0, 0, 0, 5), (1, 9, 1, 8), (2, 0, 3, 4)]),
+            Some(ServerId(2)),
+            "none hides another"
+        );
     }
 }

@@ -7,6 +7,7 @@ use std::borrow::Cow;
 use std::collections::{BTreeMap, VecDeque};
 use std::fmt::Debug;
 
+use litemap::LiteMap;
 use spec::{
     Delivery, Durable, Effect, Effects, Input, LocalTime, Message, Record, Role, ServerId, Slot, Span, Timer,
     When,
@@ -45,7 +46,7 @@ pub type Disk = BTreeMap<u16, Durable<Payload>>;
 #[derive(Debug)]
 pub struct ServerRun {
     server: ServerId,
-    groups: BTreeMap<u16, Group>,
+    groups: LiteMap<u16, Group>,
     /// Effects due before the next input.
     pub due: VecDeque<(u16, Effect<Payload>)>,
     /// Held messages, each with the number of records that must be durable first.
@@ -102,7 +103,7 @@ impl ServerRun {
     pub fn new(server: ServerId, before: Disk) -> Self {
         Self {
             server,
-            groups: BTreeMap::new(),
+            groups: LiteMap::new(),
             due: VecDeque::new(),
             waiting: VecDeque::new(),
             own: VecDeque::new(),
@@ -122,7 +123,7 @@ impl ServerRun {
 
     /// Ends the run and returns the state that the disk must hold.
     pub(super) fn end(mut self, judge: &mut Judge) -> Disk {
-        for group in self.groups.values_mut() {
+        for (_, group) in &mut self.groups {
             if let Some(lease) = group.lease.take() {
                 judge.held_to_the_end(self.server, &lease, &self.clocks);
             }
@@ -337,9 +338,12 @@ impl ServerRun {
             }
             _ => None,
         };
+        let epoch = group.replica.epoch().name;
         match (&mut group.lease, holds) {
             (None, None) => {}
-            (Some(lease), Some((view, until))) if lease.view == view && now <= lease.until => {
+            (Some(lease), Some((view, until)))
+                if (lease.epoch, lease.view) == (epoch, view) && now <= lease.until =>
+            {
                 lease.until = until;
             }
             (lease, _) => {
@@ -347,7 +351,7 @@ impl ServerRun {
                     over.until = over.until.min(now);
                     judge.held(self.server, &over, &self.clocks);
                 }
-                *lease = holds.map(|(view, until)| Lease { group: id, view, from: now, until });
+                *lease = holds.map(|(view, until)| Lease { group: id, epoch, view, from: now, until });
             }
         }
         Ok(())

@@ -15,7 +15,11 @@ fn two_servers_that_held_the_lease_at_once_are_found_and_a_handover_is_none() {
             clocks.note(LocalTime(1_000 * i64::from(server)), 0);
             let from = LocalTime(1_000 * i64::from(server)) + millis(from);
             let view = View::new(1, ServerId(server));
-            judge.held(ServerId(server), &Lease { group: 0, view, from, until: from + millis(250) }, &clocks);
+            judge.held(
+                ServerId(server),
+                &Lease { group: 0, epoch: spec::Slot::NONE, view, from, until: from + millis(250) },
+                &clocks,
+            );
         }
         judge.held_twice()
     };
@@ -29,7 +33,13 @@ fn a_release_ends_a_lease_only_where_its_holders_trace_is_cut_off() {
     clocks.note(LocalTime(0), 0);
     let lease = |server, from| {
         let from = LocalTime(0) + millis(from);
-        Lease { group: 0, view: View::new(1, ServerId(server)), from, until: from + millis(250) }
+        Lease {
+            group: 0,
+            epoch: spec::Slot::NONE,
+            view: View::new(1, ServerId(server)),
+            from,
+            until: from + millis(250),
+        }
     };
     let overlaps = |is_cut_off, released: View| {
         let mut judge = Judge::default();

@@ -1,8 +1,8 @@
 //! Replays the traces of any number of servers and summarises the results.
 
-use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
+use litemap::LiteMap;
 use spec::ServerId;
 
 use super::files::{FORMAT, Frames};
@@ -16,7 +16,7 @@ use super::{Entry, Origin, Unreadable, Violation};
 pub struct Verifier {
     cluster: Option<u64>,
     judge: Judge,
-    servers: BTreeMap<ServerId, Server>,
+    servers: LiteMap<ServerId, Server>,
     verdict: Verdict,
 }
 
@@ -133,7 +133,7 @@ impl Verifier {
         let walls = servers.values().filter_map(|server| server.walls);
         let first = walls.clone().map(|(first, _)| first).min().unwrap_or(0);
         verdict.nanos = walls.map(|(_, last)| last).max().unwrap_or(0) - first;
-        for server in servers.into_values() {
+        for (_, server) in servers {
             server.replay.end(&mut judge);
         }
         (verdict.slots, verdict.leases) = (judge.slots(), judge.leases());
