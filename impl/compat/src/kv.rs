@@ -2,7 +2,7 @@
 //! here are encoded in the same way.
 
 use leasehold::kv::{self as current, partition_of};
-use leasehold::state_machine::AppliedLog;
+use leasehold::state_machine::Extension;
 use serde::{Deserialize, Serialize};
 use spec::{LocalTime, ServerId, Slot};
 
@@ -194,28 +194,12 @@ impl StateMachine for Store {
         self.0.query(query)
     }
 
-    fn apply_with_notes(&mut self, slot: Slot, update: &[u8], notes: &mut Vec<u8>) -> Vec<u8> {
-        self.0.apply_with_notes(slot, update, notes)
-    }
-
-    fn query_log(&self, query: &[u8], log: &dyn AppliedLog) -> Option<Vec<u8>> {
-        self.0.query_log(query, log)
-    }
-
-    fn was_refused(&self, result: &[u8]) -> bool {
-        self.0.was_refused(result)
+    fn extension(&self) -> Option<&dyn Extension> {
+        self.0.extension()
     }
 
     fn pass_time(&mut self, server: ServerId, now: LocalTime) -> Option<Vec<u8>> {
         self.0.pass_time(server, now)
-    }
-
-    fn founded(&self) -> &[Vec<u8>] {
-        self.0.founded()
-    }
-
-    fn removed(&self) -> &[(u16, Slot)] {
-        self.0.removed()
     }
 
     fn snapshot(&self) -> Option<Vec<u8>> {

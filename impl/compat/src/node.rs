@@ -160,7 +160,7 @@ fn start_current<S: StateMachine + Send + 'static>(
     mut machines: Vec<S>,
     notify: impl FnMut(&leasehold::node::Notice) + Send + 'static,
 ) -> Result<leasehold::Node, leasehold::node::StartError> {
-    // A node recognises the key-value store by its type, and only then ends abandoned transactions. A store can also gain groups.
+    // Only the key-value store can gain groups while it runs, and needs machines for them.
     if let Some(stores) = (&mut machines as &mut dyn Any).downcast_mut::<Vec<Store>>() {
         let (mut stores, configured) = (mem::take(stores).into_iter(), config.groups);
         let store = move |group| stores.next().unwrap_or_else(|| Store::part(group, configured)).0;

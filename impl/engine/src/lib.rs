@@ -17,6 +17,7 @@ pub mod members;
 pub mod names;
 mod panic_context;
 pub mod payload;
+pub mod reason;
 pub mod rng;
 pub mod server;
 pub mod session;

@@ -1,10 +1,14 @@
 //! The replicated state machine.
 
+mod extension;
+
 use std::any::Any;
 use std::io::{self, BufRead, Write};
 
 use spec::{Epoch, LocalTime, ServerId, Slot};
 use thiserror::Error;
+
+pub use extension::{AppliedLog, Extension};
 
 /// A deterministic state machine, one copy at each server.
 ///
@@ -27,75 +31,6 @@ pub trait StateMachine {
 
     /// Answers a query from the current state. The leader receives an empty query for each read that another server answers.
     fn query(&self, query: &[u8]) -> Vec<u8>;
-
-    /// Whether this result means that the update changed nothing and its client will retry, possibly elsewhere. Clients that
-    /// follow the log do not see such an update.
-    fn was_refused(&self, result: &[u8]) -> bool {
-        let _ = result;
-        false
-    }
-
-    /// Like [`Self::apply`], which the server calls through this. The machine may add `notes` on what the update did, which the
-    /// server keeps beside the update for [`Self::query_log`] until it trims its log. Notes are in memory only: after a restart
-    /// they are made again from the latest snapshot on. They should be short, and equal at all servers.
-    fn apply_with_notes(&mut self, slot: Slot, update: &[u8], notes: &mut Vec<u8>) -> Vec<u8> {
-        let _ = notes;
-        self.apply(slot, update)
-    }
-
-    /// Answers a client's query that needs the recent updates and their [notes](Self::apply_with_notes), such as a request for a
-    /// change feed. If this returns `None`, the default, [`Self::query`] answers.
-    fn query_log(&self, query: &[u8], log: &dyn AppliedLog) -> Option<Vec<u8>> {
-        let _ = (query, log);
-        None
-    }
-
-    /// For machines that depend on time: called a few times a second at the leader, with its local clock, which is not comparable
-    /// between servers. Any returned bytes are proposed as an update, and the next call waits for its result. After a large
-    /// update (32 KiB) that call follows immediately, because more parts may remain.
-    ///
-    /// It may remember the time for its next call, but must change nothing else: only `apply` determines the state.
-    fn pass_time(&mut self, server: ServerId, now: LocalTime) -> Option<Vec<u8>> {
-        let _ = (server, now);
-        None
-    }
-
-    /// For machines that depend on time: the server's local clock, before it applies updates or answers queries. The answer to a
-    /// query may depend on it, and so may `pass_time`. The state and the results of updates must not.
-    fn note_time(&mut self, now: LocalTime) {
-        let _ = now;
-    }
-
-    /// With one machine per group: the groups that should exist in addition to the configured ones, numbered after them. Each is
-    /// an encoded [`Foundation`](crate::members::Foundation), which names its servers. Only one machine may return any, and its
-    /// group must be on every server.
-    fn founded(&self) -> &[Vec<u8>] {
-        &[]
-    }
-
-    /// For the machine that implements `founded`: the groups to stop permanently, numbered relative to its own. Each comes with
-    /// the last slot of its log that changed anything, which is reported to its clients.
-    fn removed(&self) -> &[(u16, Slot)] {
-        &[]
-    }
-
-    /// For the machine that implements `founded`: the latest members that it has recorded of other groups, numbered relative to
-    /// its own. With them a server finds a group after all of its earlier members have gone.
-    fn recorded_members(&self) -> &[(u16, Epoch)] {
-        &[]
-    }
-
-    /// The update that adds a group's epoch to [`Self::recorded_members`]; none if no record is kept. The leader proposes it.
-    fn record_members(&self, group: u16, epoch: &Epoch) -> Option<Vec<u8>> {
-        let _ = (group, epoch);
-        None
-    }
-
-    /// Whether a client needs the role `operator` for this update. Servers refuse it from other clients, and do not log it.
-    fn needs_operator(&self, update: &[u8]) -> bool {
-        let _ = update;
-        false
-    }
 
     /// Serialises the whole state for [`Self::restore`]. Equal states should give equal bytes, so that a snapshot transfer can
     /// resume from another server's copy.
@@ -148,18 +83,75 @@ pub trait StateMachine {
         let _ = loaded;
         Err(NotASnapshot("this program implements `loader`, and must implement `install` too".into()))
     }
-}
 
-/// The recent part of a log, as this server has applied it.
-pub trait AppliedLog {
-    /// The first slot whose notes are kept.
-    fn first(&self) -> Slot;
+    /// For machines that depend on time: called a few times a second at the leader, with its local clock, which is not comparable
+    /// between servers. Any returned bytes are proposed as an update, and the next call waits for its result. After a large
+    /// update (32 KiB) that call follows immediately, because more parts may remain.
+    ///
+    /// It may remember the time for its next call, but must change nothing else: only `apply` determines the state.
+    fn pass_time(&mut self, server: ServerId, now: LocalTime) -> Option<Vec<u8>> {
+        let _ = (server, now);
+        None
+    }
 
-    /// The last slot that the state reflects.
-    fn last(&self) -> Slot;
+    /// For machines that depend on time: the server's local clock, before it applies updates or answers queries. The answer to a
+    /// query may depend on it, and so may `pass_time`. The state and the results of updates must not.
+    fn note_time(&mut self, now: LocalTime) {
+        let _ = now;
+    }
 
-    /// A slot's update and its notes; none if it has no notes.
-    fn noted(&self, slot: Slot) -> Option<(&[u8], &[u8])>;
+    /// What the key-value store needs beyond these methods. Other machines leave it alone.
+    ///
+    /// A machine that wraps the store, and hands it updates and queries unchanged, returns the store's: `self.store.extension()`.
+    /// It then works like the store itself, with Redis' protocol, the quota, several groups and the change feed.
+    fn extension(&self) -> Option<&dyn Extension> {
+        None
+    }
+
+    // Released machines implement and call the methods below. The server reaches the extension only through them, so that both
+    // kinds of machine take one path.
+
+    #[doc(hidden)]
+    fn was_refused(&self, result: &[u8]) -> bool {
+        self.extension().is_some_and(|it| it.is_refusal(result))
+    }
+
+    #[doc(hidden)]
+    fn apply_with_notes(&mut self, slot: Slot, update: &[u8], notes: &mut Vec<u8>) -> Vec<u8> {
+        let result = self.apply(slot, update);
+        notes.extend_from_slice(self.extension().map_or(&[], |it| it.notes(slot)));
+        result
+    }
+
+    #[doc(hidden)]
+    fn query_log(&self, query: &[u8], log: &dyn AppliedLog) -> Option<Vec<u8>> {
+        self.extension()?.answer_from_log(query, log)
+    }
+
+    #[doc(hidden)]
+    fn founded(&self) -> &[Vec<u8>] {
+        self.extension().map_or(&[], Extension::founded_groups)
+    }
+
+    #[doc(hidden)]
+    fn removed(&self) -> &[(u16, Slot)] {
+        self.extension().map_or(&[], Extension::removed_groups)
+    }
+
+    #[doc(hidden)]
+    fn recorded_members(&self) -> &[(u16, Epoch)] {
+        self.extension().map_or(&[], Extension::recorded_epochs)
+    }
+
+    #[doc(hidden)]
+    fn record_members(&self, group: u16, epoch: &Epoch) -> Option<Vec<u8>> {
+        self.extension()?.record_epoch(group, epoch)
+    }
+
+    #[doc(hidden)]
+    fn needs_operator(&self, update: &[u8]) -> bool {
+        self.extension().is_some_and(|it| it.requires_operator(update))
+    }
 }
 
 /// Writes a state as it was when it was [frozen](StateMachine::freeze). The writer is buffered.
@@ -168,6 +160,7 @@ pub type Frozen = Box<dyn FnOnce(&mut dyn Write) -> io::Result<()> + Send>;
 /// Reads a snapshot into a new state, for [`StateMachine::install`]. The bytes have passed a checksum.
 pub type Loader = Box<dyn FnOnce(&mut dyn BufRead) -> Result<Box<dyn Any + Send>, NotASnapshot> + Send>;
 
+#[deny(clippy::missing_trait_methods)]
 impl<S: StateMachine + ?Sized> StateMachine for Box<S> {
     fn apply(&mut self, slot: Slot, update: &[u8]) -> Vec<u8> {
         (**self).apply(slot, update)
@@ -175,6 +168,10 @@ impl<S: StateMachine + ?Sized> StateMachine for Box<S> {
 
     fn query(&self, query: &[u8]) -> Vec<u8> {
         (**self).query(query)
+    }
+
+    fn extension(&self) -> Option<&dyn Extension> {
+        (**self).extension()
     }
 
     fn was_refused(&self, result: &[u8]) -> bool {

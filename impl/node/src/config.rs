@@ -1,6 +1,6 @@
 //! A node's configuration file.
 
-mod deprecated;
+mod configuration;
 mod machine;
 mod proportions;
 mod redis;
@@ -24,6 +24,7 @@ use serde::{Deserialize, Deserializer};
 use spec::{Config, ConfigError, ServerId, Span};
 use thiserror::Error;
 
+pub use configuration::Configuration;
 pub use proportions::Warning;
 pub use redis::{RedisAddress, RedisClient, RedisTls};
 use security::{Security, keys_of_servers};
@@ -47,6 +48,8 @@ const A_CLIENT: u8 = u8::MAX;
 
 /// A node's configuration, in TOML. The servers of a cluster share the settings of the protocol. Each has its own `server`, `data`,
 /// `listen`, `key`, `trace` and front ends. Clients need only the shared settings.
+///
+/// It gains no fields. Later settings are in [`Configuration`].
 #[derive(Clone, PartialEq, Eq, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct NodeConfig {
@@ -317,19 +320,15 @@ impl NodeConfig {
     /// # Errors
     /// Names the file, and the line where it is wrong.
     pub fn load(path: &Path) -> Result<Self, LoadError> {
-        Self::load_with_memory_log(path).map(|(config, _)| config)
+        // Taken apart, so that whoever adds a setting decides here whether a file that has it must be refused.
+        let Configuration { base, memory_log: _ } = Configuration::load(path)?;
+        Ok(base)
     }
 
-    /// Like [`Self::load`], and whether the file has the deprecated `memory_log = true`. Only a caller that acts on it gets a log in
-    /// memory; every other gets a durable one.
     #[doc(hidden)]
+    #[deprecated(note = "use `Configuration::load`")]
     pub fn load_with_memory_log(path: &Path) -> Result<(Self, bool), LoadError> {
-        let (config, memory_log) = Self::read(path)?;
-        let missing = [("server", config.is_clients()), ("data", config.data.as_os_str().is_empty())];
-        match missing.into_iter().find(|(_, is_missing)| *is_missing) {
-            Some((key, _)) => Err(LoadError::NotAServers { path: path.to_owned(), key }),
-            None => Ok((config, memory_log)),
-        }
+        Configuration::load(path).map(|configuration| (configuration.base, configuration.memory_log))
     }
 
     /// Reads a client's or a server's file; neither `server` nor `data` is required.
@@ -337,16 +336,15 @@ impl NodeConfig {
     /// # Errors
     /// As [`Self::load`].
     pub fn load_for_client(path: &Path) -> Result<Self, LoadError> {
-        Self::read(path).map(|(config, _)| config)
+        Self::read(path).map(|configuration| configuration.base)
     }
 
-    fn read(path: &Path) -> Result<(Self, bool), LoadError> {
+    fn read(path: &Path) -> Result<Configuration, LoadError> {
         let text = text::read(path).map_err(|source| LoadError::Read { path: path.to_owned(), source })?;
         let unparsed = |source| LoadError::Parse { path: path.to_owned(), source: Box::new(source) };
-        let (text, memory_log) = deprecated::take_memory_log(text.clone())
-            .map_err(|error| unparsed(text::explain(error, &text)))?;
-        let mut config: Self =
-            toml::from_str(&text).map_err(|error| unparsed(text::explain(error, &text)))?;
+        let mut configuration =
+            Configuration::parse(&text).map_err(|error| unparsed(text::explain(error, &text)))?;
+        let config = &mut configuration.base;
         let servers = config.servers.len();
         if let Some(founders) = config.founders.filter(|&it| it == 0 || usize::from(it) > servers) {
             return Err(LoadError::Founders { path: path.to_owned(), founders, servers });
@@ -356,7 +354,7 @@ impl NodeConfig {
             text::refuse_unexpanded(key, path, directory).map_err(unparsed)?;
             *path = directory.join(&path);
         }
-        Ok((config, memory_log))
+        Ok(configuration)
     }
 
     /// Every path that is given, with its setting.

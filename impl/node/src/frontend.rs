@@ -5,3 +5,4 @@ mod listener;
 pub mod page;
 pub mod redis;
 pub(crate) mod transaction_resolver;
+pub(crate) mod usage;

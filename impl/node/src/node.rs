@@ -7,7 +7,6 @@ mod quota_keeper;
 mod server_thread;
 mod server_type;
 
-use std::any::TypeId;
 use std::net::SocketAddr;
 use std::ops::Deref;
 use std::sync::{Arc, mpsc};
@@ -27,7 +26,7 @@ pub use leasehold_engine::wire::GROUP;
 use leasehold_transport::{Credentials, Socket};
 use spec::{Config, ConfigError, ServerId};
 
-use crate::config::NodeConfig;
+use crate::config::{Configuration, NodeConfig};
 use crate::frontend::redis::RedisError;
 #[doc(hidden)]
 pub use crate::frontend::transaction_resolver::resolve_abandoned;
@@ -36,7 +35,6 @@ pub use crate::handle::{Handle, Pending};
 pub use error::StartError;
 use frontends::{FrontendPlan, Frontends};
 pub use notice::Notice;
-pub(crate) use quota_keeper::LatestUsage;
 #[doc(hidden)]
 pub use quota_keeper::QuotaKeeper;
 use server_thread::{GroupStarter, Machines, Notify, ServerThread};
@@ -105,12 +103,7 @@ impl Node {
             return Err(StartError::OneMachine(config.groups));
         }
         let mut machine: Option<Machine> = Some(Box::new(machine));
-        Self::start_with_machines(
-            config,
-            TypeId::of::<S>(),
-            Box::new(move |_| machine.take()),
-            Box::new(notify),
-        )
+        Self::start_with_machines(&config.clone().into(), Box::new(move |_| machine.take()), Box::new(notify))
     }
 
     /// Like [`Node::start_with`], with a state machine for each of the groups that the configuration asks for. They share
@@ -120,6 +113,21 @@ impl Node {
     /// As [`Node::start`].
     pub fn start_groups<S>(
         config: &NodeConfig,
+        machine: impl FnMut(u16) -> S + Send + 'static,
+        notify: impl FnMut(&Notice) + Send + 'static,
+    ) -> Result<Self, StartError>
+    where
+        S: StateMachine + Send + 'static,
+    {
+        Self::start_configured(&config.clone().into(), machine, notify)
+    }
+
+    /// Like [`Node::start_groups`], with all of a node's settings: also those for which [`NodeConfig`] has no field.
+    ///
+    /// # Errors
+    /// As [`Node::start`].
+    pub fn start_configured<S>(
+        configuration: &Configuration,
         mut machine: impl FnMut(u16) -> S + Send + 'static,
         notify: impl FnMut(&Notice) + Send + 'static,
     ) -> Result<Self, StartError>
@@ -127,18 +135,19 @@ impl Node {
         S: StateMachine + Send + 'static,
     {
         let machines: Machines = Box::new(move |group| Some(Box::new(machine(group))));
-        Self::start_with_machines(config, TypeId::of::<S>(), machines, Box::new(notify))
+        Self::start_with_machines(configuration, machines, Box::new(notify))
     }
 
-    /// `machines` must yield a state machine of the type `machine_type` for every configured group.
+    /// `machines` must yield a state machine for every configured group.
     fn start_with_machines(
-        config: &NodeConfig,
-        machine_type: TypeId,
-        machines: Machines,
+        configuration: &Configuration,
+        mut machines: Machines,
         mut notify: Notify,
     ) -> Result<Self, StartError> {
+        let config = &configuration.base;
         let Plan { protocol, bind, credentials, frontends } = Plan::of(config)?;
-        let frontends = frontends.for_machine(machine_type)?;
+        let first = machines(GROUP).ok_or(StartError::OneMachine(config.groups))?;
+        let frontends = frontends.for_machine(&*first)?;
         if credentials.is_none() {
             notify(&Notice::Insecure);
         }
@@ -164,7 +173,7 @@ impl Node {
             server = server.with_trace(Directory::new(directory));
         }
         let mut groups = GroupStarter::new(protocol, opened.records, machines, resolver);
-        groups.start_configured(&mut server, config.groups)?;
+        groups.start_configured(&mut server, first, config.groups)?;
         server.begin_heartbeats();
         // Not left to the thread: the program may use these groups as soon as this returns.
         let alarm = groups.start_created(&mut server)?;

@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand};
-use leasehold::config::{NodeConfig, SecurityError, Warning};
+use leasehold::config::{Configuration, NodeConfig, SecurityError, Warning};
 use leasehold::exit::{Exit, Failure, print};
 use leasehold::memory_log;
 use leasehold::node::{Node, StartError};
@@ -77,7 +77,8 @@ pub(crate) fn run(action: &Action) -> Result<Exit, Failure> {
 
 fn load(file: &Path) -> Result<(String, NodeConfig, bool), Failure> {
     let usage = |error: &dyn std::fmt::Display| Failure::usage(error);
-    let (config, memory_log) = NodeConfig::load_with_memory_log(file).map_err(|error| usage(&error))?;
+    let Configuration { base: config, memory_log, .. } =
+        Configuration::load(file).map_err(|error| usage(&error))?;
     let text = fs::read_to_string(file).map_err(|error| usage(&error))?;
     Ok((text, config, memory_log))
 }

@@ -10,13 +10,13 @@ use std::thread;
 use std::time::Duration;
 
 use clap::Args;
-use leasehold::config::{NodeConfig, Warning};
+use leasehold::Reason;
+use leasehold::config::{Configuration, NodeConfig, Warning};
 use leasehold::exit::{Exit, Failure};
 use leasehold::kv::Store;
 use leasehold::memory_log::{self, MemoryLog};
 use leasehold::node::Node;
-use leasehold::server::{OtherCluster, Stopped};
-use leasehold::storage::StorageError;
+use leasehold::server::Stopped;
 use tracing::{info, warn};
 
 /// How often to check for shutdown.
@@ -82,8 +82,8 @@ pub(crate) struct Arguments {
 
 pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
     let hung_up = super::signals::on_hangup()?;
-    let (mut config, memory_log) =
-        NodeConfig::load_with_memory_log(&arguments.config).map_err(Failure::usage)?;
+    let mut configuration = Configuration::load(&arguments.config).map_err(Failure::usage)?;
+    let config = &mut configuration.base;
     arguments.logging.start();
     let interrupted = super::on_interrupt()?;
     let parent_gone = Arc::new(AtomicBool::new(false));
@@ -94,9 +94,9 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
     for Warning { key, reason } in config.machine_warnings() {
         warn!(server, what = "configuration", key, "server {server}: {reason}");
     }
-    let _memory_log = memory_log.then(|| begin_in_memory(&mut config)).transpose()?;
-    let node = Node::start_groups(
-        &config,
+    let _memory_log = configuration.memory_log.then(|| begin_in_memory(config)).transpose()?;
+    let node = Node::start_configured(
+        &configuration,
         move |group| Store::shard(group, founders),
         move |notice| {
             super::log::write(server, notice);
@@ -117,9 +117,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
     }
     node.stop().map_err(|error| {
         let exit = match error {
-            Stopped::Disk(StorageError::Failed(ref cause)) if cause.is::<OtherCluster>() => {
-                Exit::WrongIdentity
-            }
+            _ if matches!(error.reason(), Some(Reason::OtherCluster(_))) => Exit::WrongIdentity,
             Stopped::Disk(_) => Exit::Disk,
             Stopped::Diverged(_) => Exit::DamagedData,
             Stopped::FencedOff(_) => Exit::RecoverNeeded,

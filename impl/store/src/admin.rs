@@ -33,10 +33,11 @@ use spec::shard::GroupId;
 use spec::{Membership, ServerId, ServerSet};
 
 use crate::client::Client;
+pub use crate::client::membership::members;
 pub use error::{Cause, Error};
 use progress::Progress;
 pub use step::{Event, Step};
-pub use survey::{groups, members, members_of};
+pub use survey::{groups, members_of};
 
 /// What an operator wants.
 #[derive(Clone, PartialEq, Eq, Debug)]

@@ -6,6 +6,7 @@
 
 pub mod feed;
 mod link;
+pub(crate) mod membership;
 mod multiplexer;
 mod poll;
 mod store;
@@ -22,6 +23,7 @@ use std::time::Duration;
 use leasehold_engine::members::{self, Members};
 use leasehold_engine::names::{Address, Resolver};
 use leasehold_engine::payload::Payload;
+use leasehold_engine::reason::Reason;
 use leasehold_engine::rng::Rng;
 pub use leasehold_engine::session::{Operation, Outcome, Session};
 pub use leasehold_engine::wire::Event;
@@ -166,8 +168,8 @@ pub enum ClientError {
         "the servers' response does not match the request: they run a different state machine or release"
     )]
     Unexpected,
-    /// The socket failed.
-    #[error("the socket of this client failed: {0}")]
+    /// The socket failed, or there is [another reason](Self::reason).
+    #[error("{}", Reason::message("the socket of this client failed", .0))]
     Io(#[from] io::Error),
     /// The socket failed earlier.
     #[error("this client's socket failed earlier, and nothing more was sent: create a new client")]
@@ -177,6 +179,23 @@ pub enum ClientError {
         "the store's quota is exceeded; nothing was changed. Delete keys, or raise the quota with `leasehold quota --set SIZE`. Each group has a share of it"
     )]
     OverQuota,
+}
+
+impl From<Reason> for ClientError {
+    fn from(reason: Reason) -> Self {
+        Self::Io(io::Error::other(reason))
+    }
+}
+
+impl ClientError {
+    /// Why, if none of the variants says so.
+    #[must_use]
+    pub fn reason(&self) -> Option<Reason> {
+        match self {
+            Self::Io(error) => Reason::within(error),
+            _ => None,
+        }
+    }
 }
 
 /// The maximum length of an update or query. It leaves room for the rest of the message.

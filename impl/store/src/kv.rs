@@ -45,6 +45,8 @@ use spec::shard::Partition;
 
 #[doc(hidden)]
 pub use dialect::Dialect;
+#[doc(hidden)]
+pub use feed::is_store;
 pub use quota::Usage;
 pub use reply::{Entry, Outcome, Reply};
 pub use request::{

@@ -3,13 +3,14 @@
 //! An epoch is a committed fact, and later ones have higher names. So any source will do, in any order: this server's replicas and
 //! tombstones, a group's foundation, a peer's answer, or the record in the first group's state machine.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
+use litemap::LiteMap;
 use spec::{Epoch, ServerId, ServerSet, Slot};
 
 #[derive(Debug, Default)]
 pub(super) struct Directory {
-    groups: BTreeMap<u16, Entry>,
+    groups: LiteMap<u16, Entry>,
     /// Removed groups, of which nothing more is learnt.
     removed: BTreeSet<u16>,
     /// The groups whose entry has changed since [`Self::take_news`].

@@ -7,6 +7,7 @@ use thiserror::Error;
 
 use super::fencing::FencedOff;
 use crate::host::Diverged;
+use crate::reason::Reason;
 use crate::state_machine::NotASnapshot;
 use crate::storage::StorageError;
 
@@ -16,8 +17,8 @@ pub enum Stopped {
     /// The disk failed.
     #[error(transparent)]
     Disk(#[from] StorageError),
-    /// The socket failed.
-    #[error("the socket can no longer receive: {0}")]
+    /// The socket failed, or there is [another reason](Self::reason).
+    #[error("{}", Reason::message("the socket can no longer receive", .0))]
     Network(#[from] io::Error),
     /// The state machine rejects a snapshot.
     #[error("the state machine rejects an intact snapshot: {0}. Start the program that wrote it")]
@@ -31,6 +32,26 @@ pub enum Stopped {
     /// This server has forgotten something that it promised or voted for.
     #[error(transparent)]
     FencedOff(#[from] FencedOff),
+}
+
+impl From<Reason> for Stopped {
+    fn from(reason: Reason) -> Self {
+        Self::Network(io::Error::other(reason))
+    }
+}
+
+impl Stopped {
+    /// Why, if none of the variants says so.
+    #[must_use]
+    pub fn reason(&self) -> Option<Reason> {
+        match self {
+            Self::Network(error) => Reason::within(error),
+            Self::Disk(StorageError::Failed(cause)) => {
+                cause.downcast_ref().copied().map(Reason::OtherCluster)
+            }
+            _ => None,
+        }
+    }
 }
 
 /// Why a group cannot be started.

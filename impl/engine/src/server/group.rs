@@ -3,11 +3,11 @@
 use spec::{Durable, LocalTime, Record, Role, Slot, Snapshot, Span};
 
 use super::journal::Journal;
-use super::snapshot_fetch::Fetch;
-use super::snapshot_receive::Receiving;
-use super::snapshot_send::Sending;
-use super::snapshots::{Origin, Progress, SnapshotPolicy};
-use crate::clock::{millis, to_millis};
+use super::snapshots::fetch::Fetch;
+use super::snapshots::receive::Receiving;
+use super::snapshots::schedule::{Origin, Progress, SnapshotPolicy};
+use super::snapshots::send::Sending;
+use crate::clock::to_millis;
 use crate::handlers::Replica;
 use crate::host::Host;
 use crate::state_machine::{Frozen, StateMachine};
@@ -20,8 +20,6 @@ use crate::timers::Timers;
 /// The most slots and bytes that the handlers drop in one step.
 const DROPPED_SLOTS_MAX: u64 = 4096;
 const DROPPED_BYTES_MAX: usize = 4 << 20;
-/// How long a home server must be ready before it gets the leadership back, so that a flapping server does not lead.
-const HOME_AFTER: Span = millis(5_000);
 
 /// A group's components, each with its own state.
 #[derive(Debug)]
@@ -44,8 +42,6 @@ pub(super) struct Group<S> {
     installing: Option<(Content, State)>,
     /// The epoch for which this server has asked for a slot.
     asked_slot: Option<Slot>,
-    /// Since when this server has led although the group's home server is ready.
-    leads_for_another: Option<LocalTime>,
 }
 
 impl<S: StateMachine> Group<S> {
@@ -64,7 +60,6 @@ impl<S: StateMachine> Group<S> {
             fetched: None,
             installing: None,
             asked_slot: None,
-            leads_for_another: None,
         }
     }
 
@@ -86,13 +81,6 @@ impl<S: StateMachine> Group<S> {
         let (name, committed) = (self.replica.epoch().name, self.replica.history().committed());
         let is_new = name > Slot::NONE && committed == name;
         is_new && self.asked_slot.replace(name) != Some(name)
-    }
-
-    /// Whether it is time to hand leadership back to the home server. `is_ready`: that is another server, and it could lead.
-    pub(super) fn may_go_home(&mut self, is_ready: bool, now: LocalTime) -> bool {
-        let since = is_ready.then(|| *self.leads_for_another.get_or_insert(now));
-        self.leads_for_another = since.filter(|&since| now < since + HOME_AFTER);
-        since.is_some() && self.leads_for_another.is_none()
     }
 
     /// The head and state of a snapshot, if one is due. All effects must have been executed.

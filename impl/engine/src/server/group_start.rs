@@ -8,7 +8,7 @@ use super::execute::Io;
 use super::group::Group;
 use super::peers::Peers;
 use super::setup::Setup;
-use super::snapshots::Progress;
+use super::snapshots::schedule::Progress;
 use crate::handlers;
 use crate::host::Host;
 use crate::host::follower_reads::FollowerReads;

@@ -1,9 +1,9 @@
 //! The groups that a server knows: those that it hosts, and those hosted only on other servers. Groups enter and leave here.
 
-use std::collections::BTreeMap;
 use std::net::SocketAddr;
 
 use leasehold_transport::Network;
+use litemap::LiteMap;
 use spec::{Epoch, LocalTime, Record, ServerId, Slot};
 
 use super::directory::{Directory, members};
@@ -11,7 +11,7 @@ use super::execute::Io;
 use super::forwarder::Forwarder;
 use super::group::Group;
 use super::remote_group::RemoteGroup;
-use super::snapshots::SnapshotPolicy;
+use super::snapshots::schedule::SnapshotPolicy;
 use crate::members::Foundation;
 use crate::payload::Payload;
 use crate::settings::Settings;
@@ -24,10 +24,10 @@ use crate::wire::GROUP;
 #[derive(Debug)]
 pub(super) struct GroupTable<S> {
     me: ServerId,
-    hosted: BTreeMap<u16, Group<S>>,
+    hosted: LiteMap<u16, Group<S>>,
     /// Groups hosted only on other servers, and removed groups.
-    remote: BTreeMap<u16, RemoteGroup>,
-    forwarders: BTreeMap<u16, Forwarder>,
+    remote: LiteMap<u16, RemoteGroup>,
+    forwarders: LiteMap<u16, Forwarder>,
     directory: Directory,
     /// The number of groups in the configuration. Those created at run time have the ids from here on.
     configured: usize,
@@ -40,10 +40,10 @@ impl<S: StateMachine> GroupTable<S> {
     pub(super) fn new(me: ServerId) -> Self {
         Self {
             me,
-            forwarders: BTreeMap::new(),
+            forwarders: LiteMap::new(),
             directory: Directory::default(),
-            hosted: BTreeMap::new(),
-            remote: BTreeMap::new(),
+            hosted: LiteMap::new(),
+            remote: LiteMap::new(),
             configured: 0,
             snapshot_policy: SnapshotPolicy::default(),
             progress_of_left: 0,
@@ -68,7 +68,7 @@ impl<S: StateMachine> GroupTable<S> {
     }
 
     pub(super) fn hosted_mut(&mut self) -> impl Iterator<Item = &mut Group<S>> {
-        self.hosted.values_mut()
+        self.hosted.iter_mut().map(|(_, group)| group)
     }
 
     /// A copy of the hosted groups' ids, for loops that change the server.
@@ -178,7 +178,7 @@ impl<S: StateMachine> GroupTable<S> {
     }
 
     /// The foundations of the groups that a state machine has created.
-    fn founded(hosted: &BTreeMap<u16, Group<S>>) -> &[Vec<u8>] {
+    fn founded(hosted: &LiteMap<u16, Group<S>>) -> &[Vec<u8>] {
         let mut all = hosted.values().map(|group| group.host.machine().founded());
         all.find(|founded| !founded.is_empty()).unwrap_or_default()
     }

@@ -8,14 +8,12 @@
 //! A server without a lineage is heard by all: it is new, or runs an earlier release, or its cluster trimmed that slot before it
 //! ran this one.
 
-use std::collections::BTreeMap;
-
 use leasehold_transport::{Received, decode};
+use litemap::LiteMap;
 use spec::{Command, ServerId, ServerSet, Slot};
-use thiserror::Error;
 
 use crate::handlers::Replica;
-use crate::members::name;
+use crate::reason::OtherCluster;
 use crate::storage::StorageError;
 
 /// The first byte of a [`Claim`]. No [`PeerMessage`](crate::wire::PeerMessage) begins with it, so earlier releases drop the frame.
@@ -26,27 +24,13 @@ const SLOTS_SEARCHED: u64 = 256;
 /// A message between servers: [`TAG`], and the sender's lineage if it has one.
 pub(super) type Claim = (u8, Option<u64>);
 
-/// This server's data is of another cluster than that of a majority of the voters.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Error)]
-#[error(
-    "this server's data is of another cluster than that of {}, though the `cluster` id is the same: one of the two was set \
-     up anew. If this server is left over from the earlier one, move its data directory away, and run `leasehold recover` \
-     to let it join the new one",
-    name(*.others)
-)]
-#[non_exhaustive]
-pub struct OtherCluster {
-    /// The servers of the other cluster.
-    pub others: ServerSet,
-}
-
 /// This server's lineage, and those that its peers claim.
 #[derive(Debug, Default)]
 pub(super) struct Lineage {
     /// False if the storage keeps none. Then nothing is sent or compared.
     is_kept: bool,
     own: Option<u64>,
-    claims: BTreeMap<ServerId, u64>,
+    claims: LiteMap<ServerId, u64>,
     /// The peers that claim another lineage than `own`.
     foreign: ServerSet,
 }

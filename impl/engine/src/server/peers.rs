@@ -7,6 +7,8 @@
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 
+use leasehold_transport::{Network, Received};
+use litemap::LiteMap;
 use spec::{Incarnation, LocalTime, Message, ServerId, ServerSet, Slot};
 
 use super::clocks::{Finding, PeerClock};
@@ -20,7 +22,6 @@ use crate::settings::Settings;
 use crate::status::Status;
 use crate::telemetry::{Event, Heartbeat, Heartbeats, PeerReport, Reachability};
 use crate::wire::{Fenced, LogExtent, PeerMessage};
-use leasehold_transport::{Network, Received};
 
 #[derive(Debug, Default)]
 struct Peer {
@@ -33,7 +34,7 @@ struct Peer {
     /// Its status and link quality, from its heartbeats.
     reachability: Reachability,
     /// By group: the highest slot that it has reported, and the time of its last report.
-    progress: BTreeMap<u16, (Slot, LocalTime)>,
+    progress: LiteMap<u16, (Slot, LocalTime)>,
 }
 
 /// Whether the settings of a peer's current generation match this server's.

@@ -1,5 +1,5 @@
 //! Moves snapshots between the groups, the disk and the peers. Whatever takes time in proportion to the state is handed to the
-//! storage's threads here. `snapshots.rs` decides when one is due.
+//! storage's threads here. `snapshots/schedule.rs` decides when one is due.
 
 use leasehold_transport::Network;
 use spec::LocalTime;
@@ -7,10 +7,10 @@ use spec::LocalTime;
 use super::execute::Io;
 use super::group::Group;
 use super::group_table::GroupTable;
-use super::snapshot_fetch::Received;
-use super::snapshot_receive::Failure;
-use super::snapshot_send::Served;
-use super::snapshots::{Origin, log_bytes};
+use super::snapshots::fetch::Received;
+use super::snapshots::receive::Failure;
+use super::snapshots::schedule::{Origin, log_bytes};
+use super::snapshots::send::Served;
 use crate::clock::{Clock, Steady};
 use crate::state_machine::{NotASnapshot, StateMachine};
 use crate::storage::task::discard;

@@ -3,9 +3,8 @@
 //!
 //! While a group has no known leader, all other servers are asked for its members: it may have moved.
 
-use std::collections::BTreeMap;
-
 use leasehold_transport::Network;
+use litemap::LiteMap;
 use spec::{Epoch, LocalTime, ServerId, ServerSet, Slot};
 
 use super::directory::members;
@@ -27,13 +26,13 @@ const SEARCH_EVERY: u64 = 2;
 pub(super) struct Survey {
     /// The latest round of questions, which is their request number.
     round: u64,
-    groups: BTreeMap<u16, Answers>,
+    groups: LiteMap<u16, Answers>,
     need: Need,
 }
 
 #[derive(Debug, Default)]
 struct Answers {
-    heard: BTreeMap<ServerId, Heard>,
+    heard: LiteMap<ServerId, Heard>,
     chosen: Chosen,
 }
 
@@ -124,7 +123,7 @@ impl Survey {
     pub(super) fn on_heartbeat(&mut self, status: &Status, at: LocalTime) {
         let from = ServerId(status.server);
         if status.role == Standing::Stopped {
-            self.groups.values_mut().for_each(|answers| _ = answers.heard.remove(&from));
+            self.groups.iter_mut().for_each(|(_, answers)| _ = answers.heard.remove(&from));
         } else {
             let heard = Heard { status: status.clone(), at, round: 0 };
             self.groups.entry(GROUP).or_default().heard.insert(from, heard);
@@ -220,7 +219,8 @@ mod tests {
     fn only_a_leader_and_its_quorum_in_a_later_round_confirm_an_epoch() {
         let Status { membership, .. } = status();
         let epoch = Epoch { name: Slot::NONE, membership, contacts: Vec::new(), removed: ServerSet::EMPTY };
-        let mut survey = Survey { round: 5, groups: [(1, Answers::default())].into(), need: Need::Needed };
+        let mut survey =
+            Survey { round: 5, groups: [(1, Answers::default())].into_iter().collect(), need: Need::Needed };
         let follower = Status { server: 1, role: Standing::Follower, ..status() };
         let mut confirms_after = |round, status| {
             survey.on_answer(1, round, status, LocalTime(0));

@@ -39,9 +39,9 @@ use tokio::sync::Semaphore;
 
 use crate::config::NodeConfig;
 use crate::frontend::listener::{Listener, ListenerConfig};
+use crate::frontend::usage::LatestUsage;
 use crate::handle::Handle;
 use crate::memory;
-use crate::node::LatestUsage;
 use exposition::Format;
 use http::Answer;
 use precondition::{Preconditions, Target};

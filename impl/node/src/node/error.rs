@@ -3,6 +3,7 @@
 use std::io;
 use std::net::SocketAddr;
 
+use leasehold_engine::reason::Reason;
 use leasehold_engine::server::GroupError;
 use leasehold_engine::storage::wal::{LogError, SettingsError};
 use spec::ConfigError;
@@ -49,18 +50,34 @@ pub enum StartError {
     Redis(#[from] RedisError),
     /// The state machine is not the key-value store.
     #[error(
-        "`redis` and `page_store` are for the key-value store, and this program replicates something else: leave them out"
+        "`redis` and `page_store` are for the key-value store, and this program replicates something else: leave them out. \
+         If its state machine wraps the store, return the store's `extension()` from its own"
     )]
     NotTheStore,
     /// The network cannot be secured, or must not be left open.
     #[error(transparent)]
     Security(#[from] SecurityError),
-    /// A thread cannot be spawned.
-    #[error("cannot start a thread: {0}")]
+    /// A thread cannot be spawned, or there is [another reason](Self::reason).
+    #[error("{}", Reason::message("cannot start a thread", .0))]
     Thread(io::Error),
 }
 
+impl From<Reason> for StartError {
+    fn from(reason: Reason) -> Self {
+        Self::Thread(io::Error::other(reason))
+    }
+}
+
 impl StartError {
+    /// Why, if none of the variants says so.
+    #[must_use]
+    pub fn reason(&self) -> Option<Reason> {
+        match self {
+            Self::Thread(error) => Reason::within(error),
+            _ => None,
+        }
+    }
+
     /// The exit code of a command that ends with this error.
     #[must_use]
     pub fn exit(&self) -> Exit {

@@ -1,21 +1,21 @@
 //! Starts a node's front ends. This is the only place that decides whether a node serves the key-value store.
 
-use std::any::TypeId;
 use std::net::SocketAddr;
 use std::sync::Arc;
 
+use leasehold_engine::state_machine::StateMachine;
 use leasehold_engine::telemetry::LatestReport;
-use leasehold_store::kv::Store;
-use leasehold_store::kv::router::Router;
+use leasehold_store::kv::{self, router::Router};
 use spec::ServerId;
 
 use super::error::StartError;
 use super::notice::Notice;
-use super::quota_keeper::{LatestUsage, QuotaKeeper};
+use super::quota_keeper::QuotaKeeper;
 use crate::config::NodeConfig;
 use crate::frontend::page::Page;
 use crate::frontend::redis::{self, Redis, RedisError};
 use crate::frontend::transaction_resolver;
+use crate::frontend::usage::LatestUsage;
 use crate::handle::Handle;
 use crate::memory::Limits;
 
@@ -38,10 +38,9 @@ impl FrontendPlan {
         self.redis.as_ref().map_or(Ok(()), redis::Plan::check_certificate)
     }
 
-    /// Checks the plan against the type of the state machine. Only the type tells the store from any other machine: `Node::start`
-    /// takes them all alike.
-    pub(super) fn for_machine(self, machine: TypeId) -> Result<Self, StartError> {
-        let is_store = machine == TypeId::of::<Store>();
+    /// Checks the plan against the first group's state machine.
+    pub(super) fn for_machine(self, machine: &dyn StateMachine) -> Result<Self, StartError> {
+        let is_store = kv::is_store(machine);
         if self.needs_store && !is_store {
             return Err(StartError::NotTheStore);
         }

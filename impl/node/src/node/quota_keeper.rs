@@ -5,7 +5,6 @@
 //! the leader sets the lowest.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, PoisonError};
 
 use leasehold_engine::clock::{Clock, millis};
 use leasehold_engine::host::{Applied, NodeError};
@@ -21,6 +20,7 @@ use spec::shard::{DIRECTORY, GroupId};
 use spec::{LocalTime, ServerId, Slot, Span};
 use tokio::sync::oneshot::{self, Receiver, error::TryRecvError};
 
+use crate::frontend::usage::LatestUsage;
 use crate::memory::{DEFAULT_QUOTA_MAX, Limits};
 
 /// How often the stores are looked at.
@@ -34,20 +34,6 @@ const CALLS_BEFORE_ALARM: u32 = 12;
 /// An alarm is raised when a group has filled so much of its share, and again only after it was below the lower mark.
 const ALARM_PERCENT: u128 = 80;
 const CALM_PERCENT: u128 = 70;
-
-/// The usage of each group at this server, for the page. Empty if the state machine is not the store.
-#[derive(Clone, Default, Debug)]
-pub(crate) struct LatestUsage(Arc<Mutex<BTreeMap<GroupId, Usage>>>);
-
-impl LatestUsage {
-    pub(crate) fn get(&self) -> BTreeMap<GroupId, Usage> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).clone()
-    }
-
-    fn set(&self, usage: BTreeMap<GroupId, Usage>) {
-        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = usage;
-    }
-}
 
 /// One server's part in keeping the quota.
 #[derive(Debug)]

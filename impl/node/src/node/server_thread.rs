@@ -52,11 +52,14 @@ impl GroupStarter {
     pub(super) fn start_configured(
         &mut self,
         server: &mut NodeServer,
+        first: Machine,
         groups: u16,
     ) -> Result<(), StartError> {
+        let mut first = Some(first);
         for group in 0..groups {
             let records = self.records.remove(&group).unwrap_or_default();
-            let machine = (self.machines)(group).ok_or(StartError::OneMachine(groups))?;
+            let machine =
+                first.take().or_else(|| (self.machines)(group)).ok_or(StartError::OneMachine(groups))?;
             server.add_group(group, self.protocol.clone(), records, machine)?;
         }
         Ok(())

@@ -4,18 +4,17 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use leasehold_engine::clock::to_duration;
 use leasehold_engine::members::Members;
 use spec::shard::{DIRECTORY, GroupId};
 use spec::{Change, LocalTime, Membership, ServerId, ServerSet, Slot};
 
 use super::error::Cause;
+use crate::client::membership::members_since;
+pub(super) use crate::client::membership::{LOOK_EVERY, members, since};
 use crate::client::{Client, ClientError};
 use crate::kv::router::Groups;
 use crate::kv::{Question, Reply};
 
-/// How often something that is awaited is looked at.
-pub(super) const LOOK_EVERY: Duration = Duration::from_millis(100);
 /// The time within which a new leader hears from every live server.
 const HEARD_WITHIN: Duration = Duration::from_secs(2);
 /// The time within which a leader misses a dead server. One that it still hears after that is up, even if this client cannot reach it.
@@ -56,32 +55,6 @@ impl Directory {
 /// [`ClientError::Unexpected`] if the servers run another state machine.
 pub async fn groups(client: &Client) -> Result<BTreeSet<GroupId>, ClientError> {
     Ok(Directory::read(client).await?.groups)
-}
-
-/// The members of the client's group, with every change that was acknowledged before the call. [`Client::members`] alone believes any
-/// server that takes itself for the leader.
-///
-/// # Errors
-/// If the group has no majority, or is removed.
-pub async fn members(client: &Client) -> Result<Members, ClientError> {
-    // Every state machine answers the empty query, which is also how a follower asks for the leader's slot.
-    let (as_of, _) = client.read_as_of([]).await?;
-    members_since(client, as_of).await
-}
-
-async fn members_since(client: &Client, as_of: Slot) -> Result<Members, ClientError> {
-    let begun = client.now().await;
-    loop {
-        let members = client.members().await?;
-        if members.committed >= as_of {
-            return Ok(members);
-        }
-        if since(client, begun).await >= client.timeout() {
-            return Err(client.late());
-        }
-        client.pause(LOOK_EVERY).await;
-        client.read([]).await?; // That leader was deposed. A read leads the session to its successor.
-    }
 }
 
 /// [`members`] for several groups, which share one timeout if they are silent. Groups that were removed are left out.
@@ -175,9 +148,4 @@ async fn answering(client: &Client, first: &Members) -> ServerSet {
         }
     }
     answering
-}
-
-/// The time that has passed on the client's clock.
-pub(super) async fn since(client: &Client, then: LocalTime) -> Duration {
-    to_duration(spec::Span(client.now().await.0.saturating_sub(then.0).max(0)))
 }

@@ -1,6 +1,6 @@
 //! The client's thread. It multiplexes operations over one socket, each in its own session.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeSet, VecDeque};
 use std::io;
 use std::net::SocketAddr;
 use std::sync::mpsc::{Receiver, TryRecvError};
@@ -11,6 +11,7 @@ use leasehold_engine::names::Address;
 use leasehold_engine::rng::Rng;
 use leasehold_engine::wire::{Answer, Ask, GROUP, Request, Response};
 use leasehold_transport::{Network, Udp};
+use litemap::LiteMap;
 use spec::{LocalTime, Span};
 use tokio::sync::oneshot;
 
@@ -67,7 +68,7 @@ pub struct Multiplexer<N = Udp> {
     pauses: Vec<(LocalTime, oneshot::Sender<LocalTime>)>,
     /// A session's index here is encoded in its request numbers.
     lanes: Vec<Lane>,
-    groups: BTreeMap<u16, Group>,
+    groups: LiteMap<u16, Group>,
     sweep_at: LocalTime,
     learn_at: LocalTime,
     search_at: LocalTime,
@@ -100,7 +101,7 @@ struct Group {
 impl<N: Network> Multiplexer<N> {
     pub(super) fn new(link: Link<N>, orders: Receiver<Ordered>, rng: Rng) -> Self {
         let now = link.now();
-        let (pauses, lanes, groups) = (Vec::new(), Vec::new(), BTreeMap::new());
+        let (pauses, lanes, groups) = (Vec::new(), Vec::new(), LiteMap::new());
         Self { link, rng, orders, pauses, lanes, groups, sweep_at: now, learn_at: now, search_at: now }
     }
 
@@ -306,7 +307,7 @@ impl<N: Network> Multiplexer<N> {
             return;
         }
         self.sweep_at = now + SWEEP_EVERY;
-        for group in self.groups.values_mut().filter(|group| !group.waiting.is_empty()) {
+        for (_, group) in self.groups.iter_mut().filter(|(_, group)| !group.waiting.is_empty()) {
             let waiting = std::mem::take(&mut group.waiting);
             let (late, waiting): (VecDeque<_>, _) =
                 waiting.into_iter().partition(|(_, deadline)| *deadline <= now);

@@ -8,7 +8,6 @@ use spec::shard::{DIRECTORY, GroupId, Move, Partition};
 use spec::{Refusal, ServerSet, Slot};
 
 use super::{Client, ClientError, Pending};
-use crate::admin;
 use crate::kv::router::{self, Listing, Router, Unsteady};
 use crate::kv::{Action, Change, Entry, Outcome, Question, Reply, Step, Usage};
 
@@ -181,11 +180,11 @@ impl StoreClient {
 
     /// Creates an empty group on these servers, or by default on the first group's. Returns its number once it is up, or
     /// `None` if the cluster has had [`GROUPS_MAX`](crate::kv::GROUPS_MAX) groups. Servers that are no members of the first group
-    /// are refused as [`ClientError::NotTheseMembers`]. [`admin::Command::AddGroup`] also checks that they are up.
+    /// are refused as [`ClientError::NotTheseMembers`]. [`AddGroup`](crate::admin::Command::AddGroup) also checks that they are up.
     pub fn add_group(&self, voters: Option<ServerSet>) -> Pending<Option<GroupId>> {
         let router = self.0.clone();
         Pending::begin(async move {
-            let members = admin::members(&router.reach().in_group(DIRECTORY)).await?;
+            let members = super::membership::members(&router.reach().in_group(DIRECTORY)).await?;
             let strangers = voters.unwrap_or_default().without(members.epoch.membership.members().collect());
             if !strangers.is_empty() {
                 return Err(ClientError::NotTheseMembers(Refusal::Missing(strangers)));

@@ -3,7 +3,7 @@
 //! Both begin with a tag that no question and no reply has. So a release without them answers
 //! [`Reply::Malformed`](super::Reply::Malformed), and a client can tell.
 
-use leasehold_engine::state_machine::AppliedLog;
+use leasehold_engine::state_machine::{AppliedLog, StateMachine};
 use serde::{Deserialize, Serialize};
 use spec::Slot;
 
@@ -66,6 +66,30 @@ impl Answer {
     pub(crate) fn decode(answer: &[u8]) -> Option<Self> {
         postcard::from_bytes(answer.strip_prefix(&[TAG])?).ok()
     }
+}
+
+/// Whether a machine is the store, or wraps it and forwards its [extension](StateMachine::extension).
+///
+/// Only then does it answer a query of the change feed as the store does. Asking, unlike a look at the type, also recognises
+/// wrappers that forward the extension's methods one by one. No other machine's `query` is called.
+#[must_use]
+pub fn is_store(machine: &dyn StateMachine) -> bool {
+    struct Empty;
+    impl AppliedLog for Empty {
+        fn first(&self) -> Slot {
+            Slot(1)
+        }
+
+        fn last(&self) -> Slot {
+            Slot::NONE
+        }
+
+        fn noted(&self, _: Slot) -> Option<(&[u8], &[u8])> {
+            None
+        }
+    }
+    let query = Query::Effects { first: Slot::NONE, offset: 0 };
+    machine.query_log(&query.encode(), &Empty) == Some(Answer::Trimmed(Slot(1)).encode())
 }
 
 /// What kind of [`Change`](super::Change) an update is, by its tag. Decoding it again would slow every write.

@@ -11,6 +11,9 @@ use spec::shard::{GroupId, Part, TransactionId};
 
 use super::request::{Key, Step};
 
+/// How much of the notes' allocation is kept for the next update.
+const KEPT_BYTES_MAX: usize = 4096;
+
 /// One thing that an update did. `lives_ms` is what is left of the key's lifetime afterwards, and `number` the step's outcome.
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) enum Note<K = Key, S = Step> {
@@ -78,10 +81,12 @@ pub(super) enum Origin {
     Move,
 }
 
-/// The notes on the update that is being applied. Between updates it is empty, and notes nothing.
+/// The notes on the update that is being applied. Between updates it notes nothing.
 #[derive(Clone, Default, Debug)]
 pub(super) struct Journal {
     notes: Option<Vec<u8>>,
+    /// The latest update's slot and notes, for the server to take.
+    latest: (Slot, Vec<u8>),
     /// How many bytes of the notes no rollback undoes.
     lasting: usize,
     origin: Origin,
@@ -99,12 +104,21 @@ impl PartialEq for Journal {
 impl Eq for Journal {}
 
 impl Journal {
-    pub(super) fn begin(notes: Vec<u8>, origin: Origin) -> Self {
-        Self { lasting: notes.len(), notes: Some(notes), origin, ..Self::default() }
+    pub(super) fn begin(&mut self, origin: Origin) {
+        let (_, mut notes) = std::mem::take(&mut self.latest);
+        notes.clear();
+        notes.shrink_to(KEPT_BYTES_MAX);
+        *self = Self { notes: Some(notes), origin, ..Self::default() };
     }
 
-    pub(super) fn into_notes(self) -> Vec<u8> {
-        self.notes.unwrap_or_default()
+    /// Keeps the notes as those of `slot`, and makes no more.
+    pub(super) fn end(self, slot: Slot) -> Self {
+        Self { latest: (slot, self.notes.unwrap_or_default()), ..Self::default() }
+    }
+
+    /// The notes on the latest update, if that was in `slot`. A machine that wraps the store may keep some updates to itself.
+    pub(super) fn latest(&self, slot: Slot) -> &[u8] {
+        if self.latest.0 == slot { &self.latest.1 } else { &[] }
     }
 
     pub(super) fn is_empty(&self) -> bool {

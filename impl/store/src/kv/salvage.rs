@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use leasehold_engine::state_machine::{NotASnapshot, StateMachine};
+use leasehold_engine::state_machine::{Extension, NotASnapshot, StateMachine};
 use spec::Slot;
 use spec::shard::{DIRECTORY, GroupId, Partition, TransactionId};
 
@@ -79,12 +79,8 @@ impl StateMachine for Replay {
         self.store.query(query)
     }
 
-    fn founded(&self) -> &[Vec<u8>] {
-        self.store.founded()
-    }
-
-    fn removed(&self) -> &[(GroupId, Slot)] {
-        self.store.removed()
+    fn extension(&self) -> Option<&dyn Extension> {
+        self.store.extension()
     }
 
     fn snapshot(&self) -> Option<Vec<u8>> {

@@ -10,6 +10,7 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
+use litemap::LiteMap;
 use spec::Slot;
 use spec::shard::GroupId;
 
@@ -112,7 +113,7 @@ pub async fn export<S: Scratch>(client: &Client, prefix: &[u8], scratch: S) -> R
 struct StoreCopy<'a, S> {
     client: &'a Client,
     prefix: &'a [u8],
-    groups: BTreeMap<GroupId, GroupCopy>,
+    groups: LiteMap<GroupId, GroupCopy>,
     spill: Spill<S>,
     /// The highest revision that was seen.
     revision: Slot,

@@ -5,6 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use litemap::LiteMap;
 use spec::Slot;
 use spec::shard::{DIRECTORY, GroupId, TransactionId};
 
@@ -36,7 +37,7 @@ pub(super) struct Merge {
     client: Client,
     prefix: Vec<u8>,
     purpose: Purpose,
-    feeds: BTreeMap<GroupId, GroupFeed>,
+    feeds: LiteMap<GroupId, GroupFeed>,
     /// The groups that the directory has removed, as far as its feed was read. Their feeds stay until they are read to the end.
     retired: BTreeSet<GroupId>,
     /// The groups without partitions that were left out at the start. They are not followed, as if they were removed.
@@ -60,7 +61,7 @@ impl Merge {
             client: client.clone(),
             prefix: prefix.to_vec(),
             purpose,
-            feeds: BTreeMap::new(),
+            feeds: LiteMap::new(),
             retired: BTreeSet::new(),
             silent,
             split: BTreeMap::new(),
@@ -117,7 +118,7 @@ impl Merge {
     /// Asks each group once for more. Returns whether any had some, and how far each is fetched.
     pub(super) async fn poll(&mut self) -> Result<(bool, Slots), FeedError> {
         let mut is_news = false;
-        for feed in self.feeds.values_mut() {
+        for (_, feed) in &mut self.feeds {
             is_news |= feed.poll().await?;
         }
         Ok((is_news, self.feeds.iter().map(|(&group, feed)| (group, feed.fetched())).collect()))

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
+use litemap::LiteMap;
 use spec::Slot;
 use spec::shard::GroupId;
 
@@ -22,7 +23,7 @@ const LISTINGS_MAX: u32 = 3;
 pub struct Listing {
     prefix: Vec<u8>,
     values: bool,
-    groups: BTreeMap<GroupId, Cursor>,
+    groups: LiteMap<GroupId, Cursor>,
 }
 
 #[derive(Clone, Debug)]
@@ -131,7 +132,7 @@ impl<G: Groups> Router<G> {
             }
             let end = groups.values().filter(|it| it.more).filter_map(|it| it.after.as_ref()).min().cloned();
             let mut page = Vec::new();
-            for Cursor { waiting, .. } in groups.values_mut() {
+            for (_, Cursor { waiting, .. }) in groups.iter_mut() {
                 let due = waiting.partition_point(|(key, _)| end.as_ref().is_none_or(|end| key <= end));
                 page.extend(waiting.drain(..due));
             }

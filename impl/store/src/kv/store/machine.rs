@@ -2,7 +2,7 @@
 
 use std::any::Any;
 
-use leasehold_engine::state_machine::{AppliedLog, Frozen, Loader, NotASnapshot, StateMachine};
+use leasehold_engine::state_machine::{AppliedLog, Extension, Frozen, Loader, NotASnapshot, StateMachine};
 use spec::shard::GroupId;
 use spec::{Epoch, LocalTime, ServerId, Slot};
 
@@ -21,72 +21,15 @@ use crate::kv::{Reply, encode};
 
 impl StateMachine for Store {
     fn apply(&mut self, slot: Slot, update: &[u8]) -> Vec<u8> {
-        self.recency.begin(slot, self.sharing.revision(slot));
-        let Ok((change, suffix)) = postcard::take_from_bytes::<Change<&[u8]>>(update) else {
-            if let Some(placement) = Placement::decode(update).filter(|_| self.is_strict()) {
-                placement.record(&mut self.sharing); // Nobody reads the reply.
-            }
-            let reply = match Hold::decode(update) {
-                Some(hold) => self.hold(slot, hold),
-                None => Control::decode(update).map_or(Reply::Malformed, |it| self.control(slot, it)),
-            };
-            return reply.encode();
-        };
-        // Earlier releases ignore what follows a change.
-        let suffix = if self.is_strict() { suffix } else { &[] };
-        match self.change_within_quota(slot, &change, suffix) {
-            Ok(reply @ (Reply::Created | Reply::Replaced | Reply::Swapped | Reply::Deleted))
-                if self.sharing.ahead > 0 && self.is_strict() =>
-            {
-                Trailer::Revision(self.sharing.revision(slot)).after(&reply)
-            }
-            Ok(reply) => reply.encode(),
-            Err(OverQuota) => Trailer::OverQuota.after(&Reply::TooMuch),
-        }
+        self.apply_noted(slot, update)
     }
 
-    fn apply_with_notes(&mut self, slot: Slot, update: &[u8], notes: &mut Vec<u8>) -> Vec<u8> {
-        self.apply_noted(slot, update, notes)
-    }
-
-    fn query_log(&self, query: &[u8], log: &dyn AppliedLog) -> Option<Vec<u8>> {
-        self.answer_feed(query, log)
-    }
-
-    fn founded(&self) -> &[Vec<u8>] {
-        &self.sharing.founded
-    }
-
-    fn removed(&self) -> &[(GroupId, Slot)] {
-        &self.sharing.retired.removed
-    }
-
-    fn recorded_members(&self) -> &[(GroupId, Epoch)] {
-        &self.sharing.members
-    }
-
-    fn record_members(&self, group: GroupId, epoch: &Epoch) -> Option<Vec<u8>> {
-        let placement = Placement { group, epoch: epoch.clone() };
-        (self.is_strict() && placement.is_news(&self.sharing)).then(|| placement.encode())
-    }
-
-    fn needs_operator(&self, update: &[u8]) -> bool {
-        placement::needs_operator(update)
+    fn extension(&self) -> Option<&dyn Extension> {
+        Some(self)
     }
 
     fn snapshot_bytes_max(&self) -> Option<u64> {
         Some(self.bytes())
-    }
-
-    fn was_refused(&self, result: &[u8]) -> bool {
-        // Without other groups and holds only limits refuse, and no longer result needs decoding.
-        if self.sharing.shard.is_whole() && self.holds.is_empty() && result.len() > 2 {
-            return false;
-        }
-        matches!(
-            Trailer::split(result),
-            Some((Reply::Locked { .. } | Reply::Elsewhere { .. } | Reply::Apart { .. } | Reply::TooMuch, _))
-        )
     }
 
     fn query(&self, query: &[u8]) -> Vec<u8> {
@@ -157,7 +100,75 @@ impl StateMachine for Store {
     }
 }
 
+impl Extension for Store {
+    fn is_refusal(&self, result: &[u8]) -> bool {
+        // Without other groups and holds only limits refuse, and no longer result needs decoding.
+        if self.sharing.shard.is_whole() && self.holds.is_empty() && result.len() > 2 {
+            return false;
+        }
+        matches!(
+            Trailer::split(result),
+            Some((Reply::Locked { .. } | Reply::Elsewhere { .. } | Reply::Apart { .. } | Reply::TooMuch, _))
+        )
+    }
+
+    fn notes(&self, slot: Slot) -> &[u8] {
+        self.journal.latest(slot)
+    }
+
+    fn answer_from_log(&self, query: &[u8], log: &dyn AppliedLog) -> Option<Vec<u8>> {
+        self.answer_feed(query, log)
+    }
+
+    fn founded_groups(&self) -> &[Vec<u8>] {
+        &self.sharing.founded
+    }
+
+    fn removed_groups(&self) -> &[(GroupId, Slot)] {
+        &self.sharing.retired.removed
+    }
+
+    fn recorded_epochs(&self) -> &[(GroupId, Epoch)] {
+        &self.sharing.members
+    }
+
+    fn record_epoch(&self, group: GroupId, epoch: &Epoch) -> Option<Vec<u8>> {
+        let placement = Placement { group, epoch: epoch.clone() };
+        (self.is_strict() && placement.is_news(&self.sharing)).then(|| placement.encode())
+    }
+
+    fn requires_operator(&self, update: &[u8]) -> bool {
+        placement::needs_operator(update)
+    }
+}
+
 impl Store {
+    /// Decodes an update, carries it out, and encodes the reply.
+    pub(super) fn apply_encoded(&mut self, slot: Slot, update: &[u8]) -> Vec<u8> {
+        self.recency.begin(slot, self.sharing.revision(slot));
+        let Ok((change, suffix)) = postcard::take_from_bytes::<Change<&[u8]>>(update) else {
+            if let Some(placement) = Placement::decode(update).filter(|_| self.is_strict()) {
+                placement.record(&mut self.sharing); // Nobody reads the reply.
+            }
+            let reply = match Hold::decode(update) {
+                Some(hold) => self.hold(slot, hold),
+                None => Control::decode(update).map_or(Reply::Malformed, |it| self.control(slot, it)),
+            };
+            return reply.encode();
+        };
+        // Earlier releases ignore what follows a change.
+        let suffix = if self.is_strict() { suffix } else { &[] };
+        match self.change_within_quota(slot, &change, suffix) {
+            Ok(reply @ (Reply::Created | Reply::Replaced | Reply::Swapped | Reply::Deleted))
+                if self.sharing.ahead > 0 && self.is_strict() =>
+            {
+                Trailer::Revision(self.sharing.revision(slot)).after(&reply)
+            }
+            Ok(reply) => reply.encode(),
+            Err(OverQuota) => Trailer::OverQuota.after(&Reply::TooMuch),
+        }
+    }
+
     /// The replicated state. It shares the records, and leaves out the index of expiring keys.
     fn to_snapshot(&self) -> Snapshot {
         let (records, sharing) = (self.records.clone(), self.sharing.clone());

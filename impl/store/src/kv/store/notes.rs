@@ -1,13 +1,13 @@
-//! How a store fills its [`Journal`], and serves the change feed from the notes.
+//! How a store fills its [`Journal`](crate::kv::journal::Journal), and serves the change feed from the notes.
 
 use std::ops::Bound;
 
-use leasehold_engine::state_machine::{AppliedLog, StateMachine};
+use leasehold_engine::state_machine::AppliedLog;
 use spec::Slot;
 
 use super::{ENTRY_BYTES, Store};
 use crate::kv::feed::{ANSWER_BYTES, Answer, Query, Shape, effects_from};
-use crate::kv::journal::{Journal, Note, Origin, Regroup};
+use crate::kv::journal::{Note, Origin, Regroup};
 use crate::kv::record::Record;
 use crate::kv::request::{Action, Change, Key, Lifetime, Step};
 use crate::kv::{Entry, Outcome, Reply};
@@ -16,12 +16,12 @@ use crate::kv::{Entry, Outcome, Reply};
 const DONE_BYTES_MAX: usize = 16;
 
 impl Store {
-    pub(super) fn apply_noted(&mut self, slot: Slot, update: &[u8], notes: &mut Vec<u8>) -> Vec<u8> {
+    pub(super) fn apply_noted(&mut self, slot: Slot, update: &[u8]) -> Vec<u8> {
         let shape = Shape::of(update);
         let origin = if shape == Shape::Transaction { Origin::Update } else { Origin::Prepared };
-        let (founded, removed) = (self.founded().len(), self.removed().len());
-        self.journal = Journal::begin(std::mem::take(notes), origin);
-        let result = self.apply(slot, update);
+        let (founded, removed) = (self.sharing.founded.len(), self.sharing.retired.removed.len());
+        self.journal.begin(origin);
+        let result = self.apply_encoded(slot, update);
         let mut journal = std::mem::take(&mut self.journal);
         if shape == Shape::Single && is_done(&result) {
             journal.add(&Note::Single { lives_ms: self.lives_after_single(update) });
@@ -33,16 +33,16 @@ impl Store {
                 lives_ms: self.lives(record),
             }));
         }
-        for group in (self.sharing.shard.initial_groups()..).take(self.founded().len()).skip(founded) {
+        for group in (self.sharing.shard.initial_groups()..).take(self.sharing.founded.len()).skip(founded) {
             journal.add(&Note::Regroup(Regroup::Founded(group)));
         }
-        for &(group, last) in self.removed().iter().skip(removed) {
+        for &(group, last) in self.sharing.retired.removed.iter().skip(removed) {
             journal.add(&Note::Regroup(Regroup::Removed(group, last)));
         }
         if !journal.is_empty() && self.sharing.revision(slot) != slot {
             journal.add(&Note::Revision(self.sharing.revision(slot)));
         }
-        *notes = journal.into_notes();
+        self.journal = journal.end(slot);
         result
     }
 

@@ -4,6 +4,8 @@ use leasehold_engine::rng::Rng;
 use spec::shard::{Move, TransactionId};
 use spec::{ServerId, Span};
 
+use leasehold_engine::state_machine::StateMachine;
+
 use super::*;
 use crate::kv::control::Control;
 use crate::kv::effect::{Applied, Kind};

@@ -1,12 +1,12 @@
 //! The source's side of a snapshot transfer. The file is checked and read in the background; the server's thread only cuts a window
 //! out of a block in memory. A request that has to wait for either is answered when it is done.
 
-use std::collections::BTreeMap;
 use std::io;
 
+use litemap::LiteMap;
 use spec::{LocalTime, ServerId, Slot, Span};
 
-use super::snapshot_fetch::WINDOW_BYTES;
+use super::fetch::WINDOW_BYTES;
 use crate::clock::millis;
 use crate::payload::Payload;
 use crate::storage::Storage;
@@ -27,12 +27,12 @@ const KEPT_FOR_MAX: Span = millis(60_000);
 
 /// The snapshot that others are fetching from here.
 #[derive(Debug, Default)]
-pub(super) struct Sending {
+pub(in crate::server) struct Sending {
     /// It has passed its checksum.
     current: Option<Body>,
     /// The search for an intact snapshot.
     checking: Option<Task<Option<Body>>>,
-    receivers: BTreeMap<ServerId, Receiver>,
+    receivers: LiteMap<ServerId, Receiver>,
     /// The time of the first request after an idle period.
     since: Option<LocalTime>,
     until: Option<LocalTime>,
@@ -63,19 +63,19 @@ impl Block {
 
 /// The answer to a request.
 #[derive(Debug)]
-pub(super) enum Served {
+pub(in crate::server) enum Served {
     Pieces(ServerId, Vec<SnapshotPiece>),
     /// There is no intact snapshot up to this slot or later.
     Missing(Slot),
 }
 
 impl Sending {
-    pub(super) fn is_in_use(&self, now: LocalTime) -> bool {
+    pub(in crate::server) fn is_in_use(&self, now: LocalTime) -> bool {
         self.until.is_some_and(|until| now < until)
     }
 
     /// Notes a request for [`Self::serve`], and extends the time that the snapshot is kept.
-    pub(super) fn on_request(&mut self, from: ServerId, ask: SnapshotAsk, now: LocalTime) {
+    pub(in crate::server) fn on_request(&mut self, from: ServerId, ask: SnapshotAsk, now: LocalTime) {
         self.receivers.entry(from).or_default().waiting = Some(ask);
         let on_its_way = now - *self.since.get_or_insert(now);
         let kept_for = KEPT_FOR_MIN.0.saturating_add(on_its_way.times(2).0);
@@ -83,19 +83,19 @@ impl Sending {
     }
 
     /// When the snapshot may be closed.
-    pub(super) fn next(&self) -> Option<LocalTime> {
+    pub(in crate::server) fn next(&self) -> Option<LocalTime> {
         self.until
     }
 
     /// Closes the snapshot once requests have stopped.
-    pub(super) fn forget_unused(&mut self, storage: &mut impl Storage, now: LocalTime) {
+    pub(in crate::server) fn forget_unused(&mut self, storage: &mut impl Storage, now: LocalTime) {
         if self.until.is_some() && !self.is_in_use(now) {
             discard(storage, std::mem::take(self));
         }
     }
 
     /// Answers the requests that can be answered now, in pieces that fit `datagram_bytes`, and starts the work for the others.
-    pub(super) fn serve(
+    pub(in crate::server) fn serve(
         &mut self,
         group: u16,
         storage: &mut impl Storage,
@@ -136,14 +136,14 @@ impl Sending {
             }
             Some(None) => {
                 let unmet =
-                    self.receivers.values_mut().filter_map(|it| it.waiting.take_if(|ask| is_unmet(ask)));
+                    self.receivers.iter_mut().filter_map(|(_, it)| it.waiting.take_if(|ask| is_unmet(ask)));
                 unmet.map(|ask| Served::Missing(ask.least)).collect()
             }
         }
     }
 
     fn replace(&mut self, body: Option<Body>, storage: &mut impl Storage) {
-        for receiver in self.receivers.values_mut() {
+        for (_, receiver) in &mut self.receivers {
             *receiver = Receiver { waiting: receiver.waiting, ..Receiver::default() };
         }
         if let Some(former) = std::mem::replace(&mut self.current, body) {

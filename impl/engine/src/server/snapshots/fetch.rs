@@ -11,7 +11,7 @@ use crate::payload::Payload;
 use crate::wire::{Edition, SnapshotAsk, SnapshotPiece};
 
 /// Bytes per request.
-pub(super) const WINDOW_BYTES: u64 = 64 << 10;
+pub(in crate::server) const WINDOW_BYTES: u64 = 64 << 10;
 /// No more is requested while this many bytes wait for the disk.
 const WAITING_BYTES_MAX: u64 = 64 * WINDOW_BYTES;
 /// Retransmission timeout.
@@ -21,7 +21,7 @@ const SILENT_MAX: Span = millis(1_000);
 
 /// What has arrived of a snapshot.
 #[derive(PartialEq, Eq, Debug)]
-pub(super) enum Received {
+pub(in crate::server) enum Received {
     /// The next bytes. The offset is 0 again if the source has changed to another snapshot.
     Bytes { offset: u64, bytes: Vec<u8> },
     /// All bytes have been handed over, and the fetch is over. They are not checked yet.
@@ -30,12 +30,12 @@ pub(super) enum Received {
 
 /// The snapshot that this server is fetching, if any.
 #[derive(Debug, Default)]
-pub(super) struct Fetch(Option<Fetching>);
+pub(in crate::server) struct Fetch(Option<Fetching>);
 
 impl Fetch {
     /// Fetches a snapshot up to `least` or later from `from`. If `may` is false, no new fetch starts, but a current one
     /// continues.
-    pub(super) fn want(&mut self, from: ServerId, least: Slot, now: LocalTime, may: bool) {
+    pub(in crate::server) fn want(&mut self, from: ServerId, least: Slot, now: LocalTime, may: bool) {
         match &mut self.0 {
             None if !may => {}
             None => self.0 = Some(Fetching::new(from, least, now)),
@@ -48,12 +48,16 @@ impl Fetch {
     }
 
     /// When the next request is due.
-    pub(super) fn next(&self) -> Option<LocalTime> {
+    pub(in crate::server) fn next(&self) -> Option<LocalTime> {
         self.0.as_ref().map(|fetching| fetching.ask_at)
     }
 
     /// The next request and its destination, if due. Cancels the fetch if `committed` has caught up meanwhile.
-    pub(super) fn ask_if_due(&mut self, committed: Slot, now: LocalTime) -> Option<(ServerId, SnapshotAsk)> {
+    pub(in crate::server) fn ask_if_due(
+        &mut self,
+        committed: Slot,
+        now: LocalTime,
+    ) -> Option<(ServerId, SnapshotAsk)> {
         let fetching = self.0.as_mut().filter(|fetching| fetching.ask_at <= now)?;
         if committed >= fetching.least {
             self.0 = None;
@@ -63,22 +67,22 @@ impl Fetch {
         (!fetching.is_complete() && !fetching.is_backed_up()).then_some((fetching.from, ask))
     }
 
-    pub(super) fn is_active(&self) -> bool {
+    pub(in crate::server) fn is_active(&self) -> bool {
         self.0.is_some()
     }
 
-    pub(super) fn cancel(&mut self) {
+    pub(in crate::server) fn cancel(&mut self) {
         self.0 = None;
     }
 
-    pub(super) fn on_piece(&mut self, from: ServerId, piece: SnapshotPiece, now: LocalTime) {
+    pub(in crate::server) fn on_piece(&mut self, from: ServerId, piece: SnapshotPiece, now: LocalTime) {
         if let Some(fetching) = &mut self.0 {
             fetching.take(from, piece, now);
         }
     }
 
     /// Hands over what has arrived, a window or more at a time.
-    pub(super) fn take_received(&mut self, now: LocalTime) -> Option<Received> {
+    pub(in crate::server) fn take_received(&mut self, now: LocalTime) -> Option<Received> {
         let fetching = self.0.as_mut()?;
         let length = fetching.received.len() as u64;
         if fetching.is_complete() && length == 0 {

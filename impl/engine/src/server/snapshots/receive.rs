@@ -13,7 +13,7 @@ use crate::wire::Edition;
 
 /// Why a fetched snapshot is of no use.
 #[derive(Debug)]
-pub(super) enum Failure {
+pub(in crate::server) enum Failure {
     /// The disk did not take it.
     Disk(String),
     /// It is not what this server sent.
@@ -30,7 +30,7 @@ impl From<io::Error> for Failure {
 
 /// The bytes of the snapshot that is being fetched.
 #[derive(Debug, Default)]
-pub(super) struct Receiving {
+pub(in crate::server) struct Receiving {
     scratch: Option<Blob>,
     writing: Option<Task<io::Result<()>>>,
     loading: Option<Task<Result<(Verified, State), Failure>>>,
@@ -38,12 +38,12 @@ pub(super) struct Receiving {
 
 impl Receiving {
     /// Whether the latest write has ended, so that [`Self::write`] or [`Self::load`] may be called.
-    pub(super) fn is_ready(&mut self) -> io::Result<bool> {
+    pub(in crate::server) fn is_ready(&mut self) -> io::Result<bool> {
         Task::take_ended(&mut self.writing).transpose()?;
         Ok(self.writing.is_none())
     }
 
-    pub(super) fn write(
+    pub(in crate::server) fn write(
         &mut self,
         storage: &mut impl Storage,
         offset: u64,
@@ -56,7 +56,7 @@ impl Receiving {
     }
 
     /// Starts to check and load what was written, which should be `edition` as server `from` has it.
-    pub(super) fn load(
+    pub(in crate::server) fn load(
         &mut self,
         storage: &mut impl Storage,
         from: ServerId,
@@ -73,12 +73,12 @@ impl Receiving {
     }
 
     /// The result of [`Self::load`], once there is one.
-    pub(super) fn take_loaded(&mut self) -> Option<Result<(Verified, State), Failure>> {
+    pub(in crate::server) fn take_loaded(&mut self) -> Option<Result<(Verified, State), Failure>> {
         Task::take_ended(&mut self.loading)
     }
 
     /// Gives up what was written.
-    pub(super) fn cancel(&mut self, storage: &mut impl Storage) {
+    pub(in crate::server) fn cancel(&mut self, storage: &mut impl Storage) {
         self.writing = None;
         if let Some(scratch) = self.scratch.take() {
             discard(storage, scratch);

@@ -1,0 +1,67 @@
+//! The place where errors can grow. Programs match the released error enums without `_`, so those get no new variants.
+
+use std::io;
+
+use spec::ServerSet;
+use thiserror::Error;
+
+use crate::members::name;
+
+/// A failure that no variant of a released error enum describes. `Stopped`, `StartError` and `ClientError` each take one with
+/// `from`, show its message, and return it from `reason()`. A program that only matches their variants finds it in one that holds
+/// a cause of any type, such as an [`io::Error`].
+#[derive(Clone, PartialEq, Eq, Debug, Error)]
+#[non_exhaustive]
+pub enum Reason {
+    /// This server's data is of another cluster.
+    #[error(transparent)]
+    OtherCluster(OtherCluster),
+}
+
+impl Reason {
+    /// The reason that an I/O error carries, if any.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn within(error: &io::Error) -> Option<Self> {
+        error.get_ref()?.downcast_ref().cloned()
+    }
+
+    /// The message of a variant that holds `error`: the reason alone if it carries one, since `context` is then untrue.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn message(context: &str, error: &io::Error) -> String {
+        Self::within(error).map_or_else(|| format!("{context}: {error}"), |reason| reason.to_string())
+    }
+}
+
+/// This server's data is of another cluster than that of a majority of the voters.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Error)]
+#[error(
+    "this server's data is of another cluster than that of {}, though the `cluster` id is the same: one of the two was set \
+     up anew. If this server is left over from the earlier one, move its data directory away, and run `leasehold recover` \
+     to let it join the new one",
+    name(*.others)
+)]
+#[non_exhaustive]
+pub struct OtherCluster {
+    /// The servers of the other cluster.
+    pub others: ServerSet,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::server::Stopped;
+    use crate::storage::StorageError;
+
+    #[test]
+    fn a_released_error_carries_a_reason_and_shows_only_its_message() {
+        let other = OtherCluster { others: [spec::ServerId(1)].into_iter().collect() };
+        let reason = Reason::OtherCluster(other);
+        let carrier = Stopped::from(reason.clone());
+        assert_eq!((carrier.reason(), carrier.to_string()), (Some(reason.clone()), reason.to_string()));
+        assert_eq!(Stopped::Disk(StorageError::Failed(Box::new(other))).reason(), Some(reason));
+        let plain = Stopped::Network(io::Error::other("gone"));
+        assert_eq!((plain.reason(), &*plain.to_string()), (None, "the socket can no longer receive: gone"));
+    }
+}

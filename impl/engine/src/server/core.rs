@@ -1,0 +1,122 @@
+//! What all parts of a server work on: its groups, its peers, its clock, disk and network. Inputs enter the handlers here.
+
+use leasehold_transport::Network;
+use spec::{Command, Input, LocalTime, Span, View};
+
+use super::execute::Io;
+use super::group::Group;
+use super::group_table::GroupTable;
+use super::membership::Roster;
+use super::peers::Peers;
+use super::report::Reporter;
+use super::setup::Setup;
+use super::survey::Survey;
+use crate::clock::{Clock, Steady};
+use crate::payload::Payload;
+use crate::state_machine::StateMachine;
+use crate::storage::Storage;
+use crate::telemetry::{Event, Telemetry};
+use crate::wire::Answer;
+
+#[derive(Debug)]
+pub(super) struct Core<C, D, N, S> {
+    pub(super) setup: Setup,
+    pub(super) clock: Steady<C>,
+    /// The disk and the network.
+    pub(super) io: Io<D, N>,
+    pub(super) peers: Peers,
+    pub(super) groups: GroupTable<S>,
+    pub(super) survey: Survey,
+    pub(super) telemetry: Telemetry,
+    /// Non-fatal problems that have not been reported yet.
+    pub(super) alarms: Vec<String>,
+}
+
+impl<C: Clock, D: Storage, N: Network, S: StateMachine> Core<C, D, N, S> {
+    /// Like `input`, for one of several inputs that all arrived before `now` was read.
+    pub(super) fn input_at(&mut self, id: u16, now: LocalTime, input: Input<Payload>) {
+        self.check_clock();
+        let Some(group) = self.groups.get_mut(id) else { return self.io.endpoint.drop_frame() };
+        self.io.handle(group, input, now);
+    }
+
+    /// Gives the handlers an input, with the time read after it arrived.
+    pub(super) fn input(&mut self, id: u16, input: Input<Payload>) {
+        self.input_at(id, self.clock.now(), input);
+    }
+
+    pub(super) fn submit(&mut self, group: u16, command: Command<Payload>) {
+        self.input(group, Input::Submit(command));
+    }
+
+    /// Checks whether the local clock has gone back, before any decision relies on it.
+    pub(super) fn check_clock(&mut self) {
+        let by = self.clock.went_back();
+        if by > Span::ZERO {
+            self.peers.doubt_all_clocks();
+            self.telemetry.note(Event::ClockWentBack { by }, self.clock.now());
+            self.input_suspect_clocks();
+        }
+    }
+
+    /// Tells the handlers which servers' grants must not count towards a lease.
+    pub(super) fn input_suspect_clocks(&mut self) {
+        let (doubted, now) = (self.peers.doubted(), self.clock.now());
+        for group in self.groups.hosted_mut() {
+            self.io.handle(group, Input::Doubt(doubted), now);
+        }
+    }
+
+    pub(super) fn is_disk_full(&self) -> bool {
+        self.io.journal.full_until().is_some()
+    }
+
+    pub(super) fn flush(&mut self) {
+        self.io.endpoint.flush();
+    }
+
+    pub(super) fn leads(&self, group: u16) -> bool {
+        self.groups.get(group).is_some_and(Group::leads)
+    }
+
+    /// Redirects a client to the leader.
+    pub(super) fn redirect(&self, id: u16) -> Answer {
+        let view = self.groups.get(id).map_or(View::NONE, |group| group.replica.durable().promised);
+        let leader = self.io.endpoint.address(view.leader);
+        Answer::Redirect { view, leader: leader.filter(|_| view.leader != self.setup.server) }
+    }
+
+    pub(super) fn roster(&self, group: u16) -> Option<Roster<'_, S>> {
+        let (addresses, now) = (self.io.endpoint.addresses(), self.clock.now());
+        Some(Roster { group: self.groups.get(group)?, peers: &self.peers, addresses, now })
+    }
+
+    pub(super) fn reporter(&self) -> Reporter<'_, D, N, S> {
+        let Self { setup, io, peers, groups, survey, .. } = self;
+        Reporter { setup, io, peers, groups, survey, now: self.clock.now() }
+    }
+
+    /// Traces the arrival of a possible input. Replay checks that the input was given a later time.
+    pub(super) fn note_arrival(&mut self) {
+        if let Some(recorder) = self.io.recorder() {
+            recorder.arrived(self.clock.now());
+        }
+    }
+
+    pub(super) fn deliver_to_self(&mut self) {
+        let (from, incarnation) = (self.setup.server, self.setup.generation.incarnation());
+        while let arrived @ 1.. = self.io.own_messages() {
+            let now = self.clock.now();
+            for _ in 0..arrived {
+                let Some((group, message)) = self.io.take_own() else { return };
+                self.input_at(group, now, Input::Receive { from, incarnation, message });
+            }
+        }
+    }
+
+    /// Sends the log's extent to the peers, when due.
+    pub(super) fn send_log_extent(&mut self) {
+        let durable = self.io.journal.counts().durable;
+        self.peers.tell_extent(durable, self.clock.now(), &mut self.io.endpoint);
+    }
+}

@@ -1,0 +1,417 @@
+//! Dispatch: gives each message of a peer and each request of a client to the part that handles it, and sends the replies.
+
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+
+use leasehold_transport::Network;
+use leasehold_transport::{self as transport, Peer, Received, decode};
+use spec::{Change, Command, Input, LocalTime, Membership, Message, Refusal, RequestId, ServerId, View};
+
+use super::core::Core;
+use super::error::Stopped;
+use super::group::Group;
+use super::lineage::Lineage;
+use super::{directory, leadership, local, membership, upkeep};
+use crate::clock::Clock;
+use crate::generation::Generation;
+use crate::host::{Reply, ReplyTo};
+use crate::panic_context::PanicContext;
+use crate::payload::Payload;
+use crate::settings::Settings;
+use crate::state_machine::StateMachine;
+use crate::storage::Storage;
+use crate::wire::{Answer, Ask, PeerMessage, Request, Response};
+
+/// Maximum datagrams per step, so that timers and clients are not starved.
+const DATAGRAMS_PER_STEP_MAX: usize = 1024;
+/// Stands for this server's forwarders where they are clients of its own replicas. No datagram comes from it.
+const FORWARDER: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::UNSPECIFIED), 0);
+
+#[derive(Debug, Default)]
+pub(super) struct Dispatch {
+    /// The latest datagram; kept to reuse its allocation.
+    received: Received,
+    replies: Vec<Reply>,
+}
+
+impl Dispatch {
+    /// Receives pending datagrams, up to the limit per step.
+    pub(super) fn receive(
+        &mut self,
+        core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
+    ) -> Result<(), Stopped> {
+        // Moved out of `self`, because its contents are borrowed while the handlers run.
+        let mut received = std::mem::take(&mut self.received);
+        for _ in 0..DATAGRAMS_PER_STEP_MAX {
+            if !core.io.endpoint.receive(&mut received)? {
+                break;
+            }
+            core.note_arrival();
+            self.on_datagram(core, &received);
+        }
+        self.received = received;
+        Ok(())
+    }
+
+    fn on_datagram(
+        &mut self,
+        core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
+        received: &Received,
+    ) {
+        let (from, now) = (received.from, core.clock.now());
+        match received.sender {
+            // A joining server may send before this one knows of it.
+            transport::Sender::Server(id) if core.io.endpoint.address(ServerId(id)).is_none() => {}
+            transport::Sender::Server(id) if is_current_peer(core, ServerId(id), received) => {
+                for (group, body) in received.messages().filter(|(_, body)| !Lineage::is_claim(body)) {
+                    let message = || decode::<PeerMessage<Message<Payload>>>(body).ok();
+                    let _context = PanicContext::new(|| (group, id, message()));
+                    self.on_message(core, group, ServerId(id), body, now);
+                }
+            }
+            transport::Sender::Server(_) => core.io.endpoint.drop_datagram(),
+            transport::Sender::Client(_) => {
+                for (group, body) in received.messages() {
+                    let _context = PanicContext::new(|| (group, from, decode::<Request>(body).ok()));
+                    match decode(body) {
+                        Ok(request) => self.on_request(core, group, (from, received.peer), request, now),
+                        Err(_) => core.io.endpoint.drop_frame(),
+                    }
+                }
+            }
+        }
+    }
+
+    fn on_request(
+        &mut self,
+        core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
+        id: u16,
+        (address, peer): (SocketAddr, Peer),
+        request: Request,
+        now: LocalTime,
+    ) {
+        let (Request { number, ask }, is_disk_full) = (request, core.is_disk_full());
+        let is_stalled = ask == Ask::Status && core.reporter().stalled().is_some();
+        if let Some(answer) = answer_as_outsider(core, id, &ask, address, now) {
+            return self.replies.push(Reply::Client(address, id, Response { number, answer }));
+        }
+        let Some(Group { host, replica, .. }) = core.groups.get_mut(id) else {
+            return core.io.endpoint.drop_frame();
+        };
+        let reply_to = ReplyTo::Client { address, number };
+        let answer = match ask {
+            Ask::Open { .. }
+            | Ask::Update(_)
+            | Ask::Read(_)
+            | Ask::ReadHere(_)
+            | Ask::Transfer(_)
+            | Ask::Change(_)
+                if is_disk_full =>
+            {
+                Some(Answer::Redirect { view: View::NONE, leader: None })
+            }
+            Ask::Open { .. } | Ask::Update(_) | Ask::Transfer(_) if !peer.may_write() => {
+                Some(Answer::Forbidden)
+            }
+            Ask::Change(_) if !peer.may_operate() => Some(Answer::Forbidden),
+            Ask::Update(update) if !peer.may_operate() && host.machine().needs_operator(&update.value.0) => {
+                Some(Answer::Forbidden)
+            }
+            Ask::Open { nonce } => {
+                host.await_request(RequestId::Open { nonce }, reply_to, now);
+                core.input_at(id, now, Input::Submit(Command::Open { nonce }));
+                None
+            }
+            Ask::Update(update) => {
+                let (session, sequence) = (update.session, update.sequence);
+                host.await_request(RequestId::Update { session, sequence }, reply_to, now);
+                core.input_at(id, now, Input::Submit(Command::Update(update)));
+                None
+            }
+            Ask::Read(query) => {
+                local::read(core, id, reply_to, query, now);
+                None
+            }
+            Ask::ReadHere(query) => match replica.leader_hint().and_then(|it| core.io.endpoint.address(it)) {
+                Some(leader) => {
+                    let number = host.follower_reads().push((address, number), query, now);
+                    let ask = Ask::Read(Payload::default());
+                    core.io.endpoint.ask(leader, id, Request { number, ask });
+                    None
+                }
+                None => {
+                    local::read(core, id, reply_to, query, now); // This server leads, or knows no leader.
+                    None
+                }
+            },
+            Ask::ReadStale(query) => Some(host.value(&query, replica)),
+            Ask::Since(first) => Some(host.changes_since(first, replica)),
+            Ask::Learnt(slot) => Some(Answer::Learnt(replica.history().committed_command(slot).cloned())),
+            // As silent as when a sync blocks this thread, so that nobody counts on this server.
+            Ask::Status if is_stalled => None,
+            Ask::Status => core.reporter().status(id).map(|status| Answer::Status(Box::new(status))),
+            Ask::Settings => settings_now(core).map(Answer::Settings),
+            Ask::Transfer(to) => Some(leadership::on_transfer(core, id, to)),
+            Ask::Members => core.roster(id).map(|roster| Answer::Members(Box::new(roster.members()))),
+            Ask::Change(change) => on_change(core, id, change, reply_to, now),
+        };
+        self.replies.extend(answer.map(|answer| Reply::Client(address, id, Response { number, answer })));
+    }
+
+    fn on_message(
+        &mut self,
+        core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
+        group: u16,
+        from: ServerId,
+        body: &[u8],
+        now: LocalTime,
+    ) {
+        let (peers, endpoint, alarms) = (&mut core.peers, &mut core.io.endpoint, &mut core.alarms);
+        let message = match decode(body) {
+            Ok(PeerMessage::LogExtent(extent)) => return alarms.extend(peers.on_extent(from, extent)),
+            Ok(PeerMessage::Fenced(fenced)) => return peers.on_fenced(from, fenced),
+            Ok(PeerMessage::Settings { settings, asks }) => {
+                return alarms.extend(peers.on_settings(from, settings, asks, endpoint));
+            }
+            Ok(PeerMessage::Heartbeat(heartbeat)) => return upkeep::on_heartbeat(core, from, *heartbeat),
+            Ok(message) if peers.agrees(from, endpoint) => message,
+            Ok(_) => return,
+            Err(_) => return endpoint.drop_frame(),
+        };
+        let Some(incarnation) = peers.incarnation_of(from) else { return peers.ask(from, endpoint) };
+        if let Some(remote) = core.groups.remote_mut(group) {
+            match message {
+                PeerMessage::Request(_) | PeerMessage::Response(_) => {}
+                // A replica that lags may ask anybody. Other protocol messages go only to members, and to servers that ask for them.
+                PeerMessage::Protocol(Message::CatchUp { .. }) => return,
+                PeerMessage::Protocol(_) => return remote.note_addressed(),
+                _ => return,
+            }
+        }
+        match message {
+            PeerMessage::Protocol(_) | PeerMessage::TimeoutNow | PeerMessage::SnapshotPiece(_)
+                if core.is_disk_full() => {}
+            PeerMessage::Read { number, .. } if core.is_disk_full() => {
+                self.replies.push(Reply::Server(from, group, number, None));
+            }
+            PeerMessage::Protocol(message) => {
+                core.peers.note_progress(from, group, &message, now);
+                core.input_at(group, now, Input::Receive { from, incarnation, message });
+            }
+            PeerMessage::TimeoutNow => core.input(group, Input::Campaign),
+            PeerMessage::SnapshotAsk(ask) => {
+                if let Some(group) = core.groups.get_mut(group) {
+                    group.sending.on_request(from, ask, now);
+                }
+            }
+            PeerMessage::SnapshotPiece(piece) => {
+                if let Some(group) = core.groups.get_mut(group) {
+                    group.fetching.on_piece(from, piece, now);
+                }
+            }
+            PeerMessage::StateHash(report) => {
+                if let Some(group) = core.groups.get_mut(group) {
+                    group.host.digest().report(from, report);
+                }
+            }
+            PeerMessage::Read { number, query } => {
+                local::read(core, group, ReplyTo::Server(from, number), query, now);
+            }
+            PeerMessage::ReadAnswer { number, value } => {
+                if let Some(group) = core.groups.get_mut(group) {
+                    group.host.local_reads().on_answer(number, value.map(|value| value.0.to_vec()), now);
+                }
+            }
+            PeerMessage::Request(request) => {
+                if let Some(address) = core.io.endpoint.address(from) {
+                    let peer = Peer::Server { id: from.0, generation: 0 };
+                    self.on_request(core, group, (address, peer), request, now);
+                }
+            }
+            PeerMessage::Response(response) => self.on_response(core, group, response, now),
+            PeerMessage::Heartbeat(_)
+            | PeerMessage::Settings { .. }
+            | PeerMessage::LogExtent(_)
+            | PeerMessage::Fenced(_) => {}
+        }
+    }
+
+    /// Handles a peer's response to the survey, to a forwarded request, or to a follower's read.
+    fn on_response(
+        &mut self,
+        core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
+        id: u16,
+        Response { number, answer }: Response,
+        now: LocalTime,
+    ) {
+        match answer {
+            Answer::Status(status) => {
+                core.groups.directory_mut().note_committed(id, status.epoch, status.committed);
+                core.survey.on_answer(id, number, *status, now);
+            }
+            Answer::Members(members) if core.groups.directory().epoch(id).is_some() => {
+                core.groups.directory_mut().learn(id, &members.epoch, members.committed);
+            }
+            answer => {
+                let reads = core.groups.get_mut(id).map(|group| group.host.follower_reads());
+                if let Some((address, number)) = reads.and_then(|reads| reads.on_answer(number, &answer)) {
+                    self.replies.push(Reply::Client(address, id, Response { number, answer }));
+                } else if let Some(forwarder) = core.groups.used_forwarder(id) {
+                    forwarder.on_response(Response { number, answer }, now);
+                }
+            }
+        }
+    }
+
+    /// Sends the forwarders' requests: to a group's members or, while none of them is known to lead, to any server.
+    pub(super) fn forward(
+        &mut self,
+        core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
+    ) {
+        let (now, me) = (core.clock.now(), core.setup.server);
+        for id in core.groups.forwarded_ids() {
+            let (endpoint, leader) = (&core.io.endpoint, core.survey.leader(id, &core.groups, now));
+            let is_asked = |server| leader.is_none() || core.groups.directory().is_member(id, server);
+            let servers = endpoint.addresses().iter().filter(|(server, _)| is_asked(**server));
+            let servers = servers.map(|(_, &address)| address).collect();
+            let (leader, own) = (leader.and_then(|leader| endpoint.address(leader)), endpoint.address(me));
+            let Some(forwarder) = core.groups.used_forwarder(id) else { continue };
+            forwarder.set_servers(servers, leader, now);
+            for (to, request) in forwarder.poll(now) {
+                if Some(to) == own || core.leads(id) {
+                    // This server may have become a member, and even the leader, since the request began.
+                    core.note_arrival();
+                    self.on_request(
+                        core,
+                        id,
+                        (FORWARDER, Peer::Server { id: me.0, generation: 0 }),
+                        request,
+                        core.clock.now(),
+                    );
+                } else {
+                    core.io.endpoint.ask(to, id, request);
+                }
+            }
+        }
+    }
+
+    /// Where replies wait for [`Self::send_replies`].
+    pub(super) fn replies(&mut self) -> &mut Vec<Reply> {
+        &mut self.replies
+    }
+
+    pub(super) fn send_replies(
+        &mut self,
+        core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
+        now: LocalTime,
+    ) {
+        for reply in self.replies.drain(..) {
+            match reply {
+                Reply::Client(FORWARDER, group, response) => {
+                    if let Some(forwarder) = core.groups.used_forwarder(group) {
+                        forwarder.on_response(response, now);
+                    }
+                }
+                Reply::Client(address, group, response) => {
+                    core.io.endpoint.answer(address, group, response);
+                }
+                Reply::Server(to, group, number, value) => {
+                    core.io.endpoint.send(to, group, &PeerMessage::ReadAnswer { number, value });
+                }
+            }
+        }
+    }
+}
+
+/// Whether a datagram really is from the current generation of this cluster's server `id`.
+fn is_current_peer(
+    core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
+    id: ServerId,
+    received: &Received,
+) -> bool {
+    let Some(address) = core.io.endpoint.address(id) else { return false };
+    let (now, generation) = (core.clock.now(), Generation::of_number(received.generation));
+    if received.from != address {
+        core.telemetry.note_twin(id, received.from, now);
+    }
+    if id == core.setup.server || received.from != address {
+        return false;
+    }
+    core.alarms.extend(core.peers.on_claims(id, received));
+    !core.peers.lineage().is_foreign(id) && core.peers.hears(id, generation, now, &mut core.io.endpoint)
+}
+
+/// The answer to a request for a group of which this server is no member; none if its replica answers, or the group is unknown.
+fn answer_as_outsider(
+    core: &Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
+    id: u16,
+    ask: &Ask,
+    from: SocketAddr,
+    now: LocalTime,
+) -> Option<Answer> {
+    if core.groups.serves(id) {
+        return None;
+    }
+    let Some(epoch) = core.groups.directory().epoch(id) else {
+        return core.groups.removed(id).map(Answer::Removed);
+    };
+    let (replica, leader) = (core.groups.get(id), core.survey.leader(id, &core.groups, now));
+    let to = match (ask, replica) {
+        // A client that asks without a replica here may know no member, and needs the redirect.
+        (Ask::Members, _) if replica.is_some() || core.io.endpoint.is_server(from) => {
+            let addresses = core.io.endpoint.addresses();
+            let members =
+                membership::hearsay(core.groups.directory(), id, core.setup.server, leader, addresses);
+            return members.map(|members| Answer::Members(Box::new(members)));
+        }
+        (Ask::Status | Ask::Settings | Ask::Learnt(_), Some(_)) => return None,
+        (Ask::ReadStale(_) | Ask::Since(_), Some(_)) => Some(leader?),
+        (_, Some(_)) => leader,
+        (_, None) => leader.or_else(|| core.survey.in_turn(directory::members(epoch))),
+    };
+    // An arbitrary view: the target knows the real one.
+    let leader = to.and_then(|to| core.io.endpoint.address(to));
+    Some(Answer::Redirect { view: View::new(1, ServerId(0)), leader })
+}
+
+/// Handles a client's request for a membership change.
+fn on_change(
+    core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
+    id: u16,
+    change: Change,
+    reply_to: ReplyTo,
+    now: LocalTime,
+) -> Option<Answer> {
+    if !core.leads(id) {
+        return Some(core.redirect(id));
+    }
+    let request = RequestId::Change { nonce: change.nonce };
+    if let Err(refusal) = change_members(core, id, change) {
+        return Some(Answer::Refused(refusal));
+    }
+    core.groups.get_mut(id)?.host.await_request(request, reply_to, now);
+    None
+}
+
+/// Proposes a membership change for a group that this server leads. Only the leader knows which members are up.
+///
+/// # Errors
+/// The reason for refusing. Nothing was changed.
+pub(super) fn change_members(
+    core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
+    group: u16,
+    change: Change,
+) -> Result<(), Refusal> {
+    let Some(roster) = core.roster(group).filter(|roster| roster.members().are_leaders()) else {
+        return Ok(());
+    };
+    let change = roster.check(change)?;
+    core.submit(group, Command::Change(Box::new(change)));
+    Ok(())
+}
+
+/// The settings that all servers share, with the first group's current membership.
+fn settings_now(core: &Core<impl Clock, impl Storage, impl Network, impl StateMachine>) -> Option<Settings> {
+    let Membership { voters, phase1_quorum, phase2_quorum, .. } =
+        core.groups.first()?.replica.epoch().membership;
+    Some(Settings { servers: voters.len(), phase1_quorum, phase2_quorum, ..core.peers.settings()? })
+}

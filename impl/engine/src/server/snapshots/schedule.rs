@@ -1,0 +1,505 @@
+//! Scheduling and progress of a group's snapshots.
+//!
+//! The state is frozen between two updates and written in the background. The next snapshot is due after the policy's interval, but
+//! not before the log since the last one is about as large as that: so the bytes written for an update do not grow with the state.
+//!
+//! A snapshot's record comes with a checkpoint, which repeats the votes above the snapshot. The record is logged when the write
+//! begins, because there are few such votes then. That is safe: a start that finds no file for the record begins at the snapshot
+//! before, which is kept until a further record is logged. So after a write that failed or was cut short, no further record is logged
+//! until its file is durable.
+//!
+//! The handlers drop the values that a snapshot covers one interval later, so that a slightly lagging server can catch up without a
+//! snapshot. They drop a few thousand at a time, because freeing millions would stall the server.
+//!
+//! Groups share a log, which starts at the oldest record that any of them needs. So a quiet group logs a checkpoint now and then;
+//! otherwise the log would never be trimmed. They also share the interval's bytes, so that their logs in memory do not add up.
+
+use std::collections::VecDeque;
+use std::io::{self, Write};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use spec::{LocalTime, Membership, ServerId, Slot, Snapshot, Span};
+
+use crate::clock::millis;
+use crate::state_machine::Frozen;
+
+/// While a snapshot is being sent, the next is postponed for at most this many intervals, or until the log is twice its size.
+const INTERVALS_PUT_OFF_MAX: u64 = 8;
+/// A state up to this size follows the policy alone: its snapshots cost little, however often they are taken.
+const SMALL_STATE_BYTES: u64 = 1 << 20;
+/// Groups that share an interval get at least this many bytes each.
+const SHARE_BYTES_MIN: u64 = 1 << 20;
+/// A group takes a snapshot at the latest when the shared log since its last one is this many times all states and an interval.
+const SHARED_LOG_TIMES_MAX: u64 = 2;
+/// About what a slot takes in memory beside its update.
+const SLOT_BYTES: u64 = 112;
+/// Back-off after a fetched snapshot could not be written: the disk may be full, and would reject the next one too.
+const FETCHED_AGAIN_AFTER: Span = millis(1_000);
+
+/// When a group's state machine is to be written to a snapshot, at the earliest. A state above 1 MiB also waits until the log since
+/// its last snapshot is about as large as it.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct SnapshotPolicy {
+    /// After this many slots.
+    pub slots: u64,
+    /// After this many bytes of updates.
+    pub bytes: u64,
+}
+
+impl SnapshotPolicy {
+    /// The policy for the first snapshot after a start, for a server with `before` members ahead of it. The last member goes
+    /// first, so that snapshots stay staggered: servers that take them at the same time delay every update.
+    fn first(self, before: usize, servers: usize) -> Self {
+        let (before, servers) = (before as u64, (servers as u64).max(1));
+        let part = |interval: u64| (interval / servers).saturating_mul(servers.saturating_sub(before)).max(1);
+        Self { slots: part(self.slots), bytes: part(self.bytes) }
+    }
+
+    /// The policy for each of so many groups at one server.
+    pub(in crate::server) fn shared_by(self, groups: u64) -> Self {
+        let bytes = (self.bytes / groups.max(1)).max(SHARE_BYTES_MIN);
+        if bytes < self.bytes { Self { slots: self.slots.min(bytes / SLOT_BYTES), bytes } } else { self }
+    }
+
+    fn is_reached(self, slots: u64, bytes: u64, intervals: u64) -> bool {
+        slots >= self.slots.saturating_mul(intervals) || bytes >= self.bytes.saturating_mul(intervals)
+    }
+
+    /// Converts slots and bytes to thousandths of a snapshot interval.
+    pub(in crate::server) fn progress(self, slots: u64, bytes: u64) -> u64 {
+        let part = |done: u64, interval: u64| done.saturating_mul(1000) / interval.max(1);
+        part(slots, self.slots) + part(bytes, self.bytes)
+    }
+}
+
+/// About what a log of so many slots and bytes of updates takes in memory.
+pub(in crate::server) fn log_bytes(slots: u64, bytes: u64) -> u64 {
+    bytes + slots * SLOT_BYTES
+}
+
+/// Repeated checkpoints take up at most `1 / REPEATED_PART` of the log.
+const REPEATED_PART: u64 = 8;
+
+impl Default for SnapshotPolicy {
+    fn default() -> Self {
+        Self { slots: 100_000, bytes: 64 << 20 }
+    }
+}
+
+/// A group's snapshot state.
+#[derive(Debug, Default)]
+pub(in crate::server) struct Progress {
+    /// The last slot of the latest snapshot or attempt.
+    tried: Slot,
+    /// Total bytes of updates applied at the last attempt.
+    tried_bytes: u64,
+    /// The [size](log_bytes) of what all groups had applied at the last attempt.
+    tried_shared: u64,
+    /// Whether a snapshot was attempted since the start.
+    has_tried: bool,
+    /// The last slot of the latest snapshot whose record is in the log.
+    logged: Slot,
+    /// Total progress of all groups at this group's last checkpoint.
+    logged_at: u64,
+    /// Whether a newer snapshot has been requested.
+    is_asked_for: bool,
+    /// Whether the server was repairing lost data at the last check.
+    is_repairing: bool,
+    /// Whether the latest record is of a snapshot whose file is not durable.
+    is_unwritten: bool,
+    /// The size of the latest state that was written or read. The writing thread sets it.
+    state_bytes: Arc<AtomicU64>,
+    /// A snapshot that the handlers are not told of yet.
+    held_back: Option<Snapshot>,
+    /// The snapshot up to which the handlers are dropping values.
+    released: Option<Snapshot>,
+    /// Whether a fetched snapshot is being checked and loaded.
+    is_loading: bool,
+    /// The snapshots being written, oldest first.
+    writing: VecDeque<Origin>,
+    /// No fetch starts before this time.
+    fetches_from: Option<LocalTime>,
+    counts: Counts,
+}
+
+/// Where a snapshot that is being written comes from.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(in crate::server) enum Origin {
+    Own,
+    Fetched,
+}
+
+/// Snapshot counters since the start.
+#[derive(Clone, Copy, Default, Debug)]
+pub(in crate::server) struct Counts {
+    pub(in crate::server) taken: u64,
+    pub(in crate::server) fetched: u64,
+    pub(in crate::server) failed: u64,
+}
+
+impl Progress {
+    /// The state of a group that starts from the snapshot at its history's base.
+    pub(in crate::server) fn since(base: Slot) -> Self {
+        Self { tried: base, logged: base, ..Self::default() }
+    }
+
+    /// Notes the size of that snapshot.
+    pub(in crate::server) fn with_size(self, bytes: u64) -> Self {
+        Self { state_bytes: Arc::new(bytes.into()), ..self }
+    }
+
+    /// Notes whether the log has the record of a later snapshot, whose file is missing or damaged.
+    pub(in crate::server) fn with_unwritten(self, is_unwritten: bool) -> Self {
+        Self { is_unwritten, ..self }
+    }
+
+    /// Whether the latest record has no file. No other may be logged then before its own file is durable: the disk would discard the
+    /// last snapshot that there is.
+    pub(in crate::server) fn is_unwritten(&self) -> bool {
+        self.is_unwritten
+    }
+
+    /// Has a state report its size when it is written.
+    pub(in crate::server) fn measure(&self, state: Frozen) -> Frozen {
+        let state_bytes = Arc::clone(&self.state_bytes);
+        Box::new(move |out| {
+            let mut counted = Counted(out, 0);
+            state(&mut counted)?;
+            state_bytes.store(counted.1, Ordering::Relaxed);
+            Ok(())
+        })
+    }
+
+    pub(in crate::server) fn state_bytes(&self) -> u64 {
+        self.state_bytes.load(Ordering::Relaxed)
+    }
+
+    /// Notes that the state has at most this size now. After deletions, the log must not wait for the size that it once had.
+    pub(in crate::server) fn note_size_max(&self, bytes: u64) {
+        if bytes < self.state_bytes() {
+            self.state_bytes.store(bytes, Ordering::Relaxed);
+        }
+    }
+
+    /// Schedules a snapshot if the group keeps too much of the shared log, all of which a start loads. `shared` is the
+    /// [size](log_bytes) of what all groups have applied, and `states` that of their states.
+    pub(in crate::server) fn limit_shared_log(&mut self, shared: u64, states: u64, policy: SnapshotPolicy) {
+        let most = states.saturating_add(policy.bytes).saturating_mul(SHARED_LOG_TIMES_MAX);
+        if shared.saturating_sub(self.tried_shared) > most {
+            (self.is_asked_for, self.tried_shared) = (true, shared);
+        }
+    }
+
+    /// Notes the size of the shared log at a snapshot attempt.
+    pub(in crate::server) fn note_shared_log(&mut self, shared: u64) {
+        self.tried_shared = shared;
+    }
+
+    pub(in crate::server) fn logged(&self) -> Slot {
+        self.logged
+    }
+
+    pub(in crate::server) fn counts(&self) -> Counts {
+        self.counts
+    }
+
+    /// Notes that a peer needs a snapshot up to `least` or later, and none exists. Schedules an early one if this server has
+    /// applied that far, unless a suitable one is being written.
+    pub(in crate::server) fn ask(&mut self, least: Slot, applied: Slot) {
+        let is_coming = !self.writing.is_empty() && self.tried >= least;
+        self.is_asked_for = applied >= least && !is_coming;
+    }
+
+    /// Schedules a snapshot at once.
+    pub(in crate::server) fn ask_now(&mut self) {
+        self.is_asked_for = true;
+    }
+
+    pub(in crate::server) fn set_loading(&mut self, is_loading: bool) {
+        self.is_loading = is_loading;
+    }
+
+    /// Whether a fetched snapshot is being loaded or written.
+    pub(in crate::server) fn is_keeping_fetched(&self) -> bool {
+        self.is_loading || self.writing.contains(&Origin::Fetched)
+    }
+
+    /// Whether a fetch may start: not while a fetched snapshot is being written, nor just after that failed.
+    pub(in crate::server) fn may_fetch(&self, now: LocalTime) -> bool {
+        !self.is_keeping_fetched() && self.fetches_from.is_none_or(|from| from <= now)
+    }
+
+    /// Notes whether the server is repairing lost data. A snapshot is taken when the repair ends: after two snapshots the damaged
+    /// part of the log can be trimmed.
+    pub(in crate::server) fn note_repair(&mut self, is_repairing: bool) {
+        self.is_asked_for |= std::mem::replace(&mut self.is_repairing, is_repairing) && !is_repairing;
+    }
+
+    /// The policy for the next snapshot. The first after a start is staggered across the servers.
+    pub(in crate::server) fn in_turn(
+        &self,
+        policy: SnapshotPolicy,
+        me: ServerId,
+        membership: &Membership,
+    ) -> SnapshotPolicy {
+        let (before, servers) = (membership.members().take_while(|&it| it < me), membership.members());
+        if self.has_tried { policy } else { policy.first(before.count(), servers.count()) }
+    }
+
+    /// Whether a snapshot is due, given the slots and bytes applied, and whether the latest one is being sent to a peer.
+    pub(in crate::server) fn is_due(
+        &self,
+        applied: Slot,
+        applied_bytes: u64,
+        policy: SnapshotPolicy,
+        is_sending: bool,
+    ) -> bool {
+        if !self.writing.is_empty() {
+            return false;
+        }
+        let (slots, bytes) = self.since_try(applied, applied_bytes);
+        let (intervals, sizes) = if is_sending { (INTERVALS_PUT_OFF_MAX, 2) } else { (1, 1) };
+        let state = self.state_bytes();
+        let is_worth_it = state <= SMALL_STATE_BYTES || log_bytes(slots, bytes) >= state * sizes;
+        let is_far = policy.is_reached(slots, bytes, intervals) && is_worth_it;
+        (slots > 0 || self.is_unwritten) && (self.is_asked_for || is_far)
+    }
+
+    /// The slots and bytes applied since the latest attempt.
+    fn since_try(&self, applied: Slot, applied_bytes: u64) -> (u64, u64) {
+        (applied.0.saturating_sub(self.tried.0), applied_bytes - self.tried_bytes)
+    }
+
+    /// Lets the handlers drop what the latest snapshot covers, once the log after it is an interval long. A large state's next
+    /// snapshot comes much later, and the memory is not held until then.
+    pub(in crate::server) fn release_if_due(
+        &mut self,
+        applied: Slot,
+        applied_bytes: u64,
+        policy: SnapshotPolicy,
+    ) {
+        if self.held_back.is_some() && self.is_an_interval_behind(applied, applied_bytes, policy) {
+            self.released = self.held_back.take();
+        }
+    }
+
+    /// Whether the log since the latest attempt is an interval long.
+    pub(in crate::server) fn is_an_interval_behind(
+        &self,
+        applied: Slot,
+        applied_bytes: u64,
+        policy: SnapshotPolicy,
+    ) -> bool {
+        let (slots, bytes) = self.since_try(applied, applied_bytes);
+        policy.is_reached(slots, bytes, 1)
+    }
+
+    /// The snapshot up to which the handlers may drop values, if their history's `base` is still below it.
+    pub(in crate::server) fn released(&self, base: Slot) -> Option<&Snapshot> {
+        self.released.as_ref().filter(|released| released.slot > base)
+    }
+
+    /// Whether this group keeps the log from being trimmed, and its checkpoint would be small. `all` is the total
+    /// [progress](SnapshotPolicy::progress) of all `groups` since the start.
+    pub(in crate::server) fn blocks_trimming(
+        &self,
+        applied: Slot,
+        applied_bytes: u64,
+        policy: SnapshotPolicy,
+        (all, groups): (u64, u64),
+    ) -> bool {
+        let own = policy.progress(applied.0.saturating_sub(self.tried.0), applied_bytes - self.tried_bytes);
+        let all = all.saturating_sub(self.logged_at);
+        self.writing.is_empty() && all >= 1000 && own.saturating_mul(REPEATED_PART * groups) <= all
+    }
+
+    /// Notes that a checkpoint of the group is appended to the log.
+    pub(in crate::server) fn note_checkpoint(&mut self, all: u64) {
+        self.logged_at = all;
+    }
+
+    /// The latest snapshot of this server's own since its start.
+    pub(in crate::server) fn latest(&self) -> Option<&Snapshot> {
+        self.held_back.as_ref().or(self.released.as_ref())
+    }
+
+    /// Notes a snapshot attempt, whether or not it succeeds.
+    pub(in crate::server) fn begin_try(&mut self, applied: Slot, applied_bytes: u64) {
+        (self.tried, self.tried_bytes) = (applied, applied_bytes);
+        (self.has_tried, self.is_asked_for) = (true, false);
+    }
+
+    /// Notes that a snapshot write has started.
+    pub(in crate::server) fn begin(&mut self, origin: Origin) {
+        self.writing.push_back(origin);
+    }
+
+    /// Ends the oldest snapshot write and returns its origin.
+    pub(in crate::server) fn end(&mut self) -> Option<Origin> {
+        self.writing.pop_front()
+    }
+
+    /// Notes that a snapshot up to `slot` was not written. Returns the alarm.
+    pub(in crate::server) fn fail(
+        &mut self,
+        origin: Origin,
+        slot: Slot,
+        reason: &str,
+        now: LocalTime,
+    ) -> String {
+        self.counts.failed += 1;
+        match origin {
+            Origin::Own => {
+                format!("no snapshot up to slot {slot} was taken, so the log is kept and grows: {reason}")
+            }
+            Origin::Fetched => {
+                self.fetches_from = Some(now + FETCHED_AGAIN_AFTER);
+                format!("a snapshot that was fetched could not be kept: {reason}")
+            }
+        }
+    }
+
+    /// Notes that a snapshot's record is logged. Its file counts as missing until [`Self::note_durable`].
+    pub(in crate::server) fn note_logged(&mut self, slot: Slot) {
+        (self.logged, self.tried, self.is_unwritten) = (slot, self.tried.max(slot), true);
+    }
+
+    /// Notes that the file of the latest record is durable.
+    pub(in crate::server) fn note_durable(&mut self, snapshot: &Snapshot, origin: Origin) {
+        self.is_unwritten = false;
+        match origin {
+            Origin::Own => {
+                self.counts.taken += 1;
+                self.released = self.held_back.replace(snapshot.clone()).or(self.released.take());
+            }
+            Origin::Fetched => self.counts.fetched += 1,
+        }
+    }
+}
+
+/// Counts the bytes that it passes on.
+struct Counted<'a>(&'a mut dyn Write, u64);
+
+impl Write for Counted<'_> {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.0.write(bytes).inspect(|&written| self.1 += written as u64)
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        self.0.flush()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn while_a_snapshot_is_being_written_no_other_of_the_group_is_begun() {
+        let policy = SnapshotPolicy { slots: 10, bytes: 1_000 };
+        let mut progress = Progress::since(Slot(20));
+        assert!(!progress.is_due(Slot(29), 0, policy, false) && progress.is_due(Slot(30), 0, policy, false));
+        progress.begin(Origin::Own);
+        progress.ask(Slot(20), Slot(50));
+        assert!(!progress.is_asked_for, "the one that is being written will do");
+        progress.ask(Slot(25), Slot(50));
+        assert!(progress.is_asked_for && !progress.is_due(Slot(50), 5_000, policy, false));
+        assert_eq!(progress.end(), Some(Origin::Own));
+        assert!(progress.is_due(Slot(50), 5_000, policy, false));
+    }
+
+    #[test]
+    fn a_large_state_waits_for_a_log_of_its_own_size_but_its_old_log_does_not() {
+        const MIB: u64 = 1 << 20;
+        let (policy, mut progress) = (SnapshotPolicy::default(), Progress::since(Slot::NONE));
+        let state =
+            progress.measure(Box::new(|out| (0..640).try_for_each(|_| out.write_all(&vec![0; 1 << 20]))));
+        state(&mut io::sink()).unwrap();
+        progress.begin_try(Slot(10), 0);
+        progress.note_durable(&Snapshot { slot: Slot(10), ..Snapshot::default() }, Origin::Own);
+        let is_due = |mib, is_sending| progress.is_due(Slot(20), mib * MIB, policy, is_sending);
+        assert_eq!([64, 639, 640].map(|mib| is_due(mib, false)), [false, false, true]);
+        assert_eq!([1279, 1280].map(|mib| is_due(mib, true)), [false, true]);
+        assert!(
+            progress.is_due(Slot(7_000_000), MIB, policy, false),
+            "slots take memory however short they are"
+        );
+        let released = [63, 64].map(|mib| {
+            progress.release_if_due(Slot(20), mib * MIB, policy);
+            progress.released(Slot::NONE).is_some()
+        });
+        assert_eq!(released, [false, true]);
+    }
+
+    #[test]
+    fn a_state_that_has_shrunk_does_not_wait_for_a_log_of_its_former_size() {
+        let (policy, progress) = (SnapshotPolicy::default(), Progress::since(Slot::NONE).with_size(4 << 30));
+        let is_due_at = |size| {
+            progress.note_size_max(size);
+            progress.is_due(Slot(9), policy.bytes, policy, false)
+        };
+        assert_eq!([8 << 30, 1 << 30, 10 << 20].map(is_due_at), [false, false, true]);
+    }
+
+    #[test]
+    fn the_logs_of_many_groups_take_no_more_memory_than_that_of_one() {
+        let policy = SnapshotPolicy::default();
+        assert_eq!(policy.shared_by(1), policy);
+        for groups in [2, 8, 64] {
+            let SnapshotPolicy { slots, bytes } = policy.shared_by(groups);
+            assert!(groups * log_bytes(slots, 0).max(bytes) <= policy.bytes, "{groups} groups");
+        }
+        let short = SnapshotPolicy { slots: 500, bytes: 1_000 };
+        assert_eq!(short.shared_by(8), short);
+    }
+
+    #[test]
+    fn a_large_group_with_few_writes_does_not_keep_the_shared_log_for_long() {
+        const GIB: u64 = 1 << 30;
+        let (policy, mut progress) = (SnapshotPolicy::default(), Progress::since(Slot::NONE).with_size(GIB));
+        let is_due_at = |shared| {
+            progress.limit_shared_log(shared, 2 * GIB, policy);
+            progress.is_due(Slot(9), shared / 16, policy, false)
+        };
+        assert_eq!([4 * GIB, 5 * GIB].map(is_due_at), [false, true]);
+    }
+
+    #[test]
+    fn a_snapshot_that_the_disk_did_not_take_is_not_fetched_again_at_once() {
+        let mut progress = Progress::since(Slot(20));
+        let now = LocalTime(0);
+        assert!(progress.may_fetch(now));
+        progress.begin(Origin::Fetched);
+        assert!(!progress.may_fetch(now + FETCHED_AGAIN_AFTER), "it is being written");
+        progress.end();
+        progress.fail(Origin::Fetched, Slot(30), "full", now);
+        assert!(!progress.may_fetch(now) && progress.may_fetch(now + FETCHED_AGAIN_AFTER));
+    }
+
+    #[test]
+    fn a_group_that_keeps_the_log_long_repeats_what_it_needs_if_that_is_little() {
+        let policy = SnapshotPolicy { slots: 100, bytes: 1_000 };
+        let mut progress = Progress::since(Slot(20));
+        let mut blocks_trimming = |applied, all| {
+            let is = progress.blocks_trimming(Slot(applied), 0, policy, (all, 2));
+            if is {
+                progress.note_checkpoint(all);
+            }
+            is
+        };
+        assert_eq!([999, 1000, 1999, 2000].map(|all| blocks_trimming(20, all)), [false, true, false, true]);
+        assert_eq!([3000, 4000, 5200].map(|all| blocks_trimming(40, all)), [false, false, true]);
+        assert_eq!(policy.progress(50, 250), 750);
+    }
+
+    #[test]
+    fn servers_take_turns_at_snapshots() {
+        let policy = SnapshotPolicy { slots: 90, bytes: 300 };
+        let first = |me| policy.first(me, 3);
+        assert_eq!([0, 1, 2].map(|me| first(me).slots), [90, 60, 30]);
+        assert_eq!([0, 1, 2].map(|me| first(me).bytes), [300, 200, 100]);
+        let often = SnapshotPolicy { slots: 2, bytes: u64::MAX };
+        assert_eq!(often.first(2, 3).slots, 1, "an interval is never nothing");
+    }
+}

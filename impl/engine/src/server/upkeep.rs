@@ -1,0 +1,183 @@
+//! Upkeep of the peers: their addresses and keys as members change, heartbeats, and the checks that all are of one cluster and have
+//! one state.
+
+use std::net::SocketAddr;
+
+use leasehold_transport::Network;
+use spec::{ServerId, ServerSet};
+use tokio::sync::oneshot::{self, error::TryRecvError};
+
+use super::core::Core;
+use super::group::Group;
+use super::{local, membership, report};
+use crate::clock::Clock;
+use crate::host::{Applied, Diverged, NodeError};
+use crate::members::Contact;
+use crate::names::Address;
+use crate::state_machine::StateMachine;
+use crate::status::Standing;
+use crate::storage::Storage;
+use crate::storage::StorageError;
+use crate::telemetry::{Heartbeat, verdict};
+use crate::wire::PeerMessage;
+
+/// Follows changes of the members.
+#[derive(Debug, Default)]
+pub(super) struct Upkeep {
+    /// The servers whose address and keys a group has supplied.
+    contacted: ServerSet,
+    /// Newly joined servers whose host names need resolving.
+    unresolved: Vec<(ServerId, Address)>,
+    /// The result of the update that records a group's members, while it is in flight.
+    recording: Option<oneshot::Receiver<Result<Applied, NodeError>>>,
+}
+
+impl Upkeep {
+    /// Applies membership changes. A new member's address and keys come from the change, unless this server's configuration file
+    /// lists that member.
+    pub(super) fn follow_members(
+        &mut self,
+        core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
+    ) {
+        let news = core.groups.follow_members(&mut core.io);
+        if news.is_empty() {
+            return;
+        }
+        let in_file = core.setup.addresses.len();
+        for id in news {
+            let joined = membership::new_contacts(core.groups.directory(), id, self.contacted);
+            for (server, Contact { address, keys }) in joined {
+                if usize::from(server.0) < in_file {
+                    continue;
+                }
+                self.contacted.insert(server);
+                core.io.endpoint.set_keys(server, keys);
+                match address.ip() {
+                    Some(address) => set_address(core, server, address),
+                    None => self.unresolved.push((server, address)),
+                }
+            }
+        }
+        core.peers.set_members(core.groups.directory().servers());
+    }
+
+    /// Has the directory's state machine record a change of another group's members, if this server leads it. One at a time.
+    pub(super) fn record_members(
+        &mut self,
+        core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
+    ) {
+        if self.recording.as_mut().is_some_and(|result| result.try_recv() == Err(TryRecvError::Empty)) {
+            return;
+        }
+        self.recording = core.groups.unrecorded().map(|(group, update)| {
+            let (done, result) = oneshot::channel();
+            local::propose(core, group, update.into(), done);
+            result
+        });
+    }
+
+    /// Takes the newly joined servers that have host names.
+    pub(super) fn take_named(&mut self) -> Vec<(ServerId, Address)> {
+        std::mem::take(&mut self.unresolved)
+    }
+}
+
+/// Sets a peer's address.
+pub(super) fn set_address(
+    core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
+    server: ServerId,
+    address: SocketAddr,
+) {
+    core.io.endpoint.set_address(server, address);
+    core.peers.admit(server);
+    if let Some(address) = core.io.endpoint.address(server) {
+        core.groups.set_address(server, address);
+    }
+}
+
+pub(super) fn on_heartbeat(
+    core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
+    from: ServerId,
+    heartbeat: Heartbeat,
+) {
+    let now = core.clock.now();
+    let bound_ppm = core.groups.hosted().map(|group| group.replica.config().drift_ppm).min();
+    if let Some(found) = core.peers.on_heartbeat(from, heartbeat, bound_ppm, now) {
+        core.telemetry.note(found, now);
+        core.input_suspect_clocks();
+    }
+    if let Some((status, at)) = core.peers.mutual_status(from) {
+        core.survey.on_heartbeat(status, at);
+    }
+}
+
+/// Sends this server's status to its peers and asks for theirs, when due. Returns whether it did.
+pub(super) fn send_heartbeat(
+    core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
+) -> bool {
+    let Some(id) = core.groups.first().map(|group| group.id) else { return false };
+    let now = core.clock.now();
+    let Some(changes) = core.peers.begin_heartbeat(now) else { return false };
+    let Some(status) = core.reporter().status(id) else { return false };
+    // Peers have no reason to contact a removed server.
+    if core.groups.directory().servers().contains(core.setup.server) || status.role != Standing::Removed {
+        changes.into_iter().for_each(|change| core.telemetry.note(change, now));
+    }
+    let stalled = core.reporter().stalled();
+    if stalled.is_none() {
+        core.peers.send_heartbeat(id, &status, now, &mut core.io.endpoint);
+    }
+    core.survey.poll(&core.groups, &mut core.io.endpoint, now);
+    core.telemetry.note_verdict(verdict(&status, &core.reporter().groups(), stalled), now);
+    core.telemetry.note_work(status.counters.applied, report::update_latency(&core.groups), now);
+    true
+}
+
+/// Records this step's changes in the telemetry.
+pub(super) fn observe(core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>) {
+    let Some(group) = core.groups.first() else { return };
+    let (now, recovery) = (core.clock.now(), report::recovery(&core.groups));
+    core.telemetry.note_recovery(recovery, now);
+    core.telemetry.note_replica(&group.replica, now);
+    core.survey.review_need(core.setup.server, &core.groups);
+    core.telemetry.note_need(core.survey.is_unneeded(), now);
+    if core.peers.has_heartbeats() {
+        let committed = group.replica.history().committed();
+        core.telemetry.note_lag(core.peers.furthest_committed(), committed, now);
+    }
+    if core.telemetry.looks_for_overflow(now) {
+        core.io.endpoint.look_for_overflow();
+    }
+    core.telemetry.note_drops(core.io.endpoint.drops(), now);
+}
+
+/// Stores the cluster's lineage once it is known. Fails if this server turns out to be of another cluster.
+pub(super) fn tend_lineage(
+    core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
+) -> Result<(), StorageError> {
+    let Some(Group { replica, .. }) = core.groups.first() else { return Ok(()) };
+    if let Some(lineage) = core.peers.lineage().find(replica) {
+        match core.io.journal.storage().note_lineage(lineage) {
+            // Without room it is found again at the next start.
+            Ok(()) | Err(StorageError::Full(_)) => core.peers.set_lineage(lineage, &mut core.io.endpoint),
+            Err(error) => return Err(error),
+        }
+    }
+    core.peers.lineage().check(replica)
+}
+
+/// Sends any new state hash to the peers, and checks the hashes that they sent.
+pub(super) fn compare_states(
+    core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
+) -> Result<(), Diverged> {
+    for &mut Group { id, ref mut host, ref replica, .. } in core.groups.hosted_mut() {
+        let (digest, membership) = (host.digest(), &replica.epoch().membership);
+        digest.check(id, membership.members().count())?;
+        for hash in digest.take_news() {
+            for to in membership.members().filter(|&to| to != core.setup.server) {
+                core.io.endpoint.send(to, id, &PeerMessage::StateHash(hash));
+            }
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,96 @@
+//! All of a node's settings. [`NodeConfig`] is released with public fields and can get no more, so new settings go here.
+
+use std::path::Path;
+
+use serde::Deserialize;
+use toml::de::{DeTable, Deserializer};
+
+use super::{LoadError, NodeConfig};
+
+/// All of a node's settings, for [`Node::start_configured`](crate::node::Node::start_configured). Unlike [`NodeConfig`], it can gain
+/// fields. Read one from a file, or make one from a `NodeConfig` with `into()`.
+#[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct Configuration {
+    /// The settings that [`NodeConfig`] has a field for.
+    pub base: NodeConfig,
+    /// The deprecated `memory_log`. Only a caller that acts on it gets a log in memory; every other gets a durable one.
+    #[doc(hidden)]
+    pub memory_log: bool,
+}
+
+/// The top-level keys of a file that are not [`NodeConfig`]'s, and their values.
+#[derive(Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+struct Added {
+    memory_log: bool,
+}
+
+const ADDED_KEYS: &[&str] = &["memory_log"];
+
+impl Configuration {
+    /// Reads a server's file. Relative paths are resolved against its directory.
+    ///
+    /// # Errors
+    /// Names the file, and the line where it is wrong.
+    pub fn load(path: &Path) -> Result<Self, LoadError> {
+        let configuration = NodeConfig::read(path)?;
+        let base = &configuration.base;
+        let missing = [("server", base.is_clients()), ("data", base.data.as_os_str().is_empty())];
+        match missing.into_iter().find(|(_, is_missing)| *is_missing) {
+            Some((key, _)) => Err(LoadError::NotAServers { path: path.to_owned(), key }),
+            None => Ok(configuration),
+        }
+    }
+
+    /// Parses a file's text. Errors name its lines, whichever type the setting belongs to.
+    pub(super) fn parse(text: &str) -> Result<Self, toml::de::Error> {
+        let mut base = DeTable::parse(text)?;
+        let mut added = base.clone();
+        *added.get_mut() = ADDED_KEYS.iter().filter_map(|&key| base.get_mut().remove_entry(key)).collect();
+        let parsed = Added::deserialize(Deserializer::from(added))
+            .and_then(|added| Ok(Self::of(NodeConfig::deserialize(Deserializer::from(base))?, &added)));
+        parsed.map_err(|mut error| {
+            error.set_input(Some(text));
+            error
+        })
+    }
+
+    fn of(base: NodeConfig, &Added { memory_log }: &Added) -> Self {
+        Self { base, memory_log }
+    }
+}
+
+/// The other settings get their defaults.
+impl From<NodeConfig> for Configuration {
+    fn from(base: NodeConfig) -> Self {
+        Self::of(base, &Added::default())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const SERVERS: &str = "servers = []\n";
+
+    #[test]
+    fn a_setting_goes_to_the_type_that_has_it_and_errors_name_the_right_line() {
+        let parse =
+            |text: &str| Configuration::parse(&format!("{SERVERS}{text}")).map_err(|it| it.to_string());
+        let both = parse("window = 7\n 'memory_log' = true # why\nwaiting = 8").unwrap();
+        assert_eq!((both.memory_log, both.base.window, both.base.waiting), (true, 7, 8));
+        for other in ["memory_log = false", "# memory_log = true", "data = '''\nmemory_log = true\n'''"] {
+            assert!(!parse(other).unwrap().memory_log, "{other}");
+        }
+        for (text, parts) in [
+            ("memory_log = 1", ["line 2", "boolean"]),
+            ("memory_log = true\nwindow = true", ["line 3", "window"]),
+            ("memory_log = true\nwindows = 1", ["line 3", "unknown field `windows`"]),
+            ("[[clients]]\nmemory_log = true", ["line 3", "unknown field `memory_log`"]),
+        ] {
+            let error = parse(text).unwrap_err();
+            assert!(parts.iter().all(|part| error.contains(part)), "{error}");
+        }
+    }
+}

@@ -1,0 +1,44 @@
+//! A linearizable read of a group's members.
+
+use std::time::Duration;
+
+use leasehold_engine::clock::to_duration;
+use leasehold_engine::members::Members;
+use spec::{LocalTime, Slot};
+
+use super::{Client, ClientError};
+use crate::kv::router::Groups;
+
+/// How often something that is awaited is looked at.
+pub(crate) const LOOK_EVERY: Duration = Duration::from_millis(100);
+
+/// The members of the client's group, with every change that was acknowledged before the call. [`Client::members`] alone believes any
+/// server that takes itself for the leader.
+///
+/// # Errors
+/// If the group has no majority, or is removed.
+pub async fn members(client: &Client) -> Result<Members, ClientError> {
+    // Every state machine answers the empty query, which is also how a follower asks for the leader's slot.
+    let (as_of, _) = client.read_as_of([]).await?;
+    members_since(client, as_of).await
+}
+
+pub(crate) async fn members_since(client: &Client, as_of: Slot) -> Result<Members, ClientError> {
+    let begun = client.now().await;
+    loop {
+        let members = client.members().await?;
+        if members.committed >= as_of {
+            return Ok(members);
+        }
+        if since(client, begun).await >= client.timeout() {
+            return Err(client.late());
+        }
+        client.pause(LOOK_EVERY).await;
+        client.read([]).await?; // That leader was deposed. A read leads the session to its successor.
+    }
+}
+
+/// The time that has passed on the client's clock.
+pub(crate) async fn since(client: &Client, then: LocalTime) -> Duration {
+    to_duration(spec::Span(client.now().await.0.saturating_sub(then.0).max(0)))
+}

@@ -1,0 +1,104 @@
+//! State machines that wrap the key-value store.
+
+use std::io::{BufRead, BufReader, Read, Write};
+use std::net::TcpStream;
+
+use leasehold::config::Configuration;
+use leasehold::kv::Change;
+use leasehold::node::StartError;
+use leasehold::spec::Slot;
+use leasehold::state_machine::{AppliedLog, Extension};
+use leasehold::testbed::free_addresses;
+use leasehold::{Node, NodeConfig, StateMachine, Store, data};
+use tempfile::TempDir;
+
+use crate::support::{connect, wait_until};
+
+/// Forwards the extension, if `WHOLE`.
+struct Wrapper<const WHOLE: bool>(Store);
+
+impl<const WHOLE: bool> StateMachine for Wrapper<WHOLE> {
+    fn apply(&mut self, slot: Slot, update: &[u8]) -> Vec<u8> {
+        self.0.apply(slot, update)
+    }
+
+    fn query(&self, query: &[u8]) -> Vec<u8> {
+        self.0.query(query)
+    }
+
+    fn extension(&self) -> Option<&dyn Extension> {
+        self.0.extension().filter(|_| WHOLE)
+    }
+}
+
+/// Written before there was an extension.
+struct Released(Store);
+
+impl StateMachine for Released {
+    fn apply(&mut self, slot: Slot, update: &[u8]) -> Vec<u8> {
+        self.0.apply(slot, update)
+    }
+
+    fn query(&self, query: &[u8]) -> Vec<u8> {
+        self.0.query(query)
+    }
+
+    fn apply_with_notes(&mut self, slot: Slot, update: &[u8], notes: &mut Vec<u8>) -> Vec<u8> {
+        self.0.apply_with_notes(slot, update, notes)
+    }
+
+    fn query_log(&self, query: &[u8], log: &dyn AppliedLog) -> Option<Vec<u8>> {
+        self.0.query_log(query, log)
+    }
+}
+
+fn with_redis() -> (TempDir, Configuration) {
+    let directory = tempfile::tempdir().unwrap();
+    let mut config = NodeConfig::new(0, directory.path().into(), free_addresses(1).unwrap());
+    config.redis = Some(([127, 0, 0, 1], 0).into());
+    data::init(&config).unwrap();
+    (directory, config.into())
+}
+
+fn assert_works_like_the_store<S: StateMachine + Send + 'static>(wrap: fn(Store) -> S) {
+    let (_directory, configuration) = with_redis();
+    let node =
+        Node::start_configured(&configuration, move |group| wrap(Store::shard(group, 1)), |_| {}).unwrap();
+    let mut redis = BufReader::new(TcpStream::connect(node.redis().unwrap()).unwrap());
+    wait_until("Redis' SET is acknowledged", || {
+        redis.get_mut().write_all(b"SET k v\r\n").unwrap();
+        redis.by_ref().lines().next().unwrap().unwrap() == "+OK"
+    });
+    let store = connect(&configuration.base.destination(None).unwrap()).store();
+    assert_eq!(store.get("k").wait().unwrap(), Some("v".into()));
+    // The resolver of transactions starts under the same condition as the keeper of the quota.
+    wait_until("there is a quota", || store.usage().wait().unwrap()[&0].quota.is_some());
+
+    let notes = |mut machine: Box<dyn StateMachine>| {
+        let (put, mut notes) = (Change::Put { key: b"k".to_vec(), value: b"v".to_vec() }, Vec::new());
+        machine.apply_with_notes(Slot(1), &put.encode(), &mut notes);
+        notes
+    };
+    let own = notes(Box::new(Store::default()));
+    assert!(
+        !own.is_empty() && notes(Box::new(wrap(Store::default()))) == own,
+        "the change feed rests on them"
+    );
+}
+
+#[test]
+fn a_wrapped_store_has_redis_a_quota_and_a_change_feed() {
+    assert_works_like_the_store(Box::new);
+    assert_works_like_the_store(Wrapper::<true>);
+    assert_works_like_the_store(Released);
+}
+
+#[test]
+fn a_wrapper_without_the_extension_is_told_what_it_lacks() {
+    let (_directory, configuration) = with_redis();
+    let error = Node::start(&configuration.base, Wrapper::<false>(Store::default())).unwrap_err();
+    assert!(
+        matches!(error, StartError::NotTheStore) && error.to_string().contains("`extension()`"),
+        "{error}"
+    );
+}
