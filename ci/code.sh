@@ -3,7 +3,8 @@
 # operating system.
 #
 # `spec` may use serde only; `model` and `leasehold` not each other, but for tests that ask for it; the engine no library of a front
-# end, and `model` timely only with its feature; no direct dependency has two versions; nothing needs a later Rust than the workspace says.
+# end, and `model` timely only with its feature; the facade without its default features neither clap nor the simulator;
+# no direct dependency has two versions; nothing needs a later Rust than the workspace says.
 # shellcheck disable=SC2016 # the dollars in quotes are jq's
 source "$(dirname "$0")/env.sh"
 need jq
@@ -42,9 +43,20 @@ heavy=$(cargo tree --locked --package leasehold-engine --prefix none | grep -E '
 [[ -z $heavy ]] || fail "the engine depends on what only front ends and commands need:"$'\n'"$heavy"
 heavy=$(cargo tree --locked --package model --edges normal,build --prefix none | grep '^timely' || true)
 [[ -z $heavy ]] || fail "model compiles timely without the feature distributed:"$'\n'"$heavy"
+heavy=$(cargo tree --locked --package leasehold --no-default-features --edges normal,build --prefix none | grep -E '^(clap|leasehold-test)' || true)
+[[ -z $heavy ]] || fail "an embedder compiles the command line or the test kit:"$'\n'"$heavy"
+heavy=$(cargo tree --locked --package leasehold --no-default-features --features cli --edges normal,build --prefix none | grep '^leasehold-testkit' || true)
+[[ -z $heavy ]] || fail "the command needs the simulator"
+# features SELECTION...: each package that is compiled, with its features.
+features() { cargo tree --locked "$@" --prefix none --format '{p} {f}' | sed 's/ (\*)$//' | grep . | sort -u; }
+for whole in --workspace '--package benches'; do
+    # shellcheck disable=SC2086 # it may be two words
+    other=$(comm -23 <(features --package leasehold --edges normal,build) <(features $whole))
+    [[ -z $other ]] || fail "with $whole these have other features, so the command is compiled twice. Add them to impl/features:"$'\n'"$other"
+done
 none "direct dependencies in several versions" \
     '([.packages[] | {name, version}] | group_by(.name) | map(select(length > 1))) as $twice
-     | ('"$MEMBERS"' | map(.dependencies[].name) | unique) as $direct
+     | ('"$MEMBERS"' | map(select(.name != "leasehold-features") | .dependencies[].name) | unique) as $direct
      | $twice[] | select(.[0].name as $name | $direct | any(. == $name))
      | "\(.[0].name): \(map(.version) | join(", "))"'
 none "packages that need a later Rust than rust-version in Cargo.toml" \
@@ -61,6 +73,7 @@ version=$(sed -n 's/^rust-version = "\(.*\)"/\1/p' Cargo.toml)
 echo "spec depends on serde only, no direct dependency has two versions, and nothing needs more than Rust $version"
 
 cargo clippy --workspace --all-targets --locked -- -D warnings
+cargo clippy --package leasehold --no-default-features --locked -- -D warnings
 cargo clippy --workspace --features leasehold/variants --example detection --locked -- -D warnings
 RUSTDOCFLAGS="-D warnings" cargo doc --workspace --no-deps --locked
 

@@ -57,14 +57,14 @@ storms() {
 }
 
 simulation() {
-    SEEDS="${SEEDS:-1000}" cargo test --quiet --release --locked -p leasehold --test all simulation:: -- --nocapture | tee "$scratch/runs" >&2
+    SEEDS="${SEEDS:-1000}" cargo test --quiet --release --locked -p leasehold-testkit --lib -- random::whatever random::payments --nocapture | tee "$scratch/runs" >&2
     echo '| groups | seeds | simulated minutes | updates | reads | payments | moves of keys | groups added; removed | longest silence, ms |'
     echo '| --- | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: |'
     grep '^| ' "$scratch/runs" | sort
 }
 
 operations() {
-    SEEDS="${SEEDS:-1000}" cargo test --quiet --release --locked -p leasehold-testkit --lib operations::tests::every -- --nocapture | tee "$scratch/runs" >&2
+    SEEDS="${SEEDS:-1000}" cargo test --quiet --release --locked -p leasehold-testkit --lib tests::operations::every -- --nocapture | tee "$scratch/runs" >&2
     grep '^| ' "$scratch/runs"
 }
 

@@ -34,9 +34,9 @@ for seed in ${PROPERTY_SEEDS:-1 2 3 4 5}; do
     echo "PROPERTY_SEED=$seed"
     PROPERTY_SEED=$seed PROPERTY_CASES=8000 cargo test --quiet --locked -p spec --test properties
 done
-SEEDS="${SEEDS:-1000}" cargo test -p leasehold -p leasehold-testkit --release --locked --lib --test all -- simulation:: sim::router sim::operations
+SEEDS="${SEEDS:-1000}" cargo test -p leasehold-testkit --release --locked --lib -- tests::random tests::router tests::operations
 # Correct state machines pass the test kit, and so does the manual's.
-KIT_SEEDS="${KIT_SEEDS:-200}" cargo test -p leasehold --release --locked --test all -- kit::correct
+SEEDS="${KIT_SEEDS:-200}" cargo test -p leasehold --release --locked --test all -- kit::correct
 cargo test -p leasehold --release --locked --example seats
 
 need jq

@@ -109,14 +109,17 @@
 //!
 //! # How it is built
 //!
-//! This package is the command `leasehold`, and a facade over four crates. Depend on one of them to compile less:
+//! This package is the command `leasehold`, and a facade over five crates. With `default-features = false` it is the
+//! library alone. The feature `cli` adds the command, `sim` the simulation, and `testbed` local clusters; the first two are on by
+//! default, and include the third. Depend on one of the crates to compile still less:
 //!
 //! | crate | holds | leaves out |
 //! | --- | --- | --- |
 //! | [`leasehold_engine`] | one server for any state machine: the loop, the log, snapshots, telemetry, traces | the server's thread, configuration, the store, hyper, rustls, clap |
 //! | [`leasehold_store`] | [`kv`], [`client`] and [`admin`] | the node, hyper, rustls, clap |
-//! | [`leasehold_node`] | [`node`], [`config`], [`data`], and the front ends for HTTP and Redis | the test kit, clap |
-//! | [`leasehold_testkit`] | the simulation, [local clusters](testbed) and the load generator | clap |
+//! | [`leasehold_node`] | [`node`], [`config`], [`data`], and the front ends for HTTP and Redis | local clusters, the simulation, clap |
+//! | [`leasehold_testbed`] | [local clusters](testbed) and the load generator | the simulation, clap |
+//! | [`leasehold_testkit`] | the simulation | clap |
 //!
 //! Their modules also resolve here, as `leasehold::server` for instance; this page lists
 //! only those that an embedder needs. `docs/architecture.md` in the repository follows an update and a read through the code.
@@ -124,20 +127,27 @@
 #![warn(missing_docs)]
 
 // The subcommands name the library as any other program does.
+#[cfg(feature = "cli")]
 extern crate self as leasehold;
 
+#[cfg(feature = "cli")]
 #[doc(hidden)]
 pub mod cli;
+#[cfg(feature = "cli")]
 mod cmd;
 
 #[doc(inline)]
-pub use leasehold_engine::{state_machine, state_machine::StateMachine, status};
+pub use leasehold_engine::{reason::Reason, state_machine, state_machine::StateMachine, status};
 #[doc(inline)]
 pub use leasehold_node::{config, config::NodeConfig, data, node, node::Node};
 #[doc(inline)]
 pub use leasehold_store::{admin, client, client::Client, kv, kv::Store};
+#[cfg(feature = "testbed")]
 #[doc(inline)]
-pub use leasehold_testkit::{sim, testbed};
+pub use leasehold_testbed::testbed;
+#[cfg(feature = "sim")]
+#[doc(inline)]
+pub use leasehold_testkit::sim;
 pub use spec;
 
 // Released paths. They are documented in the crates that define them.
@@ -150,5 +160,11 @@ pub use {
     leasehold_node::frontend::{page, redis},
     leasehold_node::{exit, memory_log, refound},
     leasehold_store::pending,
-    leasehold_testkit::{fuzzing, load},
 };
+
+#[cfg(feature = "testbed")]
+#[doc(hidden)]
+pub use leasehold_testbed::load;
+#[cfg(feature = "sim")]
+#[doc(hidden)]
+pub use leasehold_testkit::fuzzing;

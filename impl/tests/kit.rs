@@ -1,5 +1,5 @@
 //! The test kit finds the mistakes that users make in their state machines, and blames no correct one. `--nocapture` shows the
-//! reports. `KIT_SEEDS=200` runs the correct machines from more seeds.
+//! reports. `SEEDS=200` runs the correct machines from more seeds.
 
 mod planted;
 
@@ -22,7 +22,8 @@ fn fails<M: StateMachine + 'static>(simulation: Simulation<M>, cause: Cause, wor
 }
 
 fn passes<M: StateMachine + Default + 'static>() -> Findings {
-    let seeds = std::env::var("KIT_SEEDS").map_or(2, |seeds| seeds.parse().expect("KIT_SEEDS is a number"));
+    let seeds = std::env::var("SEEDS").or_else(|_| std::env::var("KIT_SEEDS"));
+    let seeds = seeds.map_or(2, |seeds| seeds.parse().expect("SEEDS is a number"));
     let findings = simulation::<M>().seeds(0..seeds).check();
     assert!(
         findings.acknowledged > 0 && findings.reads > 0 && findings.faults.kinds().count() > 5,
@@ -173,12 +174,6 @@ fn correct_machines_with_snapshots_pass() {
     for findings in [passes::<Stamp<false>>(), passes::<Tickets<false>>(), passes::<Members<false>>()] {
         assert!(findings.snapshots > 0 && findings.snapshots_fetched > 0, "{findings:?}");
     }
-}
-
-#[test]
-fn a_server_recovers_its_disk_though_the_others_trim_their_logs_faster_than_it_asks_again() {
-    let findings = simulation::<Members<false>>().seeds(99..100).shrink_runs(false).check();
-    assert!(findings.faults.of(Fault::WipedDisk) > 0 && findings.snapshots_fetched > 0, "{findings:?}");
 }
 
 #[test]

@@ -1,12 +1,13 @@
-//! What tests and measures Leasehold: whole clusters under faults in one thread ([`sim`]), clusters of processes on this machine
-//! ([`testbed`]), and a [`load`] generator.
+//! Whole Leasehold clusters under faults, in one thread ([`sim`]).
 //!
-//! The package `leasehold` re-exports these modules.
+//! The package `leasehold` re-exports this module.
 
 #![warn(missing_docs)]
 
 #[doc(hidden)]
 pub mod fuzzing;
-pub mod load;
 pub mod sim;
-pub mod testbed;
+
+// Released paths.
+#[doc(hidden)]
+pub use leasehold_testbed::{load, testbed};

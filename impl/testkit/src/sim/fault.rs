@@ -141,10 +141,10 @@ impl Fault {
 
 /// The kinds of fault that may occur in a run.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) struct FaultSet(u64);
+pub(crate) struct FaultSet(u64);
 
 impl FaultSet {
-    pub(super) fn contains(self, fault: Fault) -> bool {
+    pub(crate) fn contains(self, fault: Fault) -> bool {
         self.0 >> fault as u8 & 1 == 1
     }
 }
@@ -171,11 +171,11 @@ impl FaultCounts {
         Fault::ALL.into_iter().filter(|&fault| self.of(fault) > 0)
     }
 
-    pub(super) fn count(&mut self, fault: Fault) {
+    pub(crate) fn count(&mut self, fault: Fault) {
         self.0[fault as usize] += 1;
     }
 
-    pub(super) fn add(&mut self, other: &Self) {
+    pub(crate) fn add(&mut self, other: &Self) {
         self.0.iter_mut().zip(other.0).for_each(|(mine, theirs)| *mine += theirs);
     }
 }

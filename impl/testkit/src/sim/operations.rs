@@ -15,34 +15,14 @@
 //! After the faults the last command must finish, every server must say *all well* and serve every group, and every watch must catch
 //! up. The checks of consensus and leases hold as in [every run](super).
 
-mod activity;
-mod cluster;
-mod commands;
-mod context;
-mod history;
-mod local;
-mod mirror;
-mod node;
-mod observed;
-mod operator;
-mod process;
-mod readers;
-mod reference;
-mod salvage;
-#[cfg(test)]
-mod tests;
-mod topology;
-mod writers;
-
 use leasehold_engine::clock::millis;
 use leasehold_engine::rng::Rng;
 
-use super::inject::{STRIKES, with_bad_clocks};
-use super::world::{Faults, World};
-use super::{Fault, Findings, Plan};
-pub use activity::{Activity, Count, Counts};
-use cluster::Cluster;
-use context::Data;
+use super::fault::Fault;
+use super::findings::Findings;
+use super::plan::{Plan, STRIKES, with_bad_clocks};
+pub use super::workloads::store::activity::{Activity, Count, Counts};
+use super::workloads::store::{self, Data, one_of};
 
 /// The parameters of a run.
 #[derive(Clone, Debug)]
@@ -108,9 +88,7 @@ impl Scenario {
     /// Says what went wrong, and when, with the operator's commands so far.
     pub fn run(&self) -> Result<Report, String> {
         let data = Data::new(self.groups, self.keys, self.has_large_values);
-        let layout = Cluster::layout(self.groups);
-        let mut world =
-            World::new(self.plan.clone(), layout, Faults::default(), |wiring| Cluster::new(wiring, data));
+        let mut world = store::world(&self.plan, data);
         let findings = world.run()?;
         Ok(Report { findings, counts: world.workload.counts() })
     }
@@ -122,9 +100,4 @@ impl Report {
         self.findings.add(&other.findings);
         self.counts.add(&other.counts);
     }
-}
-
-/// One of some choices, of which there must be any.
-fn one_of<T: Clone>(rng: &mut Rng, choices: &[T]) -> T {
-    choices[usize::try_from(rng.below(choices.len() as u64)).unwrap_or(0)].clone()
 }

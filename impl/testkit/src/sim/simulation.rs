@@ -1,20 +1,14 @@
 //! Tests any state machine in simulated clusters.
 //!
-//! Each seed runs a cluster (`cluster.rs`), whose machines report to a history (`history.rs`). Its log is then replayed in trials
+//! Each seed runs a cluster (`cluster.rs`), whose machines report to a history (`checks/order.rs`). Its log is then replayed in trials
 //! (`trial.rs`, `scripts.rs`), which find what needs luck in a cluster, and tell causes apart (`diagnosis.rs`).
 
 mod cluster;
 mod diagnosis;
 mod failure;
-mod history;
-mod panics;
-mod replica;
 mod scripts;
 mod settings;
 mod shrink;
-mod subject;
-mod symptom;
-mod traffic;
 mod trial;
 
 use std::marker::PhantomData;
@@ -25,13 +19,14 @@ use std::time::Duration;
 use leasehold_engine::rng::Rng;
 use leasehold_engine::state_machine::StateMachine;
 
+use super::checks::order::Blame;
 use super::fault::Fault;
-use super::{Findings, Plan};
+use super::findings::Findings;
+use super::plan::Plan;
+use super::workloads::machine::subject::{Invariant, Subject};
 use failure::Explanation;
 pub use failure::{Cause, Failure};
-use history::Blame;
 use settings::Settings;
-use subject::{Invariant, Subject};
 use trial::{Step, Transcript};
 
 /// Tests a [`StateMachine`] in whole simulated clusters under faults: on one thread, without sockets, files or sleeping.
@@ -81,14 +76,7 @@ pub struct Simulation<M> {
 impl<M: StateMachine + 'static> Simulation<M> {
     /// Tests the machines that `make` returns: an empty one for each start of a server.
     pub fn new(make: impl Fn() -> M + 'static) -> Self {
-        let subject = Subject {
-            make: Box::new(move || Box::new(make())),
-            updates: None,
-            queries: Box::new(|_| Vec::new()),
-            invariants: Vec::new(),
-            tries_malformed: true,
-        };
-        Self { subject, settings: Settings::default(), machine: PhantomData }
+        Self { subject: Subject::new(make), settings: Settings::default(), machine: PhantomData }
     }
 
     /// How to draw an update, of at most 1,000,000 bytes. This is required. Draw from few keys, so that updates meet.

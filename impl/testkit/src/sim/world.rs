@@ -1,9 +1,14 @@
 //! The simulated world: servers, datagrams in flight, and injected faults. What runs in it is a [`Workload`].
 
-mod clocks;
-mod silence;
+pub(crate) mod clocks;
+mod duel;
+mod events;
+mod inject;
+mod members;
+mod report;
+pub(crate) mod workload;
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
 use std::rc::Rc;
 
@@ -11,37 +16,41 @@ use leasehold_engine::clock::{NANOS_PER_MILLI, millis};
 use leasehold_engine::generation::Generation;
 use leasehold_engine::rng::Rng;
 use leasehold_engine::server::{Server, Setup, SnapshotPolicy, Stopped};
-use leasehold_engine::trace::Verifier;
 use leasehold_node::config::NodeConfig;
 use leasehold_node::node::GROUP;
 use spec::{Config, ServerId, Slot, Span};
 
+use super::checks::judge::Judge;
+use super::checks::silence::{Moment, Silence};
+use super::checks::votes::Votes;
+use super::checks::{leases, replay};
 use super::fault::{Fault, FaultSet};
-use super::hardware::{DRIFT_PPM, Hardware, SimClock, SimDisk, SimNetwork};
-use super::judge::Judge;
-use super::keys::{self, Keys};
-use super::links::Links;
-use super::machine::{self, Machine, NEVER, Order};
-use super::trace::{Event, Trace};
-use super::votes::Votes;
-use super::workload::{CLUSTER, Layout, Scene, Wiring, Workload};
-use super::{Findings, Plan};
+use super::findings::Findings;
+use super::hardware::clock::SimClock;
+use super::hardware::computer::{DRIFT_PPM, Hardware};
+use super::hardware::disk::SimDisk;
+use super::hardware::keys::{self, Keys};
+use super::hardware::links::Links;
+use super::hardware::machine::{self, Machine, NEVER, Order};
+use super::hardware::network::SimNetwork;
+use super::plan::{Plan, Rates};
 use clocks::ClockWatch;
-use silence::Silence;
+use events::{Event, Trace};
+use workload::{CLUSTER, Layout, Scene, Wiring, Workload};
 
 /// How long a server stays down, at most.
-pub(super) const DOWN_MAX: Span = millis(2_000);
+pub(crate) const DOWN_MAX: Span = millis(2_000);
 /// How long clients keep sending requests after the faults end; capped at the length of the fault phase.
 const AFTERWARDS: Span = millis(6_000);
 /// Time allowed after that for all requests to be answered.
-pub(super) const REST_WITHIN: Span = millis(60_000);
+pub(crate) const REST_WITHIN: Span = millis(60_000);
 
 /// Which of a plan's faults occur. By default all do.
 #[derive(Clone, Debug)]
-pub(super) struct Faults {
-    pub(super) kinds: FaultSet,
+pub(crate) struct Faults {
+    pub(crate) kinds: FaultSet,
     /// Strikes of an earlier run, oldest first, in place of random ones. With all of them that run repeats.
-    pub(super) script: Option<VecDeque<Strike>>,
+    pub(crate) script: Option<VecDeque<Strike>>,
 }
 
 impl Default for Faults {
@@ -52,59 +61,59 @@ impl Default for Faults {
 
 /// One of the faults that are injected periodically.
 #[derive(Clone, Debug)]
-pub(super) struct Strike {
-    pub(super) at: i64,
-    pub(super) fault: Fault,
-    pub(super) server: usize,
+pub(crate) struct Strike {
+    pub(crate) at: i64,
+    pub(crate) fault: Fault,
+    pub(crate) server: usize,
     /// Draws its details, so that they stay the same if earlier strikes are left out.
-    pub(super) rng: Rng,
+    pub(crate) rng: Rng,
 }
 
 /// A duel in progress.
 #[derive(Clone, Copy)]
-pub(super) struct Duel {
+pub(crate) struct Duel {
     /// When the next turn starts.
-    pub(super) next: i64,
-    pub(super) until: i64,
-    pub(super) gap: Span,
+    pub(crate) next: i64,
+    pub(crate) until: i64,
+    pub(crate) gap: Span,
     /// Whether different servers are left out at each turn.
-    pub(super) leaves_out: bool,
-    pub(super) last_view: u64,
+    pub(crate) leaves_out: bool,
+    pub(crate) last_view: u64,
     /// When a server loses power, if one does.
-    pub(super) death: Option<i64>,
+    pub(crate) death: Option<i64>,
 }
 
-pub(super) struct World<W> {
-    pub(super) plan: Plan,
-    pub(super) layout: Layout,
-    pub(super) workload: W,
-    pub(super) faults: Faults,
+pub(crate) struct World<W> {
+    pub(crate) plan: Plan,
+    pub(crate) layout: Layout,
+    pub(crate) workload: W,
+    pub(crate) faults: Faults,
     /// The strikes so far.
-    pub(super) struck: Vec<Strike>,
-    pub(super) rng: Rng,
-    pub(super) now: i64,
-    pub(super) servers: Vec<Machine>,
-    pub(super) addresses: Vec<SocketAddr>,
+    pub(crate) struck: Vec<Strike>,
+    pub(crate) rng: Rng,
+    pub(crate) now: i64,
+    pub(crate) servers: Vec<Machine>,
+    pub(crate) addresses: Vec<SocketAddr>,
     /// How many of them are in the file of a server that starts now.
-    pub(super) listed: usize,
+    pub(crate) listed: usize,
     /// None if the network is unauthenticated.
     keys: Option<Keys>,
-    pub(super) links: Links,
-    pub(super) trace: Trace,
-    pub(super) next_fault: i64,
-    pub(super) judge: Judge,
-    pub(super) votes: Votes,
-    pub(super) clocks: ClockWatch,
-    pub(super) silence: Silence,
+    pub(crate) links: Links,
+    pub(crate) trace: Trace,
+    pub(crate) next_fault: i64,
+    pub(crate) judge: Judge,
+    pub(crate) votes: Votes,
+    pub(crate) clocks: ClockWatch,
+    pub(crate) silence: Silence,
     /// When a burst of large updates ends and the leader goes down.
-    pub(super) rush_ends: Option<i64>,
-    pub(super) duel: Option<Duel>,
-    pub(super) leader: Option<usize>,
-    pub(super) findings: Findings,
+    pub(crate) rush_ends: Option<i64>,
+    pub(crate) duel: Option<Duel>,
+    pub(crate) leader: Option<usize>,
+    pub(crate) findings: Findings,
 }
 
 impl<W: Workload> World<W> {
-    pub(super) fn new(
+    pub(crate) fn new(
         plan: Plan,
         layout: Layout,
         faults: Faults,
@@ -114,7 +123,8 @@ impl<W: Workload> World<W> {
         let all = plan.servers + plan.spares;
         let addresses: Vec<SocketAddr> = (0..all).map(|id| ([10, 0, 0, id + 1], 1000).into()).collect();
         let (listed, everywhere) = if layout.is_operated { (plan.servers, 1) } else { (all, layout.groups) };
-        let hardware = |_| Hardware::new(Rng::seeded(rng.next_u64()), everywhere, faults.kinds);
+        let rates = Rates::of_seed(plan.seed);
+        let hardware = |_| Hardware::new(Rng::seeded(rng.next_u64()), everywhere, faults.kinds, rates);
         let mut servers: Vec<_> = (0..all).map(hardware).map(Machine::new).collect();
         servers[listed.into()..].iter_mut().for_each(|spare| spare.starts_at = NEVER);
         let (keys, judge) =
@@ -153,7 +163,7 @@ impl<W: Workload> World<W> {
         }
     }
 
-    pub(super) fn run(&mut self) -> Result<Findings, String> {
+    pub(crate) fn run(&mut self) -> Result<Findings, String> {
         let faults_end = self.plan.faults_for.0;
         while self.now < faults_end {
             self.advance(true, true)?;
@@ -181,7 +191,8 @@ impl<W: Workload> World<W> {
         for index in 0..self.servers.len() {
             self.note_counters(index);
         }
-        self.verify()?;
+        replay::check(&mut self.servers, self.clocks.were_wrong())
+            .map_err(|complaint| self.report(&complaint))?;
         for server in &self.servers {
             let hardware = server.hardware.borrow();
             self.findings.faults.add(&hardware.faults);
@@ -200,7 +211,7 @@ impl<W: Workload> World<W> {
     }
 
     /// Advances to the next event and processes it.
-    pub(super) fn advance(&mut self, begins: bool, faults: bool) -> Result<(), String> {
+    pub(crate) fn advance(&mut self, begins: bool, faults: bool) -> Result<(), String> {
         self.now = self.next_event(begins).max(self.now);
         self.workload.set_time(self.now);
         self.deliver();
@@ -213,6 +224,21 @@ impl<W: Workload> World<W> {
         self.with_workload(|workload, scene| workload.act(scene, begins, faults));
         self.check_silence();
         self.verdict()
+    }
+
+    fn check_silence(&mut self) {
+        if !self.silence.is_due(self.now) {
+            return;
+        }
+        if self.plan.spares > 0
+            && let Some((epoch, voters)) = self.voters()
+        {
+            self.silence.enter(epoch, &voters);
+        }
+        let Self { now, ref servers, ref addresses, ref links, .. } = *self;
+        let (first_wait, spares) = (self.workload.waits_since(), self.plan.spares);
+        let moment = Moment { now, servers, addresses, links, first_wait, spares };
+        self.silence.check(&moment, &mut self.findings, &self.judge);
     }
 
     fn verdict(&self) -> Result<(), String> {
@@ -388,16 +414,18 @@ impl<W: Workload> World<W> {
     }
 
     /// Takes a server down, and schedules its restart within `down`.
-    pub(super) fn go_down(&mut self, index: usize, down: Span) {
+    pub(crate) fn go_down(&mut self, index: usize, down: Span) {
         self.trace.note(self.now, Event::Down { server: index });
         self.note_counters(index);
         self.look_at_votes(index);
         let may_rot = self.links.troubled && self.faults.kinds.contains(Fault::Rot);
-        let damages = index == 0 && self.servers.len() > 1 && may_rot && self.rng.percent(30);
+        let rates = self.servers[index].hardware.borrow().rates;
+        let damages =
+            index == 0 && self.servers.len() > 1 && may_rot && self.rng.percent(rates.snapshots_rot_percent);
         // Two servers must not lose the same data, and the others must still be able to decide the open slots.
         let are_others_whole = self.are_others_whole(index)
             && !self.servers.iter().any(|server| server.hardware.borrow().recovers());
-        let rots = self.servers.len() > 2 && may_rot && self.rng.percent(20);
+        let rots = self.servers.len() > 2 && may_rot && self.rng.percent(rates.log_rots_percent);
         let server = &mut self.servers[index];
         if damages && are_others_whole {
             server.hardware.borrow_mut().damage_snapshots();
@@ -413,7 +441,7 @@ impl<W: Workload> World<W> {
     }
 
     /// Whether all other servers' disks are complete. Data damaged on two servers at once might have no copy left.
-    pub(super) fn are_others_whole(&self, index: usize) -> bool {
+    pub(crate) fn are_others_whole(&self, index: usize) -> bool {
         if let Some(may_lose) = self.workload.may_lose_a_disk(&self.servers) {
             return may_lose;
         }
@@ -470,32 +498,15 @@ impl<W: Workload> World<W> {
         self.trace.note(self.now, Event::Healed);
     }
 
-    /// The servers that hold the lease now.
-    fn holders(&self) -> Vec<usize> {
-        let holds = |(index, server): (usize, &Machine)| {
-            let mut hardware = server.hardware.borrow_mut();
-            (hardware.world, hardware.ahead) = (self.now, Span::ZERO);
-            let shown = hardware.local_time();
-            server.process.as_ref()?.holds_lease(GROUP, shown).then_some(index)
-        };
-        self.servers.iter().enumerate().filter_map(holds).collect()
-    }
-
     /// The server that holds the lease now.
     #[cfg(test)]
-    pub(super) fn holder(&self) -> Option<usize> {
-        self.holders().first().copied()
+    pub(crate) fn holder(&self) -> Option<usize> {
+        leases::holders(&self.servers, self.now).first().copied()
     }
 
-    /// Checks that no two servers hold the lease at once.
+    /// Checks the leases, and notes who holds one.
     fn check_leases(&mut self) {
-        let holders = self.holders();
-        // A holder whose epoch has ended may still count down its term, but serves nothing under that lease.
-        let epoch = |&index: &usize| Some(self.servers[index].process.as_ref()?.replica(GROUP)?.epoch().name);
-        if holders.len() > 1 && holders.iter().map(epoch).collect::<BTreeSet<_>>().len() < holders.len() {
-            let complaint = || format!("the servers {holders:?} hold the lease at once");
-            self.judge.complain_unless(self.judge.excuses().overlapping_leases, complaint);
-        }
+        let holders = leases::check(&self.servers, self.now, &self.judge);
         if let Some(&holder) = holders.first() {
             self.findings.leases_seen += 1;
             self.findings.leader_changes += u64::from(self.leader.is_some_and(|leader| leader != holder));
@@ -507,7 +518,7 @@ impl<W: Workload> World<W> {
     }
 
     /// The servers that were not switched off for good.
-    pub(super) fn there(&self) -> impl Iterator<Item = usize> {
+    pub(crate) fn there(&self) -> impl Iterator<Item = usize> {
         machine::there(&self.servers).map(|(index, _)| index)
     }
 
@@ -515,26 +526,6 @@ impl<W: Workload> World<W> {
     fn is_at_rest(&self) -> bool {
         let Some((_, voters)) = self.voters() else { return false };
         self.workload.is_at_rest(&self.servers) && voters.iter().all(|&index| self.servers[index].is_whole())
-    }
-
-    /// Checks that every server carried out exactly the effects of its handlers.
-    fn verify(&mut self) -> Result<(), String> {
-        let mut verifier = Verifier::default();
-        for index in 0..self.servers.len() {
-            self.servers[index].process = None; // Its trace is complete now.
-            for (name, file) in self.servers[index].record.take() {
-                verifier.read(&name, &file).map_err(|error| self.report(&format!("{name}: {error}")))?;
-            }
-        }
-        let verdict = verifier.end();
-        // With faulty clocks, two servers may have held the lease until the fault could be detected.
-        let excuses = self.clocks.were_wrong() || self.plan.spares > 0; // In two epochs, as above.
-        match verdict.violations.iter().find(|violation| !(excuses && violation.file.is_empty())) {
-            Some(violation) => {
-                Err(self.report(&format!("the replay of what the servers wrote down: {violation}")))
-            }
-            None => Ok(()),
-        }
     }
 }
 

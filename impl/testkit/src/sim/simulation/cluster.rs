@@ -7,16 +7,16 @@ use leasehold_engine::clock::NANOS_PER_MILLI;
 use spec::Span;
 
 use super::failure::{Cause, Explanation};
-use super::history::{Blame, History, Id};
-use super::panics::catch;
 use super::shrink::shrink;
-use super::subject::Subject;
-use super::symptom::quoted;
-use super::traffic::Traffic;
+use crate::sim::checks::order::{Blame, History, Id};
+use crate::sim::checks::symptom::quoted;
 use crate::sim::fault::Fault;
-use crate::sim::requests::Requests;
-use crate::sim::world::{Faults, Strike, World};
-use crate::sim::{Findings, Plan};
+use crate::sim::findings::Findings;
+use crate::sim::plan::Plan;
+use crate::sim::workloads::machine::panics::catch;
+use crate::sim::workloads::machine::subject::Subject;
+use crate::sim::workloads::machine::traffic::Traffic;
+use crate::sim::world::{Faults, Strike};
 
 /// How many runs are spent on each of the strikes, the kinds of fault and the updates.
 const SHRINK_RUNS: usize = 50;
@@ -63,11 +63,7 @@ impl Scenario {
             kinds: self.kinds.iter().copied().collect(),
             script: self.strikes.clone().map(Into::into),
         };
-        let mut world =
-            World::new(self.plan.clone(), Requests::<Traffic>::layout(&self.plan), faults, |wiring| {
-                let traffic = Traffic::new(wiring, subject, self.updates.clone());
-                Requests::new(wiring, traffic)
-            });
+        let mut world = Traffic::world(&self.plan, faults, subject, self.updates.clone());
         let mut details = String::new();
         let outcome = catch(|| world.run()).unwrap_or_else(|panic| {
             Err(format!("Leasehold {panic}\nwhat happened last:{}", world.trace.tail()))

@@ -5,9 +5,9 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use super::failure::{Cause, Explanation};
 use super::shrink::shrink;
-use super::subject::Subject;
-use super::symptom::{Output, Symptom};
 use super::trial::{Case, Step, Transcript, disturb, record, repeat};
+use crate::sim::checks::symptom::{Output, Symptom};
+use crate::sim::workloads::machine::subject::Subject;
 
 /// How often a script is repeated before it counts as deterministic. Two keys of a hash map swap in every other copy.
 const REPEATS: usize = 32;

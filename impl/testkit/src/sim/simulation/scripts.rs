@@ -7,9 +7,9 @@ use std::rc::Rc;
 use leasehold_engine::rng::Rng;
 use spec::Slot;
 
-use super::history::History;
-use super::subject::Subject;
 use super::trial::Step;
+use crate::sim::checks::order::History;
+use crate::sim::workloads::machine::subject::Subject;
 
 /// A shorter log, such as that of a run which failed early, is continued with drawn updates.
 const UPDATES_MIN: usize = 128;

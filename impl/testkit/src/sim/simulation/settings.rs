@@ -11,9 +11,8 @@ use spec::Span;
 
 use super::cluster::Scenario;
 use super::failure::SEED_VARIABLE;
-use crate::sim::Plan;
 use crate::sim::fault::Fault;
-use crate::sim::inject::with_bad_clocks;
+use crate::sim::plan::{Plan, with_bad_clocks};
 
 const SERVERS: RangeInclusive<u8> = 1..=7;
 const LENGTHS: RangeInclusive<Duration> = Duration::from_secs(1)..=Duration::from_secs(3_600);

@@ -7,8 +7,8 @@ use leasehold_engine::clock::millis;
 use leasehold_engine::state_machine::Frozen;
 use spec::{LocalTime, ServerId, Slot, Span};
 
-use super::subject::{Instance, Subject, write_view};
-use super::symptom::{Output, Symptom, quoted};
+use crate::sim::checks::symptom::{Output, Symptom, quoted};
+use crate::sim::workloads::machine::subject::{Instance, Subject, write_view};
 
 /// What both copies' clocks show at first. Answers may depend on the time, so they are compared only while the clocks agree.
 const START: LocalTime = LocalTime(millis(1_000).0);

@@ -12,13 +12,13 @@ use leasehold_node::node::GROUP;
 use spec::{ServerId, Span};
 
 use super::World;
+use super::workload::Workload;
+use crate::sim::checks::judge::Excuses;
 use crate::sim::fault::Fault;
-use crate::sim::hardware::{DRIFT_PPM, STAND_STILL_PPM};
-use crate::sim::judge::Excuses;
-use crate::sim::workload::Workload;
+use crate::sim::hardware::computer::{DRIFT_PPM, STAND_STILL_PPM};
 
 /// How long an earlier response may still be in flight.
-pub(in crate::sim) const EXCUSED_FOR: Span = millis(10_000);
+pub(crate) const EXCUSED_FOR: Span = millis(10_000);
 /// How long a lease may last after a faulty clock is corrected.
 const LEASE_MAX: Span = millis(1_000);
 /// How long a clock stays wrong, at most.
@@ -29,7 +29,7 @@ const MILLION: i64 = 1_000_000;
 
 /// Tracks clock faults and the violations that they excuse.
 #[derive(Default)]
-pub(in crate::sim) struct ClockWatch {
+pub(crate) struct ClockWatch {
     /// Servers whose clocks have ever been wrong.
     wrong: BTreeSet<usize>,
     /// The end time and server of each current clock fault.
@@ -42,7 +42,7 @@ pub(in crate::sim) struct ClockWatch {
 
 impl ClockWatch {
     /// Whether any clock has ever been wrong.
-    pub(in crate::sim) fn were_wrong(&self) -> bool {
+    pub(crate) fn were_wrong(&self) -> bool {
         !self.wrong.is_empty()
     }
 }
@@ -50,14 +50,14 @@ impl ClockWatch {
 #[cfg(test)]
 impl ClockWatch {
     /// Cancels all excuses: every fault counts as detected.
-    pub(in crate::sim) fn excuse_nothing(&mut self) {
+    pub(crate) fn excuse_nothing(&mut self) {
         (self.excused_until, self.leases_excused_until) = (0, 0);
     }
 }
 
 impl<W: Workload> World<W> {
     /// Injects a clock fault at a server.
-    pub(in crate::sim) fn derail(&mut self, index: usize, fault: Fault) {
+    pub(crate) fn derail(&mut self, index: usize, fault: Fault) {
         if self.servers[index].busy_until > self.now {
             return; // A step in progress has already read its clock.
         }
@@ -76,7 +76,7 @@ impl<W: Workload> World<W> {
     }
 
     /// Makes a server's clock run `ppm` parts per million too fast.
-    pub(in crate::sim) fn set_clock_rate(&mut self, index: usize, ppm: i64) {
+    pub(crate) fn set_clock_rate(&mut self, index: usize, ppm: i64) {
         let server = &self.servers[index];
         let mut hardware = server.hardware.borrow_mut();
         (hardware.world, hardware.ahead) = (self.now.max(server.busy_until), Span::ZERO);
@@ -86,7 +86,7 @@ impl<W: Workload> World<W> {
         }
     }
 
-    pub(in crate::sim) fn jump_clock(&mut self, index: usize, by: Span) {
+    pub(crate) fn jump_clock(&mut self, index: usize, by: Span) {
         let mut hardware = self.servers[index].hardware.borrow_mut();
         (hardware.world, hardware.ahead) = (self.now, Span::ZERO);
         hardware.jump(by);
@@ -104,7 +104,7 @@ impl<W: Workload> World<W> {
     }
 
     /// Ends all clock faults.
-    pub(in crate::sim) fn set_clocks_right(&mut self) {
+    pub(crate) fn set_clocks_right(&mut self) {
         self.clocks.until.clear();
         if self.relies_on_a_wrong_clock() {
             self.excuse(LEASE_MAX);
@@ -117,7 +117,7 @@ impl<W: Workload> World<W> {
     }
 
     /// Ends the clock faults that have expired, and tells the judge which violations are excused.
-    pub(in crate::sim) fn check_clocks(&mut self) {
+    pub(crate) fn check_clocks(&mut self) {
         while let Some(at) = self.clocks.until.iter().position(|&(until, _)| until <= self.now) {
             let (_, index) = self.clocks.until.swap_remove(at);
             if self.relies_on_a_wrong_clock() {
@@ -136,7 +136,7 @@ impl<W: Workload> World<W> {
     }
 
     /// Checks, after a step, that the server has raised no alarm about a clock within the bound.
-    pub(in crate::sim) fn check_clock_alarms(&self, index: usize) {
+    pub(crate) fn check_clock_alarms(&self, index: usize) {
         let (Some(process), wrong) = (&self.servers[index].process, &self.clocks.wrong) else { return };
         let innocent = |&peer: &ServerId| !wrong.contains(&index) && !wrong.contains(&peer.0.into());
         if let Some(peer) = process.clocks_apart().into_iter().find(innocent) {
@@ -146,7 +146,7 @@ impl<W: Workload> World<W> {
     }
 
     /// Whether a running server may hold a lease based on grants from a server whose clock is too fast relative to its own.
-    pub(in crate::sim) fn relies_on_a_wrong_clock(&self) -> bool {
+    pub(crate) fn relies_on_a_wrong_clock(&self) -> bool {
         if !self.clocks.were_wrong() {
             return false;
         }

@@ -1,0 +1,58 @@
+//! The verdict on a run: the first complaint of any check, and what is excused because a clock is wrong.
+
+use std::cell::RefCell;
+use std::rc::Rc;
+
+/// Takes the complaints of the world and of the workload. Clones share them.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Judge(Rc<RefCell<Verdict>>);
+
+#[derive(Debug, Default)]
+struct Verdict {
+    complaint: Option<String>,
+    excuses: Excuses,
+    excused: u64,
+}
+
+/// What may go wrong at present, because a clock exceeds the bound undetected.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Excuses {
+    pub(crate) stale_reads: bool,
+    pub(crate) overlapping_leases: bool,
+}
+
+impl Judge {
+    /// The first thing that went wrong.
+    pub(crate) fn complaint(&self) -> Option<String> {
+        self.0.borrow().complaint.clone()
+    }
+
+    /// Fails the run at the end of the current event.
+    pub(crate) fn complain(&self, complaint: impl FnOnce() -> String) {
+        if self.0.borrow().complaint.is_none() {
+            self.0.borrow_mut().complaint = Some(complaint());
+        }
+    }
+
+    /// Complains unless it is excused.
+    pub(crate) fn complain_unless(&self, is_excused: bool, complaint: impl FnOnce() -> String) {
+        if is_excused {
+            self.0.borrow_mut().excused += 1;
+        } else {
+            self.complain(complaint);
+        }
+    }
+
+    pub(crate) fn excuses(&self) -> Excuses {
+        self.0.borrow().excuses
+    }
+
+    pub(crate) fn set_excuses(&self, excuses: Excuses) {
+        self.0.borrow_mut().excuses = excuses;
+    }
+
+    /// How often something was excused.
+    pub(crate) fn excused(&self) -> u64 {
+        self.0.borrow().excused
+    }
+}

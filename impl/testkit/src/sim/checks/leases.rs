@@ -1,0 +1,32 @@
+//! No two servers hold the lease of one epoch at once.
+
+use std::collections::BTreeSet;
+
+use leasehold_node::node::GROUP;
+use spec::Span;
+
+use super::judge::Judge;
+use crate::sim::hardware::machine::Machine;
+
+/// The servers that hold the lease now.
+pub(crate) fn holders(servers: &[Machine], now: i64) -> Vec<usize> {
+    let holds = |(index, server): (usize, &Machine)| {
+        let mut hardware = server.hardware.borrow_mut();
+        (hardware.world, hardware.ahead) = (now, Span::ZERO);
+        let shown = hardware.local_time();
+        server.process.as_ref()?.holds_lease(GROUP, shown).then_some(index)
+    };
+    servers.iter().enumerate().filter_map(holds).collect()
+}
+
+/// Checks the holders, and returns them.
+pub(crate) fn check(servers: &[Machine], now: i64, judge: &Judge) -> Vec<usize> {
+    let holders = holders(servers, now);
+    // A holder whose epoch has ended may still count down its term, but serves nothing under that lease.
+    let epoch = |&index: &usize| Some(servers[index].process.as_ref()?.replica(GROUP)?.epoch().name);
+    if holders.len() > 1 && holders.iter().map(epoch).collect::<BTreeSet<_>>().len() < holders.len() {
+        let complaint = || format!("the servers {holders:?} hold the lease at once");
+        judge.complain_unless(judge.excuses().overlapping_leases, complaint);
+    }
+    holders
+}

@@ -1,0 +1,146 @@
+//! The storage that a simulated server uses.
+
+use std::cell::RefCell;
+use std::io;
+use std::rc::Rc;
+
+use leasehold_engine::clock::millis;
+use leasehold_engine::payload::Payload;
+use leasehold_engine::settings::Settings;
+use leasehold_engine::state_machine::Frozen;
+use leasehold_engine::storage::snapshot::{Body, Content};
+use leasehold_engine::storage::{SnapshotError, Storage, StorageError, Work, WrittenSnapshot};
+use spec::{Record, Slot, Span};
+
+use super::computer::{Hardware, STALL_MAX};
+use crate::sim::fault::Fault;
+
+/// How long work waits for the background thread, at most.
+const HANDOVER_MAX: Span = millis(2);
+/// A record's nominal size in memory: large enough that a server ends up blocking on a stuck disk.
+const RECORD_BYTES: usize = 256 << 10;
+/// Maximum time to write a snapshot, unless the disk is stuck.
+const SNAPSHOT_TIME_MAX: Span = millis(200);
+
+/// A computer's disk.
+#[derive(Debug)]
+pub(crate) struct SimDisk(pub(crate) Rc<RefCell<Hardware>>);
+
+impl Storage for SimDisk {
+    fn note_settings(&mut self, settings: Settings) -> Result<(), StorageError> {
+        let mut hardware = self.0.borrow_mut();
+        let noted = *hardware.settings.get_or_insert(settings);
+        assert_eq!(noted, settings, "a server goes on with other settings than its data was made with");
+        Ok(())
+    }
+
+    fn append(&mut self, group: u16, record: &Record<Payload>) {
+        let mut hardware = self.0.borrow_mut();
+        if hardware.spend_power() {
+            hardware.written.push((group, record.clone()));
+        }
+    }
+
+    /// Decides at random whether the sync runs in the background, whatever the server asks for.
+    fn begin_sync(&mut self, _: bool) -> Result<(), StorageError> {
+        let mut hardware = self.0.borrow_mut();
+        if !hardware.spend_power() {
+            hardware.faults.count(Fault::CutSync);
+            return Err(StorageError::Simulated);
+        }
+        if hardware.troubled && hardware.world < hardware.full_until {
+            hardware.faults.count(Fault::Full);
+            return Err(StorageError::Full("the simulated disk is full".into()));
+        }
+        let longest = hardware.longest_sync();
+        let took = hardware.rng.up_to(longest);
+        let mut ends = (hardware.world + hardware.ahead.0 + took.0).max(hardware.hangs_until);
+        if hardware.rng.percent(50) && hardware.world >= hardware.hangs_until {
+            hardware.ahead = Span(hardware.ahead.0 + took.0);
+            ends = hardware.world + hardware.ahead.0;
+        }
+        hardware.syncing = Some((hardware.written.len(), ends));
+        Ok(())
+    }
+
+    fn end_sync(&mut self, waits: bool) -> Result<bool, StorageError> {
+        let mut hardware = self.0.borrow_mut();
+        if hardware.dead {
+            return Err(StorageError::Simulated); // A disk without power completes no sync.
+        }
+        let Some((records, ends)) = hardware.syncing else { return Ok(true) };
+        let left = Span(ends - hardware.world - hardware.ahead.0);
+        if left > Span::ZERO && !waits {
+            return Ok(false);
+        }
+        hardware.ahead = Span(hardware.ahead.0 + left.0.max(0));
+        if hardware.troubled && hardware.world < hardware.refuses_until {
+            hardware.crash(Fault::FailedSync);
+            return Err(StorageError::Simulated);
+        }
+        hardware.syncing = None;
+        hardware.make_durable(records);
+        Ok(true)
+    }
+
+    fn buffered_bytes(&self) -> usize {
+        let hardware = self.0.borrow();
+        let syncing = hardware.syncing.map_or(0, |(records, _)| records);
+        (hardware.written.len() - syncing) * RECORD_BYTES
+    }
+
+    fn begin_snapshot(&mut self, group: u16, mut content: Content) {
+        self.0.borrow().cost.charge_pass(); // The caller has made a whole copy.
+        let state = std::mem::take(&mut content.state);
+        let _ = self.begin_frozen_snapshot(group, content, Box::new(move |out| out.write_all(&state.0)));
+    }
+
+    fn begin_frozen_snapshot(&mut self, group: u16, head: Content, state: Frozen) -> io::Result<()> {
+        let mut hardware = self.0.borrow_mut();
+        if hardware.spend_power() {
+            let longest = if hardware.suffers(Fault::Stall) && hardware.stalls_in_snapshot() {
+                STALL_MAX
+            } else {
+                SNAPSHOT_TIME_MAX
+            };
+            let (now, takes) = (hardware.world + hardware.ahead.0, hardware.rng.up_to(longest));
+            let takes = Span(takes.0 + hardware.cost.pass().0);
+            hardware.snapshots.begin(group, head, state, now, takes);
+        }
+        Ok(())
+    }
+
+    fn spawn(&mut self, work: Work) {
+        let mut hardware = self.0.borrow_mut();
+        let at = hardware.world + hardware.ahead.0 + hardware.rng.up_to(HANDOVER_MAX).0;
+        if !hardware.dead {
+            hardware.snapshots.spawn(work, at);
+        }
+    }
+
+    fn end_snapshot(&mut self) -> Result<Option<WrittenSnapshot>, StorageError> {
+        let mut hardware = self.0.borrow_mut();
+        let is_full = hardware.troubled && hardware.world < hardware.full_until;
+        let now = hardware.world + hardware.ahead.0;
+        let may_fail = hardware.suffers(Fault::Full);
+        let Hardware { snapshots, cost, rng, rates, .. } = &mut *hardware;
+        snapshots.work(now, cost);
+        // A snapshot is much larger than a sync, so the disk may have room for the log and none for it.
+        let is_full =
+            is_full || may_fail && snapshots.is_write_due(now) && rng.percent(rates.snapshot_fails_percent);
+        Ok(snapshots.end(now, is_full.then_some("the simulated disk is full"), cost))
+    }
+
+    fn snapshots(&self, group: u16) -> Vec<Slot> {
+        self.0.borrow().snapshots.slots(group)
+    }
+
+    fn read_snapshot(&self, group: u16, slot: Slot) -> Result<Content, SnapshotError> {
+        self.0.borrow().cost.charge_pass();
+        self.0.borrow().snapshots.read(group, slot)
+    }
+
+    fn open_snapshot(&self, group: u16, slot: Slot) -> Result<Body, SnapshotError> {
+        Ok(self.0.borrow().snapshots.open(group, slot))
+    }
+}

@@ -1,0 +1,197 @@
+//! The simulated network: datagrams in flight, and the faults that affect them.
+
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
+
+use leasehold_engine::rng::Rng;
+use spec::Span;
+
+use crate::sim::fault::{Fault, FaultCounts, FaultSet};
+use crate::sim::plan::{Plan, Rates};
+
+/// Highest loss rate at which servers still count as connected.
+pub(crate) const CONNECTED_LOSS_PERCENT: u64 = 5;
+/// Maximum normal delay.
+const DELAY_MAX: Span = Span(400_000);
+
+/// Source and destination.
+pub(crate) type Link = (SocketAddr, SocketAddr);
+/// A datagram in flight: source, destination and bytes.
+pub(crate) type Flight = (SocketAddr, SocketAddr, Vec<u8>);
+
+/// A link that loses everything for a while.
+#[derive(Clone, Copy)]
+struct Cut {
+    until: i64,
+    /// The fault that caused the cut.
+    fault: Fault,
+    /// A flapping link is down in every other period; none for a continuous cut.
+    period: Option<i64>,
+}
+
+/// A link that holds everything back for a while.
+struct Clog {
+    from: i64,
+    until: i64,
+    held: Vec<Vec<u8>>,
+}
+
+pub(crate) struct Links {
+    rng: Rng,
+    rates: Rates,
+    loss_percent: u64,
+    duplicate_percent: u64,
+    late: Span,
+    replay: Span,
+    /// Whether faults are enabled.
+    pub(crate) troubled: bool,
+    kinds: FaultSet,
+    flying: BTreeMap<(i64, u64), Flight>,
+    flown: u64,
+    cuts: BTreeMap<Link, Vec<Cut>>,
+    clogs: BTreeMap<Link, Clog>,
+    pub(crate) faults: FaultCounts,
+}
+
+impl Links {
+    pub(crate) fn new(plan: &Plan, kinds: FaultSet, rng: Rng) -> Self {
+        let percent = |fault, percent| if kinds.contains(fault) { percent } else { 0 };
+        Self {
+            rates: Rates::of_seed(plan.seed),
+            rng,
+            loss_percent: percent(Fault::Loss, plan.loss_percent),
+            duplicate_percent: percent(Fault::Repeat, plan.duplicate_percent),
+            late: plan.late_within,
+            replay: plan.replay_within,
+            troubled: true,
+            kinds,
+            flying: BTreeMap::new(),
+            flown: 0,
+            cuts: BTreeMap::new(),
+            clogs: BTreeMap::new(),
+            faults: FaultCounts::default(),
+        }
+    }
+
+    /// The time of the next arrival, or release of a clogged link.
+    pub(crate) fn next(&self) -> Option<i64> {
+        let arrival = self.flying.first_key_value().map(|(&(at, _), _)| at);
+        arrival.into_iter().chain(self.clogs.values().map(|clog| clog.until)).min()
+    }
+
+    /// Takes one datagram that arrives by `now`.
+    pub(crate) fn take(&mut self, now: i64) -> Option<Flight> {
+        self.release(now);
+        let first = self.flying.first_entry().filter(|first| first.key().0 <= now)?;
+        Some(first.remove())
+    }
+
+    /// Makes a link drop every datagram.
+    pub(crate) fn cut(&mut self, link: Link, until: i64, fault: Fault) {
+        self.add(link, Cut { until, fault, period: None });
+    }
+
+    /// Makes a link go down and up repeatedly.
+    pub(crate) fn flap(&mut self, link: Link, until: i64, period: Span) {
+        self.add(link, Cut { until, fault: Fault::Flapping, period: Some(period.0.max(1)) });
+    }
+
+    /// Discards expired cuts.
+    pub(crate) fn forget_mended(&mut self, now: i64) {
+        self.cuts.values_mut().for_each(|cuts| cuts.retain(|cut| now < cut.until));
+    }
+
+    fn add(&mut self, link: Link, cut: Cut) {
+        if self.kinds.contains(cut.fault) {
+            self.cuts.entry(link).or_default().push(cut);
+        }
+    }
+
+    /// Whether a link works, apart from a few percent of loss.
+    pub(crate) fn connects(&self, link: Link, now: i64) -> bool {
+        let is_cut = self.cuts.get(&link).into_iter().flatten().any(|cut| now < cut.until);
+        let is_clogged = self.clogs.get(&link).is_some_and(|clog| (clog.from..clog.until).contains(&now));
+        !self.troubled || (self.loss_percent <= CONNECTED_LOSS_PERCENT && !is_cut && !is_clogged)
+    }
+
+    /// Makes a link hold datagrams back between `from` and `until`.
+    pub(crate) fn clog(&mut self, link: Link, from: i64, until: i64) {
+        if self.kinds.contains(Fault::Clogged) {
+            self.clogs.entry(link).or_insert_with(|| Clog { from, until, held: Vec::new() });
+        }
+    }
+
+    /// Ends all faults and releases the held datagrams.
+    pub(crate) fn heal(&mut self) {
+        self.troubled = false;
+        self.release(i64::MAX);
+    }
+
+    /// Sends a datagram at time `at`.
+    pub(crate) fn send(&mut self, at: i64, from: SocketAddr, to: SocketAddr, datagram: Vec<u8>) {
+        if !self.troubled {
+            return self.arrive(at, DELAY_MAX, (from, to, datagram));
+        }
+        let mut cuts = self.cuts.get(&(from, to)).into_iter().flatten();
+        if let Some(cut) = cuts.find(|cut| cut.is_down(at)) {
+            return self.faults.count(cut.fault);
+        }
+        if self.rng.percent(self.loss_percent) {
+            return self.faults.count(Fault::Loss);
+        }
+        if let Some(clog) =
+            self.clogs.get_mut(&(from, to)).filter(|clog| (clog.from..clog.until).contains(&at))
+        {
+            clog.held.push(datagram);
+            return self.faults.count(Fault::Clogged);
+        }
+        self.disturb(at, (from, to, datagram));
+    }
+
+    /// Schedules a datagram, which may be duplicated, delayed or corrupted.
+    fn disturb(&mut self, at: i64, mut flight: Flight) {
+        if self.rng.percent(self.duplicate_percent) {
+            self.faults.count(Fault::Repeat);
+            self.arrive(at, DELAY_MAX, flight.clone());
+        }
+        if self.strikes(self.rates.replayed_per_10_000, Fault::Replay) {
+            self.arrive(at, self.replay, flight.clone());
+        }
+        if self.strikes(self.rates.bent_per_10_000, Fault::Bent) {
+            let bit = usize::try_from(self.rng.below(flight.2.len() as u64 * 8)).unwrap_or(0);
+            flight.2[bit / 8] ^= 1 << (bit % 8);
+        }
+        let longest =
+            if self.strikes(self.rates.late_per_10_000, Fault::Late) { self.late } else { DELAY_MAX };
+        self.arrive(at, longest, flight);
+    }
+
+    fn strikes(&mut self, per_10_000: u64, fault: Fault) -> bool {
+        let strikes = self.rng.below(10_000) < per_10_000 && self.kinds.contains(fault);
+        if strikes {
+            self.faults.count(fault);
+        }
+        strikes
+    }
+
+    fn arrive(&mut self, at: i64, longest: Span, flight: Flight) {
+        self.flown += 1;
+        self.flying.insert((at + self.rng.up_to(longest).0, self.flown), flight);
+    }
+
+    /// Releases the datagrams of clogs that have ended by `now`.
+    fn release(&mut self, now: i64) {
+        while let Some(&link) = self.clogs.iter().find(|(_, clog)| clog.until <= now).map(|(link, _)| link) {
+            let Some(clog) = self.clogs.remove(&link) else { return };
+            for datagram in clog.held {
+                self.arrive(clog.until, DELAY_MAX, (link.0, link.1, datagram));
+            }
+        }
+    }
+}
+
+impl Cut {
+    fn is_down(&self, at: i64) -> bool {
+        at < self.until && self.period.is_none_or(|period| at / period % 2 == 0)
+    }
+}

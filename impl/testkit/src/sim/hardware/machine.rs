@@ -1,0 +1,115 @@
+//! One simulated server: its hardware, and the process that runs on it now.
+
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+use std::rc::Rc;
+
+use leasehold_engine::payload::Payload;
+use leasehold_engine::server::Server;
+use leasehold_engine::state_machine::StateMachine;
+use leasehold_engine::trace::Memory;
+use leasehold_node::node::GROUP;
+use spec::{LocalTime, Record, ServerId, Slot};
+
+use super::clock::SimClock;
+use super::computer::Hardware;
+use super::disk::SimDisk;
+use super::network::SimNetwork;
+
+/// The start time of a server that is switched off permanently.
+pub(crate) const NEVER: i64 = i64::MAX;
+/// Small enough that trace files occasionally roll over.
+const TRACE_FILE_BYTES: usize = 256 << 10;
+
+pub(crate) type SimServer = Server<SimClock, SimDisk, SimNetwork, Box<dyn StateMachine>>;
+
+pub(crate) struct Machine {
+    pub(crate) hardware: Rc<RefCell<Hardware>>,
+    /// None while it is down.
+    pub(crate) process: Option<SimServer>,
+    /// The process's next deadline, cached at its last step: querying it at every event took much of the run time.
+    pub(crate) deadline: Option<LocalTime>,
+    /// When its program next needs a step.
+    pub(crate) wakes: Option<i64>,
+    /// The traces written by this machine's server processes.
+    pub(crate) record: Memory,
+    /// Records found in the log at start-up, for groups founded at run time.
+    pub(crate) of_founded: BTreeMap<u16, Vec<Record<Payload>>>,
+    pub(crate) boots: u64,
+    pub(crate) busy_until: i64,
+    /// Until then it is busy with its own state. That is no fault, so the fault budget does not excuse it.
+    pub(crate) computes_until: i64,
+    pub(crate) starts_at: i64,
+    /// The order to carry out at its next step.
+    pub(crate) order: Option<Order>,
+}
+
+/// A command injected into a server.
+#[derive(Clone, Copy)]
+pub(crate) enum Order {
+    /// Stand for election.
+    Campaign,
+    /// Transfer leadership.
+    GiveWay(ServerId),
+    /// Propose a random membership change.
+    ChangeMembers(u64),
+}
+
+impl Machine {
+    pub(crate) fn new(hardware: Hardware) -> Self {
+        Self {
+            hardware: Rc::new(RefCell::new(hardware)),
+            process: None,
+            deadline: None,
+            wakes: None,
+            record: Memory::new(TRACE_FILE_BYTES),
+            of_founded: BTreeMap::new(),
+            boots: 0,
+            busy_until: 0,
+            computes_until: 0,
+            starts_at: 0,
+            order: None,
+        }
+    }
+
+    /// Whether it is up and has all the state that its disk should hold.
+    pub(crate) fn is_whole(&self) -> bool {
+        self.process.as_ref().is_some_and(Server::has_state) && !self.hardware.borrow().recovers()
+    }
+
+    /// Its last applied slot in a group; none if it is down, or has no replica of that group.
+    pub(crate) fn applied(&self, group: u16) -> Option<Slot> {
+        Some(self.process.as_ref()?.replica(group)?.applied())
+    }
+
+    /// When it is next due to start or step.
+    pub(crate) fn next(&self) -> Option<i64> {
+        if self.process.is_none() {
+            return Some(self.starts_at);
+        }
+        let hardware = self.hardware.borrow();
+        let is_asked = !hardware.arrived.is_empty() || self.order.is_some();
+        let waiting = is_asked.then_some(self.busy_until);
+        let timer = self.deadline.map(|at| hardware.world_time(at).max(self.busy_until));
+        let others = hardware.disk_ends().into_iter().chain(self.wakes).map(|at| at.max(self.busy_until));
+        waiting.into_iter().chain(timer).chain(others).min()
+    }
+}
+
+/// The servers that were not switched off for good, with their indices.
+pub(crate) fn there(servers: &[Machine]) -> impl Iterator<Item = (usize, &Machine)> {
+    servers.iter().enumerate().filter(|(_, server)| server.starts_at < NEVER)
+}
+
+/// Whether all those, even removed or not yet joined ones, have applied the same slots of a group.
+pub(crate) fn have_applied_alike(servers: &[Machine], group: u16) -> bool {
+    let mut applied = there(servers).map(|(_, server)| server.applied(group));
+    let first = applied.next().flatten();
+    first.is_some() && applied.all(|applied| applied == first)
+}
+
+/// Whether a server knows that it is a voter of the first group.
+pub(crate) fn has_vote(process: &SimServer) -> bool {
+    let replica = process.replica(GROUP);
+    replica.is_none_or(|replica| replica.epoch().membership.voters.contains(replica.config().me))
+}

@@ -1,0 +1,87 @@
+//! The store under an operator's commands: scripted, and from [seeds](super::seeds).
+
+use leasehold_engine::clock::millis;
+use leasehold_store::admin::Command;
+use spec::{ServerId, ServerSet};
+
+use super::seeds;
+use crate::sim::Plan;
+use crate::sim::operations::{Activity, Count, Counts, Report, Scenario};
+use crate::sim::workloads::store::{self, Data};
+
+/// What never happens proves nothing.
+fn assert_tries_everything(counts: &Counts) {
+    for activity in Activity::COMMANDS {
+        let Count { done, killed, resumed, .. } = counts.of(activity);
+        assert!(done > 0 && killed > 0 && (resumed > 0 || activity == Activity::Export), "{activity:?}");
+    }
+    for activity in Activity::OTHERS {
+        assert!(counts.of(activity).done > 0, "{activity:?}");
+    }
+    assert!(counts.of(Activity::Export).paused > 0);
+}
+
+#[test]
+fn each_command_is_killed_and_run_again_to_its_end() {
+    let set = |servers: [u8; 3]| servers.into_iter().map(ServerId).collect::<ServerSet>();
+    let mut data = Data::new(1, 6, false);
+    data.script = vec![
+        Command::AddVoter(ServerId(3)),
+        Command::Remove(ServerId(0)),
+        Command::Replace { old: ServerId(1), new: ServerId(4) },
+        Command::Set(set([3, 4, 5])),
+        Command::AddGroup(None),
+        Command::AddGroup(Some(set([3, 4, 5]))),
+        Command::Spread([].into()),
+        Command::RemoveGroup(1),
+        Command::RemoveGroup(0), // Refused.
+    ];
+    let plan = Plan {
+        servers: 3,
+        strikes: Vec::new(),
+        loss_percent: 0,
+        late_within: millis(100),
+        snapshot_slots: 100_000,
+        datagram_bytes: 60_000,
+        faults_for: millis(40_000),
+        keys: false,
+        ..Scenario::of_seed(seeds::chosen(1).start).plan
+    };
+    let mut world = store::world(&plan, data);
+    world.run().unwrap_or_else(|failure| panic!("{failure}"));
+    assert_tries_everything(&world.workload.counts());
+}
+
+#[test]
+fn every_message_is_true_and_every_reader_right_whichever_command_is_interrupted() {
+    let reports = seeds::run(seeds::chosen(10), |seed| Scenario::of_seed(seed).run());
+    let (runs, mut sum) = (reports.len(), Report::default());
+    reports.iter().for_each(|report| sum.add(report));
+    let Report { findings, counts } = sum;
+    // The table in docs/evidence.md.
+    println!(
+        "\n| in {runs} seeds, {} simulated minutes | done | failed | killed | paused | resumed |",
+        findings.simulated_ms / 60_000
+    );
+    println!("| --- | ---: | ---: | ---: | ---: | ---: |");
+    for activity in Activity::COMMANDS.into_iter().chain(Activity::OTHERS) {
+        let Count { done, failed, killed, paused, resumed } = counts.of(activity);
+        println!("| {activity:?} | {done} | {failed} | {killed} | {paused} | {resumed} |");
+    }
+    if runs >= seeds::MANY {
+        assert_tries_everything(&counts);
+        assert!(Activity::COMMANDS.iter().all(|&it| counts.of(it).paused > 0));
+        assert!(
+            counts.of(Activity::Refound).failed > 0 && findings.faults.kinds().count() >= 28,
+            "{findings:?}"
+        );
+        assert!(findings.disks_recovered > 0 && findings.snapshots_fetched > 0, "{findings:?}");
+    }
+}
+
+#[test]
+fn a_run_follows_from_its_seed() {
+    let mut scenario = Scenario::of_seed(1);
+    scenario.plan.faults_for = millis(3_000);
+    assert_eq!(scenario.run().unwrap(), scenario.run().unwrap(), "event by event, as the trace's hash says");
+}

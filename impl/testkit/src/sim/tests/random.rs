@@ -1,0 +1,81 @@
+//! Whole clusters under faults that are drawn from [seeds](super::seeds).
+
+use leasehold_engine::clock::millis;
+
+use super::seeds;
+use crate::sim::workloads::ledger::{self, Ledger};
+use crate::sim::{Findings, Plan, Simulation};
+
+/// Minimum duration of a run.
+const SIMULATED_MS: i64 = 60_000;
+/// Minimum number of fault kinds in a run.
+const KINDS: usize = 5;
+
+/// Runs the ledger as users run their machines, so that a failure can be shrunk.
+fn run_ledger(plan: Plan, shrinks: bool) -> Result<Findings, String> {
+    let seed = plan.seed;
+    let simulation = Simulation::new(move || Ledger::new(seed.is_multiple_of(2)))
+        .updates(ledger::update)
+        .plans(move |_| plan.clone())
+        .seeds(seed..seed + 1)
+        .shrink_runs(shrinks);
+    simulation.run().map_err(|failure| failure.to_string())
+}
+
+/// Runs the plans of `count` seeds, unless others are chosen. Returns the sum of their findings if they are at least that many.
+fn run_all(count: u64, plan: impl Fn(u64) -> Plan + Sync) -> Option<Findings> {
+    let chosen = seeds::chosen(count);
+    let is_one = chosen.end - chosen.start == 1;
+    let all = seeds::run(chosen, |seed| {
+        let plan = plan(seed);
+        let findings = if plan.shards == 0 { run_ledger(plan, is_one) } else { plan.run() }?;
+        let kinds = findings.faults.kinds().count();
+        if findings.simulated_ms < SIMULATED_MS
+            || kinds < KINDS
+            || findings.acknowledged + findings.reads == 0
+        {
+            return Err(format!("seed {seed}: this run proves little: {findings:?}"));
+        }
+        Ok(findings)
+    });
+    let mut sum = Findings::default();
+    all.iter().for_each(|findings| sum.add(findings));
+    // A row of the table in docs/evidence.md.
+    let Findings { acknowledged, reads, payments, moves, founded, removed, silent_ms, .. } = sum;
+    let groups = if plan(0).shards == 0 { "one" } else { "several" };
+    let (runs, minutes) = (all.len(), sum.simulated_ms / 60_000);
+    println!(
+        "\n| {groups} | {runs} | {minutes} | {acknowledged} | {reads} | {payments} | {moves} | {founded}; {removed} | {silent_ms} |"
+    );
+    (runs as u64 >= count).then_some(sum)
+}
+
+#[test]
+fn whatever_faults_strike_nothing_acknowledged_is_lost_and_everything_is_answered_afterwards() {
+    let Some(sum) = run_all(16, Plan::of_seed) else { return };
+    // The aimed runs show that each fault can strike. Many seeds must also meet them all.
+    if seeds::chosen(16).count() >= seeds::MANY {
+        assert_eq!(super::aimed::unreached(&sum), [""; 0], "{sum:?}");
+        assert!(sum.faults.kinds().eq(crate::sim::Fault::ALL), "{sum:?}");
+    }
+}
+
+#[test]
+fn so_it_is_if_any_server_answers_reads() {
+    run_all(4, |seed| Plan { spares: 0, follower_reads_percent: 50, ..Plan::of_seed(seed) });
+}
+
+#[test]
+fn payments_between_groups_are_whole_whatever_faults_strike_while_keys_move() {
+    let Some(sum) = run_all(4, |seed| Plan::of_seed(seed).with_shards()) else { return };
+    assert!(sum.payments > 100 && sum.audits > 50 && sum.moves > 50, "{sum:?}");
+    assert!(sum.founded > 0 && sum.removed > 0, "{sum:?}");
+}
+
+#[test]
+fn a_run_follows_from_its_seed() {
+    let run = |seed| Plan { faults_for: millis(15_000), ..Plan::of_seed(seed) }.run().unwrap();
+    let first = run(12);
+    assert_eq!(first, run(12), "event by event, as the trace's hash says");
+    assert_ne!(first.trace, run(11).trace);
+}

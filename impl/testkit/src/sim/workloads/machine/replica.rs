@@ -1,0 +1,209 @@
+//! The state machine that a simulated server runs: the user's, with every call reported to the [`History`].
+//!
+//! Requests carry an id, and snapshots their position. The user's machine sees neither.
+
+use std::any::Any;
+use std::cell::RefCell;
+use std::io::BufRead;
+use std::rc::Rc;
+
+use leasehold_engine::state_machine::{AppliedLog, Frozen, Loader, NotASnapshot, StateMachine};
+use spec::{LocalTime, ServerId, Slot};
+
+use super::subject::{Instance, Subject};
+use crate::sim::checks::order::{History, Id};
+use crate::sim::checks::symptom::Symptom;
+use crate::sim::hardware::state_cost::StateCost;
+
+/// Servers take snapshots when they like, so all also take one after each so many updates, to be compared.
+const COMPARE_EVERY: usize = 16;
+/// The ids of the updates that machines propose themselves begin here.
+const FIRST_OF_MACHINES: Id = 1 << 63;
+
+/// Puts a number and a length before the bytes, so that padding may follow them.
+pub(crate) fn wrap(number: u64, bytes: &[u8]) -> Vec<u8> {
+    [&number.to_le_bytes(), &(bytes.len() as u64).to_le_bytes(), bytes].concat()
+}
+
+fn unwrap(wrapped: &[u8]) -> Option<(u64, &[u8])> {
+    let (number, rest) = wrapped.split_first_chunk()?;
+    let (length, rest) = rest.split_first_chunk()?;
+    Some((u64::from_le_bytes(*number), rest.get(..usize::try_from(u64::from_le_bytes(*length)).ok()?)?))
+}
+
+pub(crate) struct Replica {
+    server: usize,
+    /// None if the constructor panicked. The run then ends with the current event.
+    instance: Option<Instance>,
+    position: usize,
+    history: Rc<RefCell<History>>,
+    /// Snapshots take simulated time, as if the state were large.
+    cost: StateCost,
+}
+
+impl Replica {
+    pub(crate) fn new(
+        server: usize,
+        subject: &Rc<Subject>,
+        history: Rc<RefCell<History>>,
+        cost: StateCost,
+    ) -> Self {
+        let mut replica = Self { server, instance: None, position: 0, history, cost };
+        replica.instance = replica.checked(Instance::new(subject));
+        replica
+    }
+
+    fn checked<T>(&self, outcome: Result<T, Symptom>) -> Option<T> {
+        outcome
+            .map_err(|it| self.history.borrow_mut().blame_machine(self.position, [self.server; 2], &it))
+            .ok()
+    }
+
+    fn read<T>(&self, read: impl FnOnce(&Instance) -> Result<T, Symptom>) -> Option<T> {
+        self.checked(read(self.instance.as_ref()?))
+    }
+
+    fn write<T>(&mut self, write: impl FnOnce(&mut Instance) -> Result<T, Symptom>) -> Option<T> {
+        let outcome = write(self.instance.as_mut()?);
+        self.checked(outcome)
+    }
+
+    fn take_snapshot(&self) -> Option<Vec<u8>> {
+        let snapshot = self.read(Instance::snapshot)??;
+        self.history.borrow_mut().snapshot_taken(self.server, self.position, &snapshot);
+        Some(wrap(self.position as u64, &snapshot))
+    }
+
+    fn replace_state(&mut self, wrapped: &[u8]) -> Result<(), NotASnapshot> {
+        let (position, snapshot) = unwrap(wrapped).ok_or_else(not_wrapped)?;
+        self.position = usize::try_from(position).map_err(|_| not_wrapped())?;
+        self.history.borrow_mut().snapshot_given(self.server, self.position, snapshot);
+        self.write(|instance| instance.restore(snapshot));
+        self.take_snapshot();
+        self.read(Instance::check_invariants);
+        Ok(())
+    }
+
+    fn answer(
+        &self,
+        wrapped: &[u8],
+        ask: impl FnOnce(&Instance, &[u8]) -> Result<Option<Vec<u8>>, Symptom>,
+    ) -> Option<Vec<u8>> {
+        // The leader's own empty queries have no id.
+        let (id, query) = unwrap(wrapped).map_or((None, wrapped), |(id, query)| (Some(id), query));
+        self.history.borrow_mut().asked(self.position, query);
+        let answer = self.read(|instance| ask(instance, query))??;
+        if let Some(id) = id {
+            self.history.borrow_mut().answered(self.position, id, &answer);
+        }
+        Some(answer)
+    }
+}
+
+impl StateMachine for Replica {
+    fn apply(&mut self, slot: Slot, wrapped: &[u8]) -> Vec<u8> {
+        self.apply_with_notes(slot, wrapped, &mut Vec::new())
+    }
+
+    fn apply_with_notes(&mut self, slot: Slot, wrapped: &[u8], notes: &mut Vec<u8>) -> Vec<u8> {
+        let (id, update) = unwrap(wrapped).unwrap_or((Id::MAX, wrapped));
+        self.history.borrow_mut().given(self.server, self.position, slot, id, update);
+        self.position += 1;
+        let result = self.write(|instance| instance.apply(slot, update, notes)).unwrap_or_default();
+        self.history.borrow_mut().returned(self.server, self.position, &result);
+        self.read(Instance::check_invariants);
+        if self.position.is_multiple_of(COMPARE_EVERY) {
+            self.take_snapshot();
+        }
+        result
+    }
+
+    fn query(&self, wrapped: &[u8]) -> Vec<u8> {
+        self.answer(wrapped, |instance, query| instance.query(query).map(Some)).unwrap_or_default()
+    }
+
+    fn query_log(&self, wrapped: &[u8], log: &dyn AppliedLog) -> Option<Vec<u8>> {
+        self.answer(wrapped, |it, query| {
+            it.read("query_log", |machine| machine.query_log(query, &Unwrapped(log)))
+        })
+    }
+
+    fn was_refused(&self, result: &[u8]) -> bool {
+        self.read(|it| it.read("was_refused", |machine| machine.was_refused(result))).unwrap_or(false)
+    }
+
+    fn needs_operator(&self, wrapped: &[u8]) -> bool {
+        let update = unwrap(wrapped).map_or(wrapped, |(_, update)| update);
+        self.read(|it| it.read("needs_operator", |machine| machine.needs_operator(update))).unwrap_or(false)
+    }
+
+    fn pass_time(&mut self, server: ServerId, now: LocalTime) -> Option<Vec<u8>> {
+        let update = self.write(|it| it.write("pass_time", |machine| machine.pass_time(server, now)))??;
+        let mut history = self.history.borrow_mut();
+        let id = FIRST_OF_MACHINES + history.proposals().len() as u64;
+        history.proposed(id, &update);
+        Some(wrap(id, &update))
+    }
+
+    fn note_time(&mut self, now: LocalTime) {
+        self.write(|it| it.write("note_time", |machine| machine.note_time(now)));
+    }
+
+    fn snapshot(&self) -> Option<Vec<u8>> {
+        self.take_snapshot().inspect(|_| self.cost.charge_pass())
+    }
+
+    fn restore(&mut self, wrapped: &[u8]) -> Result<(), NotASnapshot> {
+        self.cost.charge_pass();
+        self.replace_state(wrapped)
+    }
+
+    // The server takes its paths for large states if the user's machine has them. The user's part runs on this thread all the same,
+    // where its failures can be reported. A trial checks that later updates leave a view alone.
+
+    fn freeze(&self) -> Option<Frozen> {
+        drop(self.read(Instance::freeze)??);
+        let (wrapped, cost) = (self.take_snapshot()?, self.cost.clone());
+        Some(Box::new(move |out| {
+            cost.charge_pass();
+            out.write_all(&wrapped)
+        }))
+    }
+
+    fn loader(&self) -> Option<Loader> {
+        drop(self.read(|it| it.read("loader", |machine| machine.loader()))??);
+        let cost = self.cost.clone();
+        Some(Box::new(move |snapshot: &mut dyn BufRead| {
+            cost.charge_pass();
+            let mut wrapped = Vec::new();
+            snapshot.read_to_end(&mut wrapped).map_err(|error| NotASnapshot(error.to_string()))?;
+            Ok(Box::new(wrapped))
+        }))
+    }
+
+    fn install(&mut self, loaded: &mut (dyn Any + Send)) -> Result<(), NotASnapshot> {
+        self.replace_state(loaded.downcast_ref::<Vec<u8>>().ok_or_else(not_wrapped)?)
+    }
+}
+
+fn not_wrapped() -> NotASnapshot {
+    NotASnapshot("no simulated server wrote it".into())
+}
+
+/// The log with its updates as the user drew them.
+struct Unwrapped<'a>(&'a dyn AppliedLog);
+
+impl AppliedLog for Unwrapped<'_> {
+    fn first(&self) -> Slot {
+        self.0.first()
+    }
+
+    fn last(&self) -> Slot {
+        self.0.last()
+    }
+
+    fn noted(&self, slot: Slot) -> Option<(&[u8], &[u8])> {
+        let (wrapped, notes) = self.0.noted(slot)?;
+        Some((unwrap(wrapped)?.1, notes))
+    }
+}

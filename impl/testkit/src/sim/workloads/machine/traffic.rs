@@ -1,0 +1,111 @@
+//! The [`Application`] of a user's machine: draws what callers ask, and reports their answers to the history.
+
+use std::cell::RefCell;
+use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
+
+use leasehold_engine::rng::Rng;
+use leasehold_engine::state_machine::StateMachine;
+use leasehold_node::node::GROUP;
+use spec::Slot;
+
+use super::replica::{Replica, wrap};
+use super::subject::Subject;
+use crate::sim::checks::order::{Blame, History, Id};
+use crate::sim::hardware::machine::{Machine, there};
+use crate::sim::hardware::state_cost::StateCost;
+use crate::sim::plan::Plan;
+use crate::sim::workloads::requests::Requests;
+use crate::sim::workloads::requests::application::{Answer, Application, Caller};
+use crate::sim::world::{Faults, World};
+
+pub(crate) struct Traffic {
+    subject: Rc<Subject>,
+    pub(crate) history: Rc<RefCell<History>>,
+    seed: u64,
+    /// The only updates that are proposed, while a failure is shrunk.
+    only: Option<BTreeSet<Id>>,
+    /// How many operations each caller has begun.
+    begun: BTreeMap<Caller, u64>,
+}
+
+pub(crate) struct Ticket {
+    id: Id,
+    told: usize,
+}
+
+impl Traffic {
+    /// A world whose servers run the subject's machines.
+    pub(crate) fn world(
+        plan: &Plan,
+        faults: Faults,
+        subject: &Rc<Subject>,
+        only: Option<BTreeSet<Id>>,
+    ) -> World<Requests<Self>> {
+        World::new(plan.clone(), Requests::<Self>::layout(plan), faults, |wiring| {
+            let history = Rc::new(RefCell::new(History::new(wiring.judge.clone())));
+            let traffic =
+                Self { subject: Rc::clone(subject), history, seed: plan.seed, only, begun: BTreeMap::new() };
+            Requests::new(wiring, traffic)
+        })
+    }
+
+    /// Each operation has a generator of its own, so that it stays the same when others are left out.
+    fn draw(
+        &mut self,
+        caller: Caller,
+        draw: fn(&Subject, &mut Rng) -> Result<Vec<u8>, String>,
+    ) -> Option<(Vec<u8>, Ticket)> {
+        let begun = self.begun.entry(caller).or_default();
+        *begun += 1;
+        let id = match caller {
+            Caller::Client(index) => *begun << 9 | u64::from(index),
+            Caller::Program(index) => *begun << 9 | 1 << 8 | u64::from(index),
+        };
+        let mut rng =
+            Rng::seeded(Rng::seeded(self.seed).next_u64() ^ Rng::seeded(id).next_u64().rotate_left(1));
+        let mut history = self.history.borrow_mut();
+        let drawn = draw(&self.subject, &mut rng).map_err(|it| history.complain(Blame::Setup, it)).ok()?;
+        Some((drawn, Ticket { id, told: history.told }))
+    }
+}
+
+impl Application for Traffic {
+    type Ticket = Ticket;
+
+    fn machine(&mut self, server: usize, cost: &StateCost) -> Box<dyn StateMachine> {
+        Box::new(Replica::new(server, &self.subject, Rc::clone(&self.history), cost.clone()))
+    }
+
+    fn update(&mut self, caller: Caller, _: &mut Rng, bytes: Option<usize>) -> Option<(Vec<u8>, Ticket)> {
+        let (update, ticket) = self.draw(caller, Subject::draw_update)?;
+        if self.only.as_ref().is_some_and(|only| !only.contains(&ticket.id)) {
+            return None;
+        }
+        self.history.borrow_mut().proposed(ticket.id, &update);
+        let mut wrapped = wrap(ticket.id, &update);
+        wrapped.resize(wrapped.len().max(bytes.unwrap_or(0)), 0xA5);
+        Some((wrapped, ticket))
+    }
+
+    fn query(&mut self, caller: Caller, _: &mut Rng) -> Option<(Vec<u8>, Ticket)> {
+        let (query, ticket) = self.draw(caller, Subject::draw_query)?;
+        Some((wrap(ticket.id, &query), ticket))
+    }
+
+    fn ended(&mut self, Ticket { id, told }: Ticket, answer: Answer<'_>) {
+        match answer {
+            Answer::Applied { slot, result } => {
+                self.history.borrow_mut().acknowledged(id, told, slot, result);
+            }
+            Answer::Value(answer) => self.history.borrow_mut().read(id, told, answer),
+            Answer::Unknown => {}
+        }
+    }
+
+    fn finish(&mut self, servers: &[Machine]) {
+        for (index, server) in there(servers) {
+            self.history.borrow_mut().check_applied(index, server.applied(GROUP).unwrap_or(Slot::NONE));
+        }
+    }
+}

@@ -1,0 +1,92 @@
+//! The program that embeds a simulated server: issues concurrent proposals and reads through it.
+
+use leasehold_engine::host::{Applied, NodeError};
+use leasehold_engine::rng::Rng;
+use leasehold_node::node::GROUP;
+use tokio::sync::oneshot::error::TryRecvError;
+use tokio::sync::oneshot::{self, Receiver};
+
+use super::application::{Answer, Application, Caller};
+use crate::sim::checks::judge::Judge;
+use crate::sim::findings::Findings;
+use crate::sim::hardware::machine::SimServer;
+
+/// Maximum number of operations in flight.
+const OPERATIONS_MAX: usize = 4;
+/// Percentage of steps that start an operation.
+const BEGINS_PERCENT: u64 = 3;
+
+pub(super) struct Program<T> {
+    caller: Caller,
+    judge: Judge,
+    rng: Rng,
+    operations: Vec<(T, Awaited)>,
+}
+
+enum Awaited {
+    Update(Receiver<Result<Applied, NodeError>>),
+    Read(Receiver<Result<Vec<u8>, NodeError>>),
+}
+
+impl<T> Program<T> {
+    /// The program that embeds server `index`.
+    pub(super) fn new(index: u8, judge: Judge, rng: Rng) -> Self {
+        Self { caller: Caller::Program(index), judge, rng, operations: Vec::new() }
+    }
+
+    /// Whether any operation is pending.
+    pub(super) fn waits(&self) -> bool {
+        !self.operations.is_empty()
+    }
+
+    /// Drops the pending operations when the server goes down.
+    pub(super) fn end(&mut self, application: &mut impl Application<Ticket = T>) {
+        self.operations.drain(..).for_each(|(ticket, _)| application.ended(ticket, Answer::Unknown));
+    }
+
+    /// Begins an operation now and then.
+    pub(super) fn act(&mut self, server: &mut SimServer, application: &mut impl Application<Ticket = T>) {
+        if self.operations.len() >= OPERATIONS_MAX || !self.rng.percent(BEGINS_PERCENT) {
+            return;
+        }
+        if self.rng.percent(50) {
+            let Some((query, ticket)) = application.query(self.caller, &mut self.rng) else { return };
+            let (done, answer) = oneshot::channel();
+            server.query(GROUP, query.into(), done);
+            self.operations.push((ticket, Awaited::Read(answer)));
+        } else if let Some((update, ticket)) = application.update(self.caller, &mut self.rng, None) {
+            let (done, answer) = oneshot::channel();
+            server.propose(GROUP, update.into(), done);
+            self.operations.push((ticket, Awaited::Update(answer)));
+        }
+    }
+
+    /// Passes on the responses that have arrived.
+    pub(super) fn take_answers(
+        &mut self,
+        application: &mut impl Application<Ticket = T>,
+        findings: &mut Findings,
+    ) {
+        for (ticket, mut awaited) in std::mem::take(&mut self.operations) {
+            match &mut awaited {
+                Awaited::Update(answer) => match answer.try_recv() {
+                    Err(TryRecvError::Empty) => self.operations.push((ticket, awaited)),
+                    Ok(Ok((slot, result))) => {
+                        application.ended(ticket, Answer::Applied { slot, result: &result });
+                        findings.by_programs += 1;
+                    }
+                    Ok(Err(NodeError::OutcomeUnknown)) => application.ended(ticket, Answer::Unknown),
+                    ended => self.judge.complain(|| format!("{ended:?} is no answer to an update")),
+                },
+                Awaited::Read(answer) => match answer.try_recv() {
+                    Err(TryRecvError::Empty) => self.operations.push((ticket, awaited)),
+                    Ok(Ok(value)) => {
+                        application.ended(ticket, Answer::Value(&value));
+                        findings.by_programs += 1;
+                    }
+                    ended => self.judge.complain(|| format!("{ended:?} is no answer to a read")),
+                },
+            }
+        }
+    }
+}

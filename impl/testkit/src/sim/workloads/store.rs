@@ -1,0 +1,37 @@
+//! The key-value store, laid out as in a real cluster, with its clients and its operator. One [reference map](crate::sim::checks::reference)
+//! judges every reader.
+
+pub(crate) mod activity;
+mod cluster;
+mod commands;
+mod context;
+mod local;
+mod mirror;
+mod node;
+mod observed;
+mod operator;
+mod payments;
+mod probes;
+mod process;
+mod readers;
+mod salvage;
+mod writers;
+
+use leasehold_engine::rng::Rng;
+
+use crate::sim::plan::Plan;
+use crate::sim::world::{Faults, World};
+use cluster::Cluster;
+
+pub(crate) use context::Data;
+
+pub(crate) fn world(plan: &Plan, data: Data) -> World<Cluster> {
+    World::new(plan.clone(), Cluster::layout(plan, &data), Faults::default(), |wiring| {
+        Cluster::new(wiring, data)
+    })
+}
+
+/// One of some choices, of which there must be any.
+pub(crate) fn one_of<T: Clone>(rng: &mut Rng, choices: &[T]) -> T {
+    choices[usize::try_from(rng.below(choices.len() as u64)).unwrap_or(0)].clone()
+}

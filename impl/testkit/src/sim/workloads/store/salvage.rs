@@ -1,0 +1,79 @@
+//! `refound`, from copies of some disks as they are at any moment, as if all servers had stopped just then and the rest were lost.
+
+use std::collections::BTreeSet;
+
+use leasehold_engine::rng::Rng;
+use leasehold_node::refound::{Disk, RefoundError, Salvage, Survivors};
+use leasehold_store::kv::Change;
+use spec::{Command, Record, Slot};
+
+use super::activity::Activity;
+use super::context::Context;
+use crate::sim::checks::topology::id;
+use crate::sim::checks::versions::{Key, Sees};
+use crate::sim::hardware::machine::{Machine, there};
+
+pub(super) fn from_some(servers: &[Machine], context: &Context, rng: &mut Rng) {
+    let survivors: Vec<_> = there(servers).filter(|_| rng.percent(70)).collect();
+    salvage(&survivors, context, false);
+}
+
+/// After the faults, all disks together must give one state.
+pub(super) fn from_all(servers: &[Machine], context: &Context) {
+    salvage(&there(servers).collect::<Vec<_>>(), context, true);
+}
+
+fn salvage(survivors: &[(usize, &Machine)], context: &Context, is_enough: bool) {
+    let Some(settings) = survivors.iter().find_map(|(_, server)| server.hardware.borrow().settings) else {
+        return;
+    };
+    let copy = |&(index, server): &(usize, &Machine)| {
+        let hardware = server.hardware.borrow();
+        Disk::new(id(index), hardware.durable.clone(), hardware.snapshots.intact())
+            .of_incarnation(hardware.incarnation)
+    };
+    let salvaged = Survivors::of(settings, survivors.iter().map(copy).collect()).store();
+    let checked = match &salvaged {
+        Ok(salvage) if is_enough && !salvage.is_one_state => Err(salvage.warnings.join("; ")),
+        Ok(salvage) => check(salvage, survivors, context),
+        Err(RefoundError::NoStart(_)) if !is_enough => Ok(()),
+        Err(error) => Err(error.to_string()),
+    };
+    let servers: Vec<_> = survivors.iter().map(|(index, _)| index).collect();
+    context.check(format_args!("refound from the disks of {servers:?}"), checked);
+    context.ended(Activity::Refound, salvaged.is_ok_and(|salvage| salvage.is_one_state));
+}
+
+fn check(salvage: &Salvage, survivors: &[(usize, &Machine)], context: &Context) -> Result<(), String> {
+    let history = &context.reference.borrow().history;
+    let pairs = salvage.store.entries().map(|(key, value, _)| (key.to_vec(), value.to_vec())).collect();
+    let (mut found, undecided) = (history.whole(b"", pairs)?, undecided(salvage, survivors, context));
+    // Ending a transaction lets a key expire that was kept for it.
+    let may_have_expired = |key: &Key| context.reference.borrow().expiring().any(|it| it == key);
+    found.retain(|key, value| !undecided.contains(key) && (value.is_some() || !may_have_expired(key)));
+    if salvage.is_one_state {
+        let is_latest = salvage.groups.values().all(|group| group.has_quorum);
+        return history.had(&found, if is_latest { history.version() } else { 0 }, Sees::Lingering);
+    }
+    Ok(())
+}
+
+/// The keys that are written by votes which are not known to be chosen. The reference may never see those writes.
+fn undecided(salvage: &Salvage, survivors: &[(usize, &Machine)], context: &Context) -> BTreeSet<Key> {
+    let (mut keys, reference) = (BTreeSet::new(), context.reference.borrow());
+    for (_, server) in survivors {
+        for (group, record) in &server.hardware.borrow().durable {
+            let certain = salvage.groups.get(group).map_or(Slot::NONE, |group| group.certain);
+            let (Record::Vote { slot, command, .. } | Record::Learnt { slot, command }) = record else {
+                continue;
+            };
+            let (true, Command::Update(update)) = (*slot > certain, command) else { continue };
+            match Change::decode(&update.value.0) {
+                Some(Change::End { id, .. }) => keys.extend(reference.keys_of(id).cloned()),
+                Some(change) => keys.extend(change.keys().map(Key::from)),
+                None => {}
+            }
+        }
+    }
+    keys
+}
