@@ -16,7 +16,7 @@ struct Package {
 const PACKAGES: &[Package] = &[CHECKER, DISTRIBUTED, MODEL, TRANSPORT, BENCHES];
 
 /// The cluster's crates. Cargo keeps the layers between them.
-const CLUSTER: &[&str] = &["src", "engine/src", "store/src", "node/src", "testkit/src"];
+const CLUSTER: &[&str] = &["src", "engine/src", "store/src", "node/src", "testbed/src", "testkit/src"];
 
 const TRANSPORT: Package = Package {
     source: concat!(env!("CARGO_MANIFEST_DIR"), "/../impl/transport/src"),
@@ -95,26 +95,76 @@ fn a_module_knows_only_lower_layers() {
 }
 
 #[test]
+fn the_simulator_stands_on_its_hardware_and_the_kit_on_top() {
+    let layers = [
+        "fault",
+        "findings",
+        "plan",
+        "hardware",
+        "checks",
+        "world",
+        "workloads",
+        "operations",
+        "simulation",
+        "tests",
+    ];
+    let layer = |module: &Module| {
+        let found = layers.iter().position(|layer| *layer == module[1]);
+        found.unwrap_or_else(|| panic!("sim::{} has no layer", module[1]))
+    };
+    let graph = graph(concat!(env!("CARGO_MANIFEST_DIR"), "/../impl/testkit/src"), &["crate"]);
+    let upwards: Vec<_> = edges(&graph)
+        .filter(|(from, to)| from.len() > 1 && to.len() > 1 && layer(from) < layer(to))
+        .collect();
+    assert!(upwards.is_empty(), "{upwards:?}");
+}
+
+#[test]
 fn no_file_knows_itself_by_way_of_others() {
     let cluster = CLUSTER.iter().map(|source| format!("{}/../impl/{source}", env!("CARGO_MANIFEST_DIR")));
     let others = PACKAGES.iter().map(|package| (package.source.to_string(), package.roots));
     for (source, roots) in cluster.map(|source| (source, &["crate", "leasehold"][..])).chain(others) {
-        let mut graph = graph(&source, roots);
-        // Repeatedly remove modules with no dependencies or no dependants, until only cycles remain.
-        loop {
-            let known: BTreeSet<_> = graph.values().flatten().cloned().collect();
-            let before = graph.len();
-            graph.retain(|module, knows| !knows.is_empty() && known.contains(module));
-            let left: BTreeSet<_> = graph.keys().cloned().collect();
-            graph.values_mut().for_each(|knows| knows.retain(|module| left.contains(module)));
-            if graph.len() == before {
-                break;
-            }
-        }
-        let left: Vec<_> =
-            edges(&graph).map(|(from, to)| format!("{} knows {}", from.join("::"), to.join("::"))).collect();
+        let left = cycles(&graph(&source, roots));
         assert!(left.is_empty(), "{source}: these go round in circles:\n{}", left.join("\n"));
     }
+}
+
+#[test]
+fn a_cycle_is_seen_though_it_passes_through_a_submodule() {
+    let module = |path: &str| path.split("::").map(String::from).collect::<Module>();
+    let graph = |edges: &[(&str, &str)]| {
+        edges.iter().map(|&(from, to)| (module(from), [module(to)].into())).collect()
+    };
+    assert_eq!(cycles(&graph(&[("client::store", "admin"), ("admin::survey", "client")])).len(), 2);
+    assert_eq!(cycles(&graph(&[("kv::a::x", "kv::b"), ("kv::b::y", "kv::a::z")])).len(), 2);
+    assert_eq!(cycles(&graph(&[("admin", "client::store"), ("admin::survey", "client")])), [""; 0]);
+}
+
+/// The dependencies that are part of a cycle. Seen from outside, a module and its submodules are one: a dependency counts between
+/// the two siblings that hold its ends.
+fn cycles(files: &Graph) -> Vec<String> {
+    let siblings = |from: &Module, to: &Module| {
+        let length = from.iter().zip(to).take_while(|(one, other)| one == other).count() + 1;
+        (from[..length].to_vec(), to[..length].to_vec())
+    };
+    let mut graph = Graph::new();
+    for (from, to) in edges(files).map(|(from, to)| siblings(from, to)) {
+        graph.entry(from).or_default().insert(to);
+    }
+    // Repeatedly remove modules with no dependencies or no dependants, until only cycles remain.
+    loop {
+        let known: BTreeSet<_> = graph.values().flatten().cloned().collect();
+        let before = graph.len();
+        graph.retain(|module, knows| !knows.is_empty() && known.contains(module));
+        let left: BTreeSet<_> = graph.keys().cloned().collect();
+        graph.values_mut().for_each(|knows| knows.retain(|module| left.contains(module)));
+        if graph.len() == before {
+            break;
+        }
+    }
+    let is_left = |(from, to): (Module, Module)| graph.get(&from).is_some_and(|knows| knows.contains(&to));
+    let left = edges(files).filter(|(from, to)| is_left(siblings(from, to)));
+    left.map(|(from, to)| format!("{} knows {}", from.join("::"), to.join("::"))).collect()
 }
 
 /// The tests of a file that no `mod` names would never run, and nobody would notice.
@@ -164,7 +214,7 @@ fn read(directory: &Path, module: &mut Module, files: &mut BTreeMap<Module, Stri
             read(&path, module, files);
         } else if path.extension().is_some_and(|extension| extension == "rs") {
             // Tests may use what they like.
-            let is_test = module.last().is_some_and(|name| name.ends_with("tests"));
+            let is_test = module.iter().any(|name| name.ends_with("tests"));
             let text = fs::read_to_string(&path).expect("it is a text");
             let text = text
                 .split("#[cfg(test)]\nmod tests {")

@@ -1,6 +1,7 @@
 //! The global transition system, built directly on the handlers: the actions and the single next-state function. An action is
 //! one handler call at one server. Messages stay in a set, which models loss, duplication and reordering.
 
+mod applied;
 mod audit;
 pub mod branch_coverage;
 pub mod findings;

@@ -6,6 +6,7 @@ use spec::{Epoch, Membership, Rules, ServerId};
 
 use crate::scope::Scope;
 use crate::state::{Broken, Choice, FactsRef, Ghost, NodeRef};
+use crate::system::applied::{at_most_once, prefixes};
 use crate::system::liveness::Liveness;
 use crate::variants::Variant;
 
@@ -137,25 +138,6 @@ fn learnt_is_chosen(seen: &Seen<'_>) -> bool {
     let mut learnt = seen.servers.iter().flat_map(|server| &server.0.value.committed);
     learnt.all(|(slot, learnt)| {
         matches!(learnt, Choice::Open(_)) || seen.ghost.chosen.get(slot) == Some(learnt)
-    })
-}
-
-pub(super) fn prefixes(servers: &[FactsRef]) -> bool {
-    let longest = servers.iter().map(|server| &server.applied).max_by_key(|applied| applied.len());
-    longest.is_none_or(|longest| {
-        servers.iter().all(|server| {
-            longest.iter().take_while(|(slot, _)| *slot <= server.applied_to).eq(&server.applied)
-        })
-    })
-}
-
-pub(super) fn at_most_once(servers: &[FactsRef]) -> bool {
-    servers.iter().all(|server| {
-        let applied = &server.applied;
-        applied
-            .iter()
-            .enumerate()
-            .all(|(at, (_, value))| applied[..at].iter().all(|(_, before)| before != value))
     })
 }
 

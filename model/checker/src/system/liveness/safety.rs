@@ -10,7 +10,7 @@ use spec::Slot;
 use super::cache::Cache;
 use crate::scope::Scope;
 use crate::state::{Choice, Facts, FactsRef, Node};
-use crate::system::properties::{at_most_once, prefixes};
+use crate::system::applied::{at_most_once, prefixes};
 
 /// The pairs of servers that one thread has found safe.
 #[derive(Default)]

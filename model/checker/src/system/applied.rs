@@ -1,0 +1,22 @@
+//! The properties of what servers have applied. They need no ghost, so they also judge the schedules of [`super::liveness`].
+
+use crate::state::FactsRef;
+
+pub(super) fn prefixes(servers: &[FactsRef]) -> bool {
+    let longest = servers.iter().map(|server| &server.applied).max_by_key(|applied| applied.len());
+    longest.is_none_or(|longest| {
+        servers.iter().all(|server| {
+            longest.iter().take_while(|(slot, _)| *slot <= server.applied_to).eq(&server.applied)
+        })
+    })
+}
+
+pub(super) fn at_most_once(servers: &[FactsRef]) -> bool {
+    servers.iter().all(|server| {
+        let applied = &server.applied;
+        applied
+            .iter()
+            .enumerate()
+            .all(|(at, (_, value))| applied[..at].iter().all(|(_, before)| before != value))
+    })
+}
