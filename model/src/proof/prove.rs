@@ -3,6 +3,8 @@
 //! The unbounded query runs first; `unsat` proves the obligation. If that does not succeed quickly, finite instances of growing
 //! size are searched for a counterexample, which refutes it. Only then does the unbounded query get the remaining time, with all
 //! invariants as hypotheses.
+//!
+//! "Quickly" is a limit on the solver's steps, so the machine's load changes a result only if [`Settings::limit`] runs out.
 
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
@@ -11,7 +13,7 @@ use std::time::{Duration, Instant};
 use super::counterexample::Counterexample;
 use super::obligation::{Hypotheses, Obligation};
 use super::query::{fewer, finite, query};
-use super::solver::{Answer, Budget, INTERRUPTED, Kind, Solver};
+use super::solver::{Answer, Budget, Effort, INTERRUPTED, Kind, Solver};
 use crate::machine::ast::Machine;
 
 /// How many servers, views, and elements of each other sort the finite instances have, in the order in which they are
@@ -171,12 +173,12 @@ pub fn parallel<T: Sync, R: Send>(all: &[T], workers: usize, work: impl Fn(&T) -
 
 /// Proves or refutes one obligation, or says why it could not.
 fn settle(obligation: &Obligation<'_>, solver: &Solver, budget: Budget<'_>) -> Verdict {
-    const EACH_TRY: Duration = Duration::from_secs(3);
+    let limit = solver.kind.resource_limit(Effort::Try);
     let unbounded = query(obligation, Hypotheses::Named).text;
     // A search that stalls with one seed usually finds the proof at once with another.
     for seed in 1..=3 {
-        let seeded = format!("(set-option {} {seed})\n{unbounded}", solver.kind.seed());
-        if let Answer::Unsat = solver.ask(&seeded, false, budget.at_most(EACH_TRY)) {
+        let seeded = format!("(set-option {} {seed})\n{limit}\n{unbounded}", solver.kind.seed());
+        if let Answer::Unsat = solver.ask(&seeded, false, budget) {
             return Verdict::Proved;
         }
     }
@@ -212,20 +214,20 @@ pub fn refute(
     Ok(None)
 }
 
-/// Minimises the number of facts that are true before the action, at the same sizes, as time allows.
+/// Minimises the number of facts that are true before the action, at the same sizes, as far as the limits allow.
 fn smaller(
     obligation: &Obligation<'_>,
     solver: &Solver,
     mut found: Counterexample,
     budget: Budget<'_>,
 ) -> Counterexample {
-    const EACH: Duration = Duration::from_secs(2);
+    let limit = solver.kind.resource_limit(Effort::Shrink);
     let sizes = found.sizes.clone();
     let mut least = 0;
     while least < found.facts(obligation.machine) {
         let most = (least + found.facts(obligation.machine) - 1) / 2;
         let query = fewer(obligation, &sizes, most);
-        match solver.ask(&query.text, true, budget.at_most(EACH)) {
+        match solver.ask(&format!("{limit}\n{}", query.text), true, budget) {
             Answer::Sat(said) => match Counterexample::read(obligation.machine, &sizes, &query, &said) {
                 Ok(fewer) if fewer.facts(obligation.machine) <= most => found = fewer,
                 _ => break,

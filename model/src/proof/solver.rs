@@ -43,6 +43,20 @@ impl Kind {
         }
     }
 
+    /// The command that makes the solver answer `unknown` after so much work, counted in its own steps.
+    ///
+    /// Unlike a time limit, this gives the same answer on a busy machine. The numbers are those of z3 4.8 and cvc5 1.0 for about three
+    /// seconds on an unbounded query, and two on a finite one.
+    pub(super) fn resource_limit(self, effort: Effort) -> String {
+        let (option, steps) = match (self, effort) {
+            (Self::Z3, Effort::Try) => (":rlimit", 12_000_000),
+            (Self::Z3, Effort::Shrink) => (":rlimit", 5_000_000),
+            (Self::Cvc5, Effort::Try) => (":rlimit-per", 500_000),
+            (Self::Cvc5, Effort::Shrink) => (":rlimit-per", 900_000),
+        };
+        format!("(set-option {option} {steps})")
+    }
+
     /// Options for reading a query from standard input. For quantifiers, cvc5 needs more than its default effort.
     fn options(self, finite: bool) -> &'static [&'static str] {
         match (self, finite) {
@@ -51,6 +65,15 @@ impl Kind {
             (Self::Cvc5, true) => &["--lang=smt2.6"],
         }
     }
+}
+
+/// The queries that get only a part of an obligation's time.
+#[derive(Clone, Copy)]
+pub(super) enum Effort {
+    /// One try at the unbounded query, with one seed.
+    Try,
+    /// One search for a counterexample with fewer facts.
+    Shrink,
 }
 
 /// An installed solver.
