@@ -1,8 +1,8 @@
 //! A search that is interrupted or killed is no pass, and when it is resumed it ends as an undisturbed one does.
 
-use std::fs;
-use std::hash::{BuildHasher, RandomState};
+use std::hash::{DefaultHasher, Hash, Hasher};
 use std::time::Duration;
+use std::{env, fs};
 
 use model::exit::Exit;
 
@@ -11,14 +11,22 @@ use super::processes::{checkpoint_files, directory, latest_checkpoint, run, star
 /// The shortest interval. A search then has hundreds of checkpoints however fast the machine is, and spends much of its time on them.
 const ALWAYS: &str = "--checkpoint-every 0.000001";
 
-/// Kills one process at a random moment, in each of three runs with other numbers of processes.
+/// Kills one process at a random moment, in each of three runs with other numbers of processes. `SEED` selects other victims
+/// and moments.
 fn assert_survives_three_kills(test: &str, scope: &str, every: &str) {
     let directory = directory(test);
     let saved = directory.join("saved");
     let undisturbed = run(&directory, &format!("check {scope} --json --processes 1")).with(Exit::Done, &[]);
     let check = format!("check {scope} --json --checkpoint saved");
+    let seed: u64 = env::var("SEED").map_or(1, |seed| seed.parse().expect("SEED is a number"));
+    println!("SEED={seed}");
+    // Unlike a `RandomState`, this hasher has fixed keys.
+    let mut hasher = DefaultHasher::new();
+    let mut random = |below: u64| {
+        seed.hash(&mut hasher);
+        hasher.finish() % below
+    };
     for (count, resume) in [(3, ""), (2, "--resume"), (4, "--resume")] {
-        let random = |below: u64| RandomState::new().hash_one(()) % below;
         let (number, victim) =
             (latest_checkpoint(&saved) + 2 + random(6), usize::try_from(random(4)).unwrap() % count);
         let mut hosts = start_hosts(&directory, count, &format!("{check} {every} {resume}"));
