@@ -2,32 +2,24 @@
 
 use std::collections::BTreeMap;
 use std::fs;
-use std::io::Write;
-use std::process::{Command, Stdio};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 
-use crate::support::{Cluster, PROGRAM, TIMEOUT, put, wait_for};
+use crate::support::{Cluster, Ran, Run, TIMEOUT, joined, leasehold, put, wait_for};
 use leasehold::client::StoreClient;
 use leasehold::kv::{Action, Condition, Lifetime, Outcome, Step};
 use leasehold::spec::Slot;
-use leasehold::testbed::free_addresses;
 use serde_json::Value;
 
 /// Runs `leasehold kv`. Returns its exit code, standard output and standard error.
 fn kv(cluster: &Cluster, words: &[&str], input: &str) -> (i32, String, String) {
-    let servers: Vec<_> = cluster.addresses().iter().map(ToString::to_string).collect();
-    let mut command = Command::new(PROGRAM);
-    command.args(["kv", "--servers", &servers.join(",")]).current_dir(cluster.directory());
+    let mut command = leasehold(["kv", "--servers", &joined(cluster.addresses())]);
+    command.current_dir(cluster.directory());
     if !words.contains(&"--timeout-ms") {
         command.args(["--timeout-ms", "60000"]);
     }
-    command.args(words).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
-    let mut child = command.spawn().unwrap();
-    child.stdin.take().unwrap().write_all(input.as_bytes()).unwrap();
-    let output = child.wait_with_output().unwrap();
-    let [out, said] = [output.stdout, output.stderr].map(|bytes| String::from_utf8(bytes).unwrap());
-    (output.status.code().unwrap(), out, said)
+    let Ran { code, stdout, stderr, .. } = command.args(words).run_with_input(input);
+    (code, stdout, stderr)
 }
 
 /// The standard output of a `leasehold kv` that must succeed.
@@ -39,7 +31,7 @@ fn done(cluster: &Cluster, words: &[&str], input: &str) -> String {
 }
 
 fn start_with(settings: &str) -> Cluster {
-    Cluster::start_at(free_addresses(3).unwrap(), |_| settings.into())
+    Cluster::of(3).settings(settings).start()
 }
 
 fn lines(keys: u32, value: &str) -> String {

@@ -1,42 +1,45 @@
 //! Tests that the load generator hides no stall, and checks the command's output.
 
+use std::collections::BTreeSet;
 use std::net::{SocketAddr, UdpSocket};
-use std::process::{Command, Output};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-use crate::support::{Cluster, PROGRAM, TIMEOUT, report_of, stdout_of, wait_for};
+use crate::support::{Cluster, Ran, Run, SetOnDrop, TIMEOUT, leasehold, report_of, stdout_of, wait_for};
 use leasehold::client::Destination;
 use leasehold::config::{DEFAULT_CLUSTER, DEFAULT_DATAGRAM_BYTES, NodeConfig};
-use leasehold::load::{self, Generator, KeyDistribution, Load};
+use leasehold::load::{self, Generator, KeyDistribution, Load, Traced};
 use leasehold::spec::{SessionId, Slot};
 use leasehold::testbed::{BenchDirectory, is_in_memory};
 use leasehold::wire::{Answer, Ask, Request, Response};
 use leasehold_transport::{Origin, Received, Sender, Socket, decode};
 use serde_json::Value;
 
-/// When the server below stops answering for a while, and for how long.
-const STALL_AFTER: Duration = Duration::from_millis(300);
+/// The server below stalls once, for so long, before it answers the update with this number.
 const STALL: Duration = Duration::from_millis(300);
+const STALLED_UPDATE: usize = 10;
+/// It ends the load when so many updates have arrived. Counting them, and not the time, gives the same run on a slow machine.
+const UPDATES: usize = 100;
 
 /// A server that applies nothing and responds immediately, except for one stall.
-fn answer(mut socket: Socket, begun: &AtomicBool, over: &AtomicBool) {
-    let (mut stall_at, mut received) = (None, Received::default());
+fn answer(mut socket: Socket, stop: &AtomicBool, over: &AtomicBool) {
+    let (mut updates, mut received) = (BTreeSet::new(), Received::default());
     while !over.load(Ordering::Relaxed) {
-        if begun.swap(false, Ordering::Relaxed) {
-            stall_at = Some(Instant::now() + STALL_AFTER);
-        }
-        if stall_at.is_some_and(|at| at <= Instant::now()) {
-            stall_at = None;
-            thread::sleep(STALL);
-        }
         socket.wait(Some(Duration::from_millis(10))).unwrap();
         if !socket.receive(&mut received).unwrap() {
             continue;
         }
         for (group, body) in received.messages() {
             let Request { number, ask } = decode(body).unwrap();
+            // A retry has the same number.
+            if matches!(ask, Ask::Update(_)) && updates.insert(number) {
+                match updates.len() {
+                    STALLED_UPDATE => thread::sleep(STALL),
+                    UPDATES => stop.store(true, Ordering::Relaxed),
+                    _ => {}
+                }
+            }
             let answer = match ask {
                 Ask::Open { nonce } => Answer::Opened(SessionId(Slot(nonce))),
                 _ => Answer::Applied { slot: Slot(1), result: "".into() },
@@ -51,36 +54,38 @@ fn destination(server: SocketAddr) -> Destination {
     NodeConfig::new(0, "unused".into(), vec![server]).destination(None).unwrap()
 }
 
-/// Counts the operations that took at least half a stall, in both histogram and trace. One client starts `rate` operations a
-/// second, or as many as it can.
-fn slow_operations(rate: Option<f64>) -> u64 {
+/// The operations of one client of that server, which starts `rate` of them a second, or as many as it can.
+fn operations(rate: Option<f64>) -> Vec<Traced> {
     let origin = Origin { cluster: DEFAULT_CLUSTER, sender: Sender::Server(0), generation: 1 };
     let socket = Socket::bind(([127, 0, 0, 1], 0).into(), origin, DEFAULT_DATAGRAM_BYTES, None).unwrap();
     let destination = destination(socket.address().unwrap());
-    let load = Load { rate, duration: Duration::from_millis(1200), trace: true, ..Load::default() };
-    let (begun, over) = (AtomicBool::new(false), AtomicBool::new(false));
-    thread::scope(|scope| {
-        scope.spawn(|| answer(socket, &begun, &over));
-        let stop = AtomicBool::new(false);
-        let on_begin = || begun.store(true, Ordering::Relaxed);
-        let measured = load::run(&destination, &load, TIMEOUT, &stop, on_begin);
-        over.store(true, Ordering::Relaxed);
-        let measured = measured.unwrap();
-        let half = STALL / 2;
-        let slow = measured.updates.count_between(u64::try_from(half.as_nanos()).unwrap(), u64::MAX);
-        let traced = measured.trace.iter().filter(|operation| operation.latency >= half && !operation.read);
-        assert!(traced.count().abs_diff(usize::try_from(slow).unwrap()) <= 1, "the trace tells the same");
-        assert!(measured.trace.is_sorted_by_key(|operation| operation.meant));
-        slow
-    })
+    let load = Load { rate, duration: TIMEOUT, trace: true, ..Load::default() };
+    let (stop, over) = (AtomicBool::new(false), AtomicBool::new(false));
+    let measured = thread::scope(|scope| {
+        scope.spawn(|| answer(socket, &stop, &over));
+        let _over = SetOnDrop(&over);
+        load::run(&destination, &load, TIMEOUT, &stop, || ()).unwrap()
+    });
+    // The histogram rounds, so the line between fast and slow is drawn where one of its buckets begins.
+    let half = measured.updates.lowest_equivalent(u64::try_from((STALL / 2).as_nanos()).unwrap());
+    let is_slow = |operation: &&Traced| operation.latency >= Duration::from_nanos(half) && !operation.read;
+    let traced = measured.trace.iter().filter(is_slow).count();
+    assert_eq!(traced as u64, measured.updates.count_between(half, u64::MAX), "the trace tells the same");
+    assert!(measured.trace.is_sorted_by_key(|operation| operation.meant));
+    measured.trace
 }
 
 #[test]
 fn an_open_loop_counts_a_stall_for_every_operation_that_it_kept_waiting() {
-    // 60 operations are scheduled during the stall, and half of them wait for at least half of it.
-    let open = slow_operations(Some(200.0));
-    assert!(open >= 25, "{open} operations were slow");
-    assert!(slow_operations(None) < open, "a closed loop begins none while it waits");
+    // 60 operations are due during the stall, and half of them wait for at least half of it. A slow machine only adds to that.
+    let open = operations(Some(200.0));
+    let slow = open.iter().filter(|operation| operation.latency >= STALL / 2).count();
+    assert!(slow >= 30, "{slow} operations were slow: {open:?}");
+
+    let closed = operations(None);
+    assert!(closed.iter().any(|operation| operation.latency >= STALL), "{closed:?}");
+    let follows = |pair: &[Traced]| pair[1].meant >= pair[0].meant + pair[0].latency;
+    assert!(closed.windows(2).all(follows), "a closed loop begins none while it waits: {closed:?}");
 }
 
 /// The command's report when it starts its own servers.
@@ -95,7 +100,7 @@ fn the_traces_of_a_measurement_can_be_verified() {
     let directory = tempfile::tempdir().unwrap();
     let bench = "bench --servers 3 --clients 5 --seconds 0.4 --warm-up 0.1 --trace traces";
     for arguments in [bench, "verify traces"] {
-        stdout_of(Command::new(PROGRAM).args(arguments.split(' ')).current_dir(&directory));
+        stdout_of(leasehold(arguments.split(' ')).current_dir(&directory));
     }
     assert_eq!(directory.path().join("traces").read_dir().unwrap().count(), 3);
 }
@@ -151,19 +156,17 @@ const MEMORY: &str = "/dev/shm";
 const DISK: &str = "/var/tmp";
 
 /// Runs a brief measurement of one local server, with these environment variables.
-fn bench(options: &str, variables: &[(&str, &str)]) -> Output {
-    let mut command = Command::new(PROGRAM);
-    command.args("bench --servers 1 --clients 2 --seconds 0.2 --warm-up 0".split(' '));
+fn bench(options: &str, variables: &[(&str, &str)]) -> Ran {
+    let mut command = leasehold("bench --servers 1 --clients 2 --seconds 0.2 --warm-up 0".split(' '));
     command.args(options.split_whitespace()).env_remove(BenchDirectory::VARIABLE);
-    command.envs(variables.iter().copied()).output().unwrap()
+    command.envs(variables.iter().copied()).run()
 }
 
 /// Checks where the servers of a measurement kept their data, and that the report says so. Returns the standard error.
 fn assert_data_in(directory: &str, options: &str, variables: &[(&str, &str)]) -> String {
     let output = bench(&format!("--json {options}"), variables);
-    assert!(output.status.success(), "{output:?}");
-    let (object, said) =
-        (serde_json::from_slice::<Value>(&output.stdout).unwrap(), String::from_utf8(output.stderr).unwrap());
+    assert!(output.is_success(), "{output:?}");
+    let (object, said) = (serde_json::from_str::<Value>(&output.stdout).unwrap(), output.stderr);
     assert!(said.contains(&format!("Server logs are in {directory}/leasehold-")), "{said}");
     let is_durable = !is_in_memory(directory.as_ref()).unwrap();
     assert_eq!((&object["data"], &object["durable"]), (&directory.into(), &is_durable.into()));
@@ -186,7 +189,7 @@ fn a_named_directory_is_used_even_in_memory_and_the_flag_beats_the_variable() {
 #[test]
 fn memory_keeps_the_data_in_memory_and_says_that_nothing_is_durable() {
     assert_data_in(MEMORY, "--memory", &[(BenchDirectory::VARIABLE, DISK)]);
-    assert!(bench("--memory", &[]).stdout.starts_with(b"NOT DURABLE: "));
+    assert!(bench("--memory", &[]).stdout.starts_with("NOT DURABLE: "));
 }
 
 #[test]
@@ -201,14 +204,14 @@ fn options_that_cannot_work_are_refused_with_the_reason() {
         ("--key-distribution normal", "possible values: uniform, zipf"),
     ] {
         let output = bench(options, &[]);
-        assert_eq!(output.status.code(), Some(2), "{output:?}");
-        assert!(String::from_utf8_lossy(&output.stderr).contains(reason), "{output:?}");
+        assert_eq!(output.code, 2, "{output:?}");
+        assert!(output.stderr.contains(reason), "{output:?}");
     }
 }
 
 #[test]
 fn csv_is_the_header_of_the_first_release_and_one_line() {
-    let printed = String::from_utf8(bench("--csv", &[]).stdout).unwrap();
+    let printed = bench("--csv", &[]).stdout;
     let [header, line] = printed.lines().collect::<Vec<_>>()[..] else { panic!("{printed}") };
     assert_eq!(
         header,
@@ -226,8 +229,8 @@ fn zipf_writes_the_first_of_a_million_keys_and_uniform_does_not() {
     let store = cluster.client().store();
     // Each client makes at least one update. Under Zipf, each of the first three keys gets more than 2 % of them.
     let writes_first_keys = |distribution: &str| {
-        let mut command = Command::new(PROGRAM);
-        command.args("bench --clients 1000 --keys 1000000 --seconds 0.01 --warm-up 0 --config".split(' '));
+        let mut command =
+            leasehold("bench --clients 1000 --keys 1000000 --seconds 0.01 --warm-up 0 --config".split(' '));
         stdout_of(command.arg(cluster.client_config_path()).args(["--key-distribution", distribution]));
         (0..3).all(|key| store.get(format!("key {key}")).wait().unwrap().is_some())
     };

@@ -1,18 +1,13 @@
 //! Servers that stand for election while another leads: the thesis's leaders in rotation (6.2), with and without a lease.
 
-use std::path::Path;
-
-use crate::support::{configs, wait_until};
-use leasehold::config::NodeConfig;
-use leasehold::kv::Store;
+use crate::support::{Cluster, wait_until};
 use leasehold::node::Node;
 use leasehold::status::Standing;
 
 const LEASE_MS: u32 = 20_000;
 
-fn start(data: &Path, lease_ms: u32) -> Vec<Node> {
-    let start = |config| Node::start(&NodeConfig { lease_ms, ..config }, Store::default()).unwrap();
-    configs(data, 3).into_iter().map(start).collect()
+fn start(lease_ms: u32) -> Cluster {
+    Cluster::of(3).lease_ms(lease_ms).in_process().start()
 }
 
 fn leads(node: &Node) -> bool {
@@ -21,22 +16,22 @@ fn leads(node: &Node) -> bool {
 
 #[test]
 fn without_leases_a_server_that_stands_deposes_the_leader_and_with_one_it_does_not() {
-    let data = tempfile::tempdir().unwrap();
-    let nodes = start(data.path(), 0);
+    let cluster = start(0);
+    let nodes = [0, 1, 2].map(|server| cluster.node(server));
     for (leader, rival) in [(0, 1), (1, 0), (0, 1)] {
         wait_until("a candidate is elected", || {
             nodes[leader].campaign();
-            leads(&nodes[leader])
+            leads(nodes[leader])
         });
         wait_until("its rival deposes it", || {
             nodes[rival].campaign();
-            leads(&nodes[rival]) && !leads(&nodes[leader])
+            leads(nodes[rival]) && !leads(nodes[leader])
         });
     }
-    drop(nodes);
+    drop(cluster);
 
-    let data = tempfile::tempdir().unwrap();
-    let nodes = start(data.path(), LEASE_MS);
+    let cluster = start(LEASE_MS);
+    let nodes = [0, 1, 2].map(|server| cluster.node(server));
     nodes[0].campaign();
     wait_until("the first has a lease", || nodes[0].status().unwrap().lease_remaining_ms.is_some());
     let view = nodes[0].status().unwrap().view;
@@ -44,5 +39,5 @@ fn without_leases_a_server_that_stands_deposes_the_leader_and_with_one_it_does_n
         nodes[1].campaign();
         nodes[1].propose("").wait().unwrap();
     }
-    assert!(leads(&nodes[0]) && nodes[0].status().unwrap().view == view);
+    assert!(leads(nodes[0]) && nodes[0].status().unwrap().view == view);
 }

@@ -1,11 +1,9 @@
 //! Clients of three servers: the library, and the commands that are built on it.
 
-use std::io::Write;
 use std::net::{SocketAddr, UdpSocket};
-use std::process::{Command, Output, Stdio};
 use std::time::{Duration, Instant};
 
-use crate::support::{Cluster, PROGRAM, TIMEOUT, wait_for, wait_until};
+use crate::support::{Cluster, Ran, Run, TIMEOUT, joined, leasehold, wait_for, wait_until};
 use leasehold::client::{Client, ClientError, REQUEST_BYTES_MAX};
 use leasehold::config::DEFAULT_CLUSTER;
 use leasehold::kv::{Change, Question, Reply};
@@ -15,18 +13,8 @@ use leasehold_transport::datagram::Unpacker;
 use leasehold_transport::decode;
 
 /// Runs a command as a client of these servers.
-fn command(servers: &[SocketAddr], arguments: &[&str], input: &str) -> Output {
-    let servers = servers.iter().map(SocketAddr::to_string).collect::<Vec<_>>().join(",");
-    let mut child = Command::new(PROGRAM)
-        .args(arguments)
-        .env("LEASEHOLD_SERVERS", servers)
-        .stdin(Stdio::piped())
-        .stdout(Stdio::piped())
-        .stderr(Stdio::piped())
-        .spawn()
-        .unwrap();
-    child.stdin.take().unwrap().write_all(input.as_bytes()).unwrap();
-    child.wait_with_output().unwrap()
+fn command(servers: &[SocketAddr], arguments: &[&str], input: &str) -> Ran {
+    leasehold(arguments).env("LEASEHOLD_SERVERS", joined(servers)).run_with_input(input)
 }
 
 /// Starts a relay for each server and returns their addresses. Relays drop the responses that match `is_lost`.
@@ -94,7 +82,7 @@ fn a_watch_tells_every_update_once_and_in_order_while_leaders_are_stopped() {
             writer.propose(put("k", value)).wait().unwrap();
         }
         let leader = cluster.leader();
-        cluster.stop(leader).unwrap();
+        cluster.stop(leader);
         while seen.len() < expected.len() {
             let event = watch.next_within(TIMEOUT).unwrap().expect("an update was acknowledged");
             slots.push(event.slot.0);
@@ -203,8 +191,8 @@ fn leadership_is_handed_over_on_request_and_to_nobody_who_is_not_heard_of() {
         &["transfer", "--timeout-ms", "60000", "--json", "--to", &to.to_string()],
         "",
     );
-    let said = String::from_utf8_lossy(&output.stdout);
-    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    let said = &output.stdout;
+    assert!(output.is_success(), "{}", output.stderr);
     assert!(said.contains(&format!("\"leader\":{to}")), "{said}");
     assert_eq!(found(&client.read(get("k")).wait().unwrap()), Reply::Found("v".into()));
 
@@ -225,7 +213,7 @@ fn a_transfer_whose_answer_is_lost_is_found_out_about_or_its_outcome_is_unknown(
     let transfer = |is_lost, to: &str| {
         let relays = relays(cluster.addresses(), is_lost);
         let output = command(&relays, &["transfer", "--timeout-ms", "4000", "--to", to], "");
-        (output.status.code().unwrap(), String::from_utf8(output.stderr).unwrap())
+        (output.code, output.stderr)
     };
     let next = |leader: u8| ((leader + 1) % 3).to_string();
     // The target's status shows whether it won.
@@ -241,20 +229,19 @@ fn a_transfer_whose_answer_is_lost_is_found_out_about_or_its_outcome_is_unknown(
     );
 
     let output = command(cluster.addresses(), &["transfer", "--to", "9"], "");
-    let said = String::from_utf8_lossy(&output.stderr);
-    assert!(output.status.code() == Some(2) && said.contains("there is no server 9"), "{said}");
+    let said = &output.stderr;
+    assert!(output.code == 2 && said.contains("there is no server 9"), "{said}");
 }
 
 #[test]
 fn pairs_of_any_bytes_are_imported_listed_exported_and_watched() {
     let cluster = Cluster::start();
-    let text = |bytes: &[u8]| String::from_utf8(bytes.to_vec()).unwrap();
     let lines = "{\"key\":\"a\",\"value\":\"1\"}\n{\"key\":\"b\\n\",\"value\":\"2\"}\n\
                  {\"key_hex\":\"ff00\",\"value_hex\":\"80\"}\n";
     let kv = |arguments: &[&str], input: &str| {
         let output =
             command(cluster.addresses(), &[&["kv", "--timeout-ms", "60000"], arguments].concat(), input);
-        (output.status.code().unwrap(), text(&output.stdout), text(&output.stderr))
+        (output.code, output.stdout, output.stderr)
     };
     let (code, _, said) = kv(&["import"], &format!("{}{lines}", "{\"key\":\"a\",\"value\":\"0\"}\n"));
     assert_eq!((code, said.as_str()), (0, "4 pairs imported\n"));
@@ -297,7 +284,7 @@ fn an_export_is_the_store_at_one_moment_while_others_write() {
         });
         for _ in 0..5 {
             let output = command(cluster.addresses(), &["kv", "--timeout-ms", "60000", "export"], "");
-            let out = String::from_utf8_lossy(&output.stdout);
+            let out = &output.stdout;
             let at: Vec<_> = (0..).zip(out.lines()).filter(|(_, line)| line.contains("token")).collect();
             assert_eq!(out.lines().count(), 40);
             let near = at.len() == 1 || (at.len() == 2 && [1, 39].contains(&(at[1].0 - at[0].0)));

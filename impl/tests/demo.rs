@@ -3,12 +3,12 @@
 use std::fs;
 use std::io::{BufRead, BufReader};
 use std::path::Path;
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 
-use crate::support::{PROGRAM, Running, report_of, stdout_of, wait_until};
+use crate::support::{Run, Running, leasehold, report_of, stdout_of, wait_until};
 
 #[test]
 fn a_fail_over_and_a_wiped_disk_lose_nothing() {
@@ -33,7 +33,7 @@ fn money_moves_between_groups_while_keys_do() {
 
 #[test]
 fn a_second_terminal_uses_the_cluster_and_no_server_outlives_the_demo() {
-    let demo = Command::new(PROGRAM).arg("demo").stdout(Stdio::null()).stderr(Stdio::piped()).spawn();
+    let demo = leasehold(["demo"]).stdout(Stdio::null()).stderr(Stdio::piped()).spawn();
     let mut demo = Running(demo.unwrap());
     let mut said = BufReader::new(demo.0.stderr.take().unwrap())
         .lines()
@@ -47,11 +47,11 @@ fn a_second_terminal_uses_the_cluster_and_no_server_outlives_the_demo() {
         fs::copy(Path::new(&config).with_file_name(file), copy.path().join(file)).unwrap();
     }
     let command = |arguments: &str| {
-        let mut command = Command::new(PROGRAM);
-        command.args(arguments.split(' ')).env("LEASEHOLD_CONFIG", copy.path().join("client.toml"));
+        let mut command = leasehold(arguments.split(' '));
+        command.env("LEASEHOLD_CONFIG", copy.path().join("client.toml"));
         command
     };
-    let exit_code = |arguments| command(arguments).output().unwrap().status.code();
+    let exit_code = |arguments| command(arguments).run().code;
     for (arguments, printed) in [
         ("kv put colour blue", ""),
         ("kv get colour", "blue"),
@@ -61,11 +61,10 @@ fn a_second_terminal_uses_the_cluster_and_no_server_outlives_the_demo() {
     ] {
         assert_eq!(stdout_of(&mut command(arguments)).trim_end(), printed, "{arguments}");
     }
-    assert_eq!(exit_code("kv get colour"), Some(1));
+    assert_eq!(exit_code("kv get colour"), 1);
     stdout_of(command("bench --clients 2 --warm-up 0 --seconds 0.2 --config").arg(&config));
     wait_until("all three answer, and one leads", || {
-        let status: Value =
-            serde_json::from_slice(&command("status --json").output().unwrap().stdout).unwrap();
+        let status: Value = serde_json::from_str(&command("status --json").run().stdout).unwrap();
         let servers = || status["servers"].as_array().unwrap().iter().filter(|it| it["reachable"] == true);
         status["schema"] == 1
             && servers().count() == 3
@@ -74,5 +73,5 @@ fn a_second_terminal_uses_the_cluster_and_no_server_outlives_the_demo() {
 
     kill_process(Pid::from_child(&demo.0), Signal::TERM).unwrap();
     assert!(demo.0.wait().unwrap().success());
-    assert_eq!(exit_code("status --timeout-ms 500"), Some(1), "a server has outlived the demo");
+    assert_eq!(exit_code("status --timeout-ms 500"), 1, "a server has outlived the demo");
 }

@@ -1,6 +1,6 @@
 //! A non-deterministic state machine is detected.
 
-use crate::support::{configs, wait_until};
+use crate::support::{Cluster, wait_until};
 use leasehold::node::Node;
 use leasehold::server::Stopped;
 use leasehold::spec::Slot;
@@ -28,9 +28,9 @@ impl StateMachine for Counter {
 
 #[test]
 fn the_server_whose_state_differs_from_the_others_halts_and_they_go_on() {
-    let data = tempfile::tempdir().unwrap();
+    let cluster = Cluster::of(3).lease_ms(150).prepare();
     let counter = |server: u8| Counter { count: 0, wrong_at: (server == 2).then_some(100) };
-    let configs = configs(data.path(), 3);
+    let configs = cluster.configs();
     let start = configs.iter().map(|config| Node::start(config, counter(config.server)).unwrap());
     let mut nodes: Vec<_> = start.collect();
     let wrong = nodes.pop().unwrap();

@@ -3,8 +3,8 @@
 use std::fs::{self, OpenOptions};
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Output};
 
+use crate::support::{Ran, Run, leasehold};
 use leasehold::payload::Payload;
 use leasehold::storage::snapshot::Content;
 use leasehold::storage::wal::{Identity, Log, LogError, LogOptions};
@@ -81,23 +81,22 @@ fn everything_in(dir: &Path) -> Vec<(PathBuf, Vec<u8>, fs::Permissions, std::tim
 }
 
 /// Runs the doctor and asserts that it changed nothing.
-fn doctor(dir: &Path, more: &[&str]) -> Output {
+fn doctor(dir: &Path, more: &[&str]) -> Ran {
     let before = everything_in(dir);
-    let program = env!("CARGO_BIN_EXE_leasehold");
-    let output = Command::new(program).arg("doctor").arg(dir).args(more).output().unwrap();
+    let output = leasehold(["doctor"]).arg(dir).args(more).run();
     assert!(everything_in(dir) == before, "the doctor changed something");
     output
 }
 
 fn object(dir: &Path, more: &[&str]) -> (i32, Value) {
     let output = doctor(dir, &[&["--json"], more].concat());
-    let object = serde_json::from_slice(&output.stdout)
-        .unwrap_or_else(|error| panic!("{error}: {}", String::from_utf8_lossy(&output.stderr)));
-    (output.status.code().unwrap(), object)
+    let object =
+        serde_json::from_str(&output.stdout).unwrap_or_else(|error| panic!("{error}: {}", output.stderr));
+    (output.code, object)
 }
 
 fn text(dir: &Path) -> String {
-    String::from_utf8(doctor(dir, &[]).stdout).unwrap()
+    doctor(dir, &[]).stdout
 }
 
 #[test]
@@ -255,9 +254,9 @@ fn what_is_not_the_expected_servers_ends_with_21() {
 fn a_directory_without_a_log_cannot_be_read() {
     let dir = tempfile::tempdir().unwrap();
     for (path, code) in [(dir.path().to_owned(), 22), (dir.path().join("nowhere"), 1)] {
-        let output = Command::new(env!("CARGO_BIN_EXE_leasehold")).arg("doctor").arg(&path).output().unwrap();
-        let said = String::from_utf8(output.stderr).unwrap();
-        assert_eq!(output.status.code(), Some(code), "{said}");
+        let output = leasehold(["doctor"]).arg(&path).run();
+        let said = output.stderr;
+        assert_eq!(output.code, code, "{said}");
         assert!(said.contains(&path.display().to_string()), "{said}");
     }
 }

@@ -1,6 +1,6 @@
 //! A program uses its embedded nodes from many threads or tasks.
 
-use crate::support::configs;
+use crate::support::Cluster;
 use leasehold::node::{Node, NodeError};
 use leasehold::spec::Slot;
 use leasehold::state_machine::StateMachine;
@@ -23,9 +23,9 @@ impl StateMachine for Counter {
 #[test]
 fn every_node_takes_many_updates_at_once_and_reads_all_that_were_acknowledged() {
     const EACH: usize = 500;
-    let data = tempfile::tempdir().unwrap();
+    let cluster = Cluster::of(3).lease_ms(150).prepare();
     let start = |config| Node::start(config, Counter::default()).unwrap();
-    let mut nodes: Vec<_> = configs(data.path(), 3).iter().map(start).collect();
+    let mut nodes: Vec<_> = cluster.configs().iter().map(start).collect();
     let mut expected = 0;
     for _ in 0..2 {
         let answers: Vec<_> =

@@ -3,39 +3,30 @@
 use std::collections::BTreeMap;
 use std::fs;
 use std::future::{Future, poll_fn};
-use std::io::Write;
-use std::path::Path;
 use std::pin::pin;
-use std::process::{Command, Stdio};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::Duration;
 
+use leasehold::StateMachine;
 use leasehold::client::feed::{Applied, FeedError, Kind, Start, Watcher, export};
 use leasehold::client::{Client, REQUEST_BYTES_MAX, StoreClient};
-use leasehold::config::NodeConfig;
 use leasehold::kv::{Action, Change, Condition, Lifetime, Reply, Step, Store, partition_of};
-use leasehold::node::Node;
 use leasehold::pending::wait;
 use leasehold::spec::shard::{GroupId, Move};
 use leasehold::spec::{ServerId, Slot};
-use leasehold::testbed::{FreshKeys, free_addresses};
-use leasehold::{StateMachine, data};
 use leasehold_transport::{Entropy, PrivateKey};
 use serde_json::{Value, json};
-use tempfile::TempDir;
 
-use crate::support::{Cluster, PROGRAM, connect, wait_for};
+use crate::support::{Cluster, Ran, Run, connect, leasehold, wait_for};
 
 type Pairs = BTreeMap<String, String>;
 
 /// A server in this process, with a key for an operator and one that may only read.
 struct Server {
-    node: Option<Node>,
-    config: NodeConfig,
     client: Client,
     store: StoreClient,
-    directory: TempDir,
+    cluster: Cluster,
 }
 
 /// A store that makes no notes, as those of earlier releases.
@@ -61,34 +52,27 @@ impl Server {
     }
 
     fn start_with<S: StateMachine + Send + 'static>(groups: u16, machine: fn(Store) -> S) -> Self {
-        let directory = tempfile::tempdir().unwrap();
-        let (keys, reader) = (
-            FreshKeys::write(directory.path(), 1, "ann").unwrap(),
-            PrivateKey::generate(&mut Entropy::system()),
-        );
-        reader.save(&directory.path().join("reader.key")).unwrap();
-        let shared = format!("servers = {}\ngroups = {groups}\n", json!(free_addresses(1).unwrap()));
-        let bob =
-            format!("[[clients]]\nname = \"bob\"\nkey = \"{}\"\nrole = \"read-only\"\n", reader.public());
-        let own = format!("server = 0\ndata = \"data\"\nlease_ms = 150\n{shared}{}{bob}", keys.settings(0));
-        fs::write(directory.path().join("0.toml"), own).unwrap();
-        fs::write(directory.path().join("client.toml"), shared + &keys.client_settings()).unwrap();
-        let config = NodeConfig::load(&directory.path().join("0.toml")).unwrap();
-        data::init(&config).unwrap();
-        let node =
-            Node::start_groups(&config, move |group| machine(Store::shard(group, groups)), |_| {}).unwrap();
-        let client = connect(&config.destination(Some(&keys.client())).unwrap());
-        Self { node: Some(node), config, store: client.store(), client, directory }
+        let reader = PrivateKey::generate(&mut Entropy::system());
+        let bob = format!("[[clients]]\nname = \"bob\"\nkey = \"{}\"\nrole = \"read-only\"", reader.public());
+        let mut cluster = Cluster::of(1).keys().groups(groups).lease_ms(150).in_process().prepare();
+        reader.save(&cluster.directory().join("reader.key")).unwrap();
+        let file = fs::read_to_string(cluster.config_path(0)).unwrap();
+        fs::write(cluster.config_path(0), file + &bob).unwrap();
+        cluster.launch_machine(0, machine);
+        let client = cluster.client();
+        Self { store: client.store(), client, cluster }
     }
 
     fn reader(&self) -> Client {
-        connect(&self.config.destination(Some(&self.directory.path().join("reader.key"))).unwrap())
+        let key = self.cluster.directory().join("reader.key");
+        connect(&self.cluster.config(0).destination(Some(&key)).unwrap())
     }
 
     /// Runs `leasehold kv`. Returns its exit code, standard output and standard error.
     fn kv(&self, line: &str, input: &str) -> (i32, String, String) {
-        let start = ["kv", "--timeout-ms", "60000", "--config", "client.toml"];
-        run(self.directory.path(), start.into_iter().chain(line.split(' ')), input)
+        let Ran { code, stdout, stderr, .. } =
+            self.cluster.leasehold(&format!("kv {line}")).run_with_input(input);
+        (code, stdout, stderr)
     }
 
     /// The lines of a watch that ends by itself, and where it says to resume.
@@ -126,21 +110,6 @@ impl Server {
         steps.chunks(200).for_each(|steps| _ = self.store.steps(steps.to_vec()).wait().unwrap());
         pairs
     }
-}
-
-fn run<'a>(directory: &Path, words: impl IntoIterator<Item = &'a str>, input: &str) -> (i32, String, String) {
-    let mut command = Command::new(PROGRAM);
-    command
-        .args(words)
-        .current_dir(directory)
-        .stdin(Stdio::piped())
-        .stdout(Stdio::piped())
-        .stderr(Stdio::piped());
-    let mut child = command.spawn().unwrap();
-    child.stdin.take().unwrap().write_all(input.as_bytes()).unwrap();
-    let output = child.wait_with_output().unwrap();
-    let [out, said] = [output.stdout, output.stderr].map(|bytes| String::from_utf8(bytes).unwrap());
-    (output.status.code().unwrap(), out, said)
 }
 
 fn set(key: &str, value: &str) -> Step {
@@ -379,7 +348,7 @@ fn a_watch_keeps_a_moved_keys_changes_in_order_and_resumes_in_the_right_groups()
         assert!(code == expected && said.contains(cause), "{said}");
     }
     // The key has left group 0, and was in a group that is removed.
-    for options in ["--stale".into(), format!("--from {}", server.config.servers[0])] {
+    for options in ["--stale".into(), format!("--from {}", server.cluster.address(0))] {
         assert_eq!(server.kv(&format!("get key {options}"), "").1, "f\n");
     }
 }
@@ -392,7 +361,7 @@ fn a_stale_read_finds_a_key_whose_first_group_is_removed() {
     server.put(&key, "v");
     server.move_to(0, |_| true);
     assert!(server.store.remove_group(1).wait().unwrap());
-    for options in ["--stale".into(), format!("--from {}", server.config.servers[0])] {
+    for options in ["--stale".into(), format!("--from {}", server.cluster.address(0))] {
         let (_, out, said) = server.kv(&format!("get {key} {options}"), "");
         assert_eq!(out, "v\n", "{said}");
     }
@@ -404,11 +373,9 @@ fn a_watch_whose_reader_has_gone_names_no_slot_to_resume_from() {
     server.put("key", "unread");
     let (reader, writer) = std::io::pipe().unwrap();
     drop(reader);
-    let mut watch = Command::new(PROGRAM);
-    watch.args(["kv", "--timeout-ms", "60000", "--config", "client.toml", "watch", "--from", "1"]);
-    let output = watch.current_dir(server.directory.path()).stdout(writer).output().unwrap();
-    let said = String::from_utf8_lossy(&output.stderr);
-    assert!(output.status.success() && !said.contains("resume"), "{said}");
+    let output = server.cluster.leasehold("kv watch --from 1").stdout(writer).run();
+    let said = &output.stderr;
+    assert!(output.is_success() && !said.contains("resume"), "{said}");
 }
 
 #[test]
@@ -466,8 +433,9 @@ fn refound_takes_each_key_from_the_group_that_has_it_and_knows_that_it_has_every
     server.move_to(server.add_group(), |_| true);
     server.store.steps(vec![set("000000", "new"), Step::new("000001", Action::Delete)]).wait().unwrap();
     server.move_to(0, |partition| partition % 2 == 0);
-    server.node.take().unwrap().stop().unwrap();
-    let (code, out, said) = run(server.directory.path(), ["refound", "data"], "");
+    server.cluster.stop(0);
+    let Ran { code, stdout: out, stderr: said, .. } =
+        leasehold(["refound"]).arg(server.cluster.data(0)).run();
     assert_eq!((code, out.as_str()), (0, "{\"key\":\"000000\",\"value\":\"new\"}\n"), "{said}");
     assert!(said.contains("group 1: certain") && !said.contains("warning"), "{said}");
 }

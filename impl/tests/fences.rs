@@ -1,15 +1,14 @@
 //! A real server's safeguards: the directory lock, its address, the lease check and resource limits.
 
 use std::fs;
-use std::io::{Read, Write};
-use std::net::{SocketAddr, TcpStream, UdpSocket};
-use std::process::{Command, Stdio};
+use std::net::TcpStream;
+use std::process::Stdio;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
-use std::thread::{self, sleep};
+use std::sync::atomic::{AtomicU8, Ordering};
+use std::thread::sleep;
 use std::time::Duration;
 
-use crate::support::{Cluster, PROGRAM, Running, assert_there, connect, put, wait_for, wait_until};
+use crate::support::{Cluster, Running, assert_there, connect, http, leasehold, put, wait_for, wait_until};
 use leasehold::client::{Client, Destination, poll_status};
 use leasehold::status::{Standing, Status};
 use leasehold::testbed::free_addresses;
@@ -21,8 +20,8 @@ fn a_second_process_on_a_directory_ends_at_once_and_names_the_first() {
     put(&cluster.client(), 0);
     let first = cluster.process(0).unwrap().id();
     let output = cluster.run_briefly(0);
-    let said = String::from_utf8_lossy(&output.stderr);
-    assert_eq!(output.status.code(), Some(1), "{said}");
+    let said = &output.stderr;
+    assert_eq!(output.code, 1, "{said}");
     assert!(
         said.contains(&first.to_string()) && said.contains("/0"),
         "the directory and process {first}: {said}"
@@ -53,8 +52,8 @@ fn a_server_that_is_alive_twice_is_told_of_by_the_others_and_only_the_one_at_its
     cluster.launch(0);
     cluster.kill(1);
     cluster.launch(1);
-    let mut twin = Command::new(PROGRAM);
-    twin.args(["node", "--until-stdin-closes", "--config"]).arg(config);
+    let mut twin = leasehold(["node", "--until-stdin-closes", "--config"]);
+    twin.arg(config);
     let _twin =
         Running(twin.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap());
     let mut index = 20;
@@ -76,57 +75,34 @@ fn a_server_that_is_alive_twice_is_told_of_by_the_others_and_only_the_one_at_its
 /// Servers connected only through the test's relay sockets, which can drop all traffic to one of them.
 struct Withheld {
     servers: Cluster,
-    real: Vec<SocketAddr>,
-    to: Arc<AtomicUsize>,
+    to: Arc<AtomicU8>,
 }
 
-const NOBODY: usize = usize::MAX;
+const NOBODY: u8 = u8::MAX;
 
 impl Withheld {
     fn start() -> Self {
-        let bind = || UdpSocket::bind("127.0.0.1:0").unwrap();
-        let address = |socket: &UdpSocket| socket.local_addr().unwrap();
-        let known: Vec<_> = (0..3).map(|_| bind()).collect();
-        let real = free_addresses(3).unwrap();
-        let names = known.iter().map(address).collect();
-        let listen = |server: u8| format!("listen = \"{}\"\n", real[usize::from(server)]);
-        let servers = Cluster::start_at(names, listen);
-        let to = Arc::new(AtomicUsize::new(NOBODY));
-        let sockets: Arc<Vec<UdpSocket>> = Arc::new(known);
-        for receiver in 0..3 {
-            let (sockets, real, to) = (Arc::clone(&sockets), real.clone(), Arc::clone(&to));
-            // These threads block until the test process exits.
-            thread::spawn(move || {
-                let mut buffer = [0; 65_536];
-                while let Ok((length, from)) = sockets[receiver].recv_from(&mut buffer) {
-                    let sender = real.iter().position(|&server| server == from);
-                    if let Some(sender) = sender.filter(|_| to.load(Ordering::SeqCst) != receiver) {
-                        let _ = sockets[sender].send_to(&buffer[..length], real[receiver]);
-                    }
-                }
-            });
-        }
-        Self { servers, real, to }
+        let to = Arc::new(AtomicU8::new(NOBODY));
+        let withheld = Arc::clone(&to);
+        let servers = Cluster::of(3).relayed(move |_, to, _| withheld.load(Ordering::SeqCst) != to).start();
+        Self { servers, to }
     }
 
-    fn destination(&self, servers: &[usize]) -> Destination {
-        let servers = servers.iter().map(|&server| self.real[server].into()).collect();
-        Destination { servers, ..self.servers.destination() }
-    }
-
-    fn holder(&self, but: usize) -> usize {
+    fn holder(&self, but: u8) -> u8 {
         let servers: Vec<_> = (0..3).filter(|&server| server != but).collect();
         let holds =
             |status: &Option<Status>| status.as_ref().is_some_and(|it| it.lease_remaining_ms.is_some());
         wait_for("somebody holds a lease", || {
-            let heard = poll_status(&self.destination(&servers), Duration::from_millis(500)).unwrap();
+            let heard =
+                poll_status(&self.servers.destination_of(servers.clone()), Duration::from_millis(500))
+                    .unwrap();
             Some(servers[heard.iter().position(|(_, status)| holds(status))?])
         })
     }
 
     /// Writes through `server` only, which should be the leader.
-    fn write(&self, server: usize, value: &str) {
-        connect(&self.destination(&[server])).store().put("now", value).wait().unwrap();
+    fn write(&self, server: u8, value: &str) {
+        connect(&self.servers.destination_of([server])).store().put("now", value).wait().unwrap();
     }
 }
 
@@ -136,7 +112,7 @@ fn a_leader_that_stood_still_and_hears_only_a_read_knows_by_its_clock_that_its_l
     for round in 0..3 {
         let leader = cluster.holder(NOBODY);
         cluster.write(leader, &format!("old {round}"));
-        let process = Pid::from_child(cluster.servers.process(u8::try_from(leader).unwrap()).unwrap());
+        let process = Pid::from_child(cluster.servers.process(leader).unwrap());
         kill_process(process, Signal::STOP).unwrap();
         cluster.to.store(leader, Ordering::SeqCst);
         let next = cluster.holder(leader);
@@ -144,7 +120,8 @@ fn a_leader_that_stood_still_and_hears_only_a_read_knows_by_its_clock_that_its_l
 
         // The old leader resumes with this read in its socket and receives nothing else.
         let timeout = Duration::from_millis(1_500);
-        let reader = Client::connect(&cluster.destination(&[leader])).unwrap().with_timeout(timeout);
+        let reader =
+            Client::connect(&cluster.servers.destination_of([leader])).unwrap().with_timeout(timeout);
         let read = reader.store().get("now");
         sleep(Duration::from_millis(300));
         kill_process(process, Signal::CONT).unwrap();
@@ -182,12 +159,7 @@ fn a_server_without_file_descriptors_sheds_connections_to_its_page_and_replicate
     assert!(asked == 100 && held < 2 * most, "{held} descriptors, {asked} connections");
     drop(waiting);
     wait_until("the page comes back", || {
-        let mut answer = String::new();
-        let asked = TcpStream::connect(page).and_then(|mut connection| {
-            connection.write_all(b"GET /status.json HTTP/1.1\r\nHost: localhost\r\n\r\n")?;
-            connection.read_to_string(&mut answer)
-        });
-        asked.is_ok() && answer.starts_with("HTTP/1.1 200")
+        matches!(http::try_request(page, "GET /status.json", ""), Ok((200, _)))
     });
     put(&client, 50);
     cluster.await_equal();

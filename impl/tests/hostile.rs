@@ -2,7 +2,6 @@
 
 use std::error::Error;
 use std::net::{Ipv4Addr, SocketAddr, UdpSocket};
-use std::process::Command;
 use std::sync::atomic::AtomicBool;
 use std::thread::{scope, sleep};
 use std::time::{Duration, Instant};
@@ -21,7 +20,7 @@ use leasehold_transport::datagram::Packer;
 use leasehold_transport::{Credentials, Entropy, Network, Origin, Received, Sender, Socket, decode};
 
 use crate::load::RESIDENT_MIB_MAX;
-use crate::support::{Cluster, PROGRAM, TIMEOUT, stdout_of};
+use crate::support::{Cluster, TIMEOUT, leasehold, stdout_of};
 
 /// Pacing: datagrams are sent in this many bursts a second.
 const BURSTS_PER_SECOND: u64 = 500;
@@ -114,7 +113,7 @@ fn a_flood_costs_honest_clients_less_than_half_their_throughput() {
 
 /// A cluster, and the recording of an update that was overwritten since.
 fn overheard() -> (Cluster, NodeConfig, Tap) {
-    let cluster = Cluster::start_with_keys();
+    let cluster = Cluster::of(3).keys().production_lease().start();
     cluster.leader();
     let config = NodeConfig::load(&cluster.config_path(0)).unwrap();
     let tap = record(&config, cluster.destination().credentials.unwrap()).unwrap();
@@ -125,8 +124,8 @@ fn overheard() -> (Cluster, NodeConfig, Tap) {
 fn assert_that_nothing_got_in(cluster: &Cluster) {
     cluster.await_equal();
     assert_eq!(cluster.client().store().get("hostile").wait().unwrap(), Some("thrown out".into()));
-    let mut list = Command::new(PROGRAM);
-    list.args(["kv", "list", "--json"]).env("LEASEHOLD_CONFIG", cluster.client_config_path());
+    let mut list = leasehold(["kv", "list", "--json"]);
+    list.env("LEASEHOLD_CONFIG", cluster.client_config_path());
     for line in stdout_of(&mut list).lines() {
         let entry: serde_json::Value = serde_json::from_str(line).unwrap();
         let key = entry["key"].as_str().unwrap();

@@ -1,11 +1,9 @@
 //! Two clusters with the same id and addresses do not mix.
 
 use std::fs;
-use std::process::Command;
 
-use crate::support::{Cluster, PROGRAM, assert_there, put, stdout_of, wait_for, wait_until};
+use crate::support::{Cluster, Run, assert_there, leasehold, put, stdout_of, wait_for, wait_until};
 use leasehold::status::Status;
-use leasehold::testbed::free_addresses;
 
 #[test]
 fn a_server_left_over_from_an_earlier_cluster_stops_and_can_be_recovered_into_the_new_one() {
@@ -14,7 +12,7 @@ fn a_server_left_over_from_an_earlier_cluster_stops_and_can_be_recovered_into_th
     (100..200).for_each(|index| put(&client, index));
     old.await_equal();
     (0..3).for_each(|server| old.kill(server));
-    let mut new = Cluster::new(old.addresses().into(), false, |_| String::new());
+    let mut new = Cluster::of(3).production_lease().at(old.addresses().into()).prepare();
     (0..2).for_each(|server| new.launch(server));
     let client = new.client();
     put(&client, 0);
@@ -30,8 +28,7 @@ fn a_server_left_over_from_an_earlier_cluster_stops_and_can_be_recovered_into_th
     assert_eq!(client.store().get("k100").wait().unwrap(), None);
 
     fs::remove_dir_all(new.directory().join("2")).unwrap();
-    let recovered = Command::new(PROGRAM).args(["recover", "--config"]).arg(new.config_path(2)).output();
-    assert!(recovered.unwrap().status.success());
+    stdout_of(leasehold(["recover", "--config"]).arg(new.config_path(2)));
     new.launch(2);
     new.await_status(2, Status::votes);
     new.kill(0);
@@ -41,8 +38,7 @@ fn a_server_left_over_from_an_earlier_cluster_stops_and_can_be_recovered_into_th
 
 #[test]
 fn a_server_that_catches_up_by_a_snapshot_takes_its_leaders_lineage() {
-    let addresses = free_addresses(3).unwrap();
-    let mut cluster = Cluster::new(addresses, false, |_| "snapshot_slots = 16\n".into());
+    let mut cluster = Cluster::of(3).production_lease().settings("snapshot_slots = 16").prepare();
     (0..2).for_each(|server| cluster.launch(server));
     let client = cluster.client();
     (0..200).for_each(|index| put(&client, index));
@@ -63,13 +59,13 @@ fn refound_refuses_a_disk_of_an_earlier_cluster_and_counts_no_disk_that_replaces
     });
     let refound = |other: &Cluster| {
         let disks = [new.directory().join("0"), other.directory().join("1")];
-        String::from_utf8(Command::new(PROGRAM).arg("refound").args(disks).output().unwrap().stderr).unwrap()
+        leasehold(["refound"]).args(disks).run().stderr
     };
     assert!(refound(&old).contains("`lineage`"), "{}", refound(&old));
     assert!(refound(&new).contains("1 keys") && !refound(&new).contains("warning"), "{}", refound(&new));
     for (command, is_started) in [("recover", false), ("recover", true), ("init", false)] {
         fs::remove_dir_all(new.directory().join("1")).unwrap();
-        stdout_of(Command::new(PROGRAM).args([command, "--config"]).arg(new.config_path(1)));
+        stdout_of(leasehold([command, "--config"]).arg(new.config_path(1)));
         if is_started {
             new.run_briefly(1);
         }

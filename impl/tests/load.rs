@@ -36,7 +36,7 @@ fn memory_does_not_grow_with_the_updates() {
 #[test]
 #[ignore = "needs the whole machine: ci/test.sh --slow"]
 fn a_server_that_stood_still_catches_up_under_full_load() {
-    let mut cluster = Cluster::start_with_keys();
+    let mut cluster = Cluster::of(3).keys().production_lease().start();
     let destination = cluster.destination();
     let load = Load { clients: 1024, duration: Duration::from_secs(22), ..Load::default() };
     scope(|scope| {

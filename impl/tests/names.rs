@@ -1,87 +1,58 @@
 //! Servers and clients that address each other by host name.
 
+use std::io;
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
-use std::{fs, io};
 
-use crate::support::{connect, wait_until};
-use leasehold::config::NodeConfig;
-use leasehold::data;
-use leasehold::kv::{Question, Store};
+use crate::support::{Cluster, connect, edit_config, wait_until};
+use leasehold::kv::Question;
 use leasehold::names::Resolver;
-use leasehold::node::{Node, Notice};
-use leasehold::testbed::{FreshKeys, free_addresses};
-use tempfile::TempDir;
+use leasehold::testbed::free_addresses;
 
-const SERVERS: &str = r#"["server-0.test:7000", "server-1.test:7000", "server-2.test:7000"]"#;
+const HOSTS: [&str; 3] = ["server-0.test", "server-1.test", "server-2.test"];
+const PORT: u16 = 7000;
 
-/// A cluster and its name resolution table.
-struct Cluster {
-    directory: TempDir,
-    keys: FreshKeys,
-    known: Arc<Mutex<[Option<SocketAddr>; 3]>>,
-    alarms: Arc<Mutex<Vec<String>>>,
-}
+/// What each of the hosts resolves to.
+type Known = Arc<Mutex<[Option<SocketAddr>; 3]>>;
 
-impl Cluster {
-    fn new() -> Self {
-        let directory = tempfile::tempdir().unwrap();
-        let keys = FreshKeys::write(directory.path(), 3, "ann").unwrap();
-        Self { directory, keys, known: Arc::default(), alarms: Arc::default() }
-    }
-
-    /// The configuration of a server that listens on `listen`.
-    fn config(&self, server: u8, listen: SocketAddr) -> NodeConfig {
-        let path = self.directory.path().join(format!("{server}.toml"));
-        let head =
-            format!("server = {server}\ndata = \"{server}\"\nservers = {SERVERS}\nlisten = \"{listen}\"\n");
-        fs::write(&path, head + "lease_ms = 300\n" + &self.keys.settings(server)).unwrap();
-        let known = Arc::clone(&self.known);
-        let resolver = Resolver::new(move |host, port| {
-            let server = (0..3).find(|server| (format!("server-{server}.test"), 7000) == (host.into(), port));
-            let found = known.lock().unwrap()[server.expect("it is a server's name")];
-            found.map(|address| vec![address]).ok_or_else(|| io::Error::other("no such host"))
-        });
-        NodeConfig { resolver, ..NodeConfig::load(&path).unwrap() }
-    }
-
-    /// Starts a server on `listen` and makes its name resolve.
-    fn start(&self, server: u8, listen: SocketAddr) -> Node {
-        let config = self.config(server, listen);
-        if !config.data.exists() {
-            data::init(&config).unwrap();
-        }
-        let alarms = Arc::clone(&self.alarms);
-        let node = Node::start_with(&config, Store::default(), move |notice| {
-            if let Notice::Alarm(alarm) = notice {
-                alarms.lock().unwrap().push(alarm.clone());
-            }
-        });
-        self.known.lock().unwrap()[usize::from(server)] = Some(listen);
-        node.unwrap()
-    }
+fn resolver(known: Known) -> Resolver {
+    Resolver::new(move |host, port| {
+        let server = HOSTS.iter().position(|&name| (name, PORT) == (host, port));
+        let found = known.lock().unwrap()[server.expect("it is a server's name")];
+        found.map(|address| vec![address]).ok_or_else(|| io::Error::other("no such host"))
+    })
 }
 
 #[test]
 fn servers_that_cannot_be_looked_up_yet_are_found_later_and_again_where_they_move_to() {
-    let cluster = Cluster::new();
-    let addresses = free_addresses(4).unwrap();
-    let first = cluster.start(0, addresses[0]);
+    let (known, addresses) = (Known::default(), free_addresses(4).unwrap());
+    let names = HOSTS.map(|host| format!("{host}:{PORT}")).into();
+    let builder = Cluster::of(3).at(addresses[..3].into()).named(names, resolver(Arc::clone(&known)));
+    let mut cluster = builder.keys().in_process().prepare();
+    // A server's name resolves only once it runs.
+    let launch = |cluster: &mut Cluster, server: u8, listen: SocketAddr| {
+        edit_config(&cluster.config_path(server), |file| file["listen"] = listen.to_string().into());
+        cluster.launch(server);
+        known.lock().unwrap()[usize::from(server)] = Some(listen);
+    };
+    launch(&mut cluster, 0, addresses[0]);
     wait_until("somebody says which name is not known", || {
-        let alarms = cluster.alarms.lock().unwrap();
-        alarms.iter().any(|alarm| alarm.contains("server-1.test:7000") && alarm.contains("no such host"))
+        cluster
+            .alarms(0)
+            .iter()
+            .any(|alarm| alarm.contains("server-1.test:7000") && alarm.contains("no such host"))
     });
-    let second = cluster.start(1, addresses[1]);
-    let third = cluster.start(2, addresses[2]);
+    launch(&mut cluster, 1, addresses[1]);
+    launch(&mut cluster, 2, addresses[2]);
 
-    let destination = cluster.config(0, addresses[0]).destination(Some(&cluster.keys.client())).unwrap();
+    let destination = cluster.config(0).destination(Some(&cluster.directory().join("client.key"))).unwrap();
     let client = connect(&destination);
     client.store().put("colour", "blue").wait().unwrap();
 
-    third.stop().unwrap();
-    let third = cluster.start(2, addresses[3]);
-    first.stop().unwrap();
+    cluster.stop(2);
+    launch(&mut cluster, 2, addresses[3]);
+    cluster.stop(0);
     // Nothing can be decided before the second server has found the third.
     client.store().put("colour", "green").wait().unwrap();
     let question = Question::Get { key: "colour".into() }.encode();
@@ -91,6 +62,6 @@ fn servers_that_cannot_be_looked_up_yet_are_found_later_and_again_where_they_mov
         let stale = impatient.read_stale(&question, moved.clone()).wait();
         stale.is_ok_and(|stale| stale.server == addresses[3])
     });
-    second.stop().unwrap();
-    third.stop().unwrap();
+    cluster.stop(1);
+    cluster.stop(2);
 }

@@ -1,6 +1,6 @@
 //! A peer offers a snapshot and then falls silent: the server is unaffected.
 
-use crate::support::{configs, wait_for};
+use crate::support::{Cluster, wait_for};
 use leasehold::Node;
 use leasehold::kv::Store;
 use leasehold::payload::Payload;
@@ -12,9 +12,9 @@ const GROUP: u16 = 0;
 
 #[test]
 fn a_snapshot_that_is_offered_and_never_comes_changes_nothing() {
-    let directory = tempfile::tempdir().unwrap();
+    let cluster = Cluster::of(3).lease_ms(150).prepare();
     let origin = Origin { cluster: 1, sender: Sender::Server(1), generation: 1 };
-    let config = configs(directory.path(), 3).swap_remove(0);
+    let config = cluster.config(0);
     let [own, other] = [0, 1].map(|server| config.addresses()[server].unwrap());
     let mut peer = Socket::bind(other, origin, DATAGRAM_BYTES_DEFAULT, None).unwrap();
     let node = Node::start(&config, Store::default()).unwrap();

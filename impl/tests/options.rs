@@ -1,14 +1,11 @@
 //! The command's built-in documentation and configuration checks.
 
 use std::fs;
-use std::process::Command;
 
-use crate::support::PROGRAM;
+use crate::support::{Run, leasehold, stdout_of};
 
 fn said(arguments: &[&str]) -> String {
-    let output = Command::new(PROGRAM).args(arguments).output().unwrap();
-    assert!(output.status.success(), "{arguments:?}: {}", String::from_utf8_lossy(&output.stderr));
-    String::from_utf8(output.stdout).unwrap()
+    stdout_of(&mut leasehold(arguments))
 }
 
 #[test]
@@ -26,8 +23,8 @@ fn a_configuration_is_checked_with_line_and_reason() {
     let path = directory.path().join("0.toml");
     let check = |text: &str| {
         fs::write(&path, text).unwrap();
-        let output = Command::new(PROGRAM).args(["config", "check"]).arg(&path).output().unwrap();
-        (output.status.code().unwrap(), String::from_utf8(output.stderr).unwrap())
+        let output = leasehold(["config", "check"]).arg(&path).run();
+        (output.code, output.stderr)
     };
     let servers =
         "data = \"0\"\ninsecure = true\nservers = [\"127.0.0.1:1\", \"127.0.0.1:2\", \"127.0.0.1:3\"]\n";
@@ -46,14 +43,11 @@ fn a_configuration_is_checked_with_line_and_reason() {
 #[test]
 fn a_file_passes_the_check_exactly_if_a_node_gets_as_far_as_its_log_with_it() {
     let directory = tempfile::tempdir().unwrap();
-    let run = |arguments: &[&str]| {
-        let mut command = Command::new(PROGRAM);
-        command.args(arguments).current_dir(directory.path()).output().unwrap()
-    };
+    let run = |arguments: &[&str]| leasehold(arguments).current_dir(directory.path()).run();
     let keygen = |arguments: &[&str]| {
         let made = run(&[&["keygen"], arguments].concat());
-        assert!(made.status.success(), "{made:?}");
-        String::from_utf8(made.stdout).unwrap().trim().to_owned()
+        assert!(made.is_success(), "{made:?}");
+        made.stdout.trim().to_owned()
     };
     keygen(&["--secret", "cluster.secret"]);
     let keys = ["0.key", "1.key", "2.key"].map(|key| keygen(&[key]));
@@ -77,10 +71,10 @@ fn a_file_passes_the_check_exactly_if_a_node_gets_as_far_as_its_log_with_it() {
         fs::write(directory.path().join("0.toml"), &text).unwrap();
         let (check, node) = (run(&["config", "check", "0.toml"]), run(&["node", "--config", "0.toml"]));
         // 22: there is no log, which is the first thing that a node looks for.
-        let expected = if reason.is_some() { (Some(2), Some(2)) } else { (Some(0), Some(22)) };
-        assert_eq!((check.status.code(), node.status.code()), expected, "{text}{check:?}{node:?}");
+        let expected = if reason.is_some() { (2, 2) } else { (0, 22) };
+        assert_eq!((check.code, node.code), expected, "{text}{check:?}{node:?}");
         for said in [check, node] {
-            let said = String::from_utf8(said.stderr).unwrap();
+            let said = said.stderr;
             assert!(reason.is_none_or(|reason| said.contains(reason)), "{reason:?}: {said}");
         }
     }

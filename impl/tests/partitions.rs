@@ -1,8 +1,8 @@
 //! A key-value store that is divided among five groups of every server, over one log and one socket.
 
-use std::process::{Command, Output};
+use std::process::Command;
 
-use crate::support::{PROGRAM, configs, connect, wait_until};
+use crate::support::{Cluster, Ran, Run, connect, joined, leasehold, stdout_of, wait_until};
 use leasehold::config::NodeConfig;
 use leasehold::kv::{Action, Change, Condition, Guard, Outcome, Question, Reply, Step, Store, partition_of};
 use leasehold::node::{Node, NodeError};
@@ -10,29 +10,32 @@ use leasehold::node::{Node, NodeError};
 const GROUPS: u16 = 5;
 const KEYS: usize = 40;
 
-fn start(config: &NodeConfig) -> Node {
-    let initial_groups = config.groups;
-    Node::start_groups(config, move |group| Store::shard(group, initial_groups), |_| {}).unwrap()
+fn start(servers: u8, groups: u16) -> Cluster {
+    Cluster::of(servers).groups(groups).lease_ms(150).in_process().start()
 }
 
-fn command(config: &NodeConfig, name: &str, arguments: &[&str]) -> Output {
-    let servers: Vec<_> = config.servers.iter().map(ToString::to_string).collect();
-    Command::new(PROGRAM)
-        .args([name, "--timeout-ms", "60000", "--servers", &servers.join(",")])
-        .args(arguments)
-        .output()
-        .unwrap()
+/// Restarts one server after the other.
+fn restart(cluster: &mut Cluster) {
+    for server in cluster.running() {
+        cluster.stop(server);
+        cluster.launch(server);
+    }
 }
 
-fn kv(config: &NodeConfig, arguments: &[&str]) -> Output {
-    command(config, "kv", arguments)
+/// The command knows only the addresses, so it must find out about the groups.
+fn command(cluster: &Cluster, name: &str, arguments: &[&str]) -> Command {
+    let mut command = leasehold([name, "--timeout-ms", "60000", "--servers", &joined(cluster.addresses())]);
+    command.args(arguments);
+    command
+}
+
+fn kv(cluster: &Cluster, arguments: &[&str]) -> Ran {
+    command(cluster, "kv", arguments).run()
 }
 
 /// The standard output of a command that must succeed.
-fn succeed(config: &NodeConfig, arguments: &[&str]) -> String {
-    let ended = command(config, arguments[0], &arguments[1..]);
-    assert!(ended.status.success(), "{arguments:?}: {}", String::from_utf8_lossy(&ended.stderr));
-    String::from_utf8(ended.stdout).unwrap()
+fn succeed(cluster: &Cluster, arguments: &[&str]) -> String {
+    stdout_of(&mut command(cluster, arguments[0], &arguments[1..]))
 }
 
 fn key(index: usize) -> String {
@@ -41,11 +44,8 @@ fn key(index: usize) -> String {
 
 #[test]
 fn keys_are_divided_among_the_groups_and_all_are_there_after_a_restart() {
-    let data = tempfile::tempdir().unwrap();
-    let mut configs = configs(data.path(), 3);
-    configs.iter_mut().for_each(|config| config.groups = GROUPS);
-    let mut nodes: Vec<_> = configs.iter().map(|config| Some(start(config))).collect();
-    let client = connect(&configs[0].destination(None).unwrap());
+    let mut cluster = start(3, GROUPS);
+    let client = cluster.client();
     let store = client.store();
     for index in 0..KEYS {
         let key = key(index).into_bytes();
@@ -56,23 +56,19 @@ fn keys_are_divided_among_the_groups_and_all_are_there_after_a_restart() {
         assert_eq!(Reply::decode(&reply).unwrap(), Reply::Elsewhere { shards: GROUPS }, "a client that errs");
     }
     // A rolling restart, so that there is always a quorum.
-    for (node, config) in nodes.iter_mut().zip(&configs) {
-        let stopped = node.take().unwrap();
-        stopped.stop().unwrap();
-        *node = Some(start(config));
-    }
+    restart(&mut cluster);
     for index in 0..KEYS {
         let key = key(index).into_bytes();
         assert_eq!(store.get(&key).wait().unwrap(), Some(key));
     }
     // The command finds out how many groups there are.
-    assert_eq!(kv(&configs[0], &["get", "key 07"]).stdout, b"key 07\n");
-    let listed = kv(&configs[0], &["list"]);
+    assert_eq!(kv(&cluster, &["get", "key 07"]).stdout, "key 07\n");
+    let listed = kv(&cluster, &["list"]);
     let expected: String = (0..KEYS).map(|index| format!("{0}\t{0}\n", key(index))).collect();
-    assert_eq!(String::from_utf8_lossy(&listed.stdout), expected, "in order, from all groups");
+    assert_eq!(listed.stdout, expected, "in order, from all groups");
     let from = ["1"; GROUPS as usize].join(",");
-    let watched = kv(&configs[0], &["watch", "--from", &from, "--count", &KEYS.to_string()]);
-    let watched = String::from_utf8_lossy(&watched.stdout).into_owned();
+    let watched = kv(&cluster, &["watch", "--from", &from, "--count", &KEYS.to_string()]);
+    let watched = &watched.stdout;
     assert!((0..KEYS).all(|index| watched.contains(&key(index))), "{watched}");
 }
 
@@ -81,30 +77,22 @@ fn add(key: usize, by: i64) -> Step {
 }
 
 /// The sum of all values in the store, from a point-in-time `kv list`.
-fn total(config: &NodeConfig) -> i64 {
-    let listed = kv(config, &["list"]);
-    let text = String::from_utf8_lossy(&listed.stdout).into_owned();
-    assert!(!String::from_utf8_lossy(&listed.stderr).contains("at a different time"));
+fn total(cluster: &Cluster) -> i64 {
+    let listed = kv(cluster, &["list"]);
+    let text = &listed.stdout;
+    assert!(!listed.stderr.contains("at a different time"));
     text.lines().map(|line| line.split('\t').nth(1).unwrap().parse::<i64>().unwrap()).sum()
 }
 
 #[test]
 fn money_moves_between_groups_while_keys_do_and_its_sum_stays() {
-    let data = tempfile::tempdir().unwrap();
-    let mut configs = configs(data.path(), 3);
-    configs.iter_mut().for_each(|config| config.groups = GROUPS);
-    let mut nodes: Vec<_> = configs.iter().map(|config| Some(start(config))).collect();
-    let store = connect(&configs[0].destination(None).unwrap()).store();
+    let mut cluster = start(3, GROUPS);
+    let store = cluster.client().store();
     store.steps((0..KEYS).map(|index| add(index, 10)).collect()).wait().unwrap();
 
-    let servers = configs[0].servers.iter().map(ToString::to_string).collect::<Vec<_>>().join(",");
-    let groups = |action: &[&str]| {
-        let mut command = Command::new(PROGRAM);
-        command.args(["groups", "--timeout-ms", "60000", "--servers", &servers]).args(action);
-        command
-    };
+    let groups = |action: &[&str]| command(&cluster, "groups", action);
     let spread = |over| groups(&["spread", "--over", over]);
-    assert!(groups(&["add"]).status().unwrap().success());
+    stdout_of(&mut groups(&["add"]));
     for over in ["0,1", "2,3,5", "0,1,2,3,4,5"] {
         let mut spreading = spread(over).spawn().unwrap();
         let mut paid = 0;
@@ -115,13 +103,13 @@ fn money_moves_between_groups_while_keys_do_and_its_sum_stays() {
             paid += 1;
         }
         assert!(spreading.wait().unwrap().success());
-        assert_eq!(total(&configs[0]), 10 * KEYS as i64);
+        assert_eq!(total(&cluster), 10 * KEYS as i64);
     }
     // The changes up to each reported moment have the same sum: payments are atomic.
     let from = ["1"; GROUPS as usize].join(",") + ",2"; // The added group's log starts with its members.
-    let watched = kv(&configs[0], &["watch", "--from", &from, "--moments", "10", "--count", "1"]);
+    let watched = kv(&cluster, &["watch", "--from", &from, "--moments", "10", "--count", "1"]);
     let (mut sum, mut moments) = (0, 0);
-    for line in String::from_utf8(watched.stdout).unwrap().lines() {
+    for line in watched.stdout.lines() {
         let line: serde_json::Value = serde_json::from_str(line).unwrap();
         sum += line["by"].as_i64().unwrap_or(0);
         if line["moment"].is_array() {
@@ -136,19 +124,14 @@ fn money_moves_between_groups_while_keys_do_and_its_sum_stays() {
     assert_eq!(store.change(refused).wait().unwrap().1, Reply::Unmet(0));
     // Moved keys survive a restart.
     assert!(spread("1,5").status().unwrap().success());
-    for (node, config) in nodes.iter_mut().zip(&configs) {
-        node.take().unwrap().stop().unwrap();
-        *node = Some(start(config));
-    }
-    assert_eq!(total(&configs[0]), 10 * KEYS as i64);
+    restart(&mut cluster);
+    assert_eq!(total(&cluster), 10 * KEYS as i64);
 }
 
 #[test]
 fn a_group_is_at_the_servers_that_were_named_and_is_reached_by_way_of_any() {
-    let data = tempfile::tempdir().unwrap();
-    let configs = configs(data.path(), 4);
-    let mut nodes: Vec<_> = configs.iter().map(|config| Some(start(config))).collect();
-    let run = |arguments: &[&str]| succeed(&configs[0], arguments);
+    let mut cluster = start(4, 1);
+    let run = |arguments: &[&str]| succeed(&cluster, arguments);
     run(&["groups", "add", "--at", "1,2,3"]);
     run(&["groups", "spread", "--over", "1"]);
     let planned = run(&["members", "--dry-run", "--json", "set", "0,1,2"]);
@@ -161,14 +144,14 @@ fn a_group_is_at_the_servers_that_were_named_and_is_reached_by_way_of_any() {
 
     // Reach the group through a server that does not host it: from the embedding program, and from a client with no other server.
     let has_it = |node: &Node| node.group(1).status().is_some();
-    let first = nodes[0].as_ref().unwrap();
-    assert!(!has_it(first) && has_it(nodes[1].as_ref().unwrap()));
+    let first = cluster.node(0);
+    assert!(!has_it(first) && has_it(cluster.node(1)));
     let put = Change::Put { key: b"a".to_vec(), value: b"1".to_vec() }.encode();
     let (_, created) = first.group(1).propose(put).wait().unwrap();
     assert_eq!(Reply::decode(&created), Ok(Reply::Created));
     let found = first.group(1).read(Question::Get { key: b"a".to_vec() }.encode()).wait().unwrap();
     assert_eq!(Reply::decode(&found), Ok(Reply::Found(b"1".to_vec())));
-    let mut only_first = configs[0].destination(None).unwrap();
+    let mut only_first = cluster.destination();
     only_first.servers.truncate(1);
     let store = connect(&only_first).store();
     store.put("b", "2").wait().unwrap();
@@ -176,63 +159,54 @@ fn a_group_is_at_the_servers_that_were_named_and_is_reached_by_way_of_any() {
     // A new member finds out that it has joined, and a former member keeps nothing of the group, even after a restart.
     run(&["members", "--group", "1", "replace", "3", "0"]);
     assert!(has_it(first));
-    wait_until("server 3 has left", || !has_it(nodes[3].as_ref().unwrap()));
-    for (node, config) in nodes.iter_mut().zip(&configs) {
-        node.take().unwrap().stop().unwrap();
-        *node = Some(start(config));
-    }
-    wait_until("server 0 has the group again", || has_it(nodes[0].as_ref().unwrap()));
-    let last = nodes[3].as_ref().unwrap();
+    wait_until("server 3 has left", || !has_it(cluster.node(3)));
+    restart(&mut cluster);
+    wait_until("server 0 has the group again", || has_it(cluster.node(0)));
+    let last = cluster.node(3);
     let found = last.group(1).read(Question::Get { key: b"a".to_vec() }.encode()).wait().unwrap();
     assert_eq!((has_it(last), Reply::decode(&found)), (false, Ok(Reply::Found(b"1".to_vec()))));
     assert_eq!(store.get("a").wait().unwrap(), Some(b"1".to_vec()));
     assert_eq!(store.get("b").wait().unwrap(), Some(b"2".to_vec()));
 
-    nodes.clear();
-    let saved = Command::new(PROGRAM).arg("refound").arg(&configs[3].data).output().unwrap();
-    let said = String::from_utf8_lossy(&saved.stderr);
-    assert!(saved.status.success() && said.contains("none of these servers has group 1"), "{said}");
+    (0..4).for_each(|server| cluster.kill(server));
+    let saved = leasehold(["refound"]).arg(cluster.data(3)).run();
+    let said = &saved.stderr;
+    assert!(saved.is_success() && said.contains("none of these servers has group 1"), "{said}");
 }
 
 #[test]
 fn a_removed_group_stays_stopped_and_a_client_that_knew_it_finds_its_keys() {
-    let data = tempfile::tempdir().unwrap();
-    let mut configs = configs(data.path(), 3);
-    configs.iter_mut().for_each(|config| config.groups = 3);
-    let mut nodes: Vec<_> = configs.iter().map(start).collect();
-    let store = connect(&configs[0].destination(None).unwrap()).store();
+    let mut cluster = start(3, 3);
+    let store = cluster.client().store();
     (0..KEYS).for_each(|index| store.put(key(index), key(index)).wait().unwrap());
 
-    nodes.pop(); // This server learns of the removal after its restart.
-    succeed(&configs[0], &["groups", "remove", "1"]);
-    nodes.clear();
-    nodes.extend(configs.iter().map(start));
-    for node in &nodes {
+    cluster.kill(2); // This server learns of the removal after its restart.
+    succeed(&cluster, &["groups", "remove", "1"]);
+    (0..2).for_each(|server| cluster.kill(server));
+    let cluster = cluster.launched();
+    for node in (0..3).map(|server| cluster.node(server)) {
         wait_until("it knows", || node.group(1).read("").wait() == Err(NodeError::Removed));
     }
     (0..KEYS).for_each(|index| assert_eq!(store.get(key(index)).wait().unwrap(), Some(key(index).into())));
-    assert_eq!(succeed(&configs[0], &["kv", "export"]).lines().count(), KEYS);
-    succeed(&configs[0], &["members", "list"]);
+    assert_eq!(succeed(&cluster, &["kv", "export"]).lines().count(), KEYS);
+    succeed(&cluster, &["members", "list"]);
     for group in ["0", "1", "3"] {
-        assert_eq!(command(&configs[0], "groups", &["remove", group]).status.code(), Some(2));
+        assert_eq!(command(&cluster, "groups", &["remove", group]).run().code, 2);
     }
 }
 
 #[test]
 fn a_program_with_one_state_machine_does_not_start_with_several_groups() {
-    let data = tempfile::tempdir().unwrap();
-    let config = NodeConfig { groups: GROUPS, ..configs(data.path(), 1).remove(0) };
+    let cluster = Cluster::of(1).prepare();
+    let config = NodeConfig { groups: GROUPS, ..cluster.config(0) };
     let error = Node::start(&config, Store::default()).unwrap_err();
     assert!(error.to_string().contains("one state machine"), "{error}");
 }
 
 #[test]
 fn the_largest_value_moves_over_the_network_and_is_counted_and_listed() {
-    let data = tempfile::tempdir().unwrap();
-    let mut configs = configs(data.path(), 3);
-    configs.iter_mut().for_each(|config| config.groups = 2);
-    let _nodes: Vec<_> = configs.iter().map(start).collect();
-    let store = connect(&configs[0].destination(None).unwrap()).store();
+    let cluster = start(3, 2);
+    let store = cluster.client().store();
     let value = vec![b'v'; leasehold::client::REQUEST_BYTES_MAX - 6];
     assert!(store.put("kk", &value).wait().is_err(), "one byte more is too much");
     store.put("k", &value).wait().unwrap();

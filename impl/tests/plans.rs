@@ -1,108 +1,58 @@
 //! `leasehold members` and `leasehold groups` as plans over several groups: checked first, safe to interrupt, and truthful.
 
 use std::cell::Cell;
-use std::fs;
 use std::net::SocketAddr;
-use std::process::Command;
 use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
 use leasehold::admin::{self, Event, Options};
 use leasehold::client::{Client, ClientError};
-use leasehold::config::NodeConfig;
-use leasehold::data;
-use leasehold::kv::{Change, Store};
+use leasehold::kv::Change;
 use leasehold::members::{Contact, Foundation, Members};
-use leasehold::node::Node;
 use leasehold::spec::{ServerId, ServerSet};
-use leasehold::testbed::free_addresses;
-use tempfile::TempDir;
 
-use crate::support::{PROGRAM, TIMEOUT, connect, wait_until};
+use crate::support::{Cluster, Run, leasehold, set, wait_until};
 
 const FOUNDERS: u8 = 3;
 const KEYS: u32 = 16;
 
-/// Three founders, and spare servers that run and are no members yet. Every file lists them all.
-struct Cluster {
-    directory: TempDir,
-    addresses: Vec<SocketAddr>,
-    nodes: Vec<Option<Node>>,
+/// Three founders with some keys, and spare servers that run and are no members yet. Every file lists them all.
+fn start(spares: u8, settings: &str) -> Cluster {
+    start_in_groups(1, spares, settings)
 }
 
-impl Cluster {
-    fn start(spares: u8, settings: &str) -> Self {
-        let directory = tempfile::tempdir().unwrap();
-        let addresses = free_addresses((FOUNDERS + spares).into()).unwrap();
-        let listed: Vec<_> = addresses.iter().map(ToString::to_string).collect();
-        let shared = format!(
-            "servers = {listed:?}\nfounders = {FOUNDERS}\ninsecure = true\nlease_ms = 200\n{settings}\n"
-        );
-        fs::write(directory.path().join("client.toml"), &shared).unwrap();
-        let start = |server| {
-            let path = directory.path().join(format!("{server}.toml"));
-            fs::write(&path, format!("server = {server}\ndata = \"{server}\"\n{shared}")).unwrap();
-            let config = NodeConfig::load(&path).unwrap();
-            data::init(&config).unwrap();
-            let groups = config.groups;
-            Some(Node::start_groups(&config, move |group| Store::shard(group, groups), |_| {}).unwrap())
-        };
-        let nodes = (0..FOUNDERS + spares).map(start).collect();
-        let cluster = Self { directory, addresses, nodes };
-        let store = cluster.client().store();
-        (0..KEYS).for_each(|key| store.put(key.to_string(), "v").wait().unwrap());
-        cluster
+fn start_in_groups(groups: u16, spares: u8, settings: &str) -> Cluster {
+    let builder = Cluster::of(FOUNDERS).spares(spares).groups(groups).lease_ms(200).settings(settings);
+    let cluster = builder.in_process().configure();
+    for server in 0..FOUNDERS + spares {
+        cluster.tell_of_all(server);
+        cluster.init(server);
     }
-
-    fn client(&self) -> Client {
-        let config = NodeConfig::load_for_client(&self.directory.path().join("client.toml")).unwrap();
-        connect(&config.destination(None).unwrap())
-    }
-
-    fn stop(&mut self, servers: &[usize]) {
-        servers.iter().for_each(|&server| self.nodes[server] = None);
-    }
-
-    fn members(&self, group: u16) -> Members {
-        self.client().in_group(group).members().wait().unwrap()
-    }
-
-    /// Runs a command line, and asserts its exit code and parts of its output, which it returns.
-    #[track_caller]
-    fn assert_says(&self, line: &str, code: i32, parts: &[&str]) -> String {
-        let (command, words) = line.split_once(' ').unwrap();
-        let mut program = Command::new(PROGRAM);
-        program.args([command, "--config"]).arg(self.directory.path().join("client.toml"));
-        if !words.contains("--timeout-ms") {
-            program.args(["--timeout-ms", &TIMEOUT.as_millis().to_string()]);
-        }
-        let output = program.args(words.split(' ')).output().unwrap();
-        let said = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
-        let has_parts = parts.iter().all(|part| said.contains(part));
-        assert!(output.status.code() == Some(code) && has_parts, "{line}: {}: {said}", output.status);
-        said
-    }
-
-    /// Runs a command until it has taken one step, and drops it there. Returns its outcome if it had none left.
-    fn interrupt(&self, command: &admin::Command) -> Option<admin::Outcome> {
-        let mut options = Options::default();
-        let contact = |&address: &SocketAddr| Contact { address: address.into(), keys: Vec::new() };
-        options.contacts = (0..).map(ServerId).zip(self.addresses.iter().map(contact)).collect();
-        let (client, has_stepped) = (self.client(), Cell::new(false));
-        let note = |event| has_stepped.set(has_stepped.get() || matches!(event, Event::Done(_)));
-        let mut running = Box::pin(admin::run(&client, command, &options, note));
-        while !has_stepped.get() {
-            if let Poll::Ready(ended) = running.as_mut().poll(&mut Context::from_waker(Waker::noop())) {
-                return Some(ended.unwrap());
-            }
-            std::thread::sleep(Duration::from_millis(1));
-        }
-        None
-    }
+    let cluster = cluster.launched();
+    let store = cluster.client().store();
+    (0..KEYS).for_each(|key| store.put(key.to_string(), "v").wait().unwrap());
+    cluster
 }
 
-fn set(servers: &[u8]) -> ServerSet {
-    servers.iter().copied().map(ServerId).collect()
+fn members(cluster: &Cluster, group: u16) -> Members {
+    cluster.client().in_group(group).members().wait().unwrap()
+}
+
+/// Runs a command until it has taken one step, and drops it there. Returns its outcome if it had none left.
+fn interrupt(cluster: &Cluster, command: &admin::Command) -> Option<admin::Outcome> {
+    let mut options = Options::default();
+    let contact = |&address: &SocketAddr| Contact { address: address.into(), keys: Vec::new() };
+    options.contacts = (0..).map(ServerId).zip(cluster.addresses().iter().map(contact)).collect();
+    let (client, has_stepped) = (cluster.client(), Cell::new(false));
+    let note = |event| has_stepped.set(has_stepped.get() || matches!(event, Event::Done(_)));
+    let mut running = Box::pin(admin::run(&client, command, &options, note));
+    while !has_stepped.get() {
+        if let Poll::Ready(ended) = running.as_mut().poll(&mut Context::from_waker(Waker::noop())) {
+            return Some(ended.unwrap());
+        }
+        std::thread::sleep(Duration::from_millis(1));
+    }
+    None
 }
 
 fn assert_has_every_key(client: &Client) {
@@ -112,7 +62,7 @@ fn assert_has_every_key(client: &Client) {
 
 #[test]
 fn a_cluster_moves_to_new_servers_though_the_command_is_interrupted_after_every_step() {
-    let mut cluster = Cluster::start(3, "groups = 2");
+    let mut cluster = start_in_groups(2, 3, "");
     let old_client = cluster.client();
     assert_has_every_key(&old_client);
     let steps =
@@ -121,24 +71,24 @@ fn a_cluster_moves_to_new_servers_though_the_command_is_interrupted_after_every_
     let (command, mut runs) = (admin::Command::Set(set(&[3, 4, 5])), 0);
     let outcome = loop {
         runs += 1;
-        if let Some(outcome) = cluster.interrupt(&command) {
+        if let Some(outcome) = interrupt(&cluster, &command) {
             break outcome;
         }
         let [first, other] =
-            [0, 1].map(|group| ServerSet::from_iter(cluster.members(group).epoch.membership.members()));
+            [0, 1].map(|group| ServerSet::from_iter(members(&cluster, group).epoch.membership.members()));
         assert!(other.without(first).is_empty(), "group 0 gains first and loses last");
     };
     assert_eq!((runs, outcome.may_switch_off), (5, set(&[0, 1, 2])));
     // The removed servers still answer, and are all that this client has been told of.
     old_client.store().put("0", "v").wait().unwrap();
     assert_has_every_key(&old_client);
-    cluster.stop(&[0, 1, 2]);
+    (0..3).for_each(|server| cluster.kill(server));
     assert_has_every_key(&cluster.client());
 }
 
 #[test]
 fn replacements_reach_a_group_of_which_the_new_server_has_not_heard() {
-    let mut cluster = Cluster::start(2, "");
+    let mut cluster = start(2, "");
     cluster.assert_says("groups --dry-run add", 0, &["1. found group 1 on servers 0, 1, 2"]);
     cluster.assert_says("groups add", 0, &["group 1 exists"]);
     cluster.assert_says("groups --dry-run spread", 0, &["1. move 2048 partitions from group 0 to group 1"]);
@@ -146,51 +96,46 @@ fn replacements_reach_a_group_of_which_the_new_server_has_not_heard() {
     for (old, new) in [(2, 3), (1, 4)] {
         let may_go = format!("server {old} may be switched off");
         cluster.assert_says(&format!("members replace {old} {new}"), 0, &[&may_go]);
-        cluster.stop(&[old]);
+        cluster.kill(old);
     }
-    assert_eq!(cluster.members(1).epoch.membership.voters, set(&[0, 3, 4]));
+    assert_eq!(members(&cluster, 1).epoch.membership.voters, set(&[0, 3, 4]));
     assert_has_every_key(&cluster.client());
 }
 
 #[test]
 fn no_server_leaves_the_first_group_while_another_needs_it() {
-    let cluster = Cluster::start(1, "");
+    let cluster = start(1, "");
     cluster.assert_says("members --group 0 add --learner 3", 0, &["server 3 without a vote"]);
-    wait_until("it has caught up", || cluster.members(0).ready.contains(ServerId(3)));
+    wait_until("it has caught up", || members(&cluster, 0).ready.contains(ServerId(3)));
     cluster.assert_says("groups add --at 3", 0, &[]);
-    let before = cluster.members(0).epoch;
+    let before = members(&cluster, 0).epoch;
     cluster.assert_says("members remove 3", 1, &["group 1 cannot have these members", "Nothing was changed"]);
     cluster.assert_says(
         "members --group 0 remove 3",
         2,
         &["group 1 still has server 3", "Nothing was changed"],
     );
-    assert_eq!(cluster.members(0).epoch, before);
-    let said = cluster.assert_says("members --group 1 replace 3 2", 0, &["of group 1 are server 2 now"]);
+    assert_eq!(members(&cluster, 0).epoch, before);
+    let said =
+        cluster.assert_says("members --group 1 replace 3 2", 0, &["of group 1 are server 2 now"]).said();
     assert!(!said.contains("switched off"), "{said}");
     cluster.assert_says("members --group 0 --dry-run remove 3", 0, &["the members of group 0 would be"]);
 }
 
 #[test]
 fn no_group_is_founded_on_a_dead_server_and_an_empty_one_is_removed_without_its_majority() {
-    let mut cluster = Cluster::start(0, "");
+    let mut cluster = start(0, "");
     cluster.assert_says("groups add --at 1,2", 0, &["group 1 exists"]);
-    cluster.stop(&[2]);
+    cluster.kill(2);
     cluster.assert_says("groups add --at 1,2", 1, &["server 2 did not answer", "Nothing was changed"]);
     // A short timeout may also strike group 0 on a busy machine, so each command is repeated until it names group 1.
     let until = |line: &str, part: &str| {
-        wait_until(part, || {
-            let mut program = Command::new(PROGRAM);
-            program.args(["groups", "--timeout-ms", "500", "--config"]);
-            let output =
-                program.arg(cluster.directory.path().join("client.toml")).args(line.split(' ')).output();
-            String::from_utf8_lossy(&output.unwrap().stderr).contains(part)
-        });
+        wait_until(part, || cluster.run(&format!("groups --timeout-ms 500 {line}")).stderr.contains(part));
     };
     until("spread", "group 1 gave no answer within 500 ms");
     until("list", "`leasehold groups remove 1` works without them");
     until("remove 1", "group 1 was removed already");
-    let listed = cluster.assert_says("groups list", 0, &["4096"]);
+    let listed = cluster.assert_says("groups list", 0, &["4096"]).said();
     assert_eq!(listed.lines().count(), 2, "{listed}");
     cluster.assert_says("members remove 2", 0, &["server 2 may be switched off"]);
     assert_has_every_key(&cluster.client());
@@ -198,12 +143,12 @@ fn no_group_is_founded_on_a_dead_server_and_an_empty_one_is_removed_without_its_
 
 #[test]
 fn an_empty_group_without_a_majority_holds_up_neither_an_import_nor_the_quota() {
-    let mut cluster = Cluster::start(0, "");
+    let mut cluster = start(0, "");
     cluster.assert_says("quota --set 1GB", 0, &[]);
     cluster.assert_says("groups add --at 1,2", 0, &["group 1 exists"]);
-    let backup = cluster.directory.path().join("backup");
+    let backup = cluster.directory().join("backup");
     cluster.assert_says(&format!("kv export --to {}", backup.display()), 0, &[]);
-    cluster.stop(&[2]);
+    cluster.kill(2);
     let import = format!("kv --timeout-ms 5000 import {}", backup.display());
     cluster.assert_says(&import, 0, &["16 pairs imported", "revisions go on above"]);
     cluster.assert_says("quota --timeout-ms 5000 --set 2GB", 0, &["quota: 2000000000", "group 0: 16 keys"]);
@@ -211,8 +156,8 @@ fn an_empty_group_without_a_majority_holds_up_neither_an_import_nor_the_quota() 
 
 #[test]
 fn a_member_that_may_have_missed_the_new_servers_is_named() {
-    let mut cluster = Cluster::start(2, "");
-    cluster.stop(&[1]);
+    let mut cluster = start(2, "");
+    cluster.kill(1);
     cluster.assert_says(
         "members set 1,3,4",
         0,
@@ -222,7 +167,7 @@ fn a_member_that_may_have_missed_the_new_servers_is_named() {
 
 #[test]
 fn a_spread_over_a_group_that_is_being_removed_is_refused() {
-    let cluster = Cluster::start(0, "");
+    let cluster = start(0, "");
     cluster.assert_says("groups add", 0, &["group 1 exists"]);
     cluster.client().propose(Change::Close(1).encode()).wait().unwrap();
     cluster.assert_says("groups spread --over 0,1", 2, &["is being removed", "Nothing was changed"]);
@@ -231,8 +176,8 @@ fn a_spread_over_a_group_that_is_being_removed_is_refused() {
 
 #[test]
 fn a_group_that_was_founded_while_one_of_its_servers_left_gets_no_keys() {
-    let cluster = Cluster::start(0, "");
-    let found = Change::Found { group: 1, foundation: Foundation::like(&cluster.members(0)).encode() };
+    let cluster = start(0, "");
+    let found = Change::Found { group: 1, foundation: Foundation::like(&members(&cluster, 0)).encode() };
     cluster.assert_says("members remove 2", 0, &["server 2 may be switched off"]);
     let refused = cluster.client().store().add_group(Some(set(&[1, 2]))).wait();
     assert!(matches!(refused, Err(ClientError::NotTheseMembers(_))), "{refused:?}");
@@ -245,9 +190,9 @@ fn a_group_that_was_founded_while_one_of_its_servers_left_gets_no_keys() {
 
 #[test]
 fn quorums_and_roles_survive_changes() {
-    let cluster = Cluster::start(3, "phase1_quorum = 1\nphase2_quorum = 3");
+    let cluster = start(3, "phase1_quorum = 1\nphase2_quorum = 3");
     let quorums = |group| {
-        let membership = cluster.members(group).epoch.membership;
+        let membership = members(&cluster, group).epoch.membership;
         (membership.phase1_quorum, membership.phase2_quorum)
     };
     cluster.assert_says("members remove 2", 2, &["must be on 3 disks", "Nothing was changed"]);
@@ -258,17 +203,15 @@ fn quorums_and_roles_survive_changes() {
     cluster.assert_says("members add --learner 4", 0, &[]);
     cluster.assert_says("members replace 4 5", 0, &["servers 0, 1, 3, 5 now (server 5 without a vote)"]);
     cluster.assert_says("members replace 3 3", 2, &["cannot replace itself", "Nothing was changed"]);
-    assert_eq!(cluster.members(0).epoch.membership.voters, set(&[0, 1, 3]));
+    assert_eq!(members(&cluster, 0).epoch.membership.voters, set(&[0, 1, 3]));
 }
 
 #[test]
 fn a_transfer_that_finds_no_successor_says_so_however_fast_the_servers_answer() {
-    let mut cluster = Cluster::start(0, "");
+    let mut cluster = start(0, "");
     cluster.assert_says("members set 0", 0, &["servers 1, 2 may be switched off"]);
-    cluster.stop(&[1, 2]);
-    let mut transfer = Command::new(PROGRAM);
-    transfer.args(["transfer", "--timeout-ms", "4000", "--servers", &cluster.addresses[0].to_string()]);
-    let output = transfer.output().unwrap();
-    let said = String::from_utf8_lossy(&output.stderr);
-    assert!(output.status.code() == Some(1) && said.contains("none was asked to lead"), "{said}");
+    (1..3).for_each(|server| cluster.kill(server));
+    let ran =
+        leasehold(["transfer", "--timeout-ms", "4000", "--servers", &cluster.address(0).to_string()]).run();
+    assert!(ran.code == 1 && ran.stderr.contains("none was asked to lead"), "{ran:?}");
 }

@@ -2,14 +2,12 @@
 
 use std::env;
 use std::fs::{self, OpenOptions};
-use std::net::{SocketAddr, UdpSocket};
+use std::net::UdpSocket;
 use std::path::Path;
-use std::process::{Command, Output};
 
-use crate::support::{Cluster, PROGRAM, assert_there, put, wait_for, wait_until};
+use crate::support::{Cluster, Ran, Run, assert_there, joined, leasehold, put, wait_for, wait_until};
 use leasehold::rng::Rng;
 use leasehold::status::Standing;
-use leasehold::testbed::{LocalServers, free_addresses};
 
 #[test]
 fn any_server_can_be_killed_at_any_time_and_catches_up_when_it_is_started_again() {
@@ -36,7 +34,7 @@ fn any_server_can_be_killed_at_any_time_and_catches_up_when_it_is_started_again(
 #[test]
 fn what_servers_write_down_verifies_also_where_they_were_killed_and_is_not_believed_where_it_was_changed() {
     let trace = |server: u8| format!("trace = \"trace-{server}\"\n");
-    let mut cluster = Cluster::start_at(free_addresses(3).unwrap(), trace);
+    let mut cluster = Cluster::of(3).settings_by(trace).start();
     let client = cluster.client();
     for round in 0..3 {
         (0..40).for_each(|index| put(&client, 40 * u32::from(round) + index));
@@ -46,10 +44,10 @@ fn what_servers_write_down_verifies_also_where_they_were_killed_and_is_not_belie
     }
     (0..3).for_each(|server| cluster.kill(server));
     let traces = [0, 1, 2].map(|server| cluster.directory().join(format!("trace-{server}")));
-    let verify = || Command::new(PROGRAM).arg("verify").args(&traces).output().unwrap();
+    let verify = || leasehold(["verify"]).args(&traces).run();
     let said = verify();
-    let text = String::from_utf8_lossy(&said.stdout);
-    assert!(said.status.code() == Some(0) && text.starts_with("verified: "), "{said:?}");
+    let text = &said.stdout;
+    assert!(said.code == 0 && text.starts_with("verified: "), "{said:?}");
     assert!(
         text.contains("of 3 servers") && text.contains("in 6 starts") && text.lines().count() == 1,
         "{text}"
@@ -60,10 +58,7 @@ fn what_servers_write_down_verifies_also_where_they_were_killed_and_is_not_belie
     bytes[20] ^= 1; // Corrupt the first of several frames, which a crash cannot do.
     fs::write(&first, &bytes).unwrap();
     let said = verify();
-    assert!(
-        said.status.code() == Some(20) && String::from_utf8_lossy(&said.stdout).contains("damaged: "),
-        "{said:?}"
-    );
+    assert!(said.code == 20 && said.stdout.contains("damaged: "), "{said:?}");
 }
 
 #[test]
@@ -78,8 +73,8 @@ fn half_a_write_at_the_end_of_a_log_is_dropped_and_said_so_and_the_server_catche
     OpenOptions::new().write(true).open(&path).unwrap().set_len(written as u64 - 20).unwrap();
 
     let output = cluster.run_briefly(0);
-    let said = String::from_utf8_lossy(&output.stderr);
-    assert_eq!(output.status.code(), Some(0), "{said}");
+    let said = &output.stderr;
+    assert_eq!(output.code, 0, "{said}");
     assert!(said.contains(&path.display().to_string()) && said.contains("dropped"), "{said}");
 
     cluster.launch(0);
@@ -95,12 +90,12 @@ fn a_log_is_begun_once() {
     fs::write(&config, "server = 0\ndata = \"0\"\nservers = [\"127.0.0.1:1\"]\ninsecure = true\n").unwrap();
     let init = || command(&["init", "--json", "--config", config.to_str().unwrap()]);
     let output = init();
-    assert!(String::from_utf8_lossy(&output.stdout).contains(r#""command":"init""#), "{output:?}");
+    assert!(output.stdout.contains(r#""command":"init""#), "{output:?}");
     let segment = directory.path().join("0/00000001.log");
     let begun = fs::read(&segment).unwrap();
     let output = init();
-    assert_eq!(output.status.code(), Some(1));
-    assert!(String::from_utf8_lossy(&output.stderr).contains("holds a log already"), "{output:?}");
+    assert_eq!(output.code, 1);
+    assert!(output.stderr.contains("holds a log already"), "{output:?}");
     assert_eq!(fs::read(&segment).unwrap(), begun);
 }
 
@@ -114,7 +109,7 @@ fn a_server_that_is_stopped_tells_the_others() {
         }
     };
     await_told(&cluster, "server 0 is heard");
-    cluster.stop(0).unwrap();
+    cluster.stop(0);
     await_told(&cluster, "server 0 was stopped");
 }
 
@@ -124,22 +119,19 @@ const OLD_DATA: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/golden/data-2
 
 #[test]
 fn a_data_directory_of_old_is_started_from() {
-    let settings = |_| "snapshot_slots = 20\n".into();
-    let mut alone = LocalServers::new(&env::temp_dir(), free_addresses(1).unwrap(), false, settings).unwrap();
-    let (data, address) = (alone.directory().join("0"), alone.addresses()[0].to_string());
-    alone.log_to_files();
-    let start = |alone: &mut LocalServers| alone.launch_by(0, Command::new(PROGRAM)).unwrap();
+    let mut alone = Cluster::of(1).production_lease().settings("snapshot_slots = 20").configure();
+    let (data, address) = (alone.data(0), alone.address(0).to_string());
     let kv = |arguments: &[&str]| {
         let output = command(&[&["kv", "--timeout-ms", "60000", "--servers", &address], arguments].concat());
-        assert!(output.status.success(), "{output:?}");
-        String::from_utf8(output.stdout).unwrap()
+        assert!(output.is_success(), "{output:?}");
+        output.stdout
     };
     let old = Path::new(OLD_DATA);
     if env::var_os("UPDATE_GOLDEN").is_some() && !old.exists() {
-        alone.init(0).unwrap();
-        start(&mut alone);
+        alone.init(0);
+        alone.launch(0);
         (10..60).for_each(|key| _ = kv(&["put", &format!("key {key}"), &format!("value {key}")]));
-        alone.stop(0).unwrap();
+        alone.stop(0);
         fs::create_dir(old).unwrap();
         fs::remove_file(data.join("lock")).unwrap();
         for file in fs::read_dir(&data).unwrap().map(|file| file.unwrap().path()) {
@@ -153,24 +145,24 @@ fn a_data_directory_of_old_is_started_from() {
     for file in fs::read_dir(old).unwrap().map(|file| file.unwrap().path()) {
         fs::copy(&file, data.join(file.file_name().unwrap())).unwrap();
     }
-    start(&mut alone);
+    alone.launch(0);
     let pair = |key| format!("{{\"key\":\"key {key}\",\"value\":\"value {key}\"}}\n");
     assert_eq!(kv(&["export"]), (10..60).map(pair).collect::<String>());
-    alone.stop(0).unwrap();
+    alone.stop(0);
 }
 
-fn command(arguments: &[&str]) -> Output {
-    Command::new(PROGRAM).args(arguments).env_remove("LEASEHOLD_SERVERS").output().unwrap()
+fn command(arguments: &[&str]) -> Ran {
+    leasehold(arguments).run()
 }
 
 #[test]
 fn the_key_value_commands_print_values_on_stdout_and_the_rest_on_stderr() {
     let cluster = Cluster::start();
-    let servers = cluster.addresses().iter().map(SocketAddr::to_string).collect::<Vec<_>>().join(",");
+    let servers = joined(cluster.addresses());
     let kv = |arguments: &[&str]| {
         let output = command(&[&["kv", "--timeout-ms", "60000", "--servers", &servers], arguments].concat());
-        let text = |bytes| String::from_utf8(bytes).unwrap().trim_end().to_owned();
-        (output.status.code().unwrap(), text(output.stdout), text(output.stderr))
+        let text = |text: String| text.trim_end().to_owned();
+        (output.code, text(output.stdout), text(output.stderr))
     };
     let says = |code, out: &str, error: &str| (code, out.to_owned(), error.to_owned());
     assert_eq!(kv(&["get", "k"]), says(1, "", "not found"));
@@ -210,7 +202,7 @@ fn a_lock_with_a_lifetime_is_kept_by_its_holder_and_falls_to_another_when_that_i
     let kv = |arguments: &[&str]| {
         let start = ["kv", "--timeout-ms", "60000", "--config", config.to_str().unwrap()];
         let output = command(&[&start, arguments].concat());
-        (output.status.code().unwrap(), String::from_utf8(output.stdout).unwrap())
+        (output.code, output.stdout)
     };
     assert_eq!(kv(&["put", "--if-absent", "--ttl", "600", "lock", "ann"]).0, 0);
     assert_eq!(kv(&["put", "--if-absent", "--ttl", "600", "lock", "bob"]), (1, "ann\n".into()));
@@ -232,7 +224,7 @@ fn without_a_quorum_the_status_says_that_writes_wait_and_shows_no_leader() {
     let status = |more: &[&str]| {
         let arguments = [&["status", "--timeout-ms", "1000", "--config", config.to_str().unwrap()], more];
         let output = command(&arguments.concat());
-        (output.status.code().unwrap(), String::from_utf8(output.stdout).unwrap())
+        (output.code, output.stdout)
     };
     // Polls until the first line is `verdict`: a response may be late, or an election in progress.
     let await_verdict = |code: i32, verdict: &str| {
@@ -243,7 +235,7 @@ fn without_a_quorum_the_status_says_that_writes_wait_and_shows_no_leader() {
     };
     let text = await_verdict(0, "all well");
     assert_eq!(text.matches("leading").count(), 1, "{text}");
-    let leader = (0..3).find(|&server| cluster.status(server).unwrap().role == Standing::Leading).unwrap();
+    let leader = cluster.leader();
     let others = [(leader + 1) % 3, (leader + 2) % 3];
     cluster.kill(others[0]);
     let text = await_verdict(0, "1 of 3 servers down");
@@ -266,9 +258,9 @@ fn a_client_that_nobody_answers_says_so_and_that_nothing_was_changed() {
     let nobody = UdpSocket::bind("127.0.0.1:0").unwrap();
     let address = nobody.local_addr().unwrap().to_string();
     let output = command(&["kv", "--timeout-ms", "300", "--servers", &address, "put", "k", "v"]);
-    assert_eq!(output.status.code(), Some(24));
-    let said = String::from_utf8_lossy(&output.stderr);
+    assert_eq!(output.code, 24);
+    let said = &output.stderr;
     assert!(said.contains("no answer within 300 ms; nothing was changed"), "{said}");
     let output = command(&["status", "--timeout-ms", "300", "--servers", &address]);
-    assert!(String::from_utf8_lossy(&output.stdout).contains("unreachable"));
+    assert!(output.stdout.contains("unreachable"));
 }

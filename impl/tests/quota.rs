@@ -2,15 +2,15 @@
 
 use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpStream};
-use std::process::{Command, Output};
+use std::process::Command;
 
 use leasehold::client::ClientError;
 use leasehold::spec::shard::Move;
 use leasehold::testbed::free_addresses;
 
-use crate::support::{Cluster, PROGRAM, TIMEOUT, wait_for, wait_until};
+use crate::support::{Cluster, PROGRAM, TIMEOUT, http, wait_for, wait_until};
 
-/// Sends a request that ends the connection, and returns the whole response.
+/// Sends Redis commands that end the connection, and returns all replies.
 fn exchange(address: SocketAddr, request: &str) -> String {
     let mut stream = wait_for("the port is open", || TcpStream::connect(address).ok());
     stream.set_read_timeout(Some(TIMEOUT)).unwrap();
@@ -20,40 +20,23 @@ fn exchange(address: SocketAddr, request: &str) -> String {
     response
 }
 
-fn http(page: SocketAddr, request: &str, body: &str) -> String {
-    exchange(
-        page,
-        &format!("{request} HTTP/1.1\r\nHost: localhost\r\nContent-Length: {}\r\n\r\n{body}", body.len()),
-    )
-}
-
-fn leasehold(cluster: &Cluster, words: &str) -> Output {
-    let (command, words) = words.split_once(' ').unwrap();
-    let mut program = Command::new(PROGRAM);
-    program.args([command, "--timeout-ms", "60000", "--config"]).arg(cluster.client_config_path());
-    program.args(words.split(' ')).output().unwrap()
-}
-
 #[test]
 fn beyond_the_quota_every_port_refuses_growth_by_name_and_serves_reads_and_deletions() {
     let ports = free_addresses(2).unwrap();
     let (redis, page) = (ports[0], ports[1]);
     let settings = format!("redis = \"{redis}\"\npage = \"{page}\"\npage_store = \"read-write\"\n");
     let cluster =
-        Cluster::start_at(
-            free_addresses(3).unwrap(),
-            |id| if id == 0 { settings.clone() } else { String::new() },
-        );
+        Cluster::of(3).settings_by(|id| if id == 0 { settings.clone() } else { String::new() }).start();
     let store = cluster.client().store();
-    assert!(leasehold(&cluster, "quota --set 1kB").status.success());
+    assert!(cluster.run("quota --set 1kB").is_success());
     store.put("a", "v".repeat(900)).wait().unwrap();
 
     assert!(matches!(store.put("b", "v").wait(), Err(ClientError::OverQuota)));
-    let refused = leasehold(&cluster, "kv put b v");
-    assert_eq!(refused.status.code(), Some(1));
-    assert!(String::from_utf8_lossy(&refused.stderr).contains("quota is exceeded"), "{refused:?}");
-    let response = http(page, "PUT /kv/b", "v");
-    assert!(response.starts_with("HTTP/1.1 507") && response.contains("quota"), "{response}");
+    let refused = cluster.run("kv put b v");
+    assert_eq!(refused.code, 1);
+    assert!(refused.stderr.contains("quota is exceeded"), "{refused:?}");
+    let (status, response) = http::request(page, "PUT /kv/b", "v");
+    assert!(status == 507 && response.contains("quota"), "{response}");
     let pipeline =
         exchange(redis, "STRLEN a\r\nSET b v\r\nEXISTS b\r\nMULTI\r\nSET b v\r\nSET a w\r\nEXEC\r\nQUIT\r\n");
     let replies: Vec<_> = pipeline.lines().map(|line| line.split(' ').next().unwrap()).collect();
@@ -67,17 +50,16 @@ fn beyond_the_quota_every_port_refuses_growth_by_name_and_serves_reads_and_delet
     let metrics =
         ["keys{group=\"0\"} 1\n", "size_bytes{group=\"0\"} 66\n", "quota_bytes{group=\"0\"} 1000\n"];
     wait_until("the metrics show it", || {
-        let text = http(page, "GET /metrics", "");
+        let (_, text) = http::request(page, "GET /metrics", "");
         metrics.iter().all(|metric| text.contains(&format!("leasehold_store_{metric}")))
     });
-    let report: serde_json::Value =
-        serde_json::from_slice(&leasehold(&cluster, "quota --json").stdout).unwrap();
+    let report: serde_json::Value = serde_json::from_str(&cluster.run("quota --json").stdout).unwrap();
     assert_eq!((&report["quota_bytes"], &report["groups"][0]["bytes"]), (&1000.into(), &66.into()));
 }
 
 #[test]
 fn under_a_memory_cap_a_client_that_never_stops_is_refused_and_no_server_dies() {
-    let mut cluster = Cluster::new(free_addresses(3).unwrap(), false, |_| String::new());
+    let mut cluster = Cluster::of(3).production_lease().prepare();
     for server in 0..3 {
         let mut capped = Command::new("sh");
         capped.args(["-c", "ulimit -d 720000 && exec \"$@\"", "sh", PROGRAM]);
@@ -97,7 +79,7 @@ fn under_a_memory_cap_a_client_that_never_stops_is_refused_and_no_server_dies() 
 
 #[test]
 fn the_first_quota_waits_for_every_server_and_reaches_groups_that_are_added_later() {
-    let mut cluster = Cluster::new(free_addresses(3).unwrap(), false, |_| String::new());
+    let mut cluster = Cluster::of(3).production_lease().prepare();
     (0..2).for_each(|server| cluster.launch(server));
     let store = cluster.client().store();
     store.put("k", "v").wait().unwrap();
@@ -118,24 +100,24 @@ fn the_first_quota_waits_for_every_server_and_reaches_groups_that_are_added_late
 
 #[test]
 fn an_import_that_meets_the_quota_says_how_far_it_came_and_not_that_nothing_was_changed() {
-    let cluster = Cluster::start_at(free_addresses(3).unwrap(), |_| String::new());
-    assert!(leasehold(&cluster, "quota --set 300kB").status.success());
+    let cluster = Cluster::start();
+    assert!(cluster.run("quota --set 300kB").is_success());
     let line = |key| format!("{{\"key\":\"{key:04}\",\"value\":\"{}\"}}\n", "v".repeat(1000));
     let file = cluster.directory().join("pairs");
     std::fs::write(&file, (0..600).map(line).collect::<String>()).unwrap();
     let (import, store) = (format!("kv import {}", file.display()), cluster.client().store());
-    let said = String::from_utf8(leasehold(&cluster, &import).stderr).unwrap();
+    let said = cluster.run(&import).stderr;
     assert!(
         said.contains("takes 640800 bytes") && said.contains("--set 1MB`. Nothing was imported"),
         "{said}"
     );
     assert_eq!(store.usage().wait().unwrap()[&0].keys, 0, "what cannot fit is not begun");
 
-    assert!(leasehold(&cluster, "quota --set 700kB").status.success());
+    assert!(cluster.run("quota --set 700kB").is_success());
     store.put("other", vec![0; 400_000]).wait().unwrap();
-    let refused = leasehold(&cluster, &import);
-    let said = String::from_utf8_lossy(&refused.stderr).to_lowercase();
+    let refused = cluster.run(&import);
+    let said = refused.stderr.to_lowercase();
     assert!(store.usage().wait().unwrap()[&0].keys > 1, "{said}");
     assert!(said.contains("quota is exceeded") && said.contains("continue with --skip"), "{said}");
-    assert!(!refused.status.success() && !said.contains("nothing was"), "{said}");
+    assert!(!refused.is_success() && !said.contains("nothing was"), "{said}");
 }

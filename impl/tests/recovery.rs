@@ -1,32 +1,71 @@
 //! Servers whose disks were lost or rolled back: none of them votes before `leasehold recover`.
 
 use std::fs;
-use std::path::{Path, PathBuf};
-use std::process::{Command, Output};
-use std::thread::sleep;
+use std::path::Path;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use crate::support::{Cluster, PROGRAM, assert_there, put, wait_until};
+use crate::support::{Cluster, Ran, Run, assert_there, joined, leasehold, put, wait_until};
 use leasehold::client::Client;
-use leasehold::config::NodeConfig;
+use leasehold::config::DEFAULT_CLUSTER;
 use leasehold::data::{self, Recover};
-use leasehold::spec::ServerId;
+use leasehold::generation::Generation;
+use leasehold::payload::Payload;
+use leasehold::spec::{Message, ServerId};
 use leasehold::status::{Stage, Standing};
+use leasehold::wire::PeerMessage;
+use leasehold_transport::datagram::Unpacker;
+use leasehold_transport::decode;
 
 const LOST: u8 = 2;
 
-fn directory(cluster: &Cluster, server: u8) -> PathBuf {
-    cluster.directory().join(server.to_string())
+fn recover(cluster: &Cluster, more: &[&str]) -> Ran {
+    leasehold(["recover", "--config"]).arg(cluster.config_path(LOST)).args(more).run()
 }
 
-fn recover(cluster: &Cluster, more: &[&str]) -> Output {
-    let mut command = Command::new(PROGRAM);
-    command.args(["recover", "--config"]).arg(cluster.config_path(LOST)).args(more).output().unwrap()
+/// What [`LOST`] has last reported to each of its peers: its generation, and how many records of that start are durable.
+#[derive(Clone, Default)]
+struct Reports(Arc<Mutex<[(u64, u64); 2]>>);
+
+impl Reports {
+    /// Starts a cluster in which the test reads those reports. No status shows what a server has heard of a peer's log.
+    fn start_cluster(&self) -> Cluster {
+        let reports = self.clone();
+        let read = move |from, to, datagram: &[u8]| {
+            if from == LOST {
+                reports.note(to, datagram);
+            }
+            true
+        };
+        Cluster::of(3).relayed(read).start()
+    }
+
+    fn note(&self, to: u8, datagram: &[u8]) {
+        let mut unpacker = Unpacker::new(DEFAULT_CLUSTER);
+        let received = unpacker.receive(datagram).unwrap();
+        for (_, body) in received.messages() {
+            if let Ok(PeerMessage::<Message<Payload>>::LogExtent(extent)) = decode(body) {
+                self.0.lock().unwrap()[usize::from(to)] =
+                    (received.generation, extent.durable - extent.began);
+            }
+        }
+    }
+
+    /// Waits until both peers have been told of every record that [`LOST`] has written so far.
+    fn await_all(&self, cluster: &Cluster, client: &Client) {
+        let status = cluster.await_status(LOST, |_| true);
+        let written = (Generation::new(status.incarnation, status.boots).number(), status.counters.records);
+        wait_until("the peers know the extent of the log", || {
+            // Some records become durable only with the next vote.
+            put(client, 0);
+            self.0.lock().unwrap().iter().all(|&reported| reported >= written)
+        });
+    }
 }
 
 /// Runs a server until it exits, and returns its exit code and standard error.
 fn run_to_its_end(cluster: &Cluster, server: u8) -> (Option<i32>, String) {
-    let mut child = cluster.node(server).spawn().unwrap();
+    let mut child = cluster.node_command(server).spawn().unwrap();
     wait_until("the server ends of itself", || child.try_wait().unwrap().is_some());
     let output = child.wait_with_output().unwrap();
     (output.status.code(), String::from_utf8_lossy(&output.stderr).into())
@@ -40,9 +79,8 @@ fn copy(from: &Path, to: &Path) {
     }
 }
 
-/// A cluster with updates, whose server [`LOST`] is down.
-fn with_one_down() -> Cluster {
-    let mut cluster = Cluster::start();
+/// Makes some updates, and kills server [`LOST`].
+fn with_one_down(mut cluster: Cluster) -> Cluster {
     let client = cluster.client();
     (0..50).for_each(|index| put(&client, index));
     cluster.await_equal();
@@ -61,11 +99,11 @@ fn assert_votes_again(cluster: &mut Cluster, updates: u32) {
 
 #[test]
 fn a_server_whose_disk_was_wiped_recovers_and_votes_again_with_all_that_it_must_know() {
-    let mut cluster = with_one_down();
-    fs::remove_dir_all(directory(&cluster, LOST)).unwrap();
-    assert_eq!(cluster.run_briefly(LOST).status.code(), Some(22));
+    let mut cluster = with_one_down(Cluster::start());
+    fs::remove_dir_all(cluster.data(LOST)).unwrap();
+    assert_eq!(cluster.run_briefly(LOST).code, 22);
     let output = recover(&cluster, &["--json"]);
-    let said = String::from_utf8_lossy(&output.stdout);
+    let said = &output.stdout;
     assert!(said.contains(r#""command":"recover""#) && said.contains(r#""set_aside":null"#), "{output:?}");
     cluster.launch(LOST);
     let client = cluster.client();
@@ -83,10 +121,10 @@ fn a_server_whose_disk_was_wiped_recovers_and_votes_again_with_all_that_it_must_
 
 #[test]
 fn while_another_server_is_down_a_recovery_waits_for_it_and_says_so() {
-    let mut cluster = with_one_down();
+    let mut cluster = with_one_down(Cluster::start());
     cluster.kill(0);
-    fs::remove_dir_all(directory(&cluster, LOST)).unwrap();
-    assert!(recover(&cluster, &[]).status.success());
+    fs::remove_dir_all(cluster.data(LOST)).unwrap();
+    assert!(recover(&cluster, &[]).is_success());
     cluster.launch(LOST);
     let waits_for_0 = |status: &leasehold::status::Status| {
         status
@@ -96,9 +134,9 @@ fn while_another_server_is_down_a_recovery_waits_for_it_and_says_so() {
     };
     let status = cluster.await_status(LOST, waits_for_0);
     assert_eq!(status.role, Standing::Recovering);
-    let servers = cluster.addresses().iter().map(ToString::to_string).collect::<Vec<_>>().join(",");
-    let output = Command::new(PROGRAM).args(["status", "--servers", &servers]).output().unwrap();
-    let table = String::from_utf8_lossy(&output.stdout);
+    let servers = joined(cluster.addresses());
+    let output = leasehold(["status", "--servers", &servers]).run();
+    let table = &output.stdout;
     assert!(table.contains("server 2 recovers: waits for server 0 to note"), "{table}");
     // Two of three are up, and one of them may not vote: nothing is decided.
     let hurried = Client::connect(&cluster.destination()).unwrap().with_timeout(Duration::from_millis(1_500));
@@ -109,15 +147,15 @@ fn while_another_server_is_down_a_recovery_waits_for_it_and_says_so() {
 
 #[test]
 fn an_old_backup_is_found_out_and_the_server_halts_until_it_is_recovered() {
-    let mut cluster = with_one_down();
-    let (data, backup) = (directory(&cluster, LOST), cluster.directory().join("backup"));
+    let reports = Reports::default();
+    let mut cluster = with_one_down(reports.start_cluster());
+    let (data, backup) = (cluster.data(LOST), cluster.directory().join("backup"));
     copy(&data, &backup);
     cluster.launch(LOST);
     let client = cluster.client();
     (50..90).for_each(|index| put(&client, index));
     cluster.await_equal();
-    // Servers report their log extent twice a second.
-    sleep(Duration::from_millis(1_200));
+    reports.await_all(&cluster, &client);
     cluster.kill(LOST);
     fs::remove_dir_all(&data).unwrap();
     copy(&backup, &data);
@@ -132,10 +170,10 @@ fn an_old_backup_is_found_out_and_the_server_halts_until_it_is_recovered() {
         );
     }
     let output = recover(&cluster, &[]);
-    assert_eq!(output.status.code(), Some(1));
-    assert!(String::from_utf8_lossy(&output.stderr).contains("can start from its log"), "{output:?}");
+    assert_eq!(output.code, 1);
+    assert!(output.stderr.contains("can start from its log"), "{output:?}");
     let output = recover(&cluster, &["--force"]);
-    assert!(output.status.success(), "{output:?}");
+    assert!(output.is_success(), "{output:?}");
     let aside = cluster.directory().join("2.lost");
     assert!(aside.join("00000001.log").exists(), "the old directory is kept: {output:?}");
     cluster.launch(LOST);
@@ -144,15 +182,16 @@ fn an_old_backup_is_found_out_and_the_server_halts_until_it_is_recovered() {
 
 #[test]
 fn a_backup_taken_of_the_server_as_it_was_last_started_is_found_out_as_well() {
-    let mut cluster = Cluster::start();
-    let (data, backup) = (directory(&cluster, LOST), cluster.directory().join("backup"));
+    let reports = Reports::default();
+    let mut cluster = reports.start_cluster();
+    let (data, backup) = (cluster.data(LOST), cluster.directory().join("backup"));
     let client = cluster.client();
     put(&client, 0);
     cluster.await_equal();
     copy(&data, &backup); // While the server is running.
     (1..50).for_each(|index| put(&client, index));
     cluster.await_equal();
-    sleep(Duration::from_millis(1_200));
+    reports.await_all(&cluster, &client);
     cluster.kill(LOST);
     fs::remove_dir_all(&data).unwrap();
     copy(&backup, &data);
@@ -163,9 +202,9 @@ fn a_backup_taken_of_the_server_as_it_was_last_started_is_found_out_as_well() {
 
 #[test]
 fn a_wiped_server_that_is_begun_as_a_new_one_is_found_out_and_halts() {
-    let cluster = with_one_down();
-    fs::remove_dir_all(directory(&cluster, LOST)).unwrap();
-    data::init(&NodeConfig::load(&cluster.config_path(LOST)).unwrap()).unwrap();
+    let cluster = with_one_down(Cluster::start());
+    fs::remove_dir_all(cluster.data(LOST)).unwrap();
+    cluster.init(LOST);
     let (code, said) = run_to_its_end(&cluster, LOST);
     assert_eq!(code, Some(22), "{said}");
     assert!(said.contains("leasehold recover"), "{said}");
@@ -173,8 +212,8 @@ fn a_wiped_server_that_is_begun_as_a_new_one_is_found_out_and_halts() {
 
 #[test]
 fn an_incarnation_that_is_not_above_the_last_is_refused_and_the_least_that_will_do_is_named() {
-    let mut cluster = with_one_down();
-    let config = NodeConfig::load(&cluster.config_path(LOST)).unwrap();
+    let mut cluster = with_one_down(Cluster::start());
+    let config = cluster.config(LOST);
     let wipe = || fs::remove_dir_all(&config.data).unwrap();
     wipe();
     let known =
@@ -184,27 +223,27 @@ fn an_incarnation_that_is_not_above_the_last_is_refused_and_the_least_that_will_
     cluster.kill(LOST);
     wipe();
     // The real clock is behind that incarnation.
-    assert!(recover(&cluster, &[]).status.success());
+    assert!(recover(&cluster, &[]).is_success());
     let (code, said) = run_to_its_end(&cluster, LOST);
     assert_eq!(code, Some(22), "{said}");
     let above = known.to_string();
     assert!(said.contains(&format!("--above {above}")), "{said}");
-    assert!(recover(&cluster, &["--force", "--above", &above]).status.success());
+    assert!(recover(&cluster, &["--force", "--above", &above]).is_success());
     cluster.launch(LOST);
     assert_votes_again(&mut cluster, 50);
 }
 
 #[test]
 fn a_log_that_is_damaged_beyond_repair_is_set_aside_and_recovered() {
-    let mut cluster = with_one_down();
-    let segment = directory(&cluster, LOST).join("00000001.log");
+    let mut cluster = with_one_down(Cluster::start());
+    let segment = cluster.data(LOST).join("00000001.log");
     let mut bytes = fs::read(&segment).unwrap();
     bytes.fill(0x5A); // no intact record of its promises is left
     fs::write(&segment, &bytes).unwrap();
     let output = cluster.run_briefly(LOST);
-    let said = String::from_utf8_lossy(&output.stderr);
-    assert!(output.status.code() == Some(22) && said.contains("leasehold recover"), "{said}");
-    assert!(recover(&cluster, &[]).status.success());
+    let said = &output.stderr;
+    assert!(output.code == 22 && said.contains("leasehold recover"), "{said}");
+    assert!(recover(&cluster, &[]).is_success());
     assert_eq!(fs::read(cluster.directory().join("2.lost/00000001.log")).unwrap(), bytes);
     cluster.launch(LOST);
     assert_votes_again(&mut cluster, 50);

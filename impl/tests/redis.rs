@@ -14,7 +14,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::{scope, sleep};
 use std::time::{Duration, Instant};
 
-use crate::support::{Cluster, TIMEOUT, wait_for, wait_until};
+use crate::support::{Cluster, SetOnDrop, TIMEOUT, wait_for, wait_until};
 use leasehold::rng::Rng;
 use leasehold::testbed::free_addresses;
 use stateright::semantics::register::{Register, RegisterOp, RegisterRet};
@@ -68,7 +68,7 @@ impl Client {
 fn start(more: &str) -> (Cluster, Vec<SocketAddr>) {
     let doors = free_addresses(3).unwrap();
     let settings = |server: u8| format!("redis = \"{}\"\n{more}", doors[usize::from(server)]);
-    let cluster = Cluster::start_at(free_addresses(3).unwrap(), settings);
+    let cluster = Cluster::of(3).settings_by(settings).start();
     (cluster, doors)
 }
 
@@ -193,6 +193,8 @@ fn whatever_was_answered_is_linearizable_while_leaders_are_killed() {
     /// Clients switch to new keys at this interval, to keep each key's history short.
     const EPOCH: Duration = Duration::from_millis(250);
     const KEYS: u64 = 2;
+    /// How many operations are answered before the next kill or restart.
+    const PER_PHASE: usize = 500;
     let (mut cluster, doors) = start("");
     drop(doors.iter().map(|&door| connect(door)).collect::<Vec<_>>());
     let (is_over, history) = (AtomicBool::new(false), Mutex::new(Vec::new()));
@@ -234,21 +236,22 @@ fn whatever_was_answered_is_linearizable_while_leaders_are_killed() {
             sleep(Duration::from_millis(rng.below(4)));
         }
     };
+    let count_answered = || history.lock().unwrap().iter().filter(|it| it.answered.is_some()).count();
+    let await_phase = || {
+        let goal = count_answered() + PER_PHASE;
+        wait_until("more operations are answered", || count_answered() >= goal);
+    };
     scope(|scope| {
-        let run = &run;
+        let (run, _end) = (&run, SetOnDrop(&is_over));
         (0..CLIENTS).for_each(|client| drop(scope.spawn(move || run(client))));
         for _ in 0..3 {
-            sleep(Duration::from_millis(1_000));
-            let leads = |server: &u8| {
-                cluster.status(*server).is_some_and(|status| status.lease_remaining_ms.is_some())
-            };
-            let leader = (0..3).find(leads).unwrap_or(0);
+            await_phase();
+            let leader = cluster.leader();
             cluster.kill(leader);
-            sleep(Duration::from_millis(1_500));
+            await_phase();
             cluster.launch(leader);
         }
-        sleep(Duration::from_millis(1_000));
-        is_over.store(true, Ordering::Relaxed);
+        await_phase();
     });
 
     let mut keys: BTreeMap<String, Vec<Operation>> = BTreeMap::new();
@@ -258,7 +261,6 @@ fn whatever_was_answered_is_linearizable_while_leaders_are_killed() {
     let answered = keys.values().flatten().filter(|operation| operation.answered.is_some()).count();
     let unknown = keys.values().flatten().count() - answered;
     println!("{answered} operations answered, {unknown} not, on {} keys", keys.len());
-    assert!(answered > 500, "this proves little");
     for (key, operations) in &keys {
         assert!(is_linearizable(operations), "key {key}");
     }

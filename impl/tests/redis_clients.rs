@@ -13,7 +13,7 @@ use leasehold::kv::Store;
 use leasehold::node::Notice;
 use leasehold::testbed::free_addresses;
 
-use crate::support::{Cluster, Running, configs, stdout_of, wait_for, wait_until};
+use crate::support::{Cluster, Running, stdout_of, wait_for, wait_until};
 
 const REDIS_PY: &str = "redis==8.2.1";
 const PIP: &str = "python3 -m pip install --quiet --target $D/python";
@@ -55,7 +55,7 @@ fn start_with(settings: impl Fn(u8, &[SocketAddr]) -> (bool, String)) -> (Cluste
             if is_guarded { GUARDED } else { "" }
         )
     };
-    let cluster = Cluster::new(free_addresses(3).unwrap(), false, settings);
+    let cluster = Cluster::of(3).production_lease().settings_by(settings).prepare();
     run(&cluster, CERTIFY);
     let cluster = cluster.launched();
     cluster.client().store().put("colour", "blue").wait().unwrap();
@@ -189,7 +189,8 @@ fn a_renewed_certificate_is_served_after_a_reload_and_a_useless_one_is_named() {
              openssl ca -batch -notext -config ca.cnf -selfsign -keyfile key -in csr -out crt {dates}"
         ))
     };
-    let mut config = configs(directory.path(), 1).remove(0);
+    let cluster = Cluster::of(1).lease_ms(150).prepare();
+    let mut config = cluster.config(0);
     config.redis = Some("127.0.0.1:0".parse().unwrap());
     config.redis_tls = Some(RedisTls { certificate: path("crt"), key: path("key") });
 

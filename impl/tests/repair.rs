@@ -6,7 +6,7 @@ use std::path::Path;
 use std::thread::sleep;
 use std::time::Duration;
 
-use crate::support::{Cluster, assert_there, configs, connect, put, wait_until};
+use crate::support::{Cluster, assert_there, connect, put, wait_until};
 use leasehold::client::Client;
 use leasehold::exit::Exit;
 use leasehold::kv::{Change, Store};
@@ -63,7 +63,8 @@ fn a_server_with_a_flipped_byte_in_its_log_votes_only_once_it_has_learnt_again_w
     cluster.launch(0);
     let alone = cluster.await_status(0, |status| status.role == Standing::Repairing);
     sleep(Duration::from_secs(2));
-    assert_eq!(cluster.status(0).map(|status| (status.role, status.view)), Some((alone.role, alone.view)));
+    let later = cluster.await_status(0, |_| true);
+    assert_eq!((later.role, later.view), (alone.role, alone.view));
 
     // One peer is enough: together they are a majority.
     cluster.launch(1);
@@ -114,7 +115,7 @@ fn where_all_servers_lost_the_same_they_wait_and_none_is_wrong() {
     }
     sleep(Duration::from_secs(2));
     for server in 0..3 {
-        let status = cluster.status(server).unwrap();
+        let status = cluster.await_status(server, |_| true);
         assert_eq!(status.role, Standing::Repairing, "{status:?}");
         assert!(status.committed.0 < u64::from(UPDATES), "{status:?}");
     }
@@ -122,8 +123,8 @@ fn where_all_servers_lost_the_same_they_wait_and_none_is_wrong() {
 
 #[test]
 fn a_single_server_that_lost_votes_is_refused_for_nobody_else_knows_them() {
-    let data = tempfile::tempdir().unwrap();
-    let config = configs(data.path(), 1).remove(0);
+    let cluster = Cluster::of(1).lease_ms(150).prepare();
+    let config = cluster.config(0);
     let node = Node::start(&config, Store::default()).unwrap();
     let put =
         |value: &str| node.propose(Change::Put { key: "k".into(), value: value.into() }.encode()).wait();

@@ -5,7 +5,7 @@ use std::sync::mpsc::{self, Receiver};
 use std::thread;
 use std::time::Duration;
 
-use crate::support::{TIMEOUT, configs};
+use crate::support::{Cluster, TIMEOUT};
 use leasehold::config::NodeConfig;
 use leasehold::exit::Exit;
 use leasehold::kv::Store;
@@ -26,8 +26,8 @@ fn start(config: &NodeConfig) -> (Node, Receiver<String>) {
 
 #[test]
 fn a_server_with_other_quorums_is_left_alone_until_it_is_configured_as_the_rest() {
-    let data = tempfile::tempdir().unwrap();
-    let mut configs = configs(data.path(), 3);
+    let cluster = Cluster::of(3).lease_ms(150).prepare();
+    let mut configs = cluster.configs();
     let mut other = configs.pop().unwrap();
     let nodes: Vec<_> = configs.iter().map(start).collect();
     // Safe alone, but not with the peers' quorums of 2 and 2: this server could choose values without their knowledge.
@@ -58,8 +58,8 @@ fn a_server_with_other_quorums_is_left_alone_until_it_is_configured_as_the_rest(
 
 #[test]
 fn servers_do_not_start_with_other_settings_than_their_data_was_made_with() {
-    let data = tempfile::tempdir().unwrap();
-    let configs = configs(data.path(), 3);
+    let cluster = Cluster::of(3).lease_ms(150).prepare();
+    let configs = cluster.configs();
     let nodes: Vec<_> = configs[..2].iter().map(|config| start(config).0).collect();
     nodes[0].propose("").wait().unwrap();
     nodes.into_iter().for_each(|node| node.stop().unwrap());
@@ -90,8 +90,8 @@ fn servers_do_not_start_with_other_settings_than_their_data_was_made_with() {
 
 #[test]
 fn a_new_cluster_may_be_corrected_until_there_is_data() {
-    let data = tempfile::tempdir().unwrap();
-    let mut configs = configs(data.path(), 2);
+    let cluster = Cluster::of(2).lease_ms(150).prepare();
+    let mut configs = cluster.configs();
     for sessions in [9, 10] {
         configs.iter_mut().for_each(|config| config.sessions = sessions);
         let nodes: Vec<_> = configs.iter().map(|config| start(config).0).collect();

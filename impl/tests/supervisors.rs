@@ -10,7 +10,7 @@ use rustix::fs::{OFlags, fcntl_setfl};
 use rustix::process::{Pid, Signal, kill_process};
 use tempfile::TempDir;
 
-use crate::support::{PROGRAM, Running, stdout_of, wait_for, wait_until};
+use crate::support::{PROGRAM, Run, Running, leasehold, stdout_of, wait_for, wait_until};
 
 /// The directory of a cluster of one server.
 struct Installation {
@@ -35,8 +35,8 @@ impl Installation {
     }
 
     fn command(&self, line: &str) -> Command {
-        let mut command = Command::new(PROGRAM);
-        command.args(line.split(' ')).current_dir(&self.directory).env_clear();
+        let mut command = leasehold(line.split(' '));
+        command.current_dir(&self.directory).env_clear();
         command
     }
 
@@ -155,11 +155,8 @@ fn an_export_does_not_replace_the_file_that_its_output_is_appended_to() {
     let here = Installation::new();
     fs::write(here.path("log"), "earlier").unwrap();
     let log = File::options().append(true).open(here.path("log")).unwrap();
-    let refused = here.command("kv --config 0.toml export --to /dev/stdout").stdout(log).output().unwrap();
-    assert_eq!(
-        (refused.status.code(), &*fs::read_to_string(here.path("log")).unwrap()),
-        (Some(2), "earlier")
-    );
+    let refused = here.command("kv --config 0.toml export --to /dev/stdout").stdout(log).run();
+    assert_eq!((refused.code, &*fs::read_to_string(here.path("log")).unwrap()), (2, "earlier"));
 }
 
 #[test]
@@ -171,9 +168,9 @@ fn config_check_finds_what_would_fail_at_the_ports_or_the_data() {
         (good.replace("'data'", "'0.toml'"), "this is a file"),
     ] {
         fs::write(here.path("bad.toml"), text).unwrap();
-        let checked = here.command("config check bad.toml").output().unwrap();
-        let said = String::from_utf8_lossy(&checked.stderr);
-        assert!(checked.status.code() == Some(2) && said.contains(cause), "{said}");
+        let checked = here.command("config check bad.toml").run();
+        let said = &checked.stderr;
+        assert!(checked.code == 2 && said.contains(cause), "{said}");
     }
 }
 
@@ -189,10 +186,10 @@ fn rust_log_may_be_a_list_and_yields_to_the_option() {
         ("off", " --log-level warn", false, true),
     ] {
         let mut node = here.command(&format!("node --until-stdin-closes --config 0.toml{option}"));
-        let output = node.env("RUST_LOG", variable).output().unwrap();
-        let said = String::from_utf8(output.stderr).unwrap();
-        let found = (output.status.code(), said.contains("serving on"), said.contains("insecure = true"));
-        assert_eq!(found, (Some(0), informs, warns), "{variable}{option}: {said}");
+        let output = node.env("RUST_LOG", variable).run();
+        let said = output.stderr;
+        let found = (output.code, said.contains("serving on"), said.contains("insecure = true"));
+        assert_eq!(found, (0, informs, warns), "{variable}{option}: {said}");
     }
 }
 
@@ -217,8 +214,8 @@ fn options_may_follow_a_subcommand_and_win_over_the_environment() {
         ("kv --cluster 2 get a --config 0.toml".into(), "--cluster goes with --servers"),
         (format!("kv --key k get a --servers {}", here.address), "--key needs --config"),
     ] {
-        let output = here.command(&line).output().unwrap();
-        let said = String::from_utf8(output.stderr).unwrap();
-        assert!(output.status.code() == Some(2) && said.contains(cause), "{line}: {said}");
+        let output = here.command(&line).run();
+        let said = output.stderr;
+        assert!(output.code == 2 && said.contains(cause), "{line}: {said}");
     }
 }

@@ -1,9 +1,6 @@
 //! What `all well` promises.
 
-use std::process::Command;
-
-use crate::support::{Cluster, PROGRAM, connect, put, wait_until};
-use leasehold::testbed::free_addresses;
+use crate::support::{Cluster, Run, connect, joined, leasehold, put, wait_until};
 
 const BEHIND: &str = "1 of 3 servers catching up";
 
@@ -11,12 +8,11 @@ const BEHIND: &str = "1 of 3 servers catching up";
 fn all_is_not_well_until_every_voter_has_caught_up() {
     // With other settings a server answers and sends heartbeats, but is sent no slot.
     let settings = |server| if server == 2 { "sessions = 99\n".into() } else { String::new() };
-    let mut cluster = Cluster::start_at(free_addresses(3).unwrap(), settings);
-    let servers: Vec<_> = cluster.addresses().iter().map(ToString::to_string).collect();
+    let mut cluster = Cluster::of(3).settings_by(settings).start();
+    let servers = joined(cluster.addresses());
     let says = |verdict: &str| {
-        let output =
-            Command::new(PROGRAM).args(["status", "--servers", &servers.join(",")]).output().unwrap();
-        output.stdout.starts_with(format!("{verdict}\n").as_bytes())
+        let output = leasehold(["status", "--servers", &servers]).run();
+        output.stdout.starts_with(&format!("{verdict}\n"))
     };
     let mut destination = cluster.destination();
     destination.servers.truncate(2);

@@ -7,7 +7,6 @@ use std::thread::sleep;
 use std::time::Duration;
 
 use leasehold::rng::Rng;
-use leasehold::testbed::free_addresses;
 
 use crate::support::{Cluster, assert_there, put, stdout_of};
 
@@ -33,7 +32,7 @@ fn jump(cluster: &Cluster, server: u8, years: i64) -> PathBuf {
 fn the_leader_stays_while_wall_clocks_jump_by_years() {
     let program = program_with_clocks_of_libc();
     let library = stdout_of(Command::new("faketime").args(["-m", "now", "printenv", "LD_PRELOAD"]));
-    let mut cluster = Cluster::new(free_addresses(3).unwrap(), false, |_| "lease_ms = 2000\n".into());
+    let mut cluster = Cluster::of(3).lease_ms(2000).prepare();
     let offsets = [(0, -20), (1, 25), (2, -5)];
     for (server, years) in offsets {
         let mut command = Command::new(&program);

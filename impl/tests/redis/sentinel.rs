@@ -39,7 +39,7 @@ fn configured_addresses_are_the_ones_that_clients_are_told() {
     let ports = free_addresses(3).unwrap();
     let listed = r#"redis_servers = ["a.example:1", "b.example:2", "[fd00::3]:3"]"#;
     let settings = |server: u8| format!("redis = \"{}\"\n{listed}\n", ports[usize::from(server)]);
-    let _cluster = Cluster::start_at(free_addresses(3).unwrap(), settings);
+    let _cluster = Cluster::of(3).settings_by(settings).start();
     let mut client = Connection::new(ports[1]);
     wait_until("it names itself", || client.ask(ADDRESS) == r#"*["b.example", "2"]"#);
     let others = client.ask("SENTINEL SENTINELS leasehold");
