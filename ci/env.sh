@@ -10,12 +10,8 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 export CARGO_INCREMENTAL="${CARGO_INCREMENTAL:-0}"
 export CARGO_TERM_COLOR="${CARGO_TERM_COLOR:-auto}"
 export RUST_BACKTRACE="${RUST_BACKTRACE:-1}"
-# Tests that need one of these solvers fail without it; ci/model.sh prove and ci/test.sh install it.
+# The solvers that ci/test.sh installs. Tests that need another are ignored if it is missing.
 export SOLVERS_REQUIRED="${SOLVERS_REQUIRED:-z3}"
-# So does the one that needs Node.js.
-export NODE_REQUIRED=1
-# And those that compare with redis-server.
-export REDIS_REQUIRED=1
 
 fail() {
     echo "error: $*" >&2
@@ -46,6 +42,17 @@ need_solver() {
         export PATH=$wheel/bin:$PATH
     fi
     need "$1"
+}
+
+# need_test_programs: the same for the programs that tests name in `#[needs::program]`. Call it before the tests are built: they are
+# built again when one of these appears, or when the PATH changes.
+need_test_programs() {
+    local solver
+    for solver in $SOLVERS_REQUIRED; do
+        need_solver "$solver"
+    done
+    need node nodejs
+    need redis-server
 }
 
 # need_component COMPONENT CARGO_COMMAND: makes sure that `cargo CARGO_COMMAND` can be run.

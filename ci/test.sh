@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The tests: `cargo test --workspace`, with the programs that they need.
+# The tests: `cargo test --workspace`, with the programs that they need. None may be skipped for lack of one of those.
 #
 # ci/test.sh --more: the random ones from other seeds, in numbers: schedules of the handlers (PROPERTY_SEEDS="1 2 3 4 5"), whole clusters under
 # faults (SEEDS=1000), and walks of the model (WALKS=5000 from SEED=1), of which those with broken rules must fail. What fails names its
@@ -21,12 +21,14 @@ if [[ ${1:-} == --slow ]]; then
 fi
 
 if [[ ${1:-} != --more ]]; then
-    for solver in $SOLVERS_REQUIRED; do
-        need_solver "$solver"
+    need_test_programs
+    said=$(mktemp)
+    trap 'rm -f "$said"' EXIT
+    cargo test --workspace "$@" | tee "$said"
+    for program in $SOLVERS_REQUIRED node redis-server; do
+        ! grep -F "ignored, $program is not installed" "$said" ||
+            fail "these tests were skipped although $program is installed: run \`cargo clean -p needs\`, and try again"
     done
-    need node nodejs
-    need redis-server
-    cargo test --workspace "$@"
     exit
 fi
 

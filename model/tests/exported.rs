@@ -1,6 +1,6 @@
 //! The page that `model explore --export` writes has no handlers. It must reach the same states as `check`, and find the same run.
 //!
-//! Its script runs in Node.js here. Without Node.js the tests are skipped with a notice; CI has it and sets `NODE_REQUIRED`.
+//! Its script runs in Node.js here.
 
 use std::path::Path;
 use std::process::Command;
@@ -25,23 +25,19 @@ fn model(arguments: &[&str]) -> Command {
     command
 }
 
-/// The exported page's results, for all states or for its initial run; none without Node.js.
-fn found(arguments: &[&str], what: &str) -> Option<Value> {
-    if Command::new("node").arg("--version").output().is_err() {
-        assert!(std::env::var_os("NODE_REQUIRED").is_none(), "Node.js is needed: install the package nodejs");
-        eprintln!("left out: there is no Node.js");
-        return None;
-    }
+/// The exported page's results, for all states or for its initial run.
+fn found(arguments: &[&str], what: &str) -> Value {
     let file = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("{}.html", arguments.join("")));
     printed(model(&["explore"]).args(arguments).arg("--export").arg(&file), Exit::Done);
     let script = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/exported.js");
-    Some(json(Command::new("node").arg(script).arg(&file).arg(what), Exit::Done))
+    json(Command::new("node").arg(script).arg(&file).arg(what), Exit::Done)
 }
 
+#[needs::program("node")]
 #[test]
 fn the_exported_page_reaches_as_many_states_as_the_check() {
     for scope in ["evicted", "every-message", "forwarding", "duel", "lease-moves"] {
-        let Some(found) = found(&[scope], "all") else { return };
+        let found = found(&[scope], "all");
         let checked =
             &json(&mut model(&["check", scope, "--engine", "plain", "--json"]), Exit::Done)["scopes"][0];
         for count in ["distinct", "states", "depth"] {
@@ -50,10 +46,11 @@ fn the_exported_page_reaches_as_many_states_as_the_check() {
     }
 }
 
+#[needs::program("node")]
 #[test]
 fn the_exported_page_finds_the_run_that_the_check_finds() {
     for variant in ["grant-from-earlier", "promise-off-by-one"] {
-        let Some(found) = found(&["--variant", variant], "run") else { return };
+        let found = found(&["--variant", variant], "run");
         let checked =
             json(&mut model(&["check", "--variant", variant, "--workers", "1", "--json"]), Exit::Violated);
         let fallen = &checked["scopes"][0]["properties"][0];

@@ -1,7 +1,4 @@
 //! The machines of `spec/proof`: every guard, every invariant and every axiom is needed, and the page says for what.
-//!
-//! Tests that need a missing solver are skipped with a notice. In CI, `ci/env.sh` names the solver in `SOLVERS_REQUIRED`, which
-//! makes its absence a failure.
 
 use std::path::Path;
 use std::sync::atomic::AtomicBool;
@@ -23,15 +20,11 @@ const FIXTURE: &str = crate::prover::PAXOS;
 const PROOF: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../spec/proof");
 const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../spec/PROOF.md");
 
-/// The solver, or nothing where it is missing and not required.
-pub(crate) fn solver(kind: Kind) -> Option<Solver> {
-    let found = Solver::find(kind);
-    if found.is_none() {
-        let required = std::env::var("SOLVERS_REQUIRED").unwrap_or_default();
-        assert!(required.split_whitespace().all(|name| name != kind.name()), "{}", missing(kind));
-        eprintln!("left out: {}", missing(kind));
-    }
-    found
+/// For each obligation. Generous: a busy machine must not fail a test.
+const TIME_LIMIT: Duration = Duration::from_secs(600);
+
+fn solver(kind: Kind) -> Solver {
+    Solver::find(kind).unwrap_or_else(|| panic!("{}", missing(kind)))
 }
 
 fn workers() -> usize {
@@ -42,17 +35,16 @@ fn fixture() -> Machine {
     read("paxos.machine", FIXTURE).unwrap_or_else(|wrong| panic!("{wrong}"))
 }
 
-/// Runs one solver on a whole machine. Returns the unproved obligations, with explanations.
-fn open(machine: &Machine, solver: &Solver) -> Vec<(String, String)> {
-    let settings =
-        Settings { solvers: vec![solver.clone()], workers: workers(), limit: Duration::from_secs(60) };
+/// Runs one solver on a whole machine. Returns the refuted obligations, with explanations; all others must be proved.
+fn refuted(machine: &Machine, kind: Kind) -> Vec<(String, String)> {
+    let settings = Settings { solvers: vec![solver(kind)], workers: workers(), limit: TIME_LIMIT };
     let outcomes = prove(&obligations(machine), &settings, &Progress::default());
     let told = outcomes.iter().filter_map(|outcome| match outcome.verdict() {
         Verdict::Proved => None,
         Verdict::Refuted(found) => {
             Some((outcome.obligation.name(), words(&outcome.obligation, found).join("\n")))
         }
-        Verdict::Unknown(why) => Some((outcome.obligation.name(), why.clone())),
+        Verdict::Unknown(why) => panic!("{} is undecided: {why}", outcome.obligation.name()),
     });
     told.collect()
 }
@@ -77,7 +69,7 @@ fn every_file_is_built_in_and_well_formed() {
 #[test]
 #[ignore = "minutes: `ci/model.sh prove --both` runs it"]
 fn every_guard_every_invariant_and_every_axiom_is_needed_and_every_action_can_happen() {
-    let Some(z3) = solver(Kind::Z3) else { return };
+    let z3 = solver(Kind::Z3);
     let machines = machines().unwrap_or_else(|wrong| panic!("{wrong}"));
     let necessity = Necessity::of(&machines, &z3, workers(), &AtomicBool::new(false)).expect("z3 answers");
     println!("{}", necessity.text());
@@ -147,39 +139,52 @@ fn a_guard_names_the_rules_and_handlers_that_keep_it() {
     }
 }
 
+#[needs::program("z3")]
 #[test]
-fn either_solver_proves_agreement() {
-    for z3_or_cvc5 in [Kind::Z3, Kind::Cvc5].into_iter().filter_map(solver) {
-        assert_eq!(open(&fixture(), &z3_or_cvc5), [], "{z3_or_cvc5:?}");
-    }
+fn z3_proves_agreement() {
+    assert_eq!(refuted(&fixture(), Kind::Z3), []);
 }
 
+#[needs::program("cvc5")]
 #[test]
-fn without_the_rule_of_the_highest_vote_either_solver_says_what_goes_wrong() {
+fn cvc5_proves_agreement() {
+    assert_eq!(refuted(&fixture(), Kind::Cvc5), []);
+}
+
+fn assert_explains_the_lack_of_the_rule_of_the_highest_vote(kind: Kind) {
     let machine = fixture();
     let guard = Part::guards(&machine).into_iter().find(|it| it.name(&machine) == "propose:highest-vote");
-    let machine = machine.without(guard.expect("there is such a guard"));
-    for z3_or_cvc5 in [Kind::Z3, Kind::Cvc5].into_iter().filter_map(solver) {
-        let open = open(&machine, &z3_or_cvc5);
-        let [(name, told)] = &open[..] else { panic!("{open:?}") };
-        assert_eq!(name, "paxos propose:closed");
-        // The smallest state in which it can go wrong: one server promised a view, and had voted below it.
-        let before: Vec<_> = told.lines().skip_while(|line| *line != "before").skip(1).take(4).collect();
-        for fact in ["left(server", "promised(server", "proposed(slot", "voted(server"] {
-            assert!(before.iter().any(|line| line.trim().starts_with(fact)), "{fact}: {told}");
-        }
-        assert!(told.contains("propose(i = slot") && told.contains(") becomes true"), "{told}");
-        assert!(told.contains("then closed does not hold for i = slot"), "{told}");
+    let refuted = refuted(&machine.without(guard.expect("there is such a guard")), kind);
+    let [(name, told)] = &refuted[..] else { panic!("{refuted:?}") };
+    assert_eq!(name, "paxos propose:closed");
+    // The smallest state in which it can go wrong: one server promised a view, and had voted below it.
+    let before: Vec<_> = told.lines().skip_while(|line| *line != "before").skip(1).take(4).collect();
+    for fact in ["left(server", "promised(server", "proposed(slot", "voted(server"] {
+        assert!(before.iter().any(|line| line.trim().starts_with(fact)), "{fact}: {told}");
     }
+    assert!(told.contains("propose(i = slot") && told.contains(") becomes true"), "{told}");
+    assert!(told.contains("then closed does not hold for i = slot"), "{told}");
 }
 
+#[needs::program("z3")]
+#[test]
+fn without_the_rule_of_the_highest_vote_z3_says_what_goes_wrong() {
+    assert_explains_the_lack_of_the_rule_of_the_highest_vote(Kind::Z3);
+}
+
+#[needs::program("cvc5")]
+#[test]
+fn without_the_rule_of_the_highest_vote_cvc5_says_what_goes_wrong() {
+    assert_explains_the_lack_of_the_rule_of_the_highest_vote(Kind::Cvc5);
+}
+
+#[needs::program("z3")]
 #[test]
 fn without_an_invariant_that_a_proof_names_it_fails() {
-    let Some(z3) = solver(Kind::Z3) else { return };
     let machine = fixture();
     for part in Part::invariants(&machine) {
-        let (name, open) = (part.name(&machine), open(&machine.without(part), &z3));
-        let needed = name != "closed" || open.iter().any(|(name, _)| name == "paxos property:agreement");
-        assert!(needed && !open.is_empty(), "{name}: {open:?}");
+        let (name, refuted) = (part.name(&machine), refuted(&machine.without(part), Kind::Z3));
+        let needed = name != "closed" || refuted.iter().any(|(name, _)| name == "paxos property:agreement");
+        assert!(needed && !refuted.is_empty(), "{name}: {refuted:?}");
     }
 }

@@ -1,7 +1,6 @@
 //! Sends the same commands to a cluster and to a real `redis-server`, and compares every reply.
 //!
-//! The tests pass without comparing if there is no `redis-server`, unless `REDIS_REQUIRED` is set, as in CI. `SEED` selects other
-//! commands.
+//! `SEED` selects other commands.
 
 mod commands;
 
@@ -29,18 +28,14 @@ struct Systems {
 }
 
 impl Systems {
-    fn start(groups: u16) -> Option<Self> {
+    fn start(groups: u16) -> Self {
         let (redis, directory) = (free_addresses(1).unwrap()[0], TempDir::new().unwrap());
         let spawned = Command::new("redis-server")
             .args(["--bind", &redis.ip().to_string(), "--port", &redis.port().to_string(), "--save", ""])
             .current_dir(&directory)
             .stdout(Stdio::null())
             .spawn();
-        let Ok(process) = spawned.map(Running) else {
-            assert!(env::var_os("REDIS_REQUIRED").is_none(), "redis-server cannot be started");
-            eprintln!("skipped: there is no redis-server");
-            return None;
-        };
+        let process = Running(spawned.expect("redis-server can be started"));
         let (cluster, servers) = start(&format!("groups = {groups}\n"));
         // A new cluster follows the rules of the last release until each group knows that no server runs that.
         let mut probe = Connection::new(servers[0]);
@@ -49,7 +44,7 @@ impl Systems {
                 probe.ask(&format!("SET {key} 007\nINCR {key}")).starts_with("+OK-ERR value is not")
             });
         }
-        Some(Self { redis, servers, _processes: (process, directory, cluster) })
+        Self { redis, servers, _processes: (process, directory, cluster) }
     }
 
     fn connect(&self, server: usize) -> Pair {
@@ -160,7 +155,7 @@ fn sorted(values: &[Value]) -> Vec<&Value> {
 
 /// Compares at least `commands` replies. Ordinary pipelines, which are far faster, are up to `longest` commands long.
 fn compare(groups: u16, commands: usize, longest: usize) {
-    let Some(systems) = Systems::start(groups) else { return };
+    let systems = Systems::start(groups);
     let seed = env::var("SEED").map_or(1, |seed| seed.parse().expect("SEED is a number"));
     let has_ifeq = Connection::new(systems.redis).ask("DELEX a") == ":0";
     let mut generator = Generator::new(100 * seed + u64::from(groups), has_ifeq);
@@ -190,11 +185,13 @@ fn compare(groups: u16, commands: usize, longest: usize) {
     );
 }
 
+#[needs::program("redis-server")]
 #[test]
 fn random_commands_are_answered_as_by_redis() {
     compare(1, 3000, 60);
 }
 
+#[needs::program("redis-server")]
 #[test]
 fn random_commands_are_answered_as_by_redis_with_three_groups() {
     compare(3, 2000, 60);
@@ -207,9 +204,10 @@ fn a_million_random_commands_are_answered_as_by_redis() {
     compare(3, 400_000, 1000);
 }
 
+#[needs::program("redis-server")]
 #[test]
 fn malformed_input_is_treated_as_by_redis_and_each_listed_difference_is_one() {
-    let Some(systems) = Systems::start(1) else { return };
+    let systems = Systems::start(1);
     // Every reply until the connection is closed.
     let replies = |bytes: &[u8]| {
         let Pair { redis, ours, .. } = systems.connect(0);

@@ -4,7 +4,6 @@ use std::io::{BufRead, BufReader, Write};
 use std::net::TcpStream;
 use std::process::{Child, Stdio};
 
-use model::proof::solver::Kind;
 use model::scope::{DEEP_SCOPES, SCOPES, TLC_SCOPES, VARIANT_SCOPES};
 use model::system::properties::PROPERTIES;
 use model::variants;
@@ -60,11 +59,9 @@ fn the_reports_keep_their_keys() {
     facts.assert_kept("reports.txt");
 }
 
+#[needs::program("z3")]
 #[test]
 fn the_reports_of_prove_keep_their_keys() {
-    if crate::proof::solver(Kind::Z3).is_none() {
-        return;
-    }
     let (here, mut facts) = (scratch("prove"), Facts::default());
     let machine = recorded::directory("06474b6").join("clocks.machine");
     for (line, code) in [("prove", 0), ("prove --necessary", 0), ("prove --drop terms", 10)] {
