@@ -2,7 +2,7 @@
 FROM rust:1-slim-bookworm AS build
 WORKDIR /source
 COPY . .
-RUN cargo build --release --locked --package leasehold --bin leasehold
+RUN cargo build --release --locked --package leasehold --bin leasehold --no-default-features --features cli
 
 FROM debian:bookworm-slim
 COPY --from=build /source/target/release/leasehold /usr/local/bin/
