@@ -3,16 +3,13 @@
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
 
-use leasehold::config::Configuration;
 use leasehold::kv::Change;
 use leasehold::node::StartError;
 use leasehold::spec::Slot;
 use leasehold::state_machine::{AppliedLog, Extension};
-use leasehold::testbed::free_addresses;
-use leasehold::{Node, NodeConfig, StateMachine, Store, data};
-use tempfile::TempDir;
+use leasehold::{Node, StateMachine, Store};
 
-use crate::support::{connect, wait_until};
+use crate::support::{Cluster, wait_until};
 
 /// Forwards the extension, if `WHOLE`.
 struct Wrapper<const WHOLE: bool>(Store);
@@ -52,38 +49,30 @@ impl StateMachine for Released {
     }
 }
 
-fn with_redis() -> (TempDir, Configuration) {
-    let directory = tempfile::tempdir().unwrap();
-    let mut config = NodeConfig::new(0, directory.path().into(), free_addresses(1).unwrap());
-    config.redis = Some(([127, 0, 0, 1], 0).into());
-    data::init(&config).unwrap();
-    (directory, config.into())
+fn with_redis() -> Cluster {
+    Cluster::of(1).in_process().settings("redis = \"127.0.0.1:0\"").prepare()
 }
 
 fn assert_works_like_the_store<S: StateMachine + Send + 'static>(wrap: fn(Store) -> S) {
-    let (_directory, configuration) = with_redis();
-    let node =
-        Node::start_configured(&configuration, move |group| wrap(Store::shard(group, 1)), |_| {}).unwrap();
-    let mut redis = BufReader::new(TcpStream::connect(node.redis().unwrap()).unwrap());
+    let mut cluster = with_redis();
+    cluster.launch_machine(0, wrap);
+    let mut redis = BufReader::new(TcpStream::connect(cluster.node(0).redis().unwrap()).unwrap());
     wait_until("Redis' SET is acknowledged", || {
         redis.get_mut().write_all(b"SET k v\r\n").unwrap();
         redis.by_ref().lines().next().unwrap().unwrap() == "+OK"
     });
-    let store = connect(&configuration.base.destination(None).unwrap()).store();
+    let store = cluster.client().store();
     assert_eq!(store.get("k").wait().unwrap(), Some("v".into()));
     // The resolver of transactions starts under the same condition as the keeper of the quota.
     wait_until("there is a quota", || store.usage().wait().unwrap()[&0].quota.is_some());
 
-    let notes = |mut machine: Box<dyn StateMachine>| {
+    let notes = |machine: &mut dyn StateMachine| {
         let (put, mut notes) = (Change::Put { key: b"k".to_vec(), value: b"v".to_vec() }, Vec::new());
         machine.apply_with_notes(Slot(1), &put.encode(), &mut notes);
         notes
     };
-    let own = notes(Box::new(Store::default()));
-    assert!(
-        !own.is_empty() && notes(Box::new(wrap(Store::default()))) == own,
-        "the change feed rests on them"
-    );
+    let own = notes(&mut Store::default());
+    assert!(!own.is_empty() && notes(&mut wrap(Store::default())) == own, "the change feed rests on them");
 }
 
 #[test]
@@ -95,8 +84,8 @@ fn a_wrapped_store_has_redis_a_quota_and_a_change_feed() {
 
 #[test]
 fn a_wrapper_without_the_extension_is_told_what_it_lacks() {
-    let (_directory, configuration) = with_redis();
-    let error = Node::start(&configuration.base, Wrapper::<false>(Store::default())).unwrap_err();
+    let cluster = with_redis();
+    let error = Node::start(&cluster.config(0), Wrapper::<false>(Store::default())).unwrap_err();
     assert!(
         matches!(error, StartError::NotTheStore) && error.to_string().contains("`extension()`"),
         "{error}"
