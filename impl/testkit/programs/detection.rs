@@ -47,6 +47,10 @@ const NOT_FOUND: &[(&str, &str)] = &[
         "shows only if every later leader hears of a vote above the hole, and of none in it",
     ),
     ("lagging-server-elected", "shows only if catching up takes longer than the silence that is allowed"),
+    (
+        "stale-promise",
+        "shows only if a promise arrives during its candidate's next attempt, and lacks a vote cast since",
+    ),
     ("promises-below", "in the model, too, only the refinement falls"),
     (
         "vote-promises-nothing",
@@ -112,7 +116,6 @@ const NOT_FOUND: &[(&str, &str)] = &[
         "shows only if several rounds in a row lose grants, and another is elected meanwhile",
     ),
     ("old-votes-kept", "shows only if a vote on the lost disk is what makes a quorum"),
-    ("votes-while-recovering", RARE),
     ("snapshot-without-epoch", RARE),
     ("membership-from-vote", "shows only if a change is voted for, and another value is chosen in its slot"),
     ("change-without-quorum", "shows only if a leader dies before anybody else has voted for its change"),
