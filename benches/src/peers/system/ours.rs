@@ -32,7 +32,7 @@ pub(super) fn measure(work: &Work, keys: bool, place: &Place) -> Result<Outcome,
         fill(&destination, work.keys).map_err(Failure::runtime)?;
     }
     let counter = match work.kind {
-        Kind::Syncs => Some(Counter::attach(&servers.process_ids(), place.data(), true)?),
+        Kind::Syncs => Some(Counter::attach(&servers.process_ids(), place.data())?),
         _ => None,
     };
     let (mut failed, mut took) = (Ok(()), None);
