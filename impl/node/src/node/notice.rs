@@ -38,7 +38,7 @@ impl std::fmt::Display for Notice {
             Self::TornTail(TornTail { path, offset, bytes }) => write!(
                 f,
                 "log {}, offset {offset}: dropped {bytes} bytes of a write that a crash cut short; nothing acknowledged \
-                 depends on it",
+                 depends on it, unless the disk has damaged its last write in a way that looks the same",
                 path.display()
             ),
             Self::Alarm(alarm) => write!(f, "alarm: {alarm}"),

@@ -78,7 +78,8 @@ fn of_torn(TornTail { path, offset, bytes }: &TornTail, is_open: bool) -> Advice
         title: "torn write",
         location,
         what: format!("{bytes} bytes of a write that a crash cut short"),
-        means: "it was never synced, so nothing in it was acknowledged: nothing is lost".into(),
+        means: "it was never synced, so nothing in it was acknowledged: nothing is lost, unless the disk has damaged its \
+                last write in a way that looks the same".into(),
         action: "nothing: it is removed, and reported, when the server starts".into(),
     }
 }

@@ -8,7 +8,8 @@
 //! - **damage** otherwise: it was fully written, so its records may have been acknowledged, and a server that forgot them could
 //!   break its commitments.
 //!
-//! In a reused segment, [unwritten sectors](super::sector_sums) are turned into zeros first.
+//! In a reused segment, [unwritten sectors](super::sector_sums) are turned into zeros first. Other zeros are unwritten space
+//! only in the page where the write before ended.
 //!
 //! Only a torn frame may be removed. [`damage`](super::damage) finds the extent of damage and the records lost. Nothing here
 //! changes a file, so [`super::examine`] and [`super::Log::open`] share this code.
@@ -20,6 +21,7 @@ use spec::Record;
 use super::damage::{
     DamageStart, DamagedRange, ResyncPoint, body_of, end_of_chain, resync_point, whole_frame,
 };
+use super::direct::PAGE_BYTES;
 use super::error::{Damage, LogError};
 use super::format::{
     FRAME_HEADER_BYTES, FrameHeader, FrameKind, HeaderError, Position, SECTOR_BYTES, SEGMENT_HEADER_BYTES,
@@ -32,7 +34,8 @@ use super::summary::{Summary, Totals};
 use crate::payload::Payload;
 use crate::storage::identity::Identity;
 
-/// The remains of a write interrupted by a crash. It was never synced, so no message that depends on it was sent.
+/// The remains of a write interrupted by a crash. It was never synced, so no message that depends on it was sent. A disk
+/// that has lost a sector of the last write can leave the same bytes.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct TornTail {
     /// The segment.
@@ -130,16 +133,24 @@ pub(super) fn replay_into(replay: &mut Replay, dir: &Path, identity: Identity) -
         expected = segment + 1;
         let path = path_of(dir, segment);
         let mut bytes = read(&path)?;
-        let former = SectorSums::split_off(&mut bytes);
-        if let Some(former) = &former {
+        let is_former = SectorSums::split_off(&mut bytes).map(|former| {
             let seed = seed(identity, segment);
-            former.blank(&mut bytes, |bytes, offset| Some(whole_frame(bytes, offset, seed)?.frame_bytes()));
-        }
-        replay.is_reused = former.is_some();
+            former.blank(&mut bytes, |bytes, offset| Some(whole_frame(bytes, offset, seed)?.frame_bytes()))
+        });
+        replay.is_reused = is_former.is_some();
         replay.segment = segment;
         let is_last = Some(&segment) == segments.last();
-        Reader { path, bytes: &bytes, identity, is_last, is_first: segment == first, offset: 0, replay }
-            .read()?;
+        Reader {
+            path,
+            bytes: &bytes,
+            is_former,
+            identity,
+            is_last,
+            is_first: segment == first,
+            offset: 0,
+            replay,
+        }
+        .read()?;
     }
     if let Some(lost) = replay.lost.take() {
         return Err(lost.refusal());
@@ -183,6 +194,8 @@ impl Replay {
 struct Reader<'a> {
     path: PathBuf,
     bytes: &'a [u8],
+    /// For each sector of a reused segment, whether it still had its former content.
+    is_former: Option<Vec<bool>>,
     identity: Identity,
     is_last: bool,
     is_first: bool,
@@ -294,8 +307,8 @@ impl Reader<'_> {
                 Ok(Header::Whole)
             }
             Ok(_) => Ok(Header::Damaged(Damage::Chain)),
-            // Nothing is written after a header until it is durable.
-            Err(HeaderError::Unwritten) if self.is_last && self.holds_no_more_than_a_header() => {
+            // Not even zeros follow a header until it is durable: a preallocated file gets its name only then.
+            Err(HeaderError::Unwritten) if self.is_last && self.bytes.len() <= SEGMENT_HEADER_BYTES => {
                 Ok(Header::Unwritten)
             }
             Err(HeaderError::Version(found)) => {
@@ -303,10 +316,6 @@ impl Reader<'_> {
             }
             Err(HeaderError::Unwritten | HeaderError::Damaged) => Ok(Header::Damaged(Damage::Header)),
         }
-    }
-
-    fn holds_no_more_than_a_header(&self) -> bool {
-        self.bytes.get(SEGMENT_HEADER_BYTES..).is_none_or(is_zero)
     }
 
     /// Handles an unusable header. Its content can be derived from the first frame, if that continues the chain.
@@ -371,7 +380,10 @@ impl Reader<'_> {
         let next = whole_frame(self.bytes, end, seed);
         let is_followed =
             next.is_some_and(|next| (next.previous, next.records) == (checksum, position.records));
-        let is_last = back > 0 && self.bytes.get(end..).is_some_and(is_zero);
+        // If the zeros begin within the summary, they may also have replaced later writes. A later segment would show that.
+        let is_last = back > 0
+            && self.bytes.get(end..).is_some_and(is_zero)
+            && !(self.is_last && is_zero(&self.bytes[end - FRAME_HEADER_BYTES..end]));
         if is_followed || is_last {
             self.note_harmless(damage, end);
             self.replay.position = Position { previous: checksum, boots, ..position };
@@ -382,7 +394,7 @@ impl Reader<'_> {
 
     fn find(&self, seed: u32) -> Found {
         let position = self.replay.position;
-        if is_zero(&self.bytes[self.offset..]) {
+        if is_zero(&self.bytes[self.offset..]) && self.may_be_unwritten(self.offset) {
             return Found::End;
         }
         match whole_frame(self.bytes, self.offset, seed) {
@@ -422,12 +434,21 @@ impl Reader<'_> {
     /// and its padding are not zero, so its first and last sector cannot be zero once written; a sector
     /// between them can only if a value has 512 zeros in the right place.
     fn is_unfinished(&self, end: usize) -> bool {
-        if end > self.bytes.len() || is_zero(&self.bytes[end - FRAME_HEADER_BYTES..end]) {
+        let is_unwritten =
+            |from: usize, to: usize| is_zero(&self.bytes[from..to]) && self.may_be_unwritten(from);
+        if end > self.bytes.len() || is_unwritten(end - FRAME_HEADER_BYTES, end) {
             return true;
         }
         let sector_end = |at: usize| (at + 1).next_multiple_of(SECTOR_BYTES).min(end);
         let starts = std::iter::successors(Some(self.offset), |&at| Some(sector_end(at)));
-        starts.take_while(|&at| at < end).any(|at| is_zero(&self.bytes[at..sector_end(at)]))
+        starts.take_while(|&at| at < end).any(|at| is_unwritten(at, sector_end(at)))
+    }
+
+    /// Whether zeros at `at` may be what was there before the frame here was written. A direct write fills the rest of its last
+    /// page with zeros; beyond that page, the trailer of a reused segment knows.
+    fn may_be_unwritten(&self, at: usize) -> bool {
+        let is_former = self.is_former.as_ref().and_then(|sectors| sectors.get(at / SECTOR_BYTES));
+        at < self.offset.next_multiple_of(PAGE_BYTES) || is_former.is_none_or(|&is_former| is_former)
     }
 
     fn read_frame(&mut self, header: &FrameHeader, count: &mut Count) -> Result<(), LogError> {

@@ -157,6 +157,27 @@ fn damage_to_the_last_write_of_a_reused_segment_is_not_taken_for_a_torn_write() 
 }
 
 #[test]
+fn zeros_where_a_reused_segment_held_none_are_no_sign_of_a_torn_write() {
+    let home = tempfile::tempdir().unwrap();
+    let mut log = work(home.path(), 40, |_| {});
+    // So long that it begins a segment. Its zeros lie in the second page.
+    let value = Payload::from([&[b'y'; 4700][..], &[0; 1100], &[b'y'; 2100]].concat());
+    let command = Command::Update(Update { session: SessionId(Slot(1)), sequence: 99, value });
+    log.append(0, &Record::Learnt { slot: Slot(99), command });
+    log.sync().unwrap();
+    let path = &log.segment.file.path;
+    let whole = fs::read(path).unwrap();
+    for (range, byte) in [(300..301, b'z'), (4096..4096 + SECTOR_BYTES, 0)] {
+        let mut bytes = whole.clone();
+        bytes[range.clone()].fill(byte);
+        fs::write(path, bytes).unwrap();
+        let found = replay::replay(home.path(), IDENTITY).unwrap();
+        assert!(found.is_reused && found.torn.is_none(), "damage at {range:?} passes for a torn write");
+        assert_eq!(found.damaged[0].lacks, [(0, Slot(99))]);
+    }
+}
+
+#[test]
 fn a_log_that_was_closed_holds_only_frames_and_zeros_and_its_spares_go_at_the_next_start() {
     let home = tempfile::tempdir().unwrap();
     let log = work(home.path(), 40, |_| {});

@@ -1,7 +1,7 @@
 //! What a reused segment held before: a checksum of each sector, kept in a trailer of the file while it is being written.
 //!
 //! A torn write shows by the zeros of the sectors that it did not reach. In a reused file such a sector still has its former content,
-//! and its checksum says so. The reader puts zeros in its place, and then judges the segment like one that was filled with zeros.
+//! and its checksum says so. The reader puts zeros in its place, and keeps in mind which zeros are of this kind.
 //!
 //! The trailer is the checksums, their own checksum, and [`MAGIC`]. It is cut off, with all former content, when the segment is
 //! closed or reopened.
@@ -62,7 +62,12 @@ impl SectorSums {
 
     /// Puts zeros into the sectors that still have their former content. `frame_at` gives the length of the intact frame at an offset,
     /// if there is one. Such a frame is left alone, since it may well repeat what a sector, or the beginning of one, held before.
-    pub(super) fn blank(&self, segment: &mut [u8], frame_at: impl Fn(&[u8], usize) -> Option<usize>) {
+    /// Returns for each sector whether it had its former content.
+    pub(super) fn blank(
+        &self,
+        segment: &mut [u8],
+        frame_at: impl Fn(&[u8], usize) -> Option<usize>,
+    ) -> Vec<bool> {
         let sectors = segment.chunks(SECTOR_BYTES).zip(&self.sums);
         let is_former: Vec<bool> = sectors.map(|(sector, &sum)| crc32c::crc32c(sector) == sum).collect();
         let mut offset = SEGMENT_HEADER_BYTES;
@@ -73,5 +78,6 @@ impl SectorSums {
             }
             offset += frame.unwrap_or(FRAME_HEADER_BYTES);
         }
+        is_former
     }
 }
