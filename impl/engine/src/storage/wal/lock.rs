@@ -1,7 +1,10 @@
 //! One process per directory: a lock that the operating system releases when its holder exits.
+//!
+//! The lock is on the directory itself, which nobody removes for being stale. A file in it is locked too: earlier releases look only
+//! at that, and NFS shows other machines only the locks on files.
 
-use std::fs::{File, OpenOptions};
-use std::io::{self, Read, Write};
+use std::fs::{self, File, OpenOptions};
+use std::io::{self, ErrorKind, Write};
 use std::path::Path;
 use std::thread::sleep;
 use std::time::Duration;
@@ -25,44 +28,52 @@ pub struct Holder {
     pub pid: Option<u32>,
 }
 
-/// Holds the directory's lock while the returned file is open, and writes this process's id to it.
-pub(super) fn take(dir: &Path) -> Result<File, LogError> {
-    let path = dir.join(NAME);
-    let mut file = OpenOptions::new()
-        .create(true)
-        .truncate(false) // it contains the holder's pid
-        .read(true)
-        .write(true)
-        .open(&path)
-        .map_err(LogError::disk(&path, 0, "open the lock file"))?;
-    match lock(&file, FlockOperation::NonBlockingLockExclusive) {
-        Ok(()) => {}
-        Err(Errno::WOULDBLOCK) => {
-            return Err(LogError::Locked { path: dir.to_owned(), pid: holder(&mut file) });
-        }
-        Err(error) => return Err(LogError::disk(&path, 0, "lock the file")(error)),
-    }
-    file.set_len(0).and_then(|()| writeln!(file, "{}", std::process::id())).map_err(LogError::disk(
-        &path,
-        0,
-        "write the lock file",
-    ))?;
-    Ok(file)
+/// Holds a directory's lock until it is dropped.
+#[derive(Debug)]
+pub(super) struct Lock {
+    _file: Option<File>,
+    _directory: File,
 }
 
-/// The process that has the directory open, if any. Changes nothing, and takes a shared lock only briefly.
-pub(super) fn look(dir: &Path) -> Result<Option<Holder>, LogError> {
+/// Takes the directory's lock. That needs no room on the disk, because a full server has to start before it can free any.
+pub(super) fn take(dir: &Path) -> Result<Lock, LogError> {
     let path = dir.join(NAME);
-    let mut file = match File::open(&path) {
-        Ok(file) => file,
-        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
-        Err(error) => return Err(LogError::disk(&path, 0, "open the lock file")(error)),
+    let refusal = |error| match error {
+        Errno::WOULDBLOCK => LogError::Locked { path: dir.to_owned(), pid: holder(dir) },
+        error => LogError::disk(dir, 0, "lock the directory")(error),
     };
-    match lock(&file, FlockOperation::NonBlockingLockShared) {
-        Ok(()) => Ok(None), // released when the file closes
-        Err(Errno::WOULDBLOCK) => Ok(Some(Holder { pid: holder(&mut file) })),
-        Err(error) => Err(LogError::disk(&path, 0, "check the lock")(error)),
+    let directory = File::open(dir).map_err(LogError::disk(dir, 0, "open the directory"))?;
+    // A file system that locks only files is no reason to refuse.
+    let locked = lock(&directory, FlockOperation::NonBlockingLockExclusive);
+    if locked == Err(Errno::WOULDBLOCK) {
+        return Err(refusal(Errno::WOULDBLOCK));
     }
+    let is_full =
+        |error: &io::Error| matches!(error.kind(), ErrorKind::StorageFull | ErrorKind::QuotaExceeded);
+    // Not truncated yet: it may name the holder.
+    let mut file = match OpenOptions::new().create(true).truncate(false).write(true).open(&path) {
+        Err(error) if is_full(&error) && locked.is_ok() => {
+            return Ok(Lock { _file: None, _directory: directory });
+        }
+        opened => opened.map_err(LogError::disk(&path, 0, "open the lock file"))?,
+    };
+    lock(&file, FlockOperation::NonBlockingLockExclusive).map_err(refusal)?;
+    let _ = file.set_len(0).and_then(|()| writeln!(file, "{}", std::process::id())); // Only messages use it.
+    Ok(Lock { _file: Some(file), _directory: directory })
+}
+
+/// The process that has the directory open, if any. Changes nothing, and takes shared locks only briefly.
+pub(super) fn look(dir: &Path) -> Result<Option<Holder>, LogError> {
+    let is_held =
+        |path: &Path| match File::open(path).map(|file| lock(&file, FlockOperation::NonBlockingLockShared)) {
+            Ok(Ok(())) => Ok(false),
+            Ok(Err(Errno::WOULDBLOCK)) => Ok(true),
+            Ok(Err(error)) => Err(LogError::disk(path, 0, "check the lock")(error)),
+            Err(error) if error.kind() == ErrorKind::NotFound => Ok(false),
+            Err(error) => Err(LogError::disk(path, 0, "open the lock file")(error)),
+        };
+    let is_held = is_held(&dir.join(NAME))? || is_held(dir).unwrap_or(false);
+    Ok(is_held.then(|| Holder { pid: holder(dir) }))
 }
 
 /// Takes the lock, retrying briefly if it is held.
@@ -77,8 +88,43 @@ fn lock(file: &File, how: FlockOperation) -> Result<(), Errno> {
 }
 
 /// The pid of the lock's holder, which may have exited, or not have written its pid yet.
-fn holder(file: &mut File) -> Option<u32> {
-    let mut text = String::new();
-    file.read_to_string(&mut text).ok()?;
-    text.trim().parse().ok()
+fn holder(dir: &Path) -> Option<u32> {
+    fs::read_to_string(dir.join(NAME)).ok()?.trim().parse().ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn assert_held(dir: &Path) {
+        assert!(matches!(take(dir), Err(LogError::Locked { .. })), "a second process gets in");
+        assert!(look(dir).unwrap().is_some());
+    }
+
+    #[test]
+    fn the_lock_holds_without_its_file() {
+        let dir = tempfile::tempdir().unwrap();
+        let first = take(dir.path()).unwrap();
+        fs::remove_file(dir.path().join(NAME)).unwrap();
+        assert_held(dir.path());
+        drop(first);
+        take(dir.path()).unwrap();
+    }
+
+    #[test]
+    fn this_release_and_one_that_locks_only_the_file_keep_each_other_out() {
+        let dir = tempfile::tempdir().unwrap();
+        let (ours, theirs) = (take(dir.path()).unwrap(), File::open(dir.path().join(NAME)).unwrap());
+        assert_eq!(flock(&theirs, FlockOperation::NonBlockingLockExclusive), Err(Errno::WOULDBLOCK));
+        drop(ours);
+        flock(&theirs, FlockOperation::LockExclusive).unwrap();
+        assert_held(dir.path());
+    }
+
+    #[test]
+    fn the_lock_is_taken_although_its_file_takes_no_byte() {
+        let dir = tempfile::tempdir().unwrap();
+        std::os::unix::fs::symlink("/dev/full", dir.path().join(NAME)).unwrap();
+        take(dir.path()).unwrap();
+    }
 }
