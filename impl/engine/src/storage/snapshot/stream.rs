@@ -96,10 +96,10 @@ impl Body {
         Ok(bytes)
     }
 
-    fn reader(&self, offset: u64) -> BufReader<Reader> {
+    fn reader(&self, from: Prefix) -> BufReader<Reader> {
         BufReader::with_capacity(
             BUFFER_BYTES,
-            Reader { bytes: self.bytes.clone(), offset, end: self.edition.bytes },
+            Reader { bytes: self.bytes.clone(), read: from, edition: self.edition },
         )
     }
 
@@ -108,20 +108,14 @@ impl Body {
     /// # Errors
     /// Its name, and why it cannot be used.
     pub(crate) fn verify(self) -> Result<Verified, String> {
-        match self.check_sum().and_then(|()| self.head()) {
+        match io::copy(&mut self.reader(Prefix::default()), &mut io::sink()).and_then(|_| self.head()) {
             Ok((head, state_at)) => Ok(Verified { head, state_at, body: self }),
             Err(reason) => Err(format!("snapshot {}: {reason}", self.name)),
         }
     }
 
-    fn check_sum(&self) -> io::Result<()> {
-        let mut summed = Summed { write_at: |_: &[u8], _| Ok(()), offset: 0, checksum: 0 };
-        io::copy(&mut self.reader(0), &mut summed)?;
-        if summed.checksum == self.edition.checksum { Ok(()) } else { Err(io::Error::other(Unusable::Body)) }
-    }
-
-    /// The head, and the offset of the state.
-    fn head(&self) -> io::Result<(Content, u64)> {
+    /// The head, and what precedes the state.
+    fn head(&self) -> io::Result<(Content, Prefix)> {
         // Nothing says how long the head is, so ever longer beginnings are tried.
         let mut tried = BUFFER_BYTES as u64;
         loop {
@@ -129,8 +123,8 @@ impl Body {
             match postcard::take_from_bytes::<(_, _, _, u64)>(&start) {
                 Ok(((protocol, results, chain, length), rest)) => {
                     let head = Content { protocol, results, chain, ..Content::default() };
-                    let state_at = (start.len() - rest.len()) as u64;
-                    if head.slot() == self.edition.slot && length == self.edition.bytes - state_at {
+                    let state_at = Prefix::default().and(&start[..start.len() - rest.len()]);
+                    if head.slot() == self.edition.slot && length == self.edition.bytes - state_at.bytes {
                         return Ok((head, state_at));
                     }
                 }
@@ -145,17 +139,36 @@ impl Body {
     }
 }
 
+/// The length and checksum of a body's beginning.
+#[derive(Clone, Copy, Default, Debug)]
+struct Prefix {
+    bytes: u64,
+    checksum: u32,
+}
+
+impl Prefix {
+    fn and(self, more: &[u8]) -> Self {
+        Self { bytes: self.bytes + more.len() as u64, checksum: crc32c::crc32c_append(self.checksum, more) }
+    }
+}
+
+/// Fails at the end of a body unless it has read the right bytes. One check is not enough: a page that has left the cache since may
+/// come back wrong, and a copy would give it a valid checksum.
 struct Reader {
     bytes: Blob,
-    offset: u64,
-    end: u64,
+    read: Prefix,
+    edition: Edition,
 }
 
 impl Read for Reader {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        let length = buffer.len().min(usize::try_from(self.end - self.offset).unwrap_or(usize::MAX));
-        self.bytes.read_exact_at(&mut buffer[..length], self.offset)?;
-        self.offset += length as u64;
+        let left = self.edition.bytes - self.read.bytes;
+        if left == 0 && self.read.checksum != self.edition.checksum {
+            return Err(io::Error::other(Unusable::Body));
+        }
+        let length = buffer.len().min(usize::try_from(left).unwrap_or(usize::MAX));
+        self.bytes.read_exact_at(&mut buffer[..length], self.read.bytes)?;
+        self.read = self.read.and(&buffer[..length]);
         Ok(length)
     }
 }
@@ -165,7 +178,7 @@ impl Read for Reader {
 pub(crate) struct Verified {
     pub(crate) head: Content,
     pub(crate) body: Body,
-    state_at: u64,
+    state_at: Prefix,
 }
 
 impl Verified {
@@ -178,12 +191,17 @@ impl Verified {
     /// Reads the state: with the machine's loader if it has one, else into memory.
     pub(crate) fn load(&self, loader: Option<Loader>) -> Result<State, NotASnapshot> {
         let reader: &mut dyn BufRead = &mut self.body.reader(self.state_at);
+        let unreadable = |error| NotASnapshot(format!("{} cannot be read again: {error}", self.body.name));
         let Some(loader) = loader else {
-            let unreadable =
-                |error| NotASnapshot(format!("{} cannot be read again: {error}", self.body.name));
-            return self.body.read(self.state_at, u64::MAX).map(State::Bytes).map_err(unreadable);
+            let length = self.body.edition.bytes - self.state_at.bytes;
+            let mut bytes = Vec::with_capacity(usize::try_from(length).unwrap_or(0));
+            reader.read_to_end(&mut bytes).map_err(unreadable)?;
+            return Ok(State::Bytes(bytes));
         };
-        loader(reader).map(State::Loaded)
+        let loaded = loader(reader);
+        // A loader need not read to the end, where the checksum is compared.
+        io::copy(reader, &mut io::sink()).map_err(unreadable)?;
+        loaded.map(State::Loaded)
     }
 
     /// Writes the state once more.
@@ -264,5 +282,17 @@ mod tests {
             assert_eq!(refusal(bent, edition), "snapshot x: its content fails its checksum");
         }
         assert!(refusal(bytes, Edition { slot: Slot(8), ..edition }).contains("not a snapshot"));
+    }
+
+    #[test]
+    fn a_body_that_changes_after_its_check_is_neither_copied_nor_loaded() {
+        let verified = written(&content(2, 20)).verify().unwrap();
+        verified.state()(&mut io::sink()).unwrap();
+        verified.body.bytes.write_all_at(&[0xff], verified.state_at.bytes + 5).unwrap();
+        assert!(verified.state()(&mut io::sink()).is_err(), "wrong bytes get a new checksum");
+        let reads_nothing: Loader = Box::new(|_| Ok(Box::new(())));
+        for loader in [None, Some(reads_nothing)] {
+            assert!(verified.load(loader).unwrap_err().0.contains("fails its checksum"));
+        }
     }
 }
