@@ -1,7 +1,7 @@
 //! Inspects a log's content and condition, for operators. Changes nothing and keeps no lock, so it works beside a running server.
 
 use std::fs;
-use std::io::Read;
+use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
 use spec::Record;
@@ -19,6 +19,8 @@ use crate::storage::identity::Identity;
 
 /// Maximum attempts to read a running server's log: a write in progress looks like a torn write or damage.
 const READS_MAX: usize = 5;
+/// Maximum attempts, for each of those, during which the server trims a segment.
+const TRIMS_MAX: usize = 20;
 
 /// The result of [`examine`].
 #[derive(Debug)]
@@ -58,21 +60,39 @@ impl Examination {
 /// # Errors
 /// If the directory cannot be read.
 pub fn examine(dir: &Path) -> Result<Examination, LogError> {
-    let mut examination = examine_once(dir)?;
+    let mut examination = examine_between_trims(dir)?;
     for _ in 1..READS_MAX {
         let is_whole =
             examination.problem.is_none() && examination.torn.is_none() && examination.damaged.is_empty();
         if is_whole || examination.holder.is_none() {
             break;
         }
-        examination = examine_once(dir)?;
+        examination = examine_between_trims(dir)?;
     }
     Ok(examination)
 }
 
-fn examine_once(dir: &Path) -> Result<Examination, LogError> {
+/// A segment that is trimmed after it was listed seems to be missing, or damaged if it is already being reused.
+fn examine_between_trims(dir: &Path) -> Result<Examination, LogError> {
     let holder = lock::look(dir)?;
-    let present = segments_in(dir)?;
+    for _ in 0..TRIMS_MAX {
+        let present = segments_in(dir)?;
+        let found = examine_once(dir, holder, &present);
+        let is_whole = found.as_ref().is_ok_and(|found| found.problem.is_none() && found.damaged.is_empty());
+        if is_whole || !present.iter().any(|&segment| is_gone(&path_of(dir, segment))) {
+            return found;
+        }
+    }
+    let reason =
+        io::Error::other("the server trims it faster than it can be read; try again, or stop the server");
+    Err(LogError::disk(dir, 0, "read the log")(reason))
+}
+
+fn is_gone(path: &Path) -> bool {
+    path.symlink_metadata().is_err_and(|error| error.kind() == io::ErrorKind::NotFound)
+}
+
+fn examine_once(dir: &Path, holder: Option<Holder>, present: &[u64]) -> Result<Examination, LogError> {
     let identity = present.iter().find_map(|&segment| identity_in(dir, segment));
     let mut replay = Replay::default();
     // Without an intact header, nothing that depends on the identity is read.
@@ -80,7 +100,8 @@ fn examine_once(dir: &Path) -> Result<Examination, LogError> {
     let read = replay::replay_into(&mut replay, dir, assumed);
     let no_log = || is_no_log(&replay).then(|| LogError::NotBegun { path: dir.to_owned() });
     let problem = read.err().or_else(no_log);
-    let snapshots = snapshots::summaries(dir, assumed)?;
+    let mut snapshots = snapshots::summaries(dir, assumed)?;
+    snapshots.retain(|snapshot| snapshot.damage.is_none() || !is_gone(&snapshot.path));
     let mut segments = replay.segments;
     let unread = present.iter().map(|&segment| path_of(dir, segment));
     for path in unread.filter(|path| !segments.iter().any(|read| read.path == *path)).collect::<Vec<_>>() {

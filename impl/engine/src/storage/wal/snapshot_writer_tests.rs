@@ -11,7 +11,7 @@ use spec::{Record, Slot, Snapshot};
 
 use super::faults::{self, Call};
 use super::segment::{path_of, segments_in};
-use super::tests::{PLAIN, open, vote};
+use super::tests::{PLAIN, begin_snapshot, open, vote};
 use super::{Log, LogError, LogOptions};
 use crate::storage::WrittenSnapshot;
 use crate::storage::snapshot::Content;
@@ -58,7 +58,7 @@ fn records_are_synced_while_a_snapshot_is_being_written() {
     let (mut log, _) = open(dir.path(), PLAIN).unwrap();
     let woken = overlapping(&mut log);
     let pipe = stand_in_the_way(dir.path());
-    log.begin_snapshot(GROUP, content(1, 100));
+    begin_snapshot(&mut log, GROUP, content(1, 100));
     let records: Vec<_> = (1..=20).map(|number| vote(number, 600)).collect();
     for (group, record) in &records {
         log.append(*group, record);
@@ -87,7 +87,7 @@ fn a_log_that_is_dropped_waits_for_the_snapshot_that_is_being_written() {
     let (mut log, _) = open(dir.path(), PLAIN).unwrap();
     let _woken = overlapping(&mut log);
     let pipe = stand_in_the_way(dir.path());
-    log.begin_snapshot(GROUP, content(1, 100));
+    begin_snapshot(&mut log, GROUP, content(1, 100));
     thread::scope(|scope| {
         scope.spawn(|| {
             thread::sleep(Duration::from_millis(100));
@@ -98,7 +98,7 @@ fn a_log_that_is_dropped_waits_for_the_snapshot_that_is_being_written() {
     });
     let (mut log, _) = open(dir.path(), PLAIN).unwrap();
     let _woken = overlapping(&mut log);
-    log.begin_snapshot(GROUP, content(2, 8 << 20));
+    begin_snapshot(&mut log, GROUP, content(2, 8 << 20));
     drop(log);
     let (log, _) = open(dir.path(), PLAIN).unwrap();
     assert_eq!(log.read_snapshot(GROUP, Slot(2)).unwrap(), content(2, 8 << 20));
@@ -110,7 +110,7 @@ fn live(log: &mut Log, woken: &Receiver<()>, number: u64) -> Result<(), LogError
         log.append(GROUP, &vote(slot, 300).1);
         log.sync()?;
     }
-    log.begin_snapshot(GROUP, content(number * 10 + 9, 100));
+    begin_snapshot(log, GROUP, content(number * 10 + 9, 100));
     let written = ended(log, woken)?;
     log.append(GROUP, &Record::Snapshot(written.content.protocol));
     log.sync()
@@ -125,7 +125,7 @@ fn the_owners_thread_neither_writes_a_snapshot_nor_removes_what_it_lets_go() {
     (1..=5).for_each(|number| live(&mut log, &woken, number).unwrap());
     let calls = faults::calls(); // This thread's calls only.
     // Jobs run in order, so once this snapshot is written, the removals are done.
-    log.begin_snapshot(GROUP, content(100, 100));
+    begin_snapshot(&mut log, GROUP, content(100, 100));
     ended(&mut log, &woken).unwrap();
     assert_eq!(log.snapshots(GROUP), [100, 59, 49].map(Slot), "it keeps two, and one that has no record yet");
     assert!(segments_in(dir.path()).unwrap()[0] > 3, "segments are removed");
@@ -158,7 +158,7 @@ fn what_the_thread_cannot_remove_is_told_and_nothing_behind_it_is_removed() {
     fs::remove_file(&in_the_way).unwrap();
     fs::create_dir(&in_the_way).unwrap();
     let error = (2..=3).try_for_each(|number| live(&mut log, &woken, number)).and_then(|()| {
-        log.begin_snapshot(GROUP, content(100, 100));
+        begin_snapshot(&mut log, GROUP, content(100, 100));
         ended(&mut log, &woken).map(drop)
     });
     let error = error.unwrap_err();

@@ -19,6 +19,8 @@ use super::{
     segment,
 };
 use crate::payload::Payload;
+use crate::storage::Storage;
+use crate::storage::snapshot::Content;
 
 pub(super) type Records = Vec<(u16, Record<Payload>)>;
 
@@ -52,6 +54,12 @@ pub(super) fn begun(dir: &Path, identity: Identity) -> Result<(), LogError> {
         Err(LogError::Begun { .. }) => Ok(()),
         other => other,
     }
+}
+
+/// Begins a snapshot in the way that a server does.
+pub(super) fn begin_snapshot(log: &mut Log, group: u16, mut content: Content) {
+    let state = std::mem::take(&mut content.state);
+    log.begin_frozen_snapshot(group, content, Box::new(move |out| out.write_all(&state.0))).unwrap();
 }
 
 /// Writes these records, with one sync each. Returns the end offset of each write.
