@@ -57,6 +57,11 @@ pub(super) fn calls() -> Vec<Call> {
     STATE.with_borrow(|state| state.calls.clone())
 }
 
+/// The calls made since [`begin`] or the last time.
+pub(super) fn take() -> Vec<Call> {
+    STATE.with_borrow_mut(|state| std::mem::take(&mut state.calls))
+}
+
 /// Notes a call that is about to be made, unless it is the one that fails.
 pub(super) fn call(call: Call) -> io::Result<()> {
     STATE.with_borrow_mut(|state| {
