@@ -1,12 +1,14 @@
 //! Where the lines of `kv list` and `kv export` go. An export that fails or is killed never looks complete.
 
-use std::fs::{self, File, Metadata};
+use std::fs::{self, File, Metadata, Permissions};
 use std::io::{self, Write};
 use std::os::fd::AsFd;
-use std::os::unix::fs::{MetadataExt, fchown};
+use std::os::unix::fs::{MetadataExt, PermissionsExt, fchown};
 use std::path::{Path, PathBuf};
 
 use leasehold::exit::Failure;
+use rustix::fs::{XattrFlags, fremovexattr, fsetxattr, getxattr};
+use rustix::io::Errno;
 use tempfile::NamedTempFile;
 
 /// How many bytes are collected before a write.
@@ -15,6 +17,11 @@ const BUFFER_BYTES: usize = 64 * 1024;
 const HELD_BYTES: usize = 2;
 /// As many symbolic links in a row as Linux follows.
 const LINKS_MAX: usize = 40;
+/// The attribute that holds a file's access control list, and the most that Linux lets it hold.
+const ACL: &str = "system.posix_acl_access";
+const ACL_BYTES_MAX: usize = 64 * 1024;
+/// The group's bits of a mode. With an access control list they limit all its entries instead.
+const GROUP_BITS: u32 = 0o070;
 
 /// Buffers lines. Only the last write ends at the end of a line, so that `kv import` refuses what a killed export leaves behind.
 pub(super) struct Lines<W> {
@@ -63,9 +70,15 @@ impl Replacement {
             Err(Failure::usage(format!("{} {what}: {advice}", given.display())))
         };
         let Some(path) = follow_links(given) else { return refuse("is a loop of symbolic links") };
-        match fs::metadata(given) {
-            Ok(found) if !found.is_file() => return refuse("is not a regular file"),
-            Ok(found) if is_stdout(&found) => return refuse("is open as standard output"),
+        // The kernel must follow the links too, and to the same file: it refuses those that another user has put into /tmp.
+        let unreachable = |error| Failure::runtime(format!("cannot write {}: {error}", given.display()));
+        let id = |file: &Metadata| (file.dev(), file.ino());
+        match existing(given).map_err(unreachable)? {
+            Some(found) if !found.is_file() => return refuse("is not a regular file"),
+            Some(found) if is_stdout(&found) => return refuse("is open as standard output"),
+            found if found.as_ref().map(id) != existing(&path).map_err(unreachable)?.as_ref().map(id) => {
+                return refuse("is a link whose target has changed");
+            }
             _ => {}
         }
         let parent = path.parent().filter(|parent| !parent.as_os_str().is_empty());
@@ -85,11 +98,14 @@ impl Replacement {
         let mut prefix = self.path.file_name().unwrap_or_default().to_owned();
         prefix.push(".");
         let new = tempfile::Builder::new().prefix(&prefix).suffix(".partial").tempfile_in(&self.directory)?;
-        if let Ok(old) = fs::metadata(&self.path) {
+        if let Some(old) = existing(&self.path)? {
             // Only root may give a file away, but its owner may choose among its own groups.
-            let _ = fchown(&new, Some(old.uid()), Some(old.gid()))
+            let same_group = fchown(&new, Some(old.uid()), Some(old.gid()))
                 .or_else(|_| fchown(&new, None, Some(old.gid())));
-            new.as_file().set_permissions(old.permissions())?;
+            // With another group or another list, the same bits would let others in.
+            let is_same = same_group.and_then(|()| copy_acl(&self.path, new.as_file())).is_ok();
+            let mode = if is_same { old.mode() } else { old.mode() & !GROUP_BITS };
+            new.as_file().set_permissions(Permissions::from_mode(mode))?;
         }
         Ok(new)
     }
@@ -103,6 +119,26 @@ impl Replacement {
     /// Makes the replacement survive a power cut.
     pub(super) fn sync_directory(&self) -> io::Result<()> {
         File::open(&self.directory)?.sync_all()
+    }
+}
+
+fn existing(path: &Path) -> io::Result<Option<Metadata>> {
+    match fs::metadata(path) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+        found => found.map(Some),
+    }
+}
+
+/// If `old` has no access control list, `new` loses the one that it may have from its directory.
+fn copy_acl(old: &Path, new: &File) -> io::Result<()> {
+    let mut list = vec![0; ACL_BYTES_MAX];
+    match getxattr(old, ACL, &mut list[..]) {
+        Ok(bytes) => Ok(fsetxattr(new, ACL, &list[..bytes], XattrFlags::empty())?),
+        Err(Errno::NODATA | Errno::NOTSUP) => match fremovexattr(new, ACL) {
+            Err(Errno::NODATA | Errno::NOTSUP) => Ok(()),
+            removed => Ok(removed?),
+        },
+        Err(error) => Err(error.into()),
     }
 }
 
@@ -152,5 +188,50 @@ mod tests {
         }
         assert!(!lines.out.is_empty());
         assert_eq!(lines.out.len() + lines.buffer.len(), 10_000 * (line.len() + 1));
+    }
+
+    #[test]
+    fn a_replacement_has_the_old_access_control_list_and_not_that_of_its_directory() {
+        // Tag, rights and id of: the owner, a user who may read, the group, the mask, and all others.
+        let entries = [
+            (1_u16, 6_u16, u32::MAX),
+            (2, 4, rustix::process::getuid().as_raw()),
+            (4, 0, u32::MAX),
+            (16, 4, u32::MAX),
+            (32, 0, u32::MAX),
+        ];
+        let entries = entries.map(|(tag, rights, id)| {
+            [&tag.to_le_bytes()[..], &rights.to_le_bytes(), &id.to_le_bytes()].concat()
+        });
+        let list = [&2_u32.to_le_bytes()[..], &entries.concat()].concat();
+        for is_on_file in [true, false] {
+            let directory = tempfile::tempdir().unwrap();
+            let path = directory.path().join("backup");
+            fs::write(&path, "").unwrap();
+            let (on, name) =
+                if is_on_file { (&*path, ACL) } else { (directory.path(), "system.posix_acl_default") };
+            rustix::fs::setxattr(on, name, &list, XattrFlags::empty()).unwrap();
+            let replacement = Replacement::of(&path).unwrap();
+            replacement.commit(replacement.begin().unwrap()).unwrap();
+            let mut found = [0; 100];
+            let found = getxattr(&path, ACL, &mut found[..]).map(|bytes| &found[..bytes]);
+            assert_eq!(found, if is_on_file { Ok(&list[..]) } else { Err(Errno::NODATA) });
+        }
+    }
+
+    #[test]
+    fn a_link_that_the_kernel_does_not_follow_is_refused() {
+        let directory = tempfile::tempdir().unwrap();
+        let link =
+            |name, target: &str| std::os::unix::fs::symlink(target, directory.path().join(name)).unwrap();
+        // Too many links for one look-up, but not for one after the other.
+        link("here", ".");
+        let detour = directory.path().join("here/".repeat(LINKS_MAX / 2));
+        link("first", detour.join("second").to_str().unwrap());
+        link("second", detour.join("target").to_str().unwrap());
+        assert!(
+            Replacement::of(&directory.path().join("first"))
+                .is_err_and(|failure| failure.message.contains("cannot write"))
+        );
     }
 }
