@@ -64,6 +64,9 @@ none "packages that need a later Rust than rust-version in Cargo.toml" \
      ('"$MEMBERS"' | map(.rust_version // "0" | numbers) | min) as $ours
      | .packages[] | select(.rust_version != null) | select((.rust_version | numbers) > $ours)
      | "\(.name) \(.version) needs \(.rust_version)"'
+for crate in $(jq -r '.packages[] | select(.license // "" | test("^MPL")) | .name' "$metadata"); do
+    grep -qF "\`$crate\`" THIRD-PARTY.md || fail "THIRD-PARTY.md does not say where the source of $crate is, as its licence demands"
+done
 
 grep -q '^incompatible_msrv = ' Cargo.toml || fail "Cargo.toml: clippy's incompatible_msrv is not on"
 while read -r manifest; do
