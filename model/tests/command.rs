@@ -56,6 +56,8 @@ fn text(path: &Path) -> &str {
 
 #[test]
 fn each_way_to_end_has_its_exit_code() {
+    let below_a_file = concat!(env!("CARGO_MANIFEST_PATH"), "/x");
+    let page = concat!(env!("CARGO_TARGET_TMPDIR"), "/survived.html");
     let cases: &[(&[&str], Exit)] = &[
         (&["check", "forwarding"], Exit::Done),
         (&["check", "nowhere"], Exit::Usage),
@@ -65,15 +67,15 @@ fn each_way_to_end_has_its_exit_code() {
         (&["check", "--variant", "nothing"], Exit::Usage),
         (&["check", "--variant", "quorum-half"], Exit::Violated),
         (&["check", "--variant", "quorum-half", "forwarding"], Exit::Survived),
-        (&["check", "forwarding", "--save", "/dev/null/x"], Exit::Runtime),
-        (&["check", "forwarding", "--report", "/dev/null/x"], Exit::Runtime),
+        (&["check", "forwarding", "--save", below_a_file], Exit::Runtime),
+        (&["check", "forwarding", "--report", below_a_file], Exit::Runtime),
         (&["check", "reads", "--time-limit", "0.001"], Exit::Incomplete),
         (&["check", "forwarding", "--time-limit", "1e19"], Exit::Usage),
         (&["replay", "/nowhere.json"], Exit::Runtime),
         (&["replay", env!("CARGO_MANIFEST_PATH")], Exit::DamagedData),
         (&["explore", "--path", env!("CARGO_MANIFEST_PATH")], Exit::DamagedData),
         (&["explore", "--address", "192.0.2.1:1"], Exit::Runtime),
-        (&["explore", "--variant", "quorum-half", "forwarding", "--export", "/dev/null"], Exit::Survived),
+        (&["explore", "--variant", "quorum-half", "forwarding", "--export", page], Exit::Survived),
         (&["simulate", "--walks", "3", "--seed", "1"], Exit::Done),
         (&["simulate", "--scope", "nowhere"], Exit::Usage),
         (

@@ -6,7 +6,7 @@ use std::process::{Command, Output, Stdio};
 use model::exit::Exit;
 
 /// A path that cannot be written. A command finds that out after it has resolved its names, and before it does any work.
-const UNWRITABLE: &str = "/dev/null/x";
+const UNWRITABLE: &str = concat!(env!("CARGO_MANIFEST_PATH"), "/x");
 
 fn model(arguments: &[&str]) -> Output {
     let directory = Path::new(env!("CARGO_TARGET_TMPDIR")).join("help");
