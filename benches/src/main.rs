@@ -41,6 +41,7 @@ enum Command {
 }
 
 fn main() -> ExitCode {
+    leasehold::cli::respect_nohup();
     let ended = match Cli::parse().command {
         Command::Peers(arguments) => peers::run(&arguments),
         Command::Figures(arguments) => figures::run(&arguments),

@@ -6,6 +6,7 @@ use std::process::ExitCode;
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 
 use crate::cmd;
+pub use crate::cmd::signals::respect_nohup;
 use crate::exit::{Exit, Failure};
 
 const EXAMPLES: &str = "\
@@ -83,7 +84,7 @@ enum Command {
 /// Exits the process after `--help`, `--version` or a usage error.
 #[must_use]
 pub fn run(name: &'static str) -> ExitCode {
-    cmd::signals::respect_nohup();
+    respect_nohup();
     let definition = || Cli::command().name(name).mut_subcommands(with_options_anywhere);
     let matches = cmd::variables::choose(definition()).get_matches();
     let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.format(&mut definition()).exit());

@@ -16,6 +16,7 @@ pub(crate) mod prove;
 pub(crate) mod replay;
 pub(crate) mod save;
 pub(crate) mod shell;
+pub(crate) mod signals;
 pub(crate) mod simulate;
 mod text;
 pub(crate) mod tlc;

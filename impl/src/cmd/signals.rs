@@ -30,8 +30,8 @@ pub(crate) fn on_hangup() -> Result<Receiver<()>, Failure> {
     Ok(receiver)
 }
 
-/// Blocks SIGHUP if the parent had it ignored, because [`on_interrupt`] would undo that. Call it before any thread is started.
-pub(crate) fn respect_nohup() {
+/// Blocks SIGHUP if the parent had it ignored, because a handler for Ctrl-C would undo that. Call it before any thread is started.
+pub fn respect_nohup() {
     // Without unsafe code, this file is the only way to ask.
     let status = fs::read_to_string("/proc/self/status").unwrap_or_default();
     let ignored =

@@ -179,7 +179,7 @@ impl<'a> Checkpointer<'a> {
                 directory.display()
             ))
         })?;
-        exchange.gather(&true)?;
+        exchange.meet()?;
         for file in list(directory).unwrap_or_default() {
             let name = Name::parse(file.strip_suffix(UNFINISHED).unwrap_or(&file));
             if name.is_some_and(|Name(old, _)| old.search == id.search && old.number < id.number) {
@@ -189,7 +189,7 @@ impl<'a> Checkpointer<'a> {
         }
         self.next.number += 1;
         self.written = Instant::now();
-        Ok(())
+        exchange.meet()
     }
 }
 

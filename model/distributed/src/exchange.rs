@@ -27,6 +27,11 @@ use crate::error::Error;
 
 /// A waiting worker looks this often whether a process has failed.
 const POLL: Duration = Duration::from_millis(20);
+/// A wait is reported after so long, and whenever it has doubled. It is not ended: a large checkpoint may take any time.
+const LONG_WAIT: Duration = Duration::from_secs(5);
+
+/// Is told which worker waits, for which others, and for how long.
+type OnLongWait<'a> = &'a dyn Fn(usize, &[usize], Duration);
 
 /// The receiver, the sender, the round, and the payload.
 type Letter = (u64, usize, u64, ByteBuf);
@@ -63,10 +68,15 @@ pub(crate) struct Exchange<'a> {
     input: ManuallyDrop<InputHandle<u64, CapacityContainerBuilder<Vec<Letter>>>>,
     inbox: Rc<RefCell<Inbox>>,
     connections: &'a Connections,
+    on_long_wait: OnLongWait<'a>,
 }
 
 impl<'a> Exchange<'a> {
-    pub(crate) fn new(endpoint: Endpoint, connections: &'a Connections) -> Self {
+    pub(crate) fn new(
+        endpoint: Endpoint,
+        connections: &'a Connections,
+        on_long_wait: OnLongWait<'a>,
+    ) -> Self {
         // A worker without a clock never parks, and would spin while it waits.
         let mut worker =
             Worker::new(WorkerConfig::default(), Allocator::Tcp(endpoint.0.build()), Some(Instant::now()));
@@ -80,7 +90,13 @@ impl<'a> Exchange<'a> {
                 inbox.frontier = frontier.frontier().first().copied().unwrap_or(u64::MAX);
             });
         });
-        Self { worker: ManuallyDrop::new(worker), input: ManuallyDrop::new(input), inbox, connections }
+        Self {
+            worker: ManuallyDrop::new(worker),
+            input: ManuallyDrop::new(input),
+            inbox,
+            connections,
+            on_long_wait,
+        }
     }
 
     /// This worker's number among those of all processes.
@@ -97,15 +113,25 @@ impl<'a> Exchange<'a> {
         &mut self,
         messages: impl Iterator<Item = (usize, T)>,
     ) -> Result<Vec<(usize, T)>, Error> {
-        let received = self.round(messages.map(|(to, message)| (to, encode(&message))).collect())?;
+        let received = self.round(messages.map(|(to, message)| (to, encode(&message))).collect(), false)?;
         received.into_iter().map(|(from, bytes)| Ok((from, decode(from, &bytes)?))).collect()
     }
 
     /// A round in which each worker tells all the same. Returns what each has told.
     pub(crate) fn gather<T: Serialize + DeserializeOwned>(&mut self, message: &T) -> Result<Vec<T>, Error> {
         let bytes = encode(message);
-        let received = self.round((0..self.workers()).map(|to| (to, bytes.clone())).collect())?;
+        let received = self.round((0..self.workers()).map(|to| (to, bytes.clone())).collect(), true)?;
+        // A worker that went unheard would count as one without work, and the search as exhausted.
+        assert!(
+            received.iter().map(|&(from, _)| from).eq(0..self.workers()),
+            "a round has ended without a word from each worker"
+        );
         received.into_iter().map(|(from, bytes)| decode(from, &bytes)).collect()
+    }
+
+    /// Waits for all workers. It follows the use of a disk, because a wait in [`Self::scatter`] cannot tell who is late.
+    pub(crate) fn meet(&mut self) -> Result<(), Error> {
+        self.gather(&true).map(drop)
     }
 
     /// Whether another worker has begun the next round, or none will.
@@ -128,15 +154,31 @@ impl<'a> Exchange<'a> {
         }
     }
 
-    fn round(&mut self, messages: Vec<(usize, Vec<u8>)>) -> Result<Vec<(usize, Vec<u8>)>, Error> {
+    fn round(
+        &mut self,
+        messages: Vec<(usize, Vec<u8>)>,
+        all_speak: bool,
+    ) -> Result<Vec<(usize, Vec<u8>)>, Error> {
         let (me, round) = (self.me(), *self.input.time());
         for (to, bytes) in messages {
             self.input.send((to as u64, me, round, ByteBuf::from(bytes)));
         }
         self.input.advance_to(round + 1);
+        let (begun, mut long_wait) = (Instant::now(), LONG_WAIT);
         while self.inbox.borrow().frontier <= round {
             self.connections.check()?;
             self.worker.step_or_park(Some(POLL));
+            if all_speak && begun.elapsed() >= long_wait {
+                let letters = &self.inbox.borrow().letters;
+                let is_unheard =
+                    |&worker: &usize| !letters.iter().any(|letter| (letter.1, letter.2) == (worker, round));
+                (self.on_long_wait)(
+                    me,
+                    &(0..self.workers()).filter(is_unheard).collect::<Vec<_>>(),
+                    long_wait,
+                );
+                long_wait *= 2;
+            }
         }
         let letters = &mut self.inbox.borrow_mut().letters;
         let mut received: Vec<_> = letters

@@ -110,7 +110,7 @@ impl Mesh<'_> {
         match refusal {
             Some(refusal) => Err(Error::refused(refusal)),
             None if missing.is_empty() => Ok(met),
-            None => Err(self.unanswered(&missing)),
+            None => Err(self.unanswered(&missing, listener.local_addr().map_err(failed)?)),
         }
     }
 
@@ -144,13 +144,22 @@ impl Mesh<'_> {
         Some(format!("{what}. Give every machine the same list of hosts, and each its own --process"))
     }
 
-    fn unanswered(&self, missing: &[(usize, Option<io::Error>)]) -> Error {
+    fn unanswered(&self, missing: &[(usize, Option<io::Error>)], bound: SocketAddr) -> Error {
+        let name = self.hosts.name(self.me);
+        // Debian gives a machine's own name the address 127.0.1.1.
+        let hint = if bound.ip().is_loopback() && name.parse::<SocketAddr>().is_err() {
+            format!(
+                ", which no other machine can reach: that is what {name} means here (see /etc/hosts), so list it by its address"
+            )
+        } else {
+            String::new()
+        };
         let each = missing.iter().map(|(process, why)| {
             self.hosts.describe(*process) + &why.as_ref().map_or_else(String::new, |why| format!(" [{why}]"))
         });
         Error::refused(format!(
             "no answer within {} s from {}. Start every process within that time, or raise --connect-timeout; \
-             each must be able to reach the others' ports",
+             each must be able to reach the others' ports. This process listens on {bound}{hint}",
             self.timeout.as_secs_f64(),
             each.collect::<Vec<_>>().join(", ")
         ))

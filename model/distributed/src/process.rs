@@ -39,12 +39,23 @@ pub struct Setup {
     pub checkpoints: Option<Checkpoints>,
     /// Whether it makes outcomes. A process whose output nobody reads need not look for short runs.
     pub concludes: bool,
+    /// Is told which processes keep this one waiting, although they are alive.
+    pub on_long_wait: fn(&str),
 }
 
 impl Setup {
     /// Process `me` of these, without checkpoints.
     pub fn new(hosts: Hosts, me: usize, build: Build, connect_timeout: Duration) -> Self {
-        Self { hosts, me, build, connect_timeout, stops_at_first: false, checkpoints: None, concludes: true }
+        Self {
+            hosts,
+            me,
+            build,
+            connect_timeout,
+            stops_at_first: false,
+            checkpoints: None,
+            concludes: true,
+            on_long_wait: |_| {},
+        }
     }
 }
 
@@ -168,7 +179,8 @@ impl<'a> Process<'a> {
         tell: Tell<'_>,
     ) -> Result<Finished, Error> {
         let _guard = FailOnPanic(self);
-        let mut exchange = Exchange::new(endpoint, &self.connections);
+        let on_long_wait = |worker, awaited: &[usize], waited| self.tell_of_wait(worker, awaited, waited);
+        let mut exchange = Exchange::new(endpoint, &self.connections, &on_long_wait);
         let (mut finished, mut skipped) = (Finished::default(), None);
         for index in 0..self.request.scopes.len() {
             let (common, started) = (self.common(index), Instant::now());
@@ -224,6 +236,24 @@ impl<'a> Process<'a> {
         let is_over = || self.searching.load(Ordering::Relaxed) == 0 && self.connections.are_done();
         exchange.serve_until(|| is_over() || self.connections.check().is_err());
         Ok(finished)
+    }
+
+    /// Of this process's workers that wait, the first speaks for all.
+    fn tell_of_wait(&self, worker: usize, awaited: &[usize], waited: Duration) {
+        let Setup { hosts, me, checkpoints, on_long_wait, .. } = self.setup;
+        let workers = self.request.workers;
+        if awaited.is_empty() || (me * workers..worker).any(|earlier| !awaited.contains(&earlier)) {
+            return;
+        }
+        let mut processes: Vec<_> = awaited.iter().map(|worker| hosts.describe(worker / workers)).collect();
+        processes.dedup();
+        let cause =
+            if checkpoints.is_some() { ", whose disk for checkpoints may be slow or hung" } else { "" };
+        on_long_wait(&format!(
+            "process {me} has waited {} s for {}{cause}",
+            waited.as_secs(),
+            processes.join(", ")
+        ));
     }
 
     /// Searches one scope. Returns how far that has come, and why it has ended.

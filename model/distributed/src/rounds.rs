@@ -167,6 +167,7 @@ impl<'a, 'c> Rounds<'a, 'c> {
                     None => (_, decoder) = (files.pop(), Decoder::default()),
                 }
             }
+            self.exchange.meet()?;
             self.send()?;
             if self.task.limits.stop.load(Ordering::Relaxed) {
                 return Err(Error::interrupted("while reading the checkpoint, which is left as it is"));

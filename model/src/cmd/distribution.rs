@@ -71,6 +71,11 @@ impl Distribution {
         self.processes.is_some() || self.hosts.is_some()
     }
 
+    /// Whether several processes are started from this one command line.
+    pub(super) fn has_children(&self) -> bool {
+        self.processes.is_some_and(|processes| processes > 1)
+    }
+
     /// Whether another process has started this one, and reports for it.
     pub(super) fn is_child(&self) -> bool {
         self.child.is_some()

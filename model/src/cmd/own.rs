@@ -22,6 +22,15 @@ pub(crate) fn scope_named(name: &str) -> Result<Scope, Failure> {
     if name.ends_with(".toml") { read(Path::new(name)) } else { table_scope(name) }
 }
 
+/// Refuses a pipe as the file of a scope that other processes are to read again.
+pub(crate) fn refuse_pipe(path: &Path) -> Result<(), Failure> {
+    if path.metadata().is_ok_and(|found| !found.is_file() && !found.is_dir()) {
+        let what = "each process reads the scope for itself, so it must be in a regular file";
+        return Err(Failure::new(Exit::Usage, format!("{}: {what}", path.display())));
+    }
+    Ok(())
+}
+
 /// The scope of a TOML file.
 ///
 /// # Errors

@@ -6,14 +6,13 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
-use model::exit::{Exit, Failure};
+use model::exit::Failure;
 use model::search::Progress;
 
 /// Lets Ctrl-C stop the exploration.
 pub(crate) fn stop_on_interrupt(progress: &Arc<Progress>) -> Result<(), Failure> {
     let interrupt = Arc::clone(progress);
-    ctrlc::set_handler(move || interrupt.stop.store(true, Ordering::Relaxed))
-        .map_err(|error| Failure::new(Exit::Runtime, format!("cannot handle Ctrl-C: {error}")))
+    super::signals::on_interrupt(move || interrupt.stop.store(true, Ordering::Relaxed))
 }
 
 /// How many columns a line of standard output has, if it is a terminal.

@@ -203,8 +203,7 @@ fn find(kinds: &[Kind]) -> Result<Vec<Solver>, Failure> {
 fn interruptible() -> Result<Arc<Progress>, Failure> {
     let progress = Arc::new(Progress::default());
     let interrupt = Arc::clone(&progress);
-    ctrlc::set_handler(move || interrupt.stop.store(true, Ordering::Relaxed))
-        .map_err(|error| Failure::new(Exit::Runtime, format!("cannot handle Ctrl-C: {error}")))?;
+    super::signals::on_interrupt(move || interrupt.stop.store(true, Ordering::Relaxed))?;
     Ok(progress)
 }
 

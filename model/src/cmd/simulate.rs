@@ -120,6 +120,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
 
 fn plan(arguments: &Arguments) -> Result<Plan, Failure> {
     let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+    arguments.scope.iter().try_for_each(|name| super::own::refuse_pipe(name.as_ref()))?;
     let scope = arguments.scope.as_deref().map_or_else(|| Ok(wide(arguments.servers)), scope_named)?;
     let rules = Rules::named(arguments.variant.as_deref())?;
     Ok(Plan {
@@ -160,8 +161,7 @@ impl Walks {
     /// Runs walks in several processes until one fails or a limit is reached. Numbers are assigned in order and started batches
     /// are finished, so the first failing walk is deterministic.
     fn run(&self, arguments: &Arguments, plan: &Plan, deadline: Option<Instant>) -> Result<(), Failure> {
-        ctrlc::set_handler(|| INTERRUPTED.store(true, Ordering::Relaxed))
-            .map_err(|error| Failure::new(Exit::Runtime, format!("cannot handle Ctrl-C: {error}")))?;
+        super::signals::on_interrupt(|| INTERRUPTED.store(true, Ordering::Relaxed))?;
         let processors = || std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
         let failed = Mutex::new(None);
         std::thread::scope(|threads| {

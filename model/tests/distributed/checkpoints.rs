@@ -1,12 +1,16 @@
 //! A search that is interrupted or killed is no pass, and when it is resumed it ends as an undisturbed one does.
 
 use std::hash::{DefaultHasher, Hash, Hasher};
+use std::process::Command;
 use std::time::Duration;
 use std::{env, fs};
 
 use model::exit::Exit;
 
-use super::processes::{checkpoint_files, directory, latest_checkpoint, run, start, start_hosts};
+use super::processes::{
+    MODEL, checkpoint_files, directory, latest_checkpoint, make_pipe, run, start, start_hosts, start_program,
+    status_of, until,
+};
 
 /// The shortest interval. A search then has hundreds of checkpoints however fast the machine is, and spends much of its time on them.
 const ALWAYS: &str = "--checkpoint-every 0.000001";
@@ -118,4 +122,41 @@ fn a_process_that_falls_silent_stops_the_others() {
     for host in hosts {
         host.wait().with(Exit::Incomplete, &["process 1 (", "silent"]);
     }
+}
+
+#[test]
+fn under_nohup_a_hangup_stops_no_process() {
+    let directory = directory("nohup");
+    let saved = directory.join("saved");
+    std::os::unix::fs::symlink(MODEL, directory.join("model")).unwrap();
+    let check = format!("./model check deep-lease-crash --processes 2 --checkpoint saved {ALWAYS}");
+    let mut search = start_program("nohup".as_ref(), &directory, &check);
+    search.wait_for_checkpoint(&saved, 1);
+    search.signal("HUP");
+    assert!(
+        Command::new("sh").args(["-c", "kill -s HUP $0", &search.children()[0]]).status().unwrap().success()
+    );
+    search.wait_for_checkpoint(&saved, latest_checkpoint(&saved) + 10);
+    assert!(!search.has_ended(), "SIGHUP has ended the search: {}", search.told());
+}
+
+#[test]
+fn a_process_whose_disk_hangs_is_named_and_a_second_interrupt_ends_all() {
+    let directory = directory("hung");
+    let saved = directory.join("saved");
+    let mut search =
+        start(&directory, "check deep-lease-crash --processes 2 --checkpoint saved --checkpoint-every 1000");
+    until("both have written a checkpoint", || checkpoint_files(&saved).len() == 2);
+    // Opening a pipe waits for a reader.
+    let next = checkpoint_files(&saved)[1].to_str().unwrap().replace("-000001-", "-000002-") + ".unfinished";
+    make_pipe(next.as_ref());
+    let child = search.children().remove(0);
+    search.signal("INT");
+    until("the wait is reported", || search.told().contains(" s for process 1 (") || search.has_ended());
+    until("a further signal ends it", || {
+        search.signal("INT");
+        search.has_ended()
+    });
+    search.wait().with(Exit::Interrupted, &["process 0 has waited", "second Ctrl-C"]);
+    until("the child has ended", || status_of(&child).is_empty() || status_of(&child).contains("zombie"));
 }

@@ -98,10 +98,31 @@ pub(super) fn latest_checkpoint(directory: &Path) -> u64 {
     checkpoint_files(directory).iter().filter_map(number).max().unwrap_or(0)
 }
 
+/// What Linux says of a process; nothing if it is gone.
+pub(super) fn status_of(id: &str) -> String {
+    fs::read_to_string(format!("/proc/{id}/status")).unwrap_or_default()
+}
+
+pub(super) fn make_pipe(path: &Path) {
+    assert!(Command::new("mkfifo").arg(path).status().unwrap().success());
+}
+
 impl Running {
     pub(super) fn signal(&self, name: &str) {
         let kill = format!("kill -s {name} {}", self.child.id());
         assert!(Command::new("sh").args(["-c", &kill]).status().unwrap().success());
+    }
+
+    /// What it has written to standard error so far.
+    pub(super) fn told(&self) -> String {
+        fs::read_to_string(self.output.with_extension("err")).unwrap()
+    }
+
+    /// The ids of the processes that it has started.
+    pub(super) fn children(&self) -> Vec<String> {
+        let listed =
+            fs::read_dir("/proc").unwrap().filter_map(|entry| entry.ok()?.file_name().into_string().ok());
+        listed.filter(|id| status_of(id).contains(&format!("\nPPid:\t{}\n", self.child.id()))).collect()
     }
 
     pub(super) fn has_ended(&mut self) -> bool {

@@ -9,7 +9,7 @@ use std::process::Command;
 use model::exit::Exit;
 
 use super::processes::{
-    MODEL, checkpoint_files, directory, run, start, start_hosts, start_program, until, write_hosts,
+    MODEL, checkpoint_files, directory, make_pipe, run, start, start_hosts, start_program, until, write_hosts,
 };
 
 /// A program whose file differs from that of `model`. A shell writes it: a file that a thread of this process has open for writing
@@ -157,4 +157,35 @@ fn a_damaged_checkpoint_is_refused_by_every_process_and_kept() {
     }
     fs::write(&files[1], whole).unwrap();
     run(&directory, "check unrest --checkpoint saved --resume").with(Exit::Done, &[]);
+}
+
+#[test]
+fn a_process_whose_name_means_loopback_says_so() {
+    let directory = directory("loopback");
+    let other = write_hosts(&directory, 1).remove(0);
+    let mut told = String::new();
+    // Unlike the other tests' addresses, this one is shared, so the port may be taken meanwhile.
+    until("a port is free", || {
+        let port = TcpListener::bind("localhost:0").unwrap().local_addr().unwrap().port();
+        fs::write(directory.join("hosts"), format!("localhost:{port}\n{other}")).unwrap();
+        told = run(&directory, "check quorum --hosts hosts --process 0 --connect-timeout 0.1").told;
+        !told.contains("cannot listen")
+    });
+    assert!(
+        told.contains("This process listens on") && told.contains("no other machine can reach"),
+        "{told}"
+    );
+}
+
+#[test]
+fn a_scope_that_several_processes_read_cannot_be_a_pipe() {
+    let directory = directory("piped");
+    make_pipe(&directory.join("pipe.toml"));
+    for arguments in [
+        "check --processes 2 --scope /dev/stdin",
+        "check --processes 2 pipe.toml",
+        "simulate --scope pipe.toml",
+    ] {
+        run(&directory, arguments).with(Exit::Usage, &["must be in a regular file"]);
+    }
 }

@@ -1,12 +1,14 @@
 //! `--processes`: starts the other processes on this machine, with the command line of this one.
 //!
-//! Each listens on a loopback port that the system chooses, and prints its address. It is then given all addresses on its standard input.
+//! Each listens on a loopback port that the system chooses, and prints its address. It is then given all addresses on its standard input,
+//! which stays open while the parent wants it.
 
 use std::io::{self, BufRead, BufReader, Write};
 use std::net::{Ipv4Addr, SocketAddr, TcpListener};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
+use model::exit::Exit;
 use model_distributed::Hosts;
 
 /// Children end by themselves when the search does. One that has not after this time is killed.
@@ -37,7 +39,7 @@ impl Children {
         }
         let line = addresses.iter().map(SocketAddr::to_string).collect::<Vec<_>>().join(" ");
         for child in &mut self.0 {
-            writeln!(child.stdin.take().expect("it is piped"), "{line}")?;
+            writeln!(child.stdin.as_mut().expect("it is piped"), "{line}")?;
         }
         Ok((Hosts::at(addresses), listener))
     }
@@ -61,6 +63,12 @@ pub(super) fn join(number: usize) -> io::Result<Option<(Hosts, TcpListener)>> {
     let listener = listen()?;
     writeln!(io::stdout(), "{}", listener.local_addr()?)?;
     let addresses = read_addresses(io::stdin().lock())?;
+    // A parent that was killed cannot end a child that waits for its disk.
+    std::thread::Builder::new().spawn(|| {
+        _ = io::copy(&mut io::stdin(), &mut io::sink());
+        std::thread::sleep(EXIT_MAX);
+        std::process::exit(Exit::Incomplete as i32)
+    })?;
     Ok((number < addresses.len()).then(|| (Hosts::at(addresses), listener)))
 }
 

@@ -92,6 +92,9 @@ impl Distribution {
 
     fn setup(&self, mut setup: Setup, method: Method) -> Setup {
         setup.stops_at_first = method.stops_at_first;
+        setup.on_long_wait = |wait| {
+            note(&format!("model: {wait}. A second Ctrl-C ends the search without a new checkpoint.\n"));
+        };
         setup.checkpoints = self.checkpoint.clone().map(|directory| {
             let mut checkpoints = Checkpoints::new(directory, self.checkpoint_every);
             checkpoints.resume = self.resume;
