@@ -81,3 +81,55 @@ tests:
         exp_alerts:
           - exp_labels: {job: one, instance: b, severity: warning}
             exp_annotations: {summary: b saw a leader change more than ten times in ten minutes}
+
+  - name: a data directory is removed
+    interval: 1m
+    input_series:
+      - {series: 'leasehold_data_directory_gone{job="one",instance="a"}', values: 0x9 1x30}
+      - {series: 'leasehold_data_directory_gone{job="one",instance="b"}', values: 0x40}
+    alert_rule_test:
+      - {alertname: LeaseholdDataDirectoryGone, eval_time: 5m}
+      - alertname: LeaseholdDataDirectoryGone
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {job: one, instance: a, severity: critical}
+            exp_annotations: {summary: "the data directory of a is gone: export the store now, before any server stops"}
+
+  - name: a disk lacks room for more than a moment
+    interval: 1m
+    input_series:
+      - {series: 'leasehold_disk_lacking_bytes{job="one",instance="a"}', values: 0x9 52428800x30}
+      - {series: 'leasehold_disk_lacking_bytes{job="one",instance="b"}', values: 0x40}
+    alert_rule_test:
+      - {alertname: LeaseholdDiskTooSmall, eval_time: 10m}
+      - alertname: LeaseholdDiskTooSmall
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: {job: one, instance: a, severity: warning}
+            exp_annotations: {summary: "the disk of a lacks 50MiB for its next snapshot, or for one that it must fetch"}
+
+  - name: a snapshot fails; earlier failures do not count
+    interval: 1m
+    input_series:
+      - {series: 'leasehold_snapshots_failed_total{job="one",instance="a"}', values: 0x9 1x30}
+      - {series: 'leasehold_snapshots_failed_total{job="one",instance="b"}', values: 3x40}
+    alert_rule_test:
+      - {alertname: LeaseholdSnapshotsFail, eval_time: 5m}
+      - alertname: LeaseholdSnapshotsFail
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: {job: one, instance: a, severity: warning}
+            exp_annotations: {summary: "a could not write a snapshot, and cannot trim its log without one"}
+
+  - name: a certificate enters its last 14 days
+    interval: 1m
+    input_series:
+      - {series: 'leasehold_certificate_expiry_timestamp_seconds{job="one",instance="a"}', values: 1210200x40}
+      - {series: 'leasehold_certificate_expiry_timestamp_seconds{job="one",instance="b"}', values: 7776000x40}
+    alert_rule_test:
+      - {alertname: LeaseholdCertificateExpires, eval_time: 9m}
+      - alertname: LeaseholdCertificateExpires
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: {job: one, instance: a, severity: warning}
+            exp_annotations: {summary: "the Redis certificate of a has less than 14 days left: renew it, and send SIGHUP"}

@@ -76,3 +76,24 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} occupies 90% of the memory that it may have; see docs/limits.md"
+      - alert: LeaseholdDataDirectoryGone
+        expr: leasehold_data_directory_gone == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "the data directory of {{ $labels.instance }} is gone: export the store now, before any server stops"
+      - alert: LeaseholdDiskTooSmall
+        expr: leasehold_disk_lacking_bytes > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "the disk of {{ $labels.instance }} lacks {{ $value | humanize1024 }}B for its next snapshot, or for one that it must fetch"
+      - alert: LeaseholdSnapshotsFail
+        expr: increase(leasehold_snapshots_failed_total[30m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} could not write a snapshot, and cannot trim its log without one"
+      - alert: LeaseholdCertificateExpires
+        expr: leasehold_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: "the Redis certificate of {{ $labels.instance }} has less than 14 days left: renew it, and send SIGHUP"
