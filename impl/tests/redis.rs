@@ -1,5 +1,6 @@
 //! The Redis protocol on real servers: access control, and linearizability while leaders are killed.
 
+mod budgets;
 mod differential;
 mod pipelines;
 mod resp;

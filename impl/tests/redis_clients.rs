@@ -13,6 +13,7 @@ use leasehold::kv::Store;
 use leasehold::node::Notice;
 use leasehold::testbed::free_addresses;
 
+use crate::support::http::request;
 use crate::support::{Cluster, Running, stdout_of, wait_for, wait_until};
 
 const REDIS_PY: &str = "redis==8.2.1";
@@ -192,6 +193,7 @@ fn a_renewed_certificate_is_served_after_a_reload_and_a_useless_one_is_named() {
     let cluster = Cluster::of(1).lease_ms(150).prepare();
     let mut config = cluster.config(0);
     config.redis = Some("127.0.0.1:0".parse().unwrap());
+    config.page = config.redis;
     config.redis_tls = Some(RedisTls { certificate: path("crt"), key: path("key") });
 
     let expired = "-startdate 20200101000000Z -enddate 20200102000000Z";
@@ -202,6 +204,15 @@ fn a_renewed_certificate_is_served_after_a_reload_and_a_useless_one_is_named() {
         Node::start_with(&config, Store::default(), move |notice| drop(tell.send(notice.clone()))).unwrap();
     assert!(notices.try_iter().any(|it| matches!(it, Notice::Alarm(alarm) if alarm.contains("expired"))));
 
+    let expiry = || {
+        let (_, metrics) = request(node.page().unwrap(), "GET /metrics", "");
+        metrics.lines().find_map(|line| {
+            line.strip_prefix("leasehold_certificate_expiry_timestamp_seconds ")?.parse::<u64>().ok()
+        })
+    };
+    let second_of_january_2020 = 1_577_923_200;
+    assert_eq!(wait_for("the expiry is a metric", expiry), second_of_january_2020);
+
     let port = node.redis().unwrap().port();
     let is_served =
         || run(&format!("redis-cli -p {port} --tls --cacert trusted PING || true")).trim() == "PONG";
@@ -210,6 +221,12 @@ fn a_renewed_certificate_is_served_after_a_reload_and_a_useless_one_is_named() {
     Node::check(&config).unwrap();
     assert!(!is_served());
     assert!(node.reload_certificate().unwrap() && is_served());
+    assert!(expiry().unwrap() > second_of_january_2020);
+    wait_until("the running server warns", || {
+        notices
+            .try_iter()
+            .any(|it| matches!(it, Notice::Alarm(alarm) if alarm.contains("the certificate expires in")))
+    });
 
     let refusal = || node.reload_certificate().unwrap_err().to_string();
     run("openssl pkey -in key -aes128 -passout pass:secret -out locked && mv locked key");

@@ -8,6 +8,7 @@
 
 pub mod config;
 pub mod data;
+mod descriptors;
 pub mod exit;
 pub mod frontend;
 mod handle;

@@ -16,6 +16,10 @@ const MEMORY_PER_BYTE: u64 = 4;
 /// Bounds on the default quota. A larger store is slow to start and to copy, so its operator should choose that.
 const QUOTA_MIN: u64 = 16 * MIB;
 pub(crate) const DEFAULT_QUOTA_MAX: u64 = 8192 * MIB;
+/// Clients that do not read may occupy one part in so many of the memory, within these bounds. The lower holds the longest reply.
+const CLIENT_BUDGET_PART: u64 = 8;
+const CLIENT_BUDGET_MIN: u64 = 16 * MIB;
+const CLIENT_BUDGET_MAX: u64 = RESERVED / 2;
 
 /// The limits on this process' memory, in bytes; `u64::MAX` where there is none.
 #[derive(Clone, Copy, Debug)]
@@ -40,6 +44,13 @@ impl Limits {
 
     pub(crate) fn lowest(self) -> u64 {
         self.resident.min(self.address_space)
+    }
+
+    /// The memory for unsent replies and the commands behind them, of all Redis connections.
+    pub(crate) fn client_budget(self) -> usize {
+        let memory = self.resident.min(self.address_space.saturating_sub(RESERVED_ADDRESS_SPACE - RESERVED));
+        usize::try_from((memory / CLIENT_BUDGET_PART).clamp(CLIENT_BUDGET_MIN, CLIENT_BUDGET_MAX))
+            .unwrap_or(usize::MAX)
     }
 
     /// The largest quota that fits.
@@ -111,5 +122,12 @@ mod tests {
             [limit("0::/a/b\n"), limit("5:cpu:/a\n4:memory:/docker/x\n"), limit("0::/\n")],
             [Some(700), Some(900), None]
         );
+    }
+
+    #[test]
+    fn the_budget_of_clients_follows_the_lowest_limit() {
+        let budget = |resident, address_space| Limits { resident, address_space }.client_budget() >> 20;
+        assert_eq!([64, 256, 65_536].map(|resident| budget(resident * MIB, u64::MAX)), [16, 32, 128]);
+        assert_eq!(budget(u64::MAX, 640 * MIB), 32);
     }
 }

@@ -27,7 +27,7 @@ use leasehold_transport::{Credentials, Socket};
 use spec::{Config, ConfigError, ServerId};
 
 use crate::config::{Configuration, NodeConfig};
-use crate::frontend::redis::RedisError;
+use crate::frontend::redis::{ExpiryWatch, RedisError};
 #[doc(hidden)]
 pub use crate::frontend::transaction_resolver::resolve_abandoned;
 use crate::handle::LocalRequest;
@@ -163,6 +163,7 @@ impl Node {
         let handle = Handle::new(GROUP, sender, waker.clone());
         let latest = Arc::clone(handle.latest());
         let (usage, keeper) = frontends.quota_keeper(config);
+        let mut certificate = frontends.expiry_watch();
         let (frontends, resolver) = frontends.start(config, &handle, &latest, usage)?;
         log.write_behind(move || waker.wake()).map_err(StartError::Thread)?;
         notices_of_log(&opened).for_each(|notice| notify(&notice));
@@ -177,10 +178,11 @@ impl Node {
         server.begin_heartbeats();
         // Not left to the thread: the program may use these groups as soon as this returns.
         let alarm = groups.start_created(&mut server)?;
-        alarm.into_iter().chain(frontends.notices()).for_each(|notice| notify(&notice));
+        let expiry = certificate.as_mut().and_then(ExpiryWatch::look).map(Notice::Alarm);
+        alarm.into_iter().chain(frontends.notices()).chain(expiry).for_each(|notice| notify(&notice));
 
         let names = Names::of_server(ServerId(config.server), &config.servers, &config.resolver, bind);
-        let server = ServerThread { server, groups, names, keeper, requests, latest, notify };
+        let server = ServerThread { server, groups, names, keeper, certificate, requests, latest, notify };
         let thread = thread::Builder::new().name(format!("server {}", config.server));
         let thread = thread.spawn(move || server.run()).map_err(StartError::Thread)?;
         Ok(Self { handle, address, frontends, thread: Some(thread) })

@@ -8,6 +8,7 @@ use leasehold_transport::{MESSAGE_BYTES_MAX, Udp};
 use rustix::fs::{Access, access, statfs};
 
 use super::{NodeConfig, Warning};
+use crate::descriptors::{self, Connections};
 
 /// Room for two of the longest messages.
 const RECEIVE_BUFFER_BYTES_MIN: usize = 2 * MESSAGE_BYTES_MAX;
@@ -16,7 +17,7 @@ const COPY_ON_WRITE: [(u32, &str); 3] =
     [(0x9123_683E, "btrfs"), (0x2FC1_2FC1, "ZFS"), (0xCA45_1A4E, "bcachefs")];
 
 impl NodeConfig {
-    /// Warnings about addresses that cannot reach each other, and about this machine's socket buffers and file systems as this
+    /// Warnings about addresses that cannot reach each other, and about this machine's limits and file systems as this
     /// process finds them. A server that starts in spite of them should log them.
     #[must_use]
     pub fn machine_warnings(&self) -> Vec<Warning> {
@@ -25,7 +26,7 @@ impl NodeConfig {
         let kind =
             statfs(nearest_existing(&self.data)).ok().map(|found| i128::from(found.f_type) & 0xFFFF_FFFF);
         let data = kind.and_then(|kind| copy_on_write(u32::try_from(kind).ok()?));
-        [self.unreachable(), buffer, data, self.trace.as_deref().and_then(unwritable)]
+        [self.unreachable(), buffer, data, self.few_descriptors(), self.trace.as_deref().and_then(unwritable)]
             .into_iter()
             .flatten()
             .collect()
@@ -61,6 +62,17 @@ impl NodeConfig {
             format!("{bound} is a loopback address, which cannot reach {other}: leave `listen` out")
         };
         Some(Warning { key: "listen", reason })
+    }
+
+    fn few_descriptors(&self) -> Option<Warning> {
+        let key = self.redis.map(|_| "redis").or(self.page.map(|_| "page"))?;
+        let (limit, Connections { redis, page }) = (descriptors::limit(), Connections::of_this_process());
+        let reason = format!(
+            "this process may open only {limit} files, so it takes at most {redis} Redis and {page} HTTP connections, and keeps \
+             the rest for its log. Raise `ulimit -n`, or systemd's LimitNOFILE, to {}",
+            descriptors::WANTED
+        );
+        (limit < descriptors::WANTED).then_some(Warning { key, reason })
     }
 
     fn small_buffer(&self, bytes: usize) -> Option<Warning> {

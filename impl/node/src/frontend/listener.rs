@@ -1,7 +1,7 @@
 //! A TCP listener that serves a bounded number of connections on its own thread.
 
 use std::convert::Infallible;
-use std::io;
+use std::io::{self, Write};
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::thread::{self, JoinHandle};
@@ -103,7 +103,9 @@ where
             continue;
         };
         let Ok(permit) = Arc::clone(&permits).try_acquire_owned() else {
-            let _ = connection.try_write(config.refusal.as_bytes()); // It fits the buffer of a new connection.
+            // It fits the buffer of a new connection. tokio's own write would not try: it has not seen the socket ready yet.
+            let _ =
+                connection.into_std().and_then(|mut connection| connection.write(config.refusal.as_bytes()));
             continue;
         };
         // If these fail, responses are slower, and a stalled reader keeps its permit.

@@ -38,7 +38,9 @@ use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::sync::Semaphore;
 
 use crate::config::NodeConfig;
+use crate::descriptors::Connections;
 use crate::frontend::listener::{Listener, ListenerConfig};
+use crate::frontend::redis::Tls;
 use crate::frontend::usage::LatestUsage;
 use crate::handle::Handle;
 use crate::memory;
@@ -47,10 +49,6 @@ use http::Answer;
 use precondition::{Preconditions, Target};
 use store::Store;
 
-/// Maximum concurrent connections; further ones get a 503.
-const CONNECTIONS_MAX: usize = 32;
-/// Maximum live streams among them, which leaves room for a scrape.
-const STREAMS_MAX: usize = 24;
 /// Maximum size of a request head.
 const HEAD_BYTES_MAX: usize = 8 * 1024;
 /// Timeout for reading a request head.
@@ -92,6 +90,8 @@ struct Site {
     latest: Arc<LatestReport>,
     usage: LatestUsage,
     memory_limit: u64,
+    /// The Redis listener's certificate.
+    tls: Option<Arc<Tls>>,
     hosts: Vec<String>,
     servers: Vec<Address>,
     /// The server's data directory, whose size the page reports.
@@ -132,15 +132,16 @@ impl Page {
         config: &NodeConfig,
         latest: Arc<LatestReport>,
         usage: LatestUsage,
+        tls: Option<Arc<Tls>>,
         store: &Router<Handle>,
     ) -> Result<Option<Self>, PageError> {
         let Some(address) = Self::wanted(config)? else { return Ok(None) };
         let memory_limit = memory::Limits::of_this_process().lowest();
-        let site = Arc::new(Site { usage, memory_limit, ..Site::new(latest, config, store) });
+        let site = Arc::new(Site { usage, memory_limit, tls, ..Site::new(latest, config, store) });
         let listener_config = ListenerConfig {
             name: "page",
             address,
-            connections_max: CONNECTIONS_MAX,
+            connections_max: Connections::of_this_process().page,
             refusal: "HTTP/1.1 503 Service Unavailable\r\nConnection: close\r\nContent-Length: 0\r\n\r\n",
         };
         let listener =
@@ -162,11 +163,12 @@ impl Site {
             latest,
             usage: LatestUsage::default(),
             memory_limit: 0,
+            tls: None,
             hosts: config.page_hosts.clone(),
             servers: config.servers.clone(),
             data: config.data.clone(),
             disk: Arc::new(Semaphore::new(1)),
-            streams: Arc::new(Semaphore::new(STREAMS_MAX)),
+            streams: Arc::new(Semaphore::new(streams_max())),
             store: config.page_store.map(store),
         }
     }
@@ -249,6 +251,7 @@ impl Site {
                     store: self.usage.get(),
                     memory: memory::resident_bytes().unwrap_or(0),
                     memory_limit: self.memory_limit,
+                    certificate_expiry: self.tls.as_deref().and_then(Tls::expiry),
                 };
                 let format = Format::accepted(request.headers().get(ACCEPT).and_then(|it| it.to_str().ok()));
                 let mut answer = self.report(|report| {
@@ -273,6 +276,11 @@ impl Site {
             _ => say_again("this server is starting or has stopped"),
         }
     }
+}
+
+/// Maximum live streams among the connections, which leaves room for a scrape.
+fn streams_max() -> usize {
+    Connections::of_this_process().page * 3 / 4
 }
 
 fn say_again(why: &str) -> Answer {

@@ -33,6 +33,7 @@
 
 mod backend;
 mod batches;
+mod budget;
 mod client;
 mod command;
 mod connection;
@@ -67,3 +68,4 @@ pub use resp::{Arguments, Frame, decode};
 pub(crate) use server::{Plan, Redis};
 pub use session::Session;
 pub use task::Request;
+pub(crate) use tls::{ExpiryWatch, Tls};

@@ -13,7 +13,7 @@ use super::notice::Notice;
 use super::quota_keeper::QuotaKeeper;
 use crate::config::NodeConfig;
 use crate::frontend::page::Page;
-use crate::frontend::redis::{self, Redis, RedisError};
+use crate::frontend::redis::{self, ExpiryWatch, Redis, RedisError};
 use crate::frontend::transaction_resolver;
 use crate::frontend::usage::LatestUsage;
 use crate::handle::Handle;
@@ -36,6 +36,10 @@ impl FrontendPlan {
 
     pub(super) fn check_certificate(&self) -> Result<(), RedisError> {
         self.redis.as_ref().map_or(Ok(()), redis::Plan::check_certificate)
+    }
+
+    pub(super) fn expiry_watch(&self) -> Option<ExpiryWatch> {
+        self.redis.as_ref()?.tls().map(ExpiryWatch::new)
     }
 
     /// Checks the plan against the first group's state machine.
@@ -64,7 +68,8 @@ impl FrontendPlan {
         usage: LatestUsage,
     ) -> Result<(Frontends, PendingResolver), StartError> {
         let store = Router::new(handle.clone(), config.groups);
-        let page = Page::start(config, Arc::clone(latest), usage, &store)?;
+        let tls = self.redis.as_ref().and_then(redis::Plan::tls);
+        let page = Page::start(config, Arc::clone(latest), usage, tls, &store)?;
         let redis = self.redis.map(|redis| redis.start(config, store.clone())).transpose()?;
         Ok((Frontends { page, redis }, PendingResolver(self.is_store.then_some(store))))
     }
@@ -90,11 +95,9 @@ impl Frontends {
         self.redis.as_ref().map_or(Ok(false), Redis::reload_certificate)
     }
 
-    /// A notice for each address that is served, and an alarm if the certificate has expired.
+    /// A notice for each address that is served.
     pub(super) fn notices(&self) -> impl Iterator<Item = Notice> {
-        let expired = self.redis.as_ref().and_then(|redis| redis.check_certificate().err());
-        let alarm = expired.map(|error| Notice::Alarm(error.to_string()));
-        [self.page().map(Notice::Page), self.redis().map(Notice::Redis), alarm].into_iter().flatten()
+        [self.page().map(Notice::Page), self.redis().map(Notice::Redis)].into_iter().flatten()
     }
 }
 

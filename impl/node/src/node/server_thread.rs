@@ -17,6 +17,7 @@ use super::frontends::PendingResolver;
 use super::notice::Notice;
 use super::quota_keeper::QuotaKeeper;
 use super::server_type::{Machine, NodeServer};
+use crate::frontend::redis::ExpiryWatch;
 use crate::handle::LocalRequest;
 
 /// Minimum interval between published reports. Heartbeats keep the actual interval close to it.
@@ -83,6 +84,7 @@ pub(super) struct ServerThread {
     pub(super) names: Names,
     /// None if the state machine is not the key-value store.
     pub(super) keeper: Option<QuotaKeeper>,
+    pub(super) certificate: Option<ExpiryWatch>,
     pub(super) requests: Receiver<LocalRequest>,
     pub(super) latest: Arc<LatestReport>,
     pub(super) notify: Notify,
@@ -116,6 +118,9 @@ impl ServerThread {
                 && self.latest.publish(report, self.server.events())
             {
                 publish_at = now + PUBLISH_INTERVAL;
+                if let Some(warning) = self.certificate.as_mut().and_then(ExpiryWatch::look) {
+                    (self.notify)(&Notice::Alarm(warning));
+                }
             }
         }
         self.server.say_farewell();

@@ -35,6 +35,8 @@ pub(super) struct Sizes {
     /// The process' resident memory, and the lowest limit on it, in bytes.
     pub(super) memory: u64,
     pub(super) memory_limit: u64,
+    /// When the certificate of `redis_tls` expires, in seconds since 1970.
+    pub(super) certificate_expiry: Option<u64>,
 }
 
 /// All metrics, as OpenMetrics.
@@ -61,6 +63,11 @@ impl Collector for Scrape {
         groups(report, to)?;
         disk(report, self.1.disk, to)?;
         store(&self.1, to)?;
+        if let Some(expiry) = self.1.certificate_expiry {
+            let help =
+                "When the certificate that Redis clients get expires, as Unix time; absent without TLS";
+            gauges(to, Some(&Unit::Seconds), [("certificate_expiry_timestamp", help, gauge(expiry))])?;
+        }
         counters(report, to)?;
         peers(report, to)?;
         let drops = report.drops.iter().map(|(reason, count)| ([("reason", reason_name(reason))], count));

@@ -15,7 +15,13 @@ fn sizes() -> metrics::Sizes {
     let mut usage = Usage::default();
     (usage.keys, usage.bytes, usage.share) = (12, 1_900, Some(1 << 30));
     let (disk, store) = (BytesOnDisk { log: 67_108_864, snapshots: 2_048 }, [(0, usage)].into());
-    metrics::Sizes { disk, store, memory: 50_000_000, memory_limit: 1 << 33 }
+    metrics::Sizes {
+        disk,
+        store,
+        memory: 50_000_000,
+        memory_limit: 1 << 33,
+        certificate_expiry: Some(1_900_000_000),
+    }
 }
 
 fn latest() -> Arc<LatestReport> {
@@ -31,7 +37,7 @@ fn page(latest: Arc<LatestReport>) -> Page {
     let mut config = NodeConfig::new(0, "unused".into(), servers);
     config.page = Some(([127, 0, 0, 1], 0).into());
     config.page_hosts = vec!["status.example".into()];
-    Page::start(&config, latest, LatestUsage::default(), &stopped_store()).unwrap().unwrap()
+    Page::start(&config, latest, LatestUsage::default(), None, &stopped_store()).unwrap().unwrap()
 }
 
 /// Sends bytes and reads until the connection ends.
@@ -161,7 +167,7 @@ fn a_head_that_is_too_long_or_makes_no_sense_is_refused() {
 #[test]
 fn connections_are_bounded_and_streams_leave_room_for_a_scrape() {
     let page = page(latest());
-    let mut streams: Vec<_> = (0..STREAMS_MAX)
+    let mut streams: Vec<_> = (0..streams_max())
         .map(|_| {
             let mut stream = TcpStream::connect(page.address()).unwrap();
             stream.write_all(b"GET /events HTTP/1.1\r\nHost: localhost\r\n\r\n").unwrap();
@@ -204,14 +210,18 @@ fn a_stream_that_is_taken_up_again_misses_nothing_and_repeats_nothing() {
 #[test]
 fn a_page_for_everybody_is_asked_for_by_name() {
     let mut config = NodeConfig::new(0, "unused".into(), vec![]);
-    assert!(Page::start(&config, latest(), LatestUsage::default(), &stopped_store()).unwrap().is_none());
+    assert!(
+        Page::start(&config, latest(), LatestUsage::default(), None, &stopped_store()).unwrap().is_none()
+    );
     config.page = Some(([0, 0, 0, 0], 0).into());
-    let refused = Page::start(&config, latest(), LatestUsage::default(), &stopped_store()).unwrap_err();
+    let refused = Page::start(&config, latest(), LatestUsage::default(), None, &stopped_store()).unwrap_err();
     assert!(refused.to_string().contains("page_public = true"), "{refused}");
     config.page_public = true;
-    assert!(Page::start(&config, latest(), LatestUsage::default(), &stopped_store()).unwrap().is_some());
+    assert!(
+        Page::start(&config, latest(), LatestUsage::default(), None, &stopped_store()).unwrap().is_some()
+    );
     config.page_store = Some(Role::ReadOnly);
-    let refused = Page::start(&config, latest(), LatestUsage::default(), &stopped_store()).unwrap_err();
+    let refused = Page::start(&config, latest(), LatestUsage::default(), None, &stopped_store()).unwrap_err();
     assert!(refused.to_string().contains("page_store"), "{refused}");
 }
 

@@ -8,6 +8,7 @@ use leasehold_engine::host::NodeError;
 use leasehold_store::kv::router::{Moment, Router};
 use leasehold_store::kv::{Action, Change, Dialect, Question, Reply};
 use spec::shard::GroupId;
+use tokio::sync::Semaphore;
 use tokio::time::timeout;
 
 use super::batches::Batches;
@@ -25,6 +26,8 @@ use crate::handle::Handle;
 const UNCHANGED: &str = "CLUSTERDOWN nothing was changed";
 const UNKNOWN: &str = "UNKNOWN outcome unknown: the change may have been made, or may be later. Retry only if it is \
                        conditional (NX, IFEQ, WATCH) or idempotent";
+/// Maximum replies to KEYS that are being collected. The budget counts one only once it is whole.
+const LISTINGS_MAX: usize = 4;
 
 #[derive(Debug)]
 pub(super) struct Backend {
@@ -33,13 +36,20 @@ pub(super) struct Backend {
     /// The groups whose latest request got no answer in time.
     silent: Mutex<BTreeSet<GroupId>>,
     has_sentinel_clients: AtomicBool,
+    listings: Semaphore,
 }
 
 impl Backend {
     pub(super) fn new(store: Router<Handle>) -> Self {
         let store = store.in_dialect(Dialect::Redis);
         let batches = Batches::new(store.clone());
-        Self { store, batches, silent: Mutex::default(), has_sentinel_clients: AtomicBool::new(false) }
+        Self {
+            store,
+            batches,
+            silent: Mutex::default(),
+            has_sentinel_clients: AtomicBool::new(false),
+            listings: Semaphore::new(LISTINGS_MAX),
+        }
     }
 
     pub(super) async fn ask(&self, request: Request, on_conflict: OnConflict) -> Answer {
@@ -78,7 +88,10 @@ impl Backend {
         match survey {
             Survey::Keys(pattern) => {
                 let matches = |key: &[u8]| pattern::matches(pattern, key);
-                let keys = self.store.keys(pattern::prefix(pattern), matches, KEYS_MAX, KEYS_BYTES_MAX);
+                let keys = async {
+                    let _turn = self.listings.acquire().await;
+                    self.store.keys(pattern::prefix(pattern), matches, KEYS_MAX, KEYS_BYTES_MAX).await
+                };
                 let list = |keys: Vec<Vec<u8>>| array(keys.into_iter().map(bulk).collect());
                 of_moment(keys, is_whole, |keys| keys.map_or_else(|| error(TOO_MANY_KEYS), list)).await
             }

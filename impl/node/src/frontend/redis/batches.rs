@@ -11,7 +11,7 @@ use leasehold_engine::host::{Applied, NodeError};
 use leasehold_store::kv::router::{Groups, OVER_QUOTA, Router};
 use leasehold_store::kv::{Change, Question, Reply, STEPS_MAX, Step};
 use spec::shard::GroupId;
-use tokio::sync::oneshot;
+use tokio::sync::{Semaphore, oneshot};
 use tokio::time::timeout;
 
 use super::job::OnConflict;
@@ -24,6 +24,9 @@ const UNDER_WAY_MAX: usize = 2;
 /// Maximum requests per batch, and approximate maximum bytes.
 const REQUESTS_MAX: usize = 256;
 const BYTES_MAX: usize = 64 * 1024;
+/// Maximum requests in flight of a batch whose reply was too large. All at once, their replies would be in memory before any connection
+/// has counted its own against the budget.
+const LARGE_UNDER_WAY_MAX: usize = 4;
 /// How long an update that is in no batch is pursued. Longer than its client waits, so that a slow transaction still unlocks its keys.
 const UPDATE_TIMEOUT: Duration = Duration::from_secs(10);
 
@@ -78,7 +81,7 @@ impl Batches {
         let (done, answer) = oneshot::channel();
         let waiting = Waiting { request, on_conflict, done };
         if steps_of(&waiting.request).is_empty() {
-            self.send_alone(waiting);
+            self.send_alone(waiting, None);
         } else {
             self.enqueue(route, waiting);
         }
@@ -152,30 +155,38 @@ impl Batches {
                     let _ = done.send(Ok(Reply::Outcomes(own)));
                 }
             }
-            // A key is locked. Nothing was applied, here and in the next case.
+            // A key is locked. Nothing was applied, here and in the next two cases.
             Err(NodeError::Busy) => {
                 for waiting in batch {
                     match waiting.on_conflict {
-                        OnConflict::Wait => self.send_alone(waiting),
+                        OnConflict::Wait => self.send_alone(waiting, None),
                         OnConflict::Split => drop(waiting.done.send(Ok(Reply::TooMuch))),
                     }
                 }
             }
             // The batch, or one request in it, is too large for a message or for the quota.
-            Ok(Reply::TooMuch | OVER_QUOTA) | Err(NodeError::TooLong { .. }) if batch.len() > 1 => {
-                batch.into_iter().for_each(|waiting| self.send_alone(waiting));
+            Ok(Reply::TooMuch) if batch.len() > 1 => {
+                let turns = Arc::new(Semaphore::new(LARGE_UNDER_WAY_MAX));
+                batch.into_iter().for_each(|waiting| self.send_alone(waiting, Some(Arc::clone(&turns))));
+            }
+            Ok(OVER_QUOTA) | Err(NodeError::TooLong { .. }) if batch.len() > 1 => {
+                batch.into_iter().for_each(|waiting| self.send_alone(waiting, None));
             }
             answer => batch.into_iter().for_each(|Waiting { done, .. }| drop(done.send(answer.clone()))),
         }
     }
 
     /// In a task of its own, because a transaction must finish even if its caller has gone.
-    fn send_alone(&self, Waiting { request, done, .. }: Waiting) {
-        if done.is_closed() {
-            return;
-        }
+    fn send_alone(&self, Waiting { request, done, .. }: Waiting, turns: Option<Arc<Semaphore>>) {
         let store = self.store.clone();
         tokio::spawn(async move {
+            let _turn = match &turns {
+                Some(turns) => turns.acquire().await.ok(),
+                None => None,
+            };
+            if done.is_closed() {
+                return;
+            }
             if let Ok(answer) = timeout(UPDATE_TIMEOUT, send(&store, request)).await {
                 let _ = done.send(answer);
             }

@@ -7,7 +7,7 @@ use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::time::{Instant, sleep, timeout_at};
 
 use super::backend::Backend;
-use super::limits::{COMMAND_TIMEOUT, IDLE_TIMEOUT, READ_AHEAD_BYTES_MAX};
+use super::limits::{COMMAND_TIMEOUT, IDLE_TIMEOUT};
 use super::resp::{Frame, decode, error};
 use super::session::{Need, Session};
 use super::stream::{CHUNK_BYTES, Input, Stream};
@@ -16,6 +16,8 @@ use super::stream::{CHUNK_BYTES, Input, Stream};
 const WRONG_PASSWORD_DELAY: Duration = Duration::from_secs(1);
 /// Maximum bytes of an incomplete command from an unauthenticated client.
 const UNAUTHENTICATED_BYTES_MAX: usize = 16 * 1024;
+/// About what a word of a queued command takes in memory beside its bytes.
+const WORD_BYTES: usize = 160;
 
 pub(super) struct Connection<'a, S> {
     stream: Stream<'a, S>,
@@ -23,13 +25,15 @@ pub(super) struct Connection<'a, S> {
     backend: &'a Backend,
     /// Replies that are not sent yet.
     out: Vec<u8>,
+    /// About the memory of the commands that were received last.
+    input_bytes: usize,
     /// When the client loses its place, unless it logs in: connections are scarce.
     login_deadline: Option<Instant>,
 }
 
 impl<'a, S: AsyncRead + AsyncWrite> Connection<'a, S> {
     pub(super) fn new(stream: Stream<'a, S>, session: Session, backend: &'a Backend) -> Self {
-        Self { stream, session, backend, out: Vec::new(), login_deadline: None }
+        Self { stream, session, backend, out: Vec::new(), input_bytes: 0, login_deadline: None }
     }
 
     /// Serves the client until either side closes the connection.
@@ -40,11 +44,10 @@ impl<'a, S: AsyncRead + AsyncWrite> Connection<'a, S> {
                 Input::Open => {}
                 Input::Closed => return Ok(()),
                 Input::Overflowed => {
-                    break Some(format!(
-                        "ERR the pipeline is too long: over {} MiB of commands wait at this server for clients to read \
-                         replies. This command and the later ones were not run. Send fewer at a time",
-                        READ_AHEAD_BYTES_MAX >> 20
-                    ));
+                    break Some(
+                        "ERR the pipeline is too long: this server has no more memory for commands that wait for clients to \
+                         read replies. This command and the later ones were not run. Send fewer at a time".into()
+                    );
                 }
             }
             let decoded = self.queue_commands(&mut received);
@@ -79,11 +82,16 @@ impl<'a, S: AsyncRead + AsyncWrite> Connection<'a, S> {
     /// Moves the whole commands in `received` to the session. Fails at the first thing that is no command.
     fn queue_commands(&mut self, received: &mut Vec<u8>) -> Result<(), String> {
         let mut taken = 0;
+        self.input_bytes = received.len();
         while let Some((words, bytes)) = decode(&received[taken..])? {
             taken += bytes;
+            self.input_bytes += words.len() * WORD_BYTES;
             self.session.push(words);
         }
         received.drain(..taken);
+        if taken > 0 {
+            received.shrink_to(2 * CHUNK_BYTES);
+        }
         Ok(())
     }
 
@@ -122,9 +130,10 @@ impl<'a, S: AsyncRead + AsyncWrite> Connection<'a, S> {
     }
 
     async fn send(&mut self) -> io::Result<()> {
+        let held = self.out.len() + self.input_bytes;
         match self.login_deadline()? {
-            Some(deadline) => timeout_at(deadline, self.stream.send(&self.out, false)).await??,
-            None => self.stream.send(&self.out, true).await?,
+            Some(deadline) => timeout_at(deadline, self.stream.send(&self.out, held, false)).await??,
+            None => self.stream.send(&self.out, held, true).await?,
         }
         self.out.clear();
         self.out.shrink_to(2 * CHUNK_BYTES);

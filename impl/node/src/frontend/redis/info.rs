@@ -3,11 +3,12 @@
 use std::collections::BTreeMap;
 
 use super::client::REDIS_VERSION;
-use super::limits::{CONNECTIONS_MAX, IDLE_TIMEOUT, KEEP_ALIVE};
+use super::limits::{IDLE_TIMEOUT, KEEP_ALIVE};
 use super::pattern;
 use super::resp::{Arguments, Frame, array, bulk, is, map, number};
 use super::table::unknown_subcommand;
 use super::task::{Failure, wrong_arity};
+use crate::descriptors::Connections;
 
 /// The sections that INFO was asked for.
 #[derive(Debug)]
@@ -68,7 +69,7 @@ pub(super) fn config(mut words: Arguments) -> Result<Frame, Failure> {
         ("appendfsync", "always".to_owned()),
         ("appendonly", "yes".into()),
         ("databases", "1".into()),
-        ("maxclients", CONNECTIONS_MAX.to_string()),
+        ("maxclients", Connections::of_this_process().redis.to_string()),
         ("maxmemory-policy", "noeviction".into()),
         ("save", String::new()),
         ("tcp-keepalive", KEEP_ALIVE.as_secs().to_string()),

@@ -1,9 +1,7 @@
-//! The limits on connections, and on how long they wait.
+//! The limits on how long connections wait.
 
 use std::time::Duration;
 
-/// Maximum concurrent connections.
-pub(super) const CONNECTIONS_MAX: usize = 512;
 /// Timeout for the store's response. Most clients have a longer one, so they get to see the error.
 pub(super) const ANSWER_TIMEOUT: Duration = Duration::from_secs(2);
 /// The same for KEYS and DBSIZE, which read all groups, and perhaps every key.
@@ -15,5 +13,3 @@ pub(super) const IDLE_TIMEOUT: Duration = Duration::from_secs(3600);
 pub(super) const STALL_TIMEOUT: Duration = Duration::from_secs(120);
 /// How long a connection is silent before TCP asks whether the other host is still there.
 pub(super) const KEEP_ALIVE: Duration = Duration::from_secs(60);
-/// Maximum bytes of commands, of all connections, that wait because their clients do not read replies yet.
-pub(super) const READ_AHEAD_BYTES_MAX: usize = 256 << 20;

@@ -6,25 +6,29 @@ use std::io;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
 
 use leasehold_store::kv::router::Router;
+use rustix::net::sockopt::set_socket_linger;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
-use tokio::sync::Semaphore;
 use tokio::time::timeout;
 
 use super::backend::Backend;
+use super::budget::{Budget, Share};
 use super::connection::Connection;
 use super::cursors::Cursors;
 use super::error::RedisError;
-use super::limits::{COMMAND_TIMEOUT, CONNECTIONS_MAX, KEEP_ALIVE, READ_AHEAD_BYTES_MAX, STALL_TIMEOUT};
+use super::limits::{COMMAND_TIMEOUT, KEEP_ALIVE, STALL_TIMEOUT};
 use super::sentinel::Sentinel;
 use super::session::{Session, Surroundings};
-use super::stream::{CHUNK_BYTES, Stream};
+use super::stream::Stream;
 use super::tls::Tls;
 use crate::config::{NodeConfig, RedisAddress, RedisClient};
+use crate::descriptors::Connections;
 use crate::frontend::listener::{Listener, ListenerConfig, keep_alive};
 use crate::handle::Handle;
+use crate::memory;
 
 /// State shared by all connections.
 struct Shared {
@@ -35,7 +39,7 @@ struct Shared {
     announced: Option<RedisAddress>,
     others: Arc<[RedisAddress]>,
     cursors: Arc<Cursors>,
-    read_ahead: Semaphore,
+    budget: Budget,
     connections: AtomicU64,
 }
 
@@ -77,6 +81,10 @@ impl Plan {
         self.tls.as_deref().map_or(Ok(()), Tls::check_dates)
     }
 
+    pub(crate) fn tls(&self) -> Option<Arc<Tls>> {
+        self.tls.clone()
+    }
+
     /// Starts the listener, for a node whose state machine is the key-value store.
     ///
     /// # Errors
@@ -92,19 +100,19 @@ impl Plan {
             announced,
             others: others.into(),
             cursors: Arc::default(),
-            read_ahead: Semaphore::new(READ_AHEAD_BYTES_MAX / CHUNK_BYTES),
+            budget: Budget::new(memory::Limits::of_this_process().client_budget()),
             connections: AtomicU64::new(1),
         });
         let listener_config = ListenerConfig {
             name: "redis",
             address,
-            connections_max: CONNECTIONS_MAX,
+            connections_max: Connections::of_this_process().redis,
             refusal: "-ERR max number of clients reached\r\n",
         };
         let listener = Listener::start(listener_config, move |socket| {
             let shared = Arc::clone(&shared);
             // Errors are ignored: the client is gone either way.
-            async move { drop(shared.accept(socket).await) }
+            async move { drop(shared.serve_within_budget(socket).await) }
         });
         Ok(Redis { listener: listener.map_err(|source| RedisError::Bind { address, source })?, tls })
     }
@@ -115,11 +123,6 @@ impl Redis {
         self.listener.address()
     }
 
-    /// Like [`Plan::check_certificate`], for the certificate in use.
-    pub(crate) fn check_certificate(&self) -> Result<(), RedisError> {
-        self.tls.as_deref().map_or(Ok(()), Tls::check_dates)
-    }
-
     /// Returns whether there is a certificate.
     pub(crate) fn reload_certificate(&self) -> Result<bool, RedisError> {
         self.tls.as_deref().map_or(Ok(false), |tls| tls.reload().map(|()| true))
@@ -127,11 +130,21 @@ impl Redis {
 }
 
 impl Shared {
-    async fn accept(&self, socket: TcpStream) -> io::Result<()> {
+    async fn serve_within_budget(&self, mut socket: TcpStream) -> io::Result<()> {
+        let share = self.budget.share();
+        tokio::select! {
+            biased;
+            // With a reset, or the kernel would keep its part of the replies.
+            () = share.evicted() => Ok(set_socket_linger(&socket, Some(Duration::ZERO))?),
+            served = self.accept(&mut socket, &share) => served,
+        }
+    }
+
+    async fn accept(&self, socket: &mut TcpStream, share: &Share<'_>) -> io::Result<()> {
         // If this fails, a dead host keeps its place until the connection has been idle for long.
-        let _ = keep_alive(&socket, KEEP_ALIVE, STALL_TIMEOUT);
+        let _ = keep_alive(socket, KEEP_ALIVE, STALL_TIMEOUT);
         let local = socket.local_addr()?;
-        let Some(tls) = &self.tls else { return self.serve(socket, local.into()).await };
+        let Some(tls) = &self.tls else { return self.serve(socket, share, local.into()).await };
         let socket = timeout(COMMAND_TIMEOUT, tls.acceptor().accept(socket)).await??;
         // The client will check the certificate against what Sentinel tells it, so it is told the name that it has used.
         let named = socket
@@ -139,11 +152,16 @@ impl Shared {
             .1
             .server_name()
             .map(|host| RedisAddress { host: host.into(), port: local.port() });
-        self.serve(socket, named.unwrap_or(local.into())).await
+        self.serve(socket, share, named.unwrap_or(local.into())).await
     }
 
     /// `dialled` is the address to which the client has connected, as far as this server can tell.
-    async fn serve(&self, socket: impl AsyncRead + AsyncWrite, dialled: RedisAddress) -> io::Result<()> {
+    async fn serve(
+        &self,
+        socket: impl AsyncRead + AsyncWrite,
+        share: &Share<'_>,
+        dialled: RedisAddress,
+    ) -> io::Result<()> {
         let own = self.announced.clone().unwrap_or(dialled);
         let surroundings = Surroundings {
             accounts: Arc::clone(&self.accounts),
@@ -152,6 +170,6 @@ impl Shared {
         };
         let id = self.connections.fetch_add(1, Ordering::Relaxed);
         let session = Session::in_node(id, Arc::clone(&self.cursors), surroundings);
-        Connection::new(Stream::new(socket, &self.read_ahead), session, &self.backend).serve().await
+        Connection::new(Stream::new(socket, share), session, &self.backend).serve().await
     }
 }

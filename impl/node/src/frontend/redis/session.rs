@@ -24,6 +24,9 @@ const BEFORE_LOGIN: &[&str] = &["AUTH", "HELLO", "QUIT", "RESET"];
 const WHILE_SUBSCRIBED: &[&str] =
     &["SUBSCRIBE", "PSUBSCRIBE", "UNSUBSCRIBE", "PUNSUBSCRIBE", "PING", "QUIT", "RESET"];
 
+/// The queue keeps room for so many commands. One long pipeline must not cost an idle connection megabytes.
+const WAITING_KEPT: usize = 256;
+
 /// What a session needs from its listener before it can go on.
 #[derive(Debug)]
 pub(super) enum Need {
@@ -204,6 +207,9 @@ impl Session {
     }
 
     fn next_command(&mut self) -> Option<Command> {
+        if self.waiting.is_empty() {
+            self.waiting.shrink_to(WAITING_KEPT);
+        }
         loop {
             match self.waiting.pop_front().filter(|_| !self.is_over)? {
                 Waiting::Arguments(words) => return Some(self.admit(words)),

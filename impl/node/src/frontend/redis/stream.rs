@@ -7,10 +7,12 @@ use std::collections::VecDeque;
 use std::io;
 use std::time::Duration;
 
-use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, ReadHalf, WriteHalf};
-use tokio::sync::{Semaphore, SemaphorePermit};
+use tokio::io::{
+    AsyncBufReadExt, AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, BufReader, ReadHalf, WriteHalf,
+};
 use tokio::time::{sleep, timeout};
 
+use super::budget::Share;
 use super::limits::STALL_TIMEOUT;
 
 /// The size of a read and of a write, and the unit of the budget for reading ahead.
@@ -38,23 +40,30 @@ pub(super) struct Stream<'a, S> {
 }
 
 struct Reader<'a, S> {
-    half: ReadHalf<S>,
-    /// A permit for each chunk that any connection may read ahead.
-    budget: &'a Semaphore,
-    ahead: VecDeque<(Vec<u8>, SemaphorePermit<'a>)>,
+    /// Its buffer of one byte shows whether there is more input. Longer reads bypass it.
+    half: BufReader<ReadHalf<S>>,
+    share: &'a Share<'a>,
+    ahead: VecDeque<Vec<u8>>,
+    /// Whether this client has been given time to read, since the write that waits now began.
+    has_waited: bool,
     /// What follows `ahead`.
     rest: Input,
 }
 
 impl<'a, S: AsyncRead + AsyncWrite> Stream<'a, S> {
-    pub(super) fn new(socket: S, budget: &'a Semaphore) -> Self {
+    pub(super) fn new(socket: S, share: &'a Share<'a>) -> Self {
         let (half, writer) = tokio::io::split(socket);
-        Self { writer, reader: Reader { half, budget, ahead: VecDeque::new(), rest: Input::Open } }
+        let half = BufReader::with_capacity(1, half);
+        Self {
+            writer,
+            reader: Reader { half, share, ahead: VecDeque::new(), has_waited: false, rest: Input::Open },
+        }
     }
 
     /// Appends more input to `received`, unless there is none any more.
     pub(super) async fn receive(&mut self, received: &mut Vec<u8>) -> io::Result<Input> {
-        if let Some((chunk, _)) = self.reader.ahead.pop_front() {
+        if let Some(chunk) = self.reader.ahead.pop_front() {
+            self.reader.hold(0);
             received.extend(chunk);
             return Ok(Input::Open);
         }
@@ -78,24 +87,34 @@ impl<'a, S: AsyncRead + AsyncWrite> Stream<'a, S> {
         Ok(Input::Open)
     }
 
-    pub(super) async fn send(&mut self, bytes: &[u8], may_read_ahead: bool) -> io::Result<()> {
-        let Self { writer, reader } = self;
+    /// `held` is the memory that the caller cannot free before these bytes are sent.
+    pub(super) async fn send(&mut self, bytes: &[u8], held: usize, may_read_ahead: bool) -> io::Result<()> {
+        let (Self { writer, reader }, mut is_held) = (self, false);
         for chunk in bytes.chunks(CHUNK_BYTES) {
             let write = async {
                 writer.write_all(chunk).await?;
                 writer.flush().await
             };
+            let wait = async {
+                is_held = true;
+                reader.hold(held);
+                if may_read_ahead { reader.read_ahead().await } else { std::future::pending().await }
+            };
             tokio::select! {
                 biased;
                 written = write => written?,
-                error = reader.read_ahead(), if may_read_ahead => return Err(error),
+                error = wait => return Err(error),
             }
+        }
+        if is_held {
+            reader.hold(0);
         }
         Ok(())
     }
 
     pub(super) async fn close(mut self) -> io::Result<()> {
         self.reader.ahead.clear();
+        self.reader.hold(0);
         let close = async {
             self.writer.shutdown().await?;
             tokio::io::copy(&mut self.reader.half, &mut tokio::io::sink()).await.map(drop)
@@ -105,6 +124,24 @@ impl<'a, S: AsyncRead + AsyncWrite> Stream<'a, S> {
 }
 
 impl<S: AsyncRead> Reader<'_, S> {
+    /// Tells the budget of what was read ahead, and so many bytes beside it.
+    fn hold(&mut self, beside: usize) {
+        self.has_waited = false;
+        self.share.hold(self.ahead.len() * CHUNK_BYTES + beside);
+    }
+
+    /// Takes room for a chunk. Nobody is closed for it before this client has had time to read, after which it may need none.
+    async fn find_room(&mut self) -> bool {
+        if self.share.try_read_ahead(CHUNK_BYTES) {
+            return true;
+        }
+        if !self.has_waited {
+            sleep(OVERFLOW_TIMEOUT).await;
+            self.has_waited = true;
+        }
+        self.share.force_read_ahead(CHUNK_BYTES)
+    }
+
     /// Reads until the connection fails or stalls. Loses nothing when it is cancelled.
     async fn read_ahead(&mut self) -> io::Error {
         while self.rest != Input::Closed {
@@ -121,19 +158,24 @@ impl<S: AsyncRead> Reader<'_, S> {
     }
 
     async fn read_some(&mut self) -> io::Result<usize> {
-        if self.rest == Input::Open
-            && self.ahead.back().is_none_or(|(chunk, _)| chunk.len() == chunk.capacity())
-        {
-            match timeout(OVERFLOW_TIMEOUT, self.budget.acquire()).await {
-                Ok(Ok(permit)) => self.ahead.push_back((Vec::with_capacity(CHUNK_BYTES), permit)),
-                // Discarding lets the client finish sending, and so get to read why.
-                _ => self.rest = Input::Overflowed,
-            }
+        if self.rest == Input::Overflowed {
+            // Discarding lets the client finish sending, and so get to read why.
+            return self.half.read_buf(&mut Vec::with_capacity(CHUNK_BYTES)).await;
         }
-        match self.ahead.back_mut() {
-            Some((chunk, _)) if self.rest == Input::Open => self.half.read_buf(chunk).await,
-            _ => self.half.read_buf(&mut Vec::with_capacity(CHUNK_BYTES)).await,
+        if let Some(chunk) = self.ahead.back_mut().filter(|chunk| chunk.len() < chunk.capacity()) {
+            return self.half.read_buf(chunk).await;
         }
+        // Only a client that sends more needs room, or can overflow.
+        if self.half.fill_buf().await?.is_empty() {
+            return Ok(0);
+        }
+        let mut chunk = Vec::with_capacity(CHUNK_BYTES);
+        if !self.find_room().await {
+            self.rest = Input::Overflowed;
+        }
+        let bytes = self.half.read_buf(&mut chunk).await?;
+        self.ahead.extend((self.rest == Input::Open).then_some(chunk));
+        Ok(bytes)
     }
 }
 
@@ -141,6 +183,7 @@ impl<S: AsyncRead> Reader<'_, S> {
 mod tests {
     use tokio::runtime;
 
+    use super::super::budget::Budget;
     use super::*;
 
     /// Echoes what a client sends before it reads anything. Returns how much came back, and how the input ended.
@@ -155,13 +198,16 @@ mod tests {
             assert!(sent.starts_with(&echoed));
             echoed.len()
         };
-        let budget = Semaphore::new(budget_chunks);
+        // Three quarters of it are for reading ahead, and the reply takes a part of one chunk.
+        let room = budget_chunks * CHUNK_BYTES + CHUNK_BYTES / 2;
+        let budget = Budget::new(room.div_ceil(3) * 4);
+        let share = budget.share();
         let server = async {
-            let mut stream = Stream::new(server, &budget);
+            let mut stream = Stream::new(server, &share);
             loop {
                 let mut received = Vec::new();
                 match stream.receive(&mut received).await.unwrap() {
-                    Input::Open => stream.send(&received, true).await.unwrap(),
+                    Input::Open => stream.send(&received, 1, true).await.unwrap(),
                     end => return end,
                 }
             }
@@ -169,7 +215,9 @@ mod tests {
         let runtime = runtime::Builder::new_current_thread().enable_time().build().unwrap();
         let both = async { timeout(STALL_TIMEOUT / 2, async { tokio::join!(client, server) }).await };
         let ended = runtime.block_on(both).expect("no deadlock");
-        assert_eq!(budget.available_permits(), budget_chunks);
+        let other = budget.share();
+        other.hold(1);
+        assert!(other.try_read_ahead(room - 1), "all is given back");
         ended
     }
 

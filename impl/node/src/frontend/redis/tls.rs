@@ -4,6 +4,7 @@ use std::fs;
 use std::io;
 use std::path::Path;
 use std::sync::{Arc, PoisonError, RwLock};
+use std::time::Duration;
 
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::rustls::pki_types::pem::{self, PemObject};
@@ -17,9 +18,11 @@ use crate::config::RedisTls;
 const MINUTE_S: u64 = 60;
 const HOUR_S: u64 = 60 * MINUTE_S;
 const DAY_S: u64 = 24 * HOUR_S;
+/// A server warns so long before its certificate expires. So does the alarm in `docs/deploy/alerts.yml`.
+const NOTICE_S: u64 = 14 * DAY_S;
 
 #[derive(Debug)]
-pub(super) struct Tls {
+pub(crate) struct Tls {
     files: RedisTls,
     in_use: RwLock<Identity>,
 }
@@ -28,6 +31,7 @@ pub(super) struct Tls {
 struct Identity {
     config: Arc<ServerConfig>,
     certificate: CertificateDer<'static>,
+    expiry: Option<u64>,
 }
 
 impl Tls {
@@ -47,6 +51,11 @@ impl Tls {
     /// Fails if clients refuse the certificate today.
     pub(super) fn check_dates(&self) -> Result<(), RedisError> {
         self.in_use.read().unwrap_or_else(PoisonError::into_inner).check_dates(&self.files)
+    }
+
+    /// The last second of the certificate in use, since 1970.
+    pub(crate) fn expiry(&self) -> Option<u64> {
+        self.in_use.read().unwrap_or_else(PoisonError::into_inner).expiry
     }
 
     pub(super) fn acceptor(&self) -> TlsAcceptor {
@@ -78,15 +87,11 @@ impl Identity {
             ),
             error => error.into(),
         })?;
-        Ok(Self { config: Arc::new(config), certificate })
+        Ok(Self { config: Arc::new(config), expiry: expiry_of(&certificate), certificate })
     }
 
     fn check_dates(&self, files: &RedisTls) -> Result<(), RedisError> {
-        let Ok(parsed) = EndEntityCert::try_from(&self.certificate) else { return Ok(()) };
-        // Without roots this always fails, but it checks the dates before it looks for an issuer.
-        let verified =
-            parsed.verify_for_usage(&[], &[], &[], UnixTime::now(), KeyUsage::server_auth(), None, None);
-        let reason = match verified {
+        let reason = match verify(&self.certificate, UnixTime::now()) {
             Err(webpki::Error::CertExpired { time, not_after }) => {
                 format!(
                     "the certificate expired {} ago, so clients refuse it. Renew it",
@@ -104,6 +109,60 @@ impl Identity {
         };
         Err(unusable(&files.certificate, reason))
     }
+}
+
+/// Warns of a certificate that clients refuse, or soon will.
+pub(crate) struct ExpiryWatch {
+    tls: Arc<Tls>,
+    /// The [`days_left`] at the last look; none before the first.
+    looked: Option<Option<i128>>,
+}
+
+impl ExpiryWatch {
+    pub(crate) fn new(tls: Arc<Tls>) -> Self {
+        Self { tls, looked: None }
+    }
+
+    /// A warning at most once a day, and when the certificate expires.
+    pub(crate) fn look(&mut self) -> Option<String> {
+        let (now, expiry) = (UnixTime::now(), self.tls.expiry());
+        let days = expiry.and_then(|expiry| days_left(expiry, now.as_secs()));
+        if self.looked.replace(days) == Some(days) {
+            return None;
+        }
+        if let Err(refused) = self.tls.check_dates() {
+            return Some(refused.to_string());
+        }
+        Some(format!(
+            "{}: the certificate expires in {}, and Redis clients will then refuse it. Renew it, and send SIGHUP",
+            self.tls.files.certificate.display(),
+            between(now, unix_time(days.and(expiry)?))
+        ))
+    }
+}
+
+/// Whole days, and negative once it has expired. None while it is too early to warn.
+fn days_left(expiry: u64, now: u64) -> Option<i128> {
+    let seconds = i128::from(expiry) - i128::from(now);
+    (seconds < NOTICE_S.into()).then(|| seconds.div_euclid(DAY_S.into()))
+}
+
+/// webpki tells a certificate's dates only in its errors.
+fn expiry_of(certificate: &CertificateDer<'_>) -> Option<u64> {
+    match verify(certificate, unix_time(u64::MAX)) {
+        Err(webpki::Error::CertExpired { not_after, .. }) => Some(not_after.as_secs()),
+        _ => None,
+    }
+}
+
+/// Without roots this always fails, but it checks the dates before it looks for an issuer.
+fn verify(certificate: &CertificateDer<'_>, time: UnixTime) -> Result<(), webpki::Error> {
+    let parsed = EndEntityCert::try_from(certificate)?;
+    parsed.verify_for_usage(&[], &[], &[], time, KeyUsage::server_auth(), None, None).map(drop)
+}
+
+fn unix_time(seconds: u64) -> UnixTime {
+    UnixTime::since_unix_epoch(Duration::from_secs(seconds))
 }
 
 /// At least one certificate, with the server's own first.
@@ -192,5 +251,12 @@ H3MXRxGSK5A=
         {
             assert!(refusal(start, read_key).contains("the key is encrypted"));
         }
+    }
+
+    #[test]
+    fn warnings_begin_two_weeks_ahead_and_one_comes_with_the_expiry() {
+        let expiry = 100 * DAY_S;
+        let times = [86 * DAY_S, 86 * DAY_S + 1, 87 * DAY_S, expiry, expiry + 1];
+        assert_eq!(times.map(|now| days_left(expiry, now)), [None, Some(13), Some(13), Some(0), Some(-1)]);
     }
 }
