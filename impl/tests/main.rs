@@ -36,6 +36,7 @@ mod recovery;
 mod redis;
 mod redis_clients;
 mod releases;
+mod removed_directory;
 mod repair;
 mod scripts;
 mod settings;

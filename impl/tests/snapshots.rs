@@ -136,3 +136,12 @@ fn a_machine_whose_snapshot_takes_half_a_lease_is_told_what_to_implement() {
             .any(|alarm| alarm.contains("in the `snapshot`") && alarm.contains("`freeze`"))
     });
 }
+
+#[test]
+fn small_writes_to_many_groups_make_snapshots_due_by_the_size_of_the_log_on_disk() {
+    // Each sync logs over 500 bytes about the groups. The updates themselves add up to a fraction of the interval.
+    let cluster = Cluster::of(1).groups(64).settings("snapshot_bytes = 100000\n").in_process().start();
+    let client = cluster.client();
+    (0..300).for_each(|index| crate::support::put(&client, index));
+    cluster.await_status(0, |status| status.counters.snapshots > 0);
+}

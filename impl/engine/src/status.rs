@@ -25,7 +25,7 @@ pub struct Status {
     pub boots: u64,
     /// Its current role.
     pub role: Standing,
-    /// Recovery progress, if it lost its disk and may not vote.
+    /// Recovery progress, if it lost its disk and may not vote; but see [`Self::is_directory_gone`].
     pub recovery: Option<RecoveryProgress>,
     /// The view that it has promised.
     pub view: View,
@@ -66,6 +66,13 @@ impl Status {
         !self.disk_full && !idle.contains(&self.role)
     }
 
+    /// Whether its data directory was removed while it ran. It still votes, but will need a recovery once it stops. A status has no
+    /// room for another field, so this is told as a [recovery](Self::recovery) that waits for the server itself.
+    #[must_use]
+    pub fn is_directory_gone(&self) -> bool {
+        self.recovery.as_ref().is_some_and(|recovery| recovery.waits_for == [ServerId(self.server)])
+    }
+
     /// The status as a JSON object.
     #[must_use]
     pub fn to_json(&self) -> Value {
@@ -73,7 +80,8 @@ impl Status {
             "incarnation": self.incarnation,
             "boots": self.boots,
             "role": self.role,
-            "recovery": self.recovery,
+            "recovery": self.recovery.as_ref().filter(|_| !self.is_directory_gone()),
+            "directory_gone": self.is_directory_gone(),
             "view": self.view.to_string(),
             "committed": self.committed,
             "applied": self.applied,
@@ -179,6 +187,11 @@ pub struct RecoveryProgress {
 }
 
 impl RecoveryProgress {
+    /// See [`Status::is_directory_gone`].
+    pub(crate) fn not_begun(server: ServerId) -> Self {
+        Self { stage: Stage::Noting, waits_for: vec![server] }
+    }
+
     /// A replica's recovery progress; none if it may vote.
     pub(crate) fn of(replica: &Replica) -> Option<Self> {
         let Recovering { noted, told, until, .. } = replica.recovering()?;

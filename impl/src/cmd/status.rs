@@ -219,7 +219,13 @@ impl Server {
 /// Notes on a server's problems, if it has any.
 fn notes(status: &Status) -> Vec<String> {
     let recovery = status.recovery.as_ref();
-    let recovery = recovery.map(|recovery| format!("server {} recovers: {recovery}", status.server));
+    let recovery = recovery.map(|recovery| match status.is_directory_gone() {
+        true => format!(
+            "server {}: its data directory is gone, and it loses its data when it stops. Run `leasehold kv export --to FILE` now",
+            status.server
+        ),
+        false => format!("server {} recovers: {recovery}", status.server),
+    });
     let clocks = status
         .clocks_apart
         .iter()

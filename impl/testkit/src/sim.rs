@@ -17,6 +17,9 @@
 //!
 //! In some runs the membership changes too: spare servers join, and others leave.
 //!
+//! [`Simulation::lasting_faults`] puts a phase between the two, in which a majority is healthy and the others keep their faults.
+//! Leasehold's own random runs have it.
+//!
 //! By default the servers run a ledger. With [`Plan::with_shards`] they run the key-value store, whose clients pay each other, and
 //! in [`operations`] the store under all of an operator's commands. `docs/architecture.md` in the repository has a map of the code.
 //!
@@ -27,6 +30,7 @@
 //! - two servers apply different updates in a slot, or an update is applied twice,
 //! - an answer contradicts an earlier one: an acknowledged update is missing, or a read is stale,
 //! - two servers hold the lease of one epoch at the same time,
+//! - a server takes a message for one of another start of its sender,
 //! - a clock within the bound is reported as exceeding it,
 //! - a server did not execute its handlers' effects, or not in order ([`trace`](leasehold_engine::trace)),
 //! - nobody is answered for two seconds although a majority can talk (`sim/checks/silence.rs` says what that means),

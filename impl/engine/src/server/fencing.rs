@@ -94,6 +94,10 @@ impl Fence {
         self.generation = self.generation.max(Generation::new(incarnation, 0));
     }
 
+    pub(super) fn generation(&self) -> Generation {
+        self.generation
+    }
+
     /// Whether a generation is later than any seen so far.
     pub(super) fn is_new(&self, generation: Generation) -> bool {
         generation > self.generation

@@ -5,7 +5,7 @@ use spec::{Durable, LocalTime, Record, Role, Slot, Snapshot, Span};
 use super::journal::Journal;
 use super::snapshots::fetch::Fetch;
 use super::snapshots::receive::Receiving;
-use super::snapshots::schedule::{Origin, Progress, SnapshotPolicy};
+use super::snapshots::schedule::{Origin, Progress, SnapshotPolicy, log_bytes};
 use super::snapshots::send::Sending;
 use crate::clock::to_millis;
 use crate::handlers::Replica;
@@ -16,6 +16,7 @@ use crate::storage::checkpoint::checkpoint;
 use crate::storage::snapshot::{Content, State};
 use crate::storage::task::discard;
 use crate::timers::Timers;
+use crate::wire::Edition;
 
 /// The most slots and bytes that the handlers drop in one step.
 const DROPPED_SLOTS_MAX: u64 = 4096;
@@ -36,10 +37,16 @@ pub(super) struct Group<S> {
     /// The snapshot that is fetched from another server.
     pub(super) fetching: Fetch,
     pub(super) receiving: Receiving,
+    /// The latest snapshot that a peer has begun to send.
+    pub(super) announced: Option<Edition>,
+    /// Whether the disk needs the room of this group's log so far.
+    pub(super) must_compact: bool,
     /// The state of a fetched snapshot, while its file is being written.
     pub(super) fetched: Option<State>,
     /// A fetched snapshot that is durable, while the handlers drop the values before it.
     installing: Option<(Content, State)>,
+    /// An applied slot, and the size of the commands in memory up to it.
+    counted: (Slot, u64),
     /// The epoch for which this server has asked for a slot.
     asked_slot: Option<Slot>,
 }
@@ -57,8 +64,11 @@ impl<S: StateMachine> Group<S> {
             sending,
             fetching,
             receiving: Receiving::default(),
+            announced: None,
+            must_compact: false,
             fetched: None,
             installing: None,
+            counted: (Slot::NONE, 0),
             asked_slot: None,
         }
     }
@@ -69,8 +79,7 @@ impl<S: StateMachine> Group<S> {
 
     /// The next deadline.
     pub(super) fn next(&self) -> Option<LocalTime> {
-        let released = self.snapshots.released(self.replica.history().base());
-        let drops = (released.is_some() || self.installing.is_some()).then_some(LocalTime(i64::MIN));
+        let drops = (self.droppable().is_some() || self.installing.is_some()).then_some(LocalTime(i64::MIN));
         let next = [drops, self.timers.next(), self.host.next(), self.sending.next(), self.fetching.next()];
         next.into_iter().flatten().min()
     }
@@ -84,21 +93,14 @@ impl<S: StateMachine> Group<S> {
     }
 
     /// The head and state of a snapshot, if one is due. All effects must have been executed.
-    pub(super) fn snapshot_if_due(
-        &mut self,
-        policy: SnapshotPolicy,
-        now: LocalTime,
-    ) -> Option<(Content, Frozen)> {
+    pub(super) fn snapshot_if_due(&mut self, policy: SnapshotPolicy) -> Option<(Content, Frozen)> {
         let Self { replica, host, snapshots, .. } = self;
-        let is_sending = self.sending.is_in_use(now);
         let (applied, applied_bytes) = (replica.applied(), host.work().applied_bytes);
-        if !is_sending {
-            snapshots.release_if_due(applied, applied_bytes, policy);
-        }
+        snapshots.release_if_due(applied, applied_bytes, policy);
         let policy = snapshots.in_turn(policy, replica.config().me, &replica.epoch().membership);
         host.machine().snapshot_bytes_max().into_iter().for_each(|bytes| snapshots.note_size_max(bytes));
         snapshots.note_repair(replica.repairing().is_some());
-        if !snapshots.is_due(applied, applied_bytes, policy, is_sending) {
+        if !snapshots.is_due(applied, applied_bytes, policy) {
             return None;
         }
         snapshots.begin_try(applied, applied_bytes);
@@ -125,19 +127,96 @@ impl<S: StateMachine> Group<S> {
     ///
     /// A fetched snapshot is installed after the values that were applied here are dropped in the same way.
     pub(super) fn next_install(&mut self, policy: SnapshotPolicy) -> Option<Snapshot> {
+        let snapshot = self.take_install(policy)?;
+        let dropped = self.command_bytes(Slot::NONE, snapshot.slot.min(self.counted.0));
+        self.counted.1 = self.counted.1.saturating_sub(dropped);
+        Some(snapshot)
+    }
+
+    fn take_install(&mut self, policy: SnapshotPolicy) -> Option<Snapshot> {
         if let Some((head, state)) = self.installing.take() {
             let (fetched, applied) = (head.protocol.clone(), self.replica.applied());
             if let Some(slot) = self.last_to_drop(policy).filter(|&slot| slot < applied.min(fetched.slot)) {
                 self.installing = Some((head, state));
                 return Some(Snapshot { slot, ..fetched });
             }
-            self.snapshots.end();
+            self.snapshots.note_installed(self.host.work().applied_bytes);
             self.host.offer_state(head, state, &self.replica);
             return Some(fetched);
         }
-        let released = self.snapshots.released(self.replica.history().base())?;
-        let slot = self.last_to_drop(policy).map_or(released.slot, |slot| slot.min(released.slot));
+        let (released, last) = self.droppable()?;
+        let slot = self.last_to_drop(policy).map_or(last, |slot| slot.min(last));
         Some(Snapshot { slot, ..released.clone() })
+    }
+
+    /// The snapshot that covers values in memory, and the last slot of those that no receiver of a snapshot needs.
+    fn droppable(&self) -> Option<(&Snapshot, Slot)> {
+        let base = self.replica.history().base();
+        let released = self.snapshots.released(base)?;
+        let last = self.sending.keeps_after().map_or(released.slot, |kept| kept.min(released.slot));
+        (last > base).then_some((released, last))
+    }
+
+    /// Whether values stay in memory only for the receivers of a snapshot.
+    pub(super) fn keeps_values_for_peers(&self) -> bool {
+        self.snapshots.released(self.replica.history().base()).is_some() && self.droppable().is_none()
+    }
+
+    /// About what its applied slots take in memory, also those whose updates were refused or repeated.
+    pub(super) fn log_in_memory(&mut self) -> u64 {
+        let (base, applied) = (self.replica.history().base(), self.replica.applied());
+        if applied > self.counted.0 {
+            self.counted = (applied, self.counted.1 + self.command_bytes(self.counted.0, applied));
+        }
+        log_bytes(applied.0.saturating_sub(base.0), self.counted.1)
+    }
+
+    /// The size of the commands in memory after one slot, up to another.
+    fn command_bytes(&self, after: Slot, last: Slot) -> u64 {
+        let entries = self.replica.history().above(after).take_while(|&(slot, _)| slot <= last);
+        entries.map(|(_, entry)| entry.command.size_bytes() as u64).sum()
+    }
+
+    /// The room on disk that its next snapshot needs, or the rest of the one that is being written.
+    pub(super) fn room_for_snapshot(&self) -> u64 {
+        let Self { replica, host, snapshots, .. } = self;
+        let size_max = host.machine().snapshot_bytes_max();
+        snapshots
+            .room_needed(size_max, replica.applied(), host.work().applied_bytes)
+            .saturating_add(host.results_bytes())
+    }
+
+    /// The room that a peer's snapshot needs, if this server still lacks what it covers. It is collected in one file and
+    /// copied to another.
+    pub(super) fn room_for_fetch(&self) -> u64 {
+        let needed = self.announced.filter(|edition| edition.slot > self.replica.history().committed());
+        needed.map_or(0, |edition| edition.bytes.saturating_mul(2))
+    }
+
+    /// Whether a peer's snapshot is arriving, or being stored.
+    pub(super) fn is_receiving(&self) -> bool {
+        self.fetching.has_begun() || self.snapshots.is_keeping_fetched()
+    }
+
+    /// Gives up the fetch, and pauses before the next. Returns the alarm.
+    pub(super) fn fail_fetch(&mut self, reason: &str, storage: &mut impl Storage, now: LocalTime) -> String {
+        self.fetching.cancel();
+        self.receiving.cancel(storage);
+        self.snapshots.fail(Origin::Fetched, Slot::NONE, reason, now)
+    }
+
+    /// Makes its log so far obsolete, if that is due: by a snapshot, or by a checkpoint if the latest snapshot is up to date.
+    pub(super) fn compact_if_due<D: Storage>(&mut self, all: u64, journal: &mut Journal<D>, now: LocalTime) {
+        let is_due = self.must_compact || self.snapshots.has_failed() && self.snapshots.is_unwritten();
+        if !is_due || !self.snapshots.may_take(now) {
+            return;
+        }
+        self.must_compact = false;
+        if self.snapshots.is_unwritten() || self.replica.applied() > self.snapshots.logged() {
+            self.snapshots.ask_now();
+        } else if self.replica.repairing().is_none() {
+            self.repeat_checkpoint(all, journal);
+        }
     }
 
     /// The last slot that the handlers may drop in one step; none if they may drop all.
@@ -173,10 +252,15 @@ impl<S: StateMachine> Group<S> {
             snapshots.note_checkpoint(all.0);
             return snapshots.ask_now();
         }
-        let Durable { history, sessions, epoch, .. } = replica.durable();
+        self.repeat_checkpoint(all.0, journal);
+    }
+
+    /// Logs the record of the latest snapshot again, with all that has happened since.
+    fn repeat_checkpoint<D: Storage>(&mut self, all: u64, journal: &mut Journal<D>) {
+        let Durable { history, sessions, epoch, .. } = self.replica.durable();
         let known = Snapshot { slot: history.base(), sessions: sessions.clone(), epoch: epoch.clone() };
-        let latest = snapshots.latest().filter(|latest| latest.slot > known.slot).cloned();
-        self.log_checkpoint(latest.unwrap_or(known), all.0, journal);
+        let latest = self.snapshots.latest().filter(|latest| latest.slot > known.slot).cloned();
+        self.log_checkpoint(latest.unwrap_or(known), all, journal);
     }
 
     /// Logs a snapshot's record and the state that must be kept from earlier records, all in one log frame.

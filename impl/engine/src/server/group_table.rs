@@ -11,7 +11,7 @@ use super::execute::Io;
 use super::forwarder::Forwarder;
 use super::group::Group;
 use super::remote_group::RemoteGroup;
-use super::snapshots::schedule::SnapshotPolicy;
+use super::snapshots::schedule::{SnapshotPolicy, log_bytes};
 use crate::members::Foundation;
 use crate::payload::Payload;
 use crate::settings::Settings;
@@ -34,6 +34,8 @@ pub(super) struct GroupTable<S> {
     snapshot_policy: SnapshotPolicy,
     /// Total progress of the groups that this server has left, in thousandths of a snapshot interval.
     progress_of_left: u64,
+    /// By how much more the log on disk has grown than the applied updates account for.
+    overhead_bytes: u64,
 }
 
 impl<S: StateMachine> GroupTable<S> {
@@ -47,6 +49,7 @@ impl<S: StateMachine> GroupTable<S> {
             configured: 0,
             snapshot_policy: SnapshotPolicy::default(),
             progress_of_left: 0,
+            overhead_bytes: 0,
         }
     }
 
@@ -149,7 +152,17 @@ impl<S: StateMachine> GroupTable<S> {
 
     /// Total progress of all groups since the start, in thousandths of a snapshot interval.
     pub(super) fn total_progress(&self) -> u64 {
-        self.progress_of_left + self.hosted().map(|group| self.progress(group)).sum::<u64>()
+        let applied = self.progress_of_left + self.hosted().map(|group| self.progress(group)).sum::<u64>();
+        applied + self.snapshot_policy.progress(0, self.overhead_bytes)
+    }
+
+    /// Takes the storage's count of logged bytes, if it has one. Returns that, or else an estimate.
+    pub(super) fn note_logged(&mut self, counted: Option<u64>) -> u64 {
+        let works = self.hosted().map(|group| group.host.work());
+        let estimate = works.map(|work| log_bytes(work.applied, work.applied_bytes)).sum();
+        let logged = counted.unwrap_or(estimate);
+        self.overhead_bytes = self.overhead_bytes.max(logged.saturating_sub(estimate));
+        logged
     }
 
     fn progress(&self, group: &Group<S>) -> u64 {

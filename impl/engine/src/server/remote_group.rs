@@ -47,6 +47,10 @@ impl RemoteGroup {
         self.tombstone.as_ref()
     }
 
+    pub(super) fn tombstone(&self) -> Option<&Record<Payload>> {
+        self.tombstone.as_ref()
+    }
+
     /// Notes that a peer takes this server for a member. Ignored after a removal: the message or its sender is out of date.
     pub(super) fn note_addressed(&mut self) {
         self.is_addressed = self.tombstone.is_none() && self.removed.is_none();

@@ -20,6 +20,8 @@ pub(super) struct Reporter<'a, D, N, S> {
     pub(super) peers: &'a Peers,
     pub(super) groups: &'a GroupTable<S>,
     pub(super) survey: &'a Survey,
+    pub(super) is_disk_full: bool,
+    pub(super) is_log_gone: bool,
     pub(super) now: LocalTime,
 }
 
@@ -34,9 +36,12 @@ impl<D: Storage, N: Network, S: StateMachine> Reporter<'_, D, N, S> {
             && self.peers.hears_fewer_than(membership.phase2_quorum, membership.voters, self.now);
         Some(Status {
             role: if is_isolated { Standing::Isolated } else { status.role },
-            disk_full: self.io.journal.full_until().is_some(),
+            disk_full: self.is_disk_full,
             clocks_apart: self.peers.clocks_apart(),
-            recovery: recovery(self.groups),
+            recovery: match self.is_log_gone {
+                true => Some(RecoveryProgress::not_begun(self.setup.server)),
+                false => recovery(self.groups),
+            },
             ..status
         })
     }

@@ -4,18 +4,22 @@
 use leasehold_transport::Network;
 use spec::LocalTime;
 
+use super::disk_budget;
 use super::execute::Io;
 use super::group::Group;
 use super::group_table::GroupTable;
 use super::snapshots::fetch::Received;
 use super::snapshots::receive::Failure;
-use super::snapshots::schedule::{Origin, log_bytes};
+use super::snapshots::schedule::Origin;
 use super::snapshots::send::Served;
 use crate::clock::{Clock, Steady};
 use crate::state_machine::{NotASnapshot, StateMachine};
 use crate::storage::task::discard;
 use crate::storage::{Storage, WrittenSnapshot};
 use crate::wire::PeerMessage;
+
+/// Values are kept for the receivers of snapshots while the log in memory is below twice all states and this many intervals.
+const KEPT_INTERVALS_MAX: u64 = 3;
 
 /// Starts a snapshot of each group that is due for one. All effects must have been executed.
 pub(super) fn begin_due<C: Clock, D: Storage, N: Network, S: StateMachine>(
@@ -24,18 +28,20 @@ pub(super) fn begin_due<C: Clock, D: Storage, N: Network, S: StateMachine>(
     clock: &Steady<C>,
     alarms: &mut Vec<String>,
 ) {
+    let shared_log = groups.note_logged(io.journal.storage().logged_bytes());
     let (policy, all, hosted) =
         (groups.snapshot_policy(), groups.total_progress(), groups.hosted().len() as u64);
-    let (shared_log, states) = groups.hosted().fold((0, 0), |(log, states), group| {
-        let work = group.host.work();
-        (log + log_bytes(work.applied, work.applied_bytes), states + group.snapshots.state_bytes())
-    });
+    let states: u64 = groups.hosted().map(|group| group.snapshots.state_bytes()).sum();
+    let in_memory: u64 = groups.hosted_mut().map(Group::log_in_memory).sum();
+    let is_memory_short =
+        in_memory > policy.bytes.saturating_mul(KEPT_INTERVALS_MAX).saturating_add(2 * states);
     let (share, mut now) = (policy.shared_by(hosted), clock.now());
     for group in groups.hosted_mut() {
-        if hosted > 1 {
-            group.snapshots.limit_shared_log(shared_log, states, policy);
+        if is_memory_short && group.keeps_values_for_peers() {
+            group.sending.close(io.journal.storage());
         }
-        if let Some((head, state)) = group.snapshot_if_due(share, now) {
+        group.snapshots.limit_shared_log(shared_log, states, policy);
+        if let Some((head, state)) = group.snapshot_if_due(share) {
             group.snapshots.note_shared_log(shared_log);
             let begun = std::mem::replace(&mut now, clock.now());
             alarms.extend(group.alarm_if_slow("snapshot", "`freeze`", now - begun));
@@ -96,6 +102,7 @@ pub(super) fn advance_transfers<D: Storage, N: Network, S: StateMachine>(
     alarms: &mut Vec<String>,
     now: LocalTime,
 ) -> Result<(), NotASnapshot> {
+    alarms.extend(disk_budget::admit_fetches(groups, io.journal.storage(), now));
     for group in groups.hosted_mut() {
         group.sending.forget_unused(io.journal.storage(), now);
         for served in group.sending.serve(group.id, io.journal.storage(), datagram_bytes) {
@@ -105,7 +112,7 @@ pub(super) fn advance_transfers<D: Storage, N: Network, S: StateMachine>(
                         io.endpoint.send(to, group.id, &PeerMessage::SnapshotPiece(piece));
                     }
                 }
-                Served::Missing(least) => group.snapshots.ask(least, group.replica.applied()),
+                Served::Missing(least) => group.snapshots.ask(least, group.replica.applied(), now),
             }
         }
         // What has arrived so far may be what fills the disk.
@@ -120,15 +127,10 @@ pub(super) fn advance_transfers<D: Storage, N: Network, S: StateMachine>(
             Ok(()) => {}
             Err(Failure::Rejected(error)) => return Err(error),
             Err(Failure::Corrupt(from)) => {
-                alarms.push(format!(
-                    "a snapshot from server {from} arrived corrupt, and will be fetched again if still needed"
-                ));
+                let reason = format!("it arrived corrupt from server {from}, and will be fetched again");
+                alarms.push(group.fail_fetch(&reason, storage, now));
             }
-            Err(Failure::Disk(reason)) => {
-                group.fetching.cancel();
-                group.receiving.cancel(storage);
-                alarms.push(group.snapshots.fail(Origin::Fetched, spec::Slot::NONE, &reason, now));
-            }
+            Err(Failure::Disk(reason)) => alarms.push(group.fail_fetch(&reason, storage, now)),
         }
     }
     Ok(())

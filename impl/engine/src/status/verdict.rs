@@ -20,6 +20,8 @@ pub struct Verdict {
     idle: ServerSet,
     /// Members that take part, but lack chosen slots.
     catching_up: ServerSet,
+    /// Voters whose data directory is gone.
+    without_directory: ServerSet,
     /// Servers that see clocks out of step.
     apart: u8,
     /// If the finding is true of some groups only: the first of them, and how many more.
@@ -75,6 +77,7 @@ impl Verdict {
         down: ServerSet::EMPTY,
         idle: ServerSet::EMPTY,
         catching_up: ServerSet::EMPTY,
+        without_directory: ServerSet::EMPTY,
         apart: 0,
         groups: None,
     };
@@ -120,6 +123,7 @@ impl Verdict {
             down: voters.without(answered),
             idle: answered.without(voting),
             catching_up: ServerSet::EMPTY,
+            without_directory: those(Status::is_directory_gone),
             apart: those(|status| !status.clocks_apart.is_empty()).len(),
             groups: None,
         }
@@ -143,7 +147,8 @@ impl Verdict {
         let down = all(|it| it.down).without(all(|it| it.servers.without(it.down)));
         let idle = all(|it| it.idle);
         let catching_up = all(|it| it.catching_up.union(it.down)).without(down).without(idle);
-        Self { servers: all(|it| it.servers), down, idle, catching_up, apart, ..worst }
+        let without_directory = all(|it| it.without_directory);
+        Self { servers: all(|it| it.servers), down, idle, catching_up, without_directory, apart, ..worst }
     }
 
     /// Withdraws the finding that writes wait if fewer servers were `asked` than the cluster has: the others may be this group's.
@@ -192,6 +197,7 @@ impl Verdict {
             (self.down.len(), "down"),
             (self.idle.len(), "not voting"),
             (self.catching_up.len(), "catching up"),
+            (self.without_directory.len(), "without a data directory"),
             (self.apart, "seeing clocks out of step"),
         ];
         for (number, are) in all.into_iter().filter(|(number, _)| *number > 0) {

@@ -1,6 +1,7 @@
 //! Publishes reports from a node's thread to other threads.
 
 use std::collections::VecDeque;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
@@ -36,6 +37,7 @@ impl Shown {
 pub struct LatestReport {
     shown: Mutex<Shown>,
     changed: Condvar,
+    disk_lacking: AtomicU64,
 }
 
 impl LatestReport {
@@ -51,6 +53,17 @@ impl LatestReport {
         shown.edition += 1;
         self.changed.notify_all();
         true
+    }
+
+    /// Publishes [`Self::disk_lacking`], for which a [`Report`] has no field.
+    #[doc(hidden)]
+    pub fn set_disk_lacking(&self, bytes: u64) {
+        self.disk_lacking.store(bytes, Ordering::Relaxed);
+    }
+
+    /// How many bytes the disk lacks for the server's next snapshot, its own or a peer's, after all that the server could free.
+    pub fn disk_lacking(&self) -> u64 {
+        self.disk_lacking.load(Ordering::Relaxed)
     }
 
     /// Ends publishing, and wakes all waiting readers.

@@ -79,7 +79,7 @@ impl Report {
         let mut own = self.groups.iter().filter(|group| group.is_member).peekable();
         self.stalled.is_none()
             && !disk_full
-            && recovery.is_none()
+            && (recovery.is_none() || self.status.is_directory_gone())
             && own.peek().is_some()
             && own.all(|group| group.verdict.has_quorum())
     }

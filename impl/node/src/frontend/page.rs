@@ -248,6 +248,7 @@ impl Site {
             "/metrics" => {
                 let sizes = metrics::Sizes {
                     disk: self.bytes_on_disk().await.unwrap_or_default(),
+                    disk_lacking: self.latest.disk_lacking(),
                     store: self.usage.get(),
                     memory: memory::resident_bytes().unwrap_or(0),
                     memory_limit: self.memory_limit,

@@ -117,6 +117,7 @@ impl ServerThread {
                 && let Some(report) = self.server.report()
                 && self.latest.publish(report, self.server.events())
             {
+                self.latest.set_disk_lacking(self.server.disk_lacking());
                 publish_at = now + PUBLISH_INTERVAL;
                 if let Some(warning) = self.certificate.as_mut().and_then(ExpiryWatch::look) {
                     (self.notify)(&Notice::Alarm(warning));

@@ -9,4 +9,5 @@ pub(crate) mod links;
 pub(crate) mod machine;
 pub(crate) mod network;
 pub(crate) mod snapshot_store;
+pub(crate) mod space;
 pub(crate) mod state_cost;

@@ -117,6 +117,14 @@ impl<M: StateMachine + 'static> Simulation<M> {
         self
     }
 
+    /// Adds a second phase of this length, up to an hour, after the faults: a majority is healthy, and each other server stays
+    /// deaf, mute, slow or full, restarts again and again, or recovers without room, whatever [`Self::faults`] allows. Under a
+    /// steady load the majority must answer, and its disks and memory must stay bounded. By default there is no such phase.
+    pub fn lasting_faults(mut self, length: Duration) -> Self {
+        self.settings.lasting = length;
+        self
+    }
+
     /// The kinds of fault. By default all strike but clocks beyond the bound, [`Fault::BusyDeath`] and [`Fault::OtherMembers`],
     /// which needs three servers.
     pub fn faults(mut self, kinds: impl IntoIterator<Item = Fault>) -> Self {

@@ -3,7 +3,9 @@
 mod aimed;
 mod clocks;
 mod elections;
+mod lasting;
 mod operations;
+mod probes;
 mod random;
 mod router;
 pub(crate) mod scripted;

@@ -4,6 +4,7 @@ pub(crate) mod clocks;
 mod duel;
 mod events;
 mod inject;
+pub(crate) mod lasting;
 mod members;
 mod report;
 pub(crate) mod workload;
@@ -13,14 +14,16 @@ use std::net::SocketAddr;
 use std::rc::Rc;
 
 use leasehold_engine::clock::{NANOS_PER_MILLI, millis};
-use leasehold_engine::generation::Generation;
 use leasehold_engine::rng::Rng;
 use leasehold_engine::server::{Server, Setup, SnapshotPolicy, Stopped};
+use leasehold_engine::trace::Memory;
 use leasehold_node::config::NodeConfig;
 use leasehold_node::node::GROUP;
 use spec::{Config, ServerId, Slot, Span};
 
 use super::checks::judge::Judge;
+use super::checks::probe::Probe;
+use super::checks::senders::Senders;
 use super::checks::silence::{Moment, Silence};
 use super::checks::votes::Votes;
 use super::checks::{leases, replay};
@@ -30,7 +33,7 @@ use super::hardware::clock::SimClock;
 use super::hardware::computer::{DRIFT_PPM, Hardware};
 use super::hardware::disk::SimDisk;
 use super::hardware::keys::{self, Keys};
-use super::hardware::links::Links;
+use super::hardware::links::{Flight, Links, Start};
 use super::hardware::machine::{self, Machine, NEVER, Order};
 use super::hardware::network::SimNetwork;
 use super::plan::{Plan, Rates};
@@ -88,6 +91,11 @@ pub(crate) struct World<W> {
     pub(crate) layout: Layout,
     pub(crate) workload: W,
     pub(crate) faults: Faults,
+    /// The length of the [second phase](lasting); zero if there is none.
+    pub(crate) lasting_for: Span,
+    /// The snapshot interval of a server that starts now, in bytes.
+    pub(crate) snapshot_bytes: u64,
+    senders: Senders,
     /// The strikes so far.
     pub(crate) struck: Vec<Strike>,
     pub(crate) rng: Rng,
@@ -153,6 +161,9 @@ impl<W: Workload> World<W> {
             layout,
             workload,
             faults,
+            lasting_for: Span::ZERO,
+            snapshot_bytes: SnapshotPolicy::default().bytes,
+            senders: Senders::default(),
             struck: Vec::new(),
             keys,
             next_fault,
@@ -164,12 +175,17 @@ impl<W: Workload> World<W> {
     }
 
     pub(crate) fn run(&mut self) -> Result<Findings, String> {
-        let faults_end = self.plan.faults_for.0;
+        let mut faults_end = self.plan.faults_for.0;
         while self.now < faults_end {
             self.advance(true, true)?;
             self.inject();
         }
         self.heal();
+        if self.lasting_for > Span::ZERO {
+            let faults = self.draw_lasting()?;
+            self.run_lasting(&faults, self.lasting_for)?;
+            faults_end = self.now;
+        }
         while self.now < faults_end + AFTERWARDS.0.min(faults_end) {
             self.advance(true, false)?;
         }
@@ -256,8 +272,8 @@ impl<W: Workload> World<W> {
         };
         act(&mut self.workload, &mut scene);
         let Scene { sent, chores, .. } = scene;
-        for (from, to, datagram) in sent {
-            self.fly(self.now, from, to, datagram);
+        for flight in sent {
+            self.fly(self.now, flight, None);
         }
         chores.into_iter().for_each(|chore| self.carry_out(chore));
     }
@@ -281,12 +297,12 @@ impl<W: Workload> World<W> {
     }
 
     fn deliver(&mut self) {
-        while let Some((from, to, datagram)) = self.links.take(self.now) {
+        while let Some(((from, to, datagram), sender)) = self.links.take(self.now) {
             self.trace.note(self.now, Event::Arrived { from, to, bytes: datagram.len() });
             if let Some(index) = self.addresses.iter().position(|&address| address == to) {
                 let server = &self.servers[index];
                 if server.process.is_some() {
-                    server.hardware.borrow_mut().deliver(self.now, from, datagram);
+                    server.hardware.borrow_mut().deliver(self.now, from, datagram, sender);
                 }
             } else {
                 self.with_workload(|workload, scene| workload.receive(scene, (from, to, datagram)));
@@ -302,14 +318,14 @@ impl<W: Workload> World<W> {
         server.boots += 1;
         let (records, position) = {
             let mut hardware = server.hardware.borrow_mut();
-            (hardware.world, hardware.ahead, hardware.dead) = (self.now, Span::ZERO, false);
+            hardware.boot(self.now);
             (hardware.durable.clone(), hardware.position)
         };
         let id = u8::try_from(index).map_err(|error| error.to_string())?;
         let setup = Setup {
             cluster: CLUSTER,
             server: ServerId(id),
-            generation: Generation::new(server.hardware.borrow().incarnation, server.boots),
+            generation: server.generation(),
             log_position: position,
             addresses: self.addresses[..self.listed].iter().copied().map(Some).collect(),
             datagram_bytes: self.plan.datagram_bytes,
@@ -323,8 +339,10 @@ impl<W: Workload> World<W> {
         let socket = keys::socket(network, setup.origin(), bytes, credentials, rng.next_u64());
         let slots = self.plan.snapshot_slots;
         let process = Server::new(setup, clock, disk, socket, rng);
-        let process = process.with_snapshots(SnapshotPolicy { slots, ..SnapshotPolicy::default() });
-        let mut process = process.with_trace(server.record.clone());
+        let process = process.with_snapshots(SnapshotPolicy { slots, bytes: self.snapshot_bytes });
+        // The replay would rightly say that a rolled-back server has lost records, so that start's trace is not kept.
+        let record = if server.is_rolled_back { Memory::new(1 << 20) } else { server.record.clone() };
+        let mut process = process.with_trace(record);
         let protocol = self.plan.protocol(id, &self.addresses[..self.listed]);
         process.begin_heartbeats();
         for group in GROUP..self.layout.groups {
@@ -359,10 +377,7 @@ impl<W: Workload> World<W> {
             return;
         }
         let Some(process) = &mut server.process else { return };
-        {
-            let mut hardware = server.hardware.borrow_mut();
-            (hardware.world, hardware.ahead) = (self.now, Span::ZERO);
-        }
+        server.hardware.borrow_mut().begin_step(self.now);
         self.workload.before_step(index, process, begins);
         while let Some((group, foundation)) =
             process.next_founded(|group| server.of_founded.contains_key(&group))
@@ -387,6 +402,7 @@ impl<W: Workload> World<W> {
         let stepped = process.step();
         server.deadline = process.next_deadline();
         self.workload.observe(index, process);
+        self.senders.check(index, &server.hardware.borrow().received, process.take_heard(), &self.judge);
         let (sent, dead) = {
             let mut hardware = server.hardware.borrow_mut();
             let computed = hardware.cost.take();
@@ -400,13 +416,18 @@ impl<W: Workload> World<W> {
             self.workload.after_step(index, &mut self.findings);
             self.servers[index].wakes = self.workload.wakes(index);
         }
-        if let Err(error) = stepped
-            && !matches!(error, Stopped::Disk(_))
-        {
-            self.judge.complain(|| format!("server {index} stopped: {error}"));
-        }
+        let sender = u8::try_from(index).ok().map(|id| (ServerId(id), self.servers[index].generation()));
         for (at, to, datagram) in sent {
-            self.fly(at, self.addresses[index], to, datagram);
+            self.fly(at, (self.addresses[index], to, datagram), sender);
+        }
+        match stepped {
+            Ok(()) | Err(Stopped::Disk(_)) => {}
+            Err(Stopped::FencedOff(_)) if self.servers[index].is_rolled_back => {
+                self.judge.reach_if(true, Probe::RolledBackDiskRefused);
+                self.go_down(index, Span::ZERO);
+                self.servers[index].starts_at = NEVER;
+            }
+            Err(error) => self.judge.complain(|| format!("server {index} stopped: {error}")),
         }
         if dead {
             self.go_down(index, DOWN_MAX);
@@ -418,6 +439,8 @@ impl<W: Workload> World<W> {
         self.trace.note(self.now, Event::Down { server: index });
         self.note_counters(index);
         self.look_at_votes(index);
+        self.judge
+            .reach_if(self.servers[index].hardware.borrow().space.is_saved, Probe::CrashWhileSavingSpace);
         let may_rot = self.links.troubled && self.faults.kinds.contains(Fault::Rot);
         let rates = self.servers[index].hardware.borrow().rates;
         let damages =
@@ -476,14 +499,14 @@ impl<W: Workload> World<W> {
         }
     }
 
-    fn fly(&mut self, at: i64, from: SocketAddr, to: SocketAddr, datagram: Vec<u8>) {
+    fn fly(&mut self, at: i64, (from, to, datagram): Flight, sender: Option<Start>) {
         let checksum = crc32c::crc32c(&datagram);
         self.trace.note(at, Event::Sent { from, to, bytes: datagram.len(), checksum });
-        self.links.send(at, from, to, datagram);
+        self.links.send(at, ((from, to, datagram), sender));
     }
 
     /// Ends the faults and restarts the servers that are down.
-    fn heal(&mut self) {
+    pub(crate) fn heal(&mut self) {
         self.end_duel();
         self.switch_off_who_lacks_all();
         for server in &mut self.servers {

@@ -71,6 +71,16 @@ impl Fetch {
         self.0.is_some()
     }
 
+    /// Whether a piece has arrived.
+    pub(in crate::server) fn has_begun(&self) -> bool {
+        self.0.as_ref().is_some_and(|fetching| fetching.edition.is_some())
+    }
+
+    /// The snapshot that is arriving, until the first of its bytes are handed over.
+    pub(in crate::server) fn announced(&self) -> Option<Edition> {
+        self.0.as_ref().filter(|fetching| fetching.handed_over == 0)?.edition
+    }
+
     pub(in crate::server) fn cancel(&mut self) {
         self.0 = None;
     }

@@ -2,6 +2,7 @@
 //!
 //! The state is frozen between two updates and written in the background. The next snapshot is due after the policy's interval, but
 //! not before the log since the last one is about as large as that: so the bytes written for an update do not grow with the state.
+//! It is also due once the log on disk, with all its overhead, has grown by the size of all states and an interval.
 //!
 //! A snapshot's record comes with a checkpoint, which repeats the votes above the snapshot. The record is logged when the write
 //! begins, because there are few such votes then. That is safe: a start that finds no file for the record begins at the snapshot
@@ -19,23 +20,17 @@ use std::io::{self, Write};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use spec::{LocalTime, Membership, ServerId, Slot, Snapshot, Span};
+use spec::{LocalTime, Membership, ServerId, Slot, Snapshot};
 
-use crate::clock::millis;
+use super::backoff::Backoff;
 use crate::state_machine::Frozen;
 
-/// While a snapshot is being sent, the next is postponed for at most this many intervals, or until the log is twice its size.
-const INTERVALS_PUT_OFF_MAX: u64 = 8;
 /// A state up to this size follows the policy alone: its snapshots cost little, however often they are taken.
 const SMALL_STATE_BYTES: u64 = 1 << 20;
 /// Groups that share an interval get at least this many bytes each.
 const SHARE_BYTES_MIN: u64 = 1 << 20;
-/// A group takes a snapshot at the latest when the shared log since its last one is this many times all states and an interval.
-const SHARED_LOG_TIMES_MAX: u64 = 2;
 /// About what a slot takes in memory beside its update.
 const SLOT_BYTES: u64 = 112;
-/// Back-off after a fetched snapshot could not be written: the disk may be full, and would reject the next one too.
-const FETCHED_AGAIN_AFTER: Span = millis(1_000);
 
 /// When a group's state machine is to be written to a snapshot, at the earliest. A state above 1 MiB also waits until the log since
 /// its last snapshot is about as large as it.
@@ -62,8 +57,8 @@ impl SnapshotPolicy {
         if bytes < self.bytes { Self { slots: self.slots.min(bytes / SLOT_BYTES), bytes } } else { self }
     }
 
-    fn is_reached(self, slots: u64, bytes: u64, intervals: u64) -> bool {
-        slots >= self.slots.saturating_mul(intervals) || bytes >= self.bytes.saturating_mul(intervals)
+    fn is_reached(self, slots: u64, bytes: u64) -> bool {
+        slots >= self.slots || bytes >= self.bytes
     }
 
     /// Converts slots and bytes to thousandths of a snapshot interval.
@@ -94,7 +89,7 @@ pub(in crate::server) struct Progress {
     tried: Slot,
     /// Total bytes of updates applied at the last attempt.
     tried_bytes: u64,
-    /// The [size](log_bytes) of what all groups had applied at the last attempt.
+    /// How many bytes all groups had logged at the last attempt.
     tried_shared: u64,
     /// Whether a snapshot was attempted since the start.
     has_tried: bool,
@@ -110,6 +105,10 @@ pub(in crate::server) struct Progress {
     is_unwritten: bool,
     /// The size of the latest state that was written or read. The writing thread sets it.
     state_bytes: Arc<AtomicU64>,
+    /// How much that thread has written of the current state.
+    written_bytes: Arc<AtomicU64>,
+    /// Total bytes of updates applied at the latest snapshot that is durable.
+    durable_bytes: u64,
     /// A snapshot that the handlers are not told of yet.
     held_back: Option<Snapshot>,
     /// The snapshot up to which the handlers are dropping values.
@@ -118,8 +117,11 @@ pub(in crate::server) struct Progress {
     is_loading: bool,
     /// The snapshots being written, oldest first.
     writing: VecDeque<Origin>,
-    /// No fetch starts before this time.
-    fetches_from: Option<LocalTime>,
+    /// Whether the record of the snapshot that is being written waits for its file.
+    is_record_deferred: bool,
+    /// The pauses after a failed snapshot of this server's own, and after a failed fetch.
+    own_backoff: Backoff,
+    fetch_backoff: Backoff,
     counts: Counts,
 }
 
@@ -161,18 +163,36 @@ impl Progress {
     }
 
     /// Has a state report its size when it is written.
-    pub(in crate::server) fn measure(&self, state: Frozen) -> Frozen {
-        let state_bytes = Arc::clone(&self.state_bytes);
+    pub(in crate::server) fn measure(&mut self, state: Frozen) -> Frozen {
+        let (state_bytes, written) = (Arc::clone(&self.state_bytes), Arc::new(AtomicU64::new(0)));
+        self.written_bytes = Arc::clone(&written);
         Box::new(move |out| {
-            let mut counted = Counted(out, 0);
-            state(&mut counted)?;
-            state_bytes.store(counted.1, Ordering::Relaxed);
+            state(&mut Counted(out, &written))?;
+            state_bytes.store(written.load(Ordering::Relaxed), Ordering::Relaxed);
             Ok(())
         })
     }
 
     pub(in crate::server) fn state_bytes(&self) -> u64 {
         self.state_bytes.load(Ordering::Relaxed)
+    }
+
+    /// The room on disk that the snapshot being written still needs, or else the next one. `size_max` is the state machine's word
+    /// on its size; without that, every update since the last snapshot is taken to have added to it.
+    pub(in crate::server) fn room_needed(
+        &self,
+        size_max: Option<u64>,
+        applied: Slot,
+        applied_bytes: u64,
+    ) -> u64 {
+        let size = size_max.unwrap_or_else(|| self.state_bytes() + applied_bytes - self.durable_bytes);
+        if !self.is_writing_own() {
+            return size;
+        }
+        // A record that is logged at the end repeats the votes since the beginning.
+        let (slots, bytes) = self.since_try(applied, applied_bytes);
+        let repeated = if self.is_record_deferred { log_bytes(slots, bytes) } else { 0 };
+        size.saturating_sub(self.written_bytes.load(Ordering::Relaxed)) + repeated
     }
 
     /// Notes that the state has at most this size now. After deletions, the log must not wait for the size that it once had.
@@ -182,11 +202,10 @@ impl Progress {
         }
     }
 
-    /// Schedules a snapshot if the group keeps too much of the shared log, all of which a start loads. `shared` is the
-    /// [size](log_bytes) of what all groups have applied, and `states` that of their states.
+    /// Schedules a snapshot if the group keeps too much of the shared log, all of which a start loads. `shared` is how many
+    /// bytes all groups have logged, and `states` the size of their states.
     pub(in crate::server) fn limit_shared_log(&mut self, shared: u64, states: u64, policy: SnapshotPolicy) {
-        let most = states.saturating_add(policy.bytes).saturating_mul(SHARED_LOG_TIMES_MAX);
-        if shared.saturating_sub(self.tried_shared) > most {
+        if shared.saturating_sub(self.tried_shared) > states.saturating_add(policy.bytes) {
             (self.is_asked_for, self.tried_shared) = (true, shared);
         }
     }
@@ -205,10 +224,10 @@ impl Progress {
     }
 
     /// Notes that a peer needs a snapshot up to `least` or later, and none exists. Schedules an early one if this server has
-    /// applied that far, unless a suitable one is being written.
-    pub(in crate::server) fn ask(&mut self, least: Slot, applied: Slot) {
+    /// applied that far, unless a suitable one is being written, or the last one has just failed.
+    pub(in crate::server) fn ask(&mut self, least: Slot, applied: Slot, now: LocalTime) {
         let is_coming = !self.writing.is_empty() && self.tried >= least;
-        self.is_asked_for = applied >= least && !is_coming;
+        self.is_asked_for |= applied >= least && !is_coming && self.own_backoff.is_over(now);
     }
 
     /// Schedules a snapshot at once.
@@ -227,7 +246,27 @@ impl Progress {
 
     /// Whether a fetch may start: not while a fetched snapshot is being written, nor just after that failed.
     pub(in crate::server) fn may_fetch(&self, now: LocalTime) -> bool {
-        !self.is_keeping_fetched() && self.fetches_from.is_none_or(|from| from <= now)
+        !self.is_keeping_fetched() && self.fetch_backoff.is_over(now)
+    }
+
+    pub(in crate::server) fn is_writing_own(&self) -> bool {
+        self.writing.contains(&Origin::Own)
+    }
+
+    /// Whether a snapshot may be taken out of turn: not while one is being written, nor just after that failed.
+    pub(in crate::server) fn may_take(&self, now: LocalTime) -> bool {
+        self.writing.is_empty() && self.own_backoff.is_over(now)
+    }
+
+    /// Whether the latest snapshot of this server's own has failed.
+    pub(in crate::server) fn has_failed(&self) -> bool {
+        self.own_backoff.has_failed()
+    }
+
+    /// Notes that the disk has the room that it lacked.
+    pub(in crate::server) fn end_backoff(&mut self) {
+        self.own_backoff.end();
+        self.fetch_backoff.end();
     }
 
     /// Notes whether the server is repairing lost data. A snapshot is taken when the repair ends: after two snapshots the damaged
@@ -247,22 +286,20 @@ impl Progress {
         if self.has_tried { policy } else { policy.first(before.count(), servers.count()) }
     }
 
-    /// Whether a snapshot is due, given the slots and bytes applied, and whether the latest one is being sent to a peer.
+    /// Whether a snapshot is due, given the slots and bytes applied.
     pub(in crate::server) fn is_due(
         &self,
         applied: Slot,
         applied_bytes: u64,
         policy: SnapshotPolicy,
-        is_sending: bool,
     ) -> bool {
         if !self.writing.is_empty() {
             return false;
         }
         let (slots, bytes) = self.since_try(applied, applied_bytes);
-        let (intervals, sizes) = if is_sending { (INTERVALS_PUT_OFF_MAX, 2) } else { (1, 1) };
         let state = self.state_bytes();
-        let is_worth_it = state <= SMALL_STATE_BYTES || log_bytes(slots, bytes) >= state * sizes;
-        let is_far = policy.is_reached(slots, bytes, intervals) && is_worth_it;
+        let is_worth_it = state <= SMALL_STATE_BYTES || log_bytes(slots, bytes) >= state;
+        let is_far = policy.is_reached(slots, bytes) && is_worth_it;
         (slots > 0 || self.is_unwritten) && (self.is_asked_for || is_far)
     }
 
@@ -292,12 +329,18 @@ impl Progress {
         policy: SnapshotPolicy,
     ) -> bool {
         let (slots, bytes) = self.since_try(applied, applied_bytes);
-        policy.is_reached(slots, bytes, 1)
+        policy.is_reached(slots, bytes)
     }
 
     /// The snapshot up to which the handlers may drop values, if their history's `base` is still below it.
     pub(in crate::server) fn released(&self, base: Slot) -> Option<&Snapshot> {
         self.released.as_ref().filter(|released| released.slot > base)
+    }
+
+    /// Notes that a fetched snapshot replaces all that was applied here.
+    pub(in crate::server) fn note_installed(&mut self, applied_bytes: u64) {
+        self.end();
+        self.durable_bytes = applied_bytes;
     }
 
     /// Whether this group keeps the log from being trimmed, and its checkpoint would be small. `all` is the total
@@ -324,10 +367,12 @@ impl Progress {
         self.held_back.as_ref().or(self.released.as_ref())
     }
 
-    /// Notes a snapshot attempt, whether or not it succeeds.
+    /// Notes a snapshot attempt, whether or not it succeeds. The handlers may then drop what the snapshot before covers.
     pub(in crate::server) fn begin_try(&mut self, applied: Slot, applied_bytes: u64) {
         (self.tried, self.tried_bytes) = (applied, applied_bytes);
         (self.has_tried, self.is_asked_for) = (true, false);
+        self.is_record_deferred = self.is_unwritten;
+        self.released = self.held_back.take().or(self.released.take());
     }
 
     /// Notes that a snapshot write has started.
@@ -351,11 +396,12 @@ impl Progress {
         self.counts.failed += 1;
         match origin {
             Origin::Own => {
+                self.own_backoff.fail(now);
                 format!("no snapshot up to slot {slot} was taken, so the log is kept and grows: {reason}")
             }
             Origin::Fetched => {
-                self.fetches_from = Some(now + FETCHED_AGAIN_AFTER);
-                format!("a snapshot that was fetched could not be kept: {reason}")
+                self.fetch_backoff.fail(now);
+                format!("the snapshot that this server needs from a peer could not be kept: {reason}")
             }
         }
     }
@@ -367,23 +413,31 @@ impl Progress {
 
     /// Notes that the file of the latest record is durable.
     pub(in crate::server) fn note_durable(&mut self, snapshot: &Snapshot, origin: Origin) {
-        self.is_unwritten = false;
+        (self.is_unwritten, self.own_backoff) = (false, Backoff::default());
         match origin {
             Origin::Own => {
                 self.counts.taken += 1;
-                self.released = self.held_back.replace(snapshot.clone()).or(self.released.take());
+                self.durable_bytes = self.tried_bytes;
+                self.held_back = Some(snapshot.clone());
             }
-            Origin::Fetched => self.counts.fetched += 1,
+            Origin::Fetched => {
+                self.counts.fetched += 1;
+                self.fetch_backoff = Backoff::default();
+            }
         }
     }
 }
 
 /// Counts the bytes that it passes on.
-struct Counted<'a>(&'a mut dyn Write, u64);
+struct Counted<'a>(&'a mut dyn Write, &'a AtomicU64);
 
 impl Write for Counted<'_> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        self.0.write(bytes).inspect(|&written| self.1 += written as u64)
+        // In parts, so that the count follows the disk also if a whole state comes at once.
+        let written = self.0.write(&bytes[..bytes.len().min(1 << 20)])?;
+        // There is one writer, and an atomic addition for every key would be slow.
+        self.1.store(self.1.load(Ordering::Relaxed) + written as u64, Ordering::Relaxed);
+        Ok(written)
     }
 
     fn flush(&mut self) -> io::Result<()> {
@@ -394,19 +448,20 @@ impl Write for Counted<'_> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::clock::millis;
 
     #[test]
     fn while_a_snapshot_is_being_written_no_other_of_the_group_is_begun() {
         let policy = SnapshotPolicy { slots: 10, bytes: 1_000 };
         let mut progress = Progress::since(Slot(20));
-        assert!(!progress.is_due(Slot(29), 0, policy, false) && progress.is_due(Slot(30), 0, policy, false));
+        assert!(!progress.is_due(Slot(29), 0, policy) && progress.is_due(Slot(30), 0, policy));
         progress.begin(Origin::Own);
-        progress.ask(Slot(20), Slot(50));
+        progress.ask(Slot(20), Slot(50), LocalTime(0));
         assert!(!progress.is_asked_for, "the one that is being written will do");
-        progress.ask(Slot(25), Slot(50));
-        assert!(progress.is_asked_for && !progress.is_due(Slot(50), 5_000, policy, false));
+        progress.ask(Slot(25), Slot(50), LocalTime(0));
+        assert!(progress.is_asked_for && !progress.is_due(Slot(50), 5_000, policy));
         assert_eq!(progress.end(), Some(Origin::Own));
-        assert!(progress.is_due(Slot(50), 5_000, policy, false));
+        assert!(progress.is_due(Slot(50), 5_000, policy));
     }
 
     #[test]
@@ -418,13 +473,9 @@ mod tests {
         state(&mut io::sink()).unwrap();
         progress.begin_try(Slot(10), 0);
         progress.note_durable(&Snapshot { slot: Slot(10), ..Snapshot::default() }, Origin::Own);
-        let is_due = |mib, is_sending| progress.is_due(Slot(20), mib * MIB, policy, is_sending);
-        assert_eq!([64, 639, 640].map(|mib| is_due(mib, false)), [false, false, true]);
-        assert_eq!([1279, 1280].map(|mib| is_due(mib, true)), [false, true]);
-        assert!(
-            progress.is_due(Slot(7_000_000), MIB, policy, false),
-            "slots take memory however short they are"
-        );
+        let is_due = |mib| progress.is_due(Slot(20), mib * MIB, policy);
+        assert_eq!([64, 639, 640].map(is_due), [false, false, true]);
+        assert!(progress.is_due(Slot(7_000_000), MIB, policy), "slots take memory however short they are");
         let released = [63, 64].map(|mib| {
             progress.release_if_due(Slot(20), mib * MIB, policy);
             progress.released(Slot::NONE).is_some()
@@ -437,7 +488,7 @@ mod tests {
         let (policy, progress) = (SnapshotPolicy::default(), Progress::since(Slot::NONE).with_size(4 << 30));
         let is_due_at = |size| {
             progress.note_size_max(size);
-            progress.is_due(Slot(9), policy.bytes, policy, false)
+            progress.is_due(Slot(9), policy.bytes, policy)
         };
         assert_eq!([8 << 30, 1 << 30, 10 << 20].map(is_due_at), [false, false, true]);
     }
@@ -460,9 +511,9 @@ mod tests {
         let (policy, mut progress) = (SnapshotPolicy::default(), Progress::since(Slot::NONE).with_size(GIB));
         let is_due_at = |shared| {
             progress.limit_shared_log(shared, 2 * GIB, policy);
-            progress.is_due(Slot(9), shared / 16, policy, false)
+            progress.is_due(Slot(9), shared / 16, policy)
         };
-        assert_eq!([4 * GIB, 5 * GIB].map(is_due_at), [false, true]);
+        assert_eq!([2 * GIB, 3 * GIB].map(is_due_at), [false, true]);
     }
 
     #[test]
@@ -471,10 +522,10 @@ mod tests {
         let now = LocalTime(0);
         assert!(progress.may_fetch(now));
         progress.begin(Origin::Fetched);
-        assert!(!progress.may_fetch(now + FETCHED_AGAIN_AFTER), "it is being written");
+        assert!(!progress.may_fetch(now + millis(1_000)), "it is being written");
         progress.end();
         progress.fail(Origin::Fetched, Slot(30), "full", now);
-        assert!(!progress.may_fetch(now) && progress.may_fetch(now + FETCHED_AGAIN_AFTER));
+        assert!(!progress.may_fetch(now) && progress.may_fetch(now + millis(1_000)));
     }
 
     #[test]

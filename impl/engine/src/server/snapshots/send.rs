@@ -1,5 +1,8 @@
 //! The source's side of a snapshot transfer. The file is checked and read in the background; the server's thread only cuts a window
 //! out of a block in memory. A request that has to wait for either is answered when it is done.
+//!
+//! The source goes on taking snapshots and trimming its log. A transfer costs it the open file, and the values after that snapshot,
+//! which it keeps in memory for the receiver. It gives up both when its disk or its memory runs short.
 
 use std::io;
 
@@ -19,8 +22,8 @@ const BLOCK_BYTES: u64 = 16 * WINDOW_BYTES;
 /// Space reserved in a piece's datagram for everything but its data.
 const OVERHEAD_BYTES: usize = 160;
 const PIECE_BYTES_MAX: usize = 16 << 10;
-/// After a request, a snapshot stays open and the next is postponed for this long plus twice the transfer time so far: the
-/// receiver has to load it, write it and learn the slots after it.
+/// After a request, a snapshot and the values after it are kept for this long plus twice the transfer time so far: the
+/// receiver has to load it, write it and learn those values.
 const KEPT_FOR_MIN: Span = millis(500);
 /// Upper limit on that time.
 const KEPT_FOR_MAX: Span = millis(60_000);
@@ -33,14 +36,16 @@ pub(in crate::server) struct Sending {
     /// The search for an intact snapshot.
     checking: Option<Task<Option<Body>>>,
     receivers: LiteMap<ServerId, Receiver>,
-    /// The time of the first request after an idle period.
-    since: Option<LocalTime>,
-    until: Option<LocalTime>,
 }
 
 /// A server that fetches the snapshot.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 struct Receiver {
+    /// The time of its first request, and until when it is waited for.
+    since: LocalTime,
+    until: LocalTime,
+    /// Whether it has said that it got a piece.
+    has_begun: bool,
     /// Its latest request, until that is answered.
     waiting: Option<SnapshotAsk>,
     block: Block,
@@ -70,28 +75,46 @@ pub(in crate::server) enum Served {
 }
 
 impl Sending {
-    pub(in crate::server) fn is_in_use(&self, now: LocalTime) -> bool {
-        self.until.is_some_and(|until| now < until)
+    /// The slot after which values are kept for receivers, if there are any.
+    pub(in crate::server) fn keeps_after(&self) -> Option<Slot> {
+        let opening = self.checking.is_some().then_some(Slot::NONE);
+        self.slot().or(opening)
+    }
+
+    /// The last slot of the snapshot that is open.
+    pub(in crate::server) fn slot(&self) -> Option<Slot> {
+        self.current.as_ref().map(|body| body.edition().slot)
     }
 
     /// Notes a request for [`Self::serve`], and extends the time that the snapshot is kept.
     pub(in crate::server) fn on_request(&mut self, from: ServerId, ask: SnapshotAsk, now: LocalTime) {
-        self.receivers.entry(from).or_default().waiting = Some(ask);
-        let on_its_way = now - *self.since.get_or_insert(now);
-        let kept_for = KEPT_FOR_MIN.0.saturating_add(on_its_way.times(2).0);
-        self.until = Some(now + Span(kept_for).min(KEPT_FOR_MAX));
+        let receiver = self.receivers.entry(from).or_insert_with(|| Receiver::new(now));
+        if receiver.has_begun && ask.edition.is_none() {
+            // It starts over, so nothing is kept for its former attempt. It repeats this request, which then counts as its first.
+            self.receivers.remove(&from);
+            return;
+        }
+        (receiver.waiting, receiver.has_begun) = (Some(ask), ask.edition.is_some());
+        let kept_for = KEPT_FOR_MIN.0.saturating_add((now - receiver.since).times(2).0);
+        receiver.until = now + Span(kept_for).min(KEPT_FOR_MAX);
     }
 
-    /// When the snapshot may be closed.
+    /// When the next receiver is no longer waited for.
     pub(in crate::server) fn next(&self) -> Option<LocalTime> {
-        self.until
+        self.receivers.values().map(|receiver| receiver.until).min()
     }
 
     /// Closes the snapshot once requests have stopped.
     pub(in crate::server) fn forget_unused(&mut self, storage: &mut impl Storage, now: LocalTime) {
-        if self.until.is_some() && !self.is_in_use(now) {
-            discard(storage, std::mem::take(self));
+        self.receivers.retain(|_, receiver| now < receiver.until);
+        if self.receivers.is_empty() && self.keeps_after().is_some() {
+            self.close(storage);
         }
+    }
+
+    /// Closes the snapshot. Receivers that ask again get the newest.
+    pub(in crate::server) fn close(&mut self, storage: &mut impl Storage) {
+        discard(storage, std::mem::take(self));
     }
 
     /// Answers the requests that can be answered now, in pieces that fit `datagram_bytes`, and starts the work for the others.
@@ -119,7 +142,7 @@ impl Sending {
 
     /// Looks for an intact snapshot if a request needs a later one than the current.
     fn open_if_needed(&mut self, group: u16, storage: &mut impl Storage) -> Vec<Served> {
-        let current = self.current.as_ref().map(|body| body.edition().slot);
+        let current = self.slot();
         let is_unmet = |ask: &SnapshotAsk| current.is_none_or(|slot| slot < ask.least);
         let unmet = self.receivers.values().filter_map(|receiver| receiver.waiting).filter(is_unmet);
         if let Some(least) = unmet.map(|ask| ask.least).min().filter(|_| self.checking.is_none()) {
@@ -144,7 +167,7 @@ impl Sending {
 
     fn replace(&mut self, body: Option<Body>, storage: &mut impl Storage) {
         for (_, receiver) in &mut self.receivers {
-            *receiver = Receiver { waiting: receiver.waiting, ..Receiver::default() };
+            (receiver.block, receiver.reading) = (Block::default(), None);
         }
         if let Some(former) = std::mem::replace(&mut self.current, body) {
             discard(storage, former);
@@ -153,6 +176,17 @@ impl Sending {
 }
 
 impl Receiver {
+    fn new(now: LocalTime) -> Self {
+        Self {
+            since: now,
+            until: now,
+            has_begun: false,
+            waiting: None,
+            block: Block::default(),
+            reading: None,
+        }
+    }
+
     /// The pieces for its request, if it has one and their bytes have been read.
     fn serve(
         &mut self,
@@ -187,6 +221,20 @@ impl Receiver {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::wire::Edition;
+
+    #[test]
+    fn the_attempts_of_a_receiver_that_starts_over_do_not_add_up() {
+        let (mut sending, at) = (Sending::default(), |ms| LocalTime(0) + millis(ms));
+        let first = SnapshotAsk { least: Slot(1), edition: None, offset: 0 };
+        let edition = Some(Edition { slot: Slot(1), bytes: 9, checksum: 0 });
+        let asks = [(first, 0), (SnapshotAsk { edition, ..first }, 400), (first, 1_400), (first, 1_450)];
+        let waits = asks.map(|(ask, ms)| {
+            sending.on_request(ServerId(1), ask, at(ms));
+            sending.next()
+        });
+        assert_eq!(waits, [Some(at(500)), Some(at(1_700)), None, Some(at(1_950))]);
+    }
 
     #[test]
     fn a_snapshot_is_kept_for_longer_the_longer_it_has_been_on_its_way() {

@@ -2,7 +2,7 @@
 
 use std::fs::{self, File, OpenOptions};
 use std::io;
-use std::os::unix::fs::FileExt;
+use std::os::unix::fs::{FileExt, MetadataExt};
 use std::path::{Path, PathBuf};
 
 use rustix::fs::{fdatasync, fsync};
@@ -49,6 +49,14 @@ impl DataFile {
     /// Its length in bytes.
     pub(super) fn bytes(&self) -> io::Result<u64> {
         Ok(self.file.metadata()?.len())
+    }
+
+    /// Whether its path now names another file, or none.
+    pub(super) fn is_gone(&self) -> bool {
+        match fs::metadata(&self.path).and_then(|named| Ok((named, self.file.metadata()?))) {
+            Ok((named, open)) => (named.dev(), named.ino()) != (open.dev(), open.ino()),
+            Err(error) => matches!(error.kind(), io::ErrorKind::NotFound | io::ErrorKind::NotADirectory),
+        }
     }
 
     /// Truncates the file.

@@ -13,6 +13,7 @@ use std::thread::{self, JoinHandle};
 use super::direct::PAGE_BYTES;
 use super::file::{self, DataFile};
 use super::spares::{Spare, Spares};
+use crate::storage::usage::NEXT_SEGMENT;
 
 /// The file for the next segment.
 #[derive(Debug)]
@@ -32,7 +33,7 @@ pub(super) enum Preallocated {
     Making(Preallocator),
     #[cfg(test)]
     Made(NextFile),
-    /// The disk was full or failed. The next segment is created on demand, which reports the error.
+    /// The disk had too little room, or failed. The next segment is created on demand, which reports the error.
     Failed,
 }
 
@@ -44,12 +45,9 @@ pub(super) struct Preallocator {
 }
 
 impl Preallocated {
-    /// Starts preallocating a file of `bytes` bytes, unless that has already started or failed.
-    pub(super) fn begin(&mut self, dir: &Path, bytes: u64, spares: &Spares) {
-        if matches!(self, Self::None) {
-            *self =
-                Preallocator::start(path_in(dir), bytes, spares.take()).map_or(Self::Failed, Self::Making);
-        }
+    /// Starts preallocating a file of `bytes` bytes.
+    pub(super) fn begin(dir: &Path, bytes: u64, spares: &Spares) -> Self {
+        Preallocator::start(path_in(dir), bytes, spares.take()).map_or(Self::Failed, Self::Making)
     }
 
     /// Takes the file if it is ready. Another may then be started.
@@ -133,12 +131,12 @@ fn reuse(path: &Path, bytes: u64, Spare { path: spare, sums }: Spare) -> io::Res
     Ok(NextFile { file, bytes, is_reused: true })
 }
 
-/// Removes a preallocated file left by an earlier process.
+/// Removes a preallocated file that nobody is going to use.
 pub(super) fn remove_left(dir: &Path) -> io::Result<()> {
     let path = path_in(dir);
     if path.try_exists()? { file::remove(&path) } else { Ok(()) }
 }
 
 fn path_in(dir: &Path) -> PathBuf {
-    dir.join("next.unfinished")
+    dir.join(NEXT_SEGMENT)
 }

@@ -6,13 +6,16 @@ use std::sync::mpsc::{self, Receiver, Sender, TryRecvError};
 use std::thread::{self, JoinHandle};
 use std::{fmt, io};
 
+use litemap::LiteMap;
+use spec::Slot;
+
 use super::error::LogError;
-use super::segment::Wake;
+use super::segment::{Wake, sync_directory};
 use super::snapshots::{self, DataDir, Marks};
 use super::spares::Spares;
 use crate::state_machine::Frozen;
 use crate::storage::WrittenSnapshot;
-use crate::storage::snapshot::Content;
+use crate::storage::snapshot::{Body, Content};
 
 enum Job {
     Write(u16, Content),
@@ -20,6 +23,8 @@ enum Job {
     WriteFrozen(u16, Content, Frozen),
     /// Remove the segments and snapshots before these marks.
     Trim(Marks),
+    /// Remove all that a start can do without.
+    TrimToNewest(Marks),
 }
 
 /// The result of a job.
@@ -28,69 +33,111 @@ enum Done {
     Trimmed(Result<(), LogError>),
 }
 
-impl DataDir {
-    fn write(&self, group: u16, content: Content) -> WrittenSnapshot {
-        let result = snapshots::write(self, group, content.slot(), &content.encode());
-        WrittenSnapshot { group, content, result: result.map_err(|error| error.to_string()) }
-    }
+/// Carries out jobs.
+#[derive(Clone)]
+struct Files {
+    directory: DataDir,
+    spares: Spares,
+    /// Whether the latest write has failed.
+    has_failed: bool,
+    /// Each group's latest snapshot that was read back and found intact.
+    verified: LiteMap<u16, Slot>,
+}
 
-    fn write_frozen(&self, group: u16, head: Content, state: Frozen) -> WrittenSnapshot {
-        let result = snapshots::write_frozen(self, group, &head, state);
-        WrittenSnapshot { group, content: head, result: result.map_err(|error| error.to_string()) }
-    }
-
-    fn carry_out(&self, job: Job, spares: &Spares) -> Done {
-        match job {
-            Job::Write(group, content) => Done::Written(self.write(group, content)),
-            Job::WriteFrozen(group, head, state) => Done::Written(self.write_frozen(group, head, state)),
-            Job::Trim(marks) => Done::Trimmed(snapshots::trim(&self.dir, &marks, spares)),
+impl Files {
+    fn carry_out(&mut self, job: Job) -> Done {
+        let (result, group, content) = match job {
+            Job::Write(group, content) => {
+                (snapshots::write(&self.directory, group, content.slot(), &content.encode()), group, content)
+            }
+            Job::WriteFrozen(group, head, state) => {
+                (snapshots::write_frozen(&self.directory, group, &head, state), group, head)
+            }
+            // A record is logged when its write begins, so these marks may count a snapshot that is not there. Trimming by them
+            // would leave a single snapshot.
+            Job::Trim(_) if self.has_failed => return Done::Trimmed(Ok(())),
+            Job::Trim(marks) => {
+                return Done::Trimmed(snapshots::trim(&self.directory.dir, &marks, &self.spares));
+            }
+            Job::TrimToNewest(marks) => return Done::Trimmed(self.trim_to_newest(marks)),
+        };
+        self.has_failed = result.is_err();
+        if self.has_failed {
+            self.spares.keep(0); // The next attempt may need their room.
         }
+        Done::Written(WrittenSnapshot { group, content, result: result.map_err(|error| error.to_string()) })
+    }
+
+    fn trim_to_newest(&mut self, mut marks: Marks) -> Result<(), LogError> {
+        let DataDir { dir, identity } = &self.directory;
+        sync_directory(dir)?; // A write that failed at its last step has left a name that is not durable.
+        marks.keep_newest(|group, slot| {
+            let open =
+                || snapshots::open(&snapshots::snapshot_path(dir, group, slot), *identity, group, slot);
+            let is_intact = self.verified.get(&group) == Some(&slot) || open().and_then(Body::verify).is_ok();
+            if is_intact {
+                self.verified.insert(group, slot);
+            }
+            is_intact
+        });
+        snapshots::trim(dir, &marks, &self.spares)?;
+        self.spares.keep(0);
+        Ok(())
     }
 }
 
 /// Runs jobs one at a time, in order, either on the thread or synchronously.
 pub(super) struct SnapshotWriter {
-    directory: DataDir,
-    spares: Spares,
+    files: Files,
     /// Results of synchronous writes.
     written: VecDeque<WrittenSnapshot>,
     worker: Option<Worker>,
+    /// How many trims the thread has not reported yet.
+    trims: usize,
 }
 
 impl SnapshotWriter {
     /// Creates a synchronous writer.
     pub(super) fn new(directory: DataDir, spares: Spares) -> Self {
-        Self { directory, spares, written: VecDeque::new(), worker: None }
+        let files = Files { directory, spares, has_failed: false, verified: LiteMap::new() };
+        Self { files, written: VecDeque::new(), worker: None, trims: 0 }
     }
 
     /// Starts the background thread, which calls `wake` after each job.
     pub(super) fn start(&mut self, wake: Wake) -> io::Result<()> {
-        self.worker = Some(Worker::start(self.directory.clone(), self.spares.clone(), wake)?);
+        self.worker = Some(Worker::start(self.files.clone(), wake)?);
         Ok(())
     }
 
     /// Submits a snapshot write.
     pub(super) fn write(&mut self, group: u16, content: Content) {
-        match &self.worker {
-            Some(worker) => worker.submit(Job::Write(group, content)),
-            None => self.written.push_back(self.directory.write(group, content)),
-        }
+        self.submit(Job::Write(group, content));
     }
 
     pub(super) fn write_frozen(&mut self, group: u16, head: Content, state: Frozen) {
-        match &self.worker {
-            Some(worker) => worker.submit(Job::WriteFrozen(group, head, state)),
-            None => self.written.push_back(self.directory.write_frozen(group, head, state)),
-        }
+        self.submit(Job::WriteFrozen(group, head, state));
     }
 
-    /// Submits a trim up to these marks. Errors on the thread are reported by [`Self::next`].
-    pub(super) fn trim(&mut self, marks: Marks) -> Result<(), LogError> {
+    /// Submits a trim up to these marks, or up to the newest ones. Errors on the thread are reported by [`Self::next`].
+    pub(super) fn trim(&mut self, marks: Marks, to_newest: bool) -> Result<(), LogError> {
+        self.trims += usize::from(self.worker.is_some());
+        self.submit(if to_newest { Job::TrimToNewest(marks) } else { Job::Trim(marks) }).unwrap_or(Ok(()))
+    }
+
+    pub(super) fn is_trimming(&self) -> bool {
+        self.trims > 0
+    }
+
+    /// Returns the result of a synchronous trim.
+    fn submit(&mut self, job: Job) -> Option<Result<(), LogError>> {
         match &self.worker {
-            Some(worker) => worker.submit(Job::Trim(marks)),
-            None => snapshots::trim(&self.directory.dir, &marks, &self.spares)?,
+            Some(worker) => worker.submit(job),
+            None => match self.files.carry_out(job) {
+                Done::Written(written) => self.written.push_back(written),
+                Done::Trimmed(trimmed) => return Some(trimmed),
+            },
         }
-        Ok(())
+        None
     }
 
     /// The next completed snapshot write.
@@ -104,7 +151,10 @@ impl SnapshotWriter {
         while let Some(done) = self.worker.as_ref().and_then(Worker::look) {
             match done {
                 Done::Written(written) => return Ok(Some(written)),
-                Done::Trimmed(trimmed) => trimmed?,
+                Done::Trimmed(trimmed) => {
+                    self.trims -= 1;
+                    trimmed?;
+                }
             }
         }
         Ok(None)
@@ -121,23 +171,12 @@ struct Worker {
 }
 
 impl Worker {
-    fn start(directory: DataDir, spares: Spares, wake: Wake) -> io::Result<Self> {
+    fn start(mut files: Files, wake: Wake) -> io::Result<Self> {
         let (jobs, to_do) = mpsc::channel();
         let (tell, done) = mpsc::channel();
         let run = move || {
-            let mut has_failed = false;
             for job in to_do {
-                // A record is logged when its write begins, so these marks may count a snapshot that is not there. Trimming by
-                // them would leave a single snapshot.
-                if has_failed && matches!(job, Job::Trim(_)) {
-                    continue;
-                }
-                let done = directory.carry_out(job, &spares);
-                has_failed = matches!(&done, Done::Written(written) if written.result.is_err());
-                if has_failed {
-                    spares.keep(0); // The next attempt may need their room.
-                }
-                if tell.send(done).is_err() {
+                if tell.send(files.carry_out(job)).is_err() {
                     return;
                 }
                 wake();
@@ -179,6 +218,6 @@ impl Drop for Worker {
 
 impl fmt::Debug for SnapshotWriter {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("SnapshotWriter").field("directory", &self.directory).finish_non_exhaustive()
+        f.debug_struct("SnapshotWriter").field("directory", &self.files.directory).finish_non_exhaustive()
     }
 }

@@ -31,6 +31,7 @@ const PREFIX: &str = "leasehold";
 #[derive(Clone, Debug)]
 pub(super) struct Sizes {
     pub(super) disk: BytesOnDisk,
+    pub(super) disk_lacking: u64,
     pub(super) store: BTreeMap<GroupId, Usage>,
     /// The process' resident memory, and the lowest limit on it, in bytes.
     pub(super) memory: u64,
@@ -61,7 +62,7 @@ impl Collector for Scrape {
         health(report, to)?;
         state(report, to)?;
         groups(report, to)?;
-        disk(report, self.1.disk, to)?;
+        disk(report, &self.1, to)?;
         store(&self.1, to)?;
         if let Some(expiry) = self.1.certificate_expiry {
             let help =
@@ -108,7 +109,11 @@ fn health(report: &Report, to: &mut DescriptorEncoder<'_>) -> Result<(), Error> 
     let rows = [
         ("has_quorum", quorum, u64::from(verdict.has_quorum())),
         ("stalled", stalled, u64::from(report.stalled.is_some())),
-        ("recovering", recovering, u64::from(report.status.recovery.is_some())),
+        (
+            "recovering",
+            recovering,
+            u64::from(report.status.recovery.is_some() && !report.status.is_directory_gone()),
+        ),
     ];
     gauges(to, None, rows)
 }
@@ -148,12 +153,20 @@ fn groups(report: &Report, to: &mut DescriptorEncoder<'_>) -> Result<(), Error> 
     gauge("group_applied_slot", "At a member: the last slot applied", &own(|it| it.applied.0))
 }
 
-fn disk(report: &Report, on_disk: BytesOnDisk, to: &mut DescriptorEncoder<'_>) -> Result<(), Error> {
+fn disk(report: &Report, sizes: &Sizes, to: &mut DescriptorEncoder<'_>) -> Result<(), Error> {
     let full = "Whether the server stands aside because its disk is full";
-    gauges(to, None, [("disk_full", full, u64::from(report.status.disk_full))])?;
-    let snapshots = "The size of the snapshots on disk: the latest two of each group";
-    let rows =
-        [("log", "The size of the log on disk", on_disk.log), ("snapshots", snapshots, on_disk.snapshots)];
+    let gone = "Whether the data directory was removed while the server ran";
+    let rows = [
+        ("disk_full", full, u64::from(report.status.disk_full)),
+        ("data_directory_gone", gone, u64::from(report.status.is_directory_gone())),
+    ];
+    gauges(to, None, rows)?;
+    let lacking = "What the disk lacks for the next snapshot, after all that the server could free";
+    let rows = [
+        ("disk_lacking", lacking, sizes.disk_lacking),
+        ("log", "The size of the log on disk", sizes.disk.log),
+        ("snapshots", "The size of the snapshots on disk", sizes.disk.snapshots),
+    ];
     gauges(to, Some(&Unit::Bytes), rows)
 }
 
@@ -233,6 +246,7 @@ fn counters(report: &Report, to: &mut DescriptorEncoder<'_>) -> Result<(), Error
             counters.messages_too_long,
         ),
         ("records", "Records written to the log", counters.records),
+        ("snapshots_failed", "Snapshots that could not be written or fetched", counters.snapshots_failed),
         ("applied_updates", "Updates applied to the state machine", counters.applied),
         ("served_reads", "Reads served", counters.reads),
     ];

@@ -63,7 +63,7 @@ const decide = (text, kind) => {
   element("verdict").className = `big ${kind}`;
 };
 
-const standing = (status) => status.disk_full ? `${status.role}, disk full` : status.role;
+const standing = (status) => status.disk_full ? `${status.role}, disk full` : status.directory_gone ? `${status.role}, directory gone` : status.role;
 
 const row = (server, status, peer, isRemoved) => {
   const made = document.createElement("tr");

@@ -20,6 +20,7 @@ fn sizes() -> metrics::Sizes {
         store,
         memory: 50_000_000,
         memory_limit: 1 << 33,
+        disk_lacking: 0,
         certificate_expiry: Some(1_900_000_000),
     }
 }

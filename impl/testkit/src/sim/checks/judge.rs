@@ -3,6 +3,8 @@
 use std::cell::RefCell;
 use std::rc::Rc;
 
+use super::probe::Probe;
+
 /// Takes the complaints of the world and of the workload. Clones share them.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Judge(Rc<RefCell<Verdict>>);
@@ -12,6 +14,7 @@ struct Verdict {
     complaint: Option<String>,
     excuses: Excuses,
     excused: u64,
+    reached: Vec<Probe>,
 }
 
 /// What may go wrong at present, because a clock exceeds the bound undetected.
@@ -41,6 +44,16 @@ impl Judge {
         } else {
             self.complain(complaint);
         }
+    }
+
+    pub(crate) fn reach_if(&self, is_reached: bool, probe: Probe) {
+        if is_reached && !self.has_reached(probe) {
+            self.0.borrow_mut().reached.push(probe);
+        }
+    }
+
+    pub(crate) fn has_reached(&self, probe: Probe) -> bool {
+        self.0.borrow().reached.contains(&probe)
     }
 
     pub(crate) fn excuses(&self) -> Excuses {

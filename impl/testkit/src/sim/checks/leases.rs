@@ -14,6 +14,8 @@ pub(crate) fn holders(servers: &[Machine], now: i64) -> Vec<usize> {
         let mut hardware = server.hardware.borrow_mut();
         (hardware.world, hardware.ahead) = (now, Span::ZERO);
         let shown = hardware.local_time();
+        // Its latest step may reach beyond now, and whoever asks it between two steps must not make its clock go back.
+        hardware.ahead = Span((server.busy_until - now).max(0));
         server.process.as_ref()?.holds_lease(GROUP, shown).then_some(index)
     };
     servers.iter().enumerate().filter_map(holds).collect()

@@ -144,6 +144,7 @@ impl Machine {
             && !process.waits_for_fetched(GROUP);
         let soon = now + BUSY_MAX.0;
         takes_part
+            && !self.is_faulty
             && self.busy_until <= soon + (self.computes_until - now).max(0)
             && self.hardware.borrow().is_well(now, soon)
     }

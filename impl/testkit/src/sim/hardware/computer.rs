@@ -11,7 +11,9 @@ use leasehold_engine::storage::checkpoint::is_logged;
 use leasehold_engine::storage::wal;
 use spec::{Durable, Incarnation, LocalTime, Record, Slot, Span};
 
-use super::snapshot_store::SnapshotStore;
+use super::links::Start;
+use super::snapshot_store::{Files, SnapshotStore};
+use super::space::{self, DiskSpace};
 use super::state_cost::StateCost;
 use crate::sim::fault::{Fault, FaultCounts, FaultSet};
 use crate::sim::plan::Rates;
@@ -40,6 +42,9 @@ const CLOGGED_MAX: Span = millis(300);
 /// A sent datagram: time, destination and bytes.
 pub(crate) type Sent = (i64, SocketAddr, Vec<u8>);
 
+/// A copy of a disk: its records, its position and its snapshots.
+pub(crate) struct DiskImage(Vec<(u16, Record<Payload>)>, u64, Files);
+
 /// The parts of a computer that outlive its processes. All times of the world are in nanoseconds.
 #[derive(Debug)]
 pub(crate) struct Hardware {
@@ -61,7 +66,8 @@ pub(crate) struct Hardware {
     pub(crate) durable: Vec<(u16, Record<Payload>)>,
     pub(super) written: Vec<(u16, Record<Payload>)>,
     /// Whether a snapshot's record was logged since the last trim.
-    may_trim: bool,
+    pub(super) may_trim: bool,
+    pub(crate) space: DiskSpace,
     /// The settings that its data was created with.
     pub(crate) settings: Option<Settings>,
     /// The sync in flight: its number of records and its completion time.
@@ -70,7 +76,9 @@ pub(crate) struct Hardware {
     pub(crate) position: u64,
     pub(crate) snapshots: SnapshotStore,
     pub(crate) cost: StateCost,
-    pub(crate) arrived: VecDeque<(SocketAddr, Vec<u8>)>,
+    pub(crate) arrived: VecDeque<(SocketAddr, Vec<u8>, Option<Start>)>,
+    /// Who sent the servers' datagrams that were received in this step.
+    pub(crate) received: Vec<Start>,
     pub(crate) sent: Vec<Sent>,
     /// Whether slow syncs and process pauses are injected.
     pub(crate) troubled: bool,
@@ -88,6 +96,8 @@ pub(crate) struct Hardware {
     pub(crate) full_until: i64,
     /// The next sync is stuck for a while.
     pub(crate) stalls: bool,
+    /// Every sync is slow, and takes up to this long.
+    pub(crate) slow_syncs: Option<Span>,
     /// Until then no sync completes, but the server keeps running.
     pub(crate) hangs_until: i64,
     /// Until then the network card rejects sends.
@@ -119,6 +129,9 @@ impl Hardware {
             durable: Vec::new(),
             written: Vec::new(),
             may_trim: false,
+            space: DiskSpace::default(),
+            received: Vec::new(),
+            slow_syncs: None,
             settings: None,
             syncing: None,
             position: 0,
@@ -194,11 +207,11 @@ impl Hardware {
         disk_works && !is_stuck && runs && self.keeps_time()
     }
 
-    pub(crate) fn deliver(&mut self, now: i64, from: SocketAddr, datagram: Vec<u8>) {
+    pub(crate) fn deliver(&mut self, now: i64, from: SocketAddr, datagram: Vec<u8>, sender: Option<Start>) {
         if now < self.asleep_until {
             self.faults.count(Fault::Suspension);
         } else if self.arrived.len() < SOCKET_BUFFER_DATAGRAMS {
-            self.arrived.push_back((from, datagram));
+            self.arrived.push_back((from, datagram, sender));
         }
     }
 
@@ -216,7 +229,8 @@ impl Hardware {
         self.records_lost += self.written.len() as u64;
         self.written.clear();
         self.syncing = None;
-        self.snapshots.crash(&mut self.rng, &self.cost);
+        let free = self.free_bytes();
+        self.snapshots.crash(&mut self.rng, free, &self.cost);
         self.arrived.clear();
         self.power_for = None;
         self.dead = true;
@@ -227,25 +241,68 @@ impl Hardware {
         let rest_on_settings = self.written[..records].iter().any(|(_, record)| Settings::affect(record));
         assert!(!rest_on_settings || self.settings.is_some(), "nobody noted what the data was made with");
         self.keep(records);
-        if self.rng.percent(50) && std::mem::take(&mut self.may_trim) {
+        if self.rng.percent(50) && !self.space.is_saved && self.may_trim {
             self.trim();
         }
     }
 
     /// Moves the oldest `records` written records to the durable log.
     fn keep(&mut self, records: usize) {
-        self.may_trim |= self.written[..records].iter().any(|(_, it)| matches!(it, Record::Snapshot(_)));
+        self.may_trim |= space::has_snapshot(&self.written[..records]);
+        self.space.log += space::bytes_of(&self.written[..records]);
         self.durable.extend(self.written.drain(..records));
         self.position += records as u64;
     }
 
     /// When the next disk operation completes.
     pub(crate) fn disk_ends(&self) -> Option<i64> {
-        self.syncing.map(|(_, ends)| ends).into_iter().chain(self.snapshots.next()).min()
+        let trim = (self.space.is_saved && self.may_trim).then_some(self.world);
+        self.syncing.map(|(_, ends)| ends).into_iter().chain(self.snapshots.next()).chain(trim).min()
     }
 
-    /// Drops the records that precede every group's second newest snapshot record, and older snapshots.
+    /// Switches it on, for a new process.
+    pub(crate) fn boot(&mut self, now: i64) {
+        (self.world, self.ahead, self.dead) = (now, Span::ZERO, false);
+        self.space =
+            DiskSpace { log: space::bytes_of(&self.durable), logged: 0, is_saved: false, ..self.space };
+    }
+
+    /// Sets the time for a step. A disk that saves space is trimmed between steps, when the checks have seen its records.
+    pub(crate) fn begin_step(&mut self, now: i64) {
+        (self.world, self.ahead) = (now, Span::ZERO);
+        self.received.clear();
+        if self.space.is_saved && self.may_trim {
+            self.trim();
+        }
+    }
+
+    /// The records of the sync in flight.
+    pub(super) fn being_synced(&self) -> &[(u16, Record<Payload>)] {
+        &self.written[..self.syncing.map_or(0, |(records, _)| records)]
+    }
+
+    pub(crate) fn used_bytes(&self) -> u64 {
+        self.space.log + space::bytes_of(self.being_synced()) + self.snapshots.bytes()
+    }
+
+    pub(super) fn free_bytes(&self) -> u64 {
+        let is_filled = self.troubled && self.world < self.full_until;
+        if is_filled { 0 } else { self.space.capacity.saturating_sub(self.used_bytes()) }
+    }
+
+    pub(crate) fn image(&self) -> DiskImage {
+        DiskImage(self.durable.clone(), self.position, self.snapshots.kept.clone())
+    }
+
+    /// Puts an earlier copy of the disk back. The server must be down.
+    pub(crate) fn roll_back(&mut self, image: DiskImage) {
+        DiskImage(self.durable, self.position, self.snapshots.kept) = image;
+    }
+
+    /// Drops the records that precede every group's second newest snapshot record, and older snapshots. While space is saved, the
+    /// newest record counts if a start can use it.
     fn trim(&mut self) {
+        self.may_trim = false;
         let mut marks = BTreeMap::<u16, Vec<_>>::new();
         for (at, (group, record)) in self.durable.iter().enumerate() {
             let marks = marks.entry(*group).or_default();
@@ -253,15 +310,17 @@ impl Hardware {
                 marks.push((at, snapshot.slot));
             }
         }
-        let needed = marks.into_iter().map(|(group, marks)| match marks[..] {
-            [.., (at, slot), _] => Some((at, group, slot)),
-            _ => None,
-        });
-        let Some(needed) = needed.collect::<Option<Vec<_>>>() else { return };
-        let first = needed.iter().map(|&(at, ..)| at).min().unwrap_or(0);
+        let mut first = self.durable.len();
+        for (group, mut marks) in marks {
+            let [newer, older] = [marks.pop(), marks.pop()].map(|mark| mark.unwrap_or((0, Slot::NONE)));
+            let is_usable = || newer.1 == older.1 || self.snapshots.read(group, newer.1).is_ok();
+            let (at, slot) = if self.space.is_saved && is_usable() { newer } else { older };
+            first = first.min(at);
+            self.snapshots.forget_before(group, slot);
+        }
         self.records_trimmed += first as u64;
         self.durable.drain(..first);
-        needed.into_iter().for_each(|(_, group, slot)| self.snapshots.forget_before(group, slot));
+        self.space.log = space::bytes_of(&self.durable);
     }
 
     /// Loses all state on disk and in memory; `recover` starts a new incarnation.
@@ -349,7 +408,7 @@ impl Hardware {
             self.faults.count(Fault::SlowSync);
             SLOW_SYNC_TIME_MAX
         } else {
-            SYNC_TIME_MAX
+            self.slow_syncs.unwrap_or(SYNC_TIME_MAX)
         }
     }
 

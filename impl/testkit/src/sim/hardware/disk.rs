@@ -9,10 +9,11 @@ use leasehold_engine::payload::Payload;
 use leasehold_engine::settings::Settings;
 use leasehold_engine::state_machine::Frozen;
 use leasehold_engine::storage::snapshot::{Body, Content};
-use leasehold_engine::storage::{SnapshotError, Storage, StorageError, Work, WrittenSnapshot};
+use leasehold_engine::storage::{SnapshotError, Space, Storage, StorageError, Work, WrittenSnapshot};
 use spec::{Record, Slot, Span};
 
 use super::computer::{Hardware, STALL_MAX};
+use super::space;
 use crate::sim::fault::Fault;
 
 /// How long work waits for the background thread, at most.
@@ -48,9 +49,13 @@ impl Storage for SimDisk {
             hardware.faults.count(Fault::CutSync);
             return Err(StorageError::Simulated);
         }
-        if hardware.troubled && hardware.world < hardware.full_until {
+        let bytes = space::bytes_of(&hardware.written);
+        if bytes > hardware.free_bytes() {
             hardware.faults.count(Fault::Full);
             return Err(StorageError::Full("the simulated disk is full".into()));
+        }
+        if !space::has_snapshot(&hardware.written) {
+            hardware.space.logged += bytes;
         }
         let longest = hardware.longest_sync();
         let took = hardware.rng.up_to(longest);
@@ -101,7 +106,7 @@ impl Storage for SimDisk {
             let longest = if hardware.suffers(Fault::Stall) && hardware.stalls_in_snapshot() {
                 STALL_MAX
             } else {
-                SNAPSHOT_TIME_MAX
+                hardware.snapshots.takes_at_most.unwrap_or(SNAPSHOT_TIME_MAX)
             };
             let (now, takes) = (hardware.world + hardware.ahead.0, hardware.rng.up_to(longest));
             let takes = Span(takes.0 + hardware.cost.pass().0);
@@ -120,15 +125,36 @@ impl Storage for SimDisk {
 
     fn end_snapshot(&mut self) -> Result<Option<WrittenSnapshot>, StorageError> {
         let mut hardware = self.0.borrow_mut();
-        let is_full = hardware.troubled && hardware.world < hardware.full_until;
+        let hardware = &mut *hardware;
         let now = hardware.world + hardware.ahead.0;
-        let may_fail = hardware.suffers(Fault::Full);
-        let Hardware { snapshots, cost, rng, rates, .. } = &mut *hardware;
-        snapshots.work(now, cost);
+        hardware.snapshots.work(now, &hardware.cost);
+        if !hardware.snapshots.is_write_due(now) {
+            return Ok(None);
+        }
         // A snapshot is much larger than a sync, so the disk may have room for the log and none for it.
-        let is_full =
-            is_full || may_fail && snapshots.is_write_due(now) && rng.percent(rates.snapshot_fails_percent);
-        Ok(snapshots.end(now, is_full.then_some("the simulated disk is full"), cost))
+        let fails =
+            hardware.suffers(Fault::Full) && hardware.rng.percent(hardware.rates.snapshot_fails_percent);
+        let free = if fails { 0 } else { hardware.free_bytes() };
+        hardware.may_trim |= hardware.space.is_saved;
+        Ok(hardware.snapshots.end(free, &hardware.cost))
+    }
+
+    fn logged_bytes(&self) -> Option<u64> {
+        Some(self.0.borrow().space.logged)
+    }
+
+    fn space(&self) -> Option<Space> {
+        let hardware = self.0.borrow();
+        let mut space = Space::new(hardware.free_bytes(), hardware.space.capacity);
+        space.is_trimming =
+            hardware.space.is_saved && hardware.may_trim || space::has_snapshot(hardware.being_synced());
+        Some(space)
+    }
+
+    fn save_space(&mut self, saves: bool) -> Result<(), StorageError> {
+        let mut hardware = self.0.borrow_mut();
+        (hardware.space.is_saved, hardware.may_trim) = (saves, true);
+        Ok(())
     }
 
     fn snapshots(&self, group: u16) -> Vec<Slot> {

@@ -3,8 +3,9 @@
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 
+use leasehold_engine::generation::Generation;
 use leasehold_engine::rng::Rng;
-use spec::Span;
+use spec::{ServerId, Span};
 
 use crate::sim::fault::{Fault, FaultCounts, FaultSet};
 use crate::sim::plan::{Plan, Rates};
@@ -18,6 +19,10 @@ const DELAY_MAX: Span = Span(400_000);
 pub(crate) type Link = (SocketAddr, SocketAddr);
 /// A datagram in flight: source, destination and bytes.
 pub(crate) type Flight = (SocketAddr, SocketAddr, Vec<u8>);
+/// One start of a server.
+pub(crate) type Start = (ServerId, Generation);
+/// A datagram, and the start that sent it unless a client did.
+type Traced = (Flight, Option<Start>);
 
 /// A link that loses everything for a while.
 #[derive(Clone, Copy)]
@@ -33,7 +38,7 @@ struct Cut {
 struct Clog {
     from: i64,
     until: i64,
-    held: Vec<Vec<u8>>,
+    held: Vec<Traced>,
 }
 
 pub(crate) struct Links {
@@ -46,10 +51,12 @@ pub(crate) struct Links {
     /// Whether faults are enabled.
     pub(crate) troubled: bool,
     kinds: FaultSet,
-    flying: BTreeMap<(i64, u64), Flight>,
+    flying: BTreeMap<(i64, u64), Traced>,
     flown: u64,
     cuts: BTreeMap<Link, Vec<Cut>>,
     clogs: BTreeMap<Link, Clog>,
+    /// The links whose faults outlast the others: by how much each delays datagrams, or none if it loses them.
+    pub(crate) lasting: BTreeMap<Link, Option<Span>>,
     pub(crate) faults: FaultCounts,
 }
 
@@ -69,6 +76,7 @@ impl Links {
             flown: 0,
             cuts: BTreeMap::new(),
             clogs: BTreeMap::new(),
+            lasting: BTreeMap::new(),
             faults: FaultCounts::default(),
         }
     }
@@ -80,7 +88,7 @@ impl Links {
     }
 
     /// Takes one datagram that arrives by `now`.
-    pub(crate) fn take(&mut self, now: i64) -> Option<Flight> {
+    pub(crate) fn take(&mut self, now: i64) -> Option<Traced> {
         self.release(now);
         let first = self.flying.first_entry().filter(|first| first.key().0 <= now)?;
         Some(first.remove())
@@ -111,7 +119,8 @@ impl Links {
     pub(crate) fn connects(&self, link: Link, now: i64) -> bool {
         let is_cut = self.cuts.get(&link).into_iter().flatten().any(|cut| now < cut.until);
         let is_clogged = self.clogs.get(&link).is_some_and(|clog| (clog.from..clog.until).contains(&now));
-        !self.troubled || (self.loss_percent <= CONNECTED_LOSS_PERCENT && !is_cut && !is_clogged)
+        let is_sound = self.loss_percent <= CONNECTED_LOSS_PERCENT && !is_cut && !is_clogged;
+        (!self.troubled || is_sound) && !self.lasting.contains_key(&link)
     }
 
     /// Makes a link hold datagrams back between `from` and `until`.
@@ -124,13 +133,18 @@ impl Links {
     /// Ends all faults and releases the held datagrams.
     pub(crate) fn heal(&mut self) {
         self.troubled = false;
+        self.lasting.clear();
         self.release(i64::MAX);
     }
 
     /// Sends a datagram at time `at`.
-    pub(crate) fn send(&mut self, at: i64, from: SocketAddr, to: SocketAddr, datagram: Vec<u8>) {
+    pub(crate) fn send(&mut self, at: i64, flight: Traced) {
+        let ((from, to, _), _) = flight;
         if !self.troubled {
-            return self.arrive(at, DELAY_MAX, (from, to, datagram));
+            if let Some(delay) = self.lasting.get(&(from, to)).copied().unwrap_or(Some(Span::ZERO)) {
+                self.arrive(at + delay.0, DELAY_MAX, flight);
+            }
+            return;
         }
         let mut cuts = self.cuts.get(&(from, to)).into_iter().flatten();
         if let Some(cut) = cuts.find(|cut| cut.is_down(at)) {
@@ -142,14 +156,14 @@ impl Links {
         if let Some(clog) =
             self.clogs.get_mut(&(from, to)).filter(|clog| (clog.from..clog.until).contains(&at))
         {
-            clog.held.push(datagram);
+            clog.held.push(flight);
             return self.faults.count(Fault::Clogged);
         }
-        self.disturb(at, (from, to, datagram));
+        self.disturb(at, flight);
     }
 
     /// Schedules a datagram, which may be duplicated, delayed or corrupted.
-    fn disturb(&mut self, at: i64, mut flight: Flight) {
+    fn disturb(&mut self, at: i64, mut flight: Traced) {
         if self.rng.percent(self.duplicate_percent) {
             self.faults.count(Fault::Repeat);
             self.arrive(at, DELAY_MAX, flight.clone());
@@ -158,8 +172,9 @@ impl Links {
             self.arrive(at, self.replay, flight.clone());
         }
         if self.strikes(self.rates.bent_per_10_000, Fault::Bent) {
-            let bit = usize::try_from(self.rng.below(flight.2.len() as u64 * 8)).unwrap_or(0);
-            flight.2[bit / 8] ^= 1 << (bit % 8);
+            let ((_, _, datagram), _) = &mut flight;
+            let bit = usize::try_from(self.rng.below(datagram.len() as u64 * 8)).unwrap_or(0);
+            datagram[bit / 8] ^= 1 << (bit % 8);
         }
         let longest =
             if self.strikes(self.rates.late_per_10_000, Fault::Late) { self.late } else { DELAY_MAX };
@@ -174,7 +189,7 @@ impl Links {
         strikes
     }
 
-    fn arrive(&mut self, at: i64, longest: Span, flight: Flight) {
+    fn arrive(&mut self, at: i64, longest: Span, flight: Traced) {
         self.flown += 1;
         self.flying.insert((at + self.rng.up_to(longest).0, self.flown), flight);
     }
@@ -183,8 +198,8 @@ impl Links {
     fn release(&mut self, now: i64) {
         while let Some(&link) = self.clogs.iter().find(|(_, clog)| clog.until <= now).map(|(link, _)| link) {
             let Some(clog) = self.clogs.remove(&link) else { return };
-            for datagram in clog.held {
-                self.arrive(clog.until, DELAY_MAX, (link.0, link.1, datagram));
+            for flight in clog.held {
+                self.arrive(clog.until, DELAY_MAX, flight);
             }
         }
     }

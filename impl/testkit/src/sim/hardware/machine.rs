@@ -4,6 +4,7 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
+use leasehold_engine::generation::Generation;
 use leasehold_engine::payload::Payload;
 use leasehold_engine::server::Server;
 use leasehold_engine::state_machine::StateMachine;
@@ -36,6 +37,10 @@ pub(crate) struct Machine {
     /// Records found in the log at start-up, for groups founded at run time.
     pub(crate) of_founded: BTreeMap<u16, Vec<Record<Payload>>>,
     pub(crate) boots: u64,
+    /// Whether its disk is an old copy, on which it must not take part.
+    pub(crate) is_rolled_back: bool,
+    /// Whether it has a fault that never ends, so that the fault budget does not count on it.
+    pub(crate) is_faulty: bool,
     pub(crate) busy_until: i64,
     /// Until then it is busy with its own state. That is no fault, so the fault budget does not excuse it.
     pub(crate) computes_until: i64,
@@ -65,11 +70,18 @@ impl Machine {
             record: Memory::new(TRACE_FILE_BYTES),
             of_founded: BTreeMap::new(),
             boots: 0,
+            is_rolled_back: false,
+            is_faulty: false,
             busy_until: 0,
             computes_until: 0,
             starts_at: 0,
             order: None,
         }
+    }
+
+    /// The generation of its latest process.
+    pub(crate) fn generation(&self) -> Generation {
+        Generation::new(self.hardware.borrow().incarnation, self.boots)
     }
 
     /// Whether it is up and has all the state that its disk should hold.

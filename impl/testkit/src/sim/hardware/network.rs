@@ -11,6 +11,9 @@ use leasehold_transport::Network;
 
 use super::computer::Hardware;
 
+/// How long it takes to receive a datagram. So a time that was read before shows in the replay of the server's trace.
+const RECEIVE_NANOS: i64 = 200;
+
 /// A computer's network card.
 #[derive(Debug)]
 pub(crate) struct SimNetwork(pub(crate) Rc<RefCell<Hardware>>);
@@ -26,7 +29,10 @@ impl Network for SimNetwork {
     }
 
     fn receive(&mut self, buffer: &mut [u8]) -> io::Result<Option<(usize, SocketAddr)>> {
-        let Some((from, datagram)) = self.0.borrow_mut().arrived.pop_front() else { return Ok(None) };
+        let mut hardware = self.0.borrow_mut();
+        let Some((from, datagram, sender)) = hardware.arrived.pop_front() else { return Ok(None) };
+        hardware.received.extend(sender);
+        hardware.ahead.0 += RECEIVE_NANOS;
         buffer[..datagram.len()].copy_from_slice(&datagram);
         Ok(Some((datagram.len(), from)))
     }

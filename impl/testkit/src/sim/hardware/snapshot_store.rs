@@ -19,10 +19,12 @@ struct Write {
     ends: i64,
 }
 
+/// Durable snapshots, by group and slot.
+pub(super) type Files = BTreeMap<(u16, Slot), Vec<u8>>;
+
 #[derive(Default)]
 pub(crate) struct SnapshotStore {
-    /// Durable snapshots, by group and slot.
-    kept: BTreeMap<(u16, Slot), Vec<u8>>,
+    pub(super) kept: Files,
     writing: VecDeque<Write>,
     /// Work for the background thread, each with the earliest time for it.
     work: VecDeque<(Work, i64)>,
@@ -32,6 +34,8 @@ pub(crate) struct SnapshotStore {
     pub(crate) cut: u64,
     /// Fixed duration of each write; random if none.
     pub(crate) takes: Option<Span>,
+    /// A lower limit than usual on that random duration.
+    pub(crate) takes_at_most: Option<Span>,
 }
 
 impl SnapshotStore {
@@ -67,35 +71,48 @@ impl SnapshotStore {
         self.writing.front().is_some_and(|write| write.ends <= now)
     }
 
-    /// Completes the next write if it is due. If `fails` is set, the write fails with that reason.
-    pub(crate) fn end(&mut self, now: i64, fails: Option<&str>, cost: &StateCost) -> Option<WrittenSnapshot> {
-        let write = self.is_write_due(now).then(|| self.writing.pop_front())??;
-        let (group, content) = (write.group, write.head.clone());
-        if fails.is_none() {
-            self.keep(write, cost);
-        }
-        Some(WrittenSnapshot {
-            group,
-            content,
-            result: fails.map_or(Ok(()), |reason| Err(reason.to_owned())),
-        })
+    /// Whether all writes will have ended by then.
+    pub(crate) fn is_done_by(&self, time: i64) -> bool {
+        self.writing.back().is_none_or(|write| write.ends <= time)
     }
 
-    fn keep(&mut self, Write { group, head, state, .. }: Write, cost: &StateCost) {
-        let mut bytes = Vec::new();
+    /// Completes the next write, which fails if it needs more than `free` bytes.
+    pub(crate) fn end(&mut self, free: u64, cost: &StateCost) -> Option<WrittenSnapshot> {
+        let write = self.writing.pop_front()?;
+        let (group, content) = (write.group, write.head.clone());
+        let result =
+            self.keep(write, free, cost).then_some(()).ok_or_else(|| "the simulated disk is full".into());
+        Some(WrittenSnapshot { group, content, result })
+    }
+
+    /// Returns whether it fitted.
+    fn keep(&mut self, Write { group, head, state, .. }: Write, free: u64, cost: &StateCost) -> bool {
+        let (mut bytes, slot) = (Vec::new(), head.slot());
         cost.in_background(|| state(&mut bytes)).0.expect("simulated states are in memory");
-        self.kept.insert((group, head.slot()), Content { state: bytes.into(), ..head }.encode());
+        let file = Content { state: bytes.into(), ..head }.encode();
+        (file.len() as u64 <= free).then(|| self.kept.insert((group, slot), file)).is_some()
+    }
+
+    pub(crate) fn bytes(&self) -> u64 {
+        self.kept.values().map(|file| file.len() as u64).sum()
+    }
+
+    /// The size of the newest snapshots of all groups; none if there are none.
+    pub(crate) fn state_bytes(&self) -> Option<u64> {
+        let newest: BTreeMap<_, _> =
+            self.kept.iter().map(|(&(group, _), file)| (group, file.len() as u64)).collect();
+        newest.into_values().reduce(|sum, bytes| sum + bytes)
     }
 
     /// Simulates a crash. A pending write is lost, unless it had completed and was just not reported yet.
-    pub(crate) fn crash(&mut self, rng: &mut Rng, cost: &StateCost) {
+    pub(crate) fn crash(&mut self, rng: &mut Rng, free: u64, cost: &StateCost) {
         (self.work, self.busy_until) = (VecDeque::new(), 0);
         for write in std::mem::take(&mut self.writing) {
             self.cut += 1;
             if rng.percent(70) {
                 return;
             }
-            self.keep(write, cost);
+            self.keep(write, free, cost);
         }
     }
 

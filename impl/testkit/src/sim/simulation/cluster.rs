@@ -28,6 +28,7 @@ const LINES_SHOWN: usize = 20;
 pub(super) struct Scenario {
     plan: Plan,
     kinds: Vec<Fault>,
+    lasting_for: Span,
     /// These strikes in place of random ones.
     strikes: Option<Vec<Strike>>,
     /// Only these updates.
@@ -54,8 +55,8 @@ impl Run {
 }
 
 impl Scenario {
-    pub(super) fn new(plan: Plan, kinds: Vec<Fault>) -> Self {
-        Self { plan, kinds, strikes: None, updates: None }
+    pub(super) fn new(plan: Plan, kinds: Vec<Fault>, lasting_for: Span) -> Self {
+        Self { plan, kinds, lasting_for, strikes: None, updates: None }
     }
 
     pub(super) fn run(&self, subject: &Rc<Subject>) -> Run {
@@ -64,6 +65,7 @@ impl Scenario {
             script: self.strikes.clone().map(Into::into),
         };
         let mut world = Traffic::world(&self.plan, faults, subject, self.updates.clone());
+        world.lasting_for = self.lasting_for;
         let mut details = String::new();
         let outcome = catch(|| world.run()).unwrap_or_else(|panic| {
             Err(format!("Leasehold {panic}\nwhat happened last:{}", world.trace.tail()))

@@ -24,6 +24,7 @@ pub(super) struct Settings {
     pub(super) seeds: Range<u64>,
     pub(super) servers: u8,
     pub(super) length: Duration,
+    pub(super) lasting: Duration,
     pub(super) faults: Option<Vec<Fault>>,
     pub(super) plans: Option<Box<dyn Fn(u64) -> Plan>>,
     pub(super) shrinks: bool,
@@ -35,6 +36,7 @@ impl Default for Settings {
             seeds: 0..60,
             servers: 3,
             length: Duration::from_secs(20),
+            lasting: Duration::ZERO,
             faults: None,
             plans: None,
             shrinks: true,
@@ -66,6 +68,9 @@ impl Settings {
         if !LENGTHS.contains(&self.length) {
             return Err(format!("a length of {:?}: give one in {LENGTHS:?}", self.length));
         }
+        if self.lasting > *LENGTHS.end() {
+            return Err(format!("lasting faults for {:?}: give at most {:?}", self.lasting, LENGTHS.end()));
+        }
         let is_default = |fault: &Fault| self.plans.is_some() || !ON_REQUEST.contains(fault);
         let kinds =
             self.faults.clone().unwrap_or_else(|| Fault::ALL.into_iter().filter(is_default).collect());
@@ -73,7 +78,7 @@ impl Settings {
         if plan.shards > 0 || !SERVERS.contains(&plan.servers) {
             return Err(format!("the plan of seed {seed} must have no shards, and servers in {SERVERS:?}"));
         }
-        Ok(Scenario::new(plan, kinds))
+        Ok(Scenario::new(plan, kinds, span(self.lasting)))
     }
 
     /// A cheap plan with many snapshots and restarts: few clients, no keys, and no fragments.
@@ -102,9 +107,13 @@ impl Settings {
             strikes,
             fault_every: millis(if rng.percent(50) { 500 } else { 1_500 }),
             faults_last: millis(4_000),
-            faults_for: Span(i64::try_from(self.length.as_nanos()).unwrap_or(i64::MAX)),
+            faults_for: span(self.length),
             keys: false,
             ..Plan::of_seed(seed)
         }
     }
+}
+
+fn span(duration: Duration) -> Span {
+    Span(i64::try_from(duration.as_nanos()).unwrap_or(i64::MAX))
 }

@@ -1,15 +1,20 @@
 //! Whole clusters under faults that are drawn from [seeds](super::seeds).
 
+use std::time::Duration;
+
 use leasehold_engine::clock::millis;
 
 use super::seeds;
 use crate::sim::workloads::ledger::{self, Ledger};
+use crate::sim::workloads::store;
 use crate::sim::{Findings, Plan, Simulation};
 
 /// Minimum duration of a run.
 const SIMULATED_MS: i64 = 60_000;
 /// Minimum number of fault kinds in a run.
 const KINDS: usize = 5;
+/// The length of the second phase: longer than any client may wait, and enough to write twice what a disk holds.
+const LASTING_MS: u16 = 8_000;
 
 /// Runs the ledger as users run their machines, so that a failure can be shrunk.
 fn run_ledger(plan: Plan, shrinks: bool) -> Result<Findings, String> {
@@ -17,9 +22,16 @@ fn run_ledger(plan: Plan, shrinks: bool) -> Result<Findings, String> {
     let simulation = Simulation::new(move || Ledger::new(seed.is_multiple_of(2)))
         .updates(ledger::update)
         .plans(move |_| plan.clone())
+        .lasting_faults(Duration::from_millis(LASTING_MS.into()))
         .seeds(seed..seed + 1)
         .shrink_runs(shrinks);
     simulation.run().map_err(|failure| failure.to_string())
+}
+
+fn run_store(plan: &Plan) -> Result<Findings, String> {
+    let mut world = store::world(plan, store::Data::of_payments(plan.shards));
+    world.lasting_for = millis(LASTING_MS.into());
+    world.run()
 }
 
 /// Runs the plans of `count` seeds, unless others are chosen. Returns the sum of their findings if they are at least that many.
@@ -28,7 +40,7 @@ fn run_all(count: u64, plan: impl Fn(u64) -> Plan + Sync) -> Option<Findings> {
     let is_one = chosen.end - chosen.start == 1;
     let all = seeds::run(chosen, |seed| {
         let plan = plan(seed);
-        let findings = if plan.shards == 0 { run_ledger(plan, is_one) } else { plan.run() }?;
+        let findings = if plan.shards == 0 { run_ledger(plan, is_one) } else { run_store(&plan) }?;
         let kinds = findings.faults.kinds().count();
         if findings.simulated_ms < SIMULATED_MS
             || kinds < KINDS

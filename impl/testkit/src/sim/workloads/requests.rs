@@ -42,6 +42,12 @@ impl<A: Application> Requests<A> {
             programs: (0..plan.servers + plan.spares).map(program).collect(),
         }
     }
+
+    /// Makes a server's program begin an operation whenever it may.
+    #[cfg(test)]
+    pub(crate) fn keep_program_busy(&mut self, server: usize) {
+        self.programs[server].begins_percent = 100;
+    }
 }
 
 impl<A: Application> Workload for Requests<A> {

@@ -9,6 +9,7 @@ use spec::{Role, Span};
 use super::events::Event;
 use super::workload::{Pace, Workload};
 use super::{DOWN_MAX, Strike, World};
+use crate::sim::checks::probe::Probe;
 use crate::sim::fault::Fault;
 use crate::sim::hardware::machine::Order;
 
@@ -28,6 +29,8 @@ const REFUSAL_MAX: Span = millis(3_000);
 const KILL_DOWN_MAX: Span = millis(200);
 /// How many more writes and sends a failing power supply lasts, at most.
 const POWER_OPERATIONS_MAX: u64 = 60;
+/// The percentage of power failures that strike all servers at once.
+const EVERYWHERE_PERCENT: u64 = 20;
 
 impl<W: Workload> World<W> {
     /// Injects a fault, if one is due.
@@ -45,6 +48,7 @@ impl<W: Workload> World<W> {
         self.struck.push(strike);
         self.trace.note(self.now, Event::Strikes { fault, server });
         match fault {
+            Fault::PowerFailure if self.rng.percent(EVERYWHERE_PERCENT) => self.cut_all_power(),
             Fault::PowerFailure => self.end(server, fault, DOWN_MAX),
             Fault::Kill => self.end(server, fault, KILL_DOWN_MAX),
             Fault::WipedDisk => self.wipe(server),
@@ -95,6 +99,12 @@ impl<W: Workload> World<W> {
         }
     }
 
+    pub(crate) fn cut_all_power(&mut self) {
+        let running = self.servers.iter().filter(|server| server.process.is_some());
+        self.judge.reach_if(running.count() > 1, Probe::PowerFailsEverywhere);
+        (0..self.servers.len()).for_each(|index| self.end(index, Fault::PowerFailure, DOWN_MAX));
+    }
+
     /// Makes clients propose large updates back to back.
     fn begin_rush(&mut self) {
         self.end_duel();
@@ -133,10 +143,18 @@ impl<W: Workload> World<W> {
     /// Wipes a disk, unless another server depends on it: the data is one copy short until that server has recovered, or has
     /// fetched the snapshot that it lacks.
     pub(crate) fn wipe(&mut self, index: usize) {
-        let are_whole = self.there().all(|other| other == index || self.servers[other].is_whole());
-        if self.servers.len() < 2 || !are_whole || !self.are_others_whole(index) {
-            return;
+        if self.may_lose_disk(index) {
+            self.replace_disk(index);
         }
+    }
+
+    pub(crate) fn may_lose_disk(&self, index: usize) -> bool {
+        let are_whole = self.there().all(|other| other == index || self.servers[other].is_whole());
+        self.servers.len() > 1 && are_whole && self.are_others_whole(index)
+    }
+
+    /// Does what `leasehold recover` does.
+    pub(crate) fn replace_disk(&mut self, index: usize) {
         self.servers[index].hardware.borrow_mut().wipe();
         self.votes.lost(index, 0);
         self.servers[index].boots = 0;

@@ -39,6 +39,8 @@ impl<W: Workload> World<W> {
             parts.push(format!("granted {} for {} ms", grant.view, to_millis(grant.until - shown)));
         }
         parts.push(format!("committed {}, applied {}", status.committed, status.applied));
+        let (base, files) = (replica.history().base(), server.hardware.borrow().snapshots.slots(GROUP));
+        parts.push(format!("values above {base}, snapshots {files:?}"));
         let votes = replica.history().above(status.committed);
         let votes: Vec<_> = votes.map(|(_, entry)| entry.command.size_bytes()).collect();
         parts.push(format!("{} votes of {} B above", votes.len(), votes.iter().sum::<usize>()));

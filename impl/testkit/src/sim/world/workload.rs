@@ -8,6 +8,7 @@ use std::net::SocketAddr;
 use leasehold_engine::rng::Rng;
 use leasehold_engine::state_machine::StateMachine;
 use leasehold_transport::Credentials;
+use spec::Span;
 
 use crate::sim::checks::judge::Judge;
 use crate::sim::findings::Findings;
@@ -83,6 +84,8 @@ pub(crate) enum Pace {
     Fast,
     /// Like `Fast`, but all operations are updates, of this many bytes if the workload can choose.
     Rush(usize),
+    /// Updates of this many bytes, with pauses of up to this long.
+    Steady(usize, Span),
 }
 
 /// State machines, clients, and the checks of what they see. A check that fails tells the [`Judge`].

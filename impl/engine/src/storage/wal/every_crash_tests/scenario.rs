@@ -21,6 +21,8 @@ pub(super) struct Scenario {
     pub(super) snapshot_slots: u64,
     /// The snapshots, counted from 1, that find no room.
     pub(super) failing_snapshots: &'static [u64],
+    /// The size of the disk, if the servers know one.
+    pub(super) disk_bytes: Option<u64>,
     /// What must happen at server 0, or the scenario no longer tests what it is for.
     pub(super) reaches: &'static [Probe],
 }
@@ -35,6 +37,7 @@ pub(super) struct Phase {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Probe {
     SegmentReused,
+    SegmentRemoved,
     SnapshotTrimmed,
     SnapshotFailed,
     SnapshotFetched,
@@ -141,6 +144,7 @@ impl Run {
         match probe {
             // Only a reused segment is cut when it is closed.
             Probe::SegmentReused => calls.any(|call| matches!(call, Call::Cut(..))),
+            Probe::SegmentRemoved => calls.any(|call| removes(call, ".log")),
             Probe::SnapshotTrimmed => calls.any(|call| removes(call, ".snapshot")),
             Probe::SnapshotFailed => calls.any(|call| removes(call, "0.unfinished")),
             Probe::SnapshotFetched => self.has_fetched,

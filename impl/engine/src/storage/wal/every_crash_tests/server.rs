@@ -51,7 +51,7 @@ pub(super) fn start(
     };
     let seed = opened.boots << 8 | u64::from(id);
     let socket = Socket::over(world.port(id), setup.origin(), DATAGRAM_BYTES, None, Entropy::seeded(seed));
-    let log = SteppedLog::new(log, scenario.failing_snapshots);
+    let log = SteppedLog::new(log, scenario);
     let mut server = Server::new(setup, world.port(id), log, socket, Rng::seeded(seed))
         .with_snapshots(SnapshotPolicy { slots: scenario.snapshot_slots, ..SnapshotPolicy::default() });
     for group in 0..scenario.groups {

@@ -5,12 +5,14 @@ use std::io;
 
 use spec::{Record, Slot};
 
+use super::scenario::Scenario;
 use crate::payload::Payload;
 use crate::settings::Settings;
 use crate::state_machine::Frozen;
 use crate::storage::snapshot::{Body, Content};
+use crate::storage::usage::bytes_on_disk;
 use crate::storage::wal::Log;
-use crate::storage::{Blob, SnapshotError, Storage, StorageError, Work, WrittenSnapshot};
+use crate::storage::{Blob, SnapshotError, Space, Storage, StorageError, Work, WrittenSnapshot};
 
 /// A snapshot is written when the server has asked this often whether it is done, so that records are synced meanwhile.
 const SNAPSHOT_POLLS: u64 = 3;
@@ -22,21 +24,22 @@ pub(super) struct SteppedLog {
     waiting: VecDeque<(u64, u16, Content, Frozen)>,
     begun: u64,
     failing: &'static [u64],
+    disk_bytes: Option<u64>,
 }
 
 impl SteppedLog {
-    /// The `failing` snapshots, counted from 1, find no room.
-    pub(super) fn new(mut log: Log, failing: &'static [u64]) -> Self {
+    pub(super) fn new(mut log: Log, scenario: &Scenario) -> Self {
+        let Scenario { failing_snapshots: failing, disk_bytes, .. } = *scenario;
         log.reuses_segments = true;
-        Self { log, polls: 0, waiting: VecDeque::new(), begun: 0, failing }
+        Self { log, polls: 0, waiting: VecDeque::new(), begun: 0, failing, disk_bytes }
     }
 }
 
 #[deny(clippy::missing_trait_methods, reason = "a provided method would replace the log's own")]
 impl Storage for SteppedLog {
     fn begin_sync(&mut self, overlaps: bool) -> Result<(), StorageError> {
-        let Log { preallocated, dir, spares, segment, options, .. } = &mut self.log;
-        if segment.is_half_full(options) && !preallocated.is_there() {
+        let Log { preallocated, dir, spares, segment, options, saves_space, .. } = &mut self.log;
+        if segment.is_half_full(options) && !preallocated.is_there() && !*saves_space {
             preallocated.make(dir, options.segment_bytes, spares).unwrap();
         }
         Storage::begin_sync(&mut self.log, overlaps)
@@ -56,6 +59,9 @@ impl Storage for SteppedLog {
         if self.waiting.front().is_some_and(|(due, ..)| *due <= self.polls) {
             let (_, group, head, state) = self.waiting.pop_front().unwrap();
             self.log.begin_frozen_snapshot(group, head, state).unwrap();
+            if self.log.saves_space {
+                self.log.trim()?; // On its own thread, the trim for the snapshot's record comes after the write.
+            }
         }
         Storage::end_snapshot(&mut self.log)
     }
@@ -102,6 +108,25 @@ impl Storage for SteppedLog {
 
     fn scratch(&mut self) -> io::Result<Blob> {
         self.log.scratch()
+    }
+
+    fn logged_bytes(&self) -> Option<u64> {
+        self.log.logged_bytes()
+    }
+
+    /// No write is refused, but the server acts as if one could be.
+    fn space(&self) -> Option<Space> {
+        let total = self.disk_bytes?;
+        let used = bytes_on_disk(&self.log.dir);
+        Some(Space::new(total.saturating_sub(used.log + used.snapshots), total))
+    }
+
+    fn save_space(&mut self, saves: bool) -> Result<(), StorageError> {
+        self.log.save_space(saves)
+    }
+
+    fn is_gone(&self) -> bool {
+        self.log.is_gone()
     }
 
     fn spawn(&mut self, work: Work) {

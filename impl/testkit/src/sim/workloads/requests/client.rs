@@ -130,7 +130,8 @@ impl<T> Client<T> {
 
     /// None if the application has no operation for it.
     fn begin(&mut self, now: i64, application: &mut impl Application<Ticket = T>) -> Option<()> {
-        let bytes = if let Pace::Rush(bytes) = self.pace { Some(bytes) } else { None };
+        let bytes =
+            if let Pace::Rush(bytes) | Pace::Steady(bytes, _) = self.pace { Some(bytes) } else { None };
         let is_update = bytes.is_some() || !self.rng.percent(self.reads_percent);
         let (operation, ticket) = if is_update {
             let (update, ticket) = application.update(self.caller, &mut self.rng, bytes)?;
@@ -167,7 +168,11 @@ impl<T> Client<T> {
         for response in responses {
             if let Some(ended) = self.session.on_response(response, LocalTime(now)) {
                 self.on_ended(scene, &ended, application);
-                let thinks = if self.pace == Pace::Usual { self.thinks } else { HURRY_THINKS };
+                let thinks = match self.pace {
+                    Pace::Usual => self.thinks,
+                    Pace::Steady(_, thinks) => thinks,
+                    Pace::Fast | Pace::Rush(_) => HURRY_THINKS,
+                };
                 self.rest_until = now + self.rng.up_to(thinks).0;
             }
         }

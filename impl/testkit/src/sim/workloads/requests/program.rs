@@ -8,6 +8,7 @@ use tokio::sync::oneshot::{self, Receiver};
 
 use super::application::{Answer, Application, Caller};
 use crate::sim::checks::judge::Judge;
+use crate::sim::checks::probe::Probe;
 use crate::sim::findings::Findings;
 use crate::sim::hardware::machine::SimServer;
 
@@ -21,6 +22,9 @@ pub(super) struct Program<T> {
     judge: Judge,
     rng: Rng,
     operations: Vec<(T, Awaited)>,
+    pub(super) begins_percent: u64,
+    /// Whether its server has fetched a snapshot since the last update ended.
+    has_fetched: bool,
 }
 
 enum Awaited {
@@ -31,7 +35,14 @@ enum Awaited {
 impl<T> Program<T> {
     /// The program that embeds server `index`.
     pub(super) fn new(index: u8, judge: Judge, rng: Rng) -> Self {
-        Self { caller: Caller::Program(index), judge, rng, operations: Vec::new() }
+        Self {
+            caller: Caller::Program(index),
+            judge,
+            rng,
+            operations: Vec::new(),
+            begins_percent: BEGINS_PERCENT,
+            has_fetched: false,
+        }
     }
 
     /// Whether any operation is pending.
@@ -46,7 +57,8 @@ impl<T> Program<T> {
 
     /// Begins an operation now and then.
     pub(super) fn act(&mut self, server: &mut SimServer, application: &mut impl Application<Ticket = T>) {
-        if self.operations.len() >= OPERATIONS_MAX || !self.rng.percent(BEGINS_PERCENT) {
+        self.has_fetched |= server.waits_for_fetched(GROUP);
+        if self.operations.len() >= OPERATIONS_MAX || !self.rng.percent(self.begins_percent) {
             return;
         }
         if self.rng.percent(50) {
@@ -73,9 +85,14 @@ impl<T> Program<T> {
                     Err(TryRecvError::Empty) => self.operations.push((ticket, awaited)),
                     Ok(Ok((slot, result))) => {
                         application.ended(ticket, Answer::Applied { slot, result: &result });
+                        self.has_fetched = false;
                         findings.by_programs += 1;
                     }
-                    Ok(Err(NodeError::OutcomeUnknown)) => application.ended(ticket, Answer::Unknown),
+                    Ok(Err(NodeError::OutcomeUnknown)) => {
+                        self.judge
+                            .reach_if(std::mem::take(&mut self.has_fetched), Probe::EvictedDuringRestore);
+                        application.ended(ticket, Answer::Unknown);
+                    }
                     ended => self.judge.complain(|| format!("{ended:?} is no answer to an update")),
                 },
                 Awaited::Read(answer) => match answer.try_recv() {

@@ -1,0 +1,112 @@
+//! How the log takes room on its disk, and gives it back.
+//!
+//! If the open segment is gone, its directory may be another server's by now. The log then changes nothing by name: it only
+//! appends to the file that it has open.
+
+use std::{io, mem};
+
+use super::Log;
+use super::error::LogError;
+use super::format::{SEGMENT_HEADER_BYTES, SegmentHeader};
+use super::preallocation::{self, Preallocated};
+use super::segment::Segment;
+use crate::storage::{Space, Storage};
+
+/// How far zeros are written ahead while the log saves space.
+const SAVING_FILL_BYTES: u64 = 64 << 10;
+
+/// Whether freeing space would help, which it does not against a limit on the size of a file.
+pub(super) fn is_lack_of_space(error: &LogError) -> bool {
+    matches!(error, LogError::NoRoom { source, .. } if source.kind() != io::ErrorKind::FileTooLarge)
+}
+
+impl Log {
+    pub(super) fn look_at_space(&self) -> Option<Space> {
+        let disk = rustix::fs::statvfs(&self.dir).ok().filter(|disk| disk.f_blocks > 0)?;
+        // A user's quota shows only in a refusal.
+        let free = if self.is_refused { 0 } else { disk.f_bavail.saturating_mul(disk.f_frsize) };
+        let is_trimming = self.trims || self.snapshot_writer.is_trimming();
+        Some(Space { free, total: disk.f_blocks.saturating_mul(disk.f_frsize), is_trimming })
+    }
+
+    pub(super) fn set_saving(&mut self, saves: bool) -> Result<(), LogError> {
+        self.saves_space = saves;
+        if !saves || self.is_gone() {
+            return Ok(());
+        }
+        self.preallocated = Preallocated::None;
+        let _ = preallocation::remove_left(&self.dir); // If this fails, the next start removes it.
+        // Not left to the trim, which may wait behind the very snapshot that needs their room.
+        let spares = self.spares.clone();
+        self.spawn(Box::new(move || spares.keep(0)));
+        self.trims = true;
+        if self.is_writing { Ok(()) } else { self.end_sync(true).map(drop) }
+    }
+
+    /// Removes what no start needs. All records whose write has begun must be durable.
+    pub(super) fn trim(&mut self) -> Result<(), LogError> {
+        if self.is_gone() {
+            return Ok(());
+        }
+        if self.saves_space {
+            self.segment.cut_off_tail().inspect_err(|_| self.is_poisoned = true)?;
+        }
+        self.snapshot_writer.trim(self.marks.clone(), self.saves_space)
+    }
+
+    pub(super) fn preallocate_if_due(&mut self) {
+        let is_due = self.writer.is_some() && self.segment.is_half_full(&self.options);
+        if !is_due || self.saves_space || !matches!(self.preallocated, Preallocated::None) {
+            return;
+        }
+        let bytes = self.options.segment_bytes;
+        // The open segment may still have to grow too.
+        let has_room = self.space().is_none_or(|space| space.free / 2 >= bytes);
+        self.preallocated = match has_room && !self.is_gone() {
+            true => Preallocated::begin(&self.dir, bytes, &self.spares),
+            false => Preallocated::Failed,
+        };
+    }
+
+    /// Rolls over to the next segment if that is due, and ensures that the write will not extend the file.
+    pub(super) fn make_room(&mut self) -> Result<(), LogError> {
+        let (bytes, mut options) = (self.frame.len(), self.options);
+        // It stays due after a failure, which may have left the next segment's file.
+        self.rolls_over |= self.segment.is_full(bytes, &options);
+        if self.saves_space {
+            options.zero_fill_bytes = options.zero_fill_bytes.min(SAVING_FILL_BYTES);
+            // Only whole segments are trimmed, so a snapshot's record begins one.
+            let has_frames = self.segment.offset > SEGMENT_HEADER_BYTES as u64;
+            self.rolls_over |= has_frames && !self.buffered_snapshots.is_empty();
+        }
+        if (self.rolls_over || self.segment.must_grow(bytes)) && self.is_gone() {
+            return self.segment.cut_off_remains();
+        }
+        if self.rolls_over {
+            self.roll_over()?;
+        }
+        self.segment.fill_ahead(bytes, &options)
+    }
+
+    fn roll_over(&mut self) -> Result<(), LogError> {
+        let header = SegmentHeader {
+            identity: self.identity,
+            incarnation: self.incarnation,
+            segment: self.segment.number + 1,
+            start: self.position,
+        };
+        self.segment.cut_off_remains()?;
+        // A longer write would run into a reused file's trailer.
+        let fits = (SEGMENT_HEADER_BYTES + self.frame.len()) as u64 <= self.options.segment_bytes;
+        let next = match fits.then(|| self.preallocated.take()).flatten() {
+            Some(file) => Segment::adopt(&self.dir, &header, file)?,
+            None => Segment::create(&self.dir, &header)?,
+        };
+        let closed = mem::replace(&mut self.segment, next);
+        if let Some(sums) = closed.into_sums().filter(|_| self.reuses_segments && !self.saves_space) {
+            self.spares.note_closed(header.segment - 1, sums);
+        }
+        self.rolls_over = false;
+        Ok(())
+    }
+}

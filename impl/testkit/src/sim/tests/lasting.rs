@@ -1,0 +1,118 @@
+//! Each lasting fault on its own, with a state that takes several round trips to fetch.
+
+use std::rc::Rc;
+
+use leasehold_engine::clock::millis;
+use leasehold_engine::state_machine::{NotASnapshot, StateMachine};
+use spec::{Slot, Span};
+
+use super::scripted::{World, calm, calmed, run_until};
+use crate::sim::Plan;
+use crate::sim::checks::sizes::INTERVAL_BYTES;
+use crate::sim::workloads::ledger::{self, Ledger};
+use crate::sim::workloads::machine::subject::Subject;
+use crate::sim::workloads::machine::traffic::Traffic;
+use crate::sim::world::Faults;
+use crate::sim::world::lasting::Lasting;
+
+const STATE_BYTES: usize = 100_000;
+pub(super) const DELAY: Span = millis(150);
+
+/// A ledger whose snapshots are padded.
+struct Large(Ledger);
+
+impl StateMachine for Large {
+    fn apply(&mut self, slot: Slot, update: &[u8]) -> Vec<u8> {
+        self.0.apply(slot, update)
+    }
+
+    fn query(&self, query: &[u8]) -> Vec<u8> {
+        self.0.query(query)
+    }
+
+    fn snapshot(&self) -> Option<Vec<u8>> {
+        Some([vec![0; STATE_BYTES], self.0.snapshot()?].concat())
+    }
+
+    fn restore(&mut self, snapshot: &[u8]) -> Result<(), NotASnapshot> {
+        self.0.restore(&snapshot[STATE_BYTES..])
+    }
+}
+
+/// Healthy servers that have taken snapshots. All groups but the first are idle.
+pub(super) fn loaded(servers: u8, groups: u16) -> World {
+    let plan = Plan {
+        servers,
+        clients: 4,
+        keys: false,
+        datagram_bytes: 60_000,
+        snapshot_slots: 100_000,
+        ..calm(0).plan
+    };
+    let subject =
+        Subject { updates: Some(Box::new(ledger::update)), ..Subject::new(|| Large(Ledger::new(false))) };
+    let mut world = calmed(Traffic::world(&plan, Faults::default(), &Rc::new(subject), None));
+    (world.layout.groups, world.snapshot_bytes) = (groups, INTERVAL_BYTES);
+    world.heal();
+    run_until(&mut world, 2_000);
+    last(&mut world, &[], 2_000);
+    world
+}
+
+/// Returns how many updates were acknowledged meanwhile.
+pub(super) fn last(world: &mut World, faults: &[(usize, Lasting)], ms: i64) -> u64 {
+    let before = world.findings.acknowledged;
+    world.run_lasting(faults, millis(ms)).unwrap_or_else(|failure| panic!("{failure}"));
+    world.findings.acknowledged - before
+}
+
+pub(super) fn follower(world: &World) -> usize {
+    (world.leader.expect("somebody leads") + 1) % world.servers.len()
+}
+
+pub(super) fn come_to_rest(world: &mut World) {
+    world.run().unwrap_or_else(|failure| panic!("{failure}"));
+}
+
+#[test]
+fn a_server_that_recovers_without_room_costs_its_source_neither_disk_nor_memory() {
+    let mut world = loaded(3, 1);
+    let faults = [(follower(&world), Lasting::RecoveringWithoutRoom(DELAY))];
+    assert!(last(&mut world, &faults, 30_000) > 3_000);
+    let status = world.servers[faults[0].0].process.as_ref().unwrap().status(0).unwrap();
+    assert!((1..=8).contains(&status.counters.snapshots_failed), "it backs off: {status:?}");
+    let has_room = world.now;
+    come_to_rest(&mut world);
+    assert!(world.now - has_room < millis(5_000).0, "with room, it does not wait for the end of its pause");
+}
+
+#[test]
+fn the_majority_goes_on_whichever_fault_the_leader_or_a_follower_keeps() {
+    use Lasting::*;
+    for fault in [Deaf, Mute, Slow(DELAY), Full, SmallDisk, Restarting, DeafWhileFetching, RolledBack] {
+        for is_leader in [true, false] {
+            let mut world = loaded(3, 1);
+            let server = if is_leader { world.leader.unwrap() } else { follower(&world) };
+            assert!(last(&mut world, &[(server, fault)], 7_000) > 0, "{fault:?}");
+            come_to_rest(&mut world);
+        }
+    }
+}
+
+#[test]
+fn servers_whose_disks_are_all_small_write_more_than_those_hold_and_go_on() {
+    for (servers, groups) in [(1, 1), (1, 5), (3, 2)] {
+        let [sooner, later] = [40_000, 60_000].map(|ms| {
+            let mut world = loaded(servers, groups);
+            let faults: Vec<_> = (0..servers.into()).map(|server| (server, Lasting::SmallDisk)).collect();
+            let updates = last(&mut world, &faults, ms);
+            come_to_rest(&mut world);
+            updates
+        });
+        // A disk has room for the log of fewer than 200 updates.
+        assert!(
+            sooner > 300 && later > sooner + 100,
+            "{servers} servers, {groups} groups: {sooner}, then {later}"
+        );
+    }
+}
