@@ -201,12 +201,13 @@ impl ServerRun {
         if let Some(before) = self.before.remove(&id) {
             covers(&durable, &before)?;
         }
+        let disk = durable.clone(); // What the start itself persists is not durable yet.
         let replica = Replica::start(config, self.rules, durable, now, &mut self.effects);
         let Ok(replica) = replica else {
             return fault("a safe configuration", "the server's was unsafe");
         };
         let logged = replica.history().base();
-        self.groups.insert(id, Group::new(replica, now, logged));
+        self.groups.insert(id, Group { disk, ..Group::new(replica, now, logged) });
         self.list(id);
         self.look_at(id, now, judge)
     }
@@ -543,5 +544,24 @@ fn covers(found: &Durable<Payload>, before: &Durable<Payload>) -> Result<(), Fau
             format!("it has {}", found.history.entry(slot).map_or("nothing there".into(), words)),
         ),
         None => Ok(()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_record_of_the_start_is_not_expected_on_the_disk_before_it_is_synced() {
+        // The epoch names this disk, so the start ends the recovery.
+        let durable = Durable { recovering: true, ..Durable::default() };
+        let config = Cow::Owned(spec::Config::new(ServerId(0), 3, crate::clock::millis(250)));
+        let (mut run, mut judge) = (ServerRun::new(ServerId(0), Disk::new()), Judge::default());
+        let start = Start { group: 0, now: LocalTime(0), config, durable: Cow::Borrowed(&durable) };
+        assert!(run.start(start, &mut judge).is_ok());
+        assert!(
+            run.due.iter().any(|(_, effect)| matches!(effect, Effect::Persist(Record::Recovered { .. })))
+        );
+        assert_eq!(run.end(&mut judge)[&0], durable);
     }
 }
