@@ -43,9 +43,17 @@ fn a_snapshot_that_takes_long_to_write_holds_nobody_up() {
     run_until(&mut world, 2 * TAKES_MS);
     for server in &world.servers {
         let hardware = server.hardware.borrow();
-        let is_vote = |record: &Record<_>| matches!(record, Record::Vote { slot: Slot(60), .. });
-        let copies = hardware.durable.iter().filter(|(_, record)| is_vote(record)).count();
-        assert_eq!(copies, 1, "what is voted for during the write is not logged again at its end");
+        // A server may learn any one slot without a vote, because its proposal was late.
+        let copies = (60..100).map(|number| {
+            let is_vote =
+                |record: &Record<_>| matches!(record, Record::Vote { slot, .. } if slot.0 == number);
+            hardware.durable.iter().filter(|(_, record)| is_vote(record)).count()
+        });
+        assert_eq!(
+            copies.max(),
+            Some(1),
+            "what is voted for during the write is not logged again at its end"
+        );
     }
     let findings = world.run().unwrap();
     assert_eq!((findings.leader_changes, findings.snapshots_failed), (0, 0), "{findings:?}");
