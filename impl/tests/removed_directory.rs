@@ -10,13 +10,8 @@ fn servers_say_that_their_directories_are_gone_and_can_still_be_exported() {
     let cluster = Cluster::of(3).in_process().start();
     put(&cluster.client(), 0);
     for server in 0..3 {
-        // A server stops if a file vanishes while it is creating it, and it creates these at the first write.
-        let data = cluster.data(server);
-        wait_until("it has its files", || {
-            ["settings", "lineage"].iter().all(|name| data.join(name).exists())
-        });
-        cluster.await_status(server, |_| true); // Its thread has finished with them.
-        fs::remove_dir_all(data).unwrap();
+        // The removal fails if the server creates a file meanwhile.
+        wait_until("the directory is removed", || fs::remove_dir_all(cluster.data(server)).is_ok());
         let advises = |alarm: &String| alarm.contains("was removed") && alarm.contains("kv export");
         wait_until("the server advises an export", || cluster.alarms(server).iter().any(advises));
     }

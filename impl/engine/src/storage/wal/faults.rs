@@ -23,6 +23,8 @@ struct State {
     calls: Vec<Call>,
     /// The index of the call that fails, from 0, and its error number.
     fails: Option<(usize, i32)>,
+    /// The index of a call, and what another program does just before it.
+    interference: Option<(usize, Box<dyn FnOnce()>)>,
     /// Whether writes are short, and every other one is interrupted.
     writes_are_short: bool,
     is_interrupted: bool,
@@ -40,6 +42,11 @@ pub(super) fn begin() {
 /// Makes the call with this index, counted from [`begin`], fail with `errno`.
 pub(super) fn fail(call: usize, errno: i32) {
     STATE.with_borrow_mut(|state| state.fails = Some((call, errno)));
+}
+
+/// Runs `action` just before the call with this index, counted from [`begin`].
+pub(super) fn interfere(call: usize, action: impl FnOnce() + 'static) {
+    STATE.with_borrow_mut(|state| state.interference = Some((call, Box::new(action))));
 }
 
 /// Stops injecting failures.
@@ -67,6 +74,9 @@ pub(super) fn call(call: Call) -> io::Result<()> {
     STATE.with_borrow_mut(|state| {
         if let Some((_, errno)) = state.fails.filter(|&(number, _)| number == state.calls.len()) {
             return Err(io::Error::from_raw_os_error(errno));
+        }
+        if let Some((_, action)) = state.interference.take_if(|(number, _)| *number == state.calls.len()) {
+            action();
         }
         state.calls.push(call);
         Ok(())

@@ -3,6 +3,7 @@
 //! If the open segment is gone, its directory may be another server's by now. The log then changes nothing by name: it only
 //! appends to the file that it has open.
 
+use std::path::Path;
 use std::{io, mem};
 
 use super::Log;
@@ -20,7 +21,24 @@ pub(super) fn is_lack_of_space(error: &LogError) -> bool {
     matches!(error, LogError::NoRoom { source, .. } if source.kind() != io::ErrorKind::FileTooLarge)
 }
 
+/// Whether somebody has removed a file, or the directory, while the log was creating that file.
+fn has_vanished(error: &LogError) -> bool {
+    matches!(error, LogError::Disk { source, .. } if source.kind() == io::ErrorKind::NotFound)
+}
+
 impl Log {
+    /// Writes a file beside the segments. A second attempt follows if it vanishes: `rm -r` may take it before the open segment.
+    pub(super) fn write_unless_gone(
+        &self,
+        write: impl Fn(&Path) -> Result<(), LogError>,
+    ) -> Result<(), LogError> {
+        let attempt = || match self.is_gone() {
+            true => Ok(()),
+            false => write(&self.dir).or_else(|error| if self.is_gone() { Ok(()) } else { Err(error) }),
+        };
+        attempt().or_else(|error| if has_vanished(&error) { attempt() } else { Err(error) })
+    }
+
     pub(super) fn look_at_space(&self) -> Option<Space> {
         let disk = rustix::fs::statvfs(&self.dir).ok().filter(|disk| disk.f_blocks > 0)?;
         // A user's quota shows only in a refusal.
@@ -83,7 +101,15 @@ impl Log {
             return self.segment.cut_off_remains();
         }
         if self.rolls_over {
-            self.roll_over()?;
+            let rolled = self.roll_over().or_else(|error| match has_vanished(&error) && !self.is_gone() {
+                true => self.roll_over(),
+                false => Err(error),
+            });
+            // A directory that was only moved may hold the next segment, whose header a further write here would contradict.
+            if rolled.as_ref().is_err_and(has_vanished) && self.segment.file.is_removed() {
+                return Ok(());
+            }
+            rolled?;
         }
         self.segment.fill_ahead(bytes, &options)
     }
