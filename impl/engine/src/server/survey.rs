@@ -171,6 +171,14 @@ impl Survey {
         behind.map(|(status, _)| ServerId(status.server)).collect::<ServerSet>().intersection(members(epoch))
     }
 
+    /// Whether a server is catching up, or has been silent while the group went on.
+    pub(super) fn lags(&self, group: u16, server: ServerId, now: LocalTime) -> bool {
+        let Some(Answers { heard, chosen }) = self.groups.get(&group) else { return false };
+        heard.get(&server).is_some_and(|Heard { status, at, .. }| {
+            chosen.is_ahead_of(status.applied, if now - *at < SILENT_AFTER { *at } else { now })
+        })
+    }
+
     /// Decides anew whether this server may be switched off.
     ///
     /// A removal is final. But a group that never had this server may have added it a moment ago, so it must confirm its members

@@ -116,3 +116,25 @@ fn servers_whose_disks_are_all_small_write_more_than_those_hold_and_go_on() {
         );
     }
 }
+
+#[test]
+fn a_deaf_server_that_repeats_its_requests_does_not_grow_the_log_of_the_others() {
+    let slots_at = |world: &mut World, ms| {
+        while world.now < millis(ms).0 {
+            world.advance(false, false).unwrap();
+        }
+        world.servers.iter().filter_map(|it| Some(it.process.as_ref()?.replica(0)?.applied())).max()
+    };
+    let mut world = calm(0);
+    world.heal();
+    let before = slots_at(&mut world, 3_000);
+    let deaf = follower(&world);
+    for other in world.addresses.clone() {
+        world.links.lasting.insert((other, world.addresses[deaf]), None);
+    }
+    // This needs a session, and the server never learns that it has got one.
+    let (done, _result) = tokio::sync::oneshot::channel();
+    world.servers[deaf].process.as_mut().unwrap().propose(0, Vec::new().into(), done);
+    let [sooner, later] = [6_000, 9_000].map(|ms| slots_at(&mut world, ms));
+    assert!(before < sooner && sooner == later, "{before:?}, {sooner:?}, {later:?}");
+}
