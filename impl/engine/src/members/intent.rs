@@ -18,6 +18,10 @@ pub struct Intent {
     pub phase2_quorum: Option<u8>,
     /// Learners that joined in order to vote. The others are meant to be learners.
     pub candidates: ServerSet,
+    /// Servers that were members until they left the whole cluster. One that replaces them later belongs here too. Encoded after the
+    /// rest, where earlier releases ignore it.
+    #[serde(skip)]
+    pub vacated: ServerSet,
 }
 
 impl Intent {
@@ -25,10 +29,12 @@ impl Intent {
     #[must_use]
     pub fn of(epoch: &Epoch) -> Self {
         let Membership { voters, learners, phase1_quorum, phase2_quorum, .. } = epoch.membership;
-        let recorded = postcard::from_bytes::<(Contacts, Self)>(&epoch.contacts).unwrap_or_default().1;
+        let ((_, recorded), rest) =
+            postcard::take_from_bytes::<(Contacts, Self)>(&epoch.contacts).unwrap_or_default();
+        let vacated = postcard::from_bytes(rest).unwrap_or_default();
         let candidates = recorded.candidates.intersection(learners);
         if recorded.quorums(voters) == (phase1_quorum, phase2_quorum) {
-            return Self { candidates, ..recorded };
+            return Self { candidates, vacated, ..recorded };
         }
         let majority = Membership::of(voters).phase2_quorum;
         let has_slack = phase1_quorum.saturating_add(phase2_quorum) > voters.len() + 1;
@@ -36,6 +42,7 @@ impl Intent {
             phase1_quorum: has_slack.then_some(phase1_quorum),
             phase2_quorum: (!has_slack || phase2_quorum != majority).then_some(phase2_quorum),
             candidates,
+            vacated,
         }
     }
 
@@ -60,8 +67,10 @@ impl Intent {
     pub fn after(&self, contacts: &Contacts) -> Vec<u8> {
         let encoded = if *self == Self::default() {
             postcard::to_allocvec(contacts)
-        } else {
+        } else if self.vacated.is_empty() {
             postcard::to_allocvec(&(contacts, self))
+        } else {
+            postcard::to_allocvec(&(contacts, self, self.vacated))
         };
         encoded.expect("contacts are plain data")
     }

@@ -53,6 +53,7 @@ impl Display for Error {
                 " A rerun would add another group: `leasehold groups list` shows group {group} if it exists, and `leasehold \
                  groups remove {group}` takes it back"
             ),
+            _ if self.cause.is_final() => f.write_str(" The same command would be refused again"),
             _ => f.write_str(" To continue, rerun this command"),
         }
     }
@@ -171,6 +172,14 @@ pub enum Cause {
 }
 
 impl Cause {
+    /// Whether neither waiting nor a repair can help.
+    fn is_final(&self) -> bool {
+        matches!(
+            self,
+            Self::Refused { refusal: Refusal::Removed(_), .. } | Self::GroupRemoved(_) | Self::TooManyGroups
+        )
+    }
+
     /// Whether the command itself is wrong for this cluster, so that waiting cannot help.
     #[must_use]
     pub fn is_invalid(&self) -> bool {

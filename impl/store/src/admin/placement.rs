@@ -58,6 +58,7 @@ fn founders(
     let Some(voters) = at else { return Ok(founders) };
     let (present, mut intent) = (&first.epoch.membership, Intent::of(&first.epoch));
     let members = present.members().collect();
+    intent.vacated = ServerSet::EMPTY;
     if voters.is_empty() {
         return Err(Cause::Refused { group, refusal: Refusal::NoQuorums });
     }

@@ -337,11 +337,21 @@ fn targets(
                 target.add_learners(one(server));
                 target.intent.candidates.remove(server);
             }
-            Command::Remove(old) => target.remove(one(old)),
+            Command::Remove(old) => {
+                if options.group.is_none() && target.members().contains(old) {
+                    target.intent.vacated.insert(old);
+                }
+                target.remove(one(old));
+            }
             Command::Replace { old, new } => {
                 // If the old server was removed before the new one came, its role is not known any more.
                 let has_come = anchor.voters.union(anchor.lasting_learners()).contains(new);
-                if target.voters.contains(old) || (is_old_gone && !has_come) {
+                // Without a record of the groups that it had last, those are meant that are placed like the first.
+                let had_it_last = match anchor.intent.vacated.contains(old) {
+                    true => target.intent.vacated.contains(old),
+                    false => target.voters.without(one(new)) == anchor.voters.without(one(new)),
+                };
+                if target.voters.contains(old) || (is_old_gone && had_it_last && !has_come) {
                     target.add_voters(one(new));
                 } else if target.learners.contains(old) {
                     target.add_learners(one(new));

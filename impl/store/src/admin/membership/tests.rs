@@ -156,3 +156,23 @@ fn servers_that_cannot_be_meant_are_refused() {
     assert!(matches!(refused(replace(2, 200)), Cause::NoSuchServer(_)));
     assert!(matches!(refused(replace(2, 9)), Cause::NoContact(_)));
 }
+
+#[test]
+fn a_late_replacement_joins_only_the_groups_that_the_removed_server_had_last() {
+    let mut cluster = cluster(&[(&[0, 1, 2], &[3, 4, 5]), (&[0, 1, 2], &[]), (&[2, 3, 4], &[])]);
+    finish(&mut cluster, &Command::Set(set(&[3, 4, 5])), &options(Some(1))).unwrap();
+    finish(&mut cluster, &Command::Remove(ServerId(2)), &options(None)).unwrap();
+    finish(&mut cluster, &replace(2, 6), &options(None)).unwrap();
+    let voters: Vec<_> = cluster.values().map(|it| it.epoch.membership.voters).collect();
+    assert_eq!(voters, [set(&[0, 1, 6]), set(&[3, 4, 5]), set(&[3, 4, 6])]);
+}
+
+#[test]
+fn a_final_refusal_advises_no_rerun() {
+    let says = |refusal| {
+        let (done, cause) =
+            (vec![Step::Join { group: 0, servers: set(&[6]) }], Cause::Refused { group: 1, refusal });
+        crate::admin::Error { done, uncertain: None, cause }.to_string().contains("rerun this command")
+    };
+    assert_eq!([Refusal::Missing(set(&[6])), Refusal::Removed(set(&[6]))].map(says), [true, false]);
+}
