@@ -222,6 +222,8 @@ pub struct Client {
     router: Router<()>,
     group: u16,
     timeout: Duration,
+    /// Whether it serves a router with the directory of `router`. Any other would not learn why a request is withdrawn.
+    is_routed: bool,
 }
 
 /// A handle to the client's thread. `bell` is dropped after `orders`, so the thread wakes to find the channel closed.
@@ -276,8 +278,10 @@ impl Client {
         let (orders, inbox) = mpsc::channel();
         let nonces = Rng::seeded(!rng.clone().next_u64()).next_u64().into();
         let thread = Arc::new(Thread { orders, bell: Bell(waker), nonces });
-        let client = Self { thread, router: Router::new((), groups), group: 0, timeout: TIMEOUT };
-        (client, Multiplexer::new(link, inbox, rng))
+        let client =
+            Self { thread, router: Router::new((), groups), group: 0, timeout: TIMEOUT, is_routed: false };
+        let multiplexer = Multiplexer::new(link, inbox, client.router.clone(), rng);
+        (client, multiplexer)
     }
 
     /// A clone with the given timeout.
@@ -301,7 +305,14 @@ impl Client {
     /// The key-value store, if that is what the servers replicate.
     #[must_use]
     pub fn store(&self) -> StoreClient {
-        StoreClient::new(self.router.with(self.clone()))
+        StoreClient::new(self.router())
+    }
+
+    /// What [`Self::store`] is built on.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn router(&self) -> Router<Self> {
+        self.router.with(Self { is_routed: true, ..self.clone() })
     }
 
     /// Proposes an update. Yields its slot and the state machine's result once it is applied, which happens at most once
@@ -310,10 +321,7 @@ impl Client {
     /// [`ClientError::OutcomeUnknown`] and [`ClientError::SessionLost`] leave open whether it was applied; any other error
     /// says that it was not.
     pub fn propose(&self, update: impl AsRef<[u8]>) -> Pending<(Slot, Vec<u8>)> {
-        self.begin(Operation::Propose(update.as_ref().into()), |ended| match ended.outcome {
-            Outcome::Applied { slot, result } => Ok((slot, result.0.to_vec())),
-            other => Err(refused(&other)),
-        })
+        self.begin(Operation::Propose(update.as_ref().into()), applied)
     }
 
     /// Queries the state machine. The response reflects every update that was acknowledged before the call.
@@ -396,6 +404,10 @@ impl Client {
         self.thread.nonces.fetch_add(1, Ordering::Relaxed)
     }
 
+    fn owner(&self) -> Whom {
+        if self.is_routed { Whom::Owner } else { Whom::Any }
+    }
+
     fn begin<T: 'static>(
         &self,
         operation: Operation,
@@ -430,11 +442,17 @@ impl Groups for Client {
     type Error = ClientError;
 
     fn propose(&self, group: u16, change: Vec<u8>) -> Pending<(Slot, Vec<u8>)> {
-        self.in_group(group).propose(change)
+        self.in_group(group).begin_at(self.owner(), Operation::Propose(change.into()), applied)
     }
 
     fn read(&self, group: u16, question: Vec<u8>) -> Pending<Vec<u8>> {
-        self.in_group(group).read(question)
+        let read = Operation::Read(question.into());
+        self.in_group(group).begin_at(self.owner(), read, |ended| Ok(value(ended)?.value))
+    }
+
+    fn read_any(&self, group: u16, question: Vec<u8>) -> Pending<Vec<u8>> {
+        let read = Operation::ReadStale(question.into());
+        self.in_group(group).begin_at(Whom::Next, read, |ended| Ok(value(ended)?.value))
     }
 
     async fn pause(&self, length: Duration) {
@@ -455,6 +473,13 @@ impl Groups for Client {
 
     fn is_removed(error: &ClientError) -> bool {
         matches!(error, ClientError::Removed(_))
+    }
+}
+
+fn applied(ended: Completion) -> Result<(Slot, Vec<u8>), ClientError> {
+    match ended.outcome {
+        Outcome::Applied { slot, result } => Ok((slot, result.0.to_vec())),
+        other => Err(refused(&other)),
     }
 }
 

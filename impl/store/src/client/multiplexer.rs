@@ -12,12 +12,14 @@ use leasehold_engine::rng::Rng;
 use leasehold_engine::wire::{Answer, Ask, GROUP, Request, Response};
 use leasehold_transport::{Network, Udp};
 use litemap::LiteMap;
-use spec::{LocalTime, Span};
+use spec::{LocalTime, Slot, Span};
 use tokio::sync::oneshot;
 
 use super::link::Link;
 use super::{ClientError, Completion, Done, span};
 use super::{Operation, Session};
+use crate::kv::router::Router;
+use crate::kv::{Question, Reply};
 
 /// Maximum operations in flight per group. Each update in flight needs a session, and servers keep a limited number.
 const SESSIONS_MAX: usize = 64;
@@ -29,6 +31,8 @@ const LEARN_EVERY: Span = millis(5_000);
 const SEARCH_EVERY: Span = millis(500);
 /// The request number for the first group's members; the other groups' count down from it. No session uses these.
 const MEMBERS: u64 = u64::MAX;
+/// The request number for the store's directory, below those.
+const DIRECTORY: u64 = MEMBERS - (1 << u16::BITS);
 
 /// An operation submitted by a caller.
 #[derive(Debug)]
@@ -53,6 +57,8 @@ pub(super) enum Ordered {
 pub(super) enum Whom {
     /// The last server used.
     Any,
+    /// Likewise, for a router's request. It is withdrawn if its group is silent, and turns out not to have its keys.
+    Owner,
     Server(Address),
     /// The next server in rotation.
     Next,
@@ -64,6 +70,8 @@ pub struct Multiplexer<N = Udp> {
     link: Link<N>,
     rng: Rng,
     orders: Receiver<Ordered>,
+    /// Shares its directory with the client's routers.
+    routes: Router<()>,
     /// Pending pauses: the deadline, and the channel to signal.
     pauses: Vec<(LocalTime, oneshot::Sender<LocalTime>)>,
     /// A session's index here is encoded in its request numbers.
@@ -84,6 +92,8 @@ struct Lane {
 
 #[derive(Debug)]
 struct Current {
+    /// The operation, if it is for a [`Whom::Owner`].
+    routed: Option<Operation>,
     done: Done,
     timeout: Duration,
     deadline: LocalTime,
@@ -99,10 +109,21 @@ struct Group {
 }
 
 impl<N: Network> Multiplexer<N> {
-    pub(super) fn new(link: Link<N>, orders: Receiver<Ordered>, rng: Rng) -> Self {
+    pub(super) fn new(link: Link<N>, orders: Receiver<Ordered>, routes: Router<()>, rng: Rng) -> Self {
         let now = link.now();
         let (pauses, lanes, groups) = (Vec::new(), Vec::new(), LiteMap::new());
-        Self { link, rng, orders, pauses, lanes, groups, sweep_at: now, learn_at: now, search_at: now }
+        Self {
+            link,
+            rng,
+            orders,
+            routes,
+            pauses,
+            lanes,
+            groups,
+            sweep_at: now,
+            learn_at: now,
+            search_at: now,
+        }
     }
 
     /// Runs until all clones of the client are dropped and no caller awaits a result.
@@ -158,6 +179,10 @@ impl<N: Network> Multiplexer<N> {
         while let Some((server, responses)) = self.link.receive()? {
             let now = self.link.now();
             for response in responses {
+                if let Response { number: DIRECTORY, answer: Answer::Value { value, .. } } = &response {
+                    self.on_directory(&value.0);
+                    continue;
+                }
                 let place = Session::place_of(response.number);
                 let lane = self.lanes.get_mut(place);
                 let Some(Lane { session, group, .. }) = lane else {
@@ -196,11 +221,41 @@ impl<N: Network> Multiplexer<N> {
         let searching = self.lanes.iter().filter(|lane| lane.group != GROUP && lane.session.is_searching());
         let (groups, members): (BTreeSet<_>, _) =
             (searching.map(|lane| lane.group).collect(), self.link.addresses());
+        let is_routed = |lane: &Lane| lane.current.as_ref().is_some_and(|it| it.routed.is_some());
+        // A group without a majority cannot refuse keys that have left it.
+        if self.lanes.iter().any(|lane| lane.session.is_searching() && is_routed(lane)) {
+            let request =
+                Request { number: DIRECTORY, ask: Ask::ReadStale(Question::Directory.encode().into()) };
+            members.iter().for_each(|&server| self.link.push(server, GROUP, &request));
+        }
         for server in self.link.known().collect::<Vec<_>>() {
             self.ask_for_members(server, GROUP);
             if !members.contains(&server) {
                 groups.iter().for_each(|&group| self.ask_for_members(server, group));
             }
+        }
+    }
+
+    /// Withdraws the requests that wait at the wrong group, except updates that it may have applied. Their router treats that group
+    /// as it treats a removed one, and routes them anew.
+    fn on_directory(&mut self, reply: &[u8]) {
+        if Reply::decode(reply).ok().and_then(|reply| self.routes.adopt(reply)).is_none() {
+            return;
+        }
+        for place in 0..self.lanes.len() {
+            // Ending one begins the next that waits.
+            while self.is_misrouted(&self.lanes[place]) {
+                self.lanes[place].session.give_up();
+                self.end(place, Err(ClientError::Removed(Slot::NONE)));
+            }
+        }
+    }
+
+    fn is_misrouted(&self, Lane { group, session, current }: &Lane) -> bool {
+        match current.as_ref().and_then(|it| it.routed.as_ref()).filter(|_| session.unsettled().is_none()) {
+            Some(Operation::Propose(update)) => self.routes.is_update_misrouted(*group, &update.0),
+            Some(Operation::Read(query)) => self.routes.is_query_misrouted(*group, &query.0),
+            _ => false,
         }
     }
 
@@ -258,15 +313,16 @@ impl<N: Network> Multiplexer<N> {
         let Order { operation, whom, timeout, done, .. } = order;
         let now = self.link.now();
         let Lane { session, current, .. } = &mut self.lanes[place];
+        let routed = matches!(whom, Whom::Owner).then(|| operation.clone());
         match whom {
-            Whom::Any => {}
+            Whom::Any | Whom::Owner => {}
             Whom::Server(server) => {
                 self.link.address_of(&server).into_iter().for_each(|address| session.prefer(address));
             }
             Whom::Next => session.rotate(now),
         }
         session.begin(operation, now);
-        *current = Some(Current { done, timeout, deadline });
+        *current = Some(Current { routed, done, timeout, deadline });
     }
 
     /// Reports an operation's result, and starts the next one in its lane.

@@ -172,6 +172,13 @@ impl StoreClient {
         Pending::begin(async move { router.thaw(&frozen.0).await })
     }
 
+    /// Explains a request that got no answer: if a transaction across groups has locked this key, yields the other group that has to
+    /// decide it. The key stays locked for as long as that group has no majority.
+    pub fn awaited_group(&self, key: impl AsRef<[u8]>) -> Pending<Option<GroupId>> {
+        let (router, keys) = (self.0.clone(), vec![key.as_ref().to_vec()]);
+        Pending::begin(async move { router.awaited_group(keys).await })
+    }
+
     /// Fetches the group of every partition, indexed by partition number.
     pub fn partitions(&self) -> Pending<Vec<GroupId>> {
         let router = self.0.clone();

@@ -1,9 +1,10 @@
 //! Which requests may be longer than a client's limit.
 //!
-//! The largest pair fills a request when it is written. To move it, or to read on after it, takes a few bytes more.
+//! The largest pair fills a request when it is written. To move it, to delete it, or to read on after it takes a few bytes more.
 
 use super::control::Inquiry;
-use super::request::{Change, Question};
+use super::feed::Query;
+use super::request::{Action, Change, Question};
 
 /// More than any request needs around a pair, and less than a message has to spare.
 const ALLOWANCE_BYTES: usize = 256;
@@ -13,6 +14,11 @@ const ALLOWANCE_BYTES: usize = 256;
 pub fn of_update(update: &[u8]) -> usize {
     match postcard::from_bytes::<Change<&[u8]>>(update) {
         Ok(Change::Prepare(part)) if part.id.is_some() && !part.moves.is_empty() => ALLOWANCE_BYTES,
+        Ok(Change::Transaction { steps, .. })
+            if steps.iter().all(|step| matches!(step.action, Action::Delete)) =>
+        {
+            ALLOWANCE_BYTES
+        }
         _ => 0,
     }
 }
@@ -21,5 +27,9 @@ pub fn of_update(update: &[u8]) -> usize {
 #[must_use]
 pub fn of_query(query: &[u8]) -> usize {
     let is_question = matches!(postcard::take_from_bytes::<Question>(query), Ok((_, [])));
-    if is_question || Inquiry::decode(query).is_some() { ALLOWANCE_BYTES } else { 0 }
+    if is_question || Inquiry::decode(query).is_some() || Query::decode(query).is_some() {
+        ALLOWANCE_BYTES
+    } else {
+        0
+    }
 }

@@ -49,6 +49,8 @@ pub enum Inquiry {
     Page { stamp: Slot, prefix: Vec<u8>, after: Option<Vec<u8>>, values: bool },
     /// How many keys there are, and how many of them have a lifetime.
     Census,
+    /// The moves that are prepared, each with the slot of its latest part.
+    Moves,
 }
 
 /// What follows a [`Reply`] in a store with a quota. Clients of earlier releases ignore it.

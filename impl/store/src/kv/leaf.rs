@@ -16,17 +16,19 @@ pub(super) struct Leaf {
     records: Vec<Record>,
     /// Two bytes of each key's hash. In a large store every key that is compared costs a cache miss, and these avoid most.
     fingerprints: [u16; LEAF_MAX],
+    /// The other two bytes. With them a move finds its partitions' keys without touching any other.
+    low_halves: [u16; LEAF_MAX],
 }
 
 impl Default for Leaf {
     fn default() -> Self {
-        Self { records: Vec::new(), fingerprints: [0; LEAF_MAX] }
+        Self { records: Vec::new(), fingerprints: [0; LEAF_MAX], low_halves: [0; LEAF_MAX] }
     }
 }
 
 impl Clone for Leaf {
     fn clone(&self) -> Self {
-        Self { records: self.cached_records().to_vec(), fingerprints: self.fingerprints }
+        Self { records: self.cached_records().to_vec(), ..*self }
     }
 }
 
@@ -41,6 +43,16 @@ impl Leaf {
         &self.records
     }
 
+    /// The records from a position on whose key's CRC32C is wanted.
+    pub(super) fn with_hash(
+        &self,
+        from: usize,
+        is_wanted: impl Fn(u32) -> bool,
+    ) -> impl Iterator<Item = &Record> {
+        let hash = |at: usize| u32::from(self.fingerprints[at]) << 16 | u32::from(self.low_halves[at]);
+        (from..self.records.len()).filter(move |&at| is_wanted(hash(at))).map(|at| &self.records[at])
+    }
+
     /// The caller must not change the record's key.
     pub(super) fn record_mut(&mut self, at: usize) -> &mut Record {
         &mut self.records[at]
@@ -48,7 +60,7 @@ impl Leaf {
 
     /// A key's position, if it is here.
     pub(super) fn find(&self, key: &[u8]) -> Option<usize> {
-        let wanted = fingerprint(key);
+        let (wanted, _) = halves_of_hash(key);
         let chunks = self.fingerprints.as_chunks::<LANES>().0.iter().zip(self.records.chunks(LANES));
         for (chunk, (fingerprints, records)) in chunks.enumerate() {
             // Without an early exit, this compiles to a few vector instructions.
@@ -76,14 +88,16 @@ impl Leaf {
             self.records.reserve_exact(SPARE);
         }
         self.fingerprints.copy_within(at..len, at + 1);
-        self.fingerprints[at] = fingerprint(record.key());
+        self.low_halves.copy_within(at..len, at + 1);
+        (self.fingerprints[at], self.low_halves[at]) = halves_of_hash(record.key());
         self.records.insert(at, record);
         (self.records.len() == LEAF_MAX).then(|| self.split())
     }
 
     fn split(&mut self) -> (Separator, Self) {
         const HALF: usize = LEAF_MAX / 2;
-        let mut upper = Self { records: self.records.split_off(HALF), fingerprints: self.fingerprints };
+        let mut upper = Self { records: self.records.split_off(HALF), ..*self };
+        upper.low_halves.copy_within(HALF.., 0);
         upper.fingerprints.copy_within(HALF.., 0);
         self.records.shrink_to_fit();
         let (below, above) = (self.records[HALF - 1].key(), upper.records[0].key());
@@ -93,6 +107,7 @@ impl Leaf {
 
     pub(super) fn remove(&mut self, at: usize) -> Record {
         self.fingerprints.copy_within(at + 1.., at);
+        self.low_halves.copy_within(at + 1.., at);
         let record = self.records.remove(at);
         if self.records.capacity() > self.records.len() + 2 * SPARE {
             self.records.shrink_to_fit();
@@ -106,7 +121,8 @@ impl Leaf {
     }
 }
 
-fn fingerprint(key: &[u8]) -> u16 {
-    // Not the low bits, which are alike in the keys of one group.
-    (crc32c::crc32c(key) >> 16) as u16
+/// The high half is the fingerprint, because the low bits are alike in the keys of one group.
+fn halves_of_hash(key: &[u8]) -> (u16, u16) {
+    let hash = crc32c::crc32c(key);
+    ((hash >> 16) as u16, (hash & 0xFFFF) as u16)
 }

@@ -1,6 +1,5 @@
 //! The store's answers to questions.
 
-use std::collections::BTreeSet;
 use std::ops::Bound;
 
 use spec::Slot;
@@ -19,6 +18,9 @@ use super::{Entry, Outcome, Reply, encode};
 const PAGE_BYTES: usize = 128 * 1024;
 /// The most keys that one page passes over, so that it takes a few milliseconds in a store of any size.
 pub(super) const SKIPPED_MAX: usize = 16_384;
+/// The most leaves whose hashes one page of a move searches: under a million keys, and as many milliseconds as [`SKIPPED_MAX`].
+/// Tests use a few, so that small stores take several pages.
+const SEARCHED_LEAVES_MAX: usize = if cfg!(test) { 64 } else { 4096 };
 
 /// Keys with their data, and whether more follow.
 type Page<T> = (Vec<(Vec<u8>, T)>, bool);
@@ -59,13 +61,14 @@ impl Store {
         match inquiry {
             Inquiry::Report => Reply::Found(encode(&self.report())),
             Inquiry::Partitions { partitions, after } => {
-                self.contents(partitions, after.as_deref(), SKIPPED_MAX)
+                self.contents(partitions, after.as_deref(), SEARCHED_LEAVES_MAX)
             }
             Inquiry::Observe { subject, since } => self.observe(subject, *since),
             Inquiry::Page { stamp, prefix, after, values } => match self.views.get(*stamp) {
                 Some(view) => page_of_view(&view, prefix, after.as_deref(), *values),
                 None => Reply::NotFound,
             },
+            Inquiry::Moves => Reply::Found(encode(&self.sharing.moves())),
             Inquiry::Census => Reply::Found(encode(&(self.records.len(), self.lifetimes.len()))),
         }
     }
@@ -114,17 +117,27 @@ impl Store {
         Reply::Outcomes(outcomes)
     }
 
-    /// A page of the keys in some partitions.
-    fn contents(&self, partitions: &[Partition], after: Option<&[u8]>, skipped_max: usize) -> Reply {
-        let partitions: BTreeSet<_> = partitions.iter().collect();
-        let is_wanted = |record: &Record| partitions.contains(&self.sharing.partition(record.key()));
-        let records = self.records.from(after.map_or(Bound::Unbounded, Bound::Excluded));
+    /// A page of the keys in some partitions. If `leaves_max` leaves have none, it has the next key of any partition, so that the
+    /// next page has a place to begin.
+    fn contents(&self, partitions: &[Partition], after: Option<&[u8]>, leaves_max: usize) -> Reply {
+        let all = super::partitions(self.sharing.shard.initial_groups());
+        let mut is_moved = vec![false; all.into()];
+        partitions.iter().filter(|&&it| it < all).for_each(|&it| is_moved[usize::from(it)] = true);
+        let is_wanted = |hash: u32| is_moved[(hash % u32::from(all)) as usize];
+        let mut leaves = self.records.leaves_from(after.map_or(Bound::Unbounded, Bound::Excluded));
+        let records = leaves.by_ref().take(leaves_max).flat_map(|(leaf, at)| leaf.with_hash(at, is_wanted));
         let of_record = |record: &Record| Entry {
             lives_ms: record.end().map(|end| self.left_now(end)),
             ..self.entry(record, true)
         };
-        let (entries, more) =
-            fill(records, (is_wanted, skipped_max), usize::MAX, of_record, |entry| entry.value.len());
+        let (mut entries, mut more) =
+            fill(records, (|_: &Record| true, 0), usize::MAX, of_record, |entry| entry.value.len());
+        if !more && let Some(next) = leaves.find_map(|(leaf, _)| leaf.records().first()) {
+            more = true;
+            if entries.is_empty() {
+                entries.push((next.key().to_vec(), of_record(next)));
+            }
+        }
         Reply::Scanned { entries, more, total: self.records.len() }
     }
 

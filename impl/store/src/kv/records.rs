@@ -119,6 +119,14 @@ impl Records {
 
     /// The records from a bound on.
     pub(super) fn from<'a>(&'a self, from: Bound<&[u8]>) -> impl Iterator<Item = &'a Record> + use<'a> {
+        self.leaves_from(from).flat_map(|(leaf, at)| &leaf.records()[at..])
+    }
+
+    /// The leaves from a bound on, each with the position of its first record that is not before the bound.
+    pub(super) fn leaves_from<'a>(
+        &'a self,
+        from: Bound<&[u8]>,
+    ) -> impl Iterator<Item = (&'a Leaf, usize)> + use<'a> {
         let key = if let Bound::Included(key) | Bound::Excluded(key) = from { key } else { &[] };
         let (separator, leaf) =
             self.leaves.get_prev(&Probe::new(key)).expect("no key is before the first leaf");
@@ -127,7 +135,7 @@ impl Records {
             _ => leaf.rank(key),
         };
         let later = self.leaves.range::<_, Separator>((Bound::Excluded(separator), Bound::Unbounded));
-        leaf.records()[at..].iter().chain(later.flat_map(|(_, leaf)| leaf.records()))
+        [(&**leaf, at)].into_iter().chain(later.map(|(_, leaf)| (&**leaf, 0)))
     }
 }
 
@@ -170,6 +178,8 @@ mod tests {
     fn assert_same(records: &Records, model: &BTreeMap<Vec<u8>, Vec<u8>>) {
         let pairs = model.iter().map(|(key, value)| (&key[..], &value[..]));
         assert!(records.iter().map(|record| (record.key(), record.value())).eq(pairs.clone()));
+        let some = records.leaves.values().flat_map(|leaf| leaf.with_hash(0, |hash| hash.is_multiple_of(3)));
+        assert!(some.eq(records.iter().filter(|record| crc32c::crc32c(record.key()).is_multiple_of(3))));
         let bytes = pairs.map(|(key, value)| (key.len() + value.len()) as u64 + RECORD_OVERHEAD).sum();
         assert_eq!((records.len(), records.bytes()), (model.len() as u64, bytes));
         assert!(

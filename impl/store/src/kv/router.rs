@@ -5,10 +5,12 @@
 mod admin;
 mod commit;
 mod directory;
+mod freeze;
 mod listing;
 mod moves;
 mod reads;
 mod resolve;
+mod routes;
 mod scan;
 
 use std::collections::BTreeSet;
@@ -22,8 +24,9 @@ use spec::shard::{DIRECTORY, GroupId};
 use super::control::Trailer;
 use super::{Action, Change, Condition, Dialect, Entry, Outcome, Question, Reply, Step, partitions};
 use crate::pending::Pending;
-pub use commit::{Frozen, Prepared};
+pub use commit::Prepared;
 use directory::Directory;
+pub use freeze::Frozen;
 pub use listing::{Census, Listing};
 pub use reads::{Moment, Unsteady};
 pub use scan::Scan;
@@ -40,6 +43,10 @@ pub trait Groups: Clone + Send + Sync + 'static {
     /// Proposes a change. Resolves to its slot and the store's reply.
     fn propose(&self, group: GroupId, change: Vec<u8>) -> Pending<(Slot, Vec<u8>), Self::Error>;
     fn read(&self, group: GroupId, question: Vec<u8>) -> Pending<Vec<u8>, Self::Error>;
+    /// Asks any one replica, which needs no majority.
+    fn read_any(&self, group: GroupId, question: Vec<u8>) -> Pending<Vec<u8>, Self::Error> {
+        self.read(group, question)
+    }
     fn pause(&self, length: Duration) -> impl Future<Output = ()> + Send;
     /// The caller's timeout.
     fn timeout(&self) -> Duration;
@@ -57,6 +64,8 @@ pub struct Router<G> {
     groups: G,
     directory: Arc<RwLock<Directory>>,
     dialect: Dialect,
+    /// See [`Self::confined_to`].
+    confined: Option<BTreeSet<GroupId>>,
 }
 
 impl<G> Router<G> {
@@ -64,7 +73,7 @@ impl<G> Router<G> {
     pub fn new(groups: G, initial_groups: u16) -> Self {
         let initial_groups = initial_groups.max(1);
         let directory = Directory { initial_groups, groups: initial_groups, ..Directory::default() };
-        Self { groups, directory: Arc::new(RwLock::new(directory)), dialect: Dialect::Native }
+        Self { groups, directory: Arc::new(RwLock::new(directory)), dialect: Dialect::Native, confined: None }
     }
 
     /// The same router, for transactions that are meant in this dialect.
@@ -75,7 +84,17 @@ impl<G> Router<G> {
 
     /// A router that shares this directory but accesses the groups through `groups`.
     pub fn with<H>(&self, groups: H) -> Router<H> {
-        Router { groups, directory: Arc::clone(&self.directory), dialect: self.dialect }
+        Router { groups, directory: Arc::clone(&self.directory), dialect: self.dialect, confined: None }
+    }
+
+    /// The same router, for keys in these groups only. A request whose keys turn out to be elsewhere gets [`MOVED`].
+    #[must_use]
+    pub fn confined_to(self, groups: BTreeSet<GroupId>) -> Self {
+        Self { confined: Some(groups), ..self }
+    }
+
+    fn admits(&self, group: GroupId) -> bool {
+        self.confined.as_ref().is_none_or(|groups| groups.contains(&group))
     }
 
     /// The underlying access to the groups.
@@ -100,11 +119,22 @@ impl<G> Router<G> {
 
     /// The group of these keys; none if they span several.
     pub fn only_group<'a>(&self, keys: impl IntoIterator<Item = &'a [u8]>) -> Option<GroupId> {
+        self.read_directory(|directory| directory.only_group(keys))
+    }
+
+    /// [`Self::only_group`] for each list of steps. All are looked up in the same directory, so a key has one group throughout.
+    pub fn group_of_each(&self, lists: &[&[Step]]) -> Vec<Option<GroupId>> {
         self.read_directory(|directory| {
-            let mut groups = keys.into_iter().map(|key| directory.group_of(key));
-            let first = groups.next().unwrap_or(DIRECTORY);
-            groups.all(|group| group == first).then_some(first)
+            lists
+                .iter()
+                .map(|steps| directory.only_group(steps.iter().map(|step| step.key.as_slice())))
+                .collect()
         })
+    }
+
+    /// The groups that have partitions, according to the cached directory.
+    pub fn owners(&self) -> BTreeSet<GroupId> {
+        self.read_directory(Directory::owners)
     }
 
     fn read_directory<T>(&self, read: impl FnOnce(&Directory) -> T) -> T {
@@ -119,6 +149,7 @@ impl<G: Groups> Router<G> {
         let mut waited = Duration::ZERO;
         loop {
             let (group, slot, reply) = match (self.only_group(change.named()), &change) {
+                (Some(group), _) if !self.admits(group) => return Ok((Slot::NONE, MOVED)),
                 (None, Change::Transaction { guards, steps }) => self.transact(guards, steps).await?,
                 (group, _) => {
                     let group = group.unwrap_or(DIRECTORY);
@@ -214,6 +245,7 @@ impl<G: Groups> Router<G> {
         let encoded = question.encode();
         loop {
             let (group, reply) = match (self.only_group(keys.iter().copied()), &question) {
+                (Some(group), _) if !self.admits(group) => return Ok(MOVED),
                 (None, Question::Read(steps)) => self.read_across(steps, &mut waited).await?,
                 (group, _) => {
                     let group = group.unwrap_or(DIRECTORY);
@@ -237,9 +269,9 @@ impl<G: Groups> Router<G> {
     /// Handles a denial. Returns whether to retry the request.
     async fn heed(&self, group: GroupId, reply: &Reply, waited: &mut Duration) -> Result<bool, G::Error> {
         match *reply {
-            OVER_QUOTA => return Ok(false),
+            OVER_QUOTA | MOVED => return Ok(false),
             Reply::Elsewhere { .. } | Reply::Apart { .. } => {
-                if !self.learn().await? {
+                if !self.guess().await? && (*reply == REMOVED || !self.follow(group).await?) {
                     self.rest(PAUSE, waited).await?; // The partition is still moving.
                 }
             }
@@ -258,29 +290,13 @@ impl<G: Groups> Router<G> {
         self.groups.pause(length).await;
         Ok(())
     }
-
-    /// Refreshes the directory. Returns whether it changed.
-    pub async fn learn(&self) -> Result<bool, G::Error> {
-        let reply = self.question(DIRECTORY, Question::Directory.encode()).await?;
-        let learnt = match reply {
-            Reply::Directory { initial_groups, groups, moved, version, closed, removed } => {
-                let moved = moved.into_iter().collect();
-                Directory { initial_groups: initial_groups.max(1), groups, moved, version, closed, removed }
-            }
-            Reply::Malformed => return Ok(false), // From a release whose partitions never move.
-            _ => return Err(G::unexpected()),
-        };
-        let mut known = self.directory.write().unwrap_or_else(PoisonError::into_inner);
-        let is_news = learnt.version > known.version || learnt.initial_groups != known.initial_groups;
-        if is_news {
-            *known = learnt;
-        }
-        Ok(is_news)
-    }
 }
 
 /// The stand-in reply for a removed group: all keys are elsewhere, and any transaction still waiting for it was aborted.
 const REMOVED: Reply = Reply::Elsewhere { shards: 0 };
+
+/// The stand-in reply of a [confined](Router::confined_to) router for keys in other groups. Nothing was changed.
+pub const MOVED: Reply = Reply::Elsewhere { shards: u16::MAX };
 
 /// The stand-in reply for a change that would grow the store beyond its quota, and changed nothing. No store has no groups, so no
 /// store gives this reply itself.

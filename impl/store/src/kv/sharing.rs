@@ -176,6 +176,12 @@ impl Sharing {
         closed.contains(&group)
     }
 
+    /// The prepared moves, each with the slot of its latest part.
+    pub(super) fn moves(&self) -> Vec<(TransactionId, Slot)> {
+        let moves = self.shard.prepared().iter().filter(|(_, part)| !part.moves.is_empty());
+        moves.filter_map(|(&id, part)| Some((id, part.work.last()?.slot))).collect()
+    }
+
     /// Holds count as prepared, so that whoever ends abandoned transactions ends abandoned holds too.
     pub(super) fn unfinished(&self, holds: impl Iterator<Item = TransactionId>) -> Reply {
         let prepared = self

@@ -100,6 +100,11 @@ impl GroupFeed {
         self.end.map_or(slot, |end| end.min(slot))
     }
 
+    /// Whether it reads no further until the reader takes something.
+    pub(super) fn is_full(&self) -> bool {
+        self.buffer_bytes >= AHEAD_BYTES
+    }
+
     /// The slots that were fetched and not taken yet.
     pub(super) fn ahead(&self) -> impl Iterator<Item = &Applied> {
         self.buffer.iter()
@@ -126,7 +131,7 @@ impl GroupFeed {
     /// Fetches up to `limit`, which is chosen. Returns false if that is too far ahead of the reader.
     pub(super) async fn look_ahead(&mut self, limit: Slot) -> Result<bool, FeedError> {
         while self.fetched < self.within(limit) {
-            if self.buffer_bytes >= AHEAD_BYTES {
+            if self.is_full() {
                 return Ok(false);
             }
             self.fetch_chosen().await?;
@@ -136,7 +141,7 @@ impl GroupFeed {
 
     /// Fetches what one answer holds, unless enough is waiting for the reader. Returns whether there was anything new.
     pub(super) async fn poll(&mut self) -> Result<bool, FeedError> {
-        if self.buffer_bytes >= AHEAD_BYTES || self.end.is_some_and(|end| self.fetched >= end) {
+        if self.is_full() || self.end.is_some_and(|end| self.fetched >= end) {
             return Ok(false);
         }
         let whom = if self.idle < IDLE_ANSWERS_MAX { Whom::Any } else { Whom::Next };

@@ -124,6 +124,11 @@ impl Merge {
         Ok((is_news, self.feeds.iter().map(|(&group, feed)| (group, feed.fetched())).collect()))
     }
 
+    /// Whether some group is read no further until the reader takes something.
+    pub(super) fn is_full(&self) -> bool {
+        self.feeds.values().any(GroupFeed::is_full)
+    }
+
     /// Adds the present end of the log for each group that `limits` lacks. Returns whether there was one.
     pub(super) async fn extend_to_now(&mut self, limits: &mut Slots) -> Result<bool, FeedError> {
         let groups: Vec<_> = self.feeds.keys().copied().filter(|group| !limits.contains_key(group)).collect();

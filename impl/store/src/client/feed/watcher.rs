@@ -3,14 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use spec::Slot;
+use leasehold_engine::clock::to_duration;
 use spec::shard::GroupId;
+use spec::{LocalTime, Slot};
 
 use super::cut::Cutter;
 use super::error::FeedError;
 use super::merge::{Merge, Purpose};
 use super::start::Start;
-use crate::client::Client;
+use crate::client::{Client, span};
 use crate::kv::effect::Applied;
 use crate::kv::router::Groups;
 
@@ -26,8 +27,8 @@ const WAIT_MAX: Duration = Duration::from_millis(100);
 pub struct Watcher {
     merge: Merge,
     cutter: Cutter,
-    /// The interval between moments, and how much of it has passed.
-    moments: Option<(Duration, Duration)>,
+    /// The interval between moments, and when the last one was.
+    moments: Option<(Duration, LocalTime)>,
 }
 
 /// A point in a watch at which no transaction is half reported.
@@ -57,7 +58,8 @@ impl Watcher {
         if moments.is_some() && start == Start::Now {
             cutter.reach(&mut merge, &mut |_| Ok::<_, FeedError>(())).await?;
         }
-        Ok(Self { merge, cutter, moments: moments.map(|every| (every, Duration::ZERO)) })
+        let now = client.now().await;
+        Ok(Self { merge, cutter, moments: moments.map(|every| (every, now)) })
     }
 
     /// The groups without partitions that are not followed. The watch fails if one of them gets any.
@@ -82,25 +84,26 @@ impl Watcher {
         sink: &mut impl FnMut(Applied) -> Result<(), E>,
     ) -> Result<Option<Moment>, E> {
         let sink = &mut |applied: Applied| if applied.effects.is_empty() { Ok(()) } else { sink(applied) };
-        let Some((every, waited)) = &mut self.moments else {
-            let (is_news, fetched) = self.merge.poll().await?;
+        let mut rest = REST;
+        if let Some((every, last)) = self.moments {
+            let waited = self.merge.client().now().await - last;
+            if waited >= span(every) {
+                let reached = self.cutter.reach(&mut self.merge, sink).await;
+                self.moments = Some((every, self.merge.client().now().await));
+                return Ok(Some(Moment { is_simultaneous: reached?, slots: self.merge.slots() }));
+            }
+            rest = every.saturating_sub(to_duration(waited)).min(WAIT_MAX);
+        }
+        // Also between moments it must keep up: logs are trimmed, and a group that is being removed answers only for another second.
+        let (is_news, fetched) = self.merge.poll().await?;
+        if self.moments.is_none() || self.merge.is_full() {
             while let Some(applied) = self.merge.next_until(&fetched, None).await? {
                 sink(applied)?;
             }
-            if !is_news {
-                self.merge.client().pause(REST).await;
-            }
-            return Ok(None);
-        };
-        let wait = every.saturating_sub(*waited).min(WAIT_MAX);
-        self.merge.client().pause(wait).await;
-        *waited += wait;
-        if waited < every {
-            self.merge.poll().await?; // A group that is being removed answers only for another second.
-            return Ok(None);
         }
-        *waited = Duration::ZERO;
-        let is_simultaneous = self.cutter.reach(&mut self.merge, sink).await?;
-        Ok(Some(Moment { slots: self.merge.slots(), is_simultaneous }))
+        if !is_news {
+            self.merge.client().pause(rest).await;
+        }
+        Ok(None)
     }
 }

@@ -78,8 +78,16 @@ impl<G: Groups> Router<G> {
         Ok(())
     }
 
-    /// Commits a freeze with the bound that a move carries. Every release with groups applies that alike.
+    /// With a hold, like every freeze, so that transactions cannot starve it.
     async fn raise_group(&self, group: GroupId, above: Slot) -> Result<(), G::Error> {
+        let hold = self.hold_all(group).await?;
+        let raised = self.commit_bound(group, above).await;
+        self.release(hold.map(|slot| (group, slot)).into_iter().collect()).await;
+        raised
+    }
+
+    /// Commits a freeze with the bound that a move carries. Every release with groups applies that alike.
+    async fn commit_bound(&self, group: GroupId, above: Slot) -> Result<(), G::Error> {
         let mut waited = Duration::ZERO;
         loop {
             match self.prepare(vec![(group, Prepare { above, freezes: true, ..Prepare::default() })]).await? {

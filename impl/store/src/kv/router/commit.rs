@@ -1,12 +1,11 @@
-//! Two-phase commit: transactions across groups, and freezes.
+//! Two-phase commit: transactions across groups.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
 
 use spec::Slot;
 use spec::shard::{GroupId, TransactionId};
 
-use super::{Groups, REMOVED, Router, decode_applied};
+use super::{Groups, MOVED, REMOVED, Router, decode_applied};
 use crate::kv::{Change, Guard, Outcome, Prepare, Reply, Step};
 
 /// A transaction prepared in all its groups.
@@ -17,14 +16,6 @@ pub struct Prepared {
     outcomes: BTreeMap<GroupId, Vec<Outcome>>,
     /// An upper bound on the revisions that the groups have reported.
     pub(super) revision: Slot,
-}
-
-/// A freeze of all groups.
-#[derive(Clone, Debug)]
-pub struct Frozen {
-    id: TransactionId,
-    /// The slot at which each group is frozen.
-    pub(crate) slots: BTreeMap<GroupId, Slot>,
 }
 
 /// One group's guards and steps, with their indices in the whole transaction.
@@ -47,6 +38,9 @@ impl<G: Groups> Router<G> {
         }
         for (place, step) in steps.iter().enumerate() {
             shares.entry(self.group_of(&step.key)).or_default().steps.push((place, step.clone()));
+        }
+        if let Some(&group) = shares.keys().find(|&&group| !self.admits(group)) {
+            return Ok((group, Slot::NONE, MOVED));
         }
         let parts = shares.iter().map(|(&group, share)| {
             let guards = share.guards.iter().map(|(_, guard)| guard.clone()).collect();
@@ -149,39 +143,5 @@ impl<G: Groups> Router<G> {
         for end in ends.collect::<Vec<_>>() {
             let _ = end.await; // On failure, the next request that it blocks ends it there.
         }
-    }
-
-    /// Blocks all changes until [`Self::thaw`], or until a waiter times out and aborts the freeze.
-    pub async fn freeze(&self) -> Result<Frozen, G::Error> {
-        let mut waited = Duration::ZERO;
-        loop {
-            self.learn().await?;
-            let freeze = || Prepare { freezes: true, ..Prepare::default() };
-            match self.prepare(self.groups().into_iter().map(|group| (group, freeze())).collect()).await? {
-                Ok(prepared) => {
-                    // Keys may have moved to a new group since the directory was asked. From now on none can.
-                    self.learn().await?;
-                    if self.groups().iter().all(|group| prepared.slots.contains_key(group)) {
-                        return Ok(Frozen { id: prepared.id, slots: prepared.slots });
-                    }
-                    self.give_up(&prepared).await;
-                }
-                Err((group, reply)) => {
-                    if !self.heed(group, &reply, &mut waited).await? {
-                        return Err(G::unexpected());
-                    }
-                }
-            }
-        }
-    }
-
-    /// Ends a freeze. Returns whether it held throughout, so that nothing changed.
-    pub async fn thaw(&self, frozen: &Frozen) -> Result<bool, G::Error> {
-        let Frozen { id, slots } = frozen;
-        let was_frozen = self.end(id.coordinator, *id, true, slots[&id.coordinator]).await?;
-        let prepared =
-            Prepared { id: *id, slots: slots.clone(), outcomes: BTreeMap::new(), revision: Slot::NONE };
-        self.finish(&prepared, was_frozen).await;
-        Ok(was_frozen)
     }
 }

@@ -7,7 +7,6 @@ use litemap::LiteMap;
 use spec::Slot;
 use spec::shard::GroupId;
 
-use super::directory::Directory;
 use super::reads::{Collected, Moment, Unsteady};
 use super::scan::Scan;
 use super::{Groups, PAUSE, REMOVED, Router, decode};
@@ -69,8 +68,8 @@ impl<G: Groups> Router<G> {
 
     /// About how many keys there are. It waits for no transaction, and makes no writer wait.
     pub async fn census(&self) -> Result<Census, G::Error> {
-        self.learn().await?;
-        let owners = self.read_directory(Directory::owners);
+        self.guess().await?;
+        let owners = self.owners();
         let asked: Vec<_> =
             owners.into_iter().map(|group| self.groups.read(group, Inquiry::Census.encode())).collect();
         let mut census = Census::default();
@@ -179,12 +178,12 @@ impl<G: Groups> Router<G> {
     ) -> Result<Moment<BTreeMap<GroupId, Reading>>, G::Error> {
         let mut waited = Duration::ZERO;
         loop {
-            let owners = self.read_directory(Directory::owners);
+            let (version, owners) = self.read_directory(|directory| (directory.version, directory.owners()));
             let subjects = owners.into_iter().map(|group| (group, subject.clone())).collect();
             match self.collect(&subjects, &mut waited).await? {
                 Collected::Simultaneous(readings) if is_whole(&readings) => return Ok(Ok(readings)),
                 Collected::Simultaneous(_) | Collected::Refused(_, REMOVED) => {
-                    if !self.learn().await? {
+                    if !self.supersede(version).await? {
                         self.rest(PAUSE, &mut waited).await?;
                     }
                 }

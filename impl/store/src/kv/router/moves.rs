@@ -117,8 +117,15 @@ impl<G: Groups> Router<G> {
             });
             // Sent even if it is empty: a key that is absent now may have had revisions, which must not repeat.
             let content = Prepare { id, steps: steps.collect(), above: prepared.revision, ..part() };
-            let asked = [(way.from, leaving), (way.to, content)]
-                .map(|(group, part)| self.groups.propose(group, Change::Prepare(part).encode()));
+            let mut parts = vec![(way.from, leaving), (way.to, content)];
+            // A group that gets no new part takes the move for abandoned.
+            if !left.is_empty() && ![way.from, way.to].contains(&DIRECTORY) {
+                parts.push((DIRECTORY, Prepare { id, ..part() }));
+            }
+            let asked: Vec<_> = parts
+                .into_iter()
+                .map(|(group, part)| self.groups.propose(group, Change::Prepare(part).encode()))
+                .collect();
             let mut is_prepared = true;
             for answer in asked {
                 is_prepared &= matches!(decode_applied::<G>(answer.await)?, (_, Reply::Prepared { .. }));

@@ -17,7 +17,7 @@ use spec::Slot;
 use spec::shard::{DIRECTORY, GroupId, TransactionId};
 use thiserror::Error;
 
-use super::{Groups, Router, decode, decode_applied};
+use super::{Groups, MOVED, Router, decode, decode_applied};
 use crate::kv::control::Inquiry;
 use crate::kv::observation::{Observation, Reading, Subject};
 use crate::kv::{Change, Outcome, Reply, Step};
@@ -92,6 +92,9 @@ impl<G: Groups> Router<G> {
                 shares.entry(directory.group_of(&step.key)).or_default().push(place);
             }
         });
+        if !shares.keys().all(|&group| self.admits(group)) {
+            return Ok((DIRECTORY, MOVED));
+        }
         let subject = |places: &[usize]| Subject::Steps(places.iter().map(|&at| steps[at].clone()).collect());
         let subjects = shares.iter().map(|(&group, places)| (group, subject(places))).collect();
         match self.collect(&subjects, waited).await? {
@@ -125,7 +128,8 @@ impl<G: Groups> Router<G> {
         collected
     }
 
-    async fn release(&self, holds: BTreeMap<GroupId, Slot>) {
+    /// Ends the holds or freezes that began in these slots.
+    pub(super) async fn release(&self, holds: BTreeMap<GroupId, Slot>) {
         let ends = holds.into_iter().map(|(coordinator, slot)| {
             let end = Change::End { id: TransactionId { coordinator, slot }, commit: false, since: slot };
             self.groups.propose(coordinator, end.encode())

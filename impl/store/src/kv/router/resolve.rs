@@ -1,17 +1,21 @@
 //! Ends transactions whose clients have gone.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::future::{Future, poll_fn};
+use std::future::Future;
 use std::pin::Pin;
 use std::sync::{Mutex, PoisonError};
-use std::task::Poll;
 use std::time::Duration;
 
 use spec::Slot;
-use spec::shard::{GroupId, TransactionId};
+use spec::shard::{DIRECTORY, GroupId, TransactionId};
 
 use super::{Groups, PAUSE, PAUSE_MAX, REMOVED, Router, TIMEOUT};
-use crate::kv::{Change, Question, Reply};
+use crate::kv::control::Inquiry;
+use crate::kv::{Action, Change, Question, Reply, Step};
+use crate::pending::join_all;
+
+/// Most transactions end sooner, and nobody needs to ask how far they are.
+const FIRST_LOOK: Duration = Duration::from_millis(50);
 
 /// The fields of [`Reply::Unfinished`].
 pub(super) type Unfinished = (Vec<(TransactionId, Slot)>, Vec<(Slot, Vec<GroupId>)>);
@@ -22,7 +26,7 @@ type Awaited = BTreeMap<Slot, BTreeSet<GroupId>>;
 type Task<'a, E> = Pin<Box<dyn Future<Output = Result<(), E>> + Send + 'a>>;
 
 impl<G: Groups> Router<G> {
-    /// Waits for a transaction to end in a group. Aborts it after `TIMEOUT`, since its initiator may have died.
+    /// Waits for a transaction to end in a group. Aborts it after `TIMEOUT` without progress, since its initiator may have died.
     pub(super) async fn await_end(
         &self,
         group: GroupId,
@@ -30,7 +34,7 @@ impl<G: Groups> Router<G> {
         since: Slot,
         waited: &mut Duration,
     ) -> Result<(), G::Error> {
-        let (met, mut pause) = (*waited, PAUSE);
+        let (mut look_at, mut latest_part, mut pause) = (*waited + FIRST_LOOK, None, PAUSE);
         loop {
             self.rest(pause, waited).await?;
             pause = (2 * pause).min(PAUSE_MAX);
@@ -42,8 +46,13 @@ impl<G: Groups> Router<G> {
                     let _ = self.end(group, id, commit, since).await;
                     return Ok(());
                 }
-                Reply::Decided(None) if *waited >= met + TIMEOUT => {
-                    let _ = self.end(id.coordinator, id, false, Slot::NONE).await;
+                Reply::Decided(None) if *waited >= look_at => {
+                    let part = self.latest_parts(group, &[id]).await?[0];
+                    if latest_part.replace(part) == Some(part) {
+                        let _ = self.end(id.coordinator, id, false, Slot::NONE).await;
+                    } else {
+                        look_at = *waited + TIMEOUT - FIRST_LOOK;
+                    }
                 }
                 Reply::Decided(None) => {}
                 _ => return Err(G::unexpected()),
@@ -51,25 +60,71 @@ impl<G: Groups> Router<G> {
         }
     }
 
+    /// For each of these transactions, a name that changes while it advances in a group: a move is named by the slot of its latest
+    /// part there. Any other has one part, and keeps its id.
+    async fn latest_parts(
+        &self,
+        group: GroupId,
+        ids: &[TransactionId],
+    ) -> Result<Vec<TransactionId>, G::Error> {
+        let moves = match ids.iter().any(|id| id.coordinator == DIRECTORY) {
+            true => self.prepared_moves(group).await?.unwrap_or_default(),
+            false => Vec::new(),
+        };
+        let latest = |id| moves.iter().find(|(it, _)| *it == id).map(|&(_, slot)| slot);
+        Ok(ids
+            .iter()
+            .map(|&id| latest(id).map_or(id, |slot| TransactionId { coordinator: group, slot }))
+            .collect())
+    }
+
+    /// The answer to [`Inquiry::Moves`]; none from an earlier release, or a removed group.
+    pub(super) async fn prepared_moves(
+        &self,
+        group: GroupId,
+    ) -> Result<Option<Vec<(TransactionId, Slot)>>, G::Error> {
+        let Reply::Found(found) = self.question(group, Inquiry::Moves.encode()).await? else {
+            return Ok(None);
+        };
+        postcard::from_bytes(&found).map(Some).map_err(|_| G::unexpected())
+    }
+
+    /// If a transaction has locked one of these keys, and another group has to decide it: that group.
+    pub async fn awaited_group(&self, keys: Vec<Vec<u8>>) -> Result<Option<GroupId>, G::Error> {
+        let mut looks = BTreeMap::<GroupId, Vec<Step>>::new();
+        for key in keys {
+            looks.entry(self.group_of(&key)).or_default().push(Step::new(key, Action::Look));
+        }
+        for (group, looks) in looks {
+            match self.question(group, Question::Read(looks).encode()).await? {
+                Reply::Locked { id, .. } if id.coordinator != group => return Ok(Some(id.coordinator)),
+                _ => {}
+            }
+        }
+        Ok(None)
+    }
+
     /// Ends abandoned transactions that a group prepared or coordinated. `known` holds those found by the previous call, which
     /// should be long ago. A group that does not answer holds up only its own transactions, and the call may be cancelled.
     pub async fn tend(&self, group: GroupId, known: &mut BTreeSet<TransactionId>) -> Result<(), G::Error> {
         let (prepared, committed) = self.unfinished(group).await?;
         let own = |slot| TransactionId { coordinator: group, slot };
-        let found = prepared.iter().map(|&(id, _)| id).chain(committed.iter().map(|&(slot, _)| own(slot)));
+        let ids: Vec<_> = prepared.iter().map(|&(id, _)| id).collect();
+        let parts = self.latest_parts(group, &ids).await?;
+        let found = parts.iter().copied().chain(committed.iter().map(|&(slot, _)| own(slot)));
         let earlier = std::mem::replace(known, found.collect());
         let committed = committed.into_iter().filter(|&(slot, _)| earlier.contains(&own(slot)));
         let awaited: Awaited = committed.map(|(slot, others)| (slot, others.into_iter().collect())).collect();
         let others: BTreeSet<_> = awaited.values().flatten().copied().collect();
         let awaited = Mutex::new(awaited);
         let mut tasks = Vec::<Task<'_, G::Error>>::new();
-        for (id, since) in prepared.into_iter().filter(|(id, _)| earlier.contains(id)) {
+        for ((id, since), _) in prepared.into_iter().zip(parts).filter(|(_, part)| earlier.contains(part)) {
             tasks.push(Box::pin(self.resolve(group, id, since)));
         }
         for other in others {
             tasks.push(Box::pin(self.forget_finished(group, other, &awaited)));
         }
-        all(tasks).await?;
+        join_all(tasks).await.into_iter().collect::<Result<(), _>>()?;
         let awaited = awaited.into_inner().unwrap_or_else(PoisonError::into_inner);
         for (slot, _) in awaited.into_iter().filter(|(_, others)| others.is_empty()) {
             known.remove(&own(slot));
@@ -120,21 +175,4 @@ impl<G: Groups> Router<G> {
             _ => Err(G::unexpected()),
         }
     }
-}
-
-/// Runs the tasks side by side, each to its end. Returns an error if one has.
-async fn all<E>(mut tasks: Vec<Task<'_, E>>) -> Result<(), E> {
-    let mut error = None;
-    poll_fn(|context| {
-        tasks.retain_mut(|task| match task.as_mut().poll(context) {
-            Poll::Ready(result) => {
-                error = error.take().or(result.err());
-                false
-            }
-            Poll::Pending => true,
-        });
-        if tasks.is_empty() { Poll::Ready(()) } else { Poll::Pending }
-    })
-    .await;
-    error.map_or(Ok(()), Err)
 }

@@ -1,11 +1,14 @@
 //! Pages of keys from all groups, each of its own moment.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use super::directory::Directory;
-use super::{Groups, REMOVED, Router, decode};
-use crate::kv::{Entry, Question, Reply};
+use spec::Slot;
+use spec::shard::{DIRECTORY, GroupId};
+
+use super::{Groups, PAUSE, REMOVED, Router, decode};
+use crate::kv::{Entry, Question, Reply, partitions};
+use crate::pending::join_all;
 
 /// A request for a page of at most `max` keys with a prefix, after a given key, with or without values.
 #[derive(Clone, Debug)]
@@ -33,6 +36,19 @@ impl<G: Groups> Router<G> {
         }
     }
 
+    /// The slot of each group's latest move, if these groups have all partitions between them.
+    async fn versions_if_whole(&self, groups: &BTreeSet<GroupId>) -> Result<Option<Vec<Slot>>, G::Error> {
+        let (mut versions, all) = (Vec::new(), self.read_directory(|it| partitions(it.initial_groups)));
+        let mut missing: Vec<_> = (0..all).collect();
+        let asked = groups.iter().map(|&group| self.directory_of(group)).collect();
+        for (answer, &group) in join_all(asked).await.into_iter().zip(groups) {
+            let Some(theirs) = answer? else { return Ok(None) };
+            missing.retain(|&partition| theirs.owner(partition) != group);
+            versions.push(theirs.version);
+        }
+        Ok(missing.is_empty().then_some(versions))
+    }
+
     /// Like [`Self::scan`], with the expired keys at which groups have ended their pages.
     async fn scan_once(&self, scan: &Scan) -> Result<Page, G::Error> {
         let mut waited = Duration::ZERO;
@@ -41,8 +57,17 @@ impl<G: Groups> Router<G> {
             Question::Scan { prefix, after, max, values }.encode()
         };
         'anew: loop {
-            let version = self.read_directory(|directory| directory.version);
-            let groups = self.read_directory(Directory::owners);
+            let (version, groups) = self.read_directory(|directory| (directory.version, directory.owners()));
+            // The first group knows of every move. But if it has no keys, a scan must do without it.
+            let mut versions = None;
+            if !groups.contains(&DIRECTORY) {
+                versions = self.versions_if_whole(&groups).await?;
+                if versions.is_none() {
+                    self.supersede(version).await?;
+                    self.rest(PAUSE, &mut waited).await?;
+                    continue;
+                }
+            }
             let asked: Vec<_> =
                 groups.iter().map(|&group| (group, self.groups.read(group, question()))).collect();
             let (mut found, mut end, mut total) = (BTreeMap::new(), None::<Vec<u8>>, 0);
@@ -66,7 +91,11 @@ impl<G: Groups> Router<G> {
                 found.extend(entries);
             }
             // A key that has moved meanwhile may have been missed on both sides.
-            if self.learn().await? || self.read_directory(|directory| directory.version) != version {
+            let has_moved = match versions {
+                Some(_) => self.versions_if_whole(&groups).await? != versions,
+                None => self.learn().await? || self.read_directory(|directory| directory.version) != version,
+            };
+            if has_moved {
                 continue 'anew;
             }
             let mut more = end.is_some();

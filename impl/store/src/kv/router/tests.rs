@@ -13,6 +13,7 @@ use crate::kv::control::Control;
 use crate::kv::{Lifetime, Prepare, Store, Usage, allowance, partition_of};
 
 mod move_tests;
+mod progress_tests;
 mod read_tests;
 
 /// Sees each request, with its group and whether it is an update, before the group does. It may refuse it.

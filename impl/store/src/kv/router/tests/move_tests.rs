@@ -32,6 +32,10 @@ fn the_largest_value_and_the_largest_key_move_with_their_lifetimes_and_are_liste
         found.extend(page.into_iter().map(|(key, entry)| ((key, entry.value), entry.lives_ms.is_some())));
     }
     assert!(found.len() == 3 && found[..2] == [(largest[0].clone(), true), (largest[1].clone(), false)]);
+    let longest = &largest[1].0;
+    let page = crate::kv::feed::Query::Page { prefix: b"kkkk", after: Some(longest) };
+    assert!(now(router.reach().read(0, page.encode())).is_ok(), "an export cannot go on after it");
+    assert_eq!(run(&router, Step::new(longest.clone(), Action::Delete)).1, Outcome::Done);
 }
 
 /// The servers' time. Each group's clock has another origin, and its leader ticks every 250 ms.
