@@ -73,6 +73,12 @@ impl Status {
         self.recovery.as_ref().is_some_and(|recovery| recovery.waits_for == [ServerId(self.server)])
     }
 
+    /// What keeps the server from answering any write, if anything.
+    pub(crate) fn hindrance(&self) -> Option<&'static str> {
+        let recovers = self.recovery.is_some() && !self.is_directory_gone();
+        self.disk_full.then_some("has a full disk").or(recovers.then_some("is recovering from a lost disk"))
+    }
+
     /// The status as a JSON object.
     #[must_use]
     pub fn to_json(&self) -> Value {

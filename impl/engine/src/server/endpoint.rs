@@ -8,6 +8,7 @@ use std::net::SocketAddr;
 use leasehold_transport::{Network, PublicKey, Received, Socket};
 use spec::{LocalTime, Message, ServerId, ServerSet, Span};
 
+use super::announcements::Announcement;
 use super::lineage::Claim;
 use crate::clock::{millis, to_duration};
 use crate::payload::Payload;
@@ -158,6 +159,12 @@ impl<N: Network> Endpoint<N> {
             self.send_deferred(|it| it.to == address);
             self.socket.flush();
             self.socket.send(address, GROUP, &claim);
+        }
+    }
+
+    pub(super) fn announce(&mut self, to: ServerId, announcement: &Announcement) {
+        if let Some(address) = self.address(to) {
+            self.socket.send(address, GROUP, announcement);
         }
     }
 

@@ -1,7 +1,7 @@
 //! Builds a server's status and report from its parts. Nothing here changes the server.
 
 use leasehold_transport::Network;
-use spec::{Epoch, LocalTime, Span};
+use spec::{Epoch, LocalTime, ServerId, Slot, Span};
 
 use super::execute::Io;
 use super::group_table::GroupTable;
@@ -81,11 +81,16 @@ impl<D: Storage, N: Network, S: StateMachine> Reporter<'_, D, N, S> {
         let catching_up = survey.catching_up(group, epoch, status.as_ref(), now);
         let verdict =
             Verdict::of_members(asked, &epoch.membership, survey.statuses(group, now).chain(&status));
+        let is_member = groups.directory().is_member(group, setup.server);
+        let applied = status.as_ref().map_or(Slot::NONE, |status| status.applied);
+        let working = survey.statuses(group, now).filter(|status| status.hindrance().is_none());
         GroupReport {
+            is_behind: is_member && survey.is_behind(group, applied, now),
+            working_peers: working.map(|status| ServerId(status.server)).collect(),
             group,
             epoch: epoch.name,
             membership: epoch.membership.clone(),
-            is_member: groups.directory().is_member(group, setup.server),
+            is_member,
             leader: survey.leader(group, groups, now),
             verdict: verdict.with_unready(catching_up, catching_up),
             status,

@@ -13,7 +13,7 @@ use super::group::Group;
 use super::group_table::GroupTable;
 use super::lag::Chosen;
 use crate::state_machine::StateMachine;
-use crate::status::{Standing, Status};
+use crate::status::{CATCHING_UP_AFTER, Standing, Status};
 use crate::telemetry::SILENT_AFTER;
 use crate::wire::{Ask, GROUP, PeerMessage, Request};
 
@@ -34,6 +34,8 @@ pub(super) struct Survey {
 struct Answers {
     heard: LiteMap<ServerId, Heard>,
     chosen: Chosen,
+    /// What was chosen when this server last began to hear a quorum; none while it hears none.
+    chosen_at_contact: Option<Slot>,
 }
 
 #[derive(Debug)]
@@ -69,6 +71,7 @@ impl Survey {
         for (id, epoch) in groups.directory().iter() {
             let replica = groups.get(id).map(|group| &group.replica);
             self.note_chosen(id, replica.map_or(Slot::NONE, |it| it.history().committed()), now);
+            self.note_contact(id, epoch, me, now);
             let others = members(epoch).without(me);
             let has_heartbeats = id == GROUP && others != members(epoch);
             let (polled, searched) =
@@ -105,8 +108,30 @@ impl Survey {
     }
 
     fn note_chosen(&mut self, group: u16, own: Slot, now: LocalTime) {
-        let Answers { heard, chosen } = self.groups.entry(group).or_default();
+        let Answers { heard, chosen, .. } = self.groups.entry(group).or_default();
         chosen.note(heard.values().map(|heard| heard.status.committed).fold(own, Slot::max), now);
+    }
+
+    fn note_contact(&mut self, group: u16, epoch: &Epoch, me: ServerSet, now: LocalTime) {
+        let heard = me.union(self.statuses(group, now).map(|status| ServerId(status.server)).collect());
+        let has_quorum = heard.intersection(epoch.membership.voters).len() >= epoch.membership.phase2_quorum;
+        let chosen = self.chosen_at_contact(group, now);
+        self.groups.entry(group).or_default().chosen_at_contact = has_quorum.then_some(chosen);
+    }
+
+    fn chosen_at_contact(&self, group: u16, now: LocalTime) -> Slot {
+        let noted = self.groups.get(&group).and_then(|answers| answers.chosen_at_contact);
+        noted.or_else(|| self.statuses(group, now).map(|status| status.committed).max()).unwrap_or(Slot::NONE)
+    }
+
+    /// Whether this server, having applied that slot, is too far behind to answer writes soon. That shows as soon as it hears its
+    /// peers again. Later it takes twice the lag that counts as catching up, so that a burst of load does not send clients away.
+    pub(super) fn is_behind(&self, group: u16, applied: Slot, now: LocalTime) -> bool {
+        applied < self.chosen_at_contact(group, now)
+            || self
+                .groups
+                .get(&group)
+                .is_some_and(|it| it.chosen.is_ahead_of(applied, now - CATCHING_UP_AFTER))
     }
 
     /// Takes a server's answer to the question of a round.
@@ -173,7 +198,7 @@ impl Survey {
 
     /// Whether a server is catching up, or has been silent while the group went on.
     pub(super) fn lags(&self, group: u16, server: ServerId, now: LocalTime) -> bool {
-        let Some(Answers { heard, chosen }) = self.groups.get(&group) else { return false };
+        let Some(Answers { heard, chosen, .. }) = self.groups.get(&group) else { return false };
         heard.get(&server).is_some_and(|Heard { status, at, .. }| {
             chosen.is_ahead_of(status.applied, if now - *at < SILENT_AFTER { *at } else { now })
         })
@@ -222,6 +247,18 @@ fn leading<'a>(statuses: impl Iterator<Item = &'a Status>, name: Slot) -> Option
 mod tests {
     use super::*;
     use crate::telemetry::sample::status;
+
+    #[test]
+    fn a_server_is_behind_from_the_first_word_of_a_peer_until_it_has_what_was_chosen_then() {
+        let Status { membership, .. } = status();
+        let epoch = Epoch { name: Slot::NONE, membership, contacts: Vec::new(), removed: ServerSet::EMPTY };
+        let (mut survey, me, now) = (Survey::default(), [ServerId(2)].into_iter().collect(), LocalTime(0));
+        for committed in [900, 950] {
+            survey.note_contact(GROUP, &epoch, me, now);
+            survey.on_heartbeat(&Status { committed: Slot(committed), ..status() }, now);
+            assert_eq!([899, 900].map(|applied| survey.is_behind(GROUP, Slot(applied), now)), [true, false]);
+        }
+    }
 
     #[test]
     fn only_a_leader_and_its_quorum_in_a_later_round_confirm_an_epoch() {

@@ -1,11 +1,11 @@
 //! Publishes reports from a node's thread to other threads.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-use spec::Span;
+use spec::{ServerId, Span};
 
 use super::events::{EVENTS_MAX, Events, LoggedEvent};
 use super::report::{Report, STALLED_AFTER};
@@ -17,6 +17,7 @@ struct Shown {
     /// Counts the reports.
     edition: u64,
     events: VecDeque<LoggedEvent>,
+    announced: BTreeMap<ServerId, String>,
     is_over: bool,
 }
 
@@ -64,6 +65,20 @@ impl LatestReport {
     /// How many bytes the disk lacks for the server's next snapshot, its own or a peer's, after all that the server could free.
     pub fn disk_lacking(&self) -> u64 {
         self.disk_lacking.load(Ordering::Relaxed)
+    }
+
+    /// Publishes [`Self::announced`], unless that would block.
+    #[doc(hidden)]
+    pub fn set_announced(&self, announced: &BTreeMap<ServerId, String>) {
+        if let Ok(mut shown) = self.shown.try_lock() {
+            shown.announced.clone_from(announced);
+        }
+    }
+
+    /// The address that a peer has [announced](crate::server::Server::announce).
+    #[doc(hidden)]
+    pub fn announced(&self, server: ServerId) -> Option<String> {
+        self.lock().announced.get(&server).cloned()
     }
 
     /// Ends publishing, and wakes all waiting readers.

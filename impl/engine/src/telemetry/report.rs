@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use spec::{Membership, ServerId, Slot, Span};
+use spec::{Membership, ServerId, ServerSet, Slot, Span};
 
 use super::drops::Drops;
 use super::events::EventCounts;
@@ -56,6 +56,10 @@ pub struct GroupReport {
     pub membership: Membership,
     /// Whether the server is one of the members. If not, it forwards requests to them.
     pub is_member: bool,
+    /// Whether the server is a member that lacks too many chosen slots to answer writes soon.
+    pub is_behind: bool,
+    /// The other servers that answer for this group, and neither recover nor have a full disk.
+    pub working_peers: ServerSet,
     /// Its leader, if one is heard.
     pub leader: Option<ServerId>,
     /// Whether it works.
@@ -71,17 +75,30 @@ impl Report {
         verdict(&self.status, &self.groups, self.stalled)
     }
 
-    /// Whether this server is a good one to send clients to: it takes part, and hears a quorum of each group of which it is a
-    /// member. If another group has none, no other server would do better.
+    /// Whether this server takes part, and hears a quorum of each group of which it is a member. Where groups have different
+    /// members, [`Self::why_not_ready`] is the better guide for clients.
     #[must_use]
     pub fn is_serving(&self) -> bool {
-        let Status { disk_full, recovery, .. } = &self.status;
         let mut own = self.groups.iter().filter(|group| group.is_member).peekable();
         self.stalled.is_none()
-            && !disk_full
-            && (recovery.is_none() || self.status.is_directory_gone())
+            && self.status.hindrance().is_none()
             && own.peek().is_some()
             && own.all(|group| group.verdict.has_quorum())
+    }
+
+    /// Why clients should use another server, as words that follow "this server"; none if they should use this one. Only the groups
+    /// that are `in_use` count. One of them without a quorum is no reason while another works, since no server would do better.
+    #[must_use]
+    pub fn why_not_ready(&self, in_use: impl Fn(u16) -> bool) -> Option<&'static str> {
+        let working = || self.groups.iter().filter(|it| in_use(it.group) && it.verdict.has_quorum());
+        let reasons = [
+            self.stalled.map(|_| "stands still"),
+            self.status.hindrance(),
+            self.groups.iter().all(|it| !it.is_member).then_some("is no member of the cluster"),
+            working().next().is_none().then_some("does not reach a majority of the servers"),
+            working().any(|it| it.is_behind).then_some("is catching up"),
+        ];
+        reasons.into_iter().flatten().next()
     }
 
     /// Whether a group has no quorum while another has one, so that requests for it should make way.
@@ -123,6 +140,13 @@ mod tests {
         assert!(report.is_serving() && report.is_down_alone(4) && !report.is_down_alone(0));
         report.groups[1].is_member = true;
         assert!(!report.is_serving());
+        assert_eq!(report.why_not_ready(|_| true), None);
+        assert_eq!(
+            report.why_not_ready(|group| group == 4),
+            Some("does not reach a majority of the servers")
+        );
+        report.groups[0].is_behind = true;
+        assert_eq!(report.why_not_ready(|_| true), Some("is catching up"));
     }
 
     #[test]

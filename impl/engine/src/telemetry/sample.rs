@@ -50,6 +50,8 @@ pub fn report() -> Report {
         epoch: Slot::NONE,
         membership: status().membership,
         is_member: true,
+        is_behind: false,
+        working_peers: [ServerId(1)].into_iter().collect(),
         leader: Some(ServerId(0)),
         verdict: Verdict::of(3, peers.iter().flat_map(|peer| &peer.status).chain([&status()])),
         status: Some(status()),
