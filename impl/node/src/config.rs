@@ -26,7 +26,7 @@ use thiserror::Error;
 
 pub use configuration::Configuration;
 pub use proportions::Warning;
-pub use redis::{RedisAddress, RedisClient, RedisTls};
+pub use redis::{RedisAddress, RedisClient, RedisOrder, RedisTls};
 use security::{Security, keys_of_servers};
 pub use security::{SecurityError, ServerKeys};
 
@@ -315,13 +315,15 @@ impl NodeConfig {
         SnapshotPolicy { slots: self.snapshot_slots.max(1), bytes: self.snapshot_bytes.max(1) }
     }
 
-    /// Reads a server's file. Relative paths are resolved against its directory.
+    /// Reads a server's file. Relative paths are resolved against its directory. Settings that only a [`Configuration`] has are
+    /// checked, and left out.
     ///
     /// # Errors
     /// Names the file, and the line where it is wrong.
     pub fn load(path: &Path) -> Result<Self, LoadError> {
         // Taken apart, so that whoever adds a setting decides here whether a file that has it must be refused.
-        let Configuration { base, memory_log: _ } = Configuration::load(path)?;
+        let Configuration { base, redis_order: _, redis_sentinel_port: _, memory_log: _ } =
+            Configuration::load(path)?;
         Ok(base)
     }
 

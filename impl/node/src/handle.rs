@@ -20,6 +20,8 @@ use tokio::sync::oneshot;
 pub(crate) enum LocalRequest {
     Propose(u16, Payload, Done<Applied>),
     Read(u16, Payload, Done<Vec<u8>>),
+    /// A query of this server's own replica, however stale.
+    ReadStale(u16, Payload, Done<Vec<u8>>),
     Status(u16, Sender<Status>),
     Learnt(u16, Slot, Sender<Option<Command<Payload>>>),
     Transfer(u16, Option<ServerId>, Sender<bool>),
@@ -150,6 +152,10 @@ impl Groups for Handle {
 
     fn read(&self, group: u16, question: Vec<u8>) -> Pending<Vec<u8>> {
         self.group(group).read(question)
+    }
+
+    fn read_any(&self, group: u16, question: Vec<u8>) -> Pending<Vec<u8>> {
+        self.group(group).begin(question, allowance::of_query, || NodeError::Stopped, LocalRequest::ReadStale)
     }
 
     async fn pause(&self, length: Duration) {

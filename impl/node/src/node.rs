@@ -164,7 +164,7 @@ impl Node {
         let latest = Arc::clone(handle.latest());
         let (usage, keeper) = frontends.quota_keeper(config);
         let mut certificate = frontends.expiry_watch();
-        let (frontends, resolver) = frontends.start(config, &handle, &latest, usage)?;
+        let (frontends, resolver) = frontends.start(configuration, &handle, &latest, usage)?;
         log.write_behind(move || waker.wake()).map_err(StartError::Thread)?;
         notices_of_log(&opened).for_each(|notice| notify(&notice));
 
@@ -176,6 +176,11 @@ impl Node {
         let mut groups = GroupStarter::new(protocol, opened.records, machines, resolver);
         groups.start_configured(&mut server, first, config.groups)?;
         server.begin_heartbeats();
+        if config.founders.is_some_and(|founders| config.server >= founders)
+            && let Some(address) = config.redis.and(config.redis_servers.get(usize::from(config.server)))
+        {
+            server.announce(address.to_string());
+        }
         // Not left to the thread: the program may use these groups as soon as this returns.
         let alarm = groups.start_created(&mut server)?;
         let expiry = certificate.as_mut().and_then(ExpiryWatch::look).map(Notice::Alarm);

@@ -54,6 +54,8 @@ A configuration file:
   redis_tls = { certificate = \"server.crt\", key = \"server.pem\" }
   redis_clients = [{ name = \"ann\", password_sha256 = \"…\", role = \"read-write\" }]
   redis_servers = [\"a.example:6379\", …]  # where Redis clients reach each server, for fail-over
+  redis_sentinel_port = 26379 # a port that is only a Sentinel, for clients that insist on one
+  redis_order = \"key\"         # pipelined commands keep their order only by key, which is faster with several groups
   trace = \"trace\"             # record handler inputs and effects in this directory, for `leasehold verify`
   listen = \"0.0.0.0:7000\"     # the address to bind, if different from the one in `servers`
   phase1_quorum = 2           # how many servers elect a leader, and

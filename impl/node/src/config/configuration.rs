@@ -1,11 +1,12 @@
 //! All of a node's settings. [`NodeConfig`] is released with public fields and can get no more, so new settings go here.
 
+use std::num::NonZeroU16;
 use std::path::Path;
 
 use serde::Deserialize;
 use toml::de::{DeTable, Deserializer};
 
-use super::{LoadError, NodeConfig};
+use super::{LoadError, NodeConfig, RedisOrder};
 
 /// All of a node's settings, for [`Node::start_configured`](crate::node::Node::start_configured). Unlike [`NodeConfig`], it can gain
 /// fields. Read one from a file, or make one from a `NodeConfig` with `into()`.
@@ -14,6 +15,10 @@ use super::{LoadError, NodeConfig};
 pub struct Configuration {
     /// The settings that [`NodeConfig`] has a field for.
     pub base: NodeConfig,
+    /// Which of a Redis connection's commands keep their order.
+    pub redis_order: RedisOrder,
+    /// A second port at the address of `redis`, for clients that insist on a Sentinel that is nothing else.
+    pub redis_sentinel_port: Option<NonZeroU16>,
     /// The deprecated `memory_log`. Only a caller that acts on it gets a log in memory; every other gets a durable one.
     #[doc(hidden)]
     pub memory_log: bool,
@@ -23,10 +28,12 @@ pub struct Configuration {
 #[derive(Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 struct Added {
+    redis_order: RedisOrder,
+    redis_sentinel_port: Option<NonZeroU16>,
     memory_log: bool,
 }
 
-const ADDED_KEYS: &[&str] = &["memory_log"];
+const ADDED_KEYS: &[&str] = &["redis_order", "redis_sentinel_port", "memory_log"];
 
 impl Configuration {
     /// Reads a server's file. Relative paths are resolved against its directory.
@@ -49,15 +56,27 @@ impl Configuration {
         let mut added = base.clone();
         *added.get_mut() = ADDED_KEYS.iter().filter_map(|&key| base.get_mut().remove_entry(key)).collect();
         let parsed = Added::deserialize(Deserializer::from(added))
-            .and_then(|added| Ok(Self::of(NodeConfig::deserialize(Deserializer::from(base))?, &added)));
+            .and_then(|added| Ok(Self::of(NodeConfig::deserialize(Deserializer::from(base))?, &added)))
+            .and_then(Self::checked);
         parsed.map_err(|mut error| {
             error.set_input(Some(text));
             error
         })
     }
 
-    fn of(base: NodeConfig, &Added { memory_log }: &Added) -> Self {
-        Self { base, memory_log }
+    fn checked(self) -> Result<Self, toml::de::Error> {
+        match self.redis_sentinel_port {
+            Some(port) if self.base.redis.is_none_or(|redis| redis.port() == port.get()) => {
+                Err(serde::de::Error::custom(
+                    "`redis_sentinel_port` needs `redis` to be set too, with another port",
+                ))
+            }
+            _ => Ok(self),
+        }
+    }
+
+    fn of(base: NodeConfig, &Added { redis_order, redis_sentinel_port, memory_log }: &Added) -> Self {
+        Self { base, redis_order, redis_sentinel_port, memory_log }
     }
 }
 
@@ -84,6 +103,8 @@ mod tests {
             assert!(!parse(other).unwrap().memory_log, "{other}");
         }
         for (text, parts) in [
+            ("redis_order = 'slot'", ["line 2", "`connection` or `key`"]),
+            ("redis_sentinel_port = 26379", ["`redis_sentinel_port`", "needs `redis`"]),
             ("memory_log = 1", ["line 2", "boolean"]),
             ("memory_log = true\nwindow = true", ["line 3", "window"]),
             ("memory_log = true\nwindows = 1", ["line 3", "unknown field `windows`"]),

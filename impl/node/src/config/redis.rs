@@ -1,5 +1,6 @@
 //! Configuration for Redis clients.
 
+use std::fmt::{self, Display, Formatter};
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::str::FromStr;
@@ -20,6 +21,18 @@ pub struct RedisTls {
     pub key: PathBuf,
 }
 
+/// Which of a Redis connection's pipelined commands take effect in their order. With one group, all do.
+#[derive(Clone, Copy, Default, PartialEq, Eq, Debug, Deserialize)]
+#[serde(rename_all = "lowercase")]
+#[non_exhaustive]
+pub enum RedisOrder {
+    /// All of them.
+    #[default]
+    Connection,
+    /// Those on the same key, as in Redis Cluster. Commands for different groups then run side by side.
+    Key,
+}
+
 /// Where Redis clients reach a server. A name stays as it is written, because clients compare it with the certificate.
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[non_exhaustive]
@@ -33,6 +46,13 @@ pub struct RedisAddress {
 impl From<SocketAddr> for RedisAddress {
     fn from(address: SocketAddr) -> Self {
         Self { host: address.ip().to_canonical().to_string(), port: address.port() }
+    }
+}
+
+impl Display for RedisAddress {
+    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        let Self { host, port } = self;
+        if host.contains(':') { write!(f, "[{host}]:{port}") } else { write!(f, "{host}:{port}") }
     }
 }
 

@@ -24,8 +24,8 @@ pub(crate) struct ListenerConfig {
     /// The name of its thread.
     pub(crate) name: &'static str,
     pub(crate) address: SocketAddr,
-    /// Maximum concurrent connections.
-    pub(crate) connections_max: usize,
+    /// One for each further connection that is allowed. Listeners may share them.
+    pub(crate) permits: Arc<Semaphore>,
     /// The message sent to connections over the limit.
     pub(crate) refusal: &'static str,
 }
@@ -96,13 +96,12 @@ async fn accept_all<F>(listener: &TcpListener, config: &ListenerConfig, serve: i
 where
     F: Future<Output = ()> + Send + 'static,
 {
-    let permits = Arc::new(Semaphore::new(config.connections_max));
     loop {
         let Ok((connection, _)) = listener.accept().await else {
             tokio::time::sleep(PAUSE).await;
             continue;
         };
-        let Ok(permit) = Arc::clone(&permits).try_acquire_owned() else {
+        let Ok(permit) = Arc::clone(&config.permits).try_acquire_owned() else {
             // It fits the buffer of a new connection. tokio's own write would not try: it has not seen the socket ready yet.
             let _ =
                 connection.into_std().and_then(|mut connection| connection.write(config.refusal.as_bytes()));

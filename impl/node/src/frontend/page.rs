@@ -39,6 +39,7 @@ use tokio::sync::Semaphore;
 
 use crate::config::NodeConfig;
 use crate::descriptors::Connections;
+use crate::frontend::availability::why_not_ready;
 use crate::frontend::listener::{Listener, ListenerConfig};
 use crate::frontend::redis::Tls;
 use crate::frontend::usage::LatestUsage;
@@ -99,6 +100,7 @@ struct Site {
     /// Lets one thread at a time wait for that directory.
     disk: Arc<Semaphore>,
     streams: Arc<Semaphore>,
+    routes: Router<Handle>,
     /// None if it is not served here.
     store: Option<Store>,
 }
@@ -141,7 +143,7 @@ impl Page {
         let listener_config = ListenerConfig {
             name: "page",
             address,
-            connections_max: Connections::of_this_process().page,
+            permits: Arc::new(Semaphore::new(Connections::of_this_process().page)),
             refusal: "HTTP/1.1 503 Service Unavailable\r\nConnection: close\r\nContent-Length: 0\r\n\r\n",
         };
         let listener =
@@ -158,6 +160,7 @@ impl Page {
 
 impl Site {
     fn new(latest: Arc<LatestReport>, config: &NodeConfig, store: &Router<Handle>) -> Self {
+        let routes = store.clone();
         let store = |role| Store { groups: store.clone(), role };
         Self {
             latest,
@@ -169,6 +172,7 @@ impl Site {
             data: config.data.clone(),
             disk: Arc::new(Semaphore::new(1)),
             streams: Arc::new(Semaphore::new(streams_max())),
+            routes,
             store: config.page_store.map(store),
         }
     }
@@ -266,6 +270,10 @@ impl Site {
                 let works = matches!(verdict.health(), Health::Well | Health::Impaired);
                 let status = if works { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE };
                 http::say(status, &verdict.to_string())
+            }),
+            "/ready" => self.report(|report| match why_not_ready(report, &self.routes) {
+                None => http::say(StatusCode::OK, "ready"),
+                Some(why) => http::say(StatusCode::SERVICE_UNAVAILABLE, &format!("this server {why}")),
             }),
             _ => http::say(StatusCode::NOT_FOUND, "there is nothing here"),
         }

@@ -48,12 +48,14 @@ mod limits;
 mod pattern;
 mod pipeline;
 mod resp;
+mod scatter;
 mod script;
 mod sentinel;
 mod server;
 mod session;
 mod stream;
 mod strings;
+mod subscriptions;
 mod table;
 mod task;
 #[cfg(test)]

@@ -1,15 +1,16 @@
 //! Finishes abandoned cross-group operations: a client that died in the middle of a transaction must not block other clients,
-//! especially read-only ones.
+//! especially read-only ones. Also keeps the front ends' routes current, since a group without a majority cannot refuse keys that
+//! have left it.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::future::{Future, poll_fn};
+use std::future::{Future, pending};
 use std::io;
-use std::pin::{Pin, pin};
 use std::thread;
 use std::time::Duration;
 
 use leasehold_engine::status::Standing;
 use leasehold_store::kv::router::{Groups, Router};
+use leasehold_store::pending::join_all;
 use spec::shard::GroupId;
 use tokio::runtime;
 
@@ -17,6 +18,8 @@ use crate::handle::Handle;
 
 /// An operation seen twice counts as abandoned: a transaction takes three round trips, and links may be slow.
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
+/// How often in that time the routes are taken from this server's replica of the directory.
+const GUESSES: u32 = 8;
 
 /// Resolves them in the groups that this server leads, on a thread of its own, until the server stops.
 ///
@@ -40,19 +43,30 @@ fn groups_led(handle: &Handle) -> Option<Vec<GroupId>> {
 /// without a majority holds up no other. What is not done at the end of a round is left to the next.
 pub async fn resolve_abandoned<G: Groups>(store: Router<G>, led: impl Fn() -> Option<Vec<GroupId>>) {
     let (store, mut known) = (&store, BTreeMap::<_, BTreeSet<_>>::new());
-    store.reach().pause(POLL_INTERVAL).await;
+    follow_directory(store).await;
     while let Some(groups) = led() {
         known = groups.into_iter().map(|group| (group, known.remove(&group).unwrap_or_default())).collect();
-        let mut round: Vec<Pin<Box<dyn Future<Output = ()> + '_>>> =
-            vec![Box::pin(async { _ = store.learn().await })];
-        for (&group, known) in &mut known {
-            round.push(Box::pin(async move { _ = store.tend(group, known).await }));
-        }
-        let mut over = pin!(store.reach().pause(POLL_INTERVAL));
-        poll_fn(|context| {
-            round.retain_mut(|task| task.as_mut().poll(context).is_pending());
-            over.as_mut().poll(context)
-        })
-        .await;
+        let round = known.iter_mut().map(|(&group, known)| store.tend(group, known)).collect();
+        alongside(follow_directory(store), join_all(round)).await;
+    }
+}
+
+/// Takes one [`POLL_INTERVAL`].
+async fn follow_directory<G: Groups>(store: &Router<G>) {
+    for _ in 0..GUESSES {
+        alongside(store.reach().pause(POLL_INTERVAL / GUESSES), store.guess()).await;
+    }
+}
+
+/// Runs `main` to its end, and `other` for at most as long.
+async fn alongside(main: impl Future<Output = ()>, other: impl Future) {
+    let other = async {
+        other.await;
+        pending::<()>().await;
+    };
+    tokio::select! {
+        biased;
+        () = other => {}
+        () = main => {}
     }
 }

@@ -11,7 +11,7 @@ use spec::ServerId;
 use super::error::StartError;
 use super::notice::Notice;
 use super::quota_keeper::QuotaKeeper;
-use crate::config::NodeConfig;
+use crate::config::{Configuration, NodeConfig};
 use crate::frontend::page::Page;
 use crate::frontend::redis::{self, ExpiryWatch, Redis, RedisError};
 use crate::frontend::transaction_resolver;
@@ -62,15 +62,16 @@ impl FrontendPlan {
     /// Binds the ports and starts the listeners.
     pub(super) fn start(
         self,
-        config: &NodeConfig,
+        configuration: &Configuration,
         handle: &Handle,
         latest: &Arc<LatestReport>,
         usage: LatestUsage,
     ) -> Result<(Frontends, PendingResolver), StartError> {
+        let config = &configuration.base;
         let store = Router::new(handle.clone(), config.groups);
         let tls = self.redis.as_ref().and_then(redis::Plan::tls);
         let page = Page::start(config, Arc::clone(latest), usage, tls, &store)?;
-        let redis = self.redis.map(|redis| redis.start(config, store.clone())).transpose()?;
+        let redis = self.redis.map(|redis| redis.start(configuration, store.clone())).transpose()?;
         Ok((Frontends { page, redis }, PendingResolver(self.is_store.then_some(store))))
     }
 }

@@ -118,6 +118,7 @@ impl ServerThread {
                 && self.latest.publish(report, self.server.events())
             {
                 self.latest.set_disk_lacking(self.server.disk_lacking());
+                self.latest.set_announced(self.server.announced());
                 publish_at = now + PUBLISH_INTERVAL;
                 if let Some(warning) = self.certificate.as_mut().and_then(ExpiryWatch::look) {
                     (self.notify)(&Notice::Alarm(warning));
@@ -136,6 +137,10 @@ impl ServerThread {
             match self.requests.try_recv() {
                 Ok(LocalRequest::Propose(group, value, done)) => server.propose(group, value, done),
                 Ok(LocalRequest::Read(group, query, done)) => server.query(group, query, done),
+                Ok(LocalRequest::ReadStale(group, query, done)) => match server.machine(group) {
+                    Some(machine) => _ = done.send(Ok(machine.query(&query.0))),
+                    None => server.query(group, query, done),
+                },
                 Ok(LocalRequest::Status(group, done)) => {
                     if let Some(status) = server.status(group) {
                         let _ = done.send(status);

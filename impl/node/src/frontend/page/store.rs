@@ -24,6 +24,7 @@ use tokio::time::{Instant, timeout, timeout_at};
 use super::http::{self, Answer};
 use super::precondition::{Preconditions, Tags, Target};
 use super::range;
+use crate::frontend::availability::why_locked;
 use crate::handle::Handle;
 
 /// Timeout for reading a request body.
@@ -155,7 +156,9 @@ impl Store {
             }
             match timeout_at(deadline.min(Instant::now() + LOOK_EVERY), &mut request).await {
                 Ok(result) => return result.map_err(|error| failed(&error)),
-                Err(_) if Instant::now() >= deadline => return Err(late(so)),
+                Err(_) if Instant::now() >= deadline => {
+                    return Err(late(why_locked(&self.groups, vec![key.into()]).await, so));
+                }
                 Err(_) => so_far = so,
             }
         }
@@ -213,9 +216,10 @@ fn no_such_key() -> Answer {
     http::say(StatusCode::NOT_FOUND, "there is no such key")
 }
 
-fn late(so: &str) -> Answer {
+fn late(why: Option<String>, so: &str) -> Answer {
     let seconds = ANSWER_TIMEOUT.as_secs();
-    let sentence = format!("no answer within {seconds} s; is a majority of the servers up? {so}");
+    let why = why.map_or("is a majority of the servers up?".into(), |why| why + ";");
+    let sentence = format!("no answer within {seconds} s; {why} {so}");
     http::say(StatusCode::SERVICE_UNAVAILABLE, &sentence)
 }
 

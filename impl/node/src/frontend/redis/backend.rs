@@ -1,13 +1,14 @@
 //! The cluster as the connections see it: answers within a time limit, and errors with Redis' codes.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use leasehold_engine::host::NodeError;
 use leasehold_store::kv::router::{Moment, Router};
-use leasehold_store::kv::{Action, Change, Dialect, Question, Reply};
+use leasehold_store::kv::{Action, Change, Dialect, Question, Reply, Step};
 use spec::shard::GroupId;
+use spec::{Membership, ServerId, ServerSet};
 use tokio::sync::Semaphore;
 use tokio::time::timeout;
 
@@ -19,7 +20,9 @@ use super::pattern;
 use super::pipeline::Placement;
 use super::resp::{Frame, array, bulk, count, error};
 use super::sentinel::Candidate;
-use super::task::{Request, Task};
+use super::task::Request;
+use crate::config::RedisAddress;
+use crate::frontend::availability::{why_locked, why_not_ready};
 use crate::handle::Handle;
 
 // Some clients retry automatically on CLUSTERDOWN or TRYAGAIN, so those codes must never be used when the outcome is unknown.
@@ -37,15 +40,18 @@ pub(super) struct Backend {
     silent: Mutex<BTreeSet<GroupId>>,
     has_sentinel_clients: AtomicBool,
     listings: Semaphore,
+    /// The setting `redis_servers`.
+    addresses: Vec<RedisAddress>,
 }
 
 impl Backend {
-    pub(super) fn new(store: Router<Handle>) -> Self {
+    pub(super) fn new(store: Router<Handle>, addresses: Vec<RedisAddress>) -> Self {
         let store = store.in_dialect(Dialect::Redis);
         let batches = Batches::new(store.clone());
         Self {
             store,
             batches,
+            addresses,
             silent: Mutex::default(),
             has_sentinel_clients: AtomicBool::new(false),
             listings: Semaphore::new(LISTINGS_MAX),
@@ -53,7 +59,14 @@ impl Backend {
     }
 
     pub(super) async fn ask(&self, request: Request, on_conflict: OnConflict) -> Answer {
-        let groups = self.groups_of(&request);
+        let mut groups = BTreeSet::new();
+        groups.extend(keys_of(&request).map(|key| self.store.group_of(key)));
+        if on_conflict != OnConflict::Wait
+            && groups.len() > 1
+            && groups.first().is_some_and(|&first| !groups.is_subset(&self.joinable_with(first)))
+        {
+            return Ok(Reply::TooMuch);
+        }
         // Refused at once, so that it neither locks keys of other groups nor holds up the commands behind it.
         if let Some(group) = self.silent().intersection(&groups).find(|&&group| !self.reaches_majority(group))
         {
@@ -68,10 +81,18 @@ impl Backend {
             _ => None,
         };
         let if_late = if matches!(request, Request::Update(_)) { UNKNOWN } else { UNCHANGED };
+        // Only where a lock may last, because the copies would slow every request.
+        let keys = self.has_failed_group().then(|| keys_of(&request).cloned().collect());
         let asked = self.batches.ask(request, groups.clone(), on_conflict);
         let Ok(answer) = timeout(ANSWER_TIMEOUT, asked).await else {
-            self.silent().extend(groups);
-            return Err(late(if_late, ANSWER_TIMEOUT.as_secs()));
+            self.silent().extend(&groups);
+            let why = match groups.into_iter().find(|&group| self.is_down_alone(group)) {
+                Some(group) => {
+                    Some(format!("this server reaches no majority of the servers of group {group}"))
+                }
+                None => why_locked(&self.store, keys.unwrap_or_default()).await,
+            };
+            return Err(late(if_late, ANSWER_TIMEOUT.as_secs(), why));
         };
         let mut reply = answer.map_err(|error| with_code(&error))?;
         self.silent().retain(|group| !groups.contains(group));
@@ -84,7 +105,7 @@ impl Backend {
 
     /// The reply as of one moment; none while a server runs a release that cannot tell.
     pub(super) async fn survey(&self, survey: &Survey) -> Option<Frame> {
-        let is_whole = self.store.groups().into_iter().all(|group| self.reaches_majority(group));
+        let is_whole = self.store.owners().into_iter().all(|group| self.reaches_majority(group));
         match survey {
             Survey::Keys(pattern) => {
                 let matches = |key: &[u8]| pattern::matches(pattern, key);
@@ -106,19 +127,23 @@ impl Backend {
 
     /// Whether a connection that got an error should be closed. Only that makes a client ask Sentinel again.
     pub(super) fn sends_clients_away(&self) -> bool {
-        self.has_sentinel_clients.load(Ordering::Relaxed) && !self.store.reach().is_serving()
+        self.has_sentinel_clients.load(Ordering::Relaxed) && self.declines().is_some()
     }
 
-    fn groups_of(&self, request: &Request) -> BTreeSet<GroupId> {
-        let (guards, steps) = match request {
-            Request::Update(Change::Transaction { guards, steps }) => (&guards[..], &steps[..]),
-            Request::Query(Question::Read(steps)) => (&[][..], &steps[..]),
-            _ => return BTreeSet::new(),
-        };
-        let keys = guards.iter().map(|guard| &guard.key).chain(steps.iter().map(|step| &step.key));
-        let mut groups = BTreeSet::new();
-        groups.extend(keys.map(|key| self.store.group_of(key)));
-        groups
+    fn reaches_majority(&self, group: GroupId) -> bool {
+        let Some(report) = self.store.reach().report() else { return true };
+        report.groups.iter().all(|it| it.group != group || it.verdict.has_quorum())
+    }
+
+    fn is_down_alone(&self, group: GroupId) -> bool {
+        self.store.reach().report().is_some_and(|report| report.is_down_alone(group))
+    }
+
+    fn has_failed_group(&self) -> bool {
+        self.store
+            .reach()
+            .report()
+            .is_some_and(|report| report.groups.iter().any(|it| !it.verdict.has_quorum()))
     }
 
     fn silent(&self) -> MutexGuard<'_, BTreeSet<GroupId>> {
@@ -127,21 +152,55 @@ impl Backend {
 }
 
 impl Placement for Backend {
-    fn group_of(&self, task: &Task) -> Option<GroupId> {
-        self.store.only_group(task.steps.iter().map(|step| step.key.as_slice()))
+    fn group_of_each(&self, lists: &[&[Step]]) -> Vec<Option<GroupId>> {
+        self.store.group_of_each(lists)
     }
 
-    fn reaches_majority(&self, group: GroupId) -> bool {
-        let Some(report) = self.store.reach().report() else { return true };
-        report.groups.iter().all(|it| it.group != group || it.verdict.has_quorum())
+    fn joinable_with(&self, group: GroupId) -> BTreeSet<GroupId> {
+        let Some(report) = self.store.reach().report() else { return BTreeSet::new() };
+        let quorums = |it: &Membership| (it.voters, it.phase1_quorum, it.phase2_quorum);
+        let working = || report.groups.iter().filter(|it| it.verdict.has_quorum());
+        let own = working().find(|it| it.group == group).map(|it| quorums(&it.membership));
+        working().filter(|it| Some(quorums(&it.membership)) == own).map(|it| it.group).collect()
     }
 }
 
 impl Candidate for Backend {
-    fn offers_itself(&self) -> bool {
+    fn declines(&self) -> Option<&'static str> {
         self.has_sentinel_clients.store(true, Ordering::Relaxed);
-        self.store.reach().is_serving()
+        let report = self.store.reach().report();
+        report.map_or(Some("is starting or has stopped"), |report| why_not_ready(&report, &self.store))
     }
+
+    fn others(&self) -> BTreeMap<ServerId, RedisAddress> {
+        let handle = self.store.reach();
+        let address = |server: ServerId| {
+            let announced = || handle.latest().announced(server)?.parse().ok();
+            Some((server, self.addresses.get(usize::from(server.0)).cloned().or_else(announced)?))
+        };
+        handle
+            .report()
+            .iter()
+            .flat_map(|report| &report.peers)
+            .filter_map(|peer| address(peer.server))
+            .collect()
+    }
+
+    fn working_peers(&self) -> ServerSet {
+        // Every server is in the first group.
+        let report = self.store.reach().report();
+        let first = report.as_ref().and_then(|report| report.groups.first());
+        first.map(|it| it.working_peers.intersection(it.membership.members().collect())).unwrap_or_default()
+    }
+}
+
+fn keys_of(request: &Request) -> impl Iterator<Item = &Vec<u8>> {
+    let (guards, steps) = match request {
+        Request::Update(Change::Transaction { guards, steps }) => (&guards[..], &steps[..]),
+        Request::Query(Question::Read(steps)) => (&[][..], &steps[..]),
+        _ => (&[][..], &[][..]),
+    };
+    guards.iter().map(|guard| &guard.key).chain(steps.iter().map(|step| &step.key))
 }
 
 /// Reading a whole store takes time, but not while some group is known to have no majority.
@@ -156,12 +215,13 @@ async fn of_moment<T>(
         Ok(Ok(Err(unsteady))) if unsteady.is_unsupported() => return None,
         Ok(Ok(Err(unsteady))) => error(&format!("TRYAGAIN {unsteady}")),
         Ok(Err(failure)) => error(&with_code(&failure)),
-        Err(_) => error(&late(UNCHANGED, limit.as_secs())),
+        Err(_) => error(&late(UNCHANGED, limit.as_secs(), None)),
     })
 }
 
-fn late(outcome: &str, seconds: u64) -> String {
-    format!("{outcome}. No answer within {seconds} s: is a majority of the servers up?")
+fn late(outcome: &str, seconds: u64, why: Option<String>) -> String {
+    let why = why.unwrap_or_else(|| "is a majority of the servers up?".into());
+    format!("{outcome}. No answer within {seconds} s: {why}")
 }
 
 fn with_code(error: &NodeError) -> String {

@@ -1,14 +1,15 @@
 //! Batches requests across connections. Requests that arrive while others are in flight are queued, then sent as one update or
 //! query: an agreement, a vote and a sync cost the same for one step as for a thousand.
 //!
-//! A request shares its fate only with requests for the same groups, and never with one that waits for a locked key.
+//! A request shares its fate only with requests for the same groups, and never with one that waits for a locked key. A batch
+//! whose keys have moved leaves its lane, because their new group may not answer.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use leasehold_engine::host::{Applied, NodeError};
-use leasehold_store::kv::router::{Groups, OVER_QUOTA, Router};
+use leasehold_store::kv::router::{Groups, MOVED, OVER_QUOTA, Router};
 use leasehold_store::kv::{Change, Question, Reply, STEPS_MAX, Step};
 use spec::shard::GroupId;
 use tokio::sync::{Semaphore, oneshot};
@@ -27,7 +28,7 @@ const BYTES_MAX: usize = 64 * 1024;
 /// Maximum requests in flight of a batch whose reply was too large. All at once, their replies would be in memory before any connection
 /// has counted its own against the budget.
 const LARGE_UNDER_WAY_MAX: usize = 4;
-/// How long an update that is in no batch is pursued. Longer than its client waits, so that a slow transaction still unlocks its keys.
+/// How long an update is pursued. Longer than its client waits, so that a slow transaction still unlocks its keys.
 const UPDATE_TIMEOUT: Duration = Duration::from_secs(10);
 
 type Answer = Result<Reply, NodeError>;
@@ -81,7 +82,7 @@ impl Batches {
         let (done, answer) = oneshot::channel();
         let waiting = Waiting { request, on_conflict, done };
         if steps_of(&waiting.request).is_empty() {
-            self.send_alone(waiting, None);
+            self.send_alone(waiting, &route, None);
         } else {
             self.enqueue(route, waiting);
         }
@@ -104,7 +105,7 @@ impl Batches {
             let batches = Arc::clone(self);
             tokio::spawn(async move {
                 while let Some(batch) = batches.take(&route) {
-                    batches.send_together(batch, route.is_update).await;
+                    let _ = timeout(UPDATE_TIMEOUT, batches.send_together(batch, &route)).await;
                 }
             });
         }
@@ -139,15 +140,15 @@ impl Batches {
         Some(batch)
     }
 
-    async fn send_together(self: &Arc<Self>, batch: Vec<Waiting>, is_update: bool) {
+    async fn send_together(self: &Arc<Self>, batch: Vec<Waiting>, route: &Route) {
         let steps = batch.iter().flat_map(|waiting| steps_of(&waiting.request)).cloned().collect();
-        let together = if is_update {
+        let together = if route.is_update {
             Request::Update(Change::steps(steps))
         } else {
             Request::Query(Question::Read(steps))
         };
         // The caller may have gone, in every case below.
-        match send(&self.impatient, together).await {
+        match send(&self.impatient.clone().confined_to(route.groups.clone()), together).await {
             Ok(Reply::Outcomes(outcomes)) => {
                 let mut outcomes = outcomes.into_iter();
                 for Waiting { request, done, .. } in batch {
@@ -155,11 +156,11 @@ impl Batches {
                     let _ = done.send(Ok(Reply::Outcomes(own)));
                 }
             }
-            // A key is locked. Nothing was applied, here and in the next two cases.
-            Err(NodeError::Busy) => {
+            // A key is locked, or has moved. Nothing was applied, here and in the next two cases.
+            Err(NodeError::Busy) | Ok(MOVED) => {
                 for waiting in batch {
                     match waiting.on_conflict {
-                        OnConflict::Wait => self.send_alone(waiting, None),
+                        OnConflict::Wait | OnConflict::Stay => self.send_alone(waiting, route, None),
                         OnConflict::Split => drop(waiting.done.send(Ok(Reply::TooMuch))),
                     }
                 }
@@ -167,18 +168,28 @@ impl Batches {
             // The batch, or one request in it, is too large for a message or for the quota.
             Ok(Reply::TooMuch) if batch.len() > 1 => {
                 let turns = Arc::new(Semaphore::new(LARGE_UNDER_WAY_MAX));
-                batch.into_iter().for_each(|waiting| self.send_alone(waiting, Some(Arc::clone(&turns))));
+                batch
+                    .into_iter()
+                    .for_each(|waiting| self.send_alone(waiting, route, Some(Arc::clone(&turns))));
             }
             Ok(OVER_QUOTA) | Err(NodeError::TooLong { .. }) if batch.len() > 1 => {
-                batch.into_iter().for_each(|waiting| self.send_alone(waiting, None));
+                batch.into_iter().for_each(|waiting| self.send_alone(waiting, route, None));
             }
             answer => batch.into_iter().for_each(|Waiting { done, .. }| drop(done.send(answer.clone()))),
         }
     }
 
     /// In a task of its own, because a transaction must finish even if its caller has gone.
-    fn send_alone(&self, Waiting { request, done, .. }: Waiting, turns: Option<Arc<Semaphore>>) {
-        let store = self.store.clone();
+    fn send_alone(
+        &self,
+        Waiting { request, on_conflict, done }: Waiting,
+        route: &Route,
+        turns: Option<Arc<Semaphore>>,
+    ) {
+        let store = match on_conflict {
+            OnConflict::Wait => self.store.clone(),
+            OnConflict::Stay | OnConflict::Split => self.store.clone().confined_to(route.groups.clone()),
+        };
         tokio::spawn(async move {
             let _turn = match &turns {
                 Some(turns) => turns.acquire().await.ok(),
@@ -188,7 +199,7 @@ impl Batches {
                 return;
             }
             if let Ok(answer) = timeout(UPDATE_TIMEOUT, send(&store, request)).await {
-                let _ = done.send(answer);
+                let _ = done.send(answer.map(|reply| if reply == MOVED { Reply::TooMuch } else { reply }));
             }
         });
     }
@@ -230,6 +241,10 @@ impl Groups for Impatient {
 
     fn read(&self, group: GroupId, question: Vec<u8>) -> Pending<Vec<u8>> {
         Groups::read(&self.0, group, question)
+    }
+
+    fn read_any(&self, group: GroupId, question: Vec<u8>) -> Pending<Vec<u8>> {
+        self.0.read_any(group, question)
     }
 
     async fn pause(&self, length: Duration) {

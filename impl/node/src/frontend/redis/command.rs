@@ -3,7 +3,8 @@
 use super::client::{ClientCommand, Login};
 use super::keyspace::{Flush, Scan, Survey};
 use super::resp::{Arguments, Frame, bulk, error, is, ok};
-use super::sentinel::{self, Subscription};
+use super::sentinel;
+use super::subscriptions::Subscription;
 use super::table::{self, Access};
 use super::task::{Failure, Task, integer, wrong_arity};
 use super::{info, pattern, script, strings};
@@ -52,6 +53,31 @@ pub(super) fn parse(mut words: Arguments, may_write: bool) -> Command {
         Failure::Invalid(message) => Command::Say(error(&message)),
         Failure::Rejected(message) => Command::Reject(error(&message)),
     })
+}
+
+/// Parses a command on the port that is only a Sentinel.
+pub(super) fn parse_for_sentinel(words: Arguments) -> Command {
+    match &words[..] {
+        [name] if is(name, "ROLE") => Command::Say(sentinel::role()),
+        [name, ..] if is(name, "INFO") => Command::Say(info::of_sentinel()),
+        [name, pattern] if is(name, "PSUBSCRIBE") && pattern == b"*" => {
+            Command::Subscription(Subscription::to_everything())
+        }
+        _ => match parse(words, true) {
+            command @ (Command::Say(_)
+            | Command::Reject(_)
+            | Command::Ping(_)
+            | Command::Login(_)
+            | Command::Client(_)
+            | Command::Sentinel(_)
+            | Command::Subscription(_)
+            | Command::Reset
+            | Command::Quit) => command,
+            _ => Command::Reject(error(
+                "ERR this port is only a Sentinel: SENTINEL MASTERS says where the store is",
+            )),
+        },
+    }
 }
 
 fn of_name(name: &'static str, mut words: Arguments) -> Result<Command, Failure> {

@@ -3,8 +3,9 @@
 use std::io;
 use std::time::Duration;
 
+use leasehold_store::pending::join_all;
 use tokio::io::{AsyncRead, AsyncWrite};
-use tokio::time::{Instant, sleep, timeout_at};
+use tokio::time::{Instant, sleep, timeout, timeout_at};
 
 use super::backend::Backend;
 use super::limits::{COMMAND_TIMEOUT, IDLE_TIMEOUT};
@@ -14,6 +15,8 @@ use super::stream::{CHUNK_BYTES, Input, Stream};
 
 /// Delay after a wrong password, to slow down guessing.
 const WRONG_PASSWORD_DELAY: Duration = Duration::from_secs(1);
+/// How often a subscriber's connection looks for events.
+const EVENTS_EVERY: Duration = Duration::from_millis(200);
 /// Maximum bytes of an incomplete command from an unauthenticated client.
 const UNAUTHENTICATED_BYTES_MAX: usize = 16 * 1024;
 /// About what a word of a queued command takes in memory beside its bytes.
@@ -73,10 +76,20 @@ impl<'a, S: AsyncRead + AsyncWrite> Connection<'a, S> {
         let deadline = match self.login_deadline()? {
             Some(deadline) => deadline,
             None if !received.is_empty() => Instant::now() + COMMAND_TIMEOUT,
-            None if self.session.is_subscribed() => return self.stream.receive(received).await,
+            None if self.session.is_subscribed() => return self.publish_until_input(received).await,
             None => Instant::now() + IDLE_TIMEOUT,
         };
         timeout_at(deadline, self.stream.receive(received)).await?
+    }
+
+    async fn publish_until_input(&mut self, received: &mut Vec<u8>) -> io::Result<Input> {
+        loop {
+            self.session.publish(&mut self.out);
+            self.send().await?;
+            if let Ok(input) = timeout(EVENTS_EVERY, self.stream.receive(received)).await {
+                return input;
+            }
+        }
     }
 
     /// Moves the whole commands in `received` to the session. Fails at the first thing that is no command.
@@ -105,6 +118,18 @@ impl<'a, S: AsyncRead + AsyncWrite> Connection<'a, S> {
                     let answer = self.backend.ask(request, on_conflict).await;
                     let is_sent_away = answer.is_err() && self.backend.sends_clients_away();
                     self.session.answer(answer, &mut self.out);
+                    if is_sent_away {
+                        return Ok(false);
+                    }
+                }
+                Need::Each(requests) => {
+                    let asked = requests
+                        .into_iter()
+                        .map(|(request, on_conflict)| self.backend.ask(request, on_conflict));
+                    let answers = join_all(asked.collect()).await;
+                    let is_sent_away =
+                        answers.iter().any(Result::is_err) && self.backend.sends_clients_away();
+                    self.session.answer_each(answers, &mut self.out);
                     if is_sent_away {
                         return Ok(false);
                     }

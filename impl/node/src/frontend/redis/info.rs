@@ -27,11 +27,7 @@ impl Sections {
     /// `keys` is how many keys there are, and how many of them expire; none if the store did not say. INFO answers even then,
     /// because some clients do not use a connection until it has.
     pub(super) fn reply(&self, keys: Option<(u64, Option<u64>)>) -> Frame {
-        let version = env!("CARGO_PKG_VERSION");
-        let server = format!(
-            "server_name:leasehold\r\nleasehold_version:{version}\r\nredis_version:{REDIS_VERSION}\r\n\
-             redis_mode:standalone\r\n"
-        );
+        let server = server_section("standalone");
         let keyspace = keys.map(|keys| match keys {
             (0, _) => String::new(),
             (keys, Some(expiring)) => format!("db0:keys={keys},expires={expiring},avg_ttl=0\r\n"),
@@ -49,6 +45,18 @@ impl Sections {
             asked.filter_map(|(name, fields)| Some(format!("# {name}\r\n{}", fields?))).collect();
         bulk(texts.join("\r\n"))
     }
+}
+
+fn server_section(mode: &str) -> String {
+    let version = env!("CARGO_PKG_VERSION");
+    format!(
+        "server_name:leasehold\r\nleasehold_version:{version}\r\nredis_version:{REDIS_VERSION}\r\nredis_mode:{mode}\r\n"
+    )
+}
+
+/// INFO on the port that is only a Sentinel.
+pub(super) fn of_sentinel() -> Frame {
+    bulk(format!("# Server\r\n{}", server_section("sentinel")))
 }
 
 /// Every server takes writes, so each is a master without replicas.

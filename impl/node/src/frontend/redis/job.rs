@@ -11,12 +11,23 @@ use super::task::Request;
 /// The store's reply, or an error message that begins with a code.
 pub(super) type Answer = Result<Reply, String>;
 
-/// Whether a request may wait for keys that a transaction has locked.
+/// What becomes of a request whose keys are locked, or have moved. One that joins commands only for speed may get
+/// [`Reply::TooMuch`], and they are then sent again in smaller parts.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum OnConflict {
+    /// It must be atomic: it waits for locks, and follows its keys.
     Wait,
-    /// The request joins commands only for speed. It gets [`Reply::TooMuch`], and they are sent again in smaller parts.
+    /// It joins commands for one group: it waits for locks, and is split if its keys have moved.
+    Stay,
+    /// It joins commands for several groups, and is split either way.
     Split,
+}
+
+impl OnConflict {
+    /// For a request that joins so many commands for one group.
+    pub(super) fn in_one_group(commands: usize) -> Self {
+        if commands > 1 { Self::Stay } else { Self::Wait }
+    }
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -7,6 +7,7 @@ use leasehold_store::kv::{Action, Change, Entry, Question, Reply, Step};
 use super::client::Client;
 use super::cursors::Cursors;
 use super::job::{Answer, Job, OnConflict, Progress, refusal};
+use super::pipeline::Placement;
 use super::resp::{Arguments, Frame, array, bulk, count, error, is, ok};
 use super::task::{Failure, Request, SYNTAX_ERROR, integer};
 use super::{info, pattern};
@@ -161,11 +162,15 @@ impl Job for PagedSurvey {
     }
 }
 
-/// FLUSHDB: lists a page of keys and deletes them, until there are no more.
+/// FLUSHDB: lists a page of keys and deletes them, until there are no more. It is not atomic, so it goes group by group.
 #[derive(Default, Debug)]
 pub(super) struct Flush {
     /// The keys to delete next; if there are none, a page is due.
     listed: Vec<Step>,
+    /// Those of the update under way.
+    sent: Vec<Step>,
+    /// None if there is one group.
+    pub(super) placement: Option<Arc<dyn Placement>>,
     after: Option<Vec<u8>>,
     deleted: usize,
 }
@@ -185,7 +190,12 @@ impl Job for Flush {
         if self.listed.is_empty() {
             return page(b"", self.after.take(), FLUSHED_KEYS_MAX);
         }
-        (Request::Update(Change::steps(std::mem::take(&mut self.listed))), OnConflict::Wait)
+        let each: Vec<_> = self.listed.chunks(1).collect();
+        let groups =
+            self.placement.as_ref().map(|placement| placement.group_of_each(&each)).unwrap_or_default();
+        let mut of_key = groups.iter();
+        self.sent = self.listed.extract_if(.., |_| of_key.next() == groups.first()).collect();
+        (Request::Update(Change::steps(self.sent.clone())), OnConflict::Stay)
     }
 
     fn answer(&mut self, answer: Answer, client: &mut Client, out: &mut Vec<u8>) -> Progress {
@@ -195,6 +205,8 @@ impl Job for Flush {
                 self.listed = entries.into_iter().map(|(key, _)| Step::new(key, Action::Delete)).collect();
             }
             Ok(Reply::Outcomes(outcomes)) => self.deleted += outcomes.len(),
+            // Keys have moved.
+            Ok(Reply::TooMuch) if self.placement.is_some() => self.listed.append(&mut self.sent),
             other if self.deleted == 0 => return finish(error(&refusal(other)), client, out),
             // The store's message would say that nothing was changed.
             _ => {

@@ -1,22 +1,22 @@
 //! Answers as Redis Sentinel does, so that a client whose server fails finds another.
 //!
-//! Every server takes writes. So each names itself as the master while it reaches a majority, and a client that knows several
-//! servers goes on to the next if one is dead or declines.
+//! Every server takes writes. So each names itself as the master while it is ready, and a client that knows several
+//! servers goes on to the next if one is dead or declines. Some clients ask only once, and then wait for an event. For them a
+//! server announces itself whenever another fails.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 use std::fmt::Debug;
 use std::sync::Arc;
 
-use super::resp::{Arguments, Frame, array, bulk, count, error, is, map};
+use spec::{ServerId, ServerSet};
+
+use super::resp::{Arguments, Frame, array, bulk, error, map};
 use super::table::unknown_subcommand;
-use super::task::{Failure, take, unsupported};
+use super::task::{Failure, take};
 use crate::config::RedisAddress;
 
 /// The name by which clients ask for the master.
 const MASTER_NAME: &str = "leasehold";
-/// Maximum subscriptions of a connection, and maximum length of each. Sentinel has fewer events, with shorter names.
-const CHANNELS_MAX: usize = 64;
-const CHANNEL_BYTES_MAX: usize = 64;
 
 /// A subcommand of SENTINEL.
 #[derive(Clone, Copy, Debug)]
@@ -52,44 +52,81 @@ impl Question {
 
 /// The server, as far as Sentinel's answers depend on it.
 pub(super) trait Candidate: Debug + Send + Sync {
-    /// Whether the client that asks should use this server.
-    fn offers_itself(&self) -> bool;
+    /// Why the client that asks should use another server, as words that follow "this server".
+    fn declines(&self) -> Option<&'static str>;
+
+    /// The other members whose addresses are known.
+    fn others(&self) -> BTreeMap<ServerId, RedisAddress>;
+
+    /// The other servers that a client may be using.
+    fn working_peers(&self) -> ServerSet;
 }
 
 /// What one connection is told about the servers.
 #[derive(Debug)]
 pub(super) struct Sentinel {
-    pub(super) server: Arc<dyn Candidate>,
-    pub(super) own: RedisAddress,
-    pub(super) others: Arc<[RedisAddress]>,
+    server: Arc<dyn Candidate>,
+    own: RedisAddress,
+    /// Whether the connection is to the port that is only a Sentinel.
+    pub(super) has_own_port: bool,
+    /// The other servers that have worked since the last event.
+    working: ServerSet,
 }
 
 impl Sentinel {
+    pub(super) fn new(server: Arc<dyn Candidate>, own: RedisAddress, has_own_port: bool) -> Self {
+        Self { working: server.working_peers(), server, own, has_own_port }
+    }
+
+    /// Whether the connection should be closed. Clients of that port go on to the next Sentinel only if one is down.
+    pub(super) fn is_closed(&self) -> bool {
+        self.has_own_port && self.server.declines().is_some()
+    }
+
     pub(super) fn answer(&self, question: Question) -> Frame {
+        // The others' own ports are not known, and a client of this one has no use for those of the store.
+        let others = if self.has_own_port { BTreeMap::new() } else { self.server.others() };
         let master = |flags| {
-            let more = [("num-other-sentinels", self.others.len().to_string()), ("num-slaves", "0".into())];
+            let more = [("num-other-sentinels", others.len().to_string()), ("num-slaves", "0".into())];
             map(describe(MASTER_NAME.into(), &self.own, flags).into_iter().chain(more))
         };
-        match (question, self.server.offers_itself()) {
+        match (question, self.server.declines()) {
             (Question::Replicas, _) => array(Vec::new()),
             (Question::Sentinels, _) => array(
-                self.others
-                    .iter()
+                others
+                    .values()
                     .map(|it| map(describe(format!("{}:{}", it.host, it.port), it, "sentinel")))
                     .collect(),
             ),
-            (Question::Address, true) => {
+            (Question::Address, None) => {
                 array(vec![bulk(self.own.host.clone()), bulk(self.own.port.to_string())])
             }
-            (Question::Master, true) => master("master"),
-            (Question::Masters, true) => array(vec![master("master")]),
+            (Question::Master, None) => master("master"),
+            (Question::Masters, None) => array(vec![master("master")]),
             // To make it ask the next server, redis-py needs this flag, and node-redis an error.
-            (Question::Masters, false) => array(vec![master("s_down,master")]),
-            (Question::Address | Question::Master, false) => {
-                error("CLUSTERDOWN this server does not reach a majority of the servers. Ask another")
+            (Question::Masters, Some(_)) => array(vec![master("s_down,master")]),
+            (Question::Address | Question::Master, Some(why)) => {
+                error(&format!("CLUSTERDOWN this server {why}. Ask another"))
             }
         }
     }
+
+    /// The text of the event `+switch-master`, if another server has failed and this one can take its clients.
+    pub(super) fn switch(&mut self) -> Option<String> {
+        let working = self.server.working_peers();
+        self.working = self.working.union(working);
+        let failed =
+            self.working.without(working).iter().next().filter(|_| self.server.declines().is_none())?;
+        self.working = working;
+        let (others, new) = (self.server.others(), &self.own);
+        let old = others.get(&failed).unwrap_or(new); // Clients use only the new address.
+        Some(format!("{MASTER_NAME} {} {} {} {}", old.host, old.port, new.host, new.port))
+    }
+}
+
+/// ROLE on the port that is only a Sentinel.
+pub(super) fn role() -> Frame {
+    array(vec![bulk("sentinel"), array(vec![bulk(MASTER_NAME)])])
 }
 
 fn describe(name: String, address: &RedisAddress, flags: &str) -> [(&'static str, String); 4] {
@@ -99,66 +136,4 @@ fn describe(name: String, address: &RedisAddress, flags: &str) -> [(&'static str
         ("port", address.port.to_string()),
         ("flags", flags.into()),
     ]
-}
-
-/// SUBSCRIBE, UNSUBSCRIBE, or their forms for patterns.
-#[derive(Debug)]
-pub(super) struct Subscription {
-    command: &'static str,
-    channels: Arguments,
-}
-
-impl Subscription {
-    /// Takes only Sentinel's channels: a client that subscribes to any other would wait for ever.
-    pub(super) fn parse(command: &'static str, channels: Arguments) -> Result<Self, Failure> {
-        let is_event = |channel: &Vec<u8>| {
-            let has_sign = ["+", "-", "[-+]"].iter().any(|sign| channel.starts_with(sign.as_bytes()));
-            channel.len() <= CHANNEL_BYTES_MAX && (has_sign || is(channel, "switch-master"))
-        };
-        if !command.contains("unsubscribe") && !channels.iter().all(is_event) {
-            let what = format!("{}, except to Sentinel's events,", command.to_ascii_uppercase());
-            return Err(unsupported(what, "To follow changes, use `leasehold kv watch`"));
-        }
-        Ok(Self { command, channels })
-    }
-}
-
-/// A connection's subscriptions. Clients insist on them, but nothing is ever published: a server that fails closes the connection.
-#[derive(Default, Debug)]
-pub(super) struct Subscriptions {
-    channels: BTreeSet<Vec<u8>>,
-    patterns: BTreeSet<Vec<u8>>,
-}
-
-impl Subscriptions {
-    pub(super) fn is_empty(&self) -> bool {
-        self.channels.is_empty() && self.patterns.is_empty()
-    }
-
-    /// Returns the replies: one for each channel.
-    pub(super) fn change(&mut self, Subscription { command, mut channels }: Subscription) -> Vec<Frame> {
-        let (changed, others) = match command.starts_with('p') {
-            true => (&mut self.patterns, self.channels.len()),
-            false => (&mut self.channels, self.patterns.len()),
-        };
-        let confirm = |channel, left: usize| Frame::Push {
-            data: vec![bulk(command), channel, count(left)],
-            attributes: None,
-        };
-        let is_added = !command.contains("unsubscribe");
-        if is_added && changed.len() + channels.len() > CHANNELS_MAX {
-            return vec![error(&format!("ERR a connection has at most {CHANNELS_MAX} subscriptions"))];
-        }
-        if channels.is_empty() {
-            channels.extend(changed.iter().cloned());
-        }
-        if channels.is_empty() {
-            return vec![confirm(Frame::Null, others)];
-        }
-        let change = |channel: Vec<u8>| {
-            _ = if is_added { changed.insert(channel.clone()) } else { changed.remove(&channel) };
-            confirm(bulk(channel), changed.len() + others)
-        };
-        channels.into_iter().map(change).collect()
-    }
 }

@@ -12,6 +12,7 @@ use leasehold_store::kv::router::Router;
 use rustix::net::sockopt::set_socket_linger;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
+use tokio::sync::Semaphore;
 use tokio::time::timeout;
 
 use super::backend::Backend;
@@ -20,11 +21,11 @@ use super::connection::Connection;
 use super::cursors::Cursors;
 use super::error::RedisError;
 use super::limits::{COMMAND_TIMEOUT, KEEP_ALIVE, STALL_TIMEOUT};
-use super::sentinel::Sentinel;
+use super::sentinel::{Candidate, Sentinel};
 use super::session::{Session, Surroundings};
 use super::stream::Stream;
 use super::tls::Tls;
-use crate::config::{NodeConfig, RedisAddress, RedisClient};
+use crate::config::{Configuration, NodeConfig, RedisAddress, RedisClient, RedisOrder};
 use crate::descriptors::Connections;
 use crate::frontend::listener::{Listener, ListenerConfig, keep_alive};
 use crate::handle::Handle;
@@ -35,18 +36,27 @@ struct Shared {
     backend: Arc<Backend>,
     accounts: Arc<[RedisClient]>,
     tls: Option<Arc<Tls>>,
-    /// This server's entry in `redis_servers`, and the others.
+    /// This server's entry in `redis_servers`.
     announced: Option<RedisAddress>,
-    others: Arc<[RedisAddress]>,
+    order: RedisOrder,
     cursors: Arc<Cursors>,
     budget: Budget,
     connections: AtomicU64,
+}
+
+/// Where a connection has arrived.
+#[derive(Clone, Copy)]
+enum Port {
+    Store,
+    Sentinel { store_port: u16 },
 }
 
 /// A running Redis listener. Dropping it stops the listener.
 #[derive(Debug)]
 pub(crate) struct Redis {
     listener: Listener,
+    /// The port that is only a Sentinel.
+    _sentinel: Option<Listener>,
     tls: Option<Arc<Tls>>,
 }
 
@@ -89,32 +99,41 @@ impl Plan {
     ///
     /// # Errors
     /// If the address cannot be bound.
-    pub(crate) fn start(self, config: &NodeConfig, store: Router<Handle>) -> Result<Redis, RedisError> {
+    pub(crate) fn start(
+        self,
+        configuration: &Configuration,
+        store: Router<Handle>,
+    ) -> Result<Redis, RedisError> {
         let Self { address, tls } = self;
-        let (mut others, own) = (config.redis_servers.clone(), usize::from(config.server));
-        let announced = (own < others.len()).then(|| others.remove(own));
+        let config = &configuration.base;
         let shared = Arc::new(Shared {
-            backend: Arc::new(Backend::new(store)),
+            backend: Arc::new(Backend::new(store, config.redis_servers.clone())),
             accounts: config.redis_clients.clone().into(),
             tls: tls.clone(),
-            announced,
-            others: others.into(),
+            announced: config.redis_servers.get(usize::from(config.server)).cloned(),
+            order: configuration.redis_order,
             cursors: Arc::default(),
             budget: Budget::new(memory::Limits::of_this_process().client_budget()),
             connections: AtomicU64::new(1),
         });
-        let listener_config = ListenerConfig {
-            name: "redis",
-            address,
-            connections_max: Connections::of_this_process().redis,
-            refusal: "-ERR max number of clients reached\r\n",
+        let permits = Arc::new(Semaphore::new(Connections::of_this_process().redis));
+        let listen = |name, address, port| {
+            let (shared, permits) = (Arc::clone(&shared), Arc::clone(&permits));
+            let config =
+                ListenerConfig { name, address, permits, refusal: "-ERR max number of clients reached\r\n" };
+            let serve = move |socket| {
+                let shared = Arc::clone(&shared);
+                // Errors are ignored: the client is gone either way.
+                async move { drop(shared.serve_within_budget(socket, port).await) }
+            };
+            Listener::start(config, serve).map_err(|source| RedisError::Bind { address, source })
         };
-        let listener = Listener::start(listener_config, move |socket| {
-            let shared = Arc::clone(&shared);
-            // Errors are ignored: the client is gone either way.
-            async move { drop(shared.serve_within_budget(socket).await) }
+        let listener = listen("redis", address, Port::Store)?;
+        let store_port = listener.address().port();
+        let sentinel = configuration.redis_sentinel_port.map(|port| {
+            listen("sentinel", SocketAddr::new(address.ip(), port.get()), Port::Sentinel { store_port })
         });
-        Ok(Redis { listener: listener.map_err(|source| RedisError::Bind { address, source })?, tls })
+        Ok(Redis { listener, _sentinel: sentinel.transpose()?, tls })
     }
 }
 
@@ -130,21 +149,26 @@ impl Redis {
 }
 
 impl Shared {
-    async fn serve_within_budget(&self, mut socket: TcpStream) -> io::Result<()> {
+    async fn serve_within_budget(&self, mut socket: TcpStream, port: Port) -> io::Result<()> {
         let share = self.budget.share();
         tokio::select! {
             biased;
             // With a reset, or the kernel would keep its part of the replies.
             () = share.evicted() => Ok(set_socket_linger(&socket, Some(Duration::ZERO))?),
-            served = self.accept(&mut socket, &share) => served,
+            served = self.accept(&mut socket, &share, port) => served,
         }
     }
 
-    async fn accept(&self, socket: &mut TcpStream, share: &Share<'_>) -> io::Result<()> {
+    async fn accept(&self, socket: &mut TcpStream, share: &Share<'_>, port: Port) -> io::Result<()> {
         // If this fails, a dead host keeps its place until the connection has been idle for long.
         let _ = keep_alive(socket, KEEP_ALIVE, STALL_TIMEOUT);
-        let local = socket.local_addr()?;
-        let Some(tls) = &self.tls else { return self.serve(socket, share, local.into()).await };
+        let mut local = socket.local_addr()?;
+        match port {
+            Port::Sentinel { .. } if self.backend.declines().is_some() => return Ok(()),
+            Port::Sentinel { store_port } => local.set_port(store_port),
+            Port::Store => {}
+        }
+        let Some(tls) = &self.tls else { return self.serve(socket, share, local.into(), port).await };
         let socket = timeout(COMMAND_TIMEOUT, tls.acceptor().accept(socket)).await??;
         // The client will check the certificate against what Sentinel tells it, so it is told the name that it has used.
         let named = socket
@@ -152,21 +176,23 @@ impl Shared {
             .1
             .server_name()
             .map(|host| RedisAddress { host: host.into(), port: local.port() });
-        self.serve(socket, share, named.unwrap_or(local.into())).await
+        self.serve(socket, share, named.unwrap_or(local.into()), port).await
     }
 
-    /// `dialled` is the address to which the client has connected, as far as this server can tell.
+    /// `dialled` is the address at which the client reaches the store, as far as this server can tell.
     async fn serve(
         &self,
         socket: impl AsyncRead + AsyncWrite,
         share: &Share<'_>,
         dialled: RedisAddress,
+        port: Port,
     ) -> io::Result<()> {
         let own = self.announced.clone().unwrap_or(dialled);
         let surroundings = Surroundings {
             accounts: Arc::clone(&self.accounts),
             placement: self.backend.clone(),
-            sentinel: Sentinel { server: self.backend.clone(), own, others: Arc::clone(&self.others) },
+            order: self.order,
+            sentinel: Sentinel::new(self.backend.clone(), own, matches!(port, Port::Sentinel { .. })),
         };
         let id = self.connections.fetch_add(1, Ordering::Relaxed);
         let session = Session::in_node(id, Arc::clone(&self.cursors), surroundings);

@@ -8,16 +8,18 @@ use leasehold_store::kv::{Action, Guard, Reply, Step};
 use leasehold_transport::MESSAGE_BYTES_MAX;
 
 use super::client::{Client, WrongPassword};
-use super::command::{Command, parse};
+use super::command::{Command, parse, parse_for_sentinel};
 use super::cursors::Cursors;
-use super::job::{Job, OnConflict, Progress, refusal};
+use super::job::{Answer, Job, OnConflict, Progress, refusal};
 use super::keyspace::{PagedSurvey, Survey};
 use super::pipeline::{Pipeline, Placement};
 use super::resp::{Arguments, Frame, array, bulk, error, excerpt, is, ok, simple};
-use super::sentinel::{Sentinel, Subscriptions};
+use super::scatter::Scatter;
+use super::sentinel::Sentinel;
+use super::subscriptions::Subscriptions;
 use super::task::{Request, Task, request};
 use super::transaction::{Multi, Part, Transaction, unchanged};
-use crate::config::RedisClient;
+use crate::config::{RedisClient, RedisOrder};
 
 /// The commands of a client that has not logged in, and those of a RESP2 client that has subscribed.
 const BEFORE_LOGIN: &[&str] = &["AUTH", "HELLO", "QUIT", "RESET"];
@@ -34,6 +36,8 @@ pub(super) enum Need {
     Nothing,
     /// The result, through [`Session::answer`].
     Store(Request, OnConflict),
+    /// The results of requests that may run side by side, through [`Session::answer_each`].
+    Each(Vec<(Request, OnConflict)>),
     /// The reply, through [`Session::reply`]; or else [`Session::survey_by_pages`].
     Survey(Survey),
     /// A pause, to slow down the guessing of passwords.
@@ -45,6 +49,7 @@ pub(super) enum Need {
 pub(super) struct Surroundings {
     pub(super) accounts: Arc<[RedisClient]>,
     pub(super) placement: Arc<dyn Placement>,
+    pub(super) order: RedisOrder,
     pub(super) sentinel: Sentinel,
 }
 
@@ -54,6 +59,7 @@ pub struct Session {
     client: Client,
     cursors: Arc<Cursors>,
     placement: Option<Arc<dyn Placement>>,
+    order: RedisOrder,
     sentinel: Option<Sentinel>,
     joins_commands: bool,
     waiting: VecDeque<Waiting>,
@@ -76,6 +82,7 @@ enum Waiting {
 #[derive(Debug)]
 enum UnderWay {
     Job(Box<dyn Job>),
+    Scatter(Scatter),
     /// The read of these keys' revisions.
     Watch(Arguments),
 }
@@ -88,6 +95,7 @@ impl Session {
             client: Client::new(id, None),
             cursors,
             placement: None,
+            order: RedisOrder::Connection,
             sentinel: None,
             joins_commands: true,
             waiting: VecDeque::new(),
@@ -101,9 +109,9 @@ impl Session {
     }
 
     pub(super) fn in_node(id: u64, cursors: Arc<Cursors>, surroundings: Surroundings) -> Self {
-        let Surroundings { accounts, placement, sentinel } = surroundings;
+        let Surroundings { accounts, placement, order, sentinel } = surroundings;
         let client = Client::new(id, Some(accounts));
-        Self { client, placement: Some(placement), sentinel: Some(sentinel), ..Self::new(id, cursors) }
+        Self { client, placement: Some(placement), order, sentinel: Some(sentinel), ..Self::new(id, cursors) }
     }
 
     /// Sets whether the client may write, for the commands that are queued from now on. The default is true. A listener that
@@ -153,6 +161,7 @@ impl Session {
             match self.step(out)? {
                 Need::Store(request, _) => return Some(request),
                 Need::Survey(survey) => self.survey_by_pages(survey),
+                Need::Each(_) => unreachable!("only the node's own listener orders by key"),
                 Need::Nothing | Need::Delay => {}
             }
         }
@@ -165,6 +174,7 @@ impl Session {
                 let (request, on_conflict) = job.request();
                 Need::Store(request, on_conflict)
             }
+            Some(UnderWay::Scatter(scatter)) => Need::Each(scatter.requests()),
             Some(UnderWay::Watch(keys)) => {
                 let looks = keys.iter().map(|key| Step::new(key.clone(), Action::Look)).collect();
                 Need::Store(request(Vec::new(), looks), OnConflict::Wait)
@@ -193,7 +203,25 @@ impl Session {
                 self.misses_watch = true;
                 self.reply(error(&refusal(other)), out);
             }
-            (None, _) => {}
+            (None | Some(UnderWay::Scatter(_)), _) => {}
+        }
+    }
+
+    pub(super) fn answer_each(&mut self, answers: Vec<Answer>, out: &mut Vec<u8>) {
+        if let Some(UnderWay::Scatter(scatter)) = &mut self.under_way
+            && scatter.answer(answers, &self.client, out) == Progress::Finished
+        {
+            self.under_way = None;
+        }
+    }
+
+    /// Appends the new events that the client has subscribed to.
+    pub(super) fn publish(&mut self, out: &mut Vec<u8>) {
+        if let Some(text) = self.sentinel.as_mut().and_then(Sentinel::switch) {
+            self.subscriptions
+                .messages("+switch-master", &text)
+                .into_iter()
+                .for_each(|it| self.reply(it, out));
         }
     }
 
@@ -232,7 +260,10 @@ impl Session {
                 excerpt(&words[0].to_ascii_lowercase())
             )));
         }
-        parse(words, self.client.may_write())
+        match &self.sentinel {
+            Some(sentinel) if sentinel.has_own_port => parse_for_sentinel(words),
+            _ => parse(words, self.client.may_write()),
+        }
     }
 
     /// In RESP2 a subscriber cannot tell replies from messages.
@@ -273,14 +304,23 @@ impl Session {
             }
             (Command::Task(task), None) => {
                 let pipeline = self.join(task);
-                return self.begin(pipeline);
+                let Some(placement) = self.placement.as_ref().filter(|_| self.order == RedisOrder::Key)
+                else {
+                    return self.begin(pipeline);
+                };
+                self.under_way =
+                    Some(UnderWay::Scatter(Scatter::new(pipeline.into_tasks(), Arc::clone(placement))));
+                return Need::Nothing;
             }
             (Command::Scan(scan), None) => match scan.resume(&self.cursors) {
                 Ok(page) => return self.begin(page),
                 Err(reply) => reply,
             },
             (Command::Survey(survey), None) => return Need::Survey(survey),
-            (Command::Flush(flush), None) => return self.begin(flush),
+            (Command::Flush(mut flush), None) => {
+                flush.placement.clone_from(&self.placement);
+                return self.begin(flush);
+            }
             (Command::Multi, None) => {
                 self.multi = Some(Multi::default());
                 ok()
@@ -307,6 +347,10 @@ impl Session {
             }
             (Command::Client(command), None) => self.client.run(command),
             (Command::Sentinel(question), None) => match &self.sentinel {
+                Some(sentinel) if sentinel.is_closed() => {
+                    self.is_over = true;
+                    return Need::Nothing;
+                }
                 Some(sentinel) => sentinel.answer(question),
                 None => error("ERR SENTINEL is not supported by this listener"),
             },

@@ -28,7 +28,7 @@ fn batches(first: Vec<Change>, mut is_lost: impl FnMut(GroupId) -> bool + Send +
                 LocalRequest::Propose(group, update, done) => {
                     _ = done.send(Ok((slot, stores[usize::from(group)].apply(slot, &update.0))));
                 }
-                LocalRequest::Read(group, query, done) => {
+                LocalRequest::Read(group, query, done) | LocalRequest::ReadStale(group, query, done) => {
                     _ = done.send(Ok(stores[usize::from(group)].query(&query.0)));
                 }
                 _ => unreachable!("the listener asks nothing else"),
@@ -126,5 +126,23 @@ fn a_key_that_stays_locked_holds_up_no_other_request_of_its_batch() {
             assert!(matches!(ask(&batches, write(&free), OnConflict::Wait).await, Ok(Reply::Outcomes(_))));
             assert_eq!(split.await, Ok(Reply::TooMuch));
         }
+    });
+}
+
+#[test]
+fn a_batch_whose_keys_have_moved_to_a_silent_group_leaves_its_lane() {
+    let moved = keys(0).nth(1).unwrap();
+    let moves = vec![(leasehold_store::kv::partition_of(&moved, 2), spec::shard::Move { from: 0, to: 1 })];
+    let id = spec::shard::TransactionId { coordinator: 0, slot: Slot(1) };
+    let end = Change::End { id, commit: true, since: id.slot };
+    let batches =
+        batches(vec![Change::Prepare(Prepare { moves, ..Prepare::default() }), end], |group| group == 1);
+    let write = Request::Update(Change::steps(vec![put(moved, 1)]));
+    run(async {
+        drop(ask(&batches, write.clone(), OnConflict::Wait));
+        let (joined, healthy) =
+            (ask(&batches, write, OnConflict::Stay), ask(&batches, set(0, 1), OnConflict::Wait));
+        assert!(matches!(healthy.await, Ok(Reply::Outcomes(_))), "it has waited for another group");
+        assert_eq!(joined.await, Ok(Reply::TooMuch));
     });
 }
