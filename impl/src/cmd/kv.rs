@@ -135,7 +135,7 @@ enum Operation {
         #[arg(long, value_name = "N")]
         count: Option<u64>,
         /// At this interval, print all groups' changes up to a consistent cut, then a marker line. A cut may block
-        /// writes for a few milliseconds
+        /// writes for about six of this client's round trips
         #[arg(long, value_name = "MS", value_parser = clap::value_parser!(u64).range(10..))]
         moments: Option<u64>,
         /// Also print the keys that leave a group or arrive in one, which changes only their revision
@@ -169,7 +169,7 @@ pub(crate) fn run(arguments: Arguments) -> Result<Exit, Failure> {
     let client = Client::connect(&found.destination).map_err(Failure::runtime)?.with_timeout(timeout);
     let store = client.store();
     let change = |key: OsString, condition, action, done| {
-        single::change(&store, &Step::new(key.into_vec(), action).only_if(condition), done, arguments.json)
+        single::change(&client, &Step::new(key.into_vec(), action).only_if(condition), done, arguments.json)
     };
     match arguments.operation {
         Operation::List { prefix } => {

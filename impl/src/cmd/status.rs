@@ -89,7 +89,7 @@ struct Look {
     servers: Vec<Server>,
     groups: Vec<Group>,
     verdict: Verdict,
-    /// What needs no haste, but should be known.
+    /// What the verdict has no room for.
     warnings: Vec<String>,
 }
 
@@ -108,7 +108,7 @@ impl Look {
         let Found { destination, is_in_order, .. } = found;
         let mut destination = destination.clone();
         let in_file = is_in_order.then_some(destination.servers.len());
-        let (heard, statuses, groups) = loop {
+        let (heard, statuses, blocked, groups) = loop {
             let heard = poll_status(&destination, timeout).map_err(Failure::runtime)?;
             let statuses: Vec<_> = heard.iter().filter_map(|(_, status)| status.clone()).collect();
             // Further polls need not wait again for those that are down. Host names must keep their places, beside their keys.
@@ -124,13 +124,19 @@ impl Look {
                 members.add_to(&mut destination.servers, &mut destination.credentials);
             }
             if destination.servers.len() == heard.len() {
-                break (heard, statuses, groups);
+                break (heard, statuses, group::blocked(&groups, &up, timeout)?, groups);
             }
         };
         let verdict = Verdict::of_groups(groups.iter().map(|group| (group.id, group.verdict)));
         let ids = groups.first().and_then(Group::membership).and_then(|it| supply::of_server_ids(it, None));
         let numbers = statuses.iter().map(|status| status.groups).max().and_then(supply::of_group_numbers);
-        let warnings = ids.into_iter().chain(numbers).collect();
+        let cut_off = groups.iter().take(1).flat_map(|first| first.cut_off.iter()).map(|server| {
+            format!(
+                "server {server} is cut off: all other members in its log have left. Unless its file lists the present ones, \
+                 add them to `servers` and `server_keys` there, and restart it"
+            )
+        });
+        let warnings = cut_off.chain(blocked).chain(ids).chain(numbers).collect();
         // A group that nobody answers for may have any server.
         let are_known = !groups.is_empty() && groups.iter().all(|group| group.membership().is_some());
         let servers = (0..).zip(heard).map(|(place, (address, status))| {

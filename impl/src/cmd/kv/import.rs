@@ -41,22 +41,23 @@ const FITS_ANY_DEFAULT_BYTES: u64 = 16 << 20;
 pub(super) fn run(store: &StoreClient, path: &Path, skip: u64) -> Result<Exit, Failure> {
     let name = if path == Path::new("-") { String::new() } else { format!("{}, ", path.display()) };
     let untouched =
-        |Failure { exit, message }| Failure::new(exit, format!("{message}. Nothing was imported"));
+        |Failure { exit, message }| Failure::new(exit, format!("{} Nothing was imported", sentence(message)));
     let named = |Failure { exit, message }| Failure::new(exit, format!("{name}{message}"));
     let file = open(path).map_err(untouched)?;
     let file = encoding::to_utf8(file).map_err(named).map_err(untouched)?;
     let Checked { revision, is_sorted, bytes } = check(&file, skip).map_err(named).map_err(untouched)?;
-    let first = raise_revisions(store, revision).map_err(untouched)?;
+    let owners = store.partitions().wait().map_err(|error| untouched(failure(&error)))?;
     if is_sorted {
         check_quota(store, bytes).map_err(untouched)?;
     }
+    let first = raise_revisions(store, &owners, revision).map_err(untouched)?;
     let mut import = Import::new(store, skip, is_sorted);
     import.put_all(&file).map_err(|Failure { exit, message }| {
         let Import { done, imported, .. } = import;
         let hint = format!(
             "Every line up to {done} is imported, {imported} in this run; later ones may be too. Continue with --skip {done}"
         );
-        Failure::new(exit, format!("{name}{message}. {hint}"))
+        Failure::new(exit, format!("{name}{} {hint}", sentence(message)))
     })?;
     match (revision, import.imported, skip) {
         (Some(_), 0, 0) => eprintln!("0 pairs imported: the backup is whole, but empty"),
@@ -70,6 +71,10 @@ pub(super) fn run(store: &StoreClient, path: &Path, skip: u64) -> Result<Exit, F
         _ => {}
     }
     Ok(Exit::Done)
+}
+
+fn sentence(message: String) -> String {
+    if message.ends_with('?') { message } else { message + "." }
 }
 
 /// The input as a file that can be read twice.
@@ -158,6 +163,7 @@ fn check_quota(store: &StoreClient, bytes: u64) -> Result<(), Failure> {
                 )));
             }
             None if bytes > FITS_ANY_DEFAULT_BYTES && begun.elapsed() < QUOTA_WAIT => {
+                store.steps(Vec::new()).wait().map_err(|error| failure_of_part(&error))?; // A write that changes no key.
                 thread::sleep(QUOTA_LOOK_EVERY);
             }
             _ => return Ok(()),
@@ -167,9 +173,12 @@ fn check_quota(store: &StoreClient, bytes: u64) -> Result<(), Failure> {
 
 /// Clients may hold revisions of the cluster that the input came from, so a restore must not give them out again. A backup is
 /// always restored; a plain export is taken to be if the store is empty. Returns the revision that all later ones are above.
-fn raise_revisions(store: &StoreClient, highest: Option<Slot>) -> Result<Option<Slot>, Failure> {
-    let owners = store.partitions().wait().map_err(|error| failure(&error))?;
-    if highest.is_none() && !is_empty(store, &owners)? {
+fn raise_revisions(
+    store: &StoreClient,
+    owners: &[GroupId],
+    highest: Option<Slot>,
+) -> Result<Option<Slot>, Failure> {
+    if highest.is_none() && !is_empty(store, owners)? {
         return Ok(None);
     }
     let now = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();

@@ -8,6 +8,7 @@ use leasehold::client::{Client, ClientError, Stale, StoreClient};
 use leasehold::exit::{Exit, Failure};
 use leasehold::kv::{Action, Condition, Entry, Outcome, Question, Reply, Step, partition_of};
 use leasehold::names::Address;
+use leasehold::pending::wait;
 use leasehold::spec::Slot;
 use leasehold::spec::shard::DIRECTORY;
 use serde_json::{Map, Value};
@@ -17,6 +18,8 @@ use crate::cmd::{JSON_SCHEMA, unreported};
 
 /// How long a stale read waits before it looks for its key again.
 const STALE_PAUSE: Duration = Duration::from_millis(2);
+/// How much longer a failed request waits for the reason.
+const EXPLANATION_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// A result to print.
 struct Told {
@@ -48,7 +51,7 @@ pub(super) fn get(
 ) -> Result<Exit, Failure> {
     let (mut found, stale) = match may_be_stale {
         true => read_stale(client, key, from.as_ref()).map(|(found, stale)| (found, Some(stale)))?,
-        false => (read(&client.store(), key, from).map_err(|error| failure(&error))?, None),
+        false => (read(client, key, from).map_err(|error| explained(client, key, &error))?, None),
     };
     let told = match found.pop() {
         Some(Outcome::Found(entry)) => Told::found(entry),
@@ -63,17 +66,13 @@ pub(super) fn get(
 }
 
 /// Changes a key and prints the outcome. `done` is the word to print if the key had a value.
-pub(super) fn change(
-    store: &StoreClient,
-    step: &Step,
-    done: &'static str,
-    json: bool,
-) -> Result<Exit, Failure> {
+pub(super) fn change(client: &Client, step: &Step, done: &'static str, json: bool) -> Result<Exit, Failure> {
     let unmet = match step.condition {
         Condition::UnchangedSince(_) => "the key has changed since",
         _ => "the key has a different value",
     };
-    let (revision, outcomes) = attempt(store, step).map_err(|error| failure(&error))?;
+    let (revision, outcomes) =
+        attempt(&client.store(), step).map_err(|error| explained(client, &step.key, &error))?;
     let (told, why) = match outcomes {
         [Outcome::NotFound, Outcome::Done] => (Told::new("created"), None),
         [_, Outcome::Done] => (Told::new(done), None),
@@ -90,6 +89,22 @@ pub(super) fn change(
     printed?;
     eprintln!("nothing was changed{}{why}", if why.is_empty() { "" } else { ": " });
     Ok(Exit::Runtime)
+}
+
+/// The failure of a request for a key. It names the group that the key waits for, if that is not its own.
+fn explained(client: &Client, key: &[u8], error: &ClientError) -> Failure {
+    let store = client.with_timeout(EXPLANATION_TIMEOUT).store();
+    if matches!(error, ClientError::NoAnswer(_))
+        && store.shards().count() > 1
+        && let Ok(Some(group)) = store.awaited_group(key).wait()
+    {
+        let message = format!(
+            "the key is locked by a transaction that waits for group {group}; nothing was changed. `leasehold status` says \
+             whether that group has a majority"
+        );
+        return Failure { message, ..failure(error) };
+    }
+    failure(error)
 }
 
 /// Runs a step. Returns its revision, what the key had before, and the step's outcome. The value is included if the step fails.
@@ -118,10 +133,11 @@ fn attempt(store: &StoreClient, step: &Step) -> Result<(Slot, [Outcome; 2]), Cli
 }
 
 /// Reads a key linearizably, at the server `from` if one is named.
-fn read(store: &StoreClient, key: &[u8], from: Option<Address>) -> Result<Vec<Outcome>, ClientError> {
-    let steps = vec![Step::new(key, Action::Get)];
+fn read(client: &Client, key: &[u8], from: Option<Address>) -> Result<Vec<Outcome>, ClientError> {
+    let (store, steps) = (client.store(), vec![Step::new(key, Action::Get)]);
     if let Some(from) = from {
         for _ in 0..2 {
+            wait(client.router().guess())?;
             match store.of_key(key).read_at(Question::Read(steps.clone()).encode(), from.clone()).wait() {
                 Err(ClientError::Removed(_)) => {}
                 answer => {
@@ -130,7 +146,6 @@ fn read(store: &StoreClient, key: &[u8], from: Option<Address>) -> Result<Vec<Ou
                     }
                 }
             }
-            store.partitions().wait()?; // The key has moved, or is locked.
         }
     }
     store.read(steps).wait()
@@ -146,6 +161,7 @@ fn read_stale(client: &Client, key: &[u8], from: Option<&Address>) -> Result<(Ve
             Err(error) => Err(failure(&error)),
         };
     let (question, begun) = (Question::Read(vec![Step::new(key, Action::Get)]), Instant::now());
+    wait(client.router().guess()).map_err(|error| failure(&error))?; // The key's first group may be gone.
     let mut group = client.store().of_key(key);
     loop {
         let guide = match ask(&group, &question)? {

@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 use leasehold::client::{Client, ClientError, Destination, poll_group};
 use leasehold::clock::to_duration;
 use leasehold::exit::Failure;
+use leasehold::kv::{Question, Reply};
 use leasehold::members::Members;
 use leasehold::spec::{Membership, ServerId, ServerSet, Slot};
 use leasehold::status::{CATCHING_UP_AFTER, Health, Standing, Status, Verdict};
@@ -21,6 +22,8 @@ pub(super) struct Group {
     pub(super) verdict: Verdict,
     /// Its leader's word, if that was needed to find all members.
     pub(super) members: Option<Members>,
+    /// The members that are up and behind, and know no other member of the first group.
+    pub(super) cut_off: ServerSet,
     statuses: Vec<Status>,
 }
 
@@ -59,7 +62,13 @@ impl Poll<'_> {
         };
         let statuses: Vec<_> = if id == GROUP { self.first.to_vec() } else { poll()? };
         let answered = servers(self.first.iter());
-        let mut group = Group { id, verdict: Verdict::of(self.asked, &statuses), members: None, statuses };
+        let mut group = Group {
+            id,
+            verdict: Verdict::of(self.asked, &statuses),
+            members: None,
+            cut_off: ServerSet::EMPTY,
+            statuses,
+        };
         let is_unlisted = |it: ServerId| self.in_file.is_some_and(|listed| usize::from(it.0) >= listed);
         let may_be_elsewhere = id != GROUP && group.verdict.health() == Health::Waiting;
         if may_be_elsewhere || group.servers().without(answered).iter().any(is_unlisted) {
@@ -75,7 +84,8 @@ impl Poll<'_> {
         }
         if group.verdict.health() != Health::Waiting {
             let unready = behind(&group.statuses, answered, to_duration(CATCHING_UP_AFTER), poll)?;
-            group.verdict = group.verdict.with_unready(unready, answered);
+            group.cut_off = unready.intersection(without_known_peer(self.first));
+            group.verdict = group.verdict.with_unready(unready, answered.without(group.cut_off));
         }
         Ok(Some(group))
     }
@@ -128,6 +138,44 @@ impl Group {
     }
 }
 
+/// A line for each group that works, and has keys locked by transactions that a group without a majority has to decide.
+pub(super) fn blocked(
+    groups: &[Group],
+    destination: &Destination,
+    timeout: Duration,
+) -> Result<Vec<String>, Failure> {
+    let (failed, working): (Vec<_>, Vec<_>) =
+        groups.iter().partition(|it| it.verdict.health() == Health::Waiting);
+    if failed.is_empty() || working.is_empty() {
+        return Ok(Vec::new());
+    }
+    let client = Client::connect(destination).map_err(Failure::runtime)?.with_timeout(timeout);
+    let asked: Vec<_> = working
+        .iter()
+        .map(|it| (it.id, client.in_group(it.id).read(Question::Unfinished.encode())))
+        .collect();
+    let mut lines = Vec::new();
+    for (group, answer) in asked {
+        let Ok(Ok(Reply::Unfinished { prepared, .. })) = answer.wait().map(|it| Reply::decode(&it)) else {
+            continue;
+        };
+        for Group { id, .. } in
+            failed.iter().filter(|it| prepared.iter().any(|(id, _)| id.coordinator == it.id))
+        {
+            lines.push(format!("group {group} has keys locked by a transaction that waits for group {id}"));
+        }
+    }
+    Ok(lines)
+}
+
+/// The servers that are the only one left of the members in their own log.
+fn without_known_peer(statuses: &[Status]) -> ServerSet {
+    let present: ServerSet = latest(statuses).into_iter().flat_map(Membership::members).collect();
+    servers(statuses.iter().filter(|status| {
+        status.membership.members().filter(|&it| present.contains(it)).eq([ServerId(status.server)])
+    }))
+}
+
 fn latest(statuses: &[Status]) -> Option<&Membership> {
     statuses.iter().max_by_key(|status| status.epoch).map(|status| &status.membership)
 }
@@ -165,6 +213,18 @@ mod tests {
     use leasehold_engine::telemetry::sample::status;
 
     use super::*;
+
+    #[test]
+    fn a_member_is_cut_off_if_all_others_in_its_log_have_left() {
+        let at = |server, epoch, voters: [u8; 3]| Status {
+            server,
+            epoch: Slot(epoch),
+            membership: Membership::of(voters.into_iter().map(ServerId).collect()),
+            ..status()
+        };
+        let all = [at(2, 0, [0, 1, 2]), at(3, 5, [0, 2, 3]), at(4, 9, [2, 3, 4]), at(5, 0, [0, 1, 2])];
+        assert_eq!(without_known_peer(&all), [ServerId(2)].into_iter().collect());
+    }
 
     #[test]
     fn a_follower_that_trails_a_busy_leader_is_ready_and_one_that_stays_behind_is_not() {
