@@ -1,10 +1,11 @@
 //! Several groups: sharding one store ([`shards`]) and merging their logs into one order ([`merging`]). Smaller models cover reads
-//! across groups, revisions, a group's removal, and a change of every group's members.
+//! across groups, revisions, a group's removal, a change of every group's members, and the loss of a group.
 //!
-//! A group is modelled as one machine that never fails, as the scopes of `model check` justify: it processes entries in order and
+//! A group is modelled as one machine that never forgets, as the scopes of `model check` justify: it processes entries in order and
 //! answers from its latest state. Everything else may fail. Each rule is dropped in turn, and the shortest counterexample shows
 //! why it is needed.
 
+mod isolation;
 mod members;
 pub mod merging;
 mod reads;
@@ -47,7 +48,7 @@ struct Family {
     explore: fn(usize, Option<usize>) -> Found,
 }
 
-fn families() -> [Family; 6] {
+fn families() -> [Family; 7] {
     macro_rules! family {
         ($model:ident) => {
             Family {
@@ -67,6 +68,7 @@ fn families() -> [Family; 6] {
         family!(revisions),
         family!(removal),
         family!(members),
+        family!(isolation),
     ]
 }
 
