@@ -12,7 +12,7 @@ need_component rustfmt fmt
 need_component clippy clippy
 
 cargo fmt --all --check
-for apart in ci/no_std impl/fuzz benches/peers; do
+for apart in ci/no_std impl/fuzz benches/peers impl/tests/redis_clients/redis_rs; do
     cargo fmt --check --manifest-path "$apart/Cargo.toml"
 done
 built_files=$(git ls-files -- ':(glob)**/target/**')

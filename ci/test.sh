@@ -17,6 +17,8 @@ if [[ ${1:-} == --slow ]]; then
     need redis-server
     need pip3 python3-pip
     need npm
+    need javac default-jdk-headless
+    [[ -n ${JEDIS_CLASSPATH:-} ]] || need mvn maven
     exec cargo test --release --locked -p leasehold --test all -- --ignored --test-threads 1 --nocapture "${@:2}"
 fi
 

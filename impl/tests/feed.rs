@@ -439,3 +439,20 @@ fn refound_takes_each_key_from_the_group_that_has_it_and_knows_that_it_has_every
     assert_eq!((code, out.as_str()), (0, "{\"key\":\"000000\",\"value\":\"new\"}\n"), "{said}");
     assert!(said.contains("group 1: certain") && !said.contains("warning"), "{said}");
 }
+
+#[test]
+fn a_watch_keeps_up_between_moments_that_are_far_apart() {
+    let server = Server::start(2);
+    let mut watcher =
+        wait(Watcher::begin(&server.reader(), b"", Start::Now, Some(Duration::from_secs(3600)))).unwrap();
+    (0..60).for_each(|_| server.put("k", &"v".repeat(100_000)));
+    let mut seen = 0;
+    crate::support::wait_until("it passes on what it cannot hold", || {
+        let mut count = |_| {
+            seen += 1;
+            Ok::<_, FeedError>(())
+        };
+        assert_eq!(wait(watcher.advance(&mut count)).unwrap(), None);
+        seen > 0
+    });
+}

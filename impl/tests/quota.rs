@@ -121,3 +121,17 @@ fn an_import_that_meets_the_quota_says_how_far_it_came_and_not_that_nothing_was_
     assert!(said.contains("quota is exceeded") && said.contains("continue with --skip"), "{said}");
     assert!(!refused.is_success() && !said.contains("nothing was"), "{said}");
 }
+
+#[test]
+fn an_import_that_the_quota_refuses_changes_no_revision() {
+    let cluster = Cluster::of(1).start();
+    let store = cluster.client().store();
+    store.put("kept", "v").wait().unwrap();
+    store.put("large", "v".repeat(2000)).wait().unwrap();
+    cluster.assert_says("kv export --to backup", 0, &[]);
+    store.delete("large").wait().unwrap();
+    cluster.assert_says("quota --set 1kB", 0, &[]);
+    let before = cluster.assert_says("kv --json get kept", 0, &["revision"]).stdout;
+    cluster.assert_says("kv import backup", 1, &["quota is exceeded", "Nothing was imported"]);
+    assert_eq!(cluster.run("kv --json get kept").stdout, before);
+}

@@ -1,6 +1,7 @@
 //! The Redis protocol on real servers: access control, and linearizability while leaders are killed.
 
 mod budgets;
+mod dead_groups;
 mod differential;
 mod pipelines;
 mod resp;

@@ -172,6 +172,56 @@ fn clients_of_sentinel_outlive_their_server_also_with_tls_and_passwords() {
     outlive_their_server(installed.path(), true, false, &["redis-py"]);
 }
 
+/// Like [`outlive_their_server`], for a client that gets three Sentinels' ports and may choose any server.
+fn outlives_its_server(program: &str, has_sentinel_ports: bool) {
+    let own: Vec<_> = free_addresses(3).unwrap().iter().map(SocketAddr::port).collect();
+    let (mut cluster, ports) =
+        start_with(|server, _| (false, format!("redis_sentinel_port = {}", own[usize::from(server)])));
+    let sentinels = if has_sentinel_ports { &own } else { &ports };
+    let line = format!("exec {program} {} {} {}", sentinels[0], sentinels[1], sentinels[2]);
+    let mut client = Running(shell(&cluster, &line).stdout(Stdio::piped()).spawn().unwrap());
+    let mut said = BufReader::new(client.0.stdout.take().unwrap()).lines().map(Result::unwrap);
+    let used: u16 = said.next().expect("the port that it uses").parse().unwrap();
+    cluster.kill(ports.iter().position(|&port| port == used).unwrap().try_into().unwrap());
+    cluster.client().store().put("killed", "yes").wait().unwrap();
+    assert!(wait_for("the client finds another server", || client.0.try_wait().unwrap()).success());
+}
+
+#[test]
+#[ignore = "needs Java, and Maven or JEDIS_CLASSPATH: ci/test.sh --slow"]
+fn jedis_outlives_its_server() {
+    let jars = tempfile::tempdir().unwrap();
+    let classpath = std::env::var("JEDIS_CLASSPATH").unwrap_or_else(|_| {
+        let fetch = "mvn -q -f tests/redis_clients/pom.xml dependency:copy-dependencies -DoutputDirectory=$D";
+        stdout_of(Command::new("sh").args(["-c", fetch]).env("D", jars.path()));
+        format!("{}/*", jars.path().display())
+    });
+    for class in ["JedisSentinelPool", "JedisSentineled"] {
+        for has_sentinel_ports in [false, true] {
+            outlives_its_server(
+                &format!("java -cp '{classpath}' tests/redis_clients/Failover.java {class}"),
+                has_sentinel_ports,
+            );
+        }
+    }
+}
+
+#[test]
+#[ignore = "builds redis-rs: ci/test.sh --slow"]
+fn redis_rs_outlives_its_server() {
+    let target = Path::new(env!("CARGO_TARGET_TMPDIR")).join("redis-rs");
+    let manifest = "--manifest-path tests/redis_clients/redis_rs/Cargo.toml";
+    let lint = format!(
+        "cargo clippy --quiet --locked {manifest} --target-dir '{}' -- -D warnings",
+        target.display()
+    );
+    stdout_of(Command::new("sh").args(["-c", &lint]));
+    outlives_its_server(
+        &format!("cargo run --quiet --locked {manifest} --target-dir '{}' --", target.display()),
+        true,
+    );
+}
+
 #[test]
 #[ignore = "needs openssl and redis-cli: ci/test.sh --slow"]
 fn a_renewed_certificate_is_served_after_a_reload_and_a_useless_one_is_named() {

@@ -2,6 +2,7 @@
 
 mod aimed;
 mod clocks;
+mod dead_groups;
 mod elections;
 mod lasting;
 mod operations;

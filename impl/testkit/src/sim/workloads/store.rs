@@ -15,6 +15,8 @@ mod probes;
 mod process;
 mod readers;
 mod salvage;
+#[cfg(test)]
+pub(crate) mod scripted;
 mod writers;
 
 use leasehold_engine::rng::Rng;

@@ -10,7 +10,6 @@ use leasehold_engine::members::Contact;
 use leasehold_engine::rng::Rng;
 use leasehold_engine::state_machine::StateMachine;
 use leasehold_store::client::Client;
-use leasehold_store::kv::router::Router;
 use spec::shard::GroupId;
 use spec::{ServerId, ServerSet, Slot, Span};
 
@@ -179,7 +178,7 @@ impl Cluster {
     /// Starts a seat's next process; none if its role is finished.
     fn start(&mut self, index: usize, scene: &Scene<'_>) -> Option<(Activity, Process)> {
         let Seat { role, mirror, .. } = &self.seats[index];
-        let (role, context, groups) = (*role, Rc::clone(&self.context), self.context.data.groups);
+        let (role, context) = (*role, Rc::clone(&self.context));
         let activity = match role {
             Role::Operator => self.operator.borrow_mut().prepare(scene.servers)?,
             Role::Mover => Activity::Move,
@@ -192,10 +191,10 @@ impl Cluster {
             match role {
                 Role::Operator => Operator::attempt(Rc::clone(&self.operator), client),
                 Role::Mover => Box::pin(writers::move_keys(client, context)),
-                Role::Writer => Box::pin(writers::write_on(Router::new(client, groups), context)),
-                Role::Reader => Box::pin(readers::read_on(Router::new(client, groups), context)),
-                Role::Payer => Box::pin(payments::pay_on(Router::new(client, groups), context)),
-                Role::Auditor => Box::pin(payments::audit_on(Router::new(client, groups), context)),
+                Role::Writer => Box::pin(writers::write_on(client.router(), context)),
+                Role::Reader => Box::pin(readers::read_on(client.router(), context)),
+                Role::Payer => Box::pin(payments::pay_on(client.router(), context)),
+                Role::Auditor => Box::pin(payments::audit_on(client.router(), context)),
                 Role::Exporter => Box::pin(readers::export(client, context)),
                 Role::Watcher(_) => Box::pin(mirror::watch(client, context, Rc::clone(mirror), activity)),
             }

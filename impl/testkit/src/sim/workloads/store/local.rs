@@ -15,7 +15,7 @@ use crate::sim::hardware::machine::SimServer;
 const TIMEOUT: Duration = Duration::from_secs(5);
 
 #[derive(Clone, Default)]
-pub(super) struct Local(Arc<Mutex<Queue>>);
+pub(crate) struct Local(Arc<Mutex<Queue>>);
 
 #[derive(Default)]
 struct Queue {
@@ -29,6 +29,7 @@ struct Queue {
 enum Request {
     Propose(GroupId, Vec<u8>, Done<Applied>),
     Read(GroupId, Vec<u8>, Done<Vec<u8>>),
+    ReadStale(GroupId, Vec<u8>, Done<Vec<u8>>),
 }
 
 impl Local {
@@ -58,6 +59,10 @@ impl Local {
             match request {
                 Request::Propose(group, update, done) => server.propose(group, update.into(), done),
                 Request::Read(group, query, done) => server.query(group, query.into(), done),
+                Request::ReadStale(group, query, done) => match server.machine(group) {
+                    Some(machine) => _ = done.send(Ok(machine.query(&query))),
+                    None => server.query(group, query.into(), done),
+                },
             }
         }
     }
@@ -85,6 +90,12 @@ impl Groups for Local {
     fn read(&self, group: GroupId, question: Vec<u8>) -> Pending<Vec<u8>, NodeError> {
         let (done, answer) = oneshot::channel();
         self.queue().requests.push(Request::Read(group, question, done));
+        Pending::begin(async move { answer.await.unwrap_or(Err(NodeError::Stopped)) })
+    }
+
+    fn read_any(&self, group: GroupId, question: Vec<u8>) -> Pending<Vec<u8>, NodeError> {
+        let (done, answer) = oneshot::channel();
+        self.queue().requests.push(Request::ReadStale(group, question, done));
         Pending::begin(async move { answer.await.unwrap_or(Err(NodeError::Stopped)) })
     }
 
