@@ -9,6 +9,9 @@
 //! While the same majority can talk and any client is waiting, some client must be answered every two seconds ([`SILENCE_MAX`]),
 //! and each client within six ([`WAIT_MAX`]). Every client can reach all of such a majority: client links are cut only at a deaf
 //! or mute server, which is not connected to any other.
+//!
+//! The voters of a new epoch count only while they can find out that it has begun: a server that is well has learnt that, or a
+//! majority of the former voters can talk. Otherwise nobody can tell that the change was chosen.
 
 use std::net::SocketAddr;
 
@@ -39,6 +42,8 @@ pub(crate) struct Silence {
     epoch: u64,
     /// The minimal majorities, and since when each has been able to talk.
     majorities: Vec<(Vec<usize>, Option<i64>)>,
+    /// The minimal majorities of the epoch before.
+    former: Vec<Vec<usize>>,
     /// Number of responses at the last check.
     answers: u64,
     /// The last time that a client was answered or none was waiting.
@@ -47,7 +52,8 @@ pub(crate) struct Silence {
 
 impl Silence {
     pub(crate) fn new(voters: &[usize]) -> Self {
-        let mut silence = Self { next_look: 0, epoch: 0, majorities: Vec::new(), answers: 0, since: 0 };
+        let mut silence =
+            Self { next_look: 0, epoch: 0, majorities: Vec::new(), former: Vec::new(), answers: 0, since: 0 };
         silence.set_voters(voters);
         silence
     }
@@ -69,6 +75,7 @@ impl Silence {
     pub(crate) fn enter(&mut self, epoch: u64, voters: &[usize]) {
         if epoch > self.epoch {
             self.epoch = epoch;
+            self.former = self.majorities.drain(..).map(|(set, _)| set).collect();
             self.set_voters(voters);
         }
     }
@@ -100,9 +107,13 @@ impl Silence {
     /// The majority that has been able to talk for longest, and since when.
     fn talking_majority(&mut self, moment: &Moment<'_>) -> Option<(i64, Vec<usize>)> {
         let connected = moment.connections();
+        let talks = |set: &Vec<usize>| set.iter().all(|&one| set.iter().all(|&other| connected[one][other]));
+        let well = moment.servers.iter().enumerate().filter(|&(index, _)| connected[index][index]);
+        let mut replicas = well.filter_map(|(_, server)| server.process.as_ref()?.replica(GROUP));
+        let is_knowable =
+            replicas.any(|replica| replica.epoch().name.0 >= self.epoch) || self.former.iter().any(talks);
         for (majority, since) in &mut self.majorities {
-            let talks = majority.iter().all(|&one| majority.iter().all(|&other| connected[one][other]));
-            *since = if talks { since.or(Some(moment.now)) } else { None };
+            *since = if is_knowable && talks(majority) { since.or(Some(moment.now)) } else { None };
         }
         let talking = self.majorities.iter().filter_map(|(set, since)| Some(((*since)?, set)));
         talking.min().map(|(since, majority)| (since, majority.clone()))
