@@ -187,14 +187,15 @@ fn a_page_passes_over_a_bounded_number_of_keys() {
         run(&mut store, 2, &[set(&key(index), "v", Lifetime::Millis(0))]);
     }
     let scan = Question::Scan { prefix: Vec::new(), after: None, max: 10, values: false };
-    for query in [scan.encode(), Inquiry::Partitions { partitions: Vec::new(), after: None }.encode()] {
+    let of_move = Inquiry::Partitions { partitions: Vec::new(), after: None };
+    // In tests a move searches 64 leaves, and keys that arrive in order leave those half full.
+    for (query, passed) in
+        [(scan.encode(), SKIPPED_MAX), (of_move.encode(), 64 * crate::kv::leaf::LEAF_MAX / 2)]
+    {
         let Ok(Reply::Scanned { entries, more: true, .. }) = Reply::decode(&store.query(&query)) else {
             panic!()
         };
-        assert_eq!(
-            entries.into_iter().map(|(key, _)| key).collect::<Vec<_>>(),
-            [key(SKIPPED_MAX).into_bytes()]
-        );
+        assert_eq!(entries.into_iter().map(|(key, _)| key).collect::<Vec<_>>(), [key(passed).into_bytes()]);
     }
 }
 
