@@ -11,7 +11,10 @@ fn several_groups_keep_every_property_in_every_state() {
             found.states
         })
         .collect();
-    assert_eq!(counts, [801, 798, 2418, 1930, 295, 1402, 17548, 7438, 5725, 52, 3726, 6491, 653, 1691]);
+    assert_eq!(
+        counts,
+        [801, 798, 2418, 1930, 295, 1402, 17548, 7438, 5725, 52, 3726, 6491, 653, 1691, 1403, 4209]
+    );
 }
 
 #[test]
