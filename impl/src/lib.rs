@@ -97,6 +97,8 @@
 //! [`Node::handle`] gives what can be cloned and moved to other threads and tasks. Many updates can be under way at
 //! once, and every server answers reads. `examples/counter.rs` is a whole program with three servers and a client.
 //!
+//! If one leader is the bottleneck, [`merged`] puts the same machine behind several.
+//!
 //! [`sim::Simulation`] tests your machine in simulated clusters under faults, from an ordinary `#[test]`.
 //!
 //! Have cargo optimise dependencies in development, too, in the `Cargo.toml` of your workspace. Without it handshakes take
@@ -139,7 +141,7 @@ mod cmd;
 #[doc(inline)]
 pub use leasehold_engine::{reason::Reason, state_machine, state_machine::StateMachine, status};
 #[doc(inline)]
-pub use leasehold_node::{config, config::NodeConfig, data, node, node::Node};
+pub use leasehold_node::{config, config::NodeConfig, data, merged, node, node::Node};
 #[doc(inline)]
 pub use leasehold_store::{admin, client, client::Client, kv, kv::Store};
 #[cfg(feature = "testbed")]

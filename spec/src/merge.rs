@@ -36,6 +36,16 @@ impl Turns {
         Self { over: (0..groups).map(|_| 0).collect() }
     }
 
+    /// Goes on where [`Self::over`] was taken.
+    pub fn after(over: Vec<u64>) -> Self {
+        Self { over }
+    }
+
+    /// How many turns each group has taken or given up.
+    pub fn over(&self) -> &[u64] {
+        &self.over
+    }
+
     /// In the place of [`Merge::take`], where that entry says that its group gives up all its turns below `turn`.
     pub fn give_up(&mut self, turn: u64) {
         if let Some(over) = self.next().and_then(|group| self.over.get_mut(usize::from(group))) {
@@ -112,7 +122,8 @@ mod tests {
         turns.give_up(4); // Group 2, whose turns 1 to 3 go.
         assert_eq!(taken(&mut turns, 6), [0, 1, 0, 1, 0, 1]);
         turns.give_up(1);
-        assert_eq!(turns, Turns { over: [5, 5, 4].into() }, "those were over");
+        assert_eq!(turns.over(), [5, 5, 4], "those were over");
+        assert_eq!(Turns::after(turns.over().into()), turns);
     }
 
     #[test]

@@ -16,6 +16,15 @@ pub enum Reason {
     /// This server's data is of another cluster.
     #[error(transparent)]
     OtherCluster(OtherCluster),
+    /// The program merges its groups, and the data was written without that.
+    #[error(
+        "this data was written by a program that does not merge its groups, and its updates would be ignored. Start that program \
+         with it, or set up a new cluster"
+    )]
+    NotMerged,
+    /// The configuration has no group, or too many.
+    #[error("the configuration has groups = {0}: configure 1 to 64")]
+    Groups(u16),
 }
 
 impl Reason {

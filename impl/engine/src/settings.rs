@@ -73,7 +73,7 @@ impl Settings {
             made_with.push(format!("{name} = {was}"));
             configured.push(format!("{name} = {is}"));
             let reason = match name {
-                "groups" => "keys would be looked up in the wrong group",
+                "groups" => "keys would be looked up in the wrong group, or updates merged in another order",
                 "sessions" => "servers would forget different clients, and no longer hold the same data",
                 _ => {
                     "servers that lack an acknowledged update could decide without those that have it, and it would be lost"

@@ -15,5 +15,6 @@ mod handle;
 mod memory;
 #[doc(hidden)]
 pub mod memory_log;
+pub mod merged;
 pub mod node;
 pub mod refound;

@@ -2,6 +2,7 @@
 
 mod error;
 mod frontends;
+mod merging;
 mod notice;
 mod quota_keeper;
 mod server_thread;
@@ -17,12 +18,15 @@ use leasehold_engine::generation::Generation;
 use leasehold_engine::handlers;
 pub use leasehold_engine::host::{Applied, NodeError};
 use leasehold_engine::names::Names;
+use leasehold_engine::reason::Reason;
 use leasehold_engine::rng::Rng;
 use leasehold_engine::server::{Server, Setup, Stopped};
 use leasehold_engine::state_machine::StateMachine;
 use leasehold_engine::storage::wal::{self, Log, Opened};
+use leasehold_engine::telemetry::Report;
 use leasehold_engine::trace::Directory;
 pub use leasehold_engine::wire::GROUP;
+use leasehold_store::kv::GROUPS_MAX;
 use leasehold_transport::{Credentials, Socket};
 use spec::{Config, ConfigError, ServerId};
 
@@ -32,8 +36,10 @@ use crate::frontend::redis::{ExpiryWatch, RedisError};
 pub use crate::frontend::transaction_resolver::resolve_abandoned;
 use crate::handle::LocalRequest;
 pub use crate::handle::{Handle, Pending};
+use crate::merged::{self, Layer};
 pub use error::StartError;
 use frontends::{FrontendPlan, Frontends};
+use merging::Merging;
 pub use notice::Notice;
 #[doc(hidden)]
 pub use quota_keeper::QuotaKeeper;
@@ -103,7 +109,12 @@ impl Node {
             return Err(StartError::OneMachine(config.groups));
         }
         let mut machine: Option<Machine> = Some(Box::new(machine));
-        Self::start_with_machines(&config.clone().into(), Box::new(move |_| machine.take()), Box::new(notify))
+        Self::start_with_machines(
+            &config.clone().into(),
+            Box::new(move |_| machine.take()),
+            None,
+            Box::new(notify),
+        )
     }
 
     /// Like [`Node::start_with`], with a state machine for each of the groups that the configuration asks for. They share
@@ -135,13 +146,50 @@ impl Node {
         S: StateMachine + Send + 'static,
     {
         let machines: Machines = Box::new(move |group| Some(Box::new(machine(group))));
-        Self::start_with_machines(configuration, machines, Box::new(notify))
+        Self::start_with_machines(configuration, machines, None, Box::new(notify))
+    }
+
+    /// Starts an executor of one state machine behind all of the configuration's groups; see [`merged`]. It must be a voter or a
+    /// learner of every group.
+    ///
+    /// [`Handle::propose`] and [`Handle::read`] then reach that machine, whichever group a handle names. This node's updates are applied
+    /// in the order in which they were proposed, and slots count the updates of the merged order.
+    ///
+    /// # Errors
+    /// As [`Node::start`]; and if the data was written with another number of groups, or without merging them.
+    pub fn start_merged<S>(
+        configuration: &Configuration,
+        machine: S,
+        notify: impl FnMut(&Notice) + Send + 'static,
+    ) -> Result<Self, StartError>
+    where
+        S: StateMachine + Send + 'static,
+    {
+        Self::start_with_layer(configuration, Some(Box::new(machine)), Box::new(notify))
+    }
+
+    fn start_with_layer(
+        configuration: &Configuration,
+        machine: Option<Machine>,
+        notify: Notify,
+    ) -> Result<Self, StartError> {
+        let config = &configuration.base;
+        if !(1..=GROUPS_MAX).contains(&config.groups) {
+            return Err(Reason::Groups(config.groups).into());
+        }
+        let layer =
+            Layer::new(ServerId(config.server), config.groups, machine, config.snapshots(), config.waiting);
+        let mut machines: Vec<_> = (0..config.groups).map(|group| Some(layer.machine(group))).collect();
+        let machines: Machines =
+            Box::new(move |group| Some(Box::new(machines.get_mut(usize::from(group))?.take()?)));
+        Self::start_with_machines(configuration, machines, Some(layer), notify)
     }
 
     /// `machines` must yield a state machine for every configured group.
     fn start_with_machines(
         configuration: &Configuration,
         mut machines: Machines,
+        layer: Option<Layer<Machine>>,
         mut notify: Notify,
     ) -> Result<Self, StartError> {
         let config = &configuration.base;
@@ -154,6 +202,9 @@ impl Node {
         let identity = wal::Identity { cluster: config.cluster, server: config.server };
         let (mut log, opened) = Log::open(&config.data, identity)?;
         wal::check_settings(&config.data, config.settings(), &opened.records)?;
+        if layer.is_some() && merged::is_foreign(&opened.records) {
+            return Err(Reason::NotMerged.into());
+        }
         let setup = setup(config, &opened);
         let unbound = |source| StartError::Bind { address: bind, source };
         let socket =
@@ -161,6 +212,7 @@ impl Node {
         let (address, waker) = (socket.address().map_err(unbound)?, socket.waker());
         let (sender, requests) = mpsc::channel();
         let handle = Handle::new(GROUP, sender, waker.clone());
+        let merging = layer.map(|layer| Merging { layer, waker: waker.clone() });
         let latest = Arc::clone(handle.latest());
         let (usage, keeper) = frontends.quota_keeper(config);
         let mut certificate = frontends.expiry_watch();
@@ -187,7 +239,8 @@ impl Node {
         alarm.into_iter().chain(frontends.notices()).chain(expiry).for_each(|notice| notify(&notice));
 
         let names = Names::of_server(ServerId(config.server), &config.servers, &config.resolver, bind);
-        let server = ServerThread { server, groups, names, keeper, certificate, requests, latest, notify };
+        let server =
+            ServerThread { server, groups, names, keeper, merging, certificate, requests, latest, notify };
         let thread = thread::Builder::new().name(format!("server {}", config.server));
         let thread = thread.spawn(move || server.run()).map_err(StartError::Thread)?;
         Ok(Self { handle, address, frontends, thread: Some(thread) })
@@ -263,6 +316,44 @@ impl Drop for Node {
             // Callers that need the result use `stop`.
             let _ = thread.join();
         }
+    }
+}
+
+/// A running server that only orders, in a cluster whose executors were started with [`Node::start_merged`]. It has no state machine,
+/// so its program proposes and reads through a [`merged::Client`]. Dropping it stops the server.
+#[derive(Debug)]
+pub struct Orderer(Node);
+
+impl Orderer {
+    /// Starts the server.
+    ///
+    /// # Errors
+    /// As [`Node::start_merged`].
+    pub fn start(
+        configuration: &Configuration,
+        notify: impl FnMut(&Notice) + Send + 'static,
+    ) -> Result<Self, StartError> {
+        Node::start_with_layer(configuration, None, Box::new(notify)).map(Self)
+    }
+
+    /// As [`Handle::report`].
+    #[must_use]
+    pub fn report(&self) -> Option<Arc<Report>> {
+        self.0.report()
+    }
+
+    /// As [`Node::is_finished`].
+    #[must_use]
+    pub fn is_finished(&self) -> bool {
+        self.0.is_finished()
+    }
+
+    /// As [`Node::stop`].
+    ///
+    /// # Errors
+    /// The error that had already stopped it, if any.
+    pub fn stop(self) -> Result<(), Stopped> {
+        self.0.stop()
     }
 }
 

@@ -350,6 +350,12 @@ impl Client {
         self.begin_at(whom, Operation::ReadStale(query.as_ref().into()), value)
     }
 
+    /// Like [`Client::read_stale`], but asks the next server if none is given. Later requests go where they would have gone without it.
+    #[doc(hidden)]
+    pub fn read_stale_aside(&self, query: &[u8], server: Option<SocketAddr>) -> Pending<Stale> {
+        self.begin_at(Whom::Aside(server), Operation::ReadStale(query.into()), value)
+    }
+
     /// Watches the log, starting at slot `first`.
     #[must_use]
     pub fn watch(&self, first: Slot) -> Watch {
@@ -393,14 +399,17 @@ impl Client {
         self.time_after(Duration::ZERO).await
     }
 
-    async fn time_after(&self, length: Duration) -> LocalTime {
+    /// Pauses, and then tells that time.
+    #[doc(hidden)]
+    pub async fn time_after(&self, length: Duration) -> LocalTime {
         let (done, over) = oneshot::channel();
         self.order(Ordered::Pause(length, done));
         over.await.unwrap_or(LocalTime(i64::MAX)) // If the thread has exited, the next request reports it.
     }
 
     /// A number that no other request has.
-    pub(crate) fn nonce(&self) -> u64 {
+    #[doc(hidden)]
+    pub fn nonce(&self) -> u64 {
         self.thread.nonces.fetch_add(1, Ordering::Relaxed)
     }
 

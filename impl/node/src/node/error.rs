@@ -89,6 +89,9 @@ impl StartError {
             | Self::OneMachine(_)
             | Self::Settings(SettingsError::Changed { .. })
             | Self::Page(PageError::Public(_) | PageError::OpenStore(_)) => Exit::Usage,
+            Self::Thread(_) if matches!(self.reason(), Some(Reason::NotMerged | Reason::Groups(_))) => {
+                Exit::Usage
+            }
             Self::Redis(RedisError::Bind { .. }) => Exit::Runtime,
             Self::Redis(_) => Exit::Usage,
             Self::Log(error) => Exit::of_log(error),

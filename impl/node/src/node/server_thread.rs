@@ -1,5 +1,5 @@
 //! The thread that owns a node's server. Between two steps it takes the handles' requests, resolves host names, starts new groups,
-//! tends the store's quota, and tells the program and the front ends what happened.
+//! tends the store's quota or the merged order, and tells the program and the front ends what happened.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -14,6 +14,7 @@ use spec::{Config, Record, Span};
 
 use super::error::StartError;
 use super::frontends::PendingResolver;
+use super::merging::Merging;
 use super::notice::Notice;
 use super::quota_keeper::QuotaKeeper;
 use super::server_type::{Machine, NodeServer};
@@ -84,6 +85,8 @@ pub(super) struct ServerThread {
     pub(super) names: Names,
     /// None if the state machine is not the key-value store.
     pub(super) keeper: Option<QuotaKeeper>,
+    /// None unless the groups are merged.
+    pub(super) merging: Option<Merging>,
     pub(super) certificate: Option<ExpiryWatch>,
     pub(super) requests: Receiver<LocalRequest>,
     pub(super) latest: Arc<LatestReport>,
@@ -106,6 +109,12 @@ impl ServerThread {
             if let Some(keeper) = &mut self.keeper {
                 keeper
                     .tend(&mut self.server)
+                    .into_iter()
+                    .for_each(|alarm| (self.notify)(&Notice::Alarm(alarm)));
+            }
+            if let Some(merging) = &mut self.merging {
+                merging
+                    .tend(&mut self.server)?
                     .into_iter()
                     .for_each(|alarm| (self.notify)(&Notice::Alarm(alarm)));
             }
@@ -133,8 +142,13 @@ impl ServerThread {
     fn take_requests(&mut self) -> bool {
         let server = &mut self.server;
         loop {
+            let request = match (self.requests.try_recv(), &mut self.merging) {
+                (Ok(request), Some(merging)) => merging.take(request).map(Ok),
+                (received, _) => Some(received),
+            };
+            let Some(request) = request else { continue };
             // Send errors are ignored: the caller may have stopped waiting.
-            match self.requests.try_recv() {
+            match request {
                 Ok(LocalRequest::Propose(group, value, done)) => server.propose(group, value, done),
                 Ok(LocalRequest::Read(group, query, done)) => server.query(group, query, done),
                 Ok(LocalRequest::ReadStale(group, query, done)) => match server.machine(group) {

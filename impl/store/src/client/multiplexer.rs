@@ -62,6 +62,8 @@ pub(super) enum Whom {
     Server(Address),
     /// The next server in rotation.
     Next,
+    /// This server, or else the next, for this operation only.
+    Aside(Option<SocketAddr>),
 }
 
 /// All operations of a client.
@@ -94,6 +96,8 @@ struct Lane {
 struct Current {
     /// The operation, if it is for a [`Whom::Owner`].
     routed: Option<Operation>,
+    /// The session's server, if the operation is for a [`Whom::Aside`].
+    returns_to: Option<SocketAddr>,
     done: Done,
     timeout: Duration,
     deadline: LocalTime,
@@ -314,22 +318,25 @@ impl<N: Network> Multiplexer<N> {
         let now = self.link.now();
         let Lane { session, current, .. } = &mut self.lanes[place];
         let routed = matches!(whom, Whom::Owner).then(|| operation.clone());
+        let returns_to = matches!(whom, Whom::Aside(_)).then(|| session.target());
         match whom {
             Whom::Any | Whom::Owner => {}
             Whom::Server(server) => {
                 self.link.address_of(&server).into_iter().for_each(|address| session.prefer(address));
             }
-            Whom::Next => session.rotate(now),
+            Whom::Aside(Some(server)) => session.prefer(server),
+            Whom::Next | Whom::Aside(None) => session.rotate(now),
         }
         session.begin(operation, now);
-        *current = Some(Current { routed, done, timeout, deadline });
+        *current = Some(Current { routed, returns_to, done, timeout, deadline });
     }
 
     /// Reports an operation's result, and starts the next one in its lane.
     fn end(&mut self, place: usize, ended: Result<Completion, ClientError>) {
-        let Lane { group, current, .. } = &mut self.lanes[place];
+        let Lane { group, current, session } = &mut self.lanes[place];
         let (id, current) = (*group, current.take());
-        if let Some(Current { done, .. }) = current {
+        if let Some(Current { done, returns_to, .. }) = current {
+            returns_to.into_iter().for_each(|server| session.prefer(server));
             let _ = done.send(ended); // The caller may have stopped waiting.
         }
         match self.group(id).waiting.pop_front() {

@@ -1,0 +1,157 @@
+//! What the layer writes into its groups' logs, what it asks them, and what they answer. Entries are stored, so their encoding must not
+//! change: add variants at the end.
+
+use std::collections::VecDeque;
+use std::time::Duration;
+
+use leasehold_engine::payload::Payload;
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+use spec::{Command, Record, ServerId, Slot};
+
+/// Begins every entry, question, reply and snapshot. Its last byte is the format's version.
+const MAGIC: &[u8] = b"\xFFLM\x01";
+/// A batch ends after so many updates, or before it would pass so many bytes.
+const BATCH_UPDATES_MAX: usize = 256;
+const BATCH_BYTES_MAX: usize = 64 << 10;
+
+/// An update of a group.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub(super) enum Entry {
+    /// Updates of one client. Together they take the group's next turn.
+    Batch(Vec<Payload>),
+    /// From any executor. Each number only ever raises the group's, so a late or repeated entry does no harm.
+    Progress {
+        /// The group gives up its unused turns below this one.
+        turns: u64,
+        /// The sender has executed the group's stream up to this offset.
+        executed: u64,
+        /// A checkpoint covers the stream up to this offset.
+        covered: u64,
+    },
+    /// Makes an executor the primary, or renews its claim, if the group has accepted exactly `claims` claims so far.
+    Claim { server: ServerId, claims: u64 },
+    /// A part of a checkpoint, from the primary.
+    Part { upload: UploadId, offset: u64, bytes: Payload, is_last: bool },
+}
+
+/// Keeps the parts of different checkpoints apart.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub(super) struct UploadId {
+    pub(super) server: ServerId,
+    /// The claim under which it began, which no other start of that server has made.
+    pub(super) claim: u64,
+    pub(super) position: Position,
+}
+
+/// A position in the merged order.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub(super) struct Position {
+    /// The updates before it.
+    pub(super) applied: u64,
+    /// For each group, the turns before it, and where its stream goes on.
+    pub(super) turns: Vec<u64>,
+    pub(super) offsets: Vec<u64>,
+}
+
+impl Position {
+    /// The bytes of all streams before it. Later positions have more.
+    pub(super) fn bytes(&self) -> u64 {
+        self.offsets.iter().copied().fold(0, u64::saturating_add)
+    }
+}
+
+/// The turn that a batch has taken. These sort in the merged order.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+pub(super) struct Turn {
+    pub(super) round: u64,
+    pub(super) group: u16,
+}
+
+/// A query of a group. All but the first are answered by the executor of the server that is asked.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub(super) enum Question {
+    Turns,
+    /// A batch's results, without the first `skip`.
+    Results {
+        turn: Turn,
+        skip: usize,
+    },
+    /// Queries the state machine, once all rounds below this one are executed.
+    Read {
+        round: u64,
+        query: Payload,
+    },
+    Execution,
+}
+
+/// The result of an entry, or the answer to a question.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub(super) enum Reply {
+    Ordered(Turn),
+    Accepted,
+    /// The entry changed nothing. For a batch this means that the group's backlog is full.
+    Refused,
+    /// How many turns the group has taken or given up, and how many groups there are.
+    Turns {
+        turns: u64,
+        groups: u16,
+    },
+    /// Results of consecutive updates, and the slot of the first.
+    Results(Slot, Vec<Payload>),
+    Value(Payload),
+    Execution(Execution),
+    /// The executor has not got that far. It is this group's turn.
+    Awaits(u16),
+    /// The executor has passed the batch, and does not have its results.
+    Forgotten,
+    /// This server only orders.
+    NoExecutor,
+}
+
+/// How far an executor is.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Execution {
+    /// The slot of the last update that it has applied.
+    pub applied: Slot,
+    /// The group whose turn it is.
+    pub next_group: u16,
+    /// The size of the updates that are chosen and wait for their turn.
+    pub backlog_bytes: u64,
+    /// The size of the updates that it keeps until a checkpoint covers them, the backlog included.
+    pub retained_bytes: u64,
+    /// How long chosen updates have waited for their turn since its start: the mean, weighted by size.
+    pub mean_wait: Duration,
+}
+
+pub(super) fn encode(value: &impl Serialize) -> Vec<u8> {
+    postcard::to_extend(value, MAGIC.to_vec()).expect("these types always serialise")
+}
+
+pub(super) fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Option<T> {
+    leasehold_transport::decode(bytes.strip_prefix(MAGIC)?).ok()
+}
+
+/// Takes the next batch from a client's queue, and returns its entry and its callers.
+pub(super) fn take_batch<T>(queue: &mut VecDeque<(Payload, T)>) -> (Payload, Vec<T>) {
+    let mut bytes = 0;
+    let fitting = queue.iter().take(BATCH_UPDATES_MAX).take_while(|(update, _)| {
+        bytes += update.0.len();
+        bytes <= BATCH_BYTES_MAX
+    });
+    let count = fitting.count().max(1).min(queue.len());
+    let (updates, callers) = queue.drain(..count).unzip();
+    (encode(&Entry::Batch(updates)).into(), callers)
+}
+
+/// Whether a log was written without this layer, which would ignore its updates. If it has a snapshot, restoring that tells.
+pub(crate) fn is_foreign(records: &[(u16, Record<Payload>)]) -> bool {
+    let evidence = records.iter().filter_map(|(_, record)| match record {
+        Record::Vote { command: Command::Update(update), .. }
+        | Record::Learnt { command: Command::Update(update), .. } => Some(!update.value.0.starts_with(MAGIC)),
+        Record::Snapshot(snapshot) if snapshot.slot > Slot::NONE => Some(false),
+        _ => None,
+    });
+    evidence.min().unwrap_or(false)
+}

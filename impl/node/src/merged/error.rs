@@ -1,0 +1,62 @@
+//! Why a request of a merged cluster's client has failed.
+
+use std::sync::Arc;
+
+use leasehold_store::client::ClientError;
+
+/// Why an update or a read has failed. [`Self::may_be_applied`] says whether it is safe to send the update again.
+#[derive(Clone, Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum Error {
+    /// A request to a group has failed.
+    #[error("group {0}: {1}")]
+    Group(u16, Arc<ClientError>),
+    /// This group has refused the update, because too many wait for execution.
+    #[error(
+        "busy: the backlog of group {0} is full. Another group has no majority, or no executor runs or keeps up; see `leasehold \
+         status`. Nothing was changed"
+    )]
+    Backlog(u16),
+    /// The update has its place in the order, but its result did not arrive in time. Holds the group that execution waits for.
+    #[error("the update is ordered and will be applied, so do not send it again; but its result is late: {}", waits(*.0))]
+    ResultLate(Option<u16>),
+    /// The update is applied, and the executors that were asked no longer have its result.
+    #[error(
+        "the update was applied, so do not send it again; but the executors that were asked no longer have its result"
+    )]
+    ResultLost,
+    /// No executor could answer the read in time. Holds the group that execution waits for.
+    #[error("no answer in time: {}", waits(*.0))]
+    NoAnswer(Option<u16>),
+    /// The update was queued behind one that failed, and would have overtaken it.
+    #[error("this update was not sent, because an earlier one of this client failed while it was queued")]
+    NotSent,
+    /// The update or query has this many bytes, which is more than a message holds.
+    #[error("request too long: {0} bytes, and the limit is {BYTES_MAX}. Nothing was sent")]
+    TooLong(usize),
+    /// The servers run without the layer.
+    #[error("these servers do not merge their groups: use `leasehold::Client`. Nothing was changed")]
+    NotMerged,
+}
+
+/// The longest update or query. It leaves room for what the layer adds.
+pub(super) const BYTES_MAX: usize = leasehold_store::client::REQUEST_BYTES_MAX - 32;
+
+impl Error {
+    /// Whether the update was applied, or may be later.
+    #[must_use]
+    pub fn may_be_applied(&self) -> bool {
+        match self {
+            Self::Group(_, error) => {
+                matches!(**error, ClientError::OutcomeUnknown(_) | ClientError::SessionLost)
+            }
+            other => matches!(other, Self::ResultLate(_) | Self::ResultLost),
+        }
+    }
+}
+
+fn waits(group: Option<u16>) -> String {
+    let cause =
+        group.map_or("no executor has answered".into(), |group| format!("execution waits for group {group}"));
+    cause + ". See `leasehold status`"
+}

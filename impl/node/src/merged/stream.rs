@@ -1,0 +1,197 @@
+//! A group's replicated state: the turns that it has taken or given up since the latest checkpoint, as a stream of records. The first
+//! group also holds that checkpoint.
+//!
+//! So an executor stores nothing of its own. Whatever it may need is in the groups' states, which the server already writes to snapshots,
+//! repairs and sends to those who lag.
+
+use std::collections::VecDeque;
+use std::io::{self, BufRead, Read, Write};
+use std::sync::Arc;
+
+use leasehold_engine::payload::Payload;
+use serde::{Deserialize, Serialize};
+use spec::ServerId;
+
+use super::entry::{Entry, Position, Reply, Turn, UploadId, decode, encode};
+
+/// A group refuses batches while so much of its stream waits for the fastest executor. Replicas must agree on it.
+pub(super) const BACKLOG_BYTES_MAX: u64 = 16 << 20;
+/// Records are kept in shared blocks of about this size, so that a long stream is cloned and trimmed quickly.
+const BLOCK_BYTES: usize = 256 << 10;
+const LENGTH_BYTES: usize = size_of::<u32>();
+/// More than a snapshot's head takes, with two positions of 64 groups.
+const HEAD_BYTES_MAX: u64 = 4 << 10;
+
+/// The state machine's snapshot at one position, or its first parts.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(super) struct Checkpoint {
+    id: UploadId,
+    pub(super) bytes: u64,
+    #[serde(skip)]
+    parts: VecDeque<Payload>,
+    #[serde(skip)]
+    read: usize,
+}
+
+impl Checkpoint {
+    pub(super) fn position(&self) -> &Position {
+        &self.id.position
+    }
+}
+
+/// Consumes the parts, so read from a clone.
+impl Read for Checkpoint {
+    fn read(&mut self, into: &mut [u8]) -> io::Result<usize> {
+        let Some(Payload(part)) = self.parts.front() else { return Ok(0) };
+        let count = (&part[self.read..]).read(into)?;
+        self.read += count;
+        if self.read == part.len() {
+            self.parts.pop_front();
+            self.read = 0;
+        }
+        Ok(count)
+    }
+}
+
+/// Offsets count the bytes of all records that the stream has ever had.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(super) struct Stream {
+    /// How many turns the group has taken or given up.
+    pub(super) turns: u64,
+    /// The offsets between which records are retained.
+    pub(super) first: u64,
+    pub(super) end: u64,
+    /// The furthest offset that an executor has reported.
+    pub(super) executed: u64,
+    pub(super) primary: Option<ServerId>,
+    pub(super) claims: u64,
+    pub(super) checkpoint: Option<Checkpoint>,
+    unfinished: Option<Checkpoint>,
+    /// Each with its offset. A record is an entry, behind its length.
+    #[serde(skip)]
+    blocks: VecDeque<(u64, Arc<Vec<u8>>)>,
+}
+
+impl Stream {
+    /// Applies an entry of `group`'s log; none if the bytes are no entry.
+    pub(super) fn apply(&mut self, group: u16, encoded: &[u8]) -> Option<Reply> {
+        Some(match decode(encoded)? {
+            Entry::Batch(_) if self.end - self.executed >= BACKLOG_BYTES_MAX => Reply::Refused,
+            Entry::Batch(_) => {
+                let turn = Turn { round: self.turns, group };
+                self.turns = self.turns.checked_add(1)?;
+                self.push(encoded);
+                Reply::Ordered(turn)
+            }
+            Entry::Progress { turns, executed, covered } => {
+                // Batches may have taken some or all of these turns since the executor asked.
+                if turns > self.turns {
+                    self.turns = turns;
+                    self.push(encoded);
+                }
+                self.executed = executed.clamp(self.executed, self.end);
+                self.trim(covered);
+                Reply::Accepted
+            }
+            Entry::Claim { server, claims } if claims == self.claims => {
+                (self.primary, self.claims) = (Some(server), claims + 1);
+                Reply::Accepted
+            }
+            Entry::Part { upload, offset, bytes, is_last } if self.primary == Some(upload.server) => {
+                self.add_part(&upload, offset, bytes, is_last)
+            }
+            Entry::Claim { .. } | Entry::Part { .. } => Reply::Refused,
+        })
+    }
+
+    fn add_part(&mut self, id: &UploadId, offset: u64, part: Payload, is_last: bool) -> Reply {
+        let is_newer = self.checkpoint.as_ref().is_none_or(|it| it.position().bytes() < id.position.bytes());
+        if offset == 0 && is_newer {
+            self.unfinished = Some(Checkpoint { id: id.clone(), bytes: 0, parts: VecDeque::new(), read: 0 });
+        }
+        let Some(unfinished) = self.unfinished.as_mut().filter(|it| it.id == *id && it.bytes == offset)
+        else {
+            return Reply::Refused;
+        };
+        unfinished.bytes += part.0.len() as u64;
+        unfinished.parts.extend(Some(part).filter(|part| !part.0.is_empty()));
+        if is_last {
+            self.checkpoint = self.unfinished.take();
+        }
+        Reply::Accepted
+    }
+
+    fn push(&mut self, entry: &[u8]) {
+        let bytes = LENGTH_BYTES + entry.len();
+        if self.blocks.back().is_none_or(|(_, block)| block.len() + bytes > BLOCK_BYTES) {
+            self.blocks.push_back((self.end, Arc::default()));
+        }
+        let (_, block) = self.blocks.back_mut().expect("there is one now");
+        write_record(Arc::<Vec<u8>>::make_mut(block), entry).expect("an entry fits in a message");
+        self.end += bytes as u64;
+    }
+
+    fn trim(&mut self, covered: u64) {
+        self.first = covered.clamp(self.first, self.end);
+        while self.blocks.front().is_some_and(|(offset, block)| offset + block.len() as u64 <= self.first) {
+            self.blocks.pop_front();
+        }
+    }
+
+    /// The entry at an offset, and the offset of the next; none if it is trimmed, or not learnt yet.
+    pub(super) fn entry_at(&self, offset: u64) -> Option<(Entry, u64)> {
+        let index = self.blocks.partition_point(|&(start, _)| start <= offset).checked_sub(1);
+        let (start, block) = &self.blocks[index.filter(|_| offset >= self.first)?];
+        let (length, rest) = block.get(usize::try_from(offset - start).ok()?..)?.split_first_chunk()?;
+        let entry = rest.get(..u32::from_le_bytes(*length) as usize)?;
+        Some((decode(entry)?, offset + (LENGTH_BYTES + entry.len()) as u64))
+    }
+
+    pub(super) fn snapshot_bytes_max(&self) -> u64 {
+        let size = |it: &Checkpoint| it.bytes + (LENGTH_BYTES * it.parts.len()) as u64;
+        let checkpoints: u64 = self.checkpoint.iter().chain(&self.unfinished).map(size).sum();
+        HEAD_BYTES_MAX + checkpoints + self.end - self.first
+    }
+
+    /// Writes a snapshot: the head, the checkpoints' parts and the retained entries, each as a record.
+    pub(super) fn write(&self, out: &mut dyn Write) -> io::Result<()> {
+        write_record(out, &encode(self))?;
+        for part in self.checkpoint.iter().chain(&self.unfinished).flat_map(|it| &it.parts) {
+            write_record(out, &part.0)?;
+        }
+        self.blocks.iter().try_for_each(|(offset, block)| {
+            let trimmed = usize::try_from(self.first.saturating_sub(*offset)).map_err(io::Error::other)?;
+            out.write_all(&block[trimmed..])
+        })
+    }
+
+    /// None if that is no stream's snapshot.
+    pub(super) fn read(snapshot: &mut dyn BufRead) -> Option<Self> {
+        let mut stream: Self = decode(&read_record(snapshot)?)?;
+        for checkpoint in stream.checkpoint.iter_mut().chain(&mut stream.unfinished) {
+            let mut lacking = checkpoint.bytes;
+            while lacking > 0 {
+                let part = read_record(snapshot)?;
+                lacking = lacking.checked_sub(part.len() as u64)?;
+                checkpoint.parts.push_back(part.into());
+            }
+        }
+        let end = std::mem::replace(&mut stream.end, stream.first);
+        while !snapshot.fill_buf().ok()?.is_empty() {
+            stream.push(&read_record(snapshot)?);
+        }
+        (stream.end == end && stream.executed <= end).then_some(stream)
+    }
+}
+
+fn write_record(out: &mut dyn Write, bytes: &[u8]) -> io::Result<()> {
+    out.write_all(&u32::try_from(bytes.len()).map_err(io::Error::other)?.to_le_bytes())?;
+    out.write_all(bytes)
+}
+
+fn read_record(from: &mut dyn BufRead) -> Option<Vec<u8>> {
+    let (mut length, mut bytes) = ([0; LENGTH_BYTES], Vec::new());
+    from.read_exact(&mut length).ok()?;
+    let length = u64::from(u32::from_le_bytes(length));
+    (from.take(length).read_to_end(&mut bytes).ok()? as u64 == length).then_some(bytes)
+}
