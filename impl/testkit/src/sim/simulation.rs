@@ -63,7 +63,7 @@ use trial::{Step, Transcript};
 /// - every answer that a client got fits one order of the updates;
 /// - and the [invariants](Self::invariant) hold.
 ///
-/// The machine runs in one group: groups that it [founds](StateMachine::founded) are not started. The first run adds a panic hook,
+/// The machine runs in one group, or [behind several](Self::groups). Groups that it [founds](StateMachine::founded) are not started. The first run adds a panic hook,
 /// which keeps quiet about the panics that the simulation catches and passes all others on. `docs/embed.md` in the repository
 /// has a whole example.
 #[must_use = "nothing runs before `check` or `run`"]
@@ -107,6 +107,13 @@ impl<M: StateMachine + 'static> Simulation<M> {
     /// The number of servers, from 1 to 7: three by default.
     pub fn servers(mut self, servers: u8) -> Self {
         self.settings.servers = servers;
+        self
+    }
+
+    /// The number of groups, from 1 to 8: one by default. With more, the machine runs behind all of them in a
+    /// [merged order](leasehold_node::merged), and each client's updates must also keep their order. The members then do not change.
+    pub fn groups(mut self, groups: u16) -> Self {
+        self.settings.groups = groups;
         self
     }
 

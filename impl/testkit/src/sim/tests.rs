@@ -5,6 +5,7 @@ mod clocks;
 mod dead_groups;
 mod elections;
 mod lasting;
+mod merged;
 mod operations;
 mod probes;
 mod random;

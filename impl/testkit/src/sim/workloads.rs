@@ -2,5 +2,6 @@
 
 pub(crate) mod ledger;
 pub(crate) mod machine;
+pub(crate) mod merged;
 pub(crate) mod requests;
 pub(crate) mod store;

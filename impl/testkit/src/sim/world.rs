@@ -81,6 +81,9 @@ pub(crate) struct Duel {
     pub(crate) gap: Span,
     /// Whether different servers are left out at each turn.
     pub(crate) leaves_out: bool,
+    /// Whether each leader is cut off as soon as it leads, and the last that was.
+    pub(crate) chases: bool,
+    pub(crate) chased: Option<usize>,
     pub(crate) last_view: u64,
     /// When a server loses power, if one does.
     pub(crate) death: Option<i64>,
@@ -400,8 +403,8 @@ impl<W: Workload> World<W> {
             Some(Order::ChangeMembers(_)) | None => {}
         }
         let stepped = process.step();
+        self.workload.end_step(index, process);
         server.deadline = process.next_deadline();
-        self.workload.observe(index, process);
         self.senders.check(index, &server.hardware.borrow().received, process.take_heard(), &self.judge);
         let (sent, dead) = {
             let mut hardware = server.hardware.borrow_mut();

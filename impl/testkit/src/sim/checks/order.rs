@@ -130,6 +130,11 @@ impl History {
         }
     }
 
+    /// The size of the latest snapshot, if the machine takes any.
+    pub(crate) fn snapshot_bytes(&self) -> Option<u64> {
+        self.snapshots.last_key_value().map(|(_, (_, snapshot))| snapshot.len() as u64)
+    }
+
     pub(crate) fn snapshot_given(&mut self, server: usize, position: usize, snapshot: &[u8]) {
         if self.snapshots.get(&position).is_none_or(|(_, taken)| taken != snapshot) {
             self.complain(

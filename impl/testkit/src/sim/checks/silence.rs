@@ -149,10 +149,10 @@ impl Machine {
     /// Whether it can count towards a quorum.
     pub(crate) fn is_well(&self, now: i64) -> bool {
         let Some(process) = &self.process else { return false };
-        let Some(replica) = process.replica(GROUP) else { return false };
-        let takes_part = replica.recovering().is_none()
-            && replica.repairing().is_none()
-            && !process.waits_for_fetched(GROUP);
+        let takes_part = (GROUP..self.needed_groups).all(|group| {
+            process.replica(group).is_some_and(|it| it.recovering().is_none() && it.repairing().is_none())
+                && !process.waits_for_fetched(group)
+        });
         let soon = now + BUSY_MAX.0;
         takes_part
             && !self.is_faulty

@@ -41,6 +41,8 @@ pub(crate) struct Machine {
     pub(crate) is_rolled_back: bool,
     /// Whether it has a fault that never ends, so that the fault budget does not count on it.
     pub(crate) is_faulty: bool,
+    /// In how many groups it must be able to vote before the fault budget counts on it: all that one answer needs.
+    pub(crate) needed_groups: u16,
     pub(crate) busy_until: i64,
     /// Until then it is busy with its own state. That is no fault, so the fault budget does not excuse it.
     pub(crate) computes_until: i64,
@@ -72,6 +74,7 @@ impl Machine {
             boots: 0,
             is_rolled_back: false,
             is_faulty: false,
+            needed_groups: 1,
             busy_until: 0,
             computes_until: 0,
             starts_at: 0,

@@ -16,7 +16,9 @@ use crate::sim::plan::Plan;
 use crate::sim::workloads::machine::panics::catch;
 use crate::sim::workloads::machine::subject::Subject;
 use crate::sim::workloads::machine::traffic::Traffic;
-use crate::sim::world::{Faults, Strike};
+use crate::sim::workloads::merged::Merged;
+use crate::sim::world::workload::Workload;
+use crate::sim::world::{Faults, Strike, World};
 
 /// How many runs are spent on each of the strikes, the kinds of fault and the updates.
 const SHRINK_RUNS: usize = 50;
@@ -27,6 +29,7 @@ const LINES_SHOWN: usize = 20;
 #[derive(Clone)]
 pub(super) struct Scenario {
     plan: Plan,
+    groups: u16,
     kinds: Vec<Fault>,
     lasting_for: Span,
     /// These strikes in place of random ones.
@@ -55,8 +58,8 @@ impl Run {
 }
 
 impl Scenario {
-    pub(super) fn new(plan: Plan, kinds: Vec<Fault>, lasting_for: Span) -> Self {
-        Self { plan, kinds, lasting_for, strikes: None, updates: None }
+    pub(super) fn new(plan: Plan, groups: u16, kinds: Vec<Fault>, lasting_for: Span) -> Self {
+        Self { plan, groups, kinds, lasting_for, strikes: None, updates: None }
     }
 
     pub(super) fn run(&self, subject: &Rc<Subject>) -> Run {
@@ -64,7 +67,18 @@ impl Scenario {
             kinds: self.kinds.iter().copied().collect(),
             script: self.strikes.clone().map(Into::into),
         };
-        let mut world = Traffic::world(&self.plan, faults, subject, self.updates.clone());
+        let only = self.updates.clone();
+        match self.groups {
+            1 => self.run_in(Traffic::world(&self.plan, faults, subject, only), |it| {
+                it.application.history.take()
+            }),
+            groups => {
+                self.run_in(Merged::world(&self.plan, groups, faults, subject, only), Merged::take_history)
+            }
+        }
+    }
+
+    fn run_in<W: Workload>(&self, mut world: World<W>, take_history: fn(&W) -> History) -> Run {
         world.lasting_for = self.lasting_for;
         let mut details = String::new();
         let outcome = catch(|| world.run()).unwrap_or_else(|panic| {
@@ -76,7 +90,7 @@ impl Scenario {
             details = report.split_once(&complaint).map_or("", |(_, details)| details).into();
             complaint
         });
-        let history = world.workload.application.history.take();
+        let history = take_history(&world.workload);
         Run { outcome, history, details, struck: std::mem::take(&mut world.struck), ended: world.now }
     }
 

@@ -15,6 +15,7 @@ use crate::sim::fault::Fault;
 use crate::sim::plan::{Plan, with_bad_clocks};
 
 const SERVERS: RangeInclusive<u8> = 1..=7;
+const GROUPS: RangeInclusive<u16> = 1..=8;
 const LENGTHS: RangeInclusive<Duration> = Duration::from_secs(1)..=Duration::from_secs(3_600);
 /// Left out unless asked for: they test the protocol rather than a machine, and are slow or excuse stale reads.
 const ON_REQUEST: [Fault; 5] =
@@ -23,6 +24,7 @@ const ON_REQUEST: [Fault; 5] =
 pub(super) struct Settings {
     pub(super) seeds: Range<u64>,
     pub(super) servers: u8,
+    pub(super) groups: u16,
     pub(super) length: Duration,
     pub(super) lasting: Duration,
     pub(super) faults: Option<Vec<Fault>>,
@@ -35,6 +37,7 @@ impl Default for Settings {
         Self {
             seeds: 0..60,
             servers: 3,
+            groups: 1,
             length: Duration::from_secs(20),
             lasting: Duration::ZERO,
             faults: None,
@@ -65,6 +68,9 @@ impl Settings {
         if !SERVERS.contains(&self.servers) {
             return Err(format!("{} servers: give a number in {SERVERS:?}", self.servers));
         }
+        if !GROUPS.contains(&self.groups) {
+            return Err(format!("{} groups: give a number in {GROUPS:?}", self.groups));
+        }
         if !LENGTHS.contains(&self.length) {
             return Err(format!("a length of {:?}: give one in {LENGTHS:?}", self.length));
         }
@@ -78,7 +84,7 @@ impl Settings {
         if plan.shards > 0 || !SERVERS.contains(&plan.servers) {
             return Err(format!("the plan of seed {seed} must have no shards, and servers in {SERVERS:?}"));
         }
-        Ok(Scenario::new(plan, kinds, span(self.lasting)))
+        Ok(Scenario::new(plan, self.groups, kinds, span(self.lasting)))
     }
 
     /// A cheap plan with many snapshots and restarts: few clients, no keys, and no fragments.

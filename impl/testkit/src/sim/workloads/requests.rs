@@ -2,7 +2,7 @@
 
 pub(crate) mod application;
 mod client;
-mod program;
+pub(crate) mod program;
 
 use std::net::SocketAddr;
 

@@ -2,11 +2,13 @@
 //! other during client requests. Candidates skip the pre-vote, like the successor in a leadership transfer. One server may lose
 //! power, and restart either before the messages in flight to it arrive, or much later.
 //!
-//! Meanwhile links fail, in one of three ways:
+//! Meanwhile links fail, in one of four ways:
 //!
 //! - any server's links, briefly, so that each has votes that others lack;
 //! - the leader's links, throughout. The others stand so often that one leads as soon as the lease allows, which exposes a lease
 //!   that is counted a few milliseconds too long;
+//! - without leases, the links of each new leader, just after its first proposals have left. Their values are chosen and nobody
+//!   knows it, while the leader before holds votes for others;
 //! - the links of a minority, a different one at each turn; or the links between two halves, each of which forms a majority with
 //!   the server that bridges them. So the quorums of successive views overlap as little as possible.
 
@@ -27,6 +29,9 @@ const GAPS_MAX: [Span; 3] = [millis(1), millis(5), millis(30)];
 /// `LEFT_OUT_TURNS` gaps.
 const LEFT_OUT_MAX: [Span; 3] = [millis(6), millis(20), millis(600)];
 const LEFT_OUT_TURNS: i64 = 12;
+/// The percentage of duels without leases that cut off each new leader, and their longest gap: enough for most elections.
+const CHASES_PERCENT: u64 = 30;
+const CHASE_GAP_MAX: Span = millis(15);
 /// A duel ends after this many views.
 const VIEWS_MAX: u64 = 40;
 /// The percentage of duels in which a server loses power.
@@ -45,16 +50,19 @@ impl<W: Workload> World<W> {
             return;
         }
         self.links.forget_mended(self.now);
-        let leaves_out = self.rng.percent(40);
-        let gap = if leaves_out { LEFT_OUT_MAX } else { GAPS_MAX }[self.any(GAPS_MAX.len())];
+        let chases = self.plan.lease_ms == 0 && self.rng.percent(CHASES_PERCENT);
+        let leaves_out = !chases && self.rng.percent(40);
+        let gaps = if leaves_out { LEFT_OUT_MAX } else { GAPS_MAX };
+        let gap = if chases { CHASE_GAP_MAX } else { gaps[self.any(gaps.len())] };
         let lasts = if leaves_out { gap.times(LEFT_OUT_TURNS) } else { LASTS_MAX };
         let until = self.lasting(lasts);
         let death = self.rng.percent(DIES_PERCENT).then(|| self.lasting(lasts));
         let last_view = self.highest_view() + VIEWS_MAX;
-        self.duel = Some(Duel { next: self.now, until, gap, leaves_out, last_view, death });
+        self.duel =
+            Some(Duel { next: self.now, until, gap, leaves_out, chases, chased: None, last_view, death });
         self.findings.faults.count(Fault::Duel);
         self.workload.set_pace(Pace::Fast, self.now);
-        if let Some(leader) = self.leading().filter(|_| !leaves_out && self.rng.percent(50)) {
+        if let Some(leader) = self.leading().filter(|_| !leaves_out && !chases && self.rng.percent(50)) {
             self.cut_off(leader, until);
         }
     }
@@ -67,7 +75,8 @@ impl<W: Workload> World<W> {
 
     /// Plays the duel's next turn, if it is due.
     pub(crate) fn go_on_duelling(&mut self) {
-        let Some(mut duel) = self.duel.filter(|duel| duel.next <= self.now) else { return };
+        let is_due = |duel: &Duel| duel.next <= self.now || duel.chases && self.leading() != duel.chased;
+        let Some(mut duel) = self.duel.filter(is_due) else { return };
         if duel.until <= self.now || self.highest_view() > duel.last_view {
             return self.end_duel();
         }
@@ -76,6 +85,11 @@ impl<W: Workload> World<W> {
         if duel.death.take_if(|at| *at <= self.now).is_some() {
             let down = if self.rng.percent(50) { SOON } else { self.plan.faults_last };
             self.end(index, Fault::PowerFailure, down);
+        } else if duel.chases {
+            duel.chased = self.leading();
+            duel.chased.into_iter().for_each(|leader| self.cut_off(leader, duel.next));
+            let another = self.another(duel.chased.unwrap_or(index));
+            self.servers[another].order = Some(Order::Campaign);
         } else if duel.leaves_out {
             self.leave_out(index, duel.next);
             let another = self.another(index);

@@ -101,8 +101,8 @@ pub(crate) trait Workload {
     /// Lets the program that embeds a server make requests.
     fn before_step(&mut self, server: usize, process: &mut SimServer, begins: bool);
 
-    /// Shows a server after each of its steps.
-    fn observe(&mut self, _server: usize, _process: &SimServer) {}
+    /// Hands over a server after each of its steps, to look at it or to make requests for the next.
+    fn end_step(&mut self, _server: usize, _process: &mut SimServer) {}
 
     /// Lets that program take its answers. Not called if the power failed during the step.
     fn after_step(&mut self, server: usize, findings: &mut Findings);

@@ -17,6 +17,7 @@ use crate::sim::hardware::state_cost::StateCost;
 use crate::sim::plan::Plan;
 use crate::sim::workloads::requests::Requests;
 use crate::sim::workloads::requests::application::{Answer, Application, Caller};
+use crate::sim::world::workload::Wiring;
 use crate::sim::world::{Faults, World};
 
 pub(crate) struct Traffic {
@@ -35,6 +36,11 @@ pub(crate) struct Ticket {
 }
 
 impl Traffic {
+    pub(crate) fn new(wiring: &Wiring<'_>, subject: &Rc<Subject>, only: Option<BTreeSet<Id>>) -> Self {
+        let history = Rc::new(RefCell::new(History::new(wiring.judge.clone())));
+        Self { subject: Rc::clone(subject), history, seed: wiring.plan.seed, only, begun: BTreeMap::new() }
+    }
+
     /// A world whose servers run the subject's machines.
     pub(crate) fn world(
         plan: &Plan,
@@ -43,9 +49,7 @@ impl Traffic {
         only: Option<BTreeSet<Id>>,
     ) -> World<Requests<Self>> {
         World::new(plan.clone(), Requests::<Self>::layout(plan), faults, |wiring| {
-            let history = Rc::new(RefCell::new(History::new(wiring.judge.clone())));
-            let traffic =
-                Self { subject: Rc::clone(subject), history, seed: plan.seed, only, begun: BTreeMap::new() };
+            let traffic = Self::new(wiring, subject, only);
             Requests::new(wiring, traffic)
         })
     }

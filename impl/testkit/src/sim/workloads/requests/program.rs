@@ -1,6 +1,7 @@
 //! The program that embeds a simulated server: issues concurrent proposals and reads through it.
 
-use leasehold_engine::host::{Applied, NodeError};
+use leasehold_engine::host::{Applied, Done, NodeError};
+use leasehold_engine::payload::Payload;
 use leasehold_engine::rng::Rng;
 use leasehold_node::node::GROUP;
 use tokio::sync::oneshot::error::TryRecvError;
@@ -17,14 +18,20 @@ const OPERATIONS_MAX: usize = 4;
 /// Percentage of steps that start an operation.
 const BEGINS_PERCENT: u64 = 3;
 
-pub(super) struct Program<T> {
+pub(crate) struct Program<T> {
     caller: Caller,
     judge: Judge,
     rng: Rng,
     operations: Vec<(T, Awaited)>,
-    pub(super) begins_percent: u64,
+    pub(crate) begins_percent: u64,
     /// Whether its server has fetched a snapshot since the last update ended.
     has_fetched: bool,
+}
+
+/// What the program asks, and where it awaits the answer.
+pub(crate) enum Operation {
+    Update(Payload, Done<Applied>),
+    Read(Payload, Done<Vec<u8>>),
 }
 
 enum Awaited {
@@ -34,7 +41,7 @@ enum Awaited {
 
 impl<T> Program<T> {
     /// The program that embeds server `index`.
-    pub(super) fn new(index: u8, judge: Judge, rng: Rng) -> Self {
+    pub(crate) fn new(index: u8, judge: Judge, rng: Rng) -> Self {
         Self {
             caller: Caller::Program(index),
             judge,
@@ -46,35 +53,44 @@ impl<T> Program<T> {
     }
 
     /// Whether any operation is pending.
-    pub(super) fn waits(&self) -> bool {
+    pub(crate) fn waits(&self) -> bool {
         !self.operations.is_empty()
     }
 
     /// Drops the pending operations when the server goes down.
-    pub(super) fn end(&mut self, application: &mut impl Application<Ticket = T>) {
+    pub(crate) fn end(&mut self, application: &mut impl Application<Ticket = T>) {
         self.operations.drain(..).for_each(|(ticket, _)| application.ended(ticket, Answer::Unknown));
     }
 
     /// Begins an operation now and then.
-    pub(super) fn act(&mut self, server: &mut SimServer, application: &mut impl Application<Ticket = T>) {
+    pub(crate) fn act(&mut self, server: &mut SimServer, application: &mut impl Application<Ticket = T>) {
         self.has_fetched |= server.waits_for_fetched(GROUP);
-        if self.operations.len() >= OPERATIONS_MAX || !self.rng.percent(self.begins_percent) {
-            return;
-        }
-        if self.rng.percent(50) {
-            let Some((query, ticket)) = application.query(self.caller, &mut self.rng) else { return };
-            let (done, answer) = oneshot::channel();
-            server.query(GROUP, query.into(), done);
-            self.operations.push((ticket, Awaited::Read(answer)));
-        } else if let Some((update, ticket)) = application.update(self.caller, &mut self.rng, None) {
-            let (done, answer) = oneshot::channel();
-            server.propose(GROUP, update.into(), done);
-            self.operations.push((ticket, Awaited::Update(answer)));
+        match self.draw(application) {
+            Some(Operation::Update(update, done)) => server.propose(GROUP, update, done),
+            Some(Operation::Read(query, done)) => server.query(GROUP, query, done),
+            None => {}
         }
     }
 
+    /// The operation that it begins in this step, if any.
+    pub(crate) fn draw(&mut self, application: &mut impl Application<Ticket = T>) -> Option<Operation> {
+        if self.operations.len() >= OPERATIONS_MAX || !self.rng.percent(self.begins_percent) {
+            return None;
+        }
+        if self.rng.percent(50) {
+            let (query, ticket) = application.query(self.caller, &mut self.rng)?;
+            let (done, answer) = oneshot::channel();
+            self.operations.push((ticket, Awaited::Read(answer)));
+            return Some(Operation::Read(query.into(), done));
+        }
+        let (update, ticket) = application.update(self.caller, &mut self.rng, None)?;
+        let (done, answer) = oneshot::channel();
+        self.operations.push((ticket, Awaited::Update(answer)));
+        Some(Operation::Update(update.into(), done))
+    }
+
     /// Passes on the responses that have arrived.
-    pub(super) fn take_answers(
+    pub(crate) fn take_answers(
         &mut self,
         application: &mut impl Application<Ticket = T>,
         findings: &mut Findings,

@@ -304,7 +304,7 @@ impl Workload for Cluster {
             .before_step(process);
     }
 
-    fn observe(&mut self, _: usize, process: &SimServer) {
+    fn end_step(&mut self, _: usize, process: &mut SimServer) {
         self.context.topology.borrow_mut().follow_members(process);
     }
 

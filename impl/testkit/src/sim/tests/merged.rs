@@ -1,0 +1,37 @@
+//! One ledger behind two to four groups, as users test their machines.
+
+use std::time::Duration;
+
+use leasehold_engine::clock::millis;
+
+use super::seeds;
+use crate::sim::workloads::ledger::{self, Ledger};
+use crate::sim::{Findings, Plan, Simulation};
+
+/// One seed in so many has a plan of Leasehold's own, which is harsher and far slower than the kit's.
+const HARSH_ONCE_IN: u64 = 8;
+
+#[test]
+fn all_executors_apply_one_order_whatever_faults_strike_or_last() {
+    let all = seeds::run(seeds::chosen(8), |seed| {
+        let mut simulation = Simulation::new(move || Ledger::new(seed.is_multiple_of(2)))
+            .updates(ledger::update)
+            .groups([3, 2, 3, 4, 3][(seed % 5) as usize])
+            .servers(if seed % 7 == 6 { 5 } else { 3 })
+            .lasting_faults(Duration::from_secs(8))
+            .seeds(seed..seed + 1)
+            .shrink_runs(false);
+        if seed / 2 % HARSH_ONCE_IN == 2 {
+            simulation = simulation.plans(|seed| Plan { faults_for: millis(20_000), ..Plan::of_seed(seed) });
+        }
+        simulation.run().map_err(|failure| failure.to_string())
+    });
+    let mut sum = Findings::default();
+    all.iter().for_each(|findings| sum.add(findings));
+    let Findings { acknowledged, reads, by_programs, snapshots, snapshots_fetched, silent_ms, .. } = sum;
+    println!(
+        "{} runs: {acknowledged} updates, {reads} reads, {snapshots_fetched} snapshots fetched, silent for {silent_ms} ms at most",
+        all.len()
+    );
+    assert!([acknowledged, reads, by_programs, snapshots].iter().all(|&count| count > 0), "{sum:?}");
+}

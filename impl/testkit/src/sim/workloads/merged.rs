@@ -1,0 +1,236 @@
+//! A user's machine behind several groups in a merged order: the real layer at each server, and its real clients. In every other run a
+//! minority of the servers only orders.
+
+mod client;
+mod fifo;
+
+use std::collections::BTreeSet;
+use std::net::SocketAddr;
+use std::rc::Rc;
+
+use leasehold_engine::clock::millis;
+use leasehold_engine::rng::Rng;
+use leasehold_engine::server::SnapshotPolicy;
+use leasehold_engine::state_machine::StateMachine;
+use leasehold_node::merged::{Execution, Job, Layer};
+use leasehold_node::node::GROUP;
+use spec::{ServerId, Span};
+
+use super::machine::subject::Subject;
+use super::machine::traffic::Traffic;
+use super::requests::application::Application;
+use super::requests::program::{Operation, Program};
+use crate::sim::checks::judge::Judge;
+use crate::sim::checks::order::{History, Id};
+use crate::sim::checks::sizes::INTERVAL_BYTES;
+use crate::sim::findings::Findings;
+use crate::sim::hardware::links::Flight;
+use crate::sim::hardware::machine::{self, Machine, SimServer};
+use crate::sim::hardware::state_cost::StateCost;
+use crate::sim::plan::Plan;
+use crate::sim::world::workload::{Layout, Pace, Scene, Workload};
+use crate::sim::world::{Faults, World};
+use client::Client;
+use fifo::{Fifo, Ticket};
+
+/// The longest time that work on another thread takes.
+const JOB_MAX: Span = millis(50);
+/// Clients and executors have sessions in every group. With room for fewer they would do little but evict each other.
+const SESSIONS_MIN: usize = 200;
+/// Under a steady load, a checkpoint that is due must have trimmed the streams within this time. It may need a new primary.
+const TRIMMED_WITHIN: Span = millis(7_000);
+
+/// What runs beside a server, in its process.
+struct Process {
+    layer: Layer<Box<dyn StateMachine>>,
+    cost: StateCost,
+    /// Each with the time at which it ends.
+    jobs: Vec<(i64, Job)>,
+    has_more: bool,
+    retained_bytes: u64,
+}
+
+pub(crate) struct Merged {
+    application: Fifo,
+    groups: u16,
+    /// The servers from this one on execute.
+    first_executor: usize,
+    policy: SnapshotPolicy,
+    processes: Vec<Option<Process>>,
+    programs: Vec<Program<Ticket>>,
+    clients: Vec<Client>,
+    /// While the load is steady: when an executor's streams were last trimmed, or too short for that.
+    trimmed_at: Option<i64>,
+    judge: Judge,
+    rng: Rng,
+    now: i64,
+}
+
+impl Merged {
+    pub(crate) fn world(
+        plan: &Plan,
+        groups: u16,
+        faults: Faults,
+        subject: &Rc<Subject>,
+        only: Option<BTreeSet<Id>>,
+    ) -> World<Self> {
+        // The world changes the members of the first group only, and an executor must be in all.
+        let plan = Plan { spares: 0, sessions: plan.sessions.max(SESSIONS_MIN), ..plan.clone() };
+        let layout = Layout { groups, founds: false, clients: plan.clients, is_operated: false };
+        let mut world = World::new(plan, layout, faults, |wiring| {
+            let (plan, judge) = (wiring.plan, wiring.judge);
+            let mut rng = Rng::seeded(plan.seed.rotate_left(32));
+            Self {
+                application: Fifo::new(Traffic::new(wiring, subject, only), judge.clone()),
+                groups,
+                first_executor: if rng.percent(50) { usize::from(plan.servers - 1) / 2 } else { 0 },
+                policy: SnapshotPolicy { slots: plan.snapshot_slots, bytes: INTERVAL_BYTES },
+                processes: (0..plan.servers).map(|_| None).collect(),
+                programs: (0..plan.servers)
+                    .map(|id| Program::new(id, judge.clone(), Rng::seeded(rng.next_u64())))
+                    .collect(),
+                clients: (0..plan.clients).map(|index| Client::new(index, wiring)).collect(),
+                trimmed_at: None,
+                judge: judge.clone(),
+                rng,
+                now: 0,
+            }
+        });
+        world.servers.iter_mut().for_each(|server| server.needed_groups = groups);
+        world
+    }
+
+    pub(crate) fn take_history(&self) -> History {
+        self.application.traffic.history.take()
+    }
+
+    fn executions(&self) -> impl Iterator<Item = (usize, Execution)> {
+        self.processes
+            .iter()
+            .enumerate()
+            .filter_map(|(server, it)| Some((server, it.as_ref()?.layer.execution()?)))
+    }
+
+    /// The streams count as state, so the check of the manual's sizes would not notice if they grew for ever.
+    fn check_trimming(&mut self, server: usize) {
+        let (Some(process), Some(at)) = (&mut self.processes[server], &mut self.trimmed_at) else { return };
+        let Some(Execution { retained_bytes, .. }) = process.layer.execution() else { return };
+        let before = std::mem::replace(&mut process.retained_bytes, retained_bytes);
+        let state = self.application.traffic.history.borrow().snapshot_bytes();
+        let is_short = state.is_none_or(|state| retained_bytes < INTERVAL_BYTES + 4 * state);
+        if retained_bytes < before || retained_bytes > before && is_short {
+            *at = self.now;
+        } else if retained_bytes > before && self.now > *at + TRIMMED_WITHIN.0 {
+            self.judge.complain(|| {
+                format!("server {server} retains {retained_bytes} bytes, and no checkpoint trims them")
+            });
+        }
+    }
+}
+
+impl Workload for Merged {
+    fn machine(&mut self, server: usize, group: u16, cost: &StateCost) -> Box<dyn StateMachine> {
+        let process = self.processes[server].get_or_insert_with(|| {
+            let machine = (server >= self.first_executor).then(|| self.application.machine(server, cost));
+            let id = ServerId(u8::try_from(server).unwrap_or(u8::MAX));
+            let layer = Layer::new(id, self.groups, machine, self.policy, usize::MAX);
+            Process { layer, cost: cost.clone(), jobs: Vec::new(), has_more: false, retained_bytes: 0 }
+        });
+        Box::new(process.layer.machine(group))
+    }
+
+    fn set_time(&mut self, now: i64) {
+        self.now = now;
+    }
+
+    fn before_step(&mut self, server: usize, _: &mut SimServer, begins: bool) {
+        let Some(Process { layer, cost, jobs, .. }) = &mut self.processes[server] else { return };
+        jobs.extract_if(.., |(at, _)| *at <= self.now).for_each(|(_, job)| _ = cost.in_background(job));
+        if begins && server >= self.first_executor {
+            match self.programs[server].draw(&mut self.application) {
+                Some(Operation::Update(update, done)) => layer.propose(update, done),
+                Some(Operation::Read(query, done)) => layer.query(query, done),
+                None => {}
+            }
+        }
+    }
+
+    fn end_step(&mut self, server: usize, process: &mut SimServer) {
+        let Some(Process { layer, jobs, has_more, .. }) = &mut self.processes[server] else { return };
+        match layer.tend(process, &mut |job| jobs.push((self.now + self.rng.up_to(JOB_MAX).0, job))) {
+            Ok(is_paused) => *has_more = is_paused,
+            Err(error) => {
+                self.judge.complain(|| format!("server {server} cannot restore a checkpoint: {error}"));
+            }
+        }
+        self.check_trimming(server);
+    }
+
+    fn after_step(&mut self, server: usize, findings: &mut Findings) {
+        self.programs[server].take_answers(&mut self.application, findings);
+    }
+
+    fn wakes(&self, server: usize) -> Option<i64> {
+        let process = self.processes[server].as_ref()?;
+        process.jobs.iter().map(|&(at, _)| at).chain(process.has_more.then_some(self.now)).min()
+    }
+
+    fn on_down(&mut self, server: usize) {
+        self.processes[server] = None;
+        self.programs[server].end(&mut self.application);
+    }
+
+    fn next(&self, begins: bool) -> Option<i64> {
+        self.clients.iter().filter_map(|client| client.next(begins)).min()
+    }
+
+    fn act(&mut self, scene: &mut Scene<'_>, begins: bool, _: bool) {
+        for client in &mut self.clients {
+            if client.next(begins).is_some_and(|at| at <= scene.now) {
+                client.act(scene, &mut self.application, begins);
+            }
+        }
+    }
+
+    fn receive(&mut self, scene: &mut Scene<'_>, (from, to, datagram): Flight) {
+        if let Some(client) = self.clients.iter_mut().find(|client| client.address == to) {
+            client.deliver(scene.now, (from, datagram));
+            client.act(scene, &mut self.application, false);
+        }
+    }
+
+    fn clients(&self) -> Vec<SocketAddr> {
+        self.clients.iter().map(|client| client.address).collect()
+    }
+
+    fn set_pace(&mut self, pace: Pace, now: i64) {
+        self.trimmed_at = matches!(pace, Pace::Steady(..)).then_some(now);
+        self.clients.iter_mut().for_each(|client| client.go_at(pace, now));
+    }
+
+    fn set_servers(&mut self, _: &[SocketAddr], _: i64) {}
+
+    fn waits_since(&self) -> Option<i64> {
+        self.clients.iter().filter_map(Client::waits_since).min()
+    }
+
+    fn is_at_rest(&self, servers: &[Machine]) -> bool {
+        let furthest = self.executions().map(|(_, it)| it.applied).max();
+        (GROUP..self.groups).all(|group| machine::have_applied_alike(servers, group))
+            && self.clients.iter().all(Client::is_idle)
+            && !self.programs.iter().any(Program::waits)
+            && self.executions().all(|(_, it)| it.backlog_bytes == 0 && Some(it.applied) == furthest)
+            && self.processes.iter().flatten().all(|process| process.jobs.is_empty())
+    }
+
+    fn finish(&mut self, _: &[Machine], _: &mut Findings) {
+        let mut history = self.application.traffic.history.borrow_mut();
+        self.executions().for_each(|(server, it)| history.check_applied(server, it.applied));
+    }
+
+    fn describe(&self, now: i64) -> Vec<String> {
+        let clients =
+            self.clients.iter().enumerate().map(|(index, it)| format!("client {index}: {}", it.doing(now)));
+        self.executions().map(|(server, it)| format!("executor {server}: {it:?}")).chain(clients).collect()
+    }
+}

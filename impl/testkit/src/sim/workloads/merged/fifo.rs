@@ -1,0 +1,61 @@
+//! Adds a check to the [`Traffic`]: a caller's acknowledged updates were applied in the order in which it proposed them.
+
+use std::collections::BTreeMap;
+
+use leasehold_engine::rng::Rng;
+use leasehold_engine::state_machine::StateMachine;
+use spec::Slot;
+
+use crate::sim::checks::judge::Judge;
+use crate::sim::hardware::machine::Machine;
+use crate::sim::hardware::state_cost::StateCost;
+use crate::sim::workloads::machine::traffic::{self, Traffic};
+use crate::sim::workloads::requests::application::{Answer, Application, Caller};
+
+/// With the caller, and the number of updates that had begun.
+pub(super) type Ticket = (traffic::Ticket, Caller, u64);
+
+pub(super) struct Fifo {
+    pub(super) traffic: Traffic,
+    judge: Judge,
+    begun: u64,
+    /// The number and the slot of the update that each caller was answered last.
+    last: BTreeMap<Caller, (u64, Slot)>,
+}
+
+impl Fifo {
+    pub(super) fn new(traffic: Traffic, judge: Judge) -> Self {
+        Self { traffic, judge, begun: 0, last: BTreeMap::new() }
+    }
+}
+
+impl Application for Fifo {
+    type Ticket = Ticket;
+
+    fn machine(&mut self, server: usize, cost: &StateCost) -> Box<dyn StateMachine> {
+        self.traffic.machine(server, cost)
+    }
+
+    fn update(&mut self, caller: Caller, rng: &mut Rng, bytes: Option<usize>) -> Option<(Vec<u8>, Ticket)> {
+        self.begun += 1;
+        self.traffic.update(caller, rng, bytes).map(|(update, ticket)| (update, (ticket, caller, self.begun)))
+    }
+
+    fn query(&mut self, caller: Caller, rng: &mut Rng) -> Option<(Vec<u8>, Ticket)> {
+        self.traffic.query(caller, rng).map(|(query, ticket)| (query, (ticket, caller, self.begun)))
+    }
+
+    fn ended(&mut self, (ticket, caller, number): Ticket, answer: Answer<'_>) {
+        self.traffic.ended(ticket, answer);
+        if let Answer::Applied { slot, .. } = answer
+            && let Some((other_number, other)) = self.last.insert(caller, (number, slot))
+            && number.cmp(&other_number) != slot.cmp(&other)
+        {
+            self.judge.complain(|| {
+                format!("the updates of {caller:?} in the slots {other} and {slot} have changed places")
+            });
+        }
+    }
+
+    fn finish(&mut self, _: &[Machine]) {}
+}
