@@ -38,10 +38,10 @@ for seed in ${PROPERTY_SEEDS:-1 2 3 4 5}; do
     echo "PROPERTY_SEED=$seed"
     PROPERTY_SEED=$seed PROPERTY_CASES=8000 cargo test --quiet --locked -p spec --test properties
 done
-SEEDS="${SEEDS:-1000}" cargo test -p leasehold-testkit --release --locked --lib -- tests::random tests::router tests::operations
+SEEDS="${SEEDS:-1000}" cargo test -p leasehold-testkit --release --locked --lib -- tests::random tests::router tests::operations tests::merged
 # Correct state machines pass the test kit, and so does the manual's.
 SEEDS="${KIT_SEEDS:-200}" cargo test -p leasehold --release --locked --test all -- kit::correct
-cargo test -p leasehold --release --locked --example seats
+cargo test -p leasehold --release --locked --example seats --example accounts
 
 need jq
 readonly VARIANTS=(quorum-half lowest-view grant-forgotten wiped-disk)

@@ -9,7 +9,7 @@ use leasehold::testbed::free_addresses;
 use crate::support::Running;
 
 /// An example as built by `cargo test`. `cargo run` would rebuild it and its dependencies with other features.
-fn program(example: &str) -> PathBuf {
+pub(crate) fn program(example: &str) -> PathBuf {
     Path::new(env!("CARGO_BIN_EXE_leasehold")).with_file_name("examples").join(example)
 }
 

@@ -22,6 +22,7 @@ mod kit;
 mod lineage;
 mod load;
 mod members;
+mod merged;
 mod names;
 mod networks;
 mod offers;
