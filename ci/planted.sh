@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# Puts bugs into the commands and the store, one at a time, and has the simulation of operations find each within SEEDS=200 seeds.
+# Puts bugs into the commands, the store and the merged order, one at a time, and has the simulation find each within SEEDS=200 seeds.
 # Prints the table of docs/evidence.md. It works on a copy of the sources, in target/planted.
 #
 # A bug is a patch in ci/planted/. Its first line says what is wrong, and the one that begins with `Complaint:` has a regular
-# expression for what the simulation must say.
+# expression for what the simulation must say. A line `Test:` names another test than that of the operations.
 #
 # ci/planted.sh NAME...: only these.
 # ci/planted.sh --check: only whether the patches, and those of ci/planted-handlers.sh, still apply. If one does not, make its change by hand and save `git diff` anew.
@@ -38,13 +38,14 @@ missed=()
 for patch in "${patches[@]}"; do
     patch --quiet --directory "$work/sources" --strip 1 <"$patch"
     log=$work/$(basename "$patch" .patch).log
+    test=$(sed -n 's/^Test: //p' "$patch")
     (cd "$work/sources" && FAILURES=1 SEEDS="${SEEDS:-200}" CARGO_TARGET_DIR=$work/target \
-        cargo test --quiet --locked -p leasehold-testkit --lib tests::operations::every) >"$log" 2>&1 || true
+        cargo test --quiet --locked -p leasehold-testkit --lib "${test:-tests::operations::every}") >"$log" 2>&1 || true
     patch --quiet --reverse --directory "$work/sources" --strip 1 <"$patch"
     complaint=$(sed -n 's/^Complaint: //p' "$patch")
-    if found=$(grep -E -m 1 "^seed [0-9]+, at [0-9]+ ms: .*($complaint)" "$log"); then
+    if found=$(grep -E -m 1 "^seed [0-9]+(, at [0-9]+ ms)?: .*($complaint)" "$log"); then
         seed=${found#seed }
-        echo "| $(head -1 "$patch") | ${seed%%,*} | ${found#* ms: } |"
+        echo "| $(head -1 "$patch") | ${seed%%[,:]*} | ${found#*: } |"
     else
         missed+=("$log")
     fi
