@@ -98,7 +98,7 @@ fn a_log_goes_on_in_a_segment_that_was_made_ahead_and_whose_rest_is_zeros() {
             assert_eq!((bytes.len(), format::is_zero(&bytes[offset..])), (8192, true));
             adopted += 1;
         }
-        while log.segment.is_half_full(&SMALL) && !log.preallocated.is_there() {
+        while log.segment.needs_successor(&SMALL) && !log.preallocated.is_there() {
             assert!(begun.elapsed() < TIMEOUT, "the next segment is not made");
             thread::yield_now();
         }
@@ -136,4 +136,26 @@ fn a_segment_that_was_made_ahead_and_not_begun_is_removed_at_the_next_start() {
 
 fn left_over(dir: &Path) -> PathBuf {
     dir.join("next.unfinished")
+}
+
+#[test]
+fn a_new_log_goes_on_in_a_preallocated_segment_instead_of_growing_its_first() {
+    let (dir, options) =
+        (tempfile::tempdir().unwrap(), LogOptions { segment_bytes: 1 << 16, zero_fill_bytes: 4096 });
+    let (mut log, _) = open(dir.path(), options).unwrap();
+    let _woken = overlapping(&mut log);
+    let (records, begun): (Records, _) = ((1..=20).map(|number| vote(number, 600)).collect(), Instant::now());
+    for record in &records {
+        append_and_sync(&mut log, &vec![record.clone()]);
+        while log.segment.needs_successor(&options) && !log.preallocated.is_there() {
+            assert!(begun.elapsed() < TIMEOUT, "the next segment is not made");
+            thread::yield_now();
+        }
+    }
+    drop(log);
+    assert_eq!(
+        [1, 2].map(|number| fs::metadata(path_of(dir.path(), number)).unwrap().len()),
+        [4096, 1 << 16]
+    );
+    assert_eq!(open(dir.path(), options).unwrap().1.records, records);
 }

@@ -31,7 +31,6 @@ pub(super) enum Preallocated {
     #[default]
     None,
     Making(Preallocator),
-    #[cfg(test)]
     Made(NextFile),
     /// The disk had too little room, or failed. The next segment is created on demand, which reports the error.
     Failed,
@@ -52,11 +51,10 @@ impl Preallocated {
 
     /// Takes the file if it is ready. Another may then be started.
     pub(super) fn take(&mut self) -> Option<NextFile> {
+        self.collect();
         match mem::take(self) {
             Self::None | Self::Failed => None,
-            #[cfg(test)]
             Self::Made(file) => Some(file),
-            Self::Making(preallocator) if preallocator.is_done() => preallocator.finish().ok(),
             Self::Making(preallocator) => {
                 *self = Self::Making(preallocator); // Keep it for the next rollover.
                 None
@@ -65,9 +63,19 @@ impl Preallocated {
     }
 
     /// Whether a file is ready.
-    #[cfg(test)]
-    pub(super) fn is_there(&self) -> bool {
-        matches!(self, Self::Made(_)) || matches!(self, Self::Making(preallocator) if preallocator.is_done())
+    pub(super) fn is_there(&mut self) -> bool {
+        self.collect();
+        matches!(self, Self::Made(_))
+    }
+
+    /// Takes the thread's result, if it has ended.
+    fn collect(&mut self) {
+        *self = match mem::take(self) {
+            Self::Making(preallocator) if preallocator.is_done() => {
+                preallocator.finish().map_or(Self::Failed, Self::Made)
+            }
+            other => other,
+        };
     }
 
     /// Preallocates synchronously.

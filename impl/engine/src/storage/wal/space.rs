@@ -73,7 +73,7 @@ impl Log {
     }
 
     pub(super) fn preallocate_if_due(&mut self) {
-        let is_due = self.writer.is_some() && self.segment.is_half_full(&self.options);
+        let is_due = self.writer.is_some() && self.segment.needs_successor(&self.options);
         if !is_due || self.saves_space || !matches!(self.preallocated, Preallocated::None) {
             return;
         }
@@ -91,10 +91,12 @@ impl Log {
         let (bytes, mut options) = (self.frame.len(), self.options);
         // It stays due after a failure, which may have left the next segment's file.
         self.rolls_over |= self.segment.is_full(bytes, &options);
+        let has_frames = self.segment.offset > SEGMENT_HEADER_BYTES as u64;
+        // Writing zeros here would hold up the server's thread, and with it every client.
+        self.rolls_over |= has_frames && self.segment.must_grow(bytes) && self.preallocated.is_there();
         if self.saves_space {
             options.zero_fill_bytes = options.zero_fill_bytes.min(SAVING_FILL_BYTES);
             // Only whole segments are trimmed, so a snapshot's record begins one.
-            let has_frames = self.segment.offset > SEGMENT_HEADER_BYTES as u64;
             self.rolls_over |= has_frames && !self.buffered_snapshots.is_empty();
         }
         if (self.rolls_over || self.segment.must_grow(bytes)) && self.is_gone() {

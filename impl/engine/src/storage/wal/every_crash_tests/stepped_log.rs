@@ -39,7 +39,7 @@ impl SteppedLog {
 impl Storage for SteppedLog {
     fn begin_sync(&mut self, overlaps: bool) -> Result<(), StorageError> {
         let Log { preallocated, dir, spares, segment, options, saves_space, .. } = &mut self.log;
-        if segment.is_half_full(options) && !preallocated.is_there() && !*saves_space {
+        if segment.needs_successor(options) && !preallocated.is_there() && !*saves_space {
             preallocated.make(dir, options.segment_bytes, spares).unwrap();
         }
         Storage::begin_sync(&mut self.log, overlaps)
