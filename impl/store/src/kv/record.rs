@@ -50,6 +50,22 @@ impl Record {
         Self(Layout::Packed(packed[..end + value.len()].into()))
     }
 
+    /// Replaces value and metadata: in place if they fit exactly, and no clone shares them. New allocations would scatter the
+    /// records among the log's values, and then even a small store misses the processor's caches.
+    pub(super) fn replace(&mut self, value: &[u8], metadata: Metadata) {
+        let mut buffer = [0; METADATA_BYTES_MAX];
+        let encoded = postcard::to_slice(&metadata, &mut buffer).expect("there is room for it");
+        if let Layout::Packed(packed) = &mut self.0
+            && let Some([key_bytes, rest @ ..]) = Arc::get_mut(packed)
+            && rest.len() == usize::from(*key_bytes) + encoded.len() + value.len()
+        {
+            let (own_metadata, own_value) = rest[usize::from(*key_bytes)..].split_at_mut(encoded.len());
+            own_metadata.copy_from_slice(encoded);
+            return own_value.copy_from_slice(value);
+        }
+        *self = Self::new(self.key(), value, metadata);
+    }
+
     pub(super) fn key(&self) -> &[u8] {
         match &self.0 {
             Layout::Packed(packed) => &packed[1..=usize::from(packed[0])],
@@ -153,6 +169,20 @@ mod tests {
                 (&key[..], ((Slot(2), Some(End::At(7))), &value[..]))
             );
         }
+    }
+
+    #[test]
+    fn a_value_of_the_same_length_is_replaced_in_place_unless_a_clone_shares_it() {
+        let mut record = Record::new(b"k", b"a", (Slot(1), None));
+        let place = record.value().as_ptr();
+        record.replace(b"b", (Slot(2), None));
+        let earlier = record.clone();
+        record.replace(b"c", (Slot(3), None));
+        assert_eq!(
+            (earlier.value().as_ptr(), earlier.value(), earlier.revision()),
+            (place, &b"b"[..], Slot(2))
+        );
+        assert_eq!(record, Record::new(b"k", b"c", (Slot(3), None)));
     }
 
     #[test]

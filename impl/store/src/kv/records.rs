@@ -11,7 +11,7 @@ use std::sync::Arc;
 use imbl::OrdMap;
 
 use super::leaf::{LEAF_MAX, Leaf};
-use super::record::Record;
+use super::record::{Metadata, Record};
 use super::separator::{Probe, Separator};
 
 /// A shorter leaf joins the one before it.
@@ -50,17 +50,35 @@ impl Records {
         leaf.find(key).map(|at| &leaf.records()[at])
     }
 
-    /// Sets a key's record to what `new` makes of the present one.
-    pub(super) fn put(&mut self, key: &[u8], new: impl FnOnce(Option<&Record>) -> Record) {
-        let leaf = leaf_of(&mut self.leaves, key);
-        if let Some(at) = leaf.find(key) {
-            let old = leaf.record_mut(at);
-            let record = new(Some(old));
-            self.bytes = self.bytes + size(&record) - size(old);
-            *old = record;
+    /// Adds a record, in place of the one that its key has.
+    pub(super) fn insert(&mut self, record: Record) {
+        let leaf = leaf_of(&mut self.leaves, record.key());
+        self.bytes += size(&record);
+        if let Some(at) = leaf.find(record.key()) {
+            self.bytes -= size(&std::mem::replace(leaf.record_mut(at), record));
             return;
         }
-        let record = new(None);
+        self.len += 1;
+        let upper = leaf.insert(record);
+        self.add_leaf(upper);
+    }
+
+    /// Sets a key's value, and its metadata to what `metadata` makes of the present record.
+    pub(super) fn put(
+        &mut self,
+        key: &[u8],
+        value: &[u8],
+        metadata: impl FnOnce(Option<&Record>) -> Metadata,
+    ) {
+        let leaf = leaf_of(&mut self.leaves, key);
+        if let Some(at) = leaf.find(key) {
+            let record = leaf.record_mut(at);
+            self.bytes -= size(record);
+            record.replace(value, metadata(Some(record)));
+            self.bytes += size(record);
+            return;
+        }
+        let record = Record::new(key, value, metadata(None));
         self.len += 1;
         self.bytes += size(&record);
         let upper = leaf.insert(record);
@@ -172,7 +190,7 @@ mod tests {
     use super::*;
 
     fn put(records: &mut Records, key: &[u8], value: &[u8]) {
-        records.put(key, |_| Record::new(key, value, (Slot(1), None)));
+        records.put(key, value, |_| (Slot(1), None));
     }
 
     fn assert_same(records: &Records, model: &BTreeMap<Vec<u8>, Vec<u8>>) {
@@ -197,7 +215,7 @@ mod tests {
             let prefix = if number % 3 == 1 { "longer than the head of a separator" } else { "" };
             let key = [prefix, number.to_string().trim_start_matches('0')].concat().into_bytes();
             if rng.below(10) < if round / 20_000 % 2 == 0 { 8 } else { 1 } {
-                let value = vec![b'v'; round % 7];
+                let value = vec![b"abc"[round % 3]; round % 7];
                 put(&mut records, &key, &value);
                 model.insert(key.clone(), value);
             } else {

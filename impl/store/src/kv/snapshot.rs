@@ -159,7 +159,7 @@ impl Snapshot {
             from.bytes(&mut key)?;
             from.bytes(&mut value)?;
             let record = deduplicate(Record::new(&key, &value, metadata(from)?));
-            self.records.put(&key, |_| record);
+            self.records.insert(record);
         }
         Ok(())
     }

@@ -212,7 +212,7 @@ impl Store {
     fn put(&mut self, slot: Slot, key: &[u8], value: &[u8], lifetime: Lifetime) -> bool {
         let (is_strict, mut existed, mut old_bytes) = (self.is_strict(), false, 0);
         let Self { records, lifetimes, sharing, journal, .. } = self;
-        records.put(key, |old| {
+        records.put(key, value, |old| {
             existed = old.is_some_and(|old| !(is_strict && is_expired(old, lifetimes, sharing)));
             old_bytes = old.map_or(0, pair_bytes);
             let mut end = old.and_then(Record::end);
@@ -220,7 +220,7 @@ impl Store {
                 lifetimes.remove(key, over);
                 journal.expired(key);
             }
-            Record::new(key, value, (sharing.revision(slot), lifetimes.change(key, end, lifetime, slot)))
+            (sharing.revision(slot), lifetimes.change(key, end, lifetime, slot))
         });
         self.note_change(old_bytes, !existed || lifetime == Lifetime::Millis(0));
         existed
@@ -254,7 +254,7 @@ impl Store {
         if let Some(end) = record.end() {
             self.lifetimes.add(record.key(), end);
         }
-        self.records.put(record.key(), |_| record.clone());
+        self.records.insert(record.clone());
     }
 
     fn undo<'a>(&self, keys: impl Iterator<Item = &'a [u8]>) -> Undo<'a> {
