@@ -2,6 +2,7 @@
 
 mod figures;
 mod large_store;
+mod merged;
 mod peers;
 mod plot;
 mod servers;
@@ -38,6 +39,9 @@ enum Command {
     /// Run one server of a cluster under test
     #[command(hide = true)]
     Node(servers::Arguments),
+    /// Run a part of the experiment with one state machine behind several groups
+    #[command(hide = true, subcommand)]
+    Merged(merged::Part),
 }
 
 fn main() -> ExitCode {
@@ -46,6 +50,7 @@ fn main() -> ExitCode {
         Command::Peers(arguments) => peers::run(&arguments),
         Command::Figures(arguments) => figures::run(&arguments),
         Command::LargeStore(arguments) => large_store::run(&arguments),
+        Command::Merged(part) => merged::run(&part),
         Command::Node(arguments) => servers::serve(&arguments),
     };
     match ended {

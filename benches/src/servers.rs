@@ -19,7 +19,7 @@ const STAND: &str = "stand";
 pub(crate) struct Arguments {
     /// The server's configuration
     #[arg(long, value_name = "FILE")]
-    config: PathBuf,
+    pub(crate) config: PathBuf,
     /// Ignored: the server always exits when standard input closes
     #[arg(long)]
     until_stdin_closes: bool,

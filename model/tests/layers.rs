@@ -27,7 +27,7 @@ const TRANSPORT: Package = Package {
 const BENCHES: Package = Package {
     source: concat!(env!("CARGO_MANIFEST_DIR"), "/../benches/src"),
     roots: &["crate"],
-    layers: &[&["plot", "servers"], &["figures", "large_store", "peers"], &["main"]],
+    layers: &[&["plot", "servers"], &["merged"], &["figures", "large_store", "peers"], &["main"]],
 };
 
 const CHECKER: Package = Package {

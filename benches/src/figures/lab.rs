@@ -15,7 +15,7 @@ use leasehold::status::{Counters, Standing};
 use leasehold::testbed::LocalServers;
 
 use crate::plot::Colour;
-use crate::servers;
+use crate::{merged, servers};
 
 /// How long a fresh cluster may take to answer.
 const FIRST_ANSWER_TIMEOUT: Duration = Duration::from_secs(60);
@@ -70,6 +70,12 @@ impl Lab {
     pub(super) fn start(&self, count: u8, settings: &str) -> Result<LocalServers, Failure> {
         *self.asked.lock().expect("nobody panics with it") += 1;
         servers::start(count, false, settings, &self.data)
+    }
+
+    /// Measures one state machine behind so many groups, on servers with limited bandwidth.
+    pub(super) fn run_merged(&self, groups: u16, clients: u32) -> Result<merged::Point, Failure> {
+        *self.asked.lock().expect("nobody panics with it") += 1;
+        merged::measure(groups, clients, self.duration(3.0), &self.data)
     }
 
     /// A closed loop of updates.

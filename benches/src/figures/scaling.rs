@@ -1,5 +1,6 @@
 //! Michael, *Scaling Leader-Based Agreement Protocols*, chapter 6: several groups on simulated machines
-//! ([`machines`](super::machines)), with message costs measured on real servers here.
+//! ([`machines`](super::machines)), with message costs measured on real servers here. Figures 6.1 and 6.3 also get points from
+//! [real processes](crate::merged).
 
 use std::time::Duration;
 
@@ -11,6 +12,7 @@ use super::lab::{Lab, per_second};
 use super::machines::{Answers, Costs, Nanos, Plan, World};
 use super::stats::{mean_ms, quantile_ms};
 use super::table::{Table, row, short};
+use crate::merged::{MEGABITS, Point, UPDATE_BYTES};
 use crate::plot::{Axis, Colour, Mark, Plot, Series, Size};
 
 /// Enough clients per group to saturate its leader.
@@ -45,12 +47,68 @@ pub(super) fn groups(lab: &Lab) -> Result<Vec<Figure>, Failure> {
         short(micros(costs.request)),
         short(micros(costs.own))
     );
-    Ok(vec![
-        collocation(lab, &plan, &how),
-        machines(lab, &plan, &how),
-        waits(lab, &plan, &how),
-        death(&plan, &how),
-    ])
+    let (mut collocation, mut waits) = (collocation(lab, &plan, &how), waits(lab, &plan, &how));
+    let real = add_processes(lab, &mut collocation, &mut waits);
+    for figure in [&mut collocation, &mut waits] {
+        match &real {
+            Ok(how) => figure.how += how,
+            Err(failure) => figure.shows += &format!(" There are no real points: {}.", failure.message),
+        }
+    }
+    Ok(vec![collocation, machines(lab, &plan, &how), waits, death(&plan, &how)])
+}
+
+/// Adds a plot of real processes to each of the figures 6.1 and 6.3. Returns how they were measured.
+fn add_processes(lab: &Lab, collocation: &mut Figure, waits: &mut Figure) -> Result<String, Failure> {
+    let measure =
+        |clients| Ok((f64::from(clients), [lab.run_merged(1, clients)?, lab.run_merged(3, clients)?]));
+    let all =
+        lab.some(&[1, 3, 6, 12, 24, 48]).into_iter().map(measure).collect::<Result<Vec<_>, Failure>>()?;
+    for &(clients, [one, three]) in &all {
+        collocation.data.push(row![1.0, clients, one.per_second, one.mean_ms, "real"]);
+        collocation.data.push(row![3.0, clients, three.per_second, three.mean_ms, "real"]);
+        waits.data.push(row![
+            "real processes, by turns",
+            clients,
+            three.per_second,
+            three.wait_ms,
+            "",
+            three.mean_ms
+        ]);
+    }
+    let line = |name, colour, of: usize, y: fn(&Point) -> f64| {
+        Series::new(
+            name,
+            colour,
+            Mark::LineWithDots,
+            all.iter().map(|(_, it)| (it[of].per_second, y(&it[of]))).collect(),
+        )
+    };
+    let title = format!("Real processes that may each send {MEGABITS} Mbit/s");
+    let plot = |y, series| wide(&title, Axis::linear("updates a second"), y, series);
+    let latencies = vec![
+        line("one group", Colour::Grey, 0, |it| it.mean_ms),
+        line("three groups", Colour::Blue, 1, |it| it.mean_ms),
+    ];
+    collocation.plots.push(plot(Axis::log("mean latency of an update, ms"), latencies));
+    let wait = line("one order, by turns", Colour::Orange, 1, |it| it.wait_ms);
+    waits.plots.push(plot(Axis::linear("mean wait until it is executed, ms"), vec![wait]));
+
+    let [one, three] = [0, 1].map(|of| all.iter().map(|(_, it)| it[of].per_second).fold(0.0, f64::max));
+    collocation.shows += &format!(
+        " Real processes with limited bandwidth make {} in one merged order, and {} with one group: ×{}.",
+        short(three),
+        short(one),
+        short(three / one)
+    );
+    let [first, last] = [0, all.len() - 1].map(|at| short(all[at].1[1].wait_ms));
+    waits.shows += &format!(
+        " On real processes it waits {first} ms with one client, and {last} ms when the links are full."
+    );
+    Ok(format!(
+        " Real: three servers with disks on this machine, and 1 to 48 clients, each with one update of {UPDATE_BYTES} bytes at a time. \
+         The one group is an ordinary cluster. Of the three, an idle one gives up its turns when an executor asks."
+    ))
 }
 
 /// Derives the costs from the CPU time per update of leaders and followers under load, with three and five servers. Each
@@ -101,7 +159,7 @@ fn wide(title: &str, x: Axis, y: Axis, series: Vec<Series>) -> Plot {
 
 /// Figure 6.1.
 fn collocation(lab: &Lab, plan: &Plan, how: &str) -> Figure {
-    let mut data = Table::new(&["groups", "clients", "updates_per_s", "mean_ms"]);
+    let mut data = Table::new(&["groups", "clients", "updates_per_s", "mean_ms", "servers"]);
     let (mut series, mut best) = (Vec::new(), Vec::new());
     for (groups, colour) in [(1, Colour::Grey), (3, Colour::Blue)] {
         let mut points = Vec::new();
@@ -110,7 +168,7 @@ fn collocation(lab: &Lab, plan: &Plan, how: &str) -> Figure {
             let measured =
                 World::run(Plan { groups, clients: clients * 3 / u32::from(groups), ..plan.clone() });
             let (rate, latency) = (measured.per_second(), mean_ms(&measured.latencies));
-            data.push(row![f64::from(groups), f64::from(3 * clients), rate, latency]);
+            data.push(row![f64::from(groups), f64::from(3 * clients), rate, latency, "simulated"]);
             points.push((rate, latency));
         }
         best.push(points.iter().map(|point| point.0).fold(0.0, f64::max));
