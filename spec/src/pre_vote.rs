@@ -65,8 +65,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
             self.ask_for_pre_votes(effects);
             return;
         }
-        let misses_leader = self.pre_votes.is_some() || matches!(self.role, Role::Preparing(_));
-        if !misses_leader || !self.rules.may_promise(self.promised(), self.grant, view, now) {
+        if !self.misses_leader() || !self.rules.may_promise(self.promised(), self.grant, view, now) {
             return;
         }
         if self.rules.may_pre_vote(self.is_far_ahead_of(committed)) {
@@ -74,6 +73,12 @@ impl<V: Value, R: Rules> Replica<V, R> {
         } else {
             self.on_catch_up(view.leader, (committed.next(), Slot::LAST), effects);
         }
+    }
+
+    /// Whether this server asks for pre-votes, or stands.
+    #[doc(hidden)]
+    pub fn misses_leader(&self) -> bool {
+        self.pre_votes.is_some() || matches!(self.role, Role::Preparing(_))
     }
 
     /// Whether a server that has committed up to this slot lacks more than a window of what is committed here, or needs a snapshot.

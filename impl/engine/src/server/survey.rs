@@ -102,6 +102,26 @@ impl Survey {
         }
     }
 
+    /// A voter notices that its leader is silent by its election timer; a learner only here, and later.
+    pub(super) fn catch_up_from_followers<S: StateMachine>(
+        &self,
+        id: u16,
+        groups: &GroupTable<S>,
+        endpoint: &mut Endpoint<impl Network>,
+        now: LocalTime,
+    ) {
+        let Some(Group { replica, .. }) = groups.get(id) else { return };
+        if replica.misses_leader() || self.leader(id, groups, now).is_none() {
+            for status in self.statuses(id, now) {
+                endpoint.send(
+                    ServerId(status.server),
+                    id,
+                    &PeerMessage::Protocol(&replica.catch_up_request()),
+                );
+            }
+        }
+    }
+
     /// One of these servers, another in each round.
     pub(super) fn in_turn(&self, servers: ServerSet) -> Option<ServerId> {
         servers.iter().nth(usize::try_from(self.round.checked_rem(servers.len().into())?).ok()?)

@@ -132,6 +132,8 @@ impl<M: StateMachine> Layer<M> {
         executor.note_backlog(streams, now);
         if now >= self.tick_at {
             self.tick(streams, executor, now);
+            // In a partial partition every group may keep its leader, though no executor hears all of them.
+            (0..self.groups).for_each(|group| server.catch_up_from_followers(group));
         }
         self.report(server, streams, executor);
         if let Some(claim) = self.election.tend(server, &streams[0], self.keeps_up, now) {

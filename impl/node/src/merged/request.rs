@@ -19,6 +19,8 @@ pub trait Groups {
     fn propose(&mut self, group: u16, update: Payload, done: Done<Applied>);
     /// As [`Server::query`].
     fn query(&mut self, group: u16, query: Payload, done: Done<Vec<u8>>);
+    /// As [`Server::catch_up_from_followers`].
+    fn catch_up_from_followers(&mut self, group: u16);
     /// Whether this server leads the group.
     fn leads(&self, group: u16) -> bool;
     /// The local time.
@@ -32,6 +34,10 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Groups for Server<C, D, 
 
     fn query(&mut self, group: u16, query: Payload, done: Done<Vec<u8>>) {
         self.query(group, query, done);
+    }
+
+    fn catch_up_from_followers(&mut self, group: u16) {
+        self.catch_up_from_followers(group);
     }
 
     fn leads(&self, group: u16) -> bool {

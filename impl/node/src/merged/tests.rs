@@ -121,6 +121,8 @@ impl Groups for Scripted {
 
     fn query(&mut self, _: u16, _: Payload, _: Done<Vec<u8>>) {}
 
+    fn catch_up_from_followers(&mut self, _: u16) {}
+
     fn leads(&self, group: u16) -> bool {
         group == 2
     }

@@ -1,12 +1,17 @@
 //! One ledger behind two to four groups, as users test their machines.
 
+use std::rc::Rc;
 use std::time::Duration;
 
 use leasehold_engine::clock::millis;
 
+use super::scripted::calmed;
 use super::seeds;
 use crate::sim::workloads::ledger::{self, Ledger};
-use crate::sim::{Findings, Plan, Simulation};
+use crate::sim::workloads::machine::subject::Subject;
+use crate::sim::workloads::merged::Merged;
+use crate::sim::world::Faults;
+use crate::sim::{Fault, Findings, Plan, Simulation};
 
 /// One seed in so many has a plan of Leasehold's own, which is harsher and far slower than the kit's.
 const HARSH_ONCE_IN: u64 = 8;
@@ -34,4 +39,35 @@ fn all_executors_apply_one_order_whatever_faults_strike_or_last() {
         all.len()
     );
     assert!([acknowledged, reads, by_programs, snapshots].iter().all(|&count| count > 0), "{sum:?}");
+}
+
+#[test]
+fn executors_go_on_when_two_leaders_are_connected_only_through_a_server_that_orders() {
+    let subject =
+        Rc::new(Subject { updates: Some(Box::new(ledger::update)), ..Subject::new(|| Ledger::new(true)) });
+    let mut worlds = (0..).map(|seed| {
+        let plan = Plan {
+            servers: 3,
+            phase2_quorum: None,
+            clients: 3,
+            loss_percent: 0,
+            clients_think: millis(100),
+            reads_percent: 40,
+            ..Plan::of_seed(seed)
+        };
+        calmed(Merged::world(&plan, 3, Faults::default(), &subject, None))
+    });
+    let mut world = worlds.find(|world| world.workload.first_executor == 1).unwrap();
+    // By then each server leads a group.
+    while world.now < millis(8_000).0 {
+        world.advance(true, true).unwrap();
+    }
+    let (one, other, before) = (world.addresses[1], world.addresses[2], world.findings.acknowledged);
+    for link in [(one, other), (other, one)] {
+        world.links.cut(link, i64::MAX, Fault::Bridge);
+    }
+    while world.now < millis(18_000).0 {
+        world.advance(true, true).unwrap();
+    }
+    assert!(world.findings.acknowledged > before + 10);
 }

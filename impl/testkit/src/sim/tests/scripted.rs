@@ -15,9 +15,9 @@ use crate::sim::workloads::ledger;
 use crate::sim::workloads::machine::traffic::Traffic;
 use crate::sim::workloads::requests::Requests;
 use crate::sim::world::workload::{Pace, Workload};
-use crate::sim::world::{Faults, REST_WITHIN};
+use crate::sim::world::{self, Faults, REST_WITHIN};
 
-pub(crate) type World = crate::sim::world::World<Requests<Traffic>>;
+pub(crate) type World = world::World<Requests<Traffic>>;
 
 pub(crate) fn ledger_world(plan: &Plan) -> World {
     ledger::world(plan, Faults::default())
@@ -153,7 +153,7 @@ fn calm_of(seed: u64, faults_for_ms: i64) -> World {
 }
 
 /// The world without strikes, and with sound computers.
-pub(crate) fn calmed(mut world: World) -> World {
+pub(crate) fn calmed<W: Workload>(mut world: world::World<W>) -> world::World<W> {
     world.next_fault = i64::MAX;
     world.servers.iter().for_each(|server| server.hardware.borrow_mut().troubled = false);
     world

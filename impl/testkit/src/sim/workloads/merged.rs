@@ -54,7 +54,7 @@ pub(crate) struct Merged {
     application: Fifo,
     groups: u16,
     /// The servers from this one on execute.
-    first_executor: usize,
+    pub(crate) first_executor: usize,
     policy: SnapshotPolicy,
     processes: Vec<Option<Process>>,
     programs: Vec<Program<Ticket>>,
