@@ -222,8 +222,11 @@ impl<S: StateMachine> Group<S> {
     /// The last slot that the handlers may drop in one step; none if they may drop all.
     fn last_to_drop(&self, policy: SnapshotPolicy) -> Option<Slot> {
         // Short intervals are divided too, so that tests take the path that a large state takes.
-        let slots = usize::try_from((policy.slots / 4).clamp(1, DROPPED_SLOTS_MAX)).unwrap_or(1);
+        // A log of many intervals, as a server has after catching up, goes in larger parts: each part costs a whole step.
         let (history, mut bytes) = (self.replica.history(), 0);
+        let held = history.committed().0 - history.base().0;
+        let slots =
+            usize::try_from((policy.slots / 4).max(held / 64).clamp(1, DROPPED_SLOTS_MAX)).unwrap_or(1);
         let last = history.above(history.base()).enumerate().find(|(count, (_, entry))| {
             bytes += entry.command.size_bytes();
             count + 1 >= slots || bytes >= DROPPED_BYTES_MAX
