@@ -27,6 +27,12 @@ fn scaled((times, megabytes): (u64, u64), state: u64) -> u64 {
     times * state + megabytes * 1_000_000 * INTERVAL_BYTES / SnapshotPolicy::default().bytes
 }
 
+/// Makes a server's snapshots as fast as the sizes assume. That must begin with the load: a slower one holds up those behind it.
+pub(crate) fn pace_snapshots(server: &Machine) {
+    let groups = server.process.as_ref().and_then(|it| i64::try_from(it.groups()).ok()).unwrap_or(1);
+    server.hardware.borrow_mut().snapshots.takes_at_most = Some(Span(SNAPSHOTS_TAKE.0 / groups));
+}
+
 /// The check of one healthy server.
 #[derive(Default)]
 pub(crate) struct Sizes {
@@ -42,8 +48,6 @@ impl Sizes {
         let Some(process) = &server.process else { return };
         let is_full = process.status(GROUP).is_some_and(|status| status.disk_full);
         let mut hardware = server.hardware.borrow_mut();
-        let groups = i64::try_from(process.groups()).unwrap_or(1);
-        hardware.snapshots.takes_at_most = Some(Span(SNAPSHOTS_TAKE.0 / groups));
         let Some(state) = hardware.snapshots.state_bytes() else { return }; // Without snapshots, a log grows for ever.
         self.state = self.state.max(state);
         let (disk, memory) =

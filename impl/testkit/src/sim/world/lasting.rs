@@ -10,7 +10,7 @@ use super::workload::{Pace, Workload};
 use super::{REST_WITHIN, World};
 use crate::sim::checks::probe::Probe;
 use crate::sim::checks::silence::SILENCE_MAX;
-use crate::sim::checks::sizes::{INTERVAL_BYTES, Sizes};
+use crate::sim::checks::sizes::{INTERVAL_BYTES, Sizes, pace_snapshots};
 use crate::sim::fault::Fault;
 use crate::sim::hardware::computer::DiskImage;
 use crate::sim::hardware::space::AMPLE_BYTES;
@@ -133,6 +133,7 @@ impl<W: Workload> World<W> {
             }
             look_at = self.now + LOOK_EVERY.0;
             faulty.iter_mut().for_each(|faulty| self.look_at_disk(faulty));
+            sizes.iter().for_each(|&(index, _)| pace_snapshots(&self.servers[index]));
             // An update of the first phase may be as long as a whole interval is now.
             if self.workload.waits_since().is_some_and(|since| since <= begun) {
                 earlier_updates = self.findings.acknowledged;
