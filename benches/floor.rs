@@ -7,22 +7,21 @@
 //!   request of a client can take less.
 //! - `ping-pong, 2 CPUs`: the same with a CPU for each, which is idle when the datagram comes. In a virtual machine
 //!   waking it can cost more than all the rest, and where the servers run is up to the scheduler. Left
-//!   out where this process may use one CPU only.
+//!   out where this process may use one CPU only. On macOS the two rows are one, `any CPUs`.
 //! - `datagram`: one 64 B datagram sent and received by the same thread, so there is no wake-up: the cost of the
 //!   two system calls. Processing a datagram should be cheap by comparison.
 
 mod disk;
 mod harness;
+mod system;
 
 use std::fs::File;
 use std::io::Write;
 use std::net::{SocketAddr, UdpSocket};
 use std::os::unix::fs::FileExt;
-use std::thread;
 
 use criterion::measurement::WallTime;
 use criterion::{AxisScale, BenchmarkGroup, PlotConfiguration, SamplingMode, Throughput};
-use rustix::thread::{CpuSet, sched_getaffinity, sched_setaffinity};
 
 type Group<'a> = BenchmarkGroup<'a, WallTime>;
 
@@ -76,27 +75,17 @@ fn overwrite(group: &mut Group<'_>) {
 }
 
 fn ping_pong(group: &mut Group<'_>) {
-    let allowed = sched_getaffinity(None).expect("the kernel says which CPUs this process may use");
-    let cpus: Vec<_> = (0..CpuSet::MAX_CPU).filter(|&cpu| allowed.is_set(cpu)).take(2).collect();
-    for (echo_cpu, name) in cpus.iter().zip(["ping-pong, 1 CPU", "ping-pong, 2 CPUs"]) {
+    system::for_each_placement(|placement, spawn| {
         let (near, far) = (socket(), socket());
         connect(&near, &far);
         connect(&far, &near);
-        pin_to(*echo_cpu); // inherited by the thread
-        thread::spawn(move || echo(&far));
-        pin_to(cpus[0]);
+        spawn(Box::new(move || echo(&far)));
         let mut buffer = [7; DATAGRAM_BYTES];
-        group.bench_function(name, |bencher| bencher.iter(|| exchange(&near, &near, &mut buffer)));
+        group.bench_function(format!("ping-pong, {placement}"), |bencher| {
+            bencher.iter(|| exchange(&near, &near, &mut buffer));
+        });
         near.send(&[]).expect("loopback takes a datagram"); // stops the echo thread
-    }
-    sched_setaffinity(None, &allowed).expect("what was allowed still is");
-}
-
-/// Keeps this thread, and those that it starts, on one CPU.
-fn pin_to(cpu: usize) {
-    let mut set = CpuSet::new();
-    set.set(cpu);
-    sched_setaffinity(None, &set).expect("the CPU is one of those that are allowed");
+    });
 }
 
 /// Sends a datagram from one socket, and waits for one at the other.

@@ -27,6 +27,7 @@ pub(crate) mod shell;
 pub(crate) mod signals;
 pub(crate) mod status;
 mod supply;
+mod system;
 pub(crate) mod transfer;
 pub(crate) mod variables;
 pub(crate) mod verify;

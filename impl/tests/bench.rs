@@ -11,10 +11,13 @@ use leasehold::client::Destination;
 use leasehold::config::{DEFAULT_CLUSTER, DEFAULT_DATAGRAM_BYTES, NodeConfig};
 use leasehold::load::{self, Generator, KeyDistribution, Load, Traced};
 use leasehold::spec::{SessionId, Slot};
-use leasehold::testbed::{BenchDirectory, is_in_memory};
+use leasehold::testbed::BenchDirectory;
 use leasehold::wire::{Answer, Ask, Request, Response};
 use leasehold_transport::{Origin, Received, Sender, Socket, decode};
 use serde_json::Value;
+
+#[cfg(target_os = "linux")]
+use leasehold::testbed::is_in_memory;
 
 /// The server below stalls once, for so long, before it answers the update with this number.
 const STALL: Duration = Duration::from_millis(300);
@@ -152,7 +155,9 @@ fn a_generator_runs_exactly_the_operations_asked_for_until_nobody_answers() {
 }
 
 /// A file system in memory, and one on a disk.
+#[cfg(target_os = "linux")]
 const MEMORY: &str = "/dev/shm";
+#[cfg(target_os = "linux")]
 const DISK: &str = "/var/tmp";
 
 /// Runs a brief measurement of one local server, with these environment variables.
@@ -163,6 +168,7 @@ fn bench(options: &str, variables: &[(&str, &str)]) -> Ran {
 }
 
 /// Checks where the servers of a measurement kept their data, and that the report says so. Returns the standard error.
+#[cfg(target_os = "linux")]
 fn assert_data_in(directory: &str, options: &str, variables: &[(&str, &str)]) -> String {
     let output = bench(&format!("--json {options}"), variables);
     assert!(output.is_success(), "{output:?}");
@@ -174,18 +180,21 @@ fn assert_data_in(directory: &str, options: &str, variables: &[(&str, &str)]) ->
     said
 }
 
+#[cfg(target_os = "linux")]
 #[test]
 fn a_temporary_directory_in_memory_is_replaced_by_one_on_a_disk() {
     let said = assert_data_in(DISK, "", &[("TMPDIR", MEMORY)]);
     assert!(said.contains("/dev/shm is in memory, so the data goes to /var/tmp"), "{said}");
 }
 
+#[cfg(target_os = "linux")]
 #[test]
 fn a_named_directory_is_used_even_in_memory_and_the_flag_beats_the_variable() {
     assert_data_in(MEMORY, "", &[(BenchDirectory::VARIABLE, MEMORY)]);
     assert_data_in(MEMORY, "--data /dev/shm", &[(BenchDirectory::VARIABLE, DISK)]);
 }
 
+#[cfg(target_os = "linux")]
 #[test]
 fn memory_keeps_the_data_in_memory_and_says_that_nothing_is_durable() {
     assert_data_in(MEMORY, "--memory", &[(BenchDirectory::VARIABLE, DISK)]);

@@ -1,18 +1,20 @@
 //! A real server's safeguards: the directory lock, its address, the lease check and resource limits.
 
 use std::fs;
-use std::net::TcpStream;
 use std::process::Stdio;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU8, Ordering};
 use std::thread::sleep;
 use std::time::Duration;
 
-use crate::support::{Cluster, Running, assert_there, connect, http, leasehold, put, wait_for, wait_until};
+use crate::support::{Cluster, Running, assert_there, connect, leasehold, put, wait_for, wait_until};
 use leasehold::client::{Client, Destination, poll_status};
 use leasehold::status::{Standing, Status};
 use leasehold::testbed::free_addresses;
-use rustix::process::{Pid, Resource, Rlimit, Signal, kill_process, prlimit};
+use rustix::process::{Pid, Signal, kill_process};
+
+#[cfg(target_os = "linux")]
+use {crate::support::http, std::net::TcpStream};
 
 #[test]
 fn a_second_process_on_a_directory_ends_at_once_and_names_the_first() {
@@ -132,8 +134,11 @@ fn a_leader_that_stood_still_and_hears_only_a_read_knows_by_its_clock_that_its_l
     }
 }
 
+#[cfg(target_os = "linux")]
 #[test]
 fn a_server_without_file_descriptors_sheds_connections_to_its_page_and_replicates_on() {
+    use rustix::process::{Resource, Rlimit, prlimit};
+
     /// Descriptors that the log may need for its next segment and snapshot.
     const SPARE: u64 = 6;
     let mut cluster = Cluster::start();

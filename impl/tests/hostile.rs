@@ -5,7 +5,7 @@ use std::net::{Ipv4Addr, SocketAddr, UdpSocket};
 use std::sync::atomic::AtomicBool;
 use std::thread::{scope, sleep};
 use std::time::{Duration, Instant};
-use std::{env, fs, io};
+use std::{env, io};
 
 use leasehold::client::{Operation, Outcome, Session};
 use leasehold::clock::{BootClock, Clock, to_duration};
@@ -134,9 +134,7 @@ fn assert_that_nothing_got_in(cluster: &Cluster) {
 }
 
 fn resident_mib(process: u32) -> u64 {
-    let status = fs::read_to_string(format!("/proc/{process}/status")).unwrap();
-    let (_, rest) = status.split_once("VmRSS:").expect("the server runs");
-    rest.split_whitespace().next().unwrap().parse::<u64>().unwrap() >> 10
+    leasehold_node::system::resident_bytes(process).expect("the server runs") >> 20
 }
 
 /// A network that records the datagrams it sends.

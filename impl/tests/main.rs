@@ -13,6 +13,7 @@ mod examples;
 mod faults;
 mod feed;
 mod fences;
+#[cfg(target_os = "linux")]
 mod full_disk;
 mod golden;
 mod hostile;
@@ -24,6 +25,7 @@ mod load;
 mod members;
 mod merged;
 mod names;
+#[cfg(target_os = "linux")]
 mod networks;
 mod offers;
 mod options;

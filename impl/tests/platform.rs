@@ -1,4 +1,4 @@
-//! A build for another system than Linux is stopped by the transport's build script, which is run here as cargo runs it.
+//! A build for another system than Linux and macOS is stopped by the transport's build script, which is run here as cargo runs it.
 
 use std::env;
 use std::process::Command;
@@ -17,10 +17,11 @@ fn a_build_for_another_system_fails_with_one_sentence() {
         said.lines().filter_map(|line| Some(line.strip_prefix("cargo::error=")?.to_owned())).collect()
     };
     assert_eq!(errors("linux"), [""; 0]);
-    for system in ["macos", "windows"] {
+    assert_eq!(errors("macos"), [""; 0]);
+    for system in ["freebsd", "windows"] {
         let errors = errors(system);
         assert!(
-            matches!(&errors[..], [one] if one.contains(&format!("only for Linux, not for {system}, because"))),
+            matches!(&errors[..], [one] if one.contains(&format!("only for Linux and macOS, not for {system}, because"))),
             "{errors:?}"
         );
     }

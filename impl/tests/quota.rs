@@ -2,13 +2,15 @@
 
 use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpStream};
-use std::process::Command;
 
 use leasehold::client::ClientError;
 use leasehold::spec::shard::Move;
 use leasehold::testbed::free_addresses;
 
-use crate::support::{Cluster, PROGRAM, TIMEOUT, http, wait_for, wait_until};
+use crate::support::{Cluster, TIMEOUT, http, wait_for, wait_until};
+
+#[cfg(target_os = "linux")]
+use {crate::support::PROGRAM, std::process::Command};
 
 /// Sends Redis commands that end the connection, and returns all replies.
 fn exchange(address: SocketAddr, request: &str) -> String {
@@ -57,6 +59,7 @@ fn beyond_the_quota_every_port_refuses_growth_by_name_and_serves_reads_and_delet
     assert_eq!((&report["quota_bytes"], &report["groups"][0]["bytes"]), (&1000.into(), &66.into()));
 }
 
+#[cfg(target_os = "linux")]
 #[test]
 fn under_a_memory_cap_a_client_that_never_stops_is_refused_and_no_server_dies() {
     let mut cluster = Cluster::of(3).production_lease().prepare();

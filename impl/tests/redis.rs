@@ -165,6 +165,7 @@ fn a_key_lasts_as_long_as_its_lifetime_is_said_to() {
     }
 }
 
+#[cfg(target_os = "linux")]
 #[test]
 fn an_idle_connection_is_probed() {
     let (_cluster, doors) = start("");

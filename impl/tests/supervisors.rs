@@ -61,6 +61,14 @@ fn terminate(mut process: Running) -> Option<i32> {
     wait_for("it ends", || process.0.try_wait().unwrap()).code()
 }
 
+/// Each with whether it is closed.
+const TAKING_NOTHING: &[(fn() -> Stdio, bool)] = &[
+    #[cfg(target_os = "linux")]
+    (full_disk, false),
+    (closed_pipe, true),
+];
+
+#[cfg(target_os = "linux")]
 fn full_disk() -> Stdio {
     File::options().write(true).open("/dev/full").unwrap().into()
 }
@@ -72,7 +80,7 @@ fn closed_pipe() -> Stdio {
 #[test]
 fn a_server_serves_and_stops_in_order_if_its_log_cannot_be_written() {
     let here = Installation::new();
-    for stream in [full_disk, closed_pipe] {
+    for (stream, _) in TAKING_NOTHING {
         assert_eq!(terminate(here.start(stream())), Some(0));
     }
 }
@@ -138,7 +146,7 @@ fn no_command_panics_on_a_stream_that_takes_nothing() {
         ("man", 1),
         ("--no-such-option", 2),
     ] {
-        for (stream, is_closed) in [(full_disk as fn() -> Stdio, false), (closed_pipe, true)] {
+        for &(stream, is_closed) in TAKING_NOTHING {
             let _ = fs::remove_file(here.path("new.secret"));
             let status = here.command(line).stdout(stream()).stderr(stream()).status().unwrap();
             // A reader that has seen enough, such as `head`, need not count as a failure.
@@ -150,6 +158,7 @@ fn no_command_panics_on_a_stream_that_takes_nothing() {
     }
 }
 
+#[cfg(target_os = "linux")]
 #[test]
 fn an_export_does_not_replace_the_file_that_its_output_is_appended_to() {
     let here = Installation::new();

@@ -18,6 +18,7 @@ pub(crate) mod save;
 pub(crate) mod shell;
 pub(crate) mod signals;
 pub(crate) mod simulate;
+pub(crate) mod system;
 mod text;
 pub(crate) mod tlc;
 pub(crate) mod tour;

@@ -87,6 +87,7 @@ fn the_old_variables_name_a_configuration_and_a_key() {
     client.propose(&put("k", "by the library")).unwrap();
 }
 
+#[cfg(target_os = "linux")]
 #[test]
 fn a_server_with_its_log_in_memory_needs_no_init_and_starts_only_once() {
     let directory = tempfile::tempdir().unwrap();

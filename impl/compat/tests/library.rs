@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 use std::net::UdpSocket;
-use std::sync::mpsc;
 use std::time::Duration;
 
 use cluster::client::{
@@ -13,11 +12,14 @@ use cluster::data::{self, GroupsError};
 use cluster::exit::Exit;
 use cluster::kv::{Change, Question, Reply, Store, part_of};
 use cluster::network::free_addresses;
-use cluster::node::{Node, Notice, StartError};
+use cluster::node::{Node, StartError};
 use cluster::spec::Slot;
 use cluster::status::Standing;
 
 use crate::support::{PATIENCE, Servers, put, wait_for};
+
+#[cfg(target_os = "linux")]
+use {cluster::node::Notice, std::sync::mpsc};
 
 fn get(key: &str) -> Vec<u8> {
     Question::Get { key: key.into() }.encode()
@@ -174,6 +176,7 @@ fn a_start_fails_with_the_old_errors() {
     ));
 }
 
+#[cfg(target_os = "linux")]
 #[test]
 fn a_node_with_its_log_in_memory_says_so_and_starts_only_once() {
     let directory = tempfile::tempdir().unwrap();

@@ -5,6 +5,7 @@ mod steady;
 
 use std::time::Duration;
 
+use leasehold_transport::BOOT_CLOCK;
 use rustix::time::{ClockId, Timespec, clock_gettime};
 use spec::{LocalTime, Span};
 
@@ -44,14 +45,14 @@ pub trait Clock {
 const APART_MAX: Span = millis(1);
 const READS_MAX: u32 = 10;
 
-/// `CLOCK_BOOTTIME`: a monotonic clock that keeps running during suspend. With one that stops, a leader could wake up and trust a
-/// lease that expired long ago.
+/// A monotonic clock that keeps running during suspend: `CLOCK_BOOTTIME` on Linux. With one that stops, a leader could wake up and
+/// trust a lease that expired long ago.
 #[derive(Clone, Copy, Default, Debug)]
 pub struct BootClock;
 
 impl Clock for BootClock {
     fn now(&self) -> LocalTime {
-        LocalTime(nanos(clock_gettime(ClockId::Boottime)))
+        LocalTime(nanos(clock_gettime(BOOT_CLOCK)))
     }
 }
 

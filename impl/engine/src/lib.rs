@@ -25,6 +25,7 @@ pub mod settings;
 pub mod state_machine;
 pub mod status;
 pub mod storage;
+mod system;
 pub mod telemetry;
 pub mod timers;
 pub mod trace;

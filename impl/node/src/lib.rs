@@ -18,3 +18,5 @@ pub mod memory_log;
 pub mod merged;
 pub mod node;
 pub mod refound;
+#[doc(hidden)]
+pub mod system;

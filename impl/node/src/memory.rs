@@ -1,9 +1,8 @@
-//! How much memory this process has and may have, as Linux tells it.
-
-use std::fs;
-use std::path::Path;
+//! How much memory this process may have, and what fits in that.
 
 use rustix::process::{Resource, getrlimit};
+
+use crate::system;
 
 const MIB: u64 = 1 << 20;
 /// What a server needs whatever its store holds: the program, its buffers, and the log of a small store.
@@ -32,14 +31,9 @@ pub(crate) struct Limits {
 
 impl Limits {
     pub(crate) fn of_this_process() -> Self {
-        let groups = fs::read_to_string("/proc/self/cgroup").unwrap_or_default();
-        let resident = [
-            kibibytes("/proc/meminfo", "MemTotal:"),
-            control_group_limit(Path::new("/sys/fs/cgroup"), &groups),
-        ];
         let address_space = [Resource::As, Resource::Data].map(|resource| getrlimit(resource).current);
-        let lowest = |limits: [Option<u64>; 2]| limits.into_iter().flatten().min().unwrap_or(u64::MAX);
-        Self { resident: lowest(resident), address_space: lowest(address_space) }
+        let address_space = address_space.into_iter().flatten().min().unwrap_or(u64::MAX);
+        Self { resident: system::memory_limit().unwrap_or(u64::MAX), address_space }
     }
 
     pub(crate) fn lowest(self) -> u64 {
@@ -63,36 +57,6 @@ impl Limits {
     }
 }
 
-/// The memory that this process occupies.
-pub(crate) fn resident_bytes() -> Option<u64> {
-    kibibytes("/proc/self/status", "VmRSS:")
-}
-
-/// In bytes, the value of a line like `MemTotal: 1024 kB`.
-fn kibibytes(file: &str, name: &str) -> Option<u64> {
-    let text = fs::read_to_string(file).ok()?;
-    let value = text.lines().find_map(|line| line.strip_prefix(name))?.split_whitespace().next()?;
-    value.parse::<u64>().ok()?.checked_mul(1024)
-}
-
-/// The lowest memory limit of the control groups that `/proc/self/cgroup` lists, and of their ancestors.
-fn control_group_limit(root: &Path, groups: &str) -> Option<u64> {
-    let limit = |line: &str| {
-        let (controllers, group) = line.split_once(':')?.1.split_once(':')?;
-        let (root, file) = match controllers {
-            "" => (root.to_owned(), "memory.max"),
-            _ if controllers.split(',').any(|it| it == "memory") => {
-                (root.join("memory"), "memory.limit_in_bytes")
-            }
-            _ => return None,
-        };
-        let files =
-            Path::new(group.trim_start_matches('/')).ancestors().map(|group| root.join(group).join(file));
-        files.filter_map(|file| fs::read_to_string(file).ok()?.trim().parse::<u64>().ok()).min()
-    };
-    groups.lines().filter_map(limit).min()
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -103,25 +67,6 @@ mod tests {
         assert_eq!(quota(4096 * MIB, u64::MAX), 960);
         assert_eq!(quota(4096 * MIB, 1024 * MIB), 96);
         assert_eq!(quota(100 * MIB, u64::MAX), 16);
-    }
-
-    #[test]
-    fn the_limit_of_a_control_group_or_of_its_parent_counts_in_either_version() {
-        let root = tempfile::tempdir().unwrap();
-        for (file, limit) in [
-            ("a/b/memory.max", "max\n"),
-            ("a/memory.max", "700\n"),
-            ("memory/memory.limit_in_bytes", "900\n"),
-        ] {
-            let file = root.path().join(file);
-            fs::create_dir_all(file.parent().unwrap()).unwrap();
-            fs::write(file, limit).unwrap();
-        }
-        let limit = |groups| control_group_limit(root.path(), groups);
-        assert_eq!(
-            [limit("0::/a/b\n"), limit("5:cpu:/a\n4:memory:/docker/x\n"), limit("0::/\n")],
-            [Some(700), Some(900), None]
-        );
     }
 
     #[test]

@@ -1,6 +1,5 @@
 //! Signals. SIGHUP ends a command as Ctrl-C does, but not a server, and not under `nohup`.
 
-use std::fs;
 use std::sync::mpsc::{self, Receiver};
 use std::thread;
 
@@ -32,11 +31,7 @@ pub(crate) fn on_hangup() -> Result<Receiver<()>, Failure> {
 
 /// Blocks SIGHUP if the parent had it ignored, because a handler for Ctrl-C would undo that. Call it before any thread is started.
 pub fn respect_nohup() {
-    // Without unsafe code, this file is the only way to ask.
-    let status = fs::read_to_string("/proc/self/status").unwrap_or_default();
-    let ignored =
-        status.lines().find_map(|line| u128::from_str_radix(line.strip_prefix("SigIgn:")?.trim(), 16).ok());
-    if ignored.is_some_and(|signals| signals & (1 << (Signal::SIGHUP as u32 - 1)) != 0) {
+    if super::system::ignores_hangup() {
         // It fails only for an invalid set.
         let _ = SigSet::from(Signal::SIGHUP).thread_block();
     }

@@ -3,11 +3,11 @@
 mod addresses;
 mod directory;
 mod keys;
-mod processor;
 mod servers;
+mod system;
 
 pub use addresses::free_addresses;
 pub use directory::{BenchDirectory, is_in_memory};
 pub use keys::FreshKeys;
-pub use processor::processor_time;
 pub use servers::LocalServers;
+pub use system::processor_time;

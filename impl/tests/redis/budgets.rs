@@ -1,14 +1,17 @@
 //! Clients cannot take the memory or the file descriptors that a server needs.
 
-use std::fs;
-use std::io::Write;
-use std::net::{SocketAddr, TcpStream};
 use std::process::{Command, Stdio};
 
 use leasehold::testbed::free_addresses;
 
-use super::resp::{Connection, Value};
-use crate::support::{Cluster, Run, Running, TIMEOUT, leasehold, wait_until};
+use super::resp::Connection;
+use crate::support::{Cluster, Run, Running, leasehold, wait_until};
+
+#[cfg(target_os = "linux")]
+use {
+    super::resp::Value, crate::support::TIMEOUT, std::fs, std::io::Write, std::net::SocketAddr,
+    std::net::TcpStream,
+};
 
 const VALUE_BYTES: usize = 900_000;
 
@@ -18,6 +21,7 @@ fn set_large(client: &mut Connection) {
 }
 
 /// A connection for which the kernel buffers little, as on a slow network.
+#[cfg(target_os = "linux")]
 fn narrow(server: SocketAddr) -> TcpStream {
     use nix::sys::socket::{setsockopt, sockopt};
     use rustix::net::{AddressFamily, SocketFlags, SocketType, connect, socket_with};
@@ -28,6 +32,7 @@ fn narrow(server: SocketAddr) -> TcpStream {
     socket.into()
 }
 
+#[cfg(target_os = "linux")]
 #[test]
 fn clients_that_do_not_read_stay_within_the_manuals_memory_and_hold_up_nobody() {
     let server = free_addresses(1).unwrap()[0];

@@ -5,6 +5,7 @@ pub mod datagram;
 mod network;
 pub mod secure;
 mod socket;
+mod system;
 
 pub use datagram::{
     Counters, DATAGRAM_BYTES_DEFAULT, DATAGRAM_BYTES_LOOPBACK, DATAGRAM_BYTES_MAX, DropReason,
@@ -16,3 +17,5 @@ pub use secure::{
     Secret, one_or_more,
 };
 pub use socket::Socket;
+#[doc(hidden)]
+pub use system::BOOT_CLOCK;

@@ -8,20 +8,22 @@ mod tests;
 use std::io;
 use std::mem;
 use std::net::{IpAddr, SocketAddr};
-use std::os::fd::OwnedFd;
 use std::sync::Arc;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use rustix::event::{EventfdFlags, PollFd, PollFlags, Timespec, eventfd, poll};
-use rustix::time::{ClockId, clock_gettime};
+use rustix::event::{PollFd, PollFlags, Timespec, poll};
+use rustix::time::clock_gettime;
 
+use crate::system::{BOOT_CLOCK, Wake};
 use backlog::Backlog;
 use kernel::{Arrival, KernelSocket, Sent};
 
 /// How long to poll, yielding the CPU, between receiving a datagram and sleeping. During an update the next datagram often
 /// arrives sooner than an idle processor can wake up.
 const LOOK: Duration = Duration::from_micros(50);
+/// POSIX's `poll` takes its milliseconds as an `int`. A longer wait ends early, as it does at a signal.
+const POLL_SECONDS_MAX: u64 = 2_000_000;
 
 /// A clock, and a network that may lose, duplicate, delay and reorder datagrams.
 pub trait Network {
@@ -74,20 +76,19 @@ pub struct Udp {
     is_wildcard: bool,
     arrived_at: Option<IpAddr>,
     backlog: Backlog,
-    wake: Arc<OwnedFd>,
+    wake: Arc<Wake>,
     /// Whether something was received since the last wait.
     heard: bool,
 }
 
 /// Wakes the thread that waits for datagrams.
 #[derive(Clone, Debug)]
-pub struct Waker(Arc<OwnedFd>);
+pub struct Waker(Arc<Wake>);
 
 impl Waker {
     /// Ends the current wait, or else the next one.
     pub fn wake(&self) {
-        // This fails only if the counter is full, and then no thread is asleep.
-        let _ = rustix::io::write(&*self.0, &1_u64.to_ne_bytes());
+        self.0.set();
     }
 }
 
@@ -102,12 +103,12 @@ impl Udp {
             is_wildcard: address.ip().is_unspecified(),
             arrived_at: None,
             backlog: Backlog::default(),
-            wake: Arc::new(eventfd(0, EventfdFlags::NONBLOCK | EventfdFlags::CLOEXEC)?),
+            wake: Arc::new(Wake::new()?),
             heard: false,
         })
     }
 
-    /// The receive buffer that this process gets for a socket, in bytes. `net.core.rmem_max` limits it for all but the privileged.
+    /// The receive buffer that this process gets for a socket, in bytes. On Linux `net.core.rmem_max` limits it, except for the privileged.
     ///
     /// # Errors
     /// If no socket can be opened.
@@ -136,7 +137,7 @@ impl Udp {
 
 impl Network for Udp {
     fn now(&self) -> Duration {
-        let time = clock_gettime(ClockId::Boottime);
+        let time = clock_gettime(BOOT_CLOCK);
         Duration::new(time.tv_sec.unsigned_abs(), u32::try_from(time.tv_nsec).unwrap_or(0))
     }
 
@@ -156,8 +157,7 @@ impl Network for Udp {
                 interrupted(poll(&mut waited, wait.map(timespec).as_ref()))?;
             }
             if waited[1].revents().contains(PollFlags::IN) {
-                // It fails only if there is nothing to reset.
-                let _ = rustix::io::read(&*self.wake, &mut [0; 8]);
+                self.wake.reset();
                 return Ok(());
             }
             // Room to send is no reason to end the wait.
@@ -225,7 +225,7 @@ fn interrupted(ready: rustix::io::Result<usize>) -> io::Result<usize> {
 
 fn timespec(wait: Duration) -> Timespec {
     Timespec {
-        tv_sec: i64::try_from(wait.as_secs()).unwrap_or(i64::MAX),
+        tv_sec: wait.as_secs().min(POLL_SECONDS_MAX).cast_signed(),
         tv_nsec: wait.subsec_nanos().into(),
     }
 }

@@ -43,8 +43,7 @@ impl Writer {
         self.file.flush()?;
         self.file.get_ref().sync_all()?;
         fs::rename(self.unfinished(), self.directory.join(&self.name))?;
-        // Only Unix can sync a directory.
-        if cfg!(unix) { File::open(&self.directory)?.sync_all() } else { Ok(()) }
+        crate::system::sync_directory(&self.directory)
     }
 
     fn record(&mut self, payload: &[u8]) -> io::Result<()> {

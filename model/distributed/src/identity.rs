@@ -1,6 +1,5 @@
 //! What processes, or a process and a checkpoint, must have in common to belong to one search.
 
-use std::fs::File;
 use std::io::{self, Read};
 
 use model_checker::scope::Scope;
@@ -21,8 +20,7 @@ impl Build {
     pub fn of_this_program() -> Result<Self, Error> {
         const PIECE_BYTES: u64 = 1 << 16;
         let read = || -> io::Result<u64> {
-            // On Linux this is the running program even if a later build has replaced its file.
-            let mut file = File::open("/proc/self/exe").or_else(|_| File::open(std::env::current_exe()?))?;
+            let mut file = crate::system::own_executable()?;
             let (mut checksum, mut piece) = (0, Vec::new());
             while file.by_ref().take(PIECE_BYTES).read_to_end(&mut piece)? > 0 {
                 checksum = crc32c::crc32c_append(checksum, &piece);

@@ -21,6 +21,7 @@ mod mesh;
 mod process;
 mod rounds;
 mod status;
+mod system;
 
 pub use checkpoint::Checkpoints;
 pub use error::{Error, ErrorKind};

@@ -17,18 +17,3 @@ pub(crate) fn on_interrupt(stop: impl Fn() + Send + 'static) -> Result<(), Failu
     })
     .map_err(|error| Failure::new(Exit::Runtime, format!("cannot handle Ctrl-C: {error}")))
 }
-
-/// Blocks SIGHUP if the parent had it ignored, because [`on_interrupt`] would undo that. Call it before any thread is started.
-#[cfg(target_os = "linux")]
-pub(crate) fn respect_nohup() {
-    use nix::sys::signal::{SigSet, Signal};
-
-    // Without unsafe code, this file is the only way to ask.
-    let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
-    let ignored =
-        status.lines().find_map(|line| u128::from_str_radix(line.strip_prefix("SigIgn:")?.trim(), 16).ok());
-    if ignored.is_some_and(|signals| signals & (1 << (Signal::SIGHUP as u32 - 1)) != 0) {
-        // It fails only for an invalid set.
-        _ = SigSet::from(Signal::SIGHUP).thread_block();
-    }
-}

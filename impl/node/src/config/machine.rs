@@ -5,16 +5,16 @@ use std::path::Path;
 
 use leasehold_engine::names::Address;
 use leasehold_transport::{MESSAGE_BYTES_MAX, Udp};
-use rustix::fs::{Access, access, statfs};
+use rustix::fs::{Access, access};
 
 use super::{NodeConfig, Warning};
 use crate::descriptors::{self, Connections};
+use crate::system::{self, RAISE_BUFFERS};
 
 /// Room for two of the longest messages.
 const RECEIVE_BUFFER_BYTES_MIN: usize = 2 * MESSAGE_BYTES_MAX;
-/// The file systems that overwrite nothing in place, by their numbers in statfs(2).
-const COPY_ON_WRITE: [(u32, &str); 3] =
-    [(0x9123_683E, "btrfs"), (0x2FC1_2FC1, "ZFS"), (0xCA45_1A4E, "bcachefs")];
+/// The file systems that overwrite nothing in place.
+const COPY_ON_WRITE: [&str; 4] = ["btrfs", "ZFS", "bcachefs", "APFS"];
 
 impl NodeConfig {
     /// Warnings about addresses that cannot reach each other, and about this machine's limits and file systems as this
@@ -22,10 +22,8 @@ impl NodeConfig {
     #[must_use]
     pub fn machine_warnings(&self) -> Vec<Warning> {
         let buffer = Udp::receive_buffer_bytes().ok().and_then(|bytes| self.small_buffer(bytes));
-        // The number is signed on some processors, and only its low half counts.
-        let kind =
-            statfs(nearest_existing(&self.data)).ok().map(|found| i128::from(found.f_type) & 0xFFFF_FFFF);
-        let data = kind.and_then(|kind| copy_on_write(u32::try_from(kind).ok()?));
+        let data =
+            system::file_system(nearest_existing(&self.data)).ok().and_then(|name| self.copy_on_write(&name));
         [self.unreachable(), buffer, data, self.few_descriptors(), self.trace.as_deref().and_then(unwritable)]
             .into_iter()
             .flatten()
@@ -75,25 +73,29 @@ impl NodeConfig {
         (limit < descriptors::WANTED).then_some(Warning { key, reason })
     }
 
+    fn is_on_one_machine(&self) -> bool {
+        self.servers.iter().all(Address::is_loopback)
+    }
+
+    fn copy_on_write(&self, file_system: &str) -> Option<Warning> {
+        let name = COPY_ON_WRITE.into_iter().find(|name| name.eq_ignore_ascii_case(file_system))?;
+        let reason = format!(
+            "the data is on {name}, where space cannot be reserved: on a full disk the server exits with code 23 instead of waiting \
+             for room. Prefer ext4 or XFS"
+        );
+        // Whoever tries a cluster on one Mac has no other file system to choose.
+        (name != "APFS" || !self.is_on_one_machine()).then_some(Warning { key: "data", reason })
+    }
+
     fn small_buffer(&self, bytes: usize) -> Option<Warning> {
-        let is_local = self.servers.iter().all(Address::is_loopback);
-        (bytes < RECEIVE_BUFFER_BYTES_MIN && !is_local).then(|| Warning {
+        (bytes < RECEIVE_BUFFER_BYTES_MIN && !self.is_on_one_machine()).then(|| Warning {
             key: "servers",
             reason: format!(
                 "this machine limits a socket's receive buffer to {bytes} bytes, so large values and bursts lose datagrams and \
-                 are slow. Run: sysctl -w net.core.rmem_max=8388608 net.core.wmem_max=8388608"
+                 are slow. Run: {RAISE_BUFFERS}"
             ),
         })
     }
-}
-
-fn copy_on_write(file_system: u32) -> Option<Warning> {
-    let (_, name) = COPY_ON_WRITE.iter().find(|(number, _)| *number == file_system)?;
-    let reason = format!(
-        "the data is on {name}, where space cannot be reserved: on a full disk the server exits with code 23 instead of waiting \
-         for room. Prefer ext4 or XFS"
-    );
-    Some(Warning { key: "data", reason })
 }
 
 fn unwritable(trace: &Path) -> Option<Warning> {
@@ -151,13 +153,15 @@ mod tests {
     #[test]
     fn a_stock_buffer_on_a_network_and_a_copy_on_write_file_system_are_named() {
         let (stock, remote) = (212_992, config("10.0.0.1:1", None));
-        assert!(remote.small_buffer(stock).unwrap().reason.contains("net.core.rmem_max"));
+        assert!(remote.small_buffer(stock).unwrap().reason.contains(RAISE_BUFFERS));
         assert_eq!(
             (remote.small_buffer(4 << 20), config("127.0.0.1:1", None).small_buffer(stock)),
             (None, None)
         );
-        assert!(copy_on_write(0x9123_683E).unwrap().reason.contains("btrfs"));
-        assert_eq!(copy_on_write(0xEF53), None, "ext4");
+        let local = config("127.0.0.1:1", None);
+        assert!(local.copy_on_write("btrfs").unwrap().reason.contains("btrfs"));
+        assert!(remote.copy_on_write("apfs").unwrap().reason.contains("APFS"));
+        assert_eq!((local.copy_on_write("apfs"), remote.copy_on_write("")), (None, None));
     }
 
     #[test]

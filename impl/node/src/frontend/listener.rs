@@ -7,13 +7,13 @@ use std::sync::Arc;
 use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
-use rustix::net::sockopt::{set_socket_keepalive, set_tcp_keepidle, set_tcp_keepintvl, set_tcp_user_timeout};
+use rustix::net::sockopt::{set_socket_keepalive, set_tcp_keepidle, set_tcp_keepintvl};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::runtime;
 use tokio::sync::{Semaphore, oneshot};
 
-/// Timeout for a client that stops reading its response.
-const READER_TIMEOUT_MS: u32 = 5_000;
+use crate::system;
+
 /// Delay after a failed accept, to avoid spinning when file descriptors run out.
 const PAUSE: Duration = Duration::from_millis(100);
 /// The interval between keep-alive probes that get no answer.
@@ -86,7 +86,7 @@ impl Drop for Listener {
 
 /// For a connection that lasts: probes its host after `idle`, and ends it when that has acknowledged nothing for `timeout`.
 pub(crate) fn keep_alive(connection: &TcpStream, idle: Duration, timeout: Duration) -> io::Result<()> {
-    set_tcp_user_timeout(connection, u32::try_from(timeout.as_millis()).unwrap_or(u32::MAX))?;
+    system::limit_unacknowledged(connection, timeout)?;
     set_tcp_keepidle(connection, idle)?;
     set_tcp_keepintvl(connection, PROBE_INTERVAL)?;
     Ok(set_socket_keepalive(connection, true)?)
@@ -107,9 +107,8 @@ where
                 connection.into_std().and_then(|mut connection| connection.write(config.refusal.as_bytes()));
             continue;
         };
-        // If these fail, responses are slower, and a stalled reader keeps its permit.
+        // If this fails, responses are slower.
         let _ = connection.set_nodelay(true);
-        let _ = set_tcp_user_timeout(&connection, READER_TIMEOUT_MS);
         let served = serve(connection);
         tokio::spawn(async move {
             served.await;

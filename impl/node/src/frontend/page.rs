@@ -44,7 +44,7 @@ use crate::frontend::listener::{Listener, ListenerConfig};
 use crate::frontend::redis::Tls;
 use crate::frontend::usage::LatestUsage;
 use crate::handle::Handle;
-use crate::memory;
+use crate::{memory, system};
 use exposition::Format;
 use http::Answer;
 use precondition::{Preconditions, Target};
@@ -54,6 +54,8 @@ use store::Store;
 const HEAD_BYTES_MAX: usize = 8 * 1024;
 /// Timeout for reading a request head.
 const HEAD_TIMEOUT: Duration = Duration::from_secs(5);
+/// Timeout for a client that stops reading its response.
+const READER_TIMEOUT: Duration = Duration::from_secs(5);
 /// What may be asked of everything but the store. hyper leaves the body out of the answer to a HEAD.
 const METHODS: &str = "GET, HEAD, OPTIONS";
 /// How long a scrape waits for the size of the data directory.
@@ -146,8 +148,9 @@ impl Page {
             permits: Arc::new(Semaphore::new(Connections::of_this_process().page)),
             refusal: "HTTP/1.1 503 Service Unavailable\r\nConnection: close\r\nContent-Length: 0\r\n\r\n",
         };
-        let listener =
-            Listener::start(listener_config, move |connection| Arc::clone(&site).serve(connection));
+        let listener = Listener::start(listener_config, move |connection| {
+            Arc::clone(&site).serve(system::limit_writes(connection, READER_TIMEOUT))
+        });
         listener.map(|listener| Some(Self(listener))).map_err(|source| PageError::Bind { address, source })
     }
 
@@ -254,7 +257,7 @@ impl Site {
                     disk: self.bytes_on_disk().await.unwrap_or_default(),
                     disk_lacking: self.latest.disk_lacking(),
                     store: self.usage.get(),
-                    memory: memory::resident_bytes().unwrap_or(0),
+                    memory: system::resident_bytes(std::process::id()).unwrap_or(0),
                     memory_limit: self.memory_limit,
                     certificate_expiry: self.tls.as_deref().and_then(Tls::expiry),
                 };

@@ -1,11 +1,13 @@
-//! CPU and memory usage of processes, read from `/proc`.
+//! CPU and memory usage of processes.
 
-use std::fs;
 use std::sync::mpsc::{self, RecvTimeoutError, Sender};
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
 use leasehold::testbed::processor_time;
+use leasehold_node::system::resident_bytes;
+
+use crate::cmd::system;
 
 /// Memory sampling interval.
 const INTERVAL: Duration = Duration::from_millis(100);
@@ -34,7 +36,7 @@ impl Usage {
             at: Instant::now(),
             load: processor_time("self"),
             servers: servers.iter().map(|id| processor_time(&id.to_string())).collect(),
-            machine: fs::read_to_string("/proc/stat").ok().and_then(|stat| Machine::parse(&stat)),
+            machine: system::machine_times().and_then(|stat| Machine::parse(&stat)),
         }
     }
 
@@ -121,13 +123,6 @@ fn median(values: &[u64]) -> Option<u64> {
     let mut sorted = values.to_vec();
     sorted.sort_unstable();
     sorted.get(sorted.len() / 2).copied()
-}
-
-/// From the second number of `/proc/PID/statm`, in pages.
-fn resident_bytes(process: u32) -> Option<u64> {
-    let pages = fs::read_to_string(format!("/proc/{process}/statm")).ok()?;
-    let pages: u64 = pages.split(' ').nth(1)?.parse().ok()?;
-    Some(pages * rustix::param::page_size() as u64)
 }
 
 #[cfg(test)]

@@ -7,9 +7,9 @@ use std::os::unix::fs::{MetadataExt, PermissionsExt, fchown};
 use std::path::{Path, PathBuf};
 
 use leasehold::exit::Failure;
-use rustix::fs::{XattrFlags, fremovexattr, fsetxattr, getxattr};
-use rustix::io::Errno;
 use tempfile::NamedTempFile;
+
+use crate::cmd::system::copy_acl;
 
 /// How many bytes are collected before a write.
 const BUFFER_BYTES: usize = 64 * 1024;
@@ -17,9 +17,6 @@ const BUFFER_BYTES: usize = 64 * 1024;
 const HELD_BYTES: usize = 2;
 /// As many symbolic links in a row as Linux follows.
 const LINKS_MAX: usize = 40;
-/// The attribute that holds a file's access control list, and the most that Linux lets it hold.
-const ACL: &str = "system.posix_acl_access";
-const ACL_BYTES_MAX: usize = 64 * 1024;
 /// The group's bits of a mode. With an access control list they limit all its entries instead.
 const GROUP_BITS: u32 = 0o070;
 
@@ -129,19 +126,6 @@ fn existing(path: &Path) -> io::Result<Option<Metadata>> {
     }
 }
 
-/// If `old` has no access control list, `new` loses the one that it may have from its directory.
-fn copy_acl(old: &Path, new: &File) -> io::Result<()> {
-    let mut list = vec![0; ACL_BYTES_MAX];
-    match getxattr(old, ACL, &mut list[..]) {
-        Ok(bytes) => Ok(fsetxattr(new, ACL, &list[..bytes], XattrFlags::empty())?),
-        Err(Errno::NODATA | Errno::NOTSUP) => match fremovexattr(new, ACL) {
-            Err(Errno::NODATA | Errno::NOTSUP) => Ok(()),
-            removed => Ok(removed?),
-        },
-        Err(error) => Err(error.into()),
-    }
-}
-
 /// The file that a shell's `>` would write, even if it does not exist yet. None if the links never end.
 fn follow_links(given: &Path) -> Option<PathBuf> {
     let mut path = given.to_owned();
@@ -190,8 +174,13 @@ mod tests {
         assert_eq!(lines.out.len() + lines.buffer.len(), 10_000 * (line.len() + 1));
     }
 
+    #[cfg(target_os = "linux")]
     #[test]
     fn a_replacement_has_the_old_access_control_list_and_not_that_of_its_directory() {
+        use rustix::fs::{XattrFlags, getxattr};
+        use rustix::io::Errno;
+
+        const ACL: &str = "system.posix_acl_access";
         // Tag, rights and id of: the owner, a user who may read, the group, the mask, and all others.
         let entries = [
             (1_u16, 6_u16, u32::MAX),

@@ -4,19 +4,14 @@ use std::path::{self, Path, PathBuf};
 use std::{env, io};
 
 use leasehold_node::exit::Failure;
-use rustix::fs::statfs;
-
-/// The `statfs` types of tmpfs and ramfs.
-const IN_MEMORY: [u32; 2] = [0x0102_1994, 0x8584_58f6];
+use leasehold_node::system::file_system;
 
 /// Whether a path is on a file system in memory (tmpfs or ramfs).
 ///
 /// # Errors
 /// If the path does not exist or cannot be reached.
 pub fn is_in_memory(path: &Path) -> io::Result<bool> {
-    // The field's width and sign differ between architectures.
-    let kind = i128::from(statfs(path)?.f_type) & i128::from(u32::MAX);
-    Ok(IN_MEMORY.map(i128::from).contains(&kind))
+    Ok(matches!(&*file_system(path)?, "tmpfs" | "ramfs"))
 }
 
 /// A writable directory for a benchmark's data.
@@ -130,6 +125,7 @@ mod tests {
         assert_eq!((directory.path, directory.is_in_memory, directory.notice), (DISK.into(), false, None));
     }
 
+    #[cfg(target_os = "linux")]
     #[test]
     fn a_default_in_memory_gives_way_to_the_first_usable_directory_on_a_disk() {
         let directory = chosen(MEMORY, &["/no/such/directory", MEMORY, DISK]);
@@ -137,6 +133,7 @@ mod tests {
         assert!(directory.notice.unwrap().contains("/dev/shm is in memory, so the data goes to /var/tmp"));
     }
 
+    #[cfg(target_os = "linux")]
     #[test]
     fn without_a_disk_the_default_stays_with_a_warning() {
         let directory = chosen(MEMORY, &["/no/such/directory"]);

@@ -9,6 +9,7 @@ mod recipes;
 mod report;
 mod servers;
 mod storm;
+mod system;
 
 use std::error::Error;
 use std::path::PathBuf;

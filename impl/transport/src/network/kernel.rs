@@ -1,5 +1,5 @@
 //! The system calls of a UDP socket, with what the standard library leaves out: the local address of each datagram (ip(7),
-//! `IP_PKTINFO`), the count of drops (socket(7), `SO_RXQ_OVFL`), and both address families on one socket (ipv6(7)).
+//! `IP_PKTINFO`), the count of drops, and both address families on one socket (ipv6(7)).
 
 use std::io::{self, IoSlice, IoSliceMut};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
@@ -7,11 +7,13 @@ use std::os::fd::{AsFd, AsRawFd, BorrowedFd, OwnedFd};
 
 use nix::errno::Errno;
 use nix::libc::{in_addr, in_pktinfo, in6_addr, in6_pktinfo};
-use nix::sys::socket::sockopt::{Ipv4PacketInfo, Ipv6RecvPacketInfo, RxqOvfl};
+use nix::sys::socket::sockopt::{Ipv4PacketInfo, Ipv6RecvPacketInfo};
 use nix::sys::socket::{
     ControlMessage, ControlMessageOwned, MsgFlags, SockaddrStorage, recvmsg, sendmsg, setsockopt,
 };
-use rustix::net::{AddressFamily, SocketFlags, SocketType, bind, socket_with, sockopt};
+use rustix::net::{AddressFamily, bind, sockopt};
+
+use crate::system;
 
 /// Incoming datagrams queue here during disk I/O.
 const RECEIVE_BUFFER_BYTES: usize = 8 << 20;
@@ -57,8 +59,7 @@ impl KernelSocket {
         } else if address.ip().is_unspecified() {
             setsockopt(&socket, Ipv4PacketInfo, &true)?;
         }
-        // Some sandboxes lack it. Then drops are not counted.
-        let _ = setsockopt(&socket, RxqOvfl, &1);
+        system::count_drops(&socket);
         bind(&socket, &address)?;
         let control = nix::cmsg_space!(in6_pktinfo, u32);
         Ok(Self { socket: socket.into(), is_ipv6, control, overflowed: (0, 0) })
@@ -87,18 +88,18 @@ impl KernelSocket {
             for control in message.cmsgs().into_iter().flatten() {
                 match control {
                     ControlMessageOwned::Ipv4PacketInfo(info) => {
-                        at = Some(Ipv4Addr::from(info.ipi_spec_dst.s_addr.to_ne_bytes()).into());
+                        at = Some(Ipv4Addr::from(system::local_address(info).s_addr.to_ne_bytes()).into());
                     }
                     ControlMessageOwned::Ipv6PacketInfo(info) => {
                         at = Some(Ipv6Addr::from(info.ipi6_addr.s6_addr).to_canonical());
                     }
-                    ControlMessageOwned::RxqOvfl(count) => {
+                    other => {
+                        let Some(count) = system::drops_in(&other) else { continue };
                         let (before, total) = self.overflowed;
                         // Processors may queue datagrams in another order than they read the count.
                         let more = u64::try_from(count.wrapping_sub(before).cast_signed());
                         self.overflowed = more.map_or(self.overflowed, |more| (count, total + more));
                     }
-                    _ => {}
                 }
             }
             if let Some(from) = message.address.as_ref().and_then(sender) {
@@ -119,6 +120,10 @@ impl KernelSocket {
                 Some(source) => self.send_from(source, to, datagram),
                 None => self.socket.send_to(datagram, to),
             };
+            // On macOS a full interface says this. `poll` would not tell when it has room again, so the datagram cannot wait.
+            if sent.as_ref().is_err_and(|error| error.raw_os_error() == Some(Errno::ENOBUFS as i32)) {
+                return Sent::Refused;
+            }
             match sent.map_err(|error| error.kind()) {
                 Ok(_) => return Sent::Taken,
                 Err(io::ErrorKind::WouldBlock) => return Sent::NoRoom,
@@ -158,23 +163,13 @@ impl AsFd for KernelSocket {
     }
 }
 
-/// Opens a socket with large buffers: past the system's limit if this process may, else up to it.
 fn open(family: AddressFamily) -> io::Result<OwnedFd> {
-    let socket = socket_with(family, SocketType::DGRAM, SocketFlags::NONBLOCK | SocketFlags::CLOEXEC, None)?;
-    if sockopt::set_socket_recv_buffer_size_force(&socket, RECEIVE_BUFFER_BYTES).is_err() {
-        // A smaller buffer drops datagrams under load; they are retransmitted.
-        let _ = sockopt::set_socket_recv_buffer_size(&socket, RECEIVE_BUFFER_BYTES);
-    }
-    if sockopt::set_socket_send_buffer_size_force(&socket, SEND_BUFFER_BYTES).is_err() {
-        let _ = sockopt::set_socket_send_buffer_size(&socket, SEND_BUFFER_BYTES);
-    }
-    Ok(socket)
+    system::open_udp(family, RECEIVE_BUFFER_BYTES, SEND_BUFFER_BYTES)
 }
 
 /// The receive buffer that a socket of this process gets, in the unit of `net.core.rmem_max`.
 pub(super) fn receive_buffer_bytes() -> io::Result<usize> {
-    // The kernel doubles what it grants, for its own bookkeeping.
-    Ok(sockopt::socket_recv_buffer_size(open(AddressFamily::INET)?)? / 2)
+    Ok(sockopt::socket_recv_buffer_size(open(AddressFamily::INET)?)? / system::BUFFER_REPORTED_TIMES)
 }
 
 fn mapped(address: IpAddr) -> Ipv6Addr {

@@ -1,7 +1,5 @@
 use std::net::UdpSocket;
 
-use rustix::net::sockopt;
-
 use super::*;
 
 #[test]
@@ -10,6 +8,24 @@ fn a_wake_ends_a_wait_that_has_no_end() {
     udp.waker().wake();
     udp.wait(None).unwrap();
     assert_eq!(udp.receive(&mut [0; 16]).unwrap(), None);
+}
+
+#[test]
+fn wakes_never_block_or_fail_however_many_and_however_late() {
+    let mut udp = Udp::bind(([127, 0, 0, 1], 0).into()).unwrap();
+    let waker = udp.waker();
+    (0..100_000).for_each(|_| waker.wake()); // more than a pipe holds
+    udp.wait(Some(Duration::MAX)).unwrap();
+    drop(udp);
+    waker.wake();
+}
+
+#[test]
+fn the_longest_datagram_arrives_and_a_socket_on_all_addresses_knows_where() {
+    let mut udp = Udp::bind(([0, 0, 0, 0], 0).into()).unwrap();
+    let to = SocketAddr::from(([127, 0, 0, 1], udp.address().unwrap().port()));
+    assert!(udp.send(to, &vec![0; crate::DATAGRAM_BYTES_MAX]));
+    assert_eq!((next_sender(&mut udp), udp.arrived_at()), (to, Some(to.ip())));
 }
 
 #[test]
@@ -44,6 +60,7 @@ fn next_sender(udp: &mut Udp) -> SocketAddr {
     }
 }
 
+#[cfg(target_os = "linux")]
 #[test]
 fn a_socket_on_all_addresses_answers_from_the_one_that_was_asked_and_sees_ipv4_senders_as_such() {
     for (all, asked, own) in [
@@ -81,10 +98,11 @@ fn what_waited_for_room_leaves_during_a_wait_and_before_what_is_sent_later() {
     }
 }
 
+#[cfg(all(target_os = "linux", not(leasehold_portable)))]
 #[test]
 fn what_does_not_fit_the_buffer_is_counted_for_this_socket_only() {
     let [mut udp, mut sender] = [(); 2].map(|()| Udp::bind(([127, 0, 0, 1], 0).into()).unwrap());
-    sockopt::set_socket_recv_buffer_size(&udp.socket, 0).unwrap(); // the minimum size
+    rustix::net::sockopt::set_socket_recv_buffer_size(&udp.socket, 0).unwrap(); // the minimum size
     let (to, sent) = (udp.address().unwrap(), 64);
     let mut dropped = 0;
     for _ in 0..2 {

@@ -60,13 +60,6 @@ impl Entropy {
 }
 
 fn from_system() -> [u8; HASH_BYTES] {
-    let (mut bytes, mut filled) = ([0; HASH_BYTES], 0);
-    while filled < bytes.len() {
-        match rustix::rand::getrandom(&mut bytes[filled..], rustix::rand::GetRandomFlags::empty()) {
-            Ok(count) => filled += count,
-            Err(rustix::io::Errno::INTR) => {}
-            Err(error) => panic!("the operating system gives no random bytes: {error}"),
-        }
-    }
-    bytes
+    let random = ring::rand::generate(&ring::rand::SystemRandom::new());
+    random.expect("the operating system gives random bytes").expose()
 }

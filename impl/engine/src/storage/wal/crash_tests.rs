@@ -6,8 +6,7 @@
 use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::fs;
-use std::os::unix::fs::symlink;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use rustix::io::Errno;
 use spec::{Record, Slot, Span};
@@ -18,6 +17,9 @@ use super::tests::begun;
 use super::{Damage, Identity, Log, LogError, LogOptions, Opened, replay, segment};
 use crate::payload::Payload;
 use crate::rng::Rng;
+
+#[cfg(target_os = "linux")]
+use {std::os::unix::fs::symlink, std::path::PathBuf};
 
 const IDENTITY: Identity = Identity { cluster: 0x1ea5e, server: 2 };
 /// Segments of a few frames, so that the run rolls over.
@@ -377,6 +379,7 @@ fn short_and_interrupted_writes_write_everything() {
     assert_recovers(home.path(), 4, "short writes");
 }
 
+#[cfg(target_os = "linux")]
 #[test]
 fn a_segment_that_cannot_be_read_is_damage_and_left_as_it_is() {
     let home = tempfile::tempdir().unwrap();
@@ -397,6 +400,7 @@ fn a_segment_that_cannot_be_read_is_damage_and_left_as_it_is() {
 }
 
 /// Replaces a segment with a file whose first byte gives an I/O error.
+#[cfg(target_os = "linux")]
 fn unreadable(dir: &Path, segment: u64) -> PathBuf {
     let path = segment::path_of(dir, segment);
     fs::remove_file(&path).unwrap();
@@ -404,6 +408,7 @@ fn unreadable(dir: &Path, segment: u64) -> PathBuf {
     path
 }
 
+#[cfg(target_os = "linux")]
 #[test]
 fn a_directory_that_takes_no_files_is_refused_by_name() {
     let home = Path::new("/proc/self/fdinfo"); // nobody may create a file there

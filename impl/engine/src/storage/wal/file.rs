@@ -5,8 +5,6 @@ use std::io;
 use std::os::unix::fs::{FileExt, MetadataExt};
 use std::path::{Path, PathBuf};
 
-use rustix::fs::{fdatasync, fsync};
-
 use super::direct;
 #[cfg(test)]
 use super::faults::{self, Call};
@@ -75,7 +73,7 @@ impl DataFile {
     pub(super) fn sync(&self) -> io::Result<()> {
         #[cfg(test)]
         faults::call(Call::Sync(self.path.clone()))?;
-        Ok(fdatasync(&self.file)?)
+        self.file.sync_data()
     }
 }
 
@@ -109,5 +107,5 @@ pub(super) fn remove(path: &Path) -> io::Result<()> {
 pub(super) fn sync_directory(dir: &Path) -> io::Result<()> {
     #[cfg(test)]
     faults::call(Call::SyncDirectory)?;
-    Ok(fsync(File::open(dir)?)?)
+    File::open(dir)?.sync_all()
 }

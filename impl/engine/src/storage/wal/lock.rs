@@ -121,6 +121,7 @@ mod tests {
         assert_held(dir.path());
     }
 
+    #[cfg(target_os = "linux")]
     #[test]
     fn the_lock_is_taken_although_its_file_takes_no_byte() {
         let dir = tempfile::tempdir().unwrap();

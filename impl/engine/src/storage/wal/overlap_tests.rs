@@ -1,15 +1,16 @@
 //! Tests of background syncs and preallocated segments.
 
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 use std::sync::mpsc::{self, Receiver};
 use std::time::{Duration, Instant};
 use std::{fs, thread};
 
-use super::file::DataFile;
 use super::segment::path_of;
 use super::tests::{FILLED, PLAIN, Records, open, vote};
-use super::{Log, LogError, LogOptions, format};
+use super::{Log, LogOptions, format};
+
+#[cfg(target_os = "linux")]
+use {super::LogError, super::file::DataFile, std::sync::Arc};
 
 /// Timeout for the log's thread, allowing for a busy machine.
 const TIMEOUT: Duration = Duration::from_secs(60);
@@ -56,6 +57,7 @@ fn a_log_that_is_dropped_during_a_sync_has_finished_it() {
     assert_eq!(open(dir.path(), PLAIN).unwrap().1.records, records);
 }
 
+#[cfg(target_os = "linux")]
 #[test]
 fn a_write_that_fails_on_the_thread_is_told_once_and_the_log_takes_nothing_more() {
     let dir = tempfile::tempdir().unwrap();

@@ -1,20 +1,23 @@
 //! Tests of writing snapshots and removing segments in the background.
 
-use std::fs::{self, File};
-use std::path::{Path, PathBuf};
+use std::fs;
+use std::path::Path;
 use std::sync::mpsc::{self, Receiver};
-use std::thread;
 use std::time::Duration;
 
+#[cfg(target_os = "linux")]
 use rustix::fs::{CWD, FileType, Mode, mknodat};
 use spec::{Record, Slot, Snapshot};
 
 use super::faults::{self, Call};
 use super::segment::{path_of, segments_in};
-use super::tests::{PLAIN, begin_snapshot, open, vote};
+use super::tests::{begin_snapshot, open, vote};
 use super::{Log, LogError, LogOptions};
 use crate::storage::WrittenSnapshot;
 use crate::storage::snapshot::Content;
+
+#[cfg(target_os = "linux")]
+use {super::tests::PLAIN, std::fs::File, std::path::PathBuf, std::thread};
 
 /// Timeout for the log's threads, allowing for a busy machine.
 const TIMEOUT: Duration = Duration::from_secs(60);
@@ -46,12 +49,14 @@ fn ended(log: &mut Log, woken: &Receiver<()>) -> Result<WrittenSnapshot, LogErro
 
 /// Stalls the thread with a pipe in place of the snapshot file: creating it blocks until there is a reader, and the write then
 /// fails.
+#[cfg(target_os = "linux")]
 fn stand_in_the_way(dir: &Path) -> PathBuf {
     let path = dir.join(format!("{GROUP}.unfinished"));
     mknodat(CWD, &path, FileType::Fifo, Mode::from_raw_mode(0o600), 0).unwrap();
     path
 }
 
+#[cfg(target_os = "linux")]
 #[test]
 fn records_are_synced_while_a_snapshot_is_being_written() {
     let dir = tempfile::tempdir().unwrap();
@@ -81,6 +86,7 @@ fn records_are_synced_while_a_snapshot_is_being_written() {
     assert_eq!(log.read_snapshot(GROUP, Slot(2)).unwrap(), content(2, 100));
 }
 
+#[cfg(target_os = "linux")]
 #[test]
 fn a_log_that_is_dropped_waits_for_the_snapshot_that_is_being_written() {
     let dir = tempfile::tempdir().unwrap();

@@ -1,0 +1,33 @@
+//! All that the log does differently on Linux and on macOS. `--cfg leasehold_portable` selects the portable path on Linux too.
+//!
+//! Syncs need nothing here as long as they are the standard library's. On macOS `File::sync_data` and `sync_all` use `F_FULLFSYNC`,
+//! which alone flushes the drive's cache (fsync(2)). `fsync` and `O_DSYNC` compile there and do not, so `clippy.toml` forbids the first.
+
+use std::fs::File;
+use std::io;
+use std::path::Path;
+
+use rustix::io::Errno;
+
+/// The errors that mean bad stored data, rather than a failure to access it.
+pub(crate) const MEDIUM_ERRORS: &[Errno] = &[
+    Errno::IO,
+    Errno::NODATA,
+    Errno::BADMSG,
+    #[cfg(target_os = "linux")]
+    Errno::UCLEAN,
+];
+
+/// Opens a file for writes that bypass the page cache, with these further flags of open(2).
+#[cfg(all(target_os = "linux", not(leasehold_portable)))]
+pub(crate) fn open_direct(path: &Path, flags: i32) -> io::Result<File> {
+    use std::os::unix::fs::OpenOptionsExt;
+
+    File::options().write(true).custom_flags(libc::O_DIRECT | flags).open(path)
+}
+
+/// The log then writes through the page cache and syncs, as on a file system without direct I/O.
+#[cfg(any(not(target_os = "linux"), leasehold_portable))]
+pub(crate) fn open_direct(_: &Path, _: i32) -> io::Result<File> {
+    Err(io::ErrorKind::Unsupported.into())
+}

@@ -1,0 +1,162 @@
+//! All that the transport does differently on Linux and on macOS. `--cfg leasehold_portable` selects the portable path on Linux too.
+
+use rustix::time::ClockId;
+
+pub(crate) use path::{Wake, count_drops, drops_in, local_address, open_udp};
+
+/// A monotonic clock that runs while the machine sleeps.
+#[cfg(target_os = "linux")]
+pub const BOOT_CLOCK: ClockId = ClockId::Boottime;
+/// A monotonic clock that runs while the machine sleeps. On macOS this one does, by clock_gettime(3); that of `Instant` does not.
+#[cfg(target_os = "macos")]
+pub const BOOT_CLOCK: ClockId = ClockId::Monotonic;
+
+/// Linux reports twice the buffer that it has granted, for its own bookkeeping.
+pub(crate) const BUFFER_REPORTED_TIMES: usize = if cfg!(target_os = "linux") { 2 } else { 1 };
+
+#[cfg(all(target_os = "linux", not(leasehold_portable)))]
+mod path {
+    use std::io;
+    use std::os::fd::{AsFd, BorrowedFd, OwnedFd};
+
+    use nix::libc::{in_addr, in_pktinfo};
+    use nix::sys::socket::sockopt::RxqOvfl;
+    use nix::sys::socket::{ControlMessageOwned, setsockopt};
+    use rustix::event::{EventfdFlags, eventfd};
+    use rustix::net::{AddressFamily, SocketFlags, SocketType, socket_with, sockopt};
+
+    /// A descriptor that any thread can make readable.
+    #[derive(Debug)]
+    pub(crate) struct Wake(OwnedFd);
+
+    impl Wake {
+        pub(crate) fn new() -> io::Result<Self> {
+            Ok(Self(eventfd(0, EventfdFlags::NONBLOCK | EventfdFlags::CLOEXEC)?))
+        }
+
+        pub(crate) fn set(&self) {
+            // This fails only if the counter is full, and then no thread is asleep.
+            let _ = rustix::io::write(&self.0, &1_u64.to_ne_bytes());
+        }
+
+        pub(crate) fn reset(&self) {
+            // This fails only if there is nothing to reset.
+            let _ = rustix::io::read(&self.0, &mut [0; 8]);
+        }
+    }
+
+    impl AsFd for Wake {
+        fn as_fd(&self) -> BorrowedFd<'_> {
+            self.0.as_fd()
+        }
+    }
+
+    /// Opens a socket that never blocks, with buffers of so many bytes: past the system's limit if this process may, else up to it.
+    pub(crate) fn open_udp(family: AddressFamily, receive: usize, send: usize) -> io::Result<OwnedFd> {
+        let socket =
+            socket_with(family, SocketType::DGRAM, SocketFlags::NONBLOCK | SocketFlags::CLOEXEC, None)?;
+        if sockopt::set_socket_recv_buffer_size_force(&socket, receive).is_err() {
+            // A smaller buffer drops datagrams under load; they are retransmitted.
+            let _ = sockopt::set_socket_recv_buffer_size(&socket, receive);
+        }
+        if sockopt::set_socket_send_buffer_size_force(&socket, send).is_err() {
+            let _ = sockopt::set_socket_send_buffer_size(&socket, send);
+        }
+        Ok(socket)
+    }
+
+    /// Asks for the count of drops with each datagram (socket(7), `SO_RXQ_OVFL`). Some sandboxes lack it.
+    pub(crate) fn count_drops(socket: &OwnedFd) {
+        let _ = setsockopt(socket, RxqOvfl, &1);
+    }
+
+    pub(crate) fn drops_in(control: &ControlMessageOwned) -> Option<u32> {
+        if let ControlMessageOwned::RxqOvfl(count) = control { Some(*count) } else { None }
+    }
+
+    /// The address from which to answer a datagram.
+    pub(crate) fn local_address(info: in_pktinfo) -> in_addr {
+        info.ipi_spec_dst
+    }
+}
+
+#[cfg(any(not(target_os = "linux"), leasehold_portable))]
+mod path {
+    use std::io::{self, PipeReader, PipeWriter};
+    use std::os::fd::{AsFd, BorrowedFd, OwnedFd};
+
+    use nix::libc::{in_addr, in_pktinfo};
+    use nix::sys::socket::ControlMessageOwned;
+    use rustix::fs::{OFlags, fcntl_setfl};
+    use rustix::io::{FdFlags, fcntl_setfd};
+    use rustix::net::{AddressFamily, SocketType, socket, sockopt};
+
+    /// It holds both ends, so that a write never raises SIGPIPE.
+    #[derive(Debug)]
+    pub(crate) struct Wake(PipeReader, PipeWriter);
+
+    impl Wake {
+        pub(crate) fn new() -> io::Result<Self> {
+            let (reader, writer) = io::pipe()?;
+            fcntl_setfl(&reader, OFlags::NONBLOCK)?;
+            fcntl_setfl(&writer, OFlags::NONBLOCK)?;
+            Ok(Self(reader, writer))
+        }
+
+        pub(crate) fn set(&self) {
+            // This fails only if the pipe is full, and then no thread is asleep.
+            let _ = rustix::io::write(&self.1, &[0]);
+        }
+
+        pub(crate) fn reset(&self) {
+            // Bytes that remain only end the next wait early.
+            let _ = rustix::io::read(&self.0, &mut [0; 4096]);
+        }
+    }
+
+    impl AsFd for Wake {
+        fn as_fd(&self) -> BorrowedFd<'_> {
+            self.0.as_fd()
+        }
+    }
+
+    /// On macOS the send buffer also limits a datagram's length, to 9,216 bytes by default.
+    pub(crate) fn open_udp(family: AddressFamily, receive: usize, send: usize) -> io::Result<OwnedFd> {
+        let socket = socket(family, SocketType::DGRAM, None)?;
+        fcntl_setfd(&socket, FdFlags::CLOEXEC)?;
+        fcntl_setfl(&socket, OFlags::NONBLOCK)?;
+        ask_for(receive, |bytes| sockopt::set_socket_recv_buffer_size(&socket, bytes).is_ok());
+        ask_for(send, |bytes| sockopt::set_socket_send_buffer_size(&socket, bytes).is_ok());
+        Ok(socket)
+    }
+
+    /// macOS may refuse a buffer above `kern.ipc.maxsockbuf`, where Linux grants its limit.
+    fn ask_for(mut bytes: usize, mut is_granted: impl FnMut(usize) -> bool) {
+        while bytes > 0 && !is_granted(bytes) {
+            bytes /= 2;
+        }
+    }
+
+    pub(crate) fn count_drops(_: &OwnedFd) {}
+
+    pub(crate) fn drops_in(_: &ControlMessageOwned) -> Option<u32> {
+        None
+    }
+
+    /// macOS leaves `ipi_spec_dst` empty in what it receives.
+    pub(crate) fn local_address(info: in_pktinfo) -> in_addr {
+        info.ipi_addr
+    }
+
+    #[test]
+    fn a_refused_buffer_is_halved_until_it_is_granted_or_nothing_is_left() {
+        for (limit, expected) in [(8, &[8][..]), (3, &[8, 4, 2]), (0, &[8, 4, 2, 1])] {
+            let mut asked = Vec::new();
+            ask_for(8, |bytes| {
+                asked.push(bytes);
+                bytes <= limit
+            });
+            assert_eq!(asked, expected);
+        }
+    }
+}
