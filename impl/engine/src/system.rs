@@ -31,3 +31,14 @@ pub(crate) fn open_direct(path: &Path, flags: i32) -> io::Result<File> {
 pub(crate) fn open_direct(_: &Path, _: i32) -> io::Result<File> {
     Err(io::ErrorKind::Unsupported.into())
 }
+
+/// Extends a file to `to` with space that is reserved and reads as zeros, without writing it. Returns whether that worked.
+#[cfg(all(target_os = "linux", not(leasehold_portable)))]
+pub(crate) fn reserve(file: &File, from: u64, to: u64) -> bool {
+    rustix::fs::fallocate(file, rustix::fs::FallocateFlags::empty(), from, to - from).is_ok()
+}
+
+#[cfg(any(not(target_os = "linux"), leasehold_portable))]
+pub(crate) fn reserve(_: &File, _: u64, _: u64) -> bool {
+    false
+}

@@ -8,6 +8,16 @@ use std::path::{Path, PathBuf};
 use super::direct;
 #[cfg(test)]
 use super::faults::{self, Call};
+use crate::system;
+
+/// How a file gets its zeros.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Zeros {
+    /// Later syncs change nothing but data, which makes short ones fastest.
+    Written,
+    /// Where the file system can. Each later sync also notes which blocks are now in use, but none waits behind a flood of zeros.
+    Reserved,
+}
 
 /// A segment's file, open for writing.
 #[derive(Debug)]
@@ -30,13 +40,26 @@ impl DataFile {
         Ok(Self { path, file })
     }
 
-    /// Creates or replaces the file with `bytes` zeros and syncs it, but not its directory. Stops early if `goes_on` returns
-    /// false.
-    pub(super) fn create_filled(path: PathBuf, bytes: u64, goes_on: impl Fn() -> bool) -> io::Result<Self> {
-        let made = Self::create(path)?;
-        direct::fill(&made.path, &made.file, 0, bytes, goes_on)?;
-        made.sync()?;
-        Ok(made)
+    /// Like [`Self::fill`], in the given way. Stops early if `goes_on` returns false.
+    pub(super) fn fill_with(
+        &self,
+        zeros: Zeros,
+        from: u64,
+        mut to: u64,
+        goes_on: impl Fn() -> bool,
+    ) -> io::Result<()> {
+        // What the file holds already must be overwritten in any case.
+        let end = self.bytes()?.max(from);
+        if zeros == Zeros::Reserved && end < to && system::reserve(&self.file, end, to) {
+            #[cfg(test)]
+            faults::call(Call::Write(
+                self.path.clone(),
+                end,
+                vec![0; usize::try_from(to - end).unwrap_or(0)],
+            ))?;
+            to = end;
+        }
+        if from < to { direct::fill(&self.path, &self.file, from, to, goes_on) } else { Ok(()) }
     }
 
     /// Zero-fills `from..to` without syncing; `to` becomes the end of the file.
@@ -108,4 +131,22 @@ pub(super) fn sync_directory(dir: &Path) -> io::Result<()> {
     #[cfg(test)]
     faults::call(Call::SyncDirectory)?;
     File::open(dir)?.sync_all()
+}
+
+#[test]
+fn zeros_replace_what_a_file_held_whether_they_are_written_or_reserved() {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    for zeros in [Zeros::Written, Zeros::Reserved] {
+        for (held, from) in [(0, 0), (100, 100), (9_000, 100), (20_000, 100)] {
+            fs::write(&file, vec![7; held]).unwrap();
+            DataFile::open(file.path().into())
+                .unwrap()
+                .fill_with(zeros, from as u64, 20_000, || true)
+                .unwrap();
+            assert!(
+                fs::read(&file).unwrap() == [vec![7; from], vec![0; 20_000 - from]].concat(),
+                "{zeros:?} {held}"
+            );
+        }
+    }
 }

@@ -5,6 +5,7 @@ use std::sync::mpsc::{self, Receiver};
 use std::time::{Duration, Instant};
 use std::{fs, thread};
 
+use super::file::Zeros;
 use super::segment::path_of;
 use super::tests::{FILLED, PLAIN, Records, open, vote};
 use super::{Log, LogOptions, format};
@@ -160,4 +161,16 @@ fn a_new_log_goes_on_in_a_preallocated_segment_instead_of_growing_its_first() {
         [4096, 1 << 16]
     );
     assert_eq!(open(dir.path(), options).unwrap().1.records, records);
+}
+
+#[test]
+fn zeros_are_written_for_short_writes_and_reserved_for_long_ones() {
+    let dir = tempfile::tempdir().unwrap();
+    let (mut log, _) = open(dir.path(), LogOptions::default()).unwrap();
+    for (bytes, zeros) in [(300, Zeros::Written), (8_000, Zeros::Reserved), (300, Zeros::Written)] {
+        for number in 1..=64 {
+            append_and_sync(&mut log, &vec![vote(number, bytes)]);
+        }
+        assert_eq!(log.segment.successor_zeros(), zeros);
+    }
 }

@@ -11,7 +11,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::{self, JoinHandle};
 
 use super::direct::PAGE_BYTES;
-use super::file::{self, DataFile};
+use super::file::{self, DataFile, Zeros};
 use super::spares::{Spare, Spares};
 use crate::storage::usage::NEXT_SEGMENT;
 
@@ -45,8 +45,8 @@ pub(super) struct Preallocator {
 
 impl Preallocated {
     /// Starts preallocating a file of `bytes` bytes.
-    pub(super) fn begin(dir: &Path, bytes: u64, spares: &Spares) -> Self {
-        Preallocator::start(path_in(dir), bytes, spares.take()).map_or(Self::Failed, Self::Making)
+    pub(super) fn begin(dir: &Path, bytes: u64, zeros: Zeros, spares: &Spares) -> Self {
+        Preallocator::start(path_in(dir), bytes, zeros, spares.take()).map_or(Self::Failed, Self::Making)
     }
 
     /// Takes the file if it is ready. Another may then be started.
@@ -81,16 +81,17 @@ impl Preallocated {
     /// Preallocates synchronously.
     #[cfg(test)]
     pub(super) fn make(&mut self, dir: &Path, bytes: u64, spares: &Spares) -> io::Result<()> {
-        *self = Self::Made(make(&path_in(dir), bytes, spares.take(), &AtomicBool::new(false))?);
+        *self =
+            Self::Made(make(&path_in(dir), bytes, Zeros::Reserved, spares.take(), &AtomicBool::new(false))?);
         Ok(())
     }
 }
 
 impl Preallocator {
-    fn start(path: PathBuf, bytes: u64, spare: Option<Spare>) -> io::Result<Self> {
+    fn start(path: PathBuf, bytes: u64, zeros: Zeros, spare: Option<Spare>) -> io::Result<Self> {
         let stops = Arc::new(AtomicBool::new(false));
         let stop = Arc::clone(&stops);
-        let run = move || make(&path, bytes, spare, &stop);
+        let run = move || make(&path, bytes, zeros, spare, &stop);
         let thread = Some(thread::Builder::new().name("next segment".into()).spawn(run)?);
         Ok(Self { stops, thread })
     }
@@ -116,11 +117,17 @@ impl Drop for Preallocator {
 }
 
 /// Creates the file. Removes it on failure, because it may occupy the last free space.
-fn make(path: &Path, bytes: u64, spare: Option<Spare>, stops: &AtomicBool) -> io::Result<NextFile> {
+fn make(
+    path: &Path,
+    bytes: u64,
+    zeros: Zeros,
+    spare: Option<Spare>,
+    stops: &AtomicBool,
+) -> io::Result<NextFile> {
+    let fill = |file: &DataFile, from, to| file.fill_with(zeros, from, to, || !stops.load(Ordering::Relaxed));
     let made = match spare {
-        Some(spare) => reuse(path, bytes, spare),
-        None => DataFile::create_filled(path.to_owned(), bytes, || !stops.load(Ordering::Relaxed))
-            .map(|file| NextFile { file, bytes, is_reused: false }),
+        Some(spare) => reuse(path, bytes, spare, &fill),
+        None => create(path, bytes, &fill),
     };
     if made.is_err() {
         let _ = file::remove(path); // If this fails, the next start removes it.
@@ -128,12 +135,26 @@ fn make(path: &Path, bytes: u64, spare: Option<Spare>, stops: &AtomicBool) -> io
     made
 }
 
+type Fill<'a> = &'a dyn Fn(&DataFile, u64, u64) -> io::Result<()>;
+
+fn create(path: &Path, bytes: u64, fill: Fill<'_>) -> io::Result<NextFile> {
+    let file = DataFile::create(path.to_owned())?;
+    fill(&file, 0, bytes)?;
+    file.sync()?;
+    Ok(NextFile { file, bytes, is_reused: false })
+}
+
 /// Brings a spare to its full length, and adds the trailer that says what it holds.
-fn reuse(path: &Path, bytes: u64, Spare { path: spare, sums }: Spare) -> io::Result<NextFile> {
+fn reuse(
+    path: &Path,
+    bytes: u64,
+    Spare { path: spare, sums }: Spare,
+    fill: Fill<'_>,
+) -> io::Result<NextFile> {
     file::rename(&spare, path)?;
     let file = DataFile::open(path.to_owned())?;
     let bytes = bytes.max(sums.bytes()).next_multiple_of(PAGE_BYTES as u64);
-    file.fill(sums.bytes(), bytes)?;
+    fill(&file, sums.bytes(), bytes)?;
     file.write_all_at(&sums.into_trailer(bytes), bytes)?;
     file.sync()?;
     Ok(NextFile { file, bytes, is_reused: true })

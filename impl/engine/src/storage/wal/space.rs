@@ -81,7 +81,7 @@ impl Log {
         // The open segment may still have to grow too.
         let has_room = self.space().is_none_or(|space| space.free / 2 >= bytes);
         self.preallocated = match has_room && !self.is_gone() {
-            true => Preallocated::begin(&self.dir, bytes, &self.spares),
+            true => Preallocated::begin(&self.dir, bytes, self.segment.successor_zeros(), &self.spares),
             false => Preallocated::Failed,
         };
     }
