@@ -10,6 +10,7 @@ use criterion::{BenchmarkGroup, BenchmarkId, Throughput};
 use leasehold::exit::Failure;
 use leasehold::testbed::free_addresses;
 
+use crate::floor::{LEASE_READ, Row, UPDATE};
 use crate::servers::{Cluster, Setup, TIMEOUT, or_exit};
 
 const SETUP: Setup = Setup { servers: 3, has_keys: false };
@@ -26,19 +27,24 @@ struct Exchange {
 
 pub(crate) fn across_groups(group: &mut BenchmarkGroup<'_, WallTime>) {
     let loads = [
-        ("MGET, 32 clients", READERS, READERS, mget()),
-        ("pipeline of SETs", 1, PIPELINE_SETS, sets(PIPELINE_SETS)),
+        ("MGET, 32 clients", READERS, READERS, mget(), LEASE_READ),
+        ("pipeline of SETs", 1, PIPELINE_SETS, sets(PIPELINE_SETS), UPDATE),
     ];
-    for (name, clients, commands, exchange) in loads {
+    for (name, clients, commands, exchange, floor) in loads {
         group.throughput(Throughput::Elements(commands as u64));
         for (groups, label) in [(1, "1 group"), (3, "3 groups")] {
-            let mut started = None;
+            let (mut started, mut row) = (None, Row::default());
             group.bench_function(BenchmarkId::new(name, label), |bencher| {
                 let (_, connections) = started.get_or_insert_with(|| or_exit(start(groups, clients)));
                 bencher.iter_custom(|iterations| {
-                    or_exit(time(connections, &exchange, iterations).map_err(Failure::runtime))
+                    row.add(
+                        iterations,
+                        or_exit(time(connections, &exchange, iterations).map_err(Failure::runtime)),
+                    )
                 });
             });
+            drop(started);
+            row.compare_with(floor);
         }
     }
 }
