@@ -1,6 +1,6 @@
 //! Clients of three servers: the library, and the commands that are built on it.
 
-use std::net::{SocketAddr, UdpSocket};
+use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 
 use crate::support::{Cluster, Ran, Run, TIMEOUT, joined, leasehold, wait_for, wait_until};
@@ -20,7 +20,7 @@ fn command(servers: &[SocketAddr], arguments: &[&str], input: &str) -> Ran {
 /// Starts a relay for each server and returns their addresses. Relays drop the responses that match `is_lost`.
 fn relays(servers: &[SocketAddr], is_lost: fn(&Answer) -> bool) -> Vec<SocketAddr> {
     let relay = |&server: &SocketAddr| {
-        let socket = UdpSocket::bind("127.0.0.1:0").unwrap();
+        let socket = crate::support::relay_socket();
         let address = socket.local_addr().unwrap();
         std::thread::spawn(move || {
             let (mut client, mut buffer) = (server, vec![0; 65_536]);

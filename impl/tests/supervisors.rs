@@ -61,8 +61,9 @@ fn terminate(mut process: Running) -> Option<i32> {
     wait_for("it ends", || process.0.try_wait().unwrap()).code()
 }
 
+type Stream = fn() -> Stdio;
 /// Each with whether it is closed.
-const TAKING_NOTHING: &[(fn() -> Stdio, bool)] = &[
+const TAKING_NOTHING: &[(Stream, bool)] = &[
     #[cfg(target_os = "linux")]
     (full_disk, false),
     (closed_pipe, true),

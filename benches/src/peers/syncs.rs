@@ -93,8 +93,8 @@ fn syncs_each_write(thread: &str, descriptor: &str) -> Option<bool> {
     Some(u32::from_str_radix(flags.trim(), 8).ok()? & OFlags::SYNC.bits() != 0)
 }
 
-#[cfg(target_os = "linux")]
 #[cfg(test)]
+#[cfg(target_os = "linux")]
 mod tests {
     use std::os::fd::AsRawFd;
 

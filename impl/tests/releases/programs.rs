@@ -11,6 +11,7 @@ use crate::support::stdout_of;
 #[path = "../golden/06474b6/programs/mod.rs"]
 mod of_06474b6;
 
+#[cfg(target_os = "linux")]
 #[allow(warnings, clippy::all, clippy::pedantic)]
 #[rustfmt::skip]
 #[path = "../golden/e29b85a/programs/mod.rs"]
@@ -37,11 +38,13 @@ fn the_lock_of_06474b6_fences() {
     assert_prints("the_lock_of_06474b6_fences", of_06474b6::lock::main, "she learns that she lost the lock");
 }
 
+#[cfg(target_os = "linux")]
 #[test]
 fn the_counter_of_e29b85a_counts() {
     assert_prints("the_counter_of_e29b85a_counts", of_e29b85a::counter::main, "a read says 42");
 }
 
+#[cfg(target_os = "linux")]
 #[test]
 fn the_lock_of_e29b85a_fences() {
     assert_prints("the_lock_of_e29b85a_fences", of_e29b85a::lock::main, "she learns that she lost the lock");

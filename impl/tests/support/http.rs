@@ -13,6 +13,7 @@ pub(crate) fn request(page: SocketAddr, head: &str, body: &str) -> (u16, String)
 }
 
 /// Like [`request`], for a server that may refuse or drop the connection.
+#[cfg(target_os = "linux")]
 pub(crate) fn try_request(page: SocketAddr, head: &str, body: &str) -> io::Result<(u16, String)> {
     exchange(TcpStream::connect(page)?, head, body)
 }

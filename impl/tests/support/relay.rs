@@ -4,6 +4,13 @@ use std::net::{SocketAddr, UdpSocket};
 use std::sync::Arc;
 use std::thread;
 
+/// On macOS a socket's default buffer is too small to send a server's longest datagram.
+pub(crate) fn relay_socket() -> UdpSocket {
+    let socket = UdpSocket::bind("127.0.0.1:0").unwrap();
+    rustix::net::sockopt::set_socket_send_buffer_size(&socket, 1 << 18).unwrap();
+    socket
+}
+
 /// Starts one relay for each of the `servers`, and returns the addresses by which they must know each other.
 ///
 /// `passes` gets the sender, the receiver and the datagram. Datagrams for one receiver keep their order. Those of clients are dropped.
@@ -11,7 +18,7 @@ pub(super) fn start(
     servers: &[SocketAddr],
     passes: impl Fn(u8, u8, &[u8]) -> bool + Send + Sync + 'static,
 ) -> Vec<SocketAddr> {
-    let sockets: Arc<[_]> = servers.iter().map(|_| UdpSocket::bind("127.0.0.1:0").unwrap()).collect();
+    let sockets: Arc<[_]> = servers.iter().map(|_| relay_socket()).collect();
     let passes = Arc::new(passes);
     for (receiver, &to) in (0..).zip(servers) {
         let (sockets, servers, passes) = (Arc::clone(&sockets), servers.to_vec(), Arc::clone(&passes));

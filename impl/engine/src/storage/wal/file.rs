@@ -15,7 +15,7 @@ use crate::system;
 pub(super) enum Zeros {
     /// Later syncs change nothing but data, which makes short ones fastest.
     Written,
-    /// Where the file system can. Each later sync also notes which blocks are now in use, but none waits behind a flood of zeros.
+    /// Where the file system can. Each later sync also notes which blocks are now in use, but the disk has half as much to write.
     Reserved,
 }
 
