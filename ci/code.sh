@@ -20,6 +20,10 @@ built_files=$(git ls-files -- ':(glob)**/target/**')
 echo "all code is formatted"
 ci/planted.sh --check
 ! git grep -n '#\[test\]' -- model/src model/checker || fail "these tests never run (model/Cargo.toml): they belong to model/tests"
+# Up to its tests, no other file asks which system it is built for.
+asking=$(git ls-files -z -- '*.rs' ':!*system.rs' ':!*tests*' |
+    xargs -0 awk '/cfg\(test\)/ { nextfile } /cfg.*(target_os|unix|windows|leasehold_portable)/ { print FILENAME ":" FNR }')
+[[ -z $asking ]] || fail "what differs between systems belongs to the crate's module \`system\`:"$'\n'"$asking"
 
 metadata=$(mktemp)
 trap 'rm -f "$metadata"' EXIT

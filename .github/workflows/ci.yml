@@ -1,0 +1,26 @@
+name: CI
+on: [push, pull_request]
+permissions:
+  contents: read
+
+jobs:
+  linux:
+    runs-on: ubuntu-latest
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v5
+      # The script installs these itself only as root.
+      - run: sudo apt-get update && sudo apt-get install --yes jq redis-server z3
+      - run: .ci/run
+
+  # The README's five commands. Two of them would run until Ctrl-C, so here they get options that end them.
+  macos:
+    runs-on: macos-latest
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@v5
+      - run: cargo run -p model -- check
+      - run: cargo test --workspace
+      - run: cargo run -p model -- explore --variant grant-forgotten --export target/counterexample.html
+      - run: cargo run -p leasehold -- demo --once
+      - run: cargo bench -p benches -- cluster
