@@ -21,7 +21,7 @@ const CLUSTER: &[&str] = &["src", "engine/src", "store/src", "node/src", "testbe
 const TRANSPORT: Package = Package {
     source: concat!(env!("CARGO_MANIFEST_DIR"), "/../impl/transport/src"),
     roots: &["crate"],
-    layers: &[&["datagram", "network"], &["secure"], &["socket"], &["lib"]],
+    layers: &[&["system"], &["datagram", "network"], &["secure"], &["socket"], &["lib"]],
 };
 
 const BENCHES: Package = Package {
@@ -50,7 +50,7 @@ const DISTRIBUTED: Package = Package {
     source: concat!(env!("CARGO_MANIFEST_DIR"), "/distributed/src"),
     roots: &["crate"],
     layers: &[
-        &["error", "status"],
+        &["error", "status", "system"],
         &["connection", "file", "hosts", "identity"],
         &["exchange", "mesh"],
         &["checkpoint"],
