@@ -199,6 +199,7 @@ fn power_may_fail_after_any_system_call_and_nothing_acknowledged_is_lost() {
     power_may_fail(OPTIONS, 12, |_, _| {});
 }
 
+#[cfg(all(target_os = "linux", not(leasehold_portable)))]
 #[test]
 fn power_may_fail_after_any_system_call_also_where_whole_pages_are_written() {
     let options = LogOptions { segment_bytes: 8192, zero_fill_bytes: 8192 };

@@ -444,7 +444,7 @@ impl Reader<'_> {
         starts.take_while(|&at| at < end).any(|at| is_unwritten(at, sector_end(at)))
     }
 
-    /// Whether zeros at `at` may be what was there before the frame here was written. A direct write fills the rest of its last
+    /// Whether zeros at `at` may be what was there before the frame here was written. A write fills the rest of its last
     /// page with zeros; beyond that page, the trailer of a reused segment knows.
     fn may_be_unwritten(&self, at: usize) -> bool {
         let is_former = self.is_former.as_ref().and_then(|sectors| sectors.get(at / SECTOR_BYTES));
