@@ -142,12 +142,13 @@ fn left_over(dir: &Path) -> PathBuf {
 }
 
 #[test]
-fn a_new_log_goes_on_in_a_preallocated_segment_instead_of_growing_its_first() {
+fn a_busy_new_log_goes_on_in_a_preallocated_segment_instead_of_growing_its_first() {
     let (dir, options) =
-        (tempfile::tempdir().unwrap(), LogOptions { segment_bytes: 1 << 16, zero_fill_bytes: 4096 });
+        (tempfile::tempdir().unwrap(), LogOptions { segment_bytes: 1 << 20, zero_fill_bytes: 1 << 17 });
     let (mut log, _) = open(dir.path(), options).unwrap();
     let _woken = overlapping(&mut log);
-    let (records, begun): (Records, _) = ((1..=20).map(|number| vote(number, 600)).collect(), Instant::now());
+    let (records, begun): (Records, _) =
+        ((1..=20).map(|number| vote(number, 8_000)).collect(), Instant::now());
     for record in &records {
         append_and_sync(&mut log, &vec![record.clone()]);
         while log.segment.needs_successor(&options) && !log.preallocated.is_there() {
@@ -158,7 +159,7 @@ fn a_new_log_goes_on_in_a_preallocated_segment_instead_of_growing_its_first() {
     drop(log);
     assert_eq!(
         [1, 2].map(|number| fs::metadata(path_of(dir.path(), number)).unwrap().len()),
-        [4096, 1 << 16]
+        [1 << 17, 1 << 20]
     );
     assert_eq!(open(dir.path(), options).unwrap().1.records, records);
 }
