@@ -453,7 +453,9 @@ impl<W: Workload> World<W> {
             && !self.servers.iter().any(|server| server.hardware.borrow().recovers());
         let rots = self.servers.len() > 2 && may_rot && self.rng.percent(rates.log_rots_percent);
         let server = &mut self.servers[index];
+        server.may_lack_snapshots &= !server.process.as_ref().is_some_and(Server::has_state);
         if damages && are_others_whole {
+            server.may_lack_snapshots = true;
             server.hardware.borrow_mut().damage_snapshots();
         }
         if rots && are_others_whole {
@@ -476,7 +478,7 @@ impl<W: Workload> World<W> {
         }
         let others = self.servers.iter().enumerate().filter(|&(other, _)| other != index);
         let mut others = others.map(|(_, server)| {
-            let has_state = server.process.as_ref().is_none_or(Server::has_state);
+            let has_state = server.process.as_ref().map_or(!server.may_lack_snapshots, Server::has_state);
             has_state && !server.hardware.borrow().lacks_records()
         });
         others.all(|is_whole| is_whole)

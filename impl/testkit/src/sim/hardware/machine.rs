@@ -41,6 +41,8 @@ pub(crate) struct Machine {
     pub(crate) is_rolled_back: bool,
     /// Whether it has a fault that never ends, so that the fault budget does not count on it.
     pub(crate) is_faulty: bool,
+    /// Whether it went down with damaged snapshots. Only its next start finds out which votes are lost with them.
+    pub(crate) may_lack_snapshots: bool,
     /// In how many groups it must be able to vote before the fault budget counts on it: all that one answer needs.
     pub(crate) needed_groups: u16,
     pub(crate) busy_until: i64,
@@ -74,6 +76,7 @@ impl Machine {
             boots: 0,
             is_rolled_back: false,
             is_faulty: false,
+            may_lack_snapshots: false,
             needed_groups: 1,
             busy_until: 0,
             computes_until: 0,
