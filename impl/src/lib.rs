@@ -37,62 +37,8 @@
 //!
 //! # How to embed it
 //!
-//! Implement [`StateMachine`], start a [`Node`] on each server, and
-//! propose and read through the node or a [`Client`] anywhere. Here are seats that can each be taken once. A
-//! malformed update also has a result, which is the same at every server.
-//!
-//! ```
-//! use std::collections::BTreeMap; // in an order that is the same everywhere
-//!
-//! use leasehold::spec::Slot;
-//! use leasehold::state_machine::NotASnapshot;
-//! use leasehold::{Node, NodeConfig, StateMachine};
-//!
-//! #[derive(Default)]
-//! struct Seats(BTreeMap<String, String>);
-//!
-//! impl StateMachine for Seats {
-//!     //! `SEAT NAME`: the name goes to the seat if it is free. The result is who has it.
-//!     fn apply(&mut self, _: Slot, update: &[u8]) -> Vec<u8> {
-//!         let text = String::from_utf8_lossy(update);
-//!         let pair = text.split_once(' ').filter(|_| !text.contains('\0')); // it ends a pair in a snapshot
-//!         let Some((seat, name)) = pair else { return b"say SEAT NAME".into() };
-//!         self.0.entry(seat.into()).or_insert(name.into()).clone().into()
-//!     }
-//!     fn query(&self, seat: &[u8]) -> Vec<u8> {
-//!         let name = self.0.get(&*String::from_utf8_lossy(seat));
-//!         name.map_or("free", |name| name).into()
-//!     }
-//!     fn snapshot(&self) -> Option<Vec<u8>> {
-//!         Some(self.0.iter().map(|(seat, name)| format!("{seat} {name}\0")).collect::<String>().into())
-//!     }
-//!     fn restore(&mut self, snapshot: &[u8]) -> Result<(), NotASnapshot> {
-//!         let text = std::str::from_utf8(snapshot).map_err(|error| NotASnapshot(error.to_string()))?;
-//!         let pairs = text.split_terminator('\0').map(|pair| pair.split_once(' '));
-//!         let pairs: Option<Vec<_>> = pairs.collect();
-//!         let pairs = pairs.ok_or_else(|| NotASnapshot("a seat without a name".into()))?;
-//!         self.0 = pairs.into_iter().map(|(seat, name)| (seat.into(), name.into())).collect();
-//!         Ok(())
-//!     }
-//! }
-//!
-//! # fn main() -> Result<(), Box<dyn std::error::Error>> {
-//! let directory = tempfile::tempdir()?;
-//! let mut config = NodeConfig::new(0, directory.path().into(), vec!["127.0.0.1:0".parse()?]);
-//! config.lease_ms = 50; // A cluster of one server: this is how long it waits before it leads.
-//! leasehold::data::init(&config)?; // Once, before a server's first start.
-//! let node = Node::start(&config, Seats::default())?;
-//! assert_eq!(node.propose("12a ann").wait()?.1, b"ann");
-//! assert_eq!(node.propose("12a bob").wait()?.1, b"ann", "it was taken");
-//! assert_eq!(node.read("12a").wait()?, b"ann");
-//! node.stop()?;
-//!
-//! let mut seats = Seats::default();
-//! seats.restore(&Seats([("1".into(), "eve".into())].into()).snapshot().unwrap())?;
-//! assert_eq!(seats.query(b"1"), b"eve");
-//! # Ok(())
-//! # }
-//! ```
+//! Implement [`StateMachine`] and start a [`Node`] on each server. Then propose updates and read through the node, or through a
+//! [`Client`] on any machine. `docs/embed.md` in the repository builds such a program step by step; its code is `examples/seats.rs`.
 //!
 //! [`Node::handle`] gives what can be cloned and moved to other threads and tasks. Many updates can be under way at
 //! once, and every server answers reads. `examples/counter.rs` is a whole program with three servers and a client.

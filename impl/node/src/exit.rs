@@ -99,7 +99,7 @@ mod tests {
 
     #[test]
     fn the_manual_lists_every_exit_code() {
-        let manual = include_str!("../../../docs/operate.md");
+        let manual = include_str!("../../../docs/exit-codes.md");
         let codes = [
             Exit::Done,
             Exit::Runtime,

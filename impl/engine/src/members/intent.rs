@@ -12,9 +12,9 @@ use super::Contacts;
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Intent {
-    /// The least phase 1 quorum, if it is to be larger than overlapping requires.
+    /// The minimum phase 1 quorum. By default, it is the smallest that intersects every phase 2 quorum.
     pub phase1_quorum: Option<u8>,
-    /// The phase 2 quorum, unless it is to be a majority.
+    /// The phase 2 quorum. By default, it is a majority.
     pub phase2_quorum: Option<u8>,
     /// Learners that joined in order to vote. The others are meant to be learners.
     pub candidates: ServerSet,

@@ -23,7 +23,7 @@ const DRIFT_PPM_MAX: u32 = 100_000;
 const UNFRAGMENTED_BYTES: usize = 1_472;
 
 impl NodeConfig {
-    /// Warnings about unwise settings, in the order in which the manual lists them.
+    /// Warnings about unwise settings.
     #[must_use]
     pub fn warnings(&self) -> Vec<Warning> {
         let mut warnings = Vec::new();

@@ -45,7 +45,8 @@ pub enum Inquiry {
     Partitions { partitions: Vec<Partition>, after: Option<Vec<u8>> },
     /// One round of a read across groups: reads the subject, unless it is unchanged since an earlier reading's stamp.
     Observe { subject: Subject, since: Option<Slot> },
-    /// A page of the view that a [`Subject::List`] has left. The reply is as for a scan, or `NotFound` if the view is gone.
+    /// The next page of the snapshot that a [`Subject::List`] created. The reply is the same as for a scan, or `NotFound` if the
+    /// snapshot has been dropped.
     Page { stamp: Slot, prefix: Vec<u8>, after: Option<Vec<u8>>, values: bool },
     /// How many keys there are, and how many of them have a lifetime.
     Census,

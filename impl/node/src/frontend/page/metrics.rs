@@ -1,4 +1,4 @@
-//! `/metrics`, in the text formats of OpenMetrics and of Prometheus. The names are those of the table in `docs/operate.md`.
+//! `/metrics`, in the text formats of OpenMetrics and of Prometheus. The names are those of the table in `docs/metrics.md`.
 
 use std::collections::BTreeMap;
 use std::fmt::Error;

@@ -262,7 +262,7 @@ fn families() -> Vec<(String, String, String)> {
 
 #[test]
 fn the_manual_has_every_metric() {
-    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/operate.md");
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/metrics.md");
     let page = fs::read_to_string(path).unwrap();
     let (begin, end) = ("<!-- metrics -->\n", "<!-- /metrics -->");
     let (from, to) = (page.find(begin).unwrap() + begin.len(), page.find(end).unwrap());
