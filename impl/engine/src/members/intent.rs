@@ -12,7 +12,7 @@ use super::Contacts;
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Intent {
-    /// The minimum phase 1 quorum. By default, it is the smallest that intersects every phase 2 quorum.
+    /// The minimum phase 1 quorum. By default, it is a majority or, if `phase2_quorum` is set, the smallest that intersects phase 2.
     pub phase1_quorum: Option<u8>,
     /// The phase 2 quorum. By default, it is a majority.
     pub phase2_quorum: Option<u8>,
