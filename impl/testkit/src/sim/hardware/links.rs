@@ -1,6 +1,6 @@
 //! The simulated network: datagrams in flight, and the faults that affect them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
 
 use leasehold_engine::generation::Generation;
@@ -14,6 +14,8 @@ use crate::sim::plan::{Plan, Rates};
 pub(crate) const CONNECTED_LOSS_PERCENT: u64 = 5;
 /// Maximum normal delay.
 const DELAY_MAX: Span = Span(400_000);
+/// How many datagrams each link keeps for [`Links::replay_recent`].
+const RECENT: usize = 32;
 
 /// Source and destination.
 pub(crate) type Link = (SocketAddr, SocketAddr);
@@ -55,6 +57,8 @@ pub(crate) struct Links {
     flown: u64,
     cuts: BTreeMap<Link, Vec<Cut>>,
     clogs: BTreeMap<Link, Clog>,
+    /// The latest datagrams of each link; none in a run that never replays them.
+    recent: Option<BTreeMap<Link, VecDeque<Traced>>>,
     /// The links whose faults outlast the others: by how much each delays datagrams, or none if it loses them.
     pub(crate) lasting: BTreeMap<Link, Option<Span>>,
     pub(crate) faults: FaultCounts,
@@ -76,6 +80,8 @@ impl Links {
             flown: 0,
             cuts: BTreeMap::new(),
             clogs: BTreeMap::new(),
+            recent: (kinds.contains(Fault::Replay) && plan.strikes.contains(&Fault::Duel))
+                .then(BTreeMap::new),
             lasting: BTreeMap::new(),
             faults: FaultCounts::default(),
         }
@@ -130,6 +136,14 @@ impl Links {
         }
     }
 
+    /// Delivers the latest datagrams of a link a second time.
+    pub(crate) fn replay_recent(&mut self, link: Link, now: i64) {
+        for flight in self.recent.as_mut().and_then(|recent| recent.remove(&link)).unwrap_or_default() {
+            self.faults.count(Fault::Replay);
+            self.arrive(now, DELAY_MAX, flight);
+        }
+    }
+
     /// Ends all faults and releases the held datagrams.
     pub(crate) fn heal(&mut self) {
         self.troubled = false;
@@ -158,6 +172,11 @@ impl Links {
         {
             clog.held.push(flight);
             return self.faults.count(Fault::Clogged);
+        }
+        if let Some(recent) = &mut self.recent {
+            let recent = recent.entry((from, to)).or_default();
+            recent.truncate(RECENT - 1);
+            recent.push_front(flight.clone());
         }
         self.disturb(at, flight);
     }

@@ -11,6 +11,9 @@
 //!   knows it, while the leader before holds votes for others;
 //! - the links of a minority, a different one at each turn; or the links between two halves, each of which forms a majority with
 //!   the server that bridges them. So the quorums of successive views overlap as little as possible.
+//!
+//! Datagrams are also replayed when they are most likely to mislead. A candidate receives the replies to its earlier attempts again,
+//! and the followers of a leader that is cut off receive its last lease requests again.
 
 use leasehold_engine::clock::millis;
 use leasehold_node::node::GROUP;
@@ -43,6 +46,8 @@ const FALTERS_PERCENT: u64 = 12;
 const FALTERS_FOR: i64 = 4;
 /// The chance that a leader hands over on its turn.
 const GIVES_WAY_PERCENT: u64 = 30;
+/// The chance that a candidate receives its peers' latest datagrams again.
+const REPLAYS_PERCENT: u64 = 30;
 
 impl<W: Workload> World<W> {
     pub(crate) fn begin_duel(&mut self) {
@@ -64,6 +69,7 @@ impl<W: Workload> World<W> {
         self.workload.set_pace(Pace::Fast, self.now);
         if let Some(leader) = self.leading().filter(|_| !leaves_out && !chases && self.rng.percent(50)) {
             self.cut_off(leader, until);
+            (0..self.servers.len()).for_each(|follower| self.replay_to(follower));
         }
     }
 
@@ -89,16 +95,16 @@ impl<W: Workload> World<W> {
             duel.chased = self.leading();
             duel.chased.into_iter().for_each(|leader| self.cut_off(leader, duel.next));
             let another = self.another(duel.chased.unwrap_or(index));
-            self.servers[another].order = Some(Order::Campaign);
+            self.campaign(another);
         } else if duel.leaves_out {
             self.leave_out(index, duel.next);
             let another = self.another(index);
-            self.servers[another].order = self.order(another);
+            self.campaign_or_hand_over(another);
         } else if self.rng.percent(FALTERS_PERCENT) {
             let until = self.lasting(duel.gap.times(FALTERS_FOR));
             self.cut_off(index, until);
         } else {
-            self.servers[index].order = self.order(index);
+            self.campaign_or_hand_over(index);
         }
         self.duel = Some(duel);
     }
@@ -128,13 +134,29 @@ impl<W: Workload> World<W> {
         (index + 1 + self.any(self.servers.len() - 1)) % self.servers.len()
     }
 
-    fn order(&mut self, index: usize) -> Option<Order> {
-        let leads = matches!(self.servers[index].process.as_ref()?.replica(GROUP)?.role(), Role::Leading(_));
-        if !leads {
-            return Some(Order::Campaign);
+    fn campaign_or_hand_over(&mut self, index: usize) {
+        let Some(replica) = self.servers[index].process.as_ref().and_then(|process| process.replica(GROUP))
+        else {
+            return;
+        };
+        if !matches!(replica.role(), Role::Leading(_)) {
+            return self.campaign(index);
         }
-        let heir = ServerId(u8::try_from(self.any(self.servers.len())).ok()?);
-        self.rng.percent(GIVES_WAY_PERCENT).then_some(Order::GiveWay(heir))
+        let heir = u8::try_from(self.any(self.servers.len())).ok().map(ServerId);
+        self.servers[index].order = heir.filter(|_| self.rng.percent(GIVES_WAY_PERCENT)).map(Order::GiveWay);
+    }
+
+    fn campaign(&mut self, index: usize) {
+        self.servers[index].order = Some(Order::Campaign);
+        if self.rng.percent(REPLAYS_PERCENT) {
+            self.replay_to(index);
+        }
+    }
+
+    fn replay_to(&mut self, index: usize) {
+        for &peer in &self.addresses {
+            self.links.replay_recent((peer, self.addresses[index]), self.now);
+        }
     }
 
     /// The number of the highest view that a server has heard of.
