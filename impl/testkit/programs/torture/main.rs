@@ -178,7 +178,7 @@ fn watch(scene: &mut Scene<'_>, case: Case, seed: u64) -> Result<Duration, Box<d
     })?;
     let failed_at = failed_at?;
     if !measured.trace.iter().any(|operation| operation.meant + operation.latency < failed_at) {
-        return Err("nobody was answered before the fault either".into());
+        return Err("no client got a response before the fault either".into());
     }
     Ok(measured.longest_pause(failed_at))
 }

@@ -93,7 +93,7 @@ impl fmt::Display for Row {
 /// Describes the result of a try.
 pub(crate) fn told(tried: &Result<Duration, Box<dyn Error>>) -> String {
     match tried {
-        Ok(silence) => format!("nobody was answered for {} ms", millis(*silence)),
+        Ok(silence) => format!("no client got a response for {} ms", millis(*silence)),
         Err(error) => format!("void: {error}"),
     }
 }

@@ -170,7 +170,7 @@ impl Storm {
         if let Some(silence) = silence.as_ref().filter(|silence| length(silence) > BUDGET) {
             let (from, ms) = (silence.start.as_secs_f32(), length(silence).as_millis());
             failures.push(format!(
-                "nobody was answered for {ms} ms from {from:.1} s on, though a majority could talk"
+                "no client got a response for {ms} ms from {from:.1} s on, though a majority could talk"
             ));
         }
         // Only now: an export is no answer that ends a silence.
@@ -310,7 +310,7 @@ fn at_rest(servers: &Servers) -> Result<(), Box<dyn Error>> {
                     None => "silent".into(),
                 };
                 let told: Vec<_> = told.iter().map(words).collect();
-                return Err(format!("group {group} did not come to rest: {}", told.join("; ")).into());
+                return Err(format!("group {group} did not converge: {}", told.join("; ")).into());
             }
             sleep(LOOK_EVERY);
         }

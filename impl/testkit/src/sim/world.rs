@@ -199,7 +199,7 @@ impl<W: Workload> World<W> {
                 let waits =
                     self.workload.waits_for(&self.servers).map(|what| format!(": it waits for {what}"));
                 let complaint = format!(
-                    "the cluster does not come to rest after the faults{}",
+                    "the cluster does not converge after the faults have ended{}",
                     waits.unwrap_or_default()
                 );
                 return Err(self.report(&complaint));
@@ -497,7 +497,7 @@ impl<W: Workload> World<W> {
             if self.keys.is_some() {
                 self.findings.unauthentic += report.drops.unauthentic();
                 if malformed > 0 {
-                    let complaint = || format!("{malformed} altered datagrams got past the keys");
+                    let complaint = || format!("{malformed} corrupted datagrams passed authentication");
                     self.judge.complain(complaint);
                 }
             }

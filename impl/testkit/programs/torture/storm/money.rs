@@ -185,7 +185,7 @@ impl Money {
         let steps = steps.map(|(key, by)| Step::new(key, Action::Add(by))).into();
         match store.change(Change::Transaction { guards, steps }).wait()?.1 {
             Reply::Outcomes(_) | Reply::Unmet(_) => self.books().known[payer] = number + 1,
-            reply => return Err(format!("{reply:?} is no answer to a payment").into()),
+            reply => return Err(format!("{reply:?} is not a valid response to a payment").into()),
         }
         Ok(true)
     }

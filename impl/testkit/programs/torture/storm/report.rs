@@ -144,7 +144,7 @@ impl Report {
         if as_json {
             return writeln!(out, "{}", self.to_json());
         }
-        writeln!(out, "Nobody was answered for (while a majority could talk, in ms):")?;
+        writeln!(out, "Time without any response while a majority could communicate, in ms:")?;
         writeln!(out, "{:<13} tried  took effect  median   most", "fault")?;
         let ms = |silence: Option<u64>| silence.map_or("-".into(), |silence| silence.to_string());
         for told in &self.kinds {

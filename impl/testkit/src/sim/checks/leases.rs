@@ -27,7 +27,7 @@ pub(crate) fn check(servers: &[Machine], now: i64, judge: &Judge) -> Vec<usize> 
     // A holder whose epoch has ended may still count down its term, but serves nothing under that lease.
     let epoch = |&index: &usize| Some(servers[index].process.as_ref()?.replica(GROUP)?.epoch().name);
     if holders.len() > 1 && holders.iter().map(epoch).collect::<BTreeSet<_>>().len() < holders.len() {
-        let complaint = || format!("the servers {holders:?} hold the lease at once");
+        let complaint = || format!("the servers {holders:?} hold a lease at the same time");
         judge.complain_unless(judge.excuses().overlapping_leases, complaint);
     }
     holders

@@ -99,7 +99,10 @@ impl History {
         let problem = match (proposed, self.log.get(position)) {
             (None, _) => "what nobody proposed".into(),
             (_, Some(entry)) if (entry.slot, entry.id) == (slot, id) => return,
-            (_, Some(entry)) => format!("another update than came next elsewhere, in slot {}", entry.slot),
+            (_, Some(entry)) => format!(
+                "a different update from the one that other servers applied next, in slot {}",
+                entry.slot
+            ),
             _ if self.positions.contains_key(&id) => "an update for the second time".into(),
             _ if self.log.last().is_some_and(|last| last.slot >= slot) => {
                 "an update after a later one".into()
@@ -169,7 +172,9 @@ impl History {
         let problem = match position.checked_sub(1).map(|index| &self.log[index]) {
             Some(entry) if entry.slot != slot => "is in another slot",
             Some(entry) if entry.result.as_ref().is_none_or(|(_, it)| it != result) => "had another result",
-            Some(_) if position <= told => "precedes what a client had seen before it began",
+            Some(_) if position <= told => {
+                "is ordered before an update that a client had seen before this one was sent"
+            }
             Some(_) => {
                 self.told = self.told.max(position);
                 self.last_acknowledged = self.last_acknowledged.max(slot);
@@ -188,7 +193,7 @@ impl History {
         match (positions.clone().filter(|&position| position >= told).min(), positions.max()) {
             (Some(position), _) => self.told = self.told.max(position),
             (None, Some(position)) => self.judge.complain_unless(self.judge.excuses().stale_reads, || {
-                format!("a read is stale: it reflects {position} updates, though {told} were known of before")
+                format!("a read is stale: it reflects {position} updates, but clients had seen {told} before it began")
             }),
             (None, None) => {
                 self.complain(Blame::Leasehold, "a client has an answer that no machine gave".into());
@@ -255,7 +260,7 @@ mod tests {
         blames(ours, "never applied", |it| it.acknowledged(3, 0, Slot(30), b"r"));
         blames(ours, "another slot", |it| it.acknowledged(1, 0, Slot(20), b"r"));
         blames(ours, "another result", |it| it.acknowledged(1, 0, Slot(10), b"x"));
-        blames(ours, "precedes", |it| it.acknowledged(1, 1, Slot(10), b"r"));
+        blames(ours, "ordered before", |it| it.acknowledged(1, 1, Slot(10), b"r"));
         blames(ours, "stale", |it| it.read(7, 2, b"a"));
         blames(ours, "no machine gave", |it| it.read(7, 0, b"x"));
         blames(ours, "ends at", |it| {
@@ -263,7 +268,7 @@ mod tests {
             it.check_applied(1, Slot(10));
         });
         // A machine whose server skips an update returns something else, and is not to blame.
-        blames(ours, "came next", |it| {
+        blames(ours, "applied next", |it| {
             it.given(1, 0, Slot(20), 2, b"u");
             it.returned(1, 1, b"x");
         });

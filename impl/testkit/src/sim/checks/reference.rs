@@ -305,7 +305,7 @@ impl Reference {
         {
             if update.now < until && self.are_clocks_right {
                 return Err(format!(
-                    "{} is gone {} ms early",
+                    "{} expired {} ms early",
                     show(key),
                     (until - update.now) / NANOS_PER_MILLI
                 ));

@@ -24,7 +24,7 @@ impl Senders {
         self.0.insert((server, peer), generation);
         if !received.contains(&(peer, generation)) {
             judge.complain(|| {
-                format!("server {server} took a message from an earlier start of server {peer} for one of its latest ({generation})")
+                format!("server {server} mistook a message from an earlier run of server {peer} for one from its latest run ({generation})")
             });
         }
     }

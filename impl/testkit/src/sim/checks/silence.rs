@@ -94,13 +94,13 @@ impl Silence {
         findings.silent_ms = findings.silent_ms.max(silent.0 / NANOS_PER_MILLI);
         findings.waited_ms = findings.waited_ms.max(waited.0 / NANOS_PER_MILLI);
         let complaint = if silent > SILENCE_MAX {
-            format!("nobody was answered for {} ms", to_millis(silent))
+            format!("no client got a response for {} ms", to_millis(silent))
         } else if waited > Span(WAIT_MAX.0 + SPARE_WAIT.0 * i64::from(spares)) {
             format!("a client waited for {} ms", to_millis(waited))
         } else {
             return;
         };
-        let complaint = || format!("{complaint}, though the servers {majority:?} could talk");
+        let complaint = || format!("{complaint}, though the servers {majority:?} could communicate");
         judge.complain(complaint);
     }
 

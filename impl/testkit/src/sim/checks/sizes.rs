@@ -66,11 +66,11 @@ impl Sizes {
         judge.reach_if(is_kept && held > 2 * (self.state + INTERVAL_BYTES), Probe::ValuesKeptForPeer);
         if is_full {
             judge.complain(|| {
-                format!("healthy server {index} has filled a disk of the manual's size, {disk} bytes")
+                format!("healthy server {index} has filled a disk of the size that the manual recommends, {disk} bytes")
             });
         } else if held > memory {
             judge.complain(|| {
-                format!("healthy server {index} holds {held} bytes of log in memory, and the manual's size leaves {memory}")
+                format!("healthy server {index} holds {held} bytes of log in memory, but the manual's sizing rule allows only {memory}")
             });
         }
     }

@@ -141,7 +141,7 @@ impl History {
         let mut found: Found =
             self.keys().filter(|key| key.starts_with(prefix)).map(|key| (key.clone(), None)).collect();
         for (key, value) in pairs {
-            *found.get_mut(&key).ok_or_else(|| format!("{} does not belong there", show(&key)))? =
+            *found.get_mut(&key).ok_or_else(|| format!("it returns the unexpected key {}", show(&key)))? =
                 Some(value);
         }
         Ok(found)
@@ -197,7 +197,7 @@ impl History {
             }
             let index = self.find(key, least, &found[key]).ok_or_else(|| {
                 let value = show_value(found[key].as_deref());
-                format!("{} is {value}, which it has not been since version {version}, and the others have reached that", show(key))
+                format!("{} has the stale value {value}: it was overwritten in version {version}, but other keys were read at that version or later", show(key))
             })?;
             reached.insert(key, index);
             for Write { version, .. } in &self.writes(key)[before.map_or(0, |index| index + 1)..=index] {

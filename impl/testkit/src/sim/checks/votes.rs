@@ -85,7 +85,7 @@ impl Votes {
             let Some(command) = history.committed_command(slot) else { continue };
             let mut proposals = self.slots.get(&slot).into_iter().flat_map(BTreeMap::values);
             if !proposals.any(|proposal| proposal.is_chosen(command, self.needed)) {
-                return Err(format!("server {server} takes for chosen in slot {slot} what is not"));
+                return Err(format!("server {server} commits a value in slot {slot} that was not chosen"));
             }
         }
         *learnt = history.committed();
@@ -122,7 +122,9 @@ impl Votes {
         let mut chosen: Option<&Command<Payload>> = None;
         for proposal in proposals.values() {
             if chosen.is_some_and(|chosen| *chosen != proposal.command) {
-                return Err(format!("what is chosen for slot {slot} was contradicted in a later view"));
+                return Err(format!(
+                    "a value was chosen for slot {slot}, and a later view proposed a different one"
+                ));
             }
             if proposal.voted.len() >= self.needed {
                 chosen = Some(&proposal.command);
@@ -149,7 +151,7 @@ mod tests {
         let mut votes = Votes::new(3, 2);
         votes.note(0, &vote(1, 7)).unwrap();
         votes.note(2, &vote(2, 8)).unwrap();
-        assert!(votes.note(1, &vote(1, 7)).unwrap_err().contains("contradicted in a later view"));
+        assert!(votes.note(1, &vote(1, 7)).unwrap_err().contains("a later view proposed"));
         assert!(votes.note(1, &vote(2, 9)).unwrap_err().contains("two values were proposed"));
     }
 

@@ -22,7 +22,7 @@ impl Clock for SimClock {
         hardware.looked = (moment, if moment == before { looks + 1 } else { 1 });
         assert!(
             hardware.looked.1 < LOOKS_MAX,
-            "a server never comes to the end of what it does at one moment"
+            "a server is in an endless loop: it keeps working while no time passes"
         );
         hardware.local_time()
     }

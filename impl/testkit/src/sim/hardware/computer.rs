@@ -239,7 +239,10 @@ impl Hardware {
     /// Makes the oldest written records durable. Records that they supersede are trimmed eventually.
     pub(super) fn make_durable(&mut self, records: usize) {
         let rest_on_settings = self.written[..records].iter().any(|(_, record)| Settings::affect(record));
-        assert!(!rest_on_settings || self.settings.is_some(), "nobody noted what the data was made with");
+        assert!(
+            !rest_on_settings || self.settings.is_some(),
+            "the settings that the data was created with were not recorded"
+        );
         self.keep(records);
         if self.rng.percent(50) && !self.space.is_saved && self.may_trim {
             self.trim();

@@ -31,7 +31,10 @@ impl Storage for SimDisk {
     fn note_settings(&mut self, settings: Settings) -> Result<(), StorageError> {
         let mut hardware = self.0.borrow_mut();
         let noted = *hardware.settings.get_or_insert(settings);
-        assert_eq!(noted, settings, "a server goes on with other settings than its data was made with");
+        assert_eq!(
+            noted, settings,
+            "a server runs with settings that differ from those its data was created with"
+        );
         Ok(())
     }
 

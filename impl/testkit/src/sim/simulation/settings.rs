@@ -58,7 +58,7 @@ impl Settings {
                 }
             },
             None if self.seeds.is_empty() => {
-                Err(format!("the seeds {:?} are none: give at least one", self.seeds))
+                Err(format!("the range of seeds {:?} is empty: give at least one", self.seeds))
             }
             None => Ok(self.seeds.start..=self.seeds.end - 1),
         }

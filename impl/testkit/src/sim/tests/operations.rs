@@ -58,7 +58,7 @@ fn every_message_is_true_and_every_reader_right_whichever_command_is_interrupted
     let (runs, mut sum) = (reports.len(), Report::default());
     reports.iter().for_each(|report| sum.add(report));
     let Report { findings, counts } = sum;
-    // The table in docs/evidence.md.
+    // The table in docs/measurements.md.
     println!(
         "\n| in {runs} seeds, {} simulated minutes | done | failed | killed | paused | resumed |",
         findings.simulated_ms / 60_000

@@ -52,7 +52,7 @@ fn run_all(count: u64, plan: impl Fn(u64) -> Plan + Sync) -> Option<Findings> {
     });
     let mut sum = Findings::default();
     all.iter().for_each(|findings| sum.add(findings));
-    // A row of the table in docs/evidence.md.
+    // A row of the table in docs/measurements.md.
     let Findings { acknowledged, reads, payments, moves, founded, removed, silent_ms, .. } = sum;
     let groups = if plan(0).shards == 0 { "one" } else { "several" };
     let (runs, minutes) = (all.len(), sum.simulated_ms / 60_000);

@@ -132,7 +132,7 @@ impl Groups for Simulated {
     }
 
     fn unexpected() -> Failed {
-        panic!("the store has said something that is no answer")
+        panic!("the store's response cannot be decoded")
     }
 
     fn is_removed(error: &Failed) -> bool {

@@ -385,7 +385,7 @@ fn with_mute(is_mute: impl Fn(usize) -> bool, are_clients_mute: bool) -> Result<
 fn a_run_fails_in_which_nobody_is_answered_though_a_majority_can_talk_and_only_then() {
     assert!(with_mute(|_| false, false).unwrap() < 1_000, "nothing is wrong");
     let failure = with_mute(|_| false, true).unwrap_err();
-    assert!(failure.contains("nobody was answered") && failure.contains("asks again in"), "{failure}");
+    assert!(failure.contains("no client got a response") && failure.contains("asks again in"), "{failure}");
     with_mute(|server| server > 0, false).expect("no two servers can talk");
     (0..3).for_each(|mute| _ = with_mute(|server| server == mute, false).expect("the others go on"));
 }

@@ -143,5 +143,5 @@ fn a_large_state_is_written_sent_and_loaded_without_an_election() {
 #[test]
 fn a_large_state_that_is_serialised_on_the_protocols_thread_breaks_the_fault_budget() {
     let failure = with_large_state(false).unwrap_err();
-    assert!(failure.contains("nobody was answered"), "{failure}");
+    assert!(failure.contains("no client got a response"), "{failure}");
 }

@@ -249,7 +249,7 @@ impl<W: Workload> World<W> {
         let lacks_room = process.disk_lacking() > 0 && !status.disk_full && status.recovery.is_some();
         self.judge.reach_if(lacks_room, Probe::FetchWithoutRoom);
         if server.is_rolled_back && self.now > server.starts_at + SILENCE_MAX.0 {
-            self.judge.complain(|| format!("server {index} goes on with a disk that was rolled back"));
+            self.judge.complain(|| format!("server {index} keeps running on a disk that was rolled back"));
         }
     }
 

@@ -95,7 +95,7 @@ impl<G: Groups> Client<G> {
                     }
                 }
                 Err(_) => {}
-                other => panic!("{:?} is no answer to a payment", other.ok()),
+                other => panic!("{:?} is not a valid response to a payment", other.ok()),
             }
         }
     }

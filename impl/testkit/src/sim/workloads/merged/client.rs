@@ -83,7 +83,7 @@ impl Client {
 
     pub(super) fn doing(&self, now: i64) -> String {
         self.waits_since()
-            .map_or("thinks".into(), |since| format!("waits since {} ms", to_millis(Span(now - since))))
+            .map_or("thinks".into(), |since| format!("has waited for {} ms", to_millis(Span(now - since))))
     }
 
     pub(super) fn go_at(&mut self, pace: Pace, now: i64) {
@@ -109,7 +109,7 @@ impl Client {
 
     pub(super) fn act(&mut self, scene: &mut Scene<'_>, application: &mut Fifo, begins: bool) {
         self.card.set_time(scene.now);
-        self.multiplexer.turn().expect("a simulated card has no errors");
+        self.multiplexer.turn().expect("the simulated network returns no errors");
         if begins && self.operations.len() < OPERATIONS_MAX && self.rest_until <= scene.now {
             self.begin(scene.now, application);
         }

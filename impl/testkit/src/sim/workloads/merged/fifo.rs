@@ -52,7 +52,9 @@ impl Application for Fifo {
             && number.cmp(&other_number) != slot.cmp(&other)
         {
             self.judge.complain(|| {
-                format!("the updates of {caller:?} in the slots {other} and {slot} have changed places")
+                format!(
+                    "the updates of {caller:?} in the slots {other} and {slot} were executed out of order"
+                )
             });
         }
     }

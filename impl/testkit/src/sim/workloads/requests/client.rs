@@ -83,7 +83,7 @@ impl<T> Client<T> {
         let (what, waits) = (if is_update { "an update" } else { "a read" }, to_millis(Span(now - begun)));
         let next = self.session.next_send().map_or(0.0, |at| to_millis(Span(at.0 - now)));
         let asked = self.session.target();
-        format!("waits for {what} since {waits} ms, has asked {asked}, asks again in {next} ms")
+        format!("has waited {waits} ms for {what}, has asked {asked}, asks again in {next} ms")
     }
 
     /// Changes its pace.
@@ -158,7 +158,8 @@ impl<T> Client<T> {
     ) {
         let now = scene.now;
         self.card.deliver(now, mail);
-        let is_whole = self.socket.receive(&mut self.received).expect("a simulated card has no errors");
+        let is_whole =
+            self.socket.receive(&mut self.received).expect("the simulated network returns no errors");
         scene.sent.extend(self.card.take_sent(self.address));
         if !is_whole {
             return;
@@ -185,7 +186,7 @@ impl<T> Client<T> {
         application: &mut impl Application<Ticket = T>,
     ) {
         let Some(Current { ticket, is_update, .. }) = self.current.take() else {
-            return self.judge.complain(|| "an answer came that nobody waits for".into());
+            return self.judge.complain(|| "a response arrived that matches no pending request".into());
         };
         let findings = &mut *scene.findings;
         let (answer, count) = match ended {
@@ -194,7 +195,7 @@ impl<T> Client<T> {
             }
             Outcome::SessionLost if is_update => (Answer::Unknown, &mut findings.sessions_lost),
             Outcome::Value { value, .. } if !is_update => (Answer::Value(&value.0), &mut findings.reads),
-            _ => return self.judge.complain(|| format!("{ended:?} is no answer to what was asked")),
+            _ => return self.judge.complain(|| format!("{ended:?} is not a valid response to the request")),
         };
         *count += 1;
         application.ended(ticket, answer);

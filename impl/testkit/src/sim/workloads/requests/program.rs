@@ -109,7 +109,9 @@ impl<T> Program<T> {
                             .reach_if(std::mem::take(&mut self.has_fetched), Probe::EvictedDuringRestore);
                         application.ended(ticket, Answer::Unknown);
                     }
-                    ended => self.judge.complain(|| format!("{ended:?} is no answer to an update")),
+                    ended => {
+                        self.judge.complain(|| format!("{ended:?} is not a valid response to an update"))
+                    }
                 },
                 Awaited::Read(answer) => match answer.try_recv() {
                     Err(TryRecvError::Empty) => self.operations.push((ticket, awaited)),
@@ -117,7 +119,7 @@ impl<T> Program<T> {
                         application.ended(ticket, Answer::Value(&value));
                         findings.by_programs += 1;
                     }
-                    ended => self.judge.complain(|| format!("{ended:?} is no answer to a read")),
+                    ended => self.judge.complain(|| format!("{ended:?} is not a valid response to a read")),
                 },
             }
         }

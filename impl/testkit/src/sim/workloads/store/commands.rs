@@ -210,6 +210,6 @@ fn check_spread(
     if topology.groups().all(has_its_share) {
         Ok(())
     } else {
-        Err(format!("the groups have so many partitions: {counts:?}"))
+        Err(format!("the partitions are spread unevenly over the groups: {counts:?}"))
     }
 }

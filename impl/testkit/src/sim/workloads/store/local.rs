@@ -115,7 +115,7 @@ impl Groups for Local {
     }
 
     fn unexpected() -> NodeError {
-        panic!("the store has said something that is no answer")
+        panic!("the store's response cannot be decoded")
     }
 
     fn is_removed(error: &NodeError) -> bool {

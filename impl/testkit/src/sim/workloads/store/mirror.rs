@@ -127,7 +127,7 @@ impl Mirror {
                 if history.find(key, last, &Some(value.clone())) != Some(last) =>
             {
                 return Err(format!(
-                    "by its reports so far the key is {}",
+                    "according to its earlier events, the key's value is {}",
                     show_value(writes[last].value.as_deref())
                 ));
             }

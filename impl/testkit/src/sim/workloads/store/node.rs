@@ -158,8 +158,7 @@ impl Node {
             self.context.count(Activity::AllWell).done += 1;
         } else if now - probe.begun > WELL_WAIT_MAX.0 {
             let (waited, groups) = (to_millis(Span(now - probe.begun)), probe.waiting.keys());
-            let complaint =
-                format!("for {waited} ms it has not got a write through to the groups {groups:?}");
+            let complaint = format!("for {waited} ms it has failed to write to the groups {groups:?}");
             self.context.check(format_args!("server {} says \"all well\"", self.me), Err(complaint));
         }
     }

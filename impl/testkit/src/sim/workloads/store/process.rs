@@ -108,7 +108,7 @@ impl Process {
         if !self.inbox.is_empty() {
             self.card.deliver(now, self.inbox.remove(0));
         }
-        self.multiplexer.turn().expect("a simulated card has no errors");
+        self.multiplexer.turn().expect("the simulated network returns no errors");
         let polled = self.task.as_mut().poll(&mut Context::from_waker(Waker::noop()));
         self.multiplexer.take_orders();
         sent.extend(self.card.take_sent(self.address));

@@ -51,7 +51,7 @@ pub(super) async fn read<G: Groups>(router: &Router<G>, context: &Context, keys:
             let found = keys.iter().cloned().zip(outcomes.into_iter().map(value)).collect();
             context.reference.borrow().history.had(&found, since, Sees::Live)
         }
-        Ok(reply) => Err(format!("{reply:?} is no answer")),
+        Ok(reply) => Err(format!("{reply:?} is not a valid response")),
     };
     context.check_read("a read", checked);
     context.ended(Activity::Read, true)
@@ -96,7 +96,7 @@ pub(super) async fn export(client: Client, context: Rc<Context>) -> bool {
     let history = &context.reference.borrow().history;
     let checked = match &exported {
         Ok((_, bound)) if *bound < revision => {
-            Err(format!("it says that no revision is above {bound}, and {revision} is"))
+            Err(format!("it gives {bound} as the highest revision, but contains revision {revision}"))
         }
         Ok((true, _)) => {
             history.whole(prefix, pairs).and_then(|found| history.had(&found, since, Sees::Lingering))

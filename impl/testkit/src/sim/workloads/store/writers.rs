@@ -139,7 +139,7 @@ pub(super) async fn submit<G: Groups<Error: Display>>(
 
 fn deny(context: &Context, tag: &[u8]) -> Result<(), String> {
     match context.reference.borrow_mut().fates.insert(tag.into(), Fate::Denied) {
-        Some(_) => Err("its client is told that nothing was changed, and it was applied".into()),
+        Some(_) => Err("it was applied, but its client was told that nothing was changed".into()),
         None => Ok(()),
     }
 }
@@ -153,7 +153,7 @@ fn acknowledge(
 ) -> Result<(), String> {
     let mut reference = context.reference.borrow_mut();
     let Some(&Fate::Applied(version, ref outcomes)) = reference.fates.get(tag) else {
-        return Err(format!("it is answered with {reply:?}, and was not applied"));
+        return Err(format!("it is answered with {reply:?}, but was not applied"));
     };
     if let (Change::Transaction { steps, .. }, Reply::Outcomes(told)) = (change, reply) {
         let writes = steps.iter().zip(told).filter(|(step, _)| !step.only_reads());
