@@ -1,16 +1,16 @@
-# Alert rules for Prometheus; docs/operate.md says what to do about each.
+# Alert rules for Prometheus; docs/failures.md says what to do about each.
 groups:
   - name: leasehold
     rules:
-      # The verdict's words are looked up, and are no label of the alarm: `for` would begin again whenever they change.
+      # The summary looks up the verdict's text. If the text were a label, `for` would restart whenever it changed.
       - alert: LeaseholdWritesWait
-        # A stalled server speaks only for itself, and has its own alarm.
+        # A stalled server's verdict says nothing about the cluster. LeaseholdStalled covers that case.
         expr: max by (job) (leasehold_verdict{health="waiting"} unless on (job, instance) leasehold_stalled == 1)
         for: 10s
         labels: {severity: critical}
         annotations:
           summary: '{{ with printf "leasehold_verdict{job=%q,health=%q}" $labels.job "waiting" | query }}{{ . | sortByLabel "text" | first | label "text" }}{{ end }}'
-      # A job is a cluster's if it is named so, or has been one lately.
+      # A job counts as a cluster if its name starts with "leasehold", or if it reported a verdict in the last week.
       - alert: LeaseholdNoAnswer
         expr: >
           (max by (job) (up) == 0 and on (job) (up{job=~"leasehold.*"} or last_over_time(leasehold_verdict[7d])))
@@ -35,7 +35,7 @@ groups:
         expr: leasehold_disk_full == 1
         labels: {severity: critical}
         annotations:
-          summary: "the disk of {{ $labels.instance }} is full: the server stands aside"
+          summary: "the disk of {{ $labels.instance }} is full: the server has stopped voting"
       - alert: LeaseholdRecoveryWaits
         expr: leasehold_recovering == 1
         for: 5m
@@ -46,7 +46,7 @@ groups:
         expr: increase(leasehold_slow_syncs_total[5m]) > 10
         labels: {severity: warning}
         annotations:
-          summary: "the disk of {{ $labels.instance }} takes 100 ms and more to sync"
+          summary: "the disk of {{ $labels.instance }} takes 100 ms or more to sync"
       - alert: LeaseholdUnstable
         expr: >
           max by (job, instance) (increase(leasehold_view_changes_total[10m])) > 10
@@ -58,7 +58,7 @@ groups:
         expr: increase(leasehold_dropped_datagrams_total{reason="not_authentic"}[5m]) > 100
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} is sent datagrams that are not authentic"
+          summary: "{{ $labels.instance }} receives datagrams that are not authentic"
       - alert: LeaseholdStoreNearlyFull
         expr: max by (job, group) (leasehold_store_size_bytes / leasehold_store_quota_bytes) > 0.8
         labels: {severity: warning}
@@ -75,7 +75,7 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} occupies 90% of the memory that it may have; see docs/limits.md"
+          summary: "{{ $labels.instance }} uses 90% of its memory limit; see docs/limits.md"
       - alert: LeaseholdDataDirectoryGone
         expr: leasehold_data_directory_gone == 1
         labels: {severity: critical}

@@ -1,7 +1,7 @@
-# Three servers on one machine, with the directories 0, 1 and 2 that docs/operate.md makes.
+# Three servers on one machine, with the directories 0, 1 and 2 from docs/operate.md.
 x-server: &server
   image: leasehold
-  # Docker tells no exit codes apart, so a server that needs you is started again in vain, ever more rarely. `on-failure`
+  # Docker ignores the exit code, so it keeps restarting even a server that needs an operator. `on-failure`
   # would leave the servers down after a reboot.
   restart: unless-stopped
   read_only: true
