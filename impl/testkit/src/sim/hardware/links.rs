@@ -57,8 +57,8 @@ pub(crate) struct Links {
     flown: u64,
     cuts: BTreeMap<Link, Vec<Cut>>,
     clogs: BTreeMap<Link, Clog>,
-    /// The latest datagrams of each link; none in a run that never replays them.
-    recent: Option<BTreeMap<Link, VecDeque<Traced>>>,
+    /// The latest datagrams of each link, and when each was sent; none in a run that never replays them.
+    recent: Option<BTreeMap<Link, VecDeque<(i64, Traced)>>>,
     /// The links whose faults outlast the others: by how much each delays datagrams, or none if it loses them.
     pub(crate) lasting: BTreeMap<Link, Option<Span>>,
     pub(crate) faults: FaultCounts,
@@ -138,9 +138,11 @@ impl Links {
 
     /// Delivers the latest datagrams of a link a second time.
     pub(crate) fn replay_recent(&mut self, link: Link, now: i64) {
-        for flight in self.recent.as_mut().and_then(|recent| recent.remove(&link)).unwrap_or_default() {
+        for (sent, flight) in self.recent.as_mut().and_then(|recent| recent.remove(&link)).unwrap_or_default()
+        {
             self.faults.count(Fault::Replay);
-            self.arrive(now, DELAY_MAX, flight);
+            // A server's step may reach into the future, and no datagram arrives before it was sent.
+            self.arrive(now.max(sent), DELAY_MAX, flight);
         }
     }
 
@@ -176,7 +178,7 @@ impl Links {
         if let Some(recent) = &mut self.recent {
             let recent = recent.entry((from, to)).or_default();
             recent.truncate(RECENT - 1);
-            recent.push_front(flight.clone());
+            recent.push_front((at, flight.clone()));
         }
         self.disturb(at, flight);
     }

@@ -141,7 +141,7 @@ impl<W: Workload> World<W> {
         let innocent = |&peer: &ServerId| !wrong.contains(&index) && !wrong.contains(&peer.0.into());
         if let Some(peer) = process.clocks_apart().into_iter().find(innocent) {
             self.judge
-                .complain(|| format!("server {index} takes the clock of {peer} for wrong, which it is not"));
+                .complain(|| format!("server {index} raises a false alarm about the clock of server {peer}"));
         }
     }
 
