@@ -103,8 +103,8 @@ fn health(report: &Report, to: &mut DescriptorEncoder<'_>) -> Result<(), Error> 
         [(labels, 1_u64)].into_iter(),
         ConstGauge::new,
     )?;
-    let quorum = "Whether the server hears as many that vote as it takes to write, in every group";
-    let stalled = "Whether the server or its disk has stood still for 2 s; the other metrics may be as old";
+    let quorum = "Whether the server hears from a write quorum of voters in every group";
+    let stalled = "Whether the server or its disk has been blocked for 2 s; other metrics may then be stale";
     let recovering = "Whether the server lost its disk, and may not vote yet";
     let rows = [
         ("has_quorum", quorum, u64::from(verdict.has_quorum())),
@@ -132,11 +132,11 @@ fn groups(report: &Report, to: &mut DescriptorEncoder<'_>) -> Result<(), Error> 
     let own = |value: fn(&Status) -> u64| {
         move |it: &GroupReport| it.status.as_ref().filter(|_| it.is_member).map(value)
     };
-    let quorum = "Whether the server hears as many of the group's voters as it takes to write";
+    let quorum = "Whether the server hears from a write quorum of the group's voters";
     gauge("group_has_quorum", quorum, &|it| {
         Some((report.stalled.is_none() && it.verdict.has_quorum()).into())
     })?;
-    let member = "Whether the server is a member of the group; if not, it forwards";
+    let member = "Whether the server is a member of the group; if not, it forwards requests";
     gauge("group_member", member, &|it| Some(it.is_member.into()))?;
     gauge("group_voters", "How many servers vote in the group", &|it| {
         Some(it.membership.voters.len().into())
@@ -154,14 +154,14 @@ fn groups(report: &Report, to: &mut DescriptorEncoder<'_>) -> Result<(), Error> 
 }
 
 fn disk(report: &Report, sizes: &Sizes, to: &mut DescriptorEncoder<'_>) -> Result<(), Error> {
-    let full = "Whether the server stands aside because its disk is full";
+    let full = "Whether the server has stopped voting because its disk is full";
     let gone = "Whether the data directory was removed while the server ran";
     let rows = [
         ("disk_full", full, u64::from(report.status.disk_full)),
         ("data_directory_gone", gone, u64::from(report.status.is_directory_gone())),
     ];
     gauges(to, None, rows)?;
-    let lacking = "What the disk lacks for the next snapshot, after all that the server could free";
+    let lacking = "The additional disk space that the server needs for its next snapshot";
     let rows = [
         ("disk_lacking", lacking, sizes.disk_lacking),
         ("log", "The size of the log on disk", sizes.disk.log),
@@ -179,7 +179,7 @@ fn store(sizes: &Sizes, to: &mut DescriptorEncoder<'_>) -> Result<(), Error> {
             .filter_map(move |(group, usage)| Some(([("group", group.to_string())], gauge(value(usage)?))))
     };
     family(to, "store_keys", "The keys that the group holds", None, of(|it| Some(it.keys)), ConstGauge::new)?;
-    let size = "What the group holds, as its quota counts it";
+    let size = "The size of the group's data, as counted for the quota";
     family(to, "store_size", size, bytes, of(|it| Some(it.bytes)), ConstGauge::new)?;
     let quota = "The group's share of the quota; absent while there is no quota";
     family(to, "store_quota", quota, bytes, of(|it| it.share), ConstGauge::new)?;
@@ -205,7 +205,7 @@ fn state(report: &Report, to: &mut DescriptorEncoder<'_>) -> Result<(), Error> {
         ("leading", "Whether the server leads group 0", leads(report, status).into()),
         ("view_number", "The number of the promised view", status.view.number),
         ("view_leader", "The server that may lead the promised view", status.view.leader.0.into()),
-        ("committed_slot", "The last slot known to be chosen with all below it", status.committed.0),
+        ("committed_slot", "The slot up to which all are known to be chosen", status.committed.0),
         ("applied_slot", "The last slot applied to the state machine", status.applied.0),
         ("voters", "How many servers vote", status.membership.voters.len().into()),
     ];
@@ -213,7 +213,7 @@ fn state(report: &Report, to: &mut DescriptorEncoder<'_>) -> Result<(), Error> {
     let remaining = status.lease_remaining_ms.filter(|_| report.stalled.is_none()).unwrap_or(0.0) / 1_000.0;
     let rows = [
         ("lease_remaining", "What is left of the lease; 0 without one", remaining),
-        ("lease_term", "The term of a lease; 0 if leases are off", to_seconds(report.lease_term)),
+        ("lease_term", "The duration of a lease; 0 if leases are off", to_seconds(report.lease_term)),
     ];
     gauges(to, seconds, rows)
 }
@@ -237,9 +237,9 @@ fn counters(report: &Report, to: &mut DescriptorEncoder<'_>) -> Result<(), Error
         ("received_datagrams", "Datagrams received", counters.datagrams_in),
         ("sent_datagrams", "Datagrams sent", counters.datagrams_out),
         ("sent_messages", "Messages sent; several share a datagram", counters.messages_out),
-        ("sent_bytes", "Bytes of datagrams sent, without what keys add", counters.bytes_out),
+        ("sent_bytes", "Bytes of datagrams sent, without encryption overhead", counters.bytes_out),
         ("unsent_datagrams", "Datagrams that the operating system did not take", counters.datagrams_unsent),
-        ("dropped_frames", "Frames dropped: no message, or of no group", counters.frames_dropped),
+        ("dropped_frames", "Frames dropped as malformed or for an unknown group", counters.frames_dropped),
         (
             "messages_too_long",
             "Messages dropped because they were too long to send",
@@ -262,7 +262,7 @@ fn peers(report: &Report, to: &mut DescriptorEncoder<'_>) -> Result<(), Error> {
     let heard = each().filter_map(|peer| Some((label(peer), to_seconds(peer.heard?))));
     family(to, "peer_silence", "Time since the peer was heard", seconds.as_ref(), heard, ConstGauge::new)?;
     let loss = each().filter_map(|peer| Some((label(peer), peer.loss?)));
-    ratios(to, "peer_loss", "The part of the peer's heartbeats that were lost lately", loss)?;
+    ratios(to, "peer_loss", "The fraction of the peer's recent heartbeats that were lost", loss)?;
     let trips = each().filter_map(|peer| Some((label(peer), to_seconds(peer.round_trip?))));
     family(
         to,
@@ -283,7 +283,7 @@ fn clocks(report: &Report, to: &mut DescriptorEncoder<'_>) -> Result<(), Error> 
     family(
         to,
         "peer_clock_apart",
-        "Whether the peer's clock runs at another rate than this server's, by more than the bound",
+        "Whether the peer's clock rate differs from this server's by more than the drift bound",
         None,
         apart,
         ConstGauge::new,
@@ -292,9 +292,9 @@ fn clocks(report: &Report, to: &mut DescriptorEncoder<'_>) -> Result<(), Error> 
         let known = report.peers.iter().filter_map(move |peer| Some((label(peer), of(peer.clock?))));
         known.map(|(label, ppm)| (label, i32::try_from(ppm).map_or(f64::INFINITY, f64::from) / 1e6))
     };
-    let least = "How much faster the peer's clock runs than this server's, at least";
+    let least = "A lower bound on how much faster the peer's clock runs than this server's";
     ratios(to, "peer_clock_least", least, bound(|rates| rates.least_ppm))?;
-    let most = "How much faster the peer's clock runs than this server's, at most";
+    let most = "An upper bound on how much faster the peer's clock runs than this server's";
     ratios(to, "peer_clock_most", most, bound(|rates| rates.most_ppm))
 }
 
