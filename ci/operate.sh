@@ -82,7 +82,7 @@ done
 mkdir "$work/blocks"
 awk -v into="$work/blocks" '
     /^```/ { if (file) { close(file); file = "" } else if ($0 == "```sh") file = sprintf("%s/%02d.sh", into, ++count); next }
-    file { print >file }' docs/operate.md
+    file { print >file }' docs/operate.md docs/failures.md docs/upgrade.md
 {
     cat <<'END'
 set -euo pipefail

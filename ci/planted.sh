@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Puts bugs into the commands, the store and the merged order, one at a time, and has the simulation find each within SEEDS=200 seeds.
-# Prints the table of docs/evidence.md. It works on a copy of the sources, in target/planted.
+# Prints the first seed that finds each. It works on a copy of the sources, in target/planted.
 #
 # A bug is a patch in ci/planted/. Its first line says what is wrong, and the one that begins with `Complaint:` has a regular
 # expression for what the simulation must say. A line `Test:` names another test than that of the operations.

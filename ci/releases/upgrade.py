@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Upgrades a loaded cluster one server at a time, as docs/operate.md says, and fails if an acknowledged write is lost.
+"""Upgrades a loaded cluster one server at a time, as docs/upgrade.md says, and fails if an acknowledged write is lost.
 
     upgrade.py OLD NEW GROUPS [REDIS_PROGRAM...]      # two `leasehold` programs; Python programs to run against the result
 

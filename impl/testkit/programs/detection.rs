@@ -6,7 +6,7 @@
 //! of `sim/tests/random.rs`, all of which pass with the correct rules.
 //!
 //! If a variant changes behaviour but is not found, [`NOT_FOUND`] says why. A missing reason is an error: improve the
-//! simulation or add the reason. `ci/evidence.sh` copies the output into `docs/evidence.md`.
+//! simulation or add the reason. `ci/measure.sh` copies the output into `docs/measurements/`.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -37,111 +37,8 @@ const BY_CALLER: &[Variant] = &[
     Variant::ReadWithEarlierTime,
 ];
 
-const RARE: &str = "found too, but after more runs: `ci/test.sh --more` makes up to 200";
-
-/// Variants that are not found, with the reason. Each either changes behaviour in one of the runs, or cannot do so at all.
-const NOT_FOUND: &[(&str, &str)] = &[
-    ("hole-filled-with-anything", "it opens a session that nobody uses"),
-    (
-        "thesis-holes-stay-open",
-        "shows only if every later leader hears of a vote above the hole, and of none in it",
-    ),
-    ("lagging-server-elected", "shows only if catching up takes longer than the silence that is allowed"),
-    (
-        "stale-promise",
-        "shows only if a promise arrives during its candidate's next attempt, and lacks a vote cast since",
-    ),
-    ("promises-below", "in the model, too, only the refinement falls"),
-    (
-        "vote-promises-nothing",
-        "shows only if who votes for a leader whose Prepare it missed then hears an older leader",
-    ),
-    ("snapshot-forgets-promise", "shows only if an older leader is heard right after a snapshot"),
-    (
-        "thesis-votes-without-view",
-        "shows only if a server leads again, proposes another value than before, and a vote for the first is late",
-    ),
-    (
-        "refuted-leader-stays",
-        "shows only if that leader's next commit notice reaches a server that voted for its value",
-    ),
-    ("thesis-promise-in-one-piece", RARE),
-    ("copies-restart-timers", RARE),
-    (
-        "grant-term-forgotten",
-        "shows only if a restarted grantor elects another in the second half of the term",
-    ),
-    ("grant-shortened", "all servers grant for the same term"),
-    ("term-unchecked", "all servers have the same terms"),
-    (
-        "thesis-forsake-without-view",
-        "shows only if a Release arrives when the next leader has its lease, and its grantor then elects a third",
-    ),
-    ("lease-resumed", "not built: a server keeps no lease on its disk"),
-    (
-        "grants-of-other-views",
-        "shows only if a server leads twice within a term, and grants of the first view are late",
-    ),
-    ("lease-from-ack", "shows only if another is elected in the time that one message took"),
-    ("lease-held-at-its-end", "it is about one nanosecond"),
-    ("clock-set-back", "servers compare their clocks, and soon do not rely on one that is wrong"),
-    ("thesis-refusal-quits", "each time it costs an election, which takes less than two seconds"),
-    (
-        "votes-while-damaged",
-        "shows only if the lost vote was one that had chosen a value, and nobody else tells of it",
-    ),
-    (
-        "old-incarnation-heard",
-        "a server hears nothing of an earlier life of another: its handlers are not asked",
-    ),
-    (
-        "recovers-from-quorum",
-        "shows only if the server that is not asked is the only one that knows of a vote",
-    ),
-    (
-        "reported-votes-dropped",
-        "shows only if a disk is lost whose vote chose a value of which nobody has learnt yet",
-    ),
-    (
-        "recovers-without-wait",
-        "shows only if the server is back before the lease is over that its lost disk granted",
-    ),
-    ("thesis-grant-forgotten", "shows only if a grantor restarts and elects another within the term"),
-    (
-        "rounds-outlast-doubt",
-        "shows only if another is elected within the term of a grant from the time of the doubt",
-    ),
-    (
-        "grants-of-other-rounds",
-        "shows only if several rounds in a row lose grants, and another is elected meanwhile",
-    ),
-    ("old-votes-kept", "shows only if a vote on the lost disk is what makes a quorum"),
-    ("snapshot-without-epoch", RARE),
-    ("membership-from-vote", "shows only if a change is voted for, and another value is chosen in its slot"),
-    ("change-without-quorum", "shows only if a leader dies before anybody else has voted for its change"),
-    ("lease-outlives-epoch", "shows only if a leader that is removed is read from before it has made room"),
-    (
-        "joins-too-early",
-        "shows only if those are gone for good who know what came before, and here all come back",
-    ),
-    (
-        "commits-behind-change",
-        "shows only if the old members choose a value behind the change, and the new ones hear of none of the votes",
-    ),
-    ("everybody-counts", "shows only if a vote that a learner made up for is missed by the next leader"),
-    (
-        "older-snapshot-truncates",
-        "not built: a server has the state of a snapshot only if that is newer than its own",
-    ),
-    (
-        "middle-part-first",
-        "shows only if a promise has three parts, the first is overtaken, and it alone reports a chosen value",
-    ),
-    (
-        "reads-share-confirmation",
-        "shows only if a leader without a lease is replaced between two reads that wait at once",
-    ),
-];
+/// A table of the variants that are not found, each with its reason.
+const NOT_FOUND: &str = include_str!("missed.md");
 
 const AFTER_HELP: &str = "\
 Examples:
@@ -181,7 +78,8 @@ struct Row {
 
 impl Row {
     fn reason(&self) -> Option<&'static str> {
-        let written = || NOT_FOUND.iter().find(|(name, _)| *name == self.variant.name).map(|&(_, why)| why);
+        let start = format!("| `{}` | ", self.variant.name);
+        let written = || NOT_FOUND.lines().find_map(|line| line.strip_prefix(&start)?.strip_suffix(" |"));
         self.variant.harmless.or_else(written)
     }
 
@@ -189,8 +87,10 @@ impl Row {
     fn mistake(&self) -> Option<&'static str> {
         match (&self.found, self.reason()) {
             (Some(_), _) if self.variant.harmless.is_some() => Some("is a control, and was found"),
-            (Some(_), Some(_)) => Some("was found, and has a reason why not"),
-            (None, None) if self.differs.is_some() => Some("was not found, and has no reason"),
+            (Some(_), Some(_)) => Some("was found: remove its row from impl/testkit/programs/missed.md"),
+            (None, None) if self.differs.is_some() => Some(
+                "was not found: improve the simulation, or give the reason in impl/testkit/programs/missed.md",
+            ),
             _ => None,
         }
     }
@@ -292,17 +192,15 @@ fn print(rows: &[Row]) {
     }
     let controls = rows.iter().filter(|row| row.variant.harmless.is_some()).count();
     let found = rows.iter().filter(|row| row.found.is_some()).count();
-    println!("{found} of {} broken rules are found:\n", rows.len() - controls);
-    println!("| what the simulation says | of which variant, after how many runs |\n| --- | --- |");
+    println!("The simulation finds {found} of {} broken rules:\n", rows.len() - controls);
+    println!("| failure that it reports | variants, each with the number of runs needed |\n| --- | --- |");
     kinds.iter().for_each(|(kind, names)| println!("| {kind} | {} |", names.join(", ")));
     println!(
-        "\nThe others are not:\n\n| variant | what is wrong | first run with a difference | why nothing shows |"
+        "\nIt misses these:\n\n| variant | first run in which a server behaved differently |\n| --- | ---: |"
     );
-    println!("| --- | --- | ---: | --- |");
     for row in rows.iter().filter(|row| row.found.is_none() && row.variant.harmless.is_none()) {
         let differs = row.differs.map_or("none".into(), |seed| (seed + 1).to_string());
-        let why = row.reason().unwrap_or("in no run did a server do anything else for it");
-        println!("| `{}` | {} | {differs} | {why} |", row.variant.name, row.variant.deviation);
+        println!("| `{}` | {differs} |", row.variant.name);
     }
 }
 

@@ -1,0 +1,67 @@
+# Turns the results of ci/measure.sh into Markdown.
+
+def row: "| \(map(. // "-" | tostring) | join(" | ")) |";
+def header(names): names | row, (["---", (.[1:][] | "---:")] | row);
+
+def whole: round | if . < 1000 then tostring else "\(. / 1000 | floor | whole),\(. % 1000 + 1000 | tostring[1:])" end;
+def decimals($places): pow(10; $places) as $unit | . * $unit | round | "\(. / $unit | floor | whole).\(. % $unit + $unit | tostring[1:])";
+def milliseconds: if . >= 100 then whole elif . >= 1 then decimals(1) else decimals(3) end + " ms";
+def quantile($part): sort | (.[(length - 1) * $part | floor] + .[(length - 1) * $part | ceil]) / 2;
+
+# Criterion's rows: one table for each set of setups.
+def cluster:
+    def cell: .mean.point_estimate as $nanos | [($nanos / 1e6 | milliseconds), (.throughput.Elements // empty | "\(. * 1e9 / $nanos | whole)/s")] | join("; ");
+    group_by(.function_id) | map(sort_by(.value_str)) | group_by(map(.value_str)) | sort_by(-length)
+    | map([header(["row", .[0][].value_str]),
+           (sort_by(.[0] | [(.function_id | split(",")[0]), .throughput.Elements])[] | [.[0].function_id, (.[] | cell)] | row)] | join("\n"))
+    | join("\n\n");
+
+def checker:
+    .[0].scopes as $scopes | .[1].variants as $variants
+    | header(["scope", "state sets", "seconds"]),
+      ($scopes | sort_by(-.seconds)[:5][] | ["`\(.name)`", (.distinct | whole), (.seconds | whole)] | row),
+      ($scopes | ["all \(length) scopes", (map(.distinct) | add | whole), (map(.seconds) | add | whole)] | row),
+      "",
+      ($variants | map(select(.control | not))
+       | "`model variants` finds \(map(select(.fell)) | length) of \(length) broken rules. Their searches take \(map(.seconds) | add | whole) s in all.");
+
+def peers:
+    def cell:
+        if .longest_pause_ms then .longest_pause_ms | "\(.median | whole); \(.max | whole) ms"
+        else "\(.ops_per_s.median | whole)/s; \(.p99_us.median / 1000 | decimals(1)) ms" end
+        + (.leasehold_times_as_fast | if . then " (×\(decimals(2)))" else "" end);
+    def work: {"fail-over": "leader killed", standstill: "leader paused", replacement: "follower replaced"}[.work] // .work;
+    . as $run
+    | header(["workload", "clients", (.systems[] | {leasehold: "Leasehold", "leasehold-keys": "with keys"}[.name] // "\(.name) \(.version | split(" ")[0] | rtrimstr(","))")]),
+      (.results[] | select(.system == "leasehold") | . as $ours
+       | [work, (.clients | whole),
+          ($run.systems[].name as $name | $run.results | map(select([.system, .work, .clients] == [$name, $ours.work, $ours.clients]) | cell)[0])]
+       | row);
+
+# A table whose columns are separated by several spaces.
+def aligned_text: split("\n") | map(select(test("\\S")) | [scan("\\S+(?: \\S+)*")]) | header(.[0]), (.[1:][] | row);
+
+def several_leaders:
+    split("\n") | map(split(",") | select(.[4] == "real") | .[:4] | map(tonumber) | {groups: .[0], clients: .[1], rate: .[2], mean: .[3]})
+    | header(["groups", "highest rate, updates/s", "mean latency of a single client"]),
+      (group_by(.groups)[] | [.[0].groups, (map(.rate) | max | whole), (min_by(.clients).mean | milliseconds)] | row);
+
+def traces:
+    map(100 * .[1] / .[0])
+    | header(["rounds", "throughput with a trace, median", "quartiles"]),
+      ([length, "\(quantile(0.5) | whole) %", "\(quantile(0.25) | whole) to \(quantile(0.75) | whole) %"] | row);
+
+def storms:
+    header(["groups", "servers", "minutes", "calls answered", "outcome unknown", "histories checked", "payments", "audits", "moves of keys", "longest silence, ms"]),
+    (.[] | [.groups, .servers, (.seconds / 60 | floor), .answered, .unknown, .keys, .payments, .audits, .moves, .silent_ms] | map(. // 0 | whole) | row),
+    "",
+    header(["fault", "one group: times injected", "median silence, ms", "longest", "three groups: times injected", "median silence, ms", "longest"]),
+    (([.[].faults[].fault] | unique[]) as $fault
+     | [$fault, (.[].faults | map(select(.fault == $fault))[0] | .took_effect, .median_ms, .most_ms)] | row);
+
+# The output of the tests, each under libtest's line `---- NAME stdout ----`.
+def crash_states:
+    def sum(pattern): [scan(pattern)[0] | tonumber] | add | if . then whole else null end;
+    header(["test", "states", "damage that looks like a torn write"]),
+    (split("\n---- ")[1:] | sort[] | select(test("[0-9] states"))
+     | [(split(" ")[0] | split("::")[-1] | split("_") | join(" ")), sum("([0-9]+) states"), sum("of which ([0-9]+)")] | row);
