@@ -169,13 +169,21 @@ explorer() (
         ask 'document.body.innerText'
         ! grep -E 'holds: |✅' <<<"$told" || fail "$variant: $1, the page says this though nobody has searched"
     }
+    # fits NAME: a screenshot of stateright's page. The whole diagram is visible in a window of 1,400 pixels.
+    fits() {
+        call Emulation.setDeviceMetricsOverride '{"width":1400,"height":1000,"deviceScaleFactor":1,"mobile":false}'
+        await 'innerWidth === 1400 && document.querySelector("svg.diagram") !== null' "$1: stateright's page has no diagram"
+        picture "$into/$1-stateright.png"
+        ask '(svg => Math.floor(svg.getBoundingClientRect().right -
+            Math.min(innerWidth, svg.parentElement.getBoundingClientRect().right)))(document.querySelector("svg.diagram"))'
+        ((told <= 0)) || fail "$1: stateright's page cuts $told pixels off the diagram"
+    }
     # theirs: the same of stateright's page, which the first printed link and the top of our page lead to.
     theirs() {
         ask 'document.querySelector("header #explorer").href'
         [[ $told == "$theirs_link" ]] || fail "$variant: our page links to $told, and not to $theirs_link"
         open "$theirs_link"
-        await 'document.querySelector("svg.diagram") !== null' "$variant: stateright's page has no diagram"
-        picture "$into/$variant-stateright.png"
+        fits "$variant"
         ask '(list => list.start + list.children.length - 1)(document.querySelector(".path-list"))'
         [[ $told == "$(jq '.steps | length' "$directory/$variant.json")" ]] || fail "$variant: its last step has the number $told"
         ask 'document.querySelectorAll("nav input").forEach((box) => box.click())'
@@ -217,6 +225,12 @@ explorer() (
     for word in "${DIAGRAM[@]}"; do
         grep -qF "$word" <<<"$diagram" || fail "$variant: the diagram does not say '$word'"
     done
+
+    # Five servers make the widest diagram.
+    serve majorities --variant thesis-quorum-half
+    open "$theirs_link"
+    fits five-servers
+    leave
 
     # Under the correct rules, stateright's page ends with the properties shown as holding.
     serve members-lease

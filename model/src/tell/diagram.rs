@@ -16,7 +16,9 @@ use crate::tell::standing::granted;
 use crate::tell::why::Steps;
 use crate::tell::words;
 
-const LANE_WIDTH: usize = 300;
+const LANE_WIDTH_MAX: usize = 300;
+/// The width of all lanes together. More than three servers get narrower lanes, so that the picture fits a window.
+const LANES_WIDTH_MAX: usize = 900;
 const ROW_HEIGHT: usize = 34;
 const LEFT_MARGIN: usize = 70;
 const TOP_MARGIN: usize = 70;
@@ -96,17 +98,19 @@ struct Drawing {
     /// Lines and marks, below the labels.
     marks: String,
     labels: String,
+    lane_width: usize,
     width: usize,
 }
 
 impl Drawing {
     fn new(id: &str, servers: Vec<ServerId>, rows: usize) -> Self {
-        let width = LEFT_MARGIN + servers.len() * LANE_WIDTH;
-        Self { id: id.into(), servers, rows, marks: String::new(), labels: String::new(), width }
+        let lane_width = LANE_WIDTH_MAX.min(LANES_WIDTH_MAX / servers.len());
+        let width = LEFT_MARGIN + servers.len() * lane_width;
+        Self { id: id.into(), servers, rows, marks: String::new(), labels: String::new(), lane_width, width }
     }
 
     fn x(&self, server: ServerId) -> usize {
-        LEFT_MARGIN + usize::from(server.0) * LANE_WIDTH
+        LEFT_MARGIN + usize::from(server.0) * self.lane_width
     }
 
     fn y(&self, row: usize) -> usize {
@@ -176,7 +180,7 @@ impl Drawing {
     }
 
     fn tick(&mut self, row: usize, words: &str) {
-        let (y, right) = (self.y(row), LEFT_MARGIN + self.servers.len() * LANE_WIDTH);
+        let (y, right) = (self.y(row), LEFT_MARGIN + self.servers.len() * self.lane_width);
         let line = format!("line x1='30' y1='{y}' x2='{right}' y2='{y}' stroke-dasharray='6 5'");
         self.drawn(TIME, "1", &line);
         self.label(LEFT_MARGIN + 20, y - 4, TIME, words);

@@ -28,11 +28,15 @@ use crate::tell::why::{Steps, why};
 /// The memory that *Run to completion* may take.
 const MEMORY_BYTES_MAX: usize = 4 << 30;
 
-/// The Explorer's list of steps begins with two entries that are no steps. This numbers it as our explanations do, and keeps
-/// a wide diagram beside the list.
-const NUMBERING: (&str, &str) = (
+/// Replacements in the Explorer's page. Its list of steps begins with two entries that are not steps, so the list is
+/// renumbered to match our explanations. The diagram shrinks to fit beside the list.
+const LAYOUT: (&str, &str) = (
     r#"<ol class="path-list""#,
-    r#"<style>.path-list li:first-child { list-style: none } .main-flex-right { min-width: 0 }</style><ol start="-1" class="path-list""#,
+    r#"<style>
+.path-list li:first-child { list-style: none }
+.main-flex-right { min-width: 0; flex-grow: 4 }
+svg.diagram { max-width: 100%; height: auto }
+</style><ol start="-1" class="path-list""#,
 );
 
 /// The run for a stateright path: the index of the initial state, then each action's index among those offered. As in the
@@ -102,9 +106,7 @@ impl Behind {
         let body = match (serde_json::from_slice(&body), url.strip_prefix("/.states")) {
             (Ok(steps), Some(path)) => checked_steps(judge, path, steps).to_string().into(),
             (Ok(view), None) => self.status(judge, view).to_string().into(),
-            (Err(_), _) if url == "/" => {
-                String::from_utf8_lossy(&body).replace(NUMBERING.0, NUMBERING.1).into()
-            }
+            (Err(_), _) if url == "/" => String::from_utf8_lossy(&body).replace(LAYOUT.0, LAYOUT.1).into(),
             (Err(_), _) => body,
         };
         Ok((status, body))
