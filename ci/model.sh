@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
 # The README's commands of `model`. Their JSON reports are judged, and not their exit codes alone.
 #
-#   ci/model.sh check           every scope holds, both searches have the counts of model/README.md, and every variant is found
+#   ci/model.sh check           every scope holds, both searches have the counts of model/tables/scopes.md, and every variant is found
 #   ci/model.sh check --fast    without the plain search, the scopes that take long, and those that only variants have
 #   ci/model.sh prove           z3 proves every obligation of the machines in spec/proof
-#   ci/model.sh prove --both    cvc5 too, and neither refutes one. Every guard, invariant and axiom is needed, as spec/PROOF.md says
+#   ci/model.sh prove --both    cvc5 too, and neither refutes one. Every guard, invariant and axiom is needed, as model/tables/proof.md says
 #   ci/model.sh stateright      stateright's search and the reduced one agree with the plain one, on the table's scopes and every variant
 # shellcheck disable=SC2016 # the dollars in quotes are jq's
 source "$(dirname "$0")/env.sh"
@@ -16,7 +16,7 @@ readonly LEFT_MAX=10
 
 # The counts of the page's table of scopes, as a JSON object by name.
 published() {
-    sed -n '/<!-- scope-table -->/,/<!-- \/scope-table -->/p' model/README.md | tr -d '` ,' |
+    sed -n '/<!-- scopes -->/,/<!-- \/scopes -->/p' model/tables/scopes.md | tr -d '` ,' |
         jq -Rnc '[inputs | split("|") | select(.[7] // "" | test("^[0-9]+$")) |
             {key: .[1], value: {plain: [.[4:7][] | tonumber?], sets: (.[7] | tonumber)}}] | from_entries'
 }
@@ -48,14 +48,14 @@ check() {
     demand "there are at least $DISTINCT_MIN state sets" '([.scopes[].distinct] | add) >= '$DISTINCT_MIN
     demand "all is well" '.ok == true and all(.scopes[]; .ok != false)'
     # How many sets are expanded depends a little on the order of the search.
-    demand "each scope has about as many state sets as model/README.md says" \
+    demand "each scope has about as many state sets as model/tables/scopes.md says" \
         "$(published)"' as $published | all(.scopes[]; (.distinct / $published[.name].sets - 1 | fabs) <= '$SETS_TOLERANCE')'
     ((code == 0)) || fail "model check ended with exit code $code"
 
     if [[ ${1:-} != --fast ]]; then
         "$model" check --all --engine plain --json >"$report" || fail "model check --engine plain ended with exit code $?"
         jq -r '.scopes[] | "\(.name): \(.states) transitions, \(.distinct) states, depth \(.depth), \(.seconds) s"' "$report"
-        demand "the plain search has exactly the counts of model/README.md" \
+        demand "the plain search has exactly the counts of model/tables/scopes.md" \
             "$(published)"' as $published | (.scopes | length) >= 42 and all(.scopes[]; [.states, .distinct, .depth] == $published[.name].plain)'
     fi
 

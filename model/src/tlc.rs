@@ -195,7 +195,7 @@ pub fn configuration(scope: &Scope, variant: Variant, reductions: Reductions) ->
         (scope.other_change.is_some() || scope.learners, "more than one membership change, or learners"),
         (scope.disks_fail(), "lost disks"),
         (scope.begun, "a leader from the beginning"),
-        (scope.candidates.is_some() || scope.cut.is_some(), "servers that cannot do all that others can"),
+        (scope.candidates.is_some() || scope.cut.is_some(), "servers that are not interchangeable"),
     ];
     if let Some((_, what)) = missing.iter().find(|(wanted, _)| *wanted) {
         return Err(format!("scope {}: spec/tla does not have {what}; choose another scope", scope.name));

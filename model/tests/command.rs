@@ -98,7 +98,7 @@ fn check_says_a_line_a_scope_and_a_verdict_and_the_rest_if_asked() {
         "",
         "Not applicable within these bounds: lease exclusivity, ",
         "Safety:     agreement and 7 more properties hold in every ",
-        "Progress:   a healthy quorum recovers from every reachable state of both scopes, also beside a lasting fault and under load.",
+        "Progress:   a healthy quorum recovers from every reachable state of both scopes, even with a lasting fault and under load.",
         "Refinement: every step in both scopes ",
     ];
     assert!(
@@ -586,8 +586,8 @@ fn colour_is_left_out_where_nobody_wants_it() {
 }
 
 #[test]
-fn the_readme_lists_every_exit_code() {
-    let readme = include_str!("../README.md");
+fn the_reference_lists_every_exit_code() {
+    let reference = include_str!("../REFERENCE.md");
     let codes = [
         Exit::Done,
         Exit::Runtime,
@@ -600,7 +600,7 @@ fn the_readme_lists_every_exit_code() {
         Exit::Interrupted,
     ];
     for code in codes {
-        assert!(readme.contains(&format!("\n| {} | ", code as u8)), "{code:?}");
+        assert!(reference.contains(&format!("\n| {} | ", code as u8)), "{code:?}");
     }
 }
 

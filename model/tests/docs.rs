@@ -1,4 +1,4 @@
-//! Checks that the tables in `model/README.md` match the code. `UPDATE_DOCS=1 cargo test -p model --test all docs::` writes them.
+//! Checks that the tables in `model/tables` match the code. `UPDATE_DOCS=1 cargo test -p model --test all docs::` writes them.
 
 use std::fmt::Write;
 
@@ -8,19 +8,20 @@ use model::scope::{self, DEEP_SCOPES, FEATURES, SCOPES, Scope};
 use model::system::probes::LIMITS;
 use model::system::properties::PROPERTIES;
 
-const PATH: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/README.md");
-
-fn hold(name: &str, table: &str) {
-    pages::hold(PATH, name, table, "docs");
+fn path(file: &str) -> String {
+    format!("{}/tables/{file}.md", env!("CARGO_MANIFEST_DIR"))
 }
 
-/// Depends on the file that it writes, so all tables are written one after the other.
+fn hold(name: &str, table: &str) {
+    pages::hold(&path(name), name, table, "docs");
+}
+
 #[test]
-fn the_tables_of_the_page_are_those_of_the_code() {
-    // The counts from `model check` and the deep scopes' measurements are read from the page itself.
-    let page = std::fs::read_to_string(PATH).expect("the page is there");
+fn the_tables_are_those_of_the_code() {
+    // The counts from `model check` are read from the table itself.
+    let page = std::fs::read_to_string(path("scopes")).expect("the page is there");
     let counts = |name: &str| {
-        let row = part(&page, "scope-table").lines().find(|line| line.starts_with(&format!("| `{name}` |")));
+        let row = part(&page, "scopes").lines().find(|line| line.starts_with(&format!("| `{name}` |")));
         let cells = row.unwrap_or("| | | | | | | not counted |").split('|').skip(4).take(4);
         cells.map(str::trim).collect::<Vec<_>>().join(" | ")
     };
@@ -33,22 +34,13 @@ fn the_tables_of_the_page_are_those_of_the_code() {
         let large = if scope.large { " (`--all`)" } else { "" };
         let _ = writeln!(table, "| `{name}` | {}{large} | {} | {counts} |", scope.purpose, scope.bounds());
     }
-    hold("scope-table", &table);
+    hold("scopes", &table);
 
-    let measured = |name: &str| {
-        let row = part(&page, "deep").lines().find(|line| line.starts_with(&format!("| `{name}` |")));
-        let cells = row.unwrap_or("| | | | not measured | | |").split('|').skip(4).take(3);
-        cells.map(str::trim).collect::<Vec<_>>().join(" | ")
-    };
-    let mut table = String::from(
-        "| scope | what it is for | bounds | state sets | CPU seconds | MiB |\n\
-         | --- | --- | --- | ---: | ---: | ---: |\n",
-    );
+    let mut table = String::from("| scope | what it is for | bounds |\n| --- | --- | --- |\n");
     for scope in DEEP_SCOPES {
-        let (name, measured) = (scope.name, measured(scope.name));
-        let _ = writeln!(table, "| `{name}` | {} | {} | {measured} |", scope.purpose, scope.bounds());
+        let _ = writeln!(table, "| `{}` | {} | {} |", scope.name, scope.purpose, scope.bounds());
     }
-    hold("deep", &table);
+    hold("deep-scopes", &table);
     hold("pairs", &pairs());
 
     let mut table = String::from("| property | what it says |\n| --- | --- |\n");

@@ -46,7 +46,7 @@ fn a_bound_without_effect_is_refused_with_its_line() {
         ("recovery=false; one_fault=true", "line 2: one_fault has no effect unless"),
         ("servers=2; recovery=true; one_fault=true", "line 3: one_fault has no effect where"),
         ("slots=1; cut=[[7,8],[1,0],[2,0]]", "line 2: cut names server 8, but the servers are 0 to 2"),
-        ("cut=[[1,1]]", "line 1: cut parts server 1 from itself"),
+        ("cut=[[1,1]]", "line 1: cut separates server 1 from itself"),
         ("cut=[[0,1],[0,2],[1,2]]", "line 1: cut leaves the first leader without a quorum"),
         ("slots=1; cut=[[0,1],[0,2],[1,2],[0,1]]", "line 2: cut must be up to three pairs"),
         ("cut=[0,1]", "line 1: cut must be up to three pairs"),

@@ -18,7 +18,7 @@ use model::proof::words::words;
 
 const FIXTURE: &str = crate::prover::PAXOS;
 const PROOF: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../spec/proof");
-const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../spec/PROOF.md");
+const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tables/proof.md");
 
 /// For each obligation. Generous: a busy machine must not fail a test.
 const TIME_LIMIT: Duration = Duration::from_secs(600);

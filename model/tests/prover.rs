@@ -67,24 +67,24 @@ fn what_is_wrong_with_a_machine_is_told_with_its_place() {
         (
             "(proposed i v x))\n  (set voted",
             "(proposed_next i v x))\n  (set voted",
-            "terms are over the state before",
+            "a term can read only the state before",
         ),
         (
             "(set voted ((m server)",
             "(set member ((m server)",
-            "only what a 'state' above declares can be set",
+            "only a name that an earlier 'state' declares can be set",
         ),
         (
             "(set chosen ((j slot) (u view)",
             "(set chosen ((u view) (j slot)",
             "chosen is over (slot view value)",
         ),
-        ("(sort slot \"a", "(sort view \"a", "'view' is declared above"),
-        ("(invariant one-value", "(invariant promise", "an action above is called 'promise'"),
-        ("(invariant closed", "(invariant one-value", "'one-value' stands above"),
-        ("(guard promised", "(guard first", "'first' stands above"),
-        ("(state left", "(state forall", "means something to a solver"),
-        ("(state left", "(state left_next", "the prover's own"),
+        ("(sort slot \"a", "(sort view \"a", "'view' is already declared"),
+        ("(invariant one-value", "(invariant promise", "an earlier action is already called 'promise'"),
+        ("(invariant closed", "(invariant one-value", "'one-value' is already declared"),
+        ("(guard promised", "(guard first", "'first' is already declared"),
+        ("(state left", "(state forall", "reserved by the solver"),
+        ("(state left", "(state left_next", "reserved for the prover"),
         (
             "(sort slot \"a place in the log\")",
             "(sort slot)",
@@ -96,12 +96,12 @@ fn what_is_wrong_with_a_machine_is_told_with_its_place() {
             "(since closed)",
             "write (by INVARIANT ...) here",
         ),
-        ("(lemma slack", "(theorem slack", "there is no form 'theorem'"),
+        ("(lemma slack", "(theorem slack", "unknown form 'theorem'"),
         ("(forall ((q quorum) (r quorum))", "(forall ((q quorum) (r qorum))", "expected a sort"),
         (
             "(exists ((n server)) (and (member n q) (member n r)))",
             "(exists ((q server)) (member q r))",
-            "'q' has a meaning here already",
+            "'q' is already in use here",
         ),
         ("(not (below v v))", "(left v v)", "nothing above is called 'left'"),
         ("(< 0 l)", "(< 0 slot)", "nothing above is called 'slot'"),
@@ -122,7 +122,7 @@ fn what_is_wrong_with_a_machine_is_told_with_its_place() {
 fn an_axiom_is_about_what_never_changes() {
     let late = format!("{PAXOS}\n(axiom late \"\" (forall ((n server) (v view)) (left n v)))");
     let told = read("paxos.machine", &late).expect_err("it is about state").to_string();
-    assert!(told.contains("rigid functions only, and left is state"), "{told}");
+    assert!(told.contains("only rigid functions are allowed here, but left is state"), "{told}");
 }
 
 #[test]

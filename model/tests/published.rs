@@ -1,4 +1,4 @@
-//! The counts that the README publishes, and the variants that must fall.
+//! The counts that `tables/scopes.md` publishes, and the variants that must fall.
 
 use model::exit::Exit;
 use model::scope::{self, SCOPES, Scope};
@@ -36,7 +36,7 @@ fn large_scopes_come_last() {
 }
 
 #[test]
-fn the_readme_publishes_the_counts_of_every_scope() {
+fn the_table_publishes_the_counts_of_every_scope() {
     const SMALL: usize = 100_000;
     let uncounted: Vec<_> =
         scope::table().map(|scope| scope.name).filter(|name| published::state_sets(name).is_none()).collect();

@@ -492,15 +492,15 @@ impl Scope {
             parts.push(format!("up to {} by one server", self.views_each));
         }
         if self.begun {
-            parts.push("the first of them established".into());
+            parts.push("server 0 leads from the start".into());
         }
         parts.extend(self.cut.map(|pairs| {
             // Fewer than three are written by repeating the last.
             let mut pairs = pairs.map(|(one, other)| format!("{one}-{other}")).to_vec();
             pairs.dedup();
-            format!("cut off from each other {}", pairs.join(" "))
+            format!("cut links {}", pairs.join(" "))
         }));
-        parts.extend(self.candidates.map(|servers| format!("by the first {}", count(servers, "server"))));
+        parts.extend(self.candidates.map(|servers| count(servers, "candidate")));
         if self.crashes > 0 {
             parts.push(format!(
                 "{} of each server{}",
@@ -539,7 +539,7 @@ impl Scope {
         }
         parts.extend(self.out_of_bound.map(|OutOfBound { server, doubts }| {
             format!(
-                "the clock of server {server} beyond that, {}",
+                "the clock of server {server} exceeds the drift bound, {}",
                 count(doubts, "change") + " of who doubts it"
             )
         }));
@@ -550,8 +550,9 @@ impl Scope {
             parts.push(format!("L={} G={} after a restart", clocks.lease_term, clocks.grant_term));
         }
         parts.extend(self.sessions_max.map(|sessions| count(sessions, "session")));
-        parts.extend(self.catch_up_max.map(|values| format!("{} a message", count(values, "chosen value"))));
-        parts.extend(self.part_votes.map(|votes| format!("{} in a part of a Promise", count(votes, "vote"))));
+        parts
+            .extend(self.catch_up_max.map(|values| format!("{} per message", count(values, "chosen value"))));
+        parts.extend(self.part_votes.map(|votes| format!("{} per part of a Promise", count(votes, "vote"))));
         parts.extend(self.limits.in_words(count));
         if self.pre_votes {
             parts.push("pre-votes".into());
@@ -577,7 +578,7 @@ impl Scope {
         }
         if self.recovery {
             let ways = [
-                (self.one_fault, " beside a lasting fault"),
+                (self.one_fault, " despite a lasting fault"),
                 (self.limits.load, " under load"),
                 (self.patient, " with a long election timeout"),
             ];

@@ -357,10 +357,10 @@ pub fn outcome(system: &Arc<System>, found: Found<System>, limits: &Limits<'_>, 
     let incomplete = match found.end {
         End::Interrupted => Some("it was interrupted"),
         End::Memory if limits.memory_bytes.is_none() => {
-            Some("a run, or the states of one server, seem to have no end; try --engine plain")
+            Some("a run, or the set of one server's states, seems to be infinite; try --engine plain")
         }
         End::Memory if system.has_overgrown() => Some(OVERGROWN),
-        End::Memory => Some("it would take more memory than it may"),
+        End::Memory => Some("the search would exceed its memory limit"),
         End::Time => Some("its time was up"),
         End::Broken if found.broken.is_empty() => {
             Some("a set of states violates a property and no run was found for it; try --no-reductions")
@@ -400,7 +400,7 @@ fn overflow(system: &System) -> Option<&'static str> {
     let reason = if system.has_overgrown() {
         OVERGROWN
     } else {
-        "it has more different messages than a state can hold; choose smaller bounds"
+        "the scope has more different messages than a state can hold; choose smaller bounds"
     };
     system.overflowed().then_some(reason)
 }

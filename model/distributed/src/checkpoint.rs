@@ -126,7 +126,8 @@ impl<'a> Checkpointer<'a> {
                 directory.display().to_string()
             };
             return Err(Error::refused(format!(
-                "{place} holds a checkpoint already. Add --resume to go on from it; to begin anew, remove it or name another directory"
+                "{place} holds a checkpoint already. Add --resume to continue from it. To start over, remove \
+                 it or name another directory"
             )));
         }
         let id = latest(&seen, directory)?;
@@ -142,8 +143,8 @@ impl<'a> Checkpointer<'a> {
             let mut file = Reader::open(directory, &name.to_string())?;
             if let Some(difference) = self.identity.difference(&file.required()?) {
                 return Err(Error::refused(format!(
-                    "the checkpoint in {} has {difference}. Resume with the program and options that wrote it, \
-                     or begin anew in another directory",
+                    "the checkpoint in {} has {difference}. Resume with the program and options that wrote \
+                     it, or start over in another directory",
                     directory.display()
                 )));
             }
@@ -175,7 +176,8 @@ impl<'a> Checkpointer<'a> {
         };
         write().map_err(|error| {
             Error::refused(format!(
-                "cannot write a checkpoint to {}: {error}. The one before, if there is one, can still be resumed",
+                "cannot write a checkpoint to {}: {error}. The previous checkpoint, if there is one, can \
+                 still be resumed",
                 directory.display()
             ))
         })?;
@@ -219,8 +221,8 @@ fn latest(seen: &[Vec<Name>], directory: &Path) -> Result<Id, Error> {
     whole.map(|(&id, _)| id).ok_or_else(|| {
         let missing = Name(last, (1..).find(|file| !present.contains(file)).unwrap_or_default());
         let message = format!(
-            "the checkpoint in {directory} is not whole: no process sees {missing}. \
-             Copy it from the machine that wrote it, or begin anew in another directory"
+            "the checkpoint in {directory} is incomplete: no process sees {missing}. Copy it from the \
+             machine that wrote it, or start over in another directory"
         );
         Error::new(ErrorKind::Damaged, message)
     })

@@ -124,7 +124,7 @@ impl<'a> Exchange<'a> {
         // A worker that went unheard would count as one without work, and the search as exhausted.
         assert!(
             received.iter().map(|&(from, _)| from).eq(0..self.workers()),
-            "a round has ended without a word from each worker"
+            "a round ended before every worker had reported"
         );
         received.into_iter().map(|(from, bytes)| decode(from, &bytes)).collect()
     }

@@ -89,7 +89,7 @@ impl Reader {
         let mut reader =
             Self { path, file, offset: 0, read: 0, length, checksum: crc32c::crc32c(name.as_bytes()) };
         if reader.bytes(MAGIC.len())? != MAGIC {
-            return Err(reader.damaged("it does not begin as a checkpoint does"));
+            return Err(reader.damaged("it has no checkpoint header"));
         }
         Ok(reader)
     }
@@ -119,8 +119,8 @@ impl Reader {
     pub(crate) fn damaged(&self, what: &str) -> Error {
         let (path, offset) = (self.path.display(), self.offset);
         let message = format!(
-            "the checkpoint file {path} is damaged at byte {offset}: {what}. It is left as it is. \
-             Put a copy in its place, or begin anew in another directory"
+            "the checkpoint file {path} is damaged at byte {offset}: {what}. It is left as it is. Replace it \
+             with a good copy, or start over in another directory"
         );
         Error::new(ErrorKind::Damaged, message)
     }

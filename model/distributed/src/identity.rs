@@ -28,9 +28,9 @@ impl Build {
             }
             Ok(file.metadata()?.len() << 32 | u64::from(checksum))
         };
-        read()
-            .map(Self)
-            .map_err(|error| Error::refused(format!("cannot read this program, to tell its build: {error}")))
+        read().map(Self).map_err(|error| {
+            Error::refused(format!("cannot read this program's file to identify its build: {error}"))
+        })
     }
 }
 

@@ -193,7 +193,7 @@ fn greet(mut stream: TcpStream, called: Option<usize>, ours: &[u8]) -> io::Resul
         stream.write_all(ours)?;
     }
     let hello = read_hello(&mut stream)
-        .ok_or_else(|| io::Error::other("what listens there does not answer as `model check` does"))?;
+        .ok_or_else(|| io::Error::other("the program at that address does not answer like `model check`"))?;
     if called.is_none() {
         stream.write_all(ours)?;
     }

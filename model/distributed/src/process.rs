@@ -80,7 +80,7 @@ pub struct Process<'a> {
     stop: &'a AtomicBool,
     identity: Identity,
     connections: Arc<Connections>,
-    /// For each scope, what the workers share while they are in it.
+    /// For each scope, the state shared by the workers that search it.
     commons: Vec<Mutex<Weak<Common>>>,
     /// How many workers have rounds before them.
     searching: AtomicUsize,
@@ -148,7 +148,8 @@ impl<'a> Process<'a> {
         let Setup { hosts, me, connect_timeout, stops_at_first, checkpoints, .. } = self.setup;
         let checkpoints = match checkpoints {
             Some(_) if self.request.scopes.len() != 1 => {
-                let message = "a checkpoint is of one scope: name one, and give each other a command and a directory of its own";
+                let message =
+                    "a checkpoint holds only one scope: check each scope with its own command and directory";
                 return Err(Error::new(ErrorKind::Usage, message));
             }
             Some(checkpoints) if checkpoints.resume => "--checkpoint and --resume",

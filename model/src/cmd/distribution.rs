@@ -29,10 +29,10 @@ pub(crate) struct Distribution {
     /// Search with this many processes on this machine; --workers and --max-memory apply to each
     #[arg(long, value_name = "N", conflicts_with = "hosts", value_parser = value_parser!(u16).range(1..=64))]
     processes: Option<u16>,
-    /// Search with the processes in this file, one HOST:PORT a line; the network must be trusted
+    /// Search with the processes in this file, one HOST:PORT per line; the network must be trusted
     #[arg(long, value_name = "FILE", requires = "process")]
     hosts: Option<PathBuf>,
-    /// Which of the hosts this process is, from 0
+    /// This process's position in the hosts file, counted from 0
     #[arg(long, value_name = "N", requires = "hosts", conflicts_with = "processes")]
     process: Option<usize>,
     /// How long to wait for the other hosts to start
@@ -44,7 +44,7 @@ pub(crate) struct Distribution {
     /// The time between two checkpoints
     #[arg(long, value_name = "SECONDS", requires = "checkpoint", default_value = "60", value_parser = seconds)]
     checkpoint_every: Duration,
-    /// Go on from the latest checkpoint, with any number of processes
+    /// Continue from the latest checkpoint, with any number of processes
     #[arg(long, requires = "checkpoint")]
     resume: bool,
     /// The number of a process that --processes has started

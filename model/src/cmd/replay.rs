@@ -104,7 +104,7 @@ fn tell(wait: bool, system: &System, saved: &Saved, replayed: &Replay) -> Result
 /// Waits for Enter. Returns whether to keep pausing.
 fn enter() -> bool {
     let mut line = String::new();
-    eprint!("  Enter goes on, q and Enter to the end … ");
+    eprint!("  Enter: next step; q and Enter: run to the end … ");
     std::io::stdin().lock().read_line(&mut line).is_ok_and(|read| read > 0) && line.trim().is_empty()
 }
 

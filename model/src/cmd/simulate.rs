@@ -313,7 +313,7 @@ impl Summary<'_> {
                 );
             }
             None if self.interrupted => text += "Interrupted. No walk so far broke a property.\n",
-            None => text += "No walk broke a property. That proves nothing of other walks.\n",
+            None => text += "No walk broke a property. Other walks still might, so this is no proof.\n",
         }
         text
     }

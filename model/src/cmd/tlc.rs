@@ -96,7 +96,7 @@ fn compare(arguments: &Arguments, scope: &Scope, reductions: Reductions) -> Resu
 
 fn told(difference: &Difference) -> String {
     if difference.is_empty() {
-        return "TLC has reached the same states, one by one.\n".into();
+        return "TLC has reached exactly the same states.\n".into();
     }
     let side = |who: &str, states: &[String]| {
         let shown: String = states.iter().take(SHOWN).map(|state| format!("\n{state}")).collect();

@@ -29,7 +29,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
     for (place, stop) in STOPS.iter().enumerate().skip(first) {
         print(&format!("\n{} of {}: {}\n\n{}\n", place + 1, STOPS.len(), stop.title, wrapped(stop.before)))?;
         tell(stop, &mut explained)?;
-        if place + 1 < STOPS.len() && !enter("Enter goes on to the next bug, q and Enter ends") {
+        if place + 1 < STOPS.len() && !enter("Press Enter for the next bug, or q and Enter to quit") {
             break;
         }
     }
@@ -54,7 +54,7 @@ fn tell(stop: &Stop, explained: &mut BTreeSet<String>) -> Result<(), Failure> {
         print(&format!("\nWhat has happened:\n{}", steps(&world, &run, 0..turn)))?;
     }
     print(&format!("\n{}\n\n", wrapped(stop.question)))?;
-    enter("Enter shows what happens if so");
+    enter("Press Enter to see what would happen");
     let because = sentence(&why(&world.system, description.falls.unwrap_or_default(), &run));
     let rest = steps(&world, &run, turn..run.len() - 1);
     print(&format!("{rest}\n{}\n\n{}\n", wrapped(&because), wrapped(stop.answer)))?;

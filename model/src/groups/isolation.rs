@@ -43,7 +43,7 @@ pub(super) const VARIANTS: [(Variant, Told); 4] = [
         "joined-pipeline",
         Variant::JoinedPipeline,
         USABLE,
-        "a pipeline is a transaction over groups that fail apart",
+        "a pipeline runs as one transaction over groups that can fail independently",
     ),
 ];
 
@@ -69,7 +69,7 @@ pub(super) struct Scope {
 pub(super) const SCOPES: [Scope; 2] = [
     Scope {
         name: "a freeze among transactions",
-        purpose: "a freeze of two groups, under transactions without end",
+        purpose: "a freeze of two groups, under endless transactions",
         may_die: false,
     },
     Scope {

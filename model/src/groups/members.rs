@@ -26,7 +26,8 @@ const fn told(
     falls: &'static str,
     instead: &'static str,
 ) -> (Variant, Told) {
-    const SETTING: &str = "Groups 0 and 1 are on the old server, and a command replaces that by a new one.";
+    const SETTING: &str =
+        "Groups 0 and 1 run on the old server, and a command replaces it with a new server.";
     (variant, Told { name, instead, falls, setting: SETTING })
 }
 
@@ -41,7 +42,7 @@ pub(super) const VARIANTS: [(Variant, Told); 5] = [
         "believes-any-server",
         Variant::BelievesAnyServer,
         UNNEEDED,
-        "the groups are those that some server knows of",
+        "a command takes the list of groups from an arbitrary server",
     ),
     told(
         "lists-groups-once",
@@ -59,7 +60,7 @@ pub(super) const VARIANTS: [(Variant, Told); 5] = [
         "speaks-of-last-step",
         Variant::SpeaksOfLastStep,
         UNCHANGED,
-        "a failed command speaks of its last request only",
+        "a failed command reports only on its last request",
     ),
 ];
 

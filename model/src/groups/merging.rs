@@ -36,13 +36,13 @@ pub const VARIANTS: [(Variant, Told); 4] = [
         "gives-up-for-others",
         Variant::GivesUpForOthers,
         SAME,
-        "servers pass by a group that they have not heard of for long",
+        "servers skip a group that has been silent for a long time",
     ),
     told(
         "counts-from-the-cut",
         Variant::CountsFromTheCut,
         ONCE,
-        "a cut adds what came since the one before, also where that was shorter than an earlier one",
+        "a cut adds all entries since the previous cut, even if an earlier cut already included some",
     ),
     told(
         "overtakes",
@@ -54,7 +54,7 @@ pub const VARIANTS: [(Variant, Told); 4] = [
         "answers-early",
         Variant::AnswersEarly,
         ORDER,
-        "clients are answered once their command is chosen, and not once it is executed",
+        "a client is answered when its command is chosen, before it is executed",
     ),
 ];
 
@@ -334,7 +334,7 @@ impl Display for Action {
                 write!(f, "group 0 cuts: {first} of its own entries, {second} of group 1")
             }
             Self::Execute(server) => write!(f, "server {server} executes the next entry"),
-            Self::PassBy(server) => write!(f, "server {server} passes by the group whose turn it is"),
+            Self::PassBy(server) => write!(f, "server {server} skips the group whose turn it is"),
         }
     }
 }

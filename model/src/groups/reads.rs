@@ -39,12 +39,17 @@ const fn told(
 pub(super) const VARIANTS: [(Variant, Told); 10] = [
     told("reads-once", Variant::ReadsOnce, REAL, "a reader asks each group once"),
     told("compares-values", Variant::ComparesValues, REAL, "a key with the same value counts as unchanged"),
-    told("forgets-removals", Variant::ForgetsRemovals, REAL, "a group keeps no mark of a removed key"),
+    told(
+        "forgets-removals",
+        Variant::ForgetsRemovals,
+        REAL,
+        "a group does not record that a key was removed",
+    ),
     told(
         "restart-forgets",
         Variant::RestartForgets,
         REAL,
-        "a server that has lost its marks takes keys for unchanged",
+        "a restarted server that has lost track of changes reports keys as unchanged",
     ),
     told("checks-through-locks", Variant::ChecksThroughLocks, REAL, "a locked key counts as unchanged"),
     told(
@@ -60,7 +65,7 @@ pub(super) const VARIANTS: [(Variant, Told); 10] = [
         "a key that has left a group counts as absent",
     ),
     told("asks-all-again", Variant::AsksAllAgain, ENDS, "the only group that has changed is asked again too"),
-    told("never-holds", Variant::NeverHolds, ENDS, "a reader never asks a group to hold writers"),
+    told("never-holds", Variant::NeverHolds, ENDS, "a reader never asks a group to pause its writers"),
     told("readers-lock", Variant::ReadersLock, HARMLESS, "a reader locks its keys, as a transaction does"),
 ];
 
@@ -413,7 +418,7 @@ impl Display for Action {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         match *self {
             Self::Ask(group) => write!(f, "group {group} answers the reader"),
-            Self::Hold(group) => write!(f, "group {group} holds writers for the reader"),
+            Self::Hold(group) => write!(f, "group {group} pauses its writers for the reader"),
             Self::Write(group, exists) => {
                 write!(f, "a client {} key {}", if exists { "creates" } else { "deletes" }, ["a", "b"][group])
             }

@@ -36,7 +36,7 @@ pub(super) const VARIANTS: [(Variant, Told); 5] = [
         "closes-during-move",
         Variant::ClosesDuringMove,
         KEPT,
-        "a group is closed while a partition is on its way there",
+        "a group is closed while a partition is moving to it",
     ),
     told("moves-to-closed", Variant::MovesToClosed, KEPT, "a closed group gets a partition"),
     told(

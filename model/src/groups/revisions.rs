@@ -36,27 +36,32 @@ pub(super) const VARIANTS: [(Variant, Told); 6] = [
         "empty-move-is-bare",
         Variant::EmptyMoveIsBare,
         RISE,
-        "the bound on revisions travels only with keys",
+        "a partition that moves without keys does not carry its highest revision along",
     ),
     told(
         "moves-without-offset",
         Variant::MovesWithoutOffset,
         RISE,
-        "a revision is a slot of the key's present group",
+        "a revision is just a slot number of the key's current group",
     ),
     told(
         "restore-begins-anew",
         Variant::RestoreBeginsAnew,
         RISE,
-        "a restored store counts from its first slot",
+        "a restored store numbers its revisions from its first slot again",
     ),
     told(
         "restore-trusts-keys",
         Variant::RestoreTrustsKeys,
         RISE,
-        "a restored store counts on from the keys in the backup",
+        "a restored store continues from the highest revision of the keys in the backup",
     ),
-    told("matches-lower", Variant::MatchesLower, EXACT, "a condition on a revision takes any lower one too"),
+    told(
+        "matches-lower",
+        Variant::MatchesLower,
+        EXACT,
+        "a condition on a revision also matches any lower revision",
+    ),
     told(
         "matches-unguarded",
         Variant::MatchesUnguarded,
@@ -242,7 +247,9 @@ impl Display for Action {
             Self::Delete => write!(f, "a client deletes the key"),
             Self::Move(to) => write!(f, "the key's partition moves to group {to}"),
             Self::Restore => write!(f, "the store is exported, and imported into a new one"),
-            Self::Compare(revision) => write!(f, "a client sends a write on revision {revision}"),
+            Self::Compare(revision) => {
+                write!(f, "a client sends a write that is conditional on revision {revision}")
+            }
             Self::WriteIfUnchanged => write!(f, "that write is applied"),
         }
     }

@@ -49,11 +49,21 @@ pub const VARIANTS: [(Variant, Told); 9] = [
         "gives-up-unasked",
         Variant::GivesUpUnasked,
         TOLD,
-        "a group that waits for long drops what it has prepared",
+        "a group drops a prepared transaction after a long wait",
     ),
-    told("forgets-early", Variant::ForgetsEarly, TOLD, "the coordinator forgets before all have finished"),
-    told("changes-its-mind", Variant::ChangesItsMind, TOLD, "the last decision counts, and not the first"),
-    told("reads-through-locks", Variant::ReadsThroughLocks, TOLD, "reads do not wait for what is prepared"),
+    told(
+        "forgets-early",
+        Variant::ForgetsEarly,
+        TOLD,
+        "the coordinator forgets its decision before all groups have finished",
+    ),
+    told("changes-its-mind", Variant::ChangesItsMind, TOLD, "a later decision overrides the first one"),
+    told(
+        "reads-through-locks",
+        Variant::ReadsThroughLocks,
+        TOLD,
+        "reads do not wait for prepared transactions",
+    ),
     told(
         "copies-unlocked",
         Variant::CopiesUnlocked,
@@ -76,7 +86,7 @@ pub const VARIANTS: [(Variant, Told); 9] = [
         "asks-elsewhere",
         Variant::AsksElsewhere,
         ONCE,
-        "a change without an answer is sent to the new owner, too",
+        "an unanswered write is also sent to the key's new owner",
     ),
 ];
 
@@ -528,16 +538,18 @@ impl Display for Action {
         match self {
             Self::Begin(which, found) => write!(f, "{} begins, with key b in group {found}", what(which)),
             Self::Prepare(which, place, group) => {
-                let content = if *which == MOVE && *place > FROM { ", with the keys that come" } else { "" };
+                let content = if *which == MOVE && *place > FROM { ", with the incoming keys" } else { "" };
                 write!(f, "group {group} prepares {}{content}", what(which))
             }
             Self::Commit(which) => write!(f, "{} commits", what(which)),
             Self::Abort(which) => write!(f, "somebody has {} aborted", what(which)),
             Self::FindWaiting(which, group) => {
-                write!(f, "somebody finds group {group} waiting for {}", what(which))
+                write!(f, "a resolver finds group {group} waiting for {}", what(which))
             }
-            Self::AskDecision(which, _) => write!(f, "they ask what became of {}", what(which)),
-            Self::Finish(which, group) => write!(f, "they tell group {group}, which ends {}", what(which)),
+            Self::AskDecision(which, _) => write!(f, "the resolver asks for the outcome of {}", what(which)),
+            Self::Finish(which, group) => {
+                write!(f, "the resolver tells group {group}, which ends {}", what(which))
+            }
             Self::Forget(which) => write!(f, "the coordinator forgets {}", what(which)),
             Self::Change(group) => write!(f, "a client changes key b in group {group}"),
         }

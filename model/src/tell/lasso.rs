@@ -162,7 +162,11 @@ fn of_recovery(node: &Node, recovering: &Recovering) -> String {
 
 fn of_candidate(node: &Node, preparing: &Preparing<u8>) -> String {
     let silent = voters_but(node, preparing.promises.keys().copied());
-    format!("a quorum of promises of view {}, and has none of {}", preparing.view, the_servers(silent.iter()))
+    format!(
+        "a quorum of promises for view {} (none has come from {})",
+        preparing.view,
+        the_servers(silent.iter())
+    )
 }
 
 fn of_leader(scope: &Scope, node: &Node, leading: &Leading<u8>) -> Vec<String> {
@@ -170,7 +174,10 @@ fn of_leader(scope: &Scope, node: &Node, leading: &Leading<u8>) -> Vec<String> {
     let slot = match leading.proposals.get(&next) {
         Some(proposal) => {
             let silent = voters_but(node, proposal.votes.iter());
-            Some(format!("a quorum of votes for slot {next}, and has none of {}", the_servers(silent.iter())))
+            Some(format!(
+                "a quorum of votes for slot {next} (none has come from {})",
+                the_servers(silent.iter())
+            ))
         }
         None if next <= leading.reported || !leading.proposals.is_empty() => {
             Some(format!("the value of slot {next}, for which it has proposed nothing"))

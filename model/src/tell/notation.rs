@@ -37,7 +37,9 @@ pub fn setting(scope: &Scope) -> Vec<String> {
         );
     }
     if scope.changes().next().is_some() {
-        notes.push("View 3/1.0 is view 1.0 of the members that a change in slot 3 brought in.".into());
+        notes.push(
+            "View 3/1.0 is view 1.0 of the epoch that began with the membership change in slot 3.".into(),
+        );
     }
     notes
 }

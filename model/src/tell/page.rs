@@ -58,7 +58,7 @@ pub fn check_of(engine: Engine, checked: &Checked<'_>) -> String {
         ));
     }
     sections.push(("variants", "Variants", all_variants()));
-    sections.push(("limits", "What this covers, and what not", limits()));
+    sections.push(("limits", "What is checked, and what is not", limits()));
     sections.push(("errata", "Where the handlers differ from the thesis", errata()));
     page(&title(followed), &lead(engine, checked), &sections)
 }
@@ -139,9 +139,10 @@ fn scopes(engine: Engine, outcomes: &[Outcome]) -> String {
     let rows: Vec<_> = outcomes.iter().map(row).collect();
     let intro = match engine {
         Engine::Reduced => {
-            "A state set stands for many states; together they cover all. Depth is the longest chain of sets."
+            "A state set represents many states, and the sets together cover every reachable state. Depth is \
+             the length of the longest chain of sets."
         }
-        _ => "Depth is the length of the longest of the shortest paths.",
+        _ => "Depth is the length of the shortest path to the most distant state.",
     };
     let table = table("What was explored", &columns, &rows);
     format!("<p>A scope is a set of bounds within which every state is explored. {intro}</p>\n{table}")
@@ -212,9 +213,9 @@ fn coverage(outcomes: &[Outcome]) -> String {
             vec![Cell::Code(branch.0.into()), Cell::text(branch.1), verdict]
         })
         .collect();
-    let intro = "<p>Whatever a branch that nothing exercises does wrong, nobody would see: one that no default scope \
-         exercises fails the check.</p>\n";
-    intro.to_string() + &table("Exercised", &["Of", "What came of it", "In"], &rows)
+    let intro = "<p>A bug in a branch that is never taken would go unnoticed. So <code>check --all</code> fails \
+         unless some scope exercises each branch.</p>\n";
+    intro.to_string() + &table("Exercised", &["Handler or rule", "Outcome", "Scopes"], &rows)
 }
 
 fn all_variants() -> String {
@@ -231,8 +232,8 @@ fn all_variants() -> String {
         })
         .collect();
     let columns = ["Variant", "What it does", "Where it was seen", "Rule", "Scope", "Must violate"];
-    let intro = "<p>Each replaces one rule, or does one thing at the boundary wrong, and must break the property named. \
-         <code>model check --variant NAME</code> runs one.</p>\n";
+    let intro = "<p>Each variant replaces one rule, or makes one mistake in the code around the handlers. It must \
+         violate the property in its row. <code>model check --variant NAME</code> runs one.</p>\n";
     intro.to_string() + &table("One rule replaced", &columns, &rows)
 }
 

@@ -1,6 +1,6 @@
-//! The counts published in `model/README.md`, used to estimate a search's progress.
+//! The counts published in `model/tables/scopes.md`, used to estimate a search's progress.
 
-const README: &str = include_str!("../../README.md");
+const TABLE: &str = include_str!("../../tables/scopes.md");
 
 /// The counts of a scope's plain search.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -23,11 +23,11 @@ pub fn state_sets(scope: &str) -> Option<usize> {
     numbers(scope)?[3]
 }
 
-/// The four numbers in a scope's row of the tables.
+/// The four numbers in a scope's row of the table.
 fn numbers(scope: &str) -> Option<[Option<usize>; 4]> {
     let begins = format!("| `{scope}` |");
     let number = |cell: &str| cell.trim().replace(',', "").parse().ok();
-    README.lines().filter(|line| line.starts_with(&begins)).find_map(|line| {
+    TABLE.lines().filter(|line| line.starts_with(&begins)).find_map(|line| {
         let cells: Vec<_> = line.split('|').collect();
         let [_, _, _, _, transitions, distinct, depth, sets, ..] = cells[..] else { return None };
         Some([transitions, distinct, depth, sets].map(number)).filter(|numbers| numbers[3].is_some())

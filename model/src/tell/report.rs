@@ -278,7 +278,7 @@ fn coverage(engine: Engine, outcomes: &[Outcome]) -> String {
         "Branches of the handlers and outcomes of the rules: {} exercised.\n",
         count(&mut branches())
     );
-    text += &format!("Actions of the machine that is proved: {} taken.\n", count(&mut actions()));
+    text += &format!("Actions of the proved state machine: {} taken.\n", count(&mut actions()));
     if left_out(outcomes).next().is_none() {
         let guards = Guard::all().count();
         let refusing = guards - idle_guards().len();
@@ -374,16 +374,18 @@ pub fn conclusion_of(engine: Engine, variant: Variant, outcomes: &[Outcome]) -> 
         (Exit::Incomplete, _) => {
             let done = outcomes.iter().filter(|outcome| outcome.complete()).count();
             format!(
-                "Not complete: {done} of {} scopes were explored to the end.\nEvery property holds in the {states} \
-                 that were reached; nothing is said of others.\n",
+                "Not complete: {done} of {} scopes were explored to the end.\nEvery property holds in the \
+                 {states} that were reached; the rest is unchecked.\n",
                 outcomes.len()
             )
         }
         (Exit::Survived, Some(Description { name, deviation, falls: None, .. })) => {
-            format!("The variant {name} ({deviation}) breaks a property, and was taken for harmless.\n")
+            format!(
+                "The variant {name} ({deviation}) breaks a property, although it is listed as harmless.\n"
+            )
         }
         (Exit::Survived, _) => {
-            format!("The variant survived: in {states} the check cannot see what it does wrong.\n")
+            format!("The variant survived: the check found no violation in {states}.\n")
         }
         (Exit::NotReached, _) if counterexamples(outcomes).next().is_some() => {
             "A state cannot recover.\n".into()
@@ -410,8 +412,8 @@ fn all_hold(outcomes: &[Outcome], states: &str) -> String {
     };
     let all = |has: fn(&Scope) -> bool| outcomes.iter().all(|it| !it.tests(RECOVERABILITY) || has(&it.scope));
     let also = match (all(|scope| scope.one_fault), all(|scope| scope.limits.load)) {
-        (true, true) => ", also beside a lasting fault and under load",
-        (true, false) => ", also beside a lasting fault",
+        (true, true) => ", even with a lasting fault and under load",
+        (true, false) => ", even with a lasting fault",
         (false, true) => ", also under load",
         (false, false) => "",
     };
@@ -419,7 +421,7 @@ fn all_hold(outcomes: &[Outcome], states: &str) -> String {
         format!("a healthy quorum recovers from every reachable state of {scopes}{also}")
     });
     let refinement = scopes(REFINEMENT).map_or("not checked".into(), |scopes| {
-        format!("every step in {scopes} is allowed by the machines that are proved for any size")
+        format!("every step in {scopes} is allowed by the state machines that are proved safe for any size")
     });
     format!("{}Progress:   {progress}.\nRefinement: {refinement}.\n", safety(outcomes, states))
 }
@@ -487,8 +489,8 @@ pub fn larger(outcomes: &[Outcome], elapsed: Duration, program: &str) -> String 
     let more = about(elapsed.mul_f64(rest as f64 / done.max(1) as f64));
     let count = left_out(outcomes).count();
     format!(
-        "Not explored: {count} larger scopes, {more} more: {program} check --all\n              \
-         and what is beyond the bounds of every scope: model/README.md\n"
+        "Not explored: {count} larger scopes, which take {more} more: {program} check --all\n              \
+         model/README.md says what no scope covers.\n"
     )
 }
 

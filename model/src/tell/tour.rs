@@ -22,8 +22,9 @@ pub const STOPS: &[Stop] = &[
             asked earlier. Each attempt is a view (a ballot): view 1.0 has number 1 and is led by server 0. 'Committed 2' says that the sender \
             knows the log up to slot 2. Here are four servers. Server 0 wants to lead, has its own promise, and is about to receive that of server 1.",
         question: "Are two of four promises enough to lead?",
-        answer: "No. The other half can elect a leader as well, who has never heard of the first, and each leader chooses a value of its own \
-            for the same slot. Any two groups that decide must have a server in common: more than half.",
+        answer: "No. The other two servers can elect a second leader that has never heard of the first. Each \
+                 leader then chooses its own value for the same slot. Any two quorums must share a server, \
+                 so each needs more than half of the servers.",
     },
     Stop {
         variant: "lowest-view",
@@ -33,17 +34,19 @@ pub const STOPS: &[Stop] = &[
             its sender has voted for: [3=a voted in 1.0] is a vote for a in slot 3, cast in view 1.0. Server 2 now wants to lead in view 3.2, has voted for b \
             itself, in view 2.1, and is about to hear of a.",
         question: "May server 2 propose the value of the older view?",
-        answer: "No. The value of the higher view may be chosen already, though only one of its voters has answered. The older one cannot be: \
-            then the leader of the higher view would have learnt of it, and taken it over. So the highest view wins.",
+        answer: "No. The value of the higher view may already be chosen, even if only one of its voters has \
+                 answered. The older value cannot have been chosen, or the leader of the higher view would \
+                 have learnt of it and proposed it again. So the highest view wins.",
     },
     Stop {
         variant: "wiped-disk",
         title: "may it vote again?",
-        before: "What a server has promised and voted for is on its disk, so that it can crash and go on. But server 0 comes back with an empty disk, \
-            as if it were new. Server 2 asks for its promise.",
+        before: "A server keeps its promises and votes on disk, so that they survive a crash. But server 0 \
+                 comes back with an empty disk, as if it were new. Server 2 asks for its promise.",
         question: "May server 0 take part at once?",
-        answer: "No. Its vote was one of a majority's. It has forgotten that, votes for something else, and another value is chosen for the same slot. \
-            It must first ask every other server what it may have said.",
+        answer: "No. Its vote was part of a majority that chose a value. It has forgotten that vote, so it \
+                 helps to choose a different value for the same slot. It must first ask every other server \
+                 what it may have promised and voted for.",
     },
     Stop {
         variant: "thesis-grant-forgotten",
@@ -58,10 +61,11 @@ pub const STOPS: &[Stop] = &[
     Stop {
         variant: "read-by-role",
         title: "am I still the leader?",
-        before: "Here nobody has a lease. Server 0 was elected, and later server 1, which has chosen a new value and told its client so. \
-            But nobody has told server 0, which takes itself for the leader. A client asks it to read.",
+        before: "Here nobody has a lease. Server 0 was elected first. Then server 1 was elected, committed a \
+                 new value and answered its client. Server 0 knows none of this, and still believes that it \
+                 leads. A client sends it a read.",
         question: "May server 0 answer at once?",
-        answer: "No: the client would not see what another has written before. Server 0 must first hear from a majority that its view still stands, or \
-            hold a lease.",
+        answer: "No. The read would miss a write that has already completed. Server 0 must hold a lease, or \
+                 first hear from a majority that its view is still current.",
     },
 ];

@@ -245,7 +245,9 @@ pub fn conclusion(trials: &[Trial], program: &str) -> String {
                     &format!("{name} ({deviation}) SURVIVED: '{falls}' holds in every state of its scope.\n");
             }
             (_, None, _) => {
-                text += &format!("{name} ({deviation}) VIOLATES a property, and was taken for harmless.\n");
+                text += &format!(
+                    "{name} ({deviation}) VIOLATES a property, although it is listed as harmless.\n"
+                );
             }
         }
     }

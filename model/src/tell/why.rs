@@ -145,10 +145,10 @@ fn learnt_otherwise(state: &State) -> Option<String> {
             let wrong = !matches!(learnt, Choice::Open(_)) && chosen != Some(&learnt);
             let really = match chosen {
                 Some(choice) => format!("{choice:?} was chosen there"),
-                None => "no quorum has voted for anything there in one view".into(),
+                None => "no value has a quorum of votes in a single view for that slot".into(),
             };
             let me = node.replica.config().me;
-            wrong.then(|| format!("server {me} takes {learnt:?} for chosen in slot {slot}, but {really}"))
+            wrong.then(|| format!("server {me} considers {learnt:?} chosen in slot {slot}, but {really}"))
         })
     })
 }

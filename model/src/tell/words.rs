@@ -112,8 +112,8 @@ pub fn act(act: &Act) -> String {
         Act::Tick { fast, fault } => {
             let fault = match fault {
                 None => "",
-                Some(ClockFault::Still) => ", and the one that goes out of bound stands still",
-                Some(ClockFault::Leap) => ", and the one that goes out of bound goes on by a grant term",
+                Some(ClockFault::Still) => ", and the faulty clock stands still",
+                Some(ClockFault::Leap) => ", and the faulty clock jumps ahead by a grant term",
             };
             if fast.is_empty() {
                 return format!("time passes: every clock is slow{fault}");
@@ -157,23 +157,23 @@ pub fn at_server(act: &Act) -> String {
         Act::Deliver { message: sent, .. } => format!("receives {}", message(sent)),
         Act::Elect { .. } => "stands for leader".into(),
         Act::Renew { .. } => "asks for the lease".into(),
-        Act::Retry { .. } => "repeats what was not answered".into(),
-        Act::Forward { .. } => "forwards what waits once more".into(),
+        Act::Retry { .. } => "resends its unanswered messages".into(),
+        Act::Forward { .. } => "forwards its waiting requests again".into(),
         Act::CatchUp { .. } => "asks again for what it lacks".into(),
         Act::Submit { update, .. } => format!("a client submits {update}"),
         Act::Change { number, .. } => format!("an operator submits change {number} of the members"),
         Act::Read { .. } => "a client reads".into(),
         Act::Resign { .. } => "resigns".into(),
         Act::Flush { .. } => "has everything on disk".into(),
-        Act::Compact { .. } => "takes a snapshot and forgets its log up to there".into(),
+        Act::Compact { .. } => "takes a snapshot and compacts its log".into(),
         Act::Crash { kept: 0, .. } => "crashes and restarts".into(),
-        Act::Crash { kept: 1, .. } => "crashes and restarts, 1 unwritten record had reached its disk".into(),
+        Act::Crash { kept: 1, .. } => "crashes and restarts; 1 pending record had reached its disk".into(),
         Act::Crash { kept, .. } => {
-            format!("crashes and restarts, {kept} unwritten records had reached its disk")
+            format!("crashes and restarts; {kept} pending records had reached its disk")
         }
-        Act::Wipe { .. } => "loses its disk, and is to recover".into(),
+        Act::Wipe { .. } => "loses its disk and starts to recover".into(),
         Act::Damage { snapshot: false, .. } => {
-            "restarts with a disk that lost every vote, and the first time every value".into()
+            "restarts with all votes lost (on the first damage, all values too)".into()
         }
         Act::Damage { snapshot: true, .. } => "restarts with a disk that lost its snapshot and votes".into(),
         Act::Doubt { clocks, .. } if clocks.is_empty() => "doubts no clock any more".into(),
@@ -227,7 +227,7 @@ pub fn step(system: &System, before: &State, performed: Action, after: &State) -
             let end = is.replica.lease_remaining(crate::state::NOW);
             lines.push(match end {
                 Some(rest) => format!("server {server} holds the lease {}", remaining(rest)),
-                None => format!("server {server} holds the lease no longer"),
+                None => format!("server {server} no longer holds the lease"),
             });
         }
         if was.readable.is_none() && is.readable.is_some() {

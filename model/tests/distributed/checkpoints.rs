@@ -91,7 +91,7 @@ fn machines_need_not_share_the_directory() {
     let missing = checkpoint_files(&directory.join("saved-1")).pop().unwrap();
     let missing = missing.file_name().unwrap().to_str().unwrap();
     run(&directory, "check unrest --checkpoint saved-0 --resume")
-        .with(Exit::DamagedData, &["not whole", missing]);
+        .with(Exit::DamagedData, &["is incomplete", missing]);
     // A third machine joins, and the second time there is nothing left to do.
     for _ in 0..2 {
         for host in start_hosts(&directory, 3, &format!("{check} --resume")) {

@@ -103,7 +103,7 @@ fn a_wrong_list_of_hosts_or_command_line_is_refused() {
         ("--processes 2 --threads 2", Exit::Usage, "--threads"),
         ("--processes 2 --engine plain", Exit::Usage, "only the reduced search"),
         ("--resume", Exit::Usage, "--checkpoint"),
-        ("forwarding --checkpoint saved", Exit::Usage, "of one scope"),
+        ("forwarding --checkpoint saved", Exit::Usage, "only one scope"),
         ("--checkpoint saved --resume", Exit::Runtime, "there is no checkpoint in saved"),
         ("--checkpoint hosts --processes 2", Exit::Runtime, "cannot keep checkpoints in hosts"),
     ] {

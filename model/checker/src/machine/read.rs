@@ -47,7 +47,7 @@ fn machine(text: &str) -> Result<Machine, Unread> {
 }
 
 fn words(form: &Form) -> Result<String, Unread> {
-    form.text().map(Into::into).ok_or_else(|| (form.at, "words are wanted here, between quotes".into()))
+    form.text().map(Into::into).ok_or_else(|| (form.at, "expected a string in quotes".into()))
 }
 
 /// Parses a name that is only a label.
@@ -83,7 +83,7 @@ impl Machine {
 
     fn begin(&mut self, name: &Form, doc: &Form) -> Result<(), Unread> {
         if !self.name.is_empty() {
-            return Err((name.at, format!("this file is the machine {} already", self.name)));
+            return Err((name.at, format!("this file already declares the machine {}", self.name)));
         }
         (self.name, self.doc) = (title(name)?, words(doc)?);
         Ok(())
@@ -138,8 +138,10 @@ impl Machine {
         match self.mentions(&statement.term).first() {
             None => Ok(statement),
             Some(&symbol) => {
-                let message =
-                    format!("this is about rigid functions only, and {} is state", self.symbols[symbol].name);
+                let message = format!(
+                    "only rigid functions are allowed here, but {} is state",
+                    self.symbols[symbol].name
+                );
                 Err((term.at, message))
             }
         }
@@ -196,7 +198,8 @@ impl Machine {
                 Some([kind, state, variables, term]) if kind.atom() == Some("set") => {
                     let set = names.set(state, variables, term)?;
                     if action.sets.iter().any(|other| other.symbol == set.symbol) {
-                        let message = "this action sets it already; one 'set' says all that becomes of it";
+                        let message =
+                            "this action already sets that state; combine both changes in one 'set'";
                         return Err((state.at, message.into()));
                     }
                     action.sets.push(set);
@@ -238,7 +241,7 @@ impl Machine {
     fn new_name(&self, form: &Form) -> Result<String, Unread> {
         let name = identifier(form)?;
         if self.names_a_term(&name) || self.sorts.iter().any(|sort| sort.name == name) {
-            return Err((form.at, format!("'{name}' is declared above; a name means one thing")));
+            return Err((form.at, format!("'{name}' is already declared; choose another name")));
         }
         Ok(name)
     }
@@ -252,7 +255,10 @@ impl Machine {
     fn new_title(&self, form: &Form) -> Result<(), Unread> {
         let name = title(form)?;
         if self.actions.iter().any(|action| action.name == name) {
-            return Err((form.at, format!("an action above is called '{name}'; a name means one thing")));
+            return Err((
+                form.at,
+                format!("an earlier action is already called '{name}'; choose another name"),
+            ));
         }
         [&self.invariants, &self.properties, &self.lemmas].into_iter().try_for_each(|all| fresh(form, all))
     }
@@ -263,8 +269,9 @@ impl Names<'_> {
         let name = state.atom().unwrap_or_default();
         let machine = self.machine;
         let symbol = machine.symbol(name).filter(|&symbol| machine.symbols[symbol].state);
-        let symbol =
-            symbol.ok_or_else(|| (state.at, "only what a 'state' above declares can be set".to_string()))?;
+        let symbol = symbol.ok_or_else(|| {
+            (state.at, "only a name that an earlier 'state' declares can be set".to_string())
+        })?;
         let outside = self.variables.len();
         let bound = self.bind(variables)?;
         let sorts: Vec<_> = bound.iter().map(|variable| variable.sort).collect();
@@ -282,7 +289,7 @@ impl Names<'_> {
 fn fresh(name: &Form, others: &[Statement]) -> Result<(), Unread> {
     match others.iter().find(|other| Some(other.name.as_str()) == name.atom()) {
         None => Ok(()),
-        Some(other) => Err((name.at, format!("'{}' stands above; a name means one thing", other.name))),
+        Some(other) => Err((name.at, format!("'{}' is already declared; choose another name", other.name))),
     }
 }
 
@@ -302,8 +309,8 @@ fn shape(kind: &str) -> String {
         "lemma" => "(lemma NAME \"doc\" TERM)",
         _ => {
             return format!(
-                "there is no form '{kind}': machine, sort, function, state, define, axiom, initially, action, \
-                 invariant, property and lemma are"
+                "unknown form '{kind}'; expected machine, sort, function, state, define, axiom, initially, \
+                 action, invariant, property or lemma"
             );
         }
     };

@@ -70,7 +70,7 @@ pub fn read(text: &str) -> Result<Vec<Form>, Unread> {
     }
     match reader.letters.next() {
         None => Ok(forms),
-        Some(_) => Err((reader.at, "this ')' closes nothing; take it out, or open it before".into())),
+        Some(_) => Err((reader.at, "this ')' closes nothing; remove it, or add the missing '('".into())),
     }
 }
 
@@ -139,7 +139,7 @@ impl Reader<'_> {
             }
             text.push(letter);
         }
-        Err((at, "this '\"' is never closed; a quote within the words is written twice".into()))
+        Err((at, "this '\"' is never closed; to put a quote inside a string, write it twice".into()))
     }
 
     fn atom(&mut self) -> Content {

@@ -24,13 +24,13 @@ pub(super) fn identifier(form: &Form) -> Result<String, Unread> {
         return wrong("a name begins with a letter, and consists of letters, digits, '_', '-' and '.'");
     }
     if RESERVED.contains(&name) || Operator::ALL.iter().any(|(operator, _)| *operator == name) {
-        return wrong("this word means something to a solver; take another name");
+        return wrong("this word is reserved by the solver; choose another name");
     }
     if name.ends_with(NEXT) || name.starts_with(SOME) {
-        return wrong("names with '_next' at the end or 'some_' at the beginning are the prover's own");
+        return wrong("names that end in '_next' or begin with 'some_' are reserved for the prover");
     }
     if name.rsplit_once('_').is_some_and(|(_, end)| end.bytes().all(|letter| letter.is_ascii_digit())) {
-        return wrong("names that end in '_' and digits are the prover's own, for the elements of a sort");
+        return wrong("names that end in '_' and digits are reserved for the elements of a sort");
     }
     Ok(name.into())
 }
@@ -92,7 +92,7 @@ impl Names<'_> {
         match Operator::ALL.iter().find(|(known, _)| *known == name) {
             Some(&(_, operator)) => self.operation(form, operator, arguments),
             None if arguments.is_empty() => {
-                Err((form.at, format!("what has no arguments stands without parentheses: {name}")))
+                Err((form.at, format!("write a name that has no arguments without parentheses: {name}")))
             }
             None => self.applied(head, name, arguments),
         }
@@ -128,7 +128,9 @@ impl Names<'_> {
 
     fn unknown(&self, name: &str) -> String {
         if let Some(state) = name.strip_suffix("_next").filter(|state| self.machine.symbol(state).is_some()) {
-            return format!("terms are over the state before; only a 'set' says what {state} is afterwards");
+            return format!(
+                "a term can read only the state before the action; use 'set' to give {state} its next value"
+            );
         }
         format!("nothing above is called '{name}'; declare it (function, state, define) before it is used")
     }
@@ -159,7 +161,7 @@ impl Names<'_> {
             let at = name.at;
             let name = identifier(name)?;
             if self.variables.iter().any(|it| it.name == name) || self.machine.names_a_term(&name) {
-                return Err((at, format!("'{name}' has a meaning here already; take another name")));
+                return Err((at, format!("'{name}' is already in use here; choose another name")));
             }
             let sort = sort_named(self.machine, sort)?;
             self.variables.push(Variable { name: name.clone(), sort });

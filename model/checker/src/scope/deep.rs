@@ -30,7 +30,7 @@ const EVERYTHING: Scope = Scope {
 pub const DEEP_SCOPES: &[Scope] = &[
     Scope {
         name: "deep-lost-grant",
-        purpose: "any one server loses its disk, and with it the grant of a lease, and nobody leads to begin with",
+        purpose: "a server loses its disk and its lease grant; the run starts without a leader",
         slots: 0,
         updates: 0,
         rounds: 1,
@@ -42,7 +42,7 @@ pub const DEEP_SCOPES: &[Scope] = &[
     },
     Scope {
         name: "deep-damaged",
-        purpose: "a server's disk loses every vote, or its snapshot; from every state everything gets done",
+        purpose: "a disk loses all votes or its snapshot; progress is checked too",
         slots: 1,
         views: 1,
         updates: 1,
@@ -56,7 +56,7 @@ pub const DEEP_SCOPES: &[Scope] = &[
     },
     Scope {
         name: "deep-retries",
-        purpose: "each server leads once, one restarts, and a client asks again anywhere",
+        purpose: "each server leads once, one restarts, and a client retries at any server",
         views: 3,
         retries: 1,
         crashes: 1,
@@ -66,7 +66,7 @@ pub const DEEP_SCOPES: &[Scope] = &[
     },
     Scope {
         name: "deep-flush",
-        purpose: "records reach the disk late, and two crashes keep any prefix of them",
+        purpose: "disk writes are delayed, and two crashes can each lose pending writes",
         slots: 1,
         crashes: 2,
         crashes_together: Some(2),
@@ -76,7 +76,7 @@ pub const DEEP_SCOPES: &[Scope] = &[
     },
     Scope {
         name: "deep-lease",
-        purpose: "the lease moves between servers that restart, twice in all, or resign",
+        purpose: "the lease moves between servers, with two restarts and a resignation",
         slots: 0,
         updates: 0,
         views: 3,
@@ -105,7 +105,7 @@ pub const DEEP_SCOPES: &[Scope] = &[
     },
     Scope {
         name: "deep-terms",
-        purpose: "terms of four steps: a lease is renewed and moves, and a server restarts",
+        purpose: "a lease of four clock ticks is renewed and moves, and a server restarts",
         slots: 0,
         updates: 0,
         rounds: 2,
@@ -129,7 +129,7 @@ pub const DEEP_SCOPES: &[Scope] = &[
     },
     Scope {
         name: "deep-recovery",
-        purpose: "updates, leases and a restart; from every state everything gets done",
+        purpose: "updates, leases and a restart; progress is checked too",
         slots: 1,
         updates: 1,
         rounds: 1,
@@ -142,7 +142,7 @@ pub const DEEP_SCOPES: &[Scope] = &[
     },
     Scope {
         name: "deep-out-of-bound",
-        purpose: "a leader's own clock goes beyond the bound, and it or another restarts and knows nothing of that",
+        purpose: "the leader's clock exceeds the drift bound, and a restarted server forgets that",
         out_of_bound: Some(OutOfBound { server: ServerId(0), doubts: 2 }),
         crashes: 1,
         crashes_together: Some(1),
@@ -150,7 +150,7 @@ pub const DEEP_SCOPES: &[Scope] = &[
     },
     Scope {
         name: "deep-combined",
-        purpose: "updates and a lease, on disks that are late, at one pace",
+        purpose: "updates and a lease, with delayed disk writes and no clock drift",
         slots: 1,
         updates: 1,
         rounds: 1,
@@ -162,26 +162,27 @@ pub const DEEP_SCOPES: &[Scope] = &[
     },
     Scope {
         name: "five-forgotten",
-        purpose: "five servers: a slot is chosen and forgotten before the old leader hears of it",
+        purpose: "five servers: a slot is chosen and compacted before the old leader learns it",
         compactions: 1,
         ..FIVE
     },
     Scope {
         name: "deep-lease-crash",
-        purpose: "views, two slots and a lease that moves, with clocks that drift, and any server restarts",
+        purpose: "two leaders fill two slots and the lease moves, with clock drift and a restart",
         probes: &[LEASES, DRIFT, SLOTS, CRASHES, "the lease moves to another server"],
         ..LEASE_CRASH
     },
     Scope {
         name: "deep-everything-two",
-        purpose: "drift, two slots, a restart and late disks, with two servers",
+        purpose: "two servers, with clock drift, two slots, a restart and delayed disk writes",
         servers: 2,
         probes: &[LEASES, DRIFT, SLOTS, CRASHES, LATE_DISKS, "a crash loses records"],
         ..EVERYTHING
     },
     Scope {
         name: "deep-everything",
-        purpose: "drift, two slots, a restart and late disks; the two leaders meet only at the third server",
+        purpose: "clock drift, two slots, a restart and delayed disk writes; the two leaders cannot reach \
+                  each other",
         candidates: Some(2),
         cut: Some([(0, 1); 3]),
         ..EVERYTHING

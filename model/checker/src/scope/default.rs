@@ -43,7 +43,7 @@ pub(super) const OUT_OF_BOUND: Scope = Scope {
 pub(super) const PROTOCOL: &[Scope] = &[
     Scope {
         name: "paxos-lease",
-        purpose: "views, two slots and a lease that moves, all in one",
+        purpose: "two leaders fill two slots, and the lease moves between them",
         rounds: 1,
         lease: Some(ONE_PACE),
         probes: &[
@@ -59,7 +59,7 @@ pub(super) const PROTOCOL: &[Scope] = &[
     },
     Scope {
         name: "evicted",
-        purpose: "there is room for one session only, and a client asks again",
+        purpose: "a client retries after its session was evicted",
         views: 1,
         retries: 1,
         sessions_max: Some(1),
@@ -68,7 +68,7 @@ pub(super) const PROTOCOL: &[Scope] = &[
     },
     Scope {
         name: "every-message",
-        purpose: "messages that can change nothing are delivered all the same",
+        purpose: "every message is delivered, even those that should have no effect",
         servers: 2,
         slots: 1,
         views: 3,
@@ -79,7 +79,7 @@ pub(super) const PROTOCOL: &[Scope] = &[
     },
     Scope {
         name: "replaced",
-        purpose: "one server takes the place of the only founder",
+        purpose: "a new server replaces the only member",
         servers: 2,
         founders: Some(1),
         change: Some((1, 1)),
@@ -103,7 +103,7 @@ pub(super) const PROTOCOL: &[Scope] = &[
     },
     Scope {
         name: "joined",
-        purpose: "the only founder takes a second server in, and stays; another change comes too late",
+        purpose: "the only member adds a second server; a competing change comes too late",
         servers: 2,
         founders: Some(1),
         change: Some((0, 1)),
@@ -127,7 +127,7 @@ pub(super) const PROTOCOL: &[Scope] = &[
     },
     Scope {
         name: "widened",
-        purpose: "three members take a fourth in, and the only one who knows of it may be gone for good",
+        purpose: "three members add a fourth; the only server that knows it may fail for good",
         servers: 4,
         founders: Some(3),
         change: Some((0, 3)),
@@ -141,7 +141,7 @@ pub(super) const PROTOCOL: &[Scope] = &[
     },
     Scope {
         name: "members",
-        purpose: "of three members the first gives way to a fourth server",
+        purpose: "a new server replaces one of three members",
         servers: 4,
         founders: Some(3),
         change: Some((1, 3)),
@@ -161,7 +161,7 @@ pub(super) const PROTOCOL: &[Scope] = &[
     },
     Scope {
         name: "members-lease",
-        purpose: "of two members one gives way to a third server, while a lease runs that the old ones granted",
+        purpose: "a new server replaces one of two members while a lease is held",
         founders: Some(2),
         change: Some((1, 2)),
         updates: 1,
@@ -179,7 +179,7 @@ pub(super) const PROTOCOL: &[Scope] = &[
     },
     Scope {
         name: "forwarding",
-        purpose: "updates reach servers that do not lead, and are passed on",
+        purpose: "followers forward updates to the leader",
         slots: 1,
         updates: 1,
         forward: true,
@@ -192,7 +192,7 @@ pub(super) const PROTOCOL: &[Scope] = &[
     },
     Scope {
         name: "unrest",
-        purpose: "a leader with a lease is refused twice in a renewal interval, and stays",
+        purpose: "a lease holder is rejected twice in one renewal interval, and remains leader",
         slots: 0,
         updates: 0,
         views: 4,
@@ -206,7 +206,7 @@ pub(super) const PROTOCOL: &[Scope] = &[
     },
     Scope {
         name: "asked-for",
-        purpose: "one leader, whose rounds tell the others what they lack",
+        purpose: "followers learn from heartbeats that they lag, and catch up",
         views: 1,
         rounds: 1,
         probes: &["a lagging server is reconciled"],
@@ -214,7 +214,7 @@ pub(super) const PROTOCOL: &[Scope] = &[
     },
     Scope {
         name: "pre-votes",
-        purpose: "a server that misses a leader asks the others before it stands",
+        purpose: "a server asks for pre-votes before it starts an election",
         slots: 1,
         updates: 1,
         candidates: Some(2),
@@ -225,7 +225,7 @@ pub(super) const PROTOCOL: &[Scope] = &[
     },
     Scope {
         name: "one-client",
-        purpose: "a client does one thing after the other, and an old request comes once more",
+        purpose: "one client sends updates in sequence, and an old request arrives again",
         slots: 3,
         retries: 1,
         one_client: true,
@@ -234,7 +234,7 @@ pub(super) const PROTOCOL: &[Scope] = &[
     },
     Scope {
         name: "all-must-vote",
-        purpose: "every server elects itself, and a value needs the votes of all",
+        purpose: "one promise elects a leader, and a value needs the votes of all servers",
         quorums: Some((1, 3)),
         slots: 1,
         views: 3,
@@ -253,7 +253,7 @@ pub(super) const PROTOCOL: &[Scope] = &[
     },
     Scope {
         name: "quorum",
-        purpose: "four servers, where half is no majority",
+        purpose: "four servers, so two are half but not a majority",
         servers: 4,
         slots: 1,
         probes: &["a view is established", "a new leader proposes what an old one began"],
@@ -261,7 +261,7 @@ pub(super) const PROTOCOL: &[Scope] = &[
     },
     Scope {
         name: "reborn",
-        purpose: "a server restarts and stands again, and its disk writes late",
+        purpose: "a server restarts and runs for leader again, with delayed disk writes",
         slots: 1,
         views_each: 2,
         candidates: Some(1),
@@ -273,7 +273,7 @@ pub(super) const PROTOCOL: &[Scope] = &[
     },
     Scope {
         name: "short-messages",
-        purpose: "the network loses messages with more than one value, so promises travel in parts",
+        purpose: "the network drops long messages, so promises are sent in parts",
         catch_up_max: Some(1),
         part_votes: Some(1),
         message_max: Some(1),
@@ -282,7 +282,7 @@ pub(super) const PROTOCOL: &[Scope] = &[
     },
     Scope {
         name: "lease-reconfigured",
-        purpose: "two servers restart with terms half as long",
+        purpose: "two servers restart with their lease and grant terms halved",
         slots: 0,
         updates: 0,
         rounds: 1,
@@ -296,7 +296,7 @@ pub(super) const PROTOCOL: &[Scope] = &[
     },
     Scope {
         name: "confirmed-reads",
-        purpose: "reads without a lease, each confirmed by a round of its own",
+        purpose: "without a lease, a quorum confirms each read",
         slots: 1,
         updates: 1,
         rounds: 1,
@@ -306,7 +306,7 @@ pub(super) const PROTOCOL: &[Scope] = &[
     },
     Scope {
         name: "comeback",
-        purpose: "a server stands again, after another view or beside it",
+        purpose: "the same server runs for leader twice, competing with another",
         slots: 1,
         views: 3,
         views_each: 2,
@@ -315,7 +315,7 @@ pub(super) const PROTOCOL: &[Scope] = &[
     },
     Scope {
         name: "lagging",
-        purpose: "a renewal tells a follower that it lags behind what the leader has forgotten",
+        purpose: "a follower needs slots that the leader has already compacted",
         slots: 1,
         rounds: 1,
         rounds_together: Some(1),
@@ -329,7 +329,7 @@ pub(super) const PROTOCOL: &[Scope] = &[
     },
     Scope {
         name: "lagging-candidate",
-        purpose: "a server that needs a snapshot fetches it before it stands, and everything gets done",
+        purpose: "a lagging server fetches a snapshot before it runs for leader",
         slots: 1,
         updates: 1,
         candidates: Some(2),
@@ -359,7 +359,7 @@ pub(super) const PROTOCOL: &[Scope] = &[
     },
     Scope {
         name: "lease-forwarding",
-        purpose: "everything gets done with late disks and requests that are passed on, also by a candidate that nobody elects",
+        purpose: "followers and failed candidates forward requests, with delayed disk writes",
         servers: 2,
         slots: 1,
         views: 2,
@@ -373,7 +373,7 @@ pub(super) const PROTOCOL: &[Scope] = &[
     },
     Scope {
         name: "reads",
-        purpose: "reads under a lease that moves, among updates",
+        purpose: "leaders serve reads and an update while the lease moves",
         slots: 1,
         updates: 1,
         rounds: 1,
@@ -391,7 +391,7 @@ pub(super) const PROTOCOL: &[Scope] = &[
     },
     Scope {
         name: "late-disk",
-        purpose: "a leader tells of what its disk then loses",
+        purpose: "a leader sends messages, then crashes and loses its pending writes",
         slots: 1,
         updates: 1,
         views: 1,
@@ -404,7 +404,7 @@ pub(super) const PROTOCOL: &[Scope] = &[
     },
     Scope {
         name: "damaged-two",
-        purpose: "both servers' disks are damaged, or lost, and each tells the other what it knows",
+        purpose: "both servers have damaged or lost disks, and repair each other",
         servers: 2,
         slots: 1,
         views: 1,
@@ -424,7 +424,7 @@ pub(super) const PROTOCOL: &[Scope] = &[
     },
     Scope {
         name: "lost-grant",
-        purpose: "any one server loses its disk, and with it the grant of a lease",
+        purpose: "a server loses its disk, and so forgets that it granted a lease",
         slots: 0,
         updates: 0,
         rounds: 1,
@@ -437,7 +437,7 @@ pub(super) const PROTOCOL: &[Scope] = &[
     },
     Scope {
         name: "lasting-crash",
-        purpose: "everything gets done while a server is gone, deaf or mute for good, or a link is cut one way",
+        purpose: "work completes although one server or one link fails permanently",
         slots: 1,
         views: 3,
         crashes: 1,
@@ -466,7 +466,7 @@ pub(super) const PROTOCOL: &[Scope] = &[
     },
     Scope {
         name: "damaged",
-        purpose: "a server's disk loses every vote, and it knows only what it promised",
+        purpose: "a damaged disk loses all votes but keeps the promise",
         slots: 1,
         candidates: Some(2),
         begun: true,
@@ -476,12 +476,12 @@ pub(super) const PROTOCOL: &[Scope] = &[
     },
     Scope {
         name: "out-of-bound",
-        purpose: "a clock goes beyond the bound while leaders doubt it; they come to doubt it, and trust it again",
+        purpose: "a clock exceeds the drift bound; leaders distrust it, then trust it again",
         ..OUT_OF_BOUND
     },
     Scope {
         name: "agreement",
-        purpose: "each server leads once, and servers restart: what is chosen stays chosen",
+        purpose: "each server leads once, and servers restart; chosen values never change",
         views: 3,
         crashes: 2,
         crashes_together: Some(3),
@@ -504,7 +504,7 @@ pub(super) const PROTOCOL: &[Scope] = &[
     },
     Scope {
         name: "compaction",
-        purpose: "servers forget what they have applied, and one that lags is brought up to date by a snapshot",
+        purpose: "servers compact their logs, and a lagging server catches up from a snapshot",
         crashes: 1,
         crashes_together: Some(1),
         compactions: 1,
@@ -525,14 +525,14 @@ pub(super) const PROTOCOL: &[Scope] = &[
     Scope {
         name: "five",
         large: true,
-        purpose: "five servers, of which some cannot reach each other: a view may pass a leader by unseen",
+        purpose: "five servers with some links cut, so a leader can be replaced without noticing",
         probes: &[FIVE_SERVERS, "a lease is acquired", "a lagging server is reconciled"],
         ..FIVE
     },
     Scope {
         name: "recovery",
         large: true,
-        purpose: "from every state, without further faults, everything gets done",
+        purpose: "once faults stop, all pending work completes, from every state",
         views: 3,
         crashes: 1,
         crashes_together: Some(1),
@@ -541,7 +541,7 @@ pub(super) const PROTOCOL: &[Scope] = &[
     },
     Scope {
         name: "unaided",
-        purpose: "a leader gets everything done by itself, before it would give up and stand again",
+        purpose: "a leader completes all pending work without a new election",
         patient: true,
         forward: true,
         candidates: Some(2),
@@ -551,7 +551,7 @@ pub(super) const PROTOCOL: &[Scope] = &[
     },
     Scope {
         name: "five-leaders",
-        purpose: "any two of five servers lead, and none is left out as being like another",
+        purpose: "any two of five servers lead, without symmetry reduction",
         servers: 5,
         slots: 0,
         updates: 0,
@@ -562,7 +562,7 @@ pub(super) const PROTOCOL: &[Scope] = &[
     Scope {
         name: "five-proposers",
         large: true,
-        purpose: "any one of five servers leads and has two values chosen",
+        purpose: "any one of five servers leads and commits two values",
         servers: 5,
         views: 1,
         views_each: 2,
@@ -584,7 +584,7 @@ pub(super) const PROTOCOL: &[Scope] = &[
     },
     Scope {
         name: "flush",
-        purpose: "records reach the disk late, and a crash keeps any prefix of them",
+        purpose: "disk writes are delayed, and a crash can lose pending writes",
         slots: 1,
         crashes: 1,
         crashes_together: Some(1),
@@ -609,7 +609,7 @@ pub(super) const PROTOCOL: &[Scope] = &[
     },
     Scope {
         name: "lease",
-        purpose: "the lease moves between servers whose clocks drift, and its holder or a grantor restarts",
+        purpose: "the lease moves while clocks drift, and its holder or a grantor restarts",
         slots: 0,
         updates: 0,
         views: 3,
@@ -633,7 +633,7 @@ pub(super) const PROTOCOL: &[Scope] = &[
     },
     Scope {
         name: "lease-recovery",
-        purpose: "from every state some server soon holds the lease, also after a restart and beside a lasting fault",
+        purpose: "some server always gets the lease, even after a restart or a permanent fault",
         slots: 0,
         updates: 0,
         views: 2,
@@ -646,7 +646,7 @@ pub(super) const PROTOCOL: &[Scope] = &[
     },
     Scope {
         name: "retries",
-        purpose: "a client asks again, maybe elsewhere, and its update is decided in two slots",
+        purpose: "a client retries at any server, so its update is chosen in two slots",
         views: 3,
         retries: 1,
         probes: &[
@@ -659,7 +659,7 @@ pub(super) const PROTOCOL: &[Scope] = &[
     },
     Scope {
         name: "stable",
-        purpose: "a leader with a lease is refused and prepares a higher view of its own; leaders resign",
+        purpose: "a rejected lease holder moves to a higher view; a leader may resign",
         slots: 0,
         updates: 0,
         views: 3,

@@ -92,13 +92,14 @@ impl Limits {
     pub(super) fn in_words(&self, count: impl Fn(u8, &str) -> String) -> impl Iterator<Item = String> {
         [
             self.window.map(|most| format!("a window of {}", count(most, "proposal"))),
-            self.window_values.map(|most| format!("a window with the bytes of {}", count(most, "value"))),
+            self.window_values
+                .map(|most| format!("a window limited to the bytes of {}", count(most, "value"))),
             self.list_values.map(|most| format!("{} in an answer", count(most, "value"))),
             self.slots_ahead_max.map(|most| format!("votes up to {} ahead", count(most, "slot"))),
             self.waiting_max.map(|most| format!("room for {}", count(most, "waiting request"))),
-            self.backoff.then(|| "questions repeated with back-off".into()),
+            self.backoff.then(|| "requests repeated with back-off".into()),
             self.timers
-                .then(|| if self.repeats { "all timers and what they repeat" } else { "all timers" }.into()),
+                .then(|| if self.repeats { "all timers with retransmissions" } else { "all timers" }.into()),
         ]
         .into_iter()
         .flatten()

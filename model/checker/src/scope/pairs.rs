@@ -10,7 +10,7 @@ pub(super) const PAIRS: &[Scope] = &[
     Scope {
         name: "paxos-lease-drift",
         large: true,
-        purpose: "views, two slots and a lease that moves, with clocks that drift",
+        purpose: "two leaders fill two slots and the lease moves, while clocks drift",
         rounds: 1,
         lease: Some(SHORT_CLOCKS),
         probes: &[
@@ -36,7 +36,7 @@ pub(super) const PAIRS: &[Scope] = &[
     Scope {
         name: "lease-crash",
         large: true,
-        purpose: "two slots and a lease, and any server restarts",
+        purpose: "two leaders fill two slots under a lease, and any server restarts",
         begun: true,
         candidates: Some(2),
         rounds: 1,
@@ -49,7 +49,7 @@ pub(super) const PAIRS: &[Scope] = &[
     },
     Scope {
         name: "five-parts",
-        purpose: "five servers, of which some cannot reach each other, and promises in parts",
+        purpose: "five servers with some links cut send their promises in parts",
         begun: true,
         candidates: Some(2),
         servers: 5,
@@ -75,7 +75,7 @@ pub(super) const PAIRS: &[Scope] = &[
     Scope {
         name: "lost-comeback",
         large: true,
-        purpose: "a leader resigns twice and comes back, while a server loses its disk",
+        purpose: "a leader resigns and is re-elected twice, while a server loses its disk",
         views: 3,
         slots: 1,
         updates: 1,
@@ -91,7 +91,7 @@ pub(super) const PAIRS: &[Scope] = &[
     Scope {
         name: "damaged-parts",
         large: true,
-        purpose: "a leader comes back and hears in parts from a server whose disk was damaged",
+        purpose: "a leader is re-elected with multi-part promises, and a disk is damaged",
         part_votes: Some(1),
         damages: 1,
         begun: true,
@@ -123,7 +123,7 @@ pub(super) const PAIRS: &[Scope] = &[
     Scope {
         name: "parts-members",
         large: true,
-        purpose: "the members change under a lease, with promises in parts, snapshots and a restart",
+        purpose: "the members change under a lease, with multi-part promises, snapshots and a restart",
         begun: true,
         candidates: Some(2),
         updates: 1,
@@ -143,7 +143,7 @@ pub(super) const PAIRS: &[Scope] = &[
     Scope {
         name: "parts-flush",
         large: true,
-        purpose: "promises in parts and snapshots wait for late disks, and a client asks again",
+        purpose: "multi-part promises, snapshots and a client retry, with delayed disk writes",
         servers: 2,
         part_votes: Some(1),
         flush: true,
@@ -156,7 +156,7 @@ pub(super) const PAIRS: &[Scope] = &[
     Scope {
         name: "parts-forwarded",
         large: true,
-        purpose: "candidates ask for pre-votes, hear in parts, and pass updates on",
+        purpose: "candidates ask for pre-votes, receive multi-part promises and forward updates",
         part_votes: Some(1),
         forward: true,
         pre_votes: true,
@@ -167,7 +167,7 @@ pub(super) const PAIRS: &[Scope] = &[
     Scope {
         name: "reads-views",
         large: true,
-        purpose: "a read without a lease, while three leaders follow each other and forget their logs",
+        purpose: "a read without a lease, across three leaders and log compaction",
         views: 3,
         slots: 1,
         updates: 1,
@@ -194,7 +194,7 @@ pub(super) const PAIRS: &[Scope] = &[
     },
     Scope {
         name: "lease-pre-votes",
-        purpose: "a lease among candidates that ask for pre-votes, and a client that asks again",
+        purpose: "candidates ask for pre-votes while a lease is held, and a client retries",
         slots: 1,
         updates: 1,
         rounds: 1,
@@ -209,7 +209,7 @@ pub(super) const PAIRS: &[Scope] = &[
     Scope {
         name: "five-reads",
         large: true,
-        purpose: "five servers confirm a read, and forget their logs",
+        purpose: "five servers confirm a read and compact their logs",
         begun: true,
         views: 1,
         candidates: Some(1),
@@ -226,7 +226,7 @@ pub(super) const PAIRS: &[Scope] = &[
     Scope {
         name: "five-damaged",
         large: true,
-        purpose: "five servers, a damaged disk, a restart, and a client that asks again anywhere",
+        purpose: "five servers, with a damaged disk, a restart and a client retry",
         begun: true,
         views: 1,
         candidates: Some(1),
@@ -244,7 +244,7 @@ pub(super) const PAIRS: &[Scope] = &[
     Scope {
         name: "five-lost-grant",
         large: true,
-        purpose: "one of five servers loses its disk, and with it the grant of a lease",
+        purpose: "one of five servers loses its disk, and so forgets that it granted a lease",
         begun: true,
         views: 1,
         candidates: Some(1),
@@ -259,7 +259,7 @@ pub(super) const PAIRS: &[Scope] = &[
     },
     Scope {
         name: "five-narrowed",
-        purpose: "five members become three, on late disks",
+        purpose: "five members shrink to three, with delayed disk writes",
         servers: 5,
         views: 1,
         slots: 1,
@@ -273,7 +273,7 @@ pub(super) const PAIRS: &[Scope] = &[
     },
     Scope {
         name: "five-pre-votes",
-        purpose: "three of five servers ask for pre-votes and stand",
+        purpose: "three of five servers ask for pre-votes and run for leader",
         servers: 5,
         views: 3,
         slots: 0,
@@ -304,7 +304,7 @@ pub(super) const PAIRS: &[Scope] = &[
     },
     Scope {
         name: "lost-flush",
-        purpose: "a server loses its disk, and all disks write late",
+        purpose: "a server loses its disk, and all disk writes are delayed",
         slots: 0,
         updates: 0,
         flush: true,
@@ -330,7 +330,7 @@ pub(super) const PAIRS: &[Scope] = &[
     },
     Scope {
         name: "lost-two-leaders",
-        purpose: "two leaders and one slot, and any server loses its disk",
+        purpose: "two leaders compete for one slot, and any server loses its disk",
         begun: true,
         candidates: Some(2),
         slots: 1,
@@ -340,7 +340,7 @@ pub(super) const PAIRS: &[Scope] = &[
     },
     Scope {
         name: "lost-terms",
-        purpose: "a grantor loses its disk, and comes back with terms half as long",
+        purpose: "a grantor loses its disk, and restarts with its lease and grant terms halved",
         begun: true,
         candidates: Some(2),
         slots: 0,
@@ -381,7 +381,7 @@ pub(super) const PAIRS: &[Scope] = &[
     },
     Scope {
         name: "damaged-views",
-        purpose: "three leaders and one slot, and a disk is damaged",
+        purpose: "three leaders compete for one slot, and a disk is damaged",
         views: 3,
         slots: 1,
         updates: 1,
@@ -392,7 +392,7 @@ pub(super) const PAIRS: &[Scope] = &[
     },
     Scope {
         name: "damaged-member",
-        purpose: "a disk is damaged while the members change, and all disks write late",
+        purpose: "a disk is damaged while the members change, with delayed disk writes",
         views: 1,
         updates: 1,
         founders: Some(2),
@@ -405,7 +405,7 @@ pub(super) const PAIRS: &[Scope] = &[
     },
     Scope {
         name: "reads-pre-votes",
-        purpose: "a read without a lease, among candidates that ask for pre-votes",
+        purpose: "a read without a lease, while candidates ask for pre-votes",
         slots: 1,
         updates: 1,
         rounds: 1,
@@ -418,7 +418,7 @@ pub(super) const PAIRS: &[Scope] = &[
     },
     Scope {
         name: "reads-flush",
-        purpose: "a read without a lease, whose confirmations wait for late disks",
+        purpose: "a quorum confirms a read, with delayed disk writes",
         views: 1,
         slots: 1,
         updates: 1,

@@ -35,7 +35,7 @@ pub(super) const QUEUES: &[Scope] = &[
     },
     Scope {
         name: "far-behind",
-        purpose: "a server lags by more than the window, and is not elected while another can answer at once",
+        purpose: "a server that lags far behind is not elected while an up-to-date one is available",
         candidates: Some(2),
         pre_votes: true,
         limits: Limits { window: Some(1), ..Limits::NONE },
@@ -44,7 +44,7 @@ pub(super) const QUEUES: &[Scope] = &[
     },
     Scope {
         name: "window-bytes",
-        purpose: "the window and each answer have room for the bytes of one value",
+        purpose: "byte limits allow only one value in the window and in each answer",
         part_votes: Some(1),
         views: 3,
         limits: Limits { window_values: Some(1), list_values: Some(1), ..Limits::NONE },
@@ -64,7 +64,7 @@ pub(super) const QUEUES: &[Scope] = &[
     },
     Scope {
         name: "full-queue",
-        purpose: "one request may wait, and the next finds the queue full",
+        purpose: "the queue holds one request, so the next request finds it full",
         begun: true,
         views: 1,
         candidates: Some(1),
@@ -99,7 +99,7 @@ pub(super) const QUEUES: &[Scope] = &[
     },
     Scope {
         name: "bytes-ahead",
-        purpose: "an acceptor behind a gap runs out of room for votes, and may be needed for a quorum",
+        purpose: "an acceptor with a gap in its log runs out of room for further votes",
         begun: true,
         views: 1,
         candidates: Some(1),
@@ -116,7 +116,7 @@ pub(super) const QUEUES: &[Scope] = &[
     },
     Scope {
         name: "read-queue",
-        purpose: "three reads without a lease, of which two may wait at once",
+        purpose: "three reads without a lease arrive at a queue that holds two",
         begun: true,
         candidates: Some(2),
         slots: 1,
@@ -156,7 +156,7 @@ pub(super) const QUEUES: &[Scope] = &[
     },
     Scope {
         name: "stalled",
-        purpose: "a leader asks in vain until it prepares a higher view or resigns",
+        purpose: "a leader makes no progress, so it prepares a higher view or resigns",
         servers: 2,
         begun: true,
         candidates: Some(1),
@@ -176,7 +176,7 @@ pub(super) const QUEUES: &[Scope] = &[
     },
     Scope {
         name: "lease-rounds",
-        purpose: "more lease requests are unanswered than a leader remembers, and their grants come late",
+        purpose: "grants arrive late, for lease requests that the leader no longer tracks",
         servers: 2,
         begun: true,
         views: 1,
@@ -201,7 +201,7 @@ pub(super) const QUEUES: &[Scope] = &[
     },
     Scope {
         name: "second-crash",
-        purpose: "a server restarts twice, and stands again",
+        purpose: "a server restarts twice, and runs for leader again",
         slots: 1,
         crashes: 2,
         crashes_together: Some(2),
@@ -228,7 +228,7 @@ pub(super) const QUEUES: &[Scope] = &[
     },
     Scope {
         name: "lost-twice",
-        purpose: "two disks are lost, or the disk of one server twice",
+        purpose: "two servers lose their disks, or one server loses its disk twice",
         begun: true,
         views: 1,
         candidates: Some(1),
@@ -240,7 +240,7 @@ pub(super) const QUEUES: &[Scope] = &[
     },
     Scope {
         name: "lost-in-pieces",
-        purpose: "a server that lost its disk is told in pieces what it lacks",
+        purpose: "a server that lost its disk receives the recovery reports in pieces",
         begun: true,
         views: 1,
         candidates: Some(1),
@@ -253,7 +253,7 @@ pub(super) const QUEUES: &[Scope] = &[
     },
     Scope {
         name: "lost-change-pieces",
-        purpose: "a server that lost its disk is told in pieces, and one of them changes the members",
+        purpose: "a recovery report arrives in pieces, and one piece holds a membership change",
         begun: true,
         views_each: 2,
         candidates: Some(1),
@@ -278,7 +278,7 @@ pub(super) const QUEUES: &[Scope] = &[
     },
     Scope {
         name: "grown",
-        purpose: "the only founder takes two servers in, who may have to do without it",
+        purpose: "the only member adds two servers, which may have to continue without it",
         founders: Some(1),
         change: Some((0, 2)),
         slots: 1,
@@ -292,7 +292,7 @@ pub(super) const QUEUES: &[Scope] = &[
     },
     Scope {
         name: "lost-founder",
-        purpose: "the only founder takes two servers in, and any of the three loses its disk",
+        purpose: "the only member adds two servers, and any of the three loses its disk",
         founders: Some(1),
         change: Some((0, 2)),
         slots: 1,
@@ -305,7 +305,7 @@ pub(super) const QUEUES: &[Scope] = &[
     },
     Scope {
         name: "asks-again",
-        purpose: "servers repeat their questions until their back-off is at its limit",
+        purpose: "servers repeat their requests until the back-off reaches its limit",
         begun: true,
         views: 1,
         candidates: Some(1),

@@ -10,11 +10,11 @@ pub const TLC_SCOPES: &[Scope] = &[
         crashes_together: Some(1),
         ..BASE
     },
-    Scope { name: "tlc-retries", purpose: "a client asks again anywhere", retries: 1, ..BASE },
+    Scope { name: "tlc-retries", purpose: "a client retries at any server", retries: 1, ..BASE },
     Scope { name: "tlc-plain", purpose: "no reductions", servers: 2, slots: 1, updates: 1, ..BASE },
     Scope {
         name: "tlc-flush",
-        purpose: "records reach the disk late, and a crash keeps any prefix of them",
+        purpose: "disk writes are delayed, and a crash can lose pending writes",
         servers: 2,
         crashes: 1,
         crashes_together: Some(1),
@@ -23,7 +23,7 @@ pub const TLC_SCOPES: &[Scope] = &[
     },
     Scope {
         name: "tlc-disk",
-        purpose: "the same with three servers, all of whose promises but only one of whose votes make a quorum",
+        purpose: "three servers, with quorums of three promises and one vote",
         quorums: Some((3, 1)),
         slots: 1,
         crashes: 1,
@@ -33,7 +33,7 @@ pub const TLC_SCOPES: &[Scope] = &[
     },
     Scope {
         name: "tlc-stable",
-        purpose: "a leader with a lease is refused and prepares a higher view of its own; leaders resign",
+        purpose: "a rejected lease holder moves to a higher view; a leader may resign",
         views_each: 2,
         rounds_together: Some(2),
         resigns: 1,
@@ -50,7 +50,7 @@ pub const TLC_SCOPES: &[Scope] = &[
     },
     Scope {
         name: "tlc-members",
-        purpose: "of two members one gives way to a third server, and any server restarts",
+        purpose: "a new server replaces one of two members, and any server restarts",
         updates: 1,
         views: 3,
         crashes: 1,
@@ -59,7 +59,7 @@ pub const TLC_SCOPES: &[Scope] = &[
     },
     Scope {
         name: "tlc-members-lease",
-        purpose: "the same under a lease that the old members granted; leaders resign",
+        purpose: "a new server replaces a member while a lease is held; leaders resign",
         slots: 1,
         rounds_together: Some(2),
         resigns: 1,

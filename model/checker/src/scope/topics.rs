@@ -5,7 +5,7 @@ use super::{SCOPES, Scope, widened};
 /// Each topic, and the names of its scopes.
 const TOPICS: &[(&str, &[&str])] = &[
     (
-        "Views, slots and a lease that moves: the project's claim",
+        "The central claim: Paxos with several views, several slots and a moving lease",
         &["paxos-lease", "agreement", "lease", "paxos-lease-drift", "lease-crash"],
     ),
     (
@@ -50,7 +50,7 @@ const TOPICS: &[(&str, &[&str])] = &[
         ],
     ),
     ("Clients", &["forwarding", "lease-forwarding", "retries", "one-client", "evicted"]),
-    ("Restarts and late disks", &["flush", "late-disk", "reborn", "second-crash", "lease-flush"]),
+    ("Restarts and delayed disk writes", &["flush", "late-disk", "reborn", "second-crash", "lease-flush"]),
     (
         "Catching up, and snapshots",
         &["asked-for", "lagging", "lagging-candidate", "compaction", "second-snapshot"],
@@ -70,7 +70,7 @@ const TOPICS: &[(&str, &[&str])] = &[
         ],
     ),
     (
-        "Changes of members",
+        "Membership changes",
         &[
             "replaced",
             "joined",

@@ -19,7 +19,7 @@ const RECOVERS: Scope =
 pub const VARIANT_SCOPES: &[Scope] = &[
     Scope {
         name: "taken-in",
-        purpose: "the only founder takes two servers in",
+        purpose: "the only member adds two servers",
         founders: Some(1),
         change: Some((0, 2)),
         slots: 3,
@@ -29,7 +29,7 @@ pub const VARIANT_SCOPES: &[Scope] = &[
     },
     Scope {
         name: "taught",
-        purpose: "one server takes the place of the only founder, who learns from then on",
+        purpose: "a new server replaces the only member, which becomes a learner",
         servers: 2,
         founders: Some(1),
         change: Some((1, 1)),
@@ -40,7 +40,7 @@ pub const VARIANT_SCOPES: &[Scope] = &[
     },
     Scope {
         name: "replaced-lease",
-        purpose: "one server takes the place of the only founder, who has granted itself a lease",
+        purpose: "a new server replaces the only member, which holds a lease",
         servers: 2,
         founders: Some(1),
         change: Some((1, 1)),
@@ -51,7 +51,7 @@ pub const VARIANT_SCOPES: &[Scope] = &[
     },
     Scope {
         name: "lost-disk-alone",
-        purpose: "of two members one remains, and loses its disk; the other does not know that it was alone",
+        purpose: "two members shrink to one, which loses its disk; the other misses the change",
         servers: 2,
         change: Some((0, 0)),
         views: 4,
@@ -64,7 +64,7 @@ pub const VARIANT_SCOPES: &[Scope] = &[
     Scope { name: "duel", purpose: "two leaders and one slot", ..DUEL },
     Scope {
         name: "lost-disk-duel",
-        purpose: "two leaders and one slot; any server loses its disk, and the one between them recovers",
+        purpose: "two leaders compete for one slot, and a server in both quorums loses its disk and recovers",
         candidates: Some(2),
         begun: true,
         cut: Some([(0, 2); 3]),
@@ -81,7 +81,7 @@ pub const VARIANT_SCOPES: &[Scope] = &[
     },
     Scope {
         name: "recovers",
-        purpose: "two leaders and two slots, and every state must be able to recover without further elections",
+        purpose: "two leaders and two slots; all work must complete without a further election",
         recovery: true,
         patient: true,
         ..Scope::BASE
@@ -101,7 +101,7 @@ pub const VARIANT_SCOPES: &[Scope] = &[
     },
     Scope {
         name: "forgotten",
-        purpose: "two leaders and one slot, which its servers forget",
+        purpose: "two leaders compete for one slot, which the servers then compact",
         compactions: 1,
         ..DUEL
     },
@@ -114,7 +114,7 @@ pub const VARIANT_SCOPES: &[Scope] = &[
     },
     Scope {
         name: "forgotten-retry",
-        purpose: "a client asks again, and a server forgets the slot that its update was decided in first",
+        purpose: "a client retries after the slot with its update was compacted",
         retries: 1,
         compactions: 1,
         ..Scope::BASE
@@ -122,7 +122,7 @@ pub const VARIANT_SCOPES: &[Scope] = &[
     Scope { name: "lease-moves", purpose: "two leaders, a request each", ..LEASE },
     Scope {
         name: "lease-restart",
-        purpose: "two leaders, a request each, and any server restarts",
+        purpose: "two leaders each request a lease once, and any server restarts",
         crashes: 1,
         crashes_together: Some(1),
         ..LEASE
@@ -137,7 +137,7 @@ pub const VARIANT_SCOPES: &[Scope] = &[
     Scope { name: "lease-resigned", purpose: "two leaders, one of which resigns", resigns: 1, ..LEASE },
     Scope {
         name: "lease-three",
-        purpose: "three leaders at one pace, and any server restarts",
+        purpose: "three leaders without clock drift, and any server restarts",
         views: 3,
         rounds_together: Some(2),
         crashes: 1,
@@ -147,7 +147,7 @@ pub const VARIANT_SCOPES: &[Scope] = &[
     },
     Scope {
         name: "lease-comeback",
-        purpose: "a leader restarts and leads again, beside another, at one pace",
+        purpose: "one of two leaders restarts and leads again, without clock drift",
         views: 3,
         views_each: 2,
         candidates: Some(2),
@@ -159,7 +159,7 @@ pub const VARIANT_SCOPES: &[Scope] = &[
     },
     Scope {
         name: "lease-handed-back",
-        purpose: "a leader resigns and leads again, beside another, at one pace",
+        purpose: "one of two leaders resigns and leads again, without clock drift",
         views: 3,
         views_each: 2,
         candidates: Some(2),
@@ -170,7 +170,7 @@ pub const VARIANT_SCOPES: &[Scope] = &[
     },
     Scope {
         name: "lease-quorums",
-        purpose: "four servers, three of which elect, and two grant",
+        purpose: "four servers: an election needs three, and a lease needs two",
         servers: 4,
         quorums: Some((3, 2)),
         ..LEASE
@@ -194,7 +194,7 @@ pub const VARIANT_SCOPES: &[Scope] = &[
     },
     Scope {
         name: "three-parts",
-        purpose: "a new leader hears of three slots from one server, in three parts and in any order",
+        purpose: "a new leader receives a promise in three parts, in any order",
         slots: 3,
         updates: 3,
         part_votes: Some(1),
@@ -203,7 +203,7 @@ pub const VARIANT_SCOPES: &[Scope] = &[
     },
     Scope {
         name: "two-reads",
-        purpose: "two reads without a lease, which may wait at once, while a new leader takes an update",
+        purpose: "two reads without a lease overlap, while a new leader commits an update",
         updates: 1,
         rounds: 2,
         rounds_together: Some(0),
@@ -213,7 +213,7 @@ pub const VARIANT_SCOPES: &[Scope] = &[
     },
     Scope {
         name: "forgotten-vote",
-        purpose: "a server has voted in a slot that the others forget, and everything gets done",
+        purpose: "a server has voted in a slot that the others compact, and must catch up",
         updates: 1,
         candidates: Some(2),
         begun: true,
@@ -224,7 +224,7 @@ pub const VARIANT_SCOPES: &[Scope] = &[
     },
     Scope {
         name: "parts-duel",
-        purpose: "promises travel in parts, and everything gets done beside a lasting fault",
+        purpose: "promises are sent in parts, and work must complete despite a permanent fault",
         part_votes: Some(1),
         candidates: Some(2),
         begun: true,
@@ -232,7 +232,7 @@ pub const VARIANT_SCOPES: &[Scope] = &[
     },
     Scope {
         name: "lost-change",
-        purpose: "two members change, one loses its disk, and everything gets done",
+        purpose: "a group of two changes its members, and a server must recover a lost disk",
         founders: Some(2),
         change: Some((1, 2)),
         slots: 1,
@@ -243,7 +243,7 @@ pub const VARIANT_SCOPES: &[Scope] = &[
     },
     Scope {
         name: "lost-under-load",
-        purpose: "a server loses its disk, and recovers while the others go on",
+        purpose: "a server loses its disk, and recovers while the others are under load",
         slots: 1,
         updates: 1,
         views: 1,
@@ -254,7 +254,8 @@ pub const VARIANT_SCOPES: &[Scope] = &[
     },
     Scope {
         name: "changed-late",
-        purpose: "a leader changes the members in its fourth view, and everything gets done beside a lasting fault",
+        purpose: "a leader changes the members in its fourth view, and work must complete despite a \
+                  permanent fault",
         servers: 4,
         founders: Some(3),
         change: Some((0, 3)),

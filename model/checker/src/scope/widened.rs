@@ -25,7 +25,8 @@ fn read(line: &'static str) -> Scope {
     let (name, bounds) = line.split_once(' ').unwrap_or_else(|| panic!("widened.txt: no bounds in '{line}'"));
     let narrow = SCOPES.iter().find(|scope| scope.name == name.trim_end_matches('+'));
     let narrow = narrow.unwrap_or_else(|| panic!("widened.txt: the table has no scope for {name}"));
-    let purpose = format!("the same with {}", bounds.replace(' ', ", ").replace('=', " = ")).leak();
+    let purpose =
+        format!("like {}, with {}", narrow.name, bounds.replace(' ', ", ").replace('=', " = ")).leak();
     let mut scope = Scope { name, purpose, ..narrow.clone() };
     for bound in bounds.split(' ') {
         let is_set =

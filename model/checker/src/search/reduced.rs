@@ -2,7 +2,7 @@
 //!
 //! Servers meet only in the network, in the ghost and in the scope's bounds. Between such meetings each runs by itself, so a
 //! *state set* (`sets.rs`) keeps a set of local states for each server and stands for all their combinations. Three reductions work
-//! on it, each argued in `model/README.md`:
+//! on it, each argued in `model/REFERENCE.md`:
 //!
 //! - **Postponed silent steps** (`closure.rs`): a step that no other server can notice is not interleaved with theirs.
 //! - **Subsumption** (`antichain.rs`): a set is skipped if another has its states and more messages.

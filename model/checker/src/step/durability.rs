@@ -38,8 +38,8 @@ pub enum Missing {
 impl fmt::Display for Missing {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Attempt(view) => write!(f, "the highest view that its disk has attempted is {view}"),
-            Self::Promise(view) => write!(f, "the highest view that its disk has promised is {view}"),
+            Self::Attempt(view) => write!(f, "the highest attempted view on its disk is {view}"),
+            Self::Promise(view) => write!(f, "the highest promised view on its disk is {view}"),
             Self::Vote(slot) => write!(f, "its disk holds no vote for slot {slot} in that view"),
             Self::Commit(slot) => write!(f, "its disk does not have slot {slot} as committed"),
             Self::GrantTerm(Span(term)) => {

@@ -69,7 +69,8 @@ pub const PROPERTIES: &[Property] = &[
     },
     Property {
         name: "covered by the disk",
-        says: "A message leaves only when its sender's disk holds all that it relies on: the view, the votes, the term of a grant, the incarnation, the recovery of a lost disk.",
+        says: "A server sends a message only when everything that the message relies on is durable: the \
+               view, the votes, the grant term, the incarnation and the recovery of a lost disk.",
         holds: |seen| seen.ghost.stands(Broken::Uncovered),
     },
     Property {
@@ -99,7 +100,9 @@ pub const PROPERTIES: &[Property] = &[
     },
     Property {
         name: RECOVERABILITY,
-        says: "From every state, if all messages in flight are lost and at most one fault lasts, a healthy quorum finishes all work and serves new requests and reads, without load and with it.",
+        says: "From every state, a healthy quorum finishes all pending work and serves new requests and \
+               reads. This holds with and without load, even if all messages in flight are lost and one \
+               fault is permanent.",
         holds: recovers,
     },
 ];

@@ -33,28 +33,31 @@ const WAITED: Description = Description {
 table![
     DeafCandidateHears {
         name: "deaf-candidate-hears",
-        deviation: "a candidate that has one part of a promise says for ever that it hears the acceptor, which then elects no other",
+        deviation: "a candidate that has received one part of a promise claims for ever that it hears the \
+                    acceptor, so the acceptor elects nobody else",
         rule: "says_it_hears",
         scope: "parts-duel",
         ..WAITED
     },
     RecoveryAwaitsHearsay {
         name: "recovery-awaits-hearsay",
-        deviation: "a recovery waits to learn an epoch that the others have only heard of, and that only the lost disk knew",
+        deviation: "a recovering server waits to learn a membership change that only its lost disk knew",
         rule: "recovery_awaits_epoch",
         scope: "lost-change",
         ..WAITED
     },
     UnknownVoterIgnored {
         name: "unknown-voter-ignored",
-        deviation: "a server that has missed a change ignores the recovery of a new voter, who alone knows of that change",
+        deviation: "a server that missed a membership change ignores the recovery of a new voter, although \
+                    only that voter knows of the change",
         rule: "asks_unknown_voter",
         scope: "lost-change",
         ..WAITED
     },
     SnapshotsForEver {
         name: "snapshots-for-ever",
-        deviation: "after a snapshot a recovery waits for its timer, and by then the others have trimmed their logs again",
+        deviation: "after installing a snapshot, a recovering server waits for its timer; by then the others \
+                    have compacted their logs again",
         source: "found by the simulation",
         rule: "asks_after_snapshot",
         scope: "lost-under-load",
@@ -62,14 +65,16 @@ table![
     },
     ViewBelowOwnPromise {
         name: "view-below-own-promise",
-        deviation: "a server that has heard of a later epoch forgets the views of its own, and asks for one below its promise",
+        deviation: "a server that has heard of a later epoch ignores the views of its current epoch, and \
+                    attempts a view below its own promise",
         rule: "view_to_exceed",
         scope: "changed-late",
         ..WAITED
     },
     PiecesAcrossEpochs {
         name: "pieces-across-epochs",
-        deviation: "a recovery asks for the next piece of a report after a change, though the new voters have noted nothing",
+        deviation: "after a membership change, a recovering server asks for the next piece of a report \
+                    before the new voters have noted its incarnation",
         source: "found by exploring this protocol",
         rule: "asks_for_next_piece",
         scope: "lost-change-pieces",

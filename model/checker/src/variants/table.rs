@@ -73,7 +73,7 @@ table![
     },
     QuorumsMiss {
         name: "quorums-of-n",
-        deviation: "the quorums of the two phases add up to N, and not to more",
+        deviation: "the quorum sizes of the two phases add up to exactly N, so quorums need not intersect",
         source: "literature (flexible quorums)",
         rule: "is_quorum",
         scope: "quorums-duel",
@@ -83,7 +83,7 @@ table![
     },
     VoterCountedTwice {
         name: "voter-counted-twice",
-        deviation: "a Promise that comes twice counts as two servers'",
+        deviation: "a duplicated Promise counts as promises from two servers",
         source: "n2paxos",
         rule: "boundary: the sender of a Promise",
         scope: "quorums-duel",
@@ -123,7 +123,8 @@ table![
     },
     UnsentTakenForHole {
         name: "unsent-taken-for-hole",
-        deviation: "a slot that a promiser has committed without sending its value is taken for a hole",
+        deviation: "a new leader treats a slot as a hole if a promise reports it as committed but omits its \
+                    value",
         source: "found by exploring this protocol",
         rule: "value_to_propose",
         scope: "cut-short",
@@ -133,7 +134,7 @@ table![
     },
     HoleFilledWithAnything {
         name: "hole-filled-with-anything",
-        deviation: "a hole is filled with what nobody submitted, and not with a no-op",
+        deviation: "a new leader fills a hole with a value that nobody submitted, instead of a no-op",
         rule: "value_to_propose",
         falls: Some("validity"),
         refused: "(what clients submit is not in the machine)",
@@ -141,7 +142,7 @@ table![
     },
     HolesStayOpen {
         name: "thesis-holes-stay-open",
-        deviation: "a new leader leaves a slot open that nobody reported a vote for, below one that somebody did",
+        deviation: "a new leader does not fill the holes below the highest reported slot",
         source: "thesis, Figure 5.6: starts_propose has a value for a slot only if a promise reported one or a client asked for one",
         rule: "value_to_propose",
         scope: "recovers",
@@ -151,7 +152,7 @@ table![
     },
     UnfinishedSlots {
         name: "thesis-unfinished-slots",
-        deviation: "a new leader does not propose again what an old one began",
+        deviation: "a new leader does not propose the old leader's unfinished slots again",
         source: "thesis, Figure 5.6: starts_propose runs 'while pendingUpdates is not empty'",
         rule: "value_to_propose",
         scope: "recovers",
@@ -161,7 +162,7 @@ table![
     },
     NewUpdateInReportedSlot {
         name: "new-update-in-reported-slot",
-        deviation: "a new leader's own updates begin in a slot that a promise reported as voted for",
+        deviation: "a new leader puts a new update in a slot for which a promise reported a vote",
         rule: "first_free_slot",
         scope: "three-leaders",
         falls: Some("one value per view"),
@@ -170,7 +171,7 @@ table![
     },
     ViewBelowSeen {
         name: "view-below-seen",
-        deviation: "a candidate counts its own attempts, and does not look at the views that it has seen",
+        deviation: "a candidate numbers its view by its own attempts, and ignores the views that it has seen",
         source: "found by editing the rules",
         rule: "next_view",
         scope: "lasting-crash",
@@ -209,7 +210,7 @@ table![
     },
     StalePromise {
         name: "stale-promise",
-        deviation: "a Promise of an earlier attempt of the same server counts for a later one",
+        deviation: "a candidate counts a Promise for its earlier view towards its current view",
         source: "MyPaxos #18",
         rule: "counts_promise",
         scope: "comeback",
@@ -230,7 +231,7 @@ table![
     },
     OneViewField {
         name: "one-view-field",
-        deviation: "a Promise reports the view that is promised as the view of the vote",
+        deviation: "a Promise labels each vote with the promised view, not the view in which it was cast",
         source: "epaxos #20",
         rule: "boundary: the reports of a Promise",
         scope: "three-leaders",
@@ -241,7 +242,7 @@ table![
     },
     PromiseOffByOne {
         name: "promise-off-by-one",
-        deviation: "a Promise reports votes from one slot too far on",
+        deviation: "a Promise starts its report of votes one slot too late",
         source: "omnipaxos #19, #101",
         rule: "boundary: the reports of a Promise",
         scope: "duel",
@@ -281,7 +282,7 @@ table![
     },
     VotesPassedOn {
         name: "votes-passed-on",
-        deviation: "a server that is asked for chosen values sends what it has only voted for",
+        deviation: "a server that is asked for chosen values sends values that it has only voted for",
         rule: "may_pass_on",
         scope: "asked-for",
         falls: Some("learnt is chosen"),
@@ -290,7 +291,8 @@ table![
     },
     RefutedLeaderStays {
         name: "refuted-leader-stays",
-        deviation: "a leader that learns another value than it proposed goes on leading, and its next mark commits its own value elsewhere",
+        deviation: "a leader keeps leading after another value was chosen over its proposal, so its next \
+                    commit mark makes followers commit the wrong value",
         source: "found by exploring this protocol",
         rule: "refutes",
         scope: "five",
@@ -328,7 +330,7 @@ table![
     },
     PromiseInOnePiece {
         name: "thesis-promise-in-one-piece",
-        deviation: "a Promise carries every vote, however many, and the network loses it for its length each time",
+        deviation: "a Promise carries all votes in one message, which the network always drops as too long",
         source: "thesis, Figure 5.2: info has an entry for each update in the history",
         rule: "configuration: part_bytes",
         scope: "short-messages",
@@ -338,7 +340,8 @@ table![
     },
     SilenceConfirms {
         name: "silence-confirms",
-        deviation: "a leader that hears nobody goes on asking for its lease, and the grants keep all others out",
+        deviation: "a leader that receives nothing keeps requesting its lease, and the grants block every \
+                    election",
         source: "found in the cluster; openraft #2080",
         rule: "boundary: the grants that a leader has heard of",
         scope: "lease-recovery",
@@ -348,7 +351,8 @@ table![
     },
     CopiesRestartTimers {
         name: "copies-restart-timers",
-        deviation: "each copy of a Prepare makes a follower wait for a leader anew: a candidate that hears nobody keeps all others from standing",
+        deviation: "each repeated Prepare restarts the election timers, so a candidate that receives nothing \
+                    blocks all other candidates",
         source: "found in the cluster",
         rule: "boundary: Timer::Election",
         scope: "lasting-crash",
@@ -363,7 +367,7 @@ table![
         rule: "boundary: the Commit that answers a Propose",
         scope: "recovers",
         harmless: Some(
-            "nothing is contradicted; the leader learns the slot by reconciliation when it renews",
+            "no wrong value is committed, and the leader catches up on the slot when it renews its lease",
         ),
         refused: "(safe)",
         ..BASE
@@ -412,7 +416,7 @@ table![
     },
     ViewFromClock {
         name: "thesis-view-from-clock",
-        deviation: "the number of a view is read from a clock, which shows the same again after a restart",
+        deviation: "view numbers come from a clock, which shows the same time again after a restart",
         source: "thesis 5.3 and Figure 5.5: System.currentTimeMillis; scylladb #7975",
         rule: "next_view",
         scope: "reborn",
@@ -456,7 +460,7 @@ table![
     },
     RejectionRollsBack {
         name: "rejection-rolls-back",
-        deviation: "a refusal makes its receiver take back its last committed slot",
+        deviation: "a server that receives a Reject rolls back its last committed slot",
         source: "CCF #5991",
         rule: "boundary: durable records at a Reject",
         scope: "duel",
@@ -499,7 +503,7 @@ table![
     GrantForgotten {
         name: "thesis-grant-forgotten",
         alias: Some("grant-forgotten"),
-        deviation: "a grantor forgets its grant in a restart",
+        deviation: "a grantor forgets its grant when it restarts",
         source: "thesis 4.3.3, which treats the restart of the leader only; tikv #15035",
         rule: "grant_after_restart",
         scope: "lease-restart",
@@ -509,7 +513,7 @@ table![
     },
     GrantTermForgotten {
         name: "grant-term-forgotten",
-        deviation: "a grantor that restarts with a shorter term takes its old grant for as short",
+        deviation: "a grantor that restarts with a shorter term assumes that its old grant was equally short",
         source: "found by exploring this protocol",
         rule: "grant_after_restart",
         scope: "lease-reconfigured",
@@ -519,7 +523,7 @@ table![
     },
     GrantShortened {
         name: "grant-shortened",
-        deviation: "a grant in a shorter term replaces a longer one",
+        deviation: "a grant with a shorter term replaces a longer grant",
         source: "cockroach #23104, #123442",
         rule: "grant_end",
         scope: "lease-reconfigured",
@@ -529,7 +533,7 @@ table![
     },
     TermUnchecked {
         name: "term-unchecked",
-        deviation: "a grantor does not look at the term that the request names",
+        deviation: "a grantor does not check the lease term in the request",
         source: "found by exploring this protocol",
         rule: "may_grant",
         scope: "lease-reconfigured",
@@ -543,13 +547,13 @@ table![
         source: "found by exploring this protocol",
         rule: "grant_end",
         scope: "lease-restart",
-        harmless: Some("the grant only keeps others out for longer than the holder counts on"),
+        harmless: Some("the grant only blocks elections for longer than the holder needs"),
         refused: "(safe)",
         ..BASE
     },
     GrantFromEarlier {
         name: "grant-from-earlier",
-        deviation: "the grantor measures from a time read before the request came in",
+        deviation: "a grantor starts its grant at a time that it read before the request arrived",
         rule: "grant_end",
         scope: "lease-moves",
         falls: Some("lease exclusivity"),
@@ -573,7 +577,7 @@ table![
         rule: "boundary: the time of an election",
         scope: "lease-moves",
         harmless: Some(
-            "its own acceptor refuses its Prepare like anybody's, and so does every other that has granted",
+            "every acceptor with a running grant refuses the Prepare, including the candidate's own",
         ),
         refused: "(safe)",
         ..BASE
@@ -591,7 +595,7 @@ table![
     },
     ReleaseWithRenewal {
         name: "release-with-renewal",
-        deviation: "a renewal first gives back the grants that the lease still rests on",
+        deviation: "a renewal first releases the grants on which the current lease depends",
         source: "found by exploring this protocol",
         rule: "boundary: Renew",
         scope: "lease-renewed",
@@ -611,7 +615,7 @@ table![
     },
     LeaseResumed {
         name: "lease-resumed",
-        deviation: "a restarted leader resumes its lease, with a whole term before it",
+        deviation: "a restarted leader resumes its lease for a full term",
         source: "cockroach #23105; thesis 4.3.3",
         rule: "boundary: restart",
         scope: "lease-restart",
@@ -622,7 +626,7 @@ table![
     },
     ViewTakenUpAgain {
         name: "view-taken-up-again",
-        deviation: "a restarted leader takes its old view up again, and with it a late grant of its old lease",
+        deviation: "a restarted leader reuses its old view, and counts a delayed grant for its old lease",
         source: "thesis 4.3.3, where it must tell grant and extension apart",
         rule: "next_view",
         scope: "lease-comeback",
@@ -633,7 +637,7 @@ table![
     },
     GrantsOfOtherViews {
         name: "grants-of-other-views",
-        deviation: "a grant of an earlier view of the same server counts for the later one",
+        deviation: "a leader counts a grant for its earlier view towards its current view",
         rule: "counts_grant",
         scope: "lease-handed-back",
         falls: Some("lease exclusivity"),
@@ -652,7 +656,7 @@ table![
     },
     GrantsUncounted {
         name: "grants-uncounted",
-        deviation: "a leader takes the first grant for a lease",
+        deviation: "a leader assumes that it holds the lease after a single grant",
         source: "MultiPaxos-LeaderLeases",
         rule: "makes_lease",
         scope: "lease-moves",
@@ -672,7 +676,7 @@ table![
     },
     LeaseFromAck {
         name: "lease-from-ack",
-        deviation: "the holder counts its term from the acknowledgement, not from before the request left",
+        deviation: "the holder starts its term when the grants arrive, not when it sends the request",
         source: "etcd-raft #166, RATIS-1864",
         rule: "lease_end",
         scope: "lease-moves",
@@ -692,7 +696,7 @@ table![
     },
     LeaseHeldAtItsEnd {
         name: "lease-held-at-its-end",
-        deviation: "the holder believes in its lease in the moment in which it ends",
+        deviation: "the holder still uses its lease at the instant of expiry",
         rule: "holds_lease",
         scope: "lease-moves",
         falls: Some("lease exclusivity"),
@@ -702,7 +706,7 @@ table![
     TermOverBound {
         name: "thesis-shorter-term",
         alias: Some("term-over-bound"),
-        deviation: "the holder's term is shorter than the grantor's, but not by what clocks may drift",
+        deviation: "the holder's term is shorter than the grantor's, but by too little to cover clock drift",
         source: "thesis 4.3.2: the leader's term 'is shorter than that granted by the acceptors'; Paxos Made Live; riak_ensemble #49",
         rule: "configuration: grant_term",
         scope: "lease-moves",
@@ -752,21 +756,22 @@ table![
     },
     DoubtedGrantsCount {
         name: "doubted-grants-count",
-        deviation: "a lease rests on grants of a clock that is known to be beyond the bound",
+        deviation: "a leader counts grants from a server whose clock is known to exceed the drift bound",
         rule: "grants_to_rely_on",
         refused: "hold.trusted",
         ..OUT_OF_BOUND
     },
     LeaseOutlastsDoubt {
         name: "lease-outlasts-doubt",
-        deviation: "a leader that comes to doubt a clock keeps the lease that it holds",
+        deviation: "a leader keeps its lease when it starts to doubt a clock",
         rule: "doubt_ends_lease",
         refused: "serve.undoubted",
         ..OUT_OF_BOUND
     },
     RoundsOutlastDoubt {
         name: "rounds-outlast-doubt",
-        deviation: "what a clock granted while it was in doubt counts when it no longer is",
+        deviation: "a leader that trusts a clock again counts grants from the time when it doubted that \
+                    clock",
         rule: "doubt_ends_rounds",
         refused: "doubt sets void",
         ..OUT_OF_BOUND
@@ -774,7 +779,7 @@ table![
     // Variants of reads and answers.
     ReadByRole {
         name: "read-by-role",
-        deviation: "a server that takes itself for the leader serves reads",
+        deviation: "a server serves reads merely because it believes that it is the leader",
         source: "tikv #964, jraft #25",
         rule: "may_serve_read",
         scope: "confirmed-reads",
@@ -784,7 +789,7 @@ table![
     },
     ReadWithEarlierTime {
         name: "read-with-earlier-time",
-        deviation: "the lease is checked with a time read before the read came in",
+        deviation: "the leader checks its lease against a time from before the read arrived",
         source: "riak_ensemble #41",
         rule: "boundary: the time of a read",
         scope: "reads",
@@ -804,7 +809,7 @@ table![
     },
     MinorityUnreported {
         name: "minority-unreported",
-        deviation: "a Promise leaves out what is voted for and not known to be committed, so that a read does not wait for it",
+        deviation: "a Promise omits uncommitted votes, so the new leader's reads do not wait for them",
         source: "scylladb #6299, CASSANDRA-12126",
         rule: "boundary: the reports of a Promise",
         scope: "reads",
@@ -814,7 +819,7 @@ table![
     },
     AcknowledgedWhenProposed {
         name: "acknowledged-when-proposed",
-        deviation: "an update is acknowledged before it is applied where reads are served",
+        deviation: "an update is acknowledged before the server that serves reads has applied it",
         rule: "boundary: the answer to a client",
         scope: "reads",
         falls: Some("reads"),
@@ -833,7 +838,7 @@ table![
     },
     VotesWhileDamaged {
         name: "votes-while-damaged",
-        deviation: "a server whose disk lost votes votes and promises at once",
+        deviation: "a server with a damaged disk promises and votes before it is repaired",
         source: "literature",
         rule: "has_repaired",
         scope: "damaged",
@@ -843,7 +848,8 @@ table![
     },
     OldIncarnationHeard {
         name: "old-incarnation-heard",
-        deviation: "what a server said before it lost its disk counts also after it was noted",
+        deviation: "messages that a server sent before losing its disk still count after its new incarnation \
+                    is noted",
         rule: "counts_incarnation",
         scope: "lost-disk",
         falls: Some("learnt is chosen"),
@@ -852,7 +858,8 @@ table![
     },
     OldVotesKept {
         name: "old-votes-kept",
-        deviation: "a leader that notes a new incarnation keeps the old one's votes and promises that it has counted",
+        deviation: "a leader that notes a new incarnation keeps counting the old incarnation's votes and \
+                    promises",
         rule: "forgets_old_incarnation",
         scope: "lost-disk",
         falls: Some("learnt is chosen"),
@@ -861,7 +868,7 @@ table![
     },
     RecoversFromQuorum {
         name: "recovers-from-quorum",
-        deviation: "a server that lost its disk asks a majority only",
+        deviation: "a server that lost its disk recovers from a majority, instead of from all other voters",
         rule: "recovery_round_ends",
         scope: "lost-disk-duel",
         falls: Some("agreement"),
@@ -870,7 +877,7 @@ table![
     },
     ReportedVotesDropped {
         name: "reported-votes-dropped",
-        deviation: "of what is reported only chosen values are kept",
+        deviation: "a recovering server keeps the reported chosen values, but drops the reported votes",
         rule: "keeps_reported_vote",
         scope: "lost-disk-duel",
         falls: Some("agreement"),
@@ -879,7 +886,7 @@ table![
     },
     RecoversWithoutWait {
         name: "recovers-without-wait",
-        deviation: "a server that lost its disk does not wait for the grants that it may have given",
+        deviation: "a server that lost its disk does not wait for its earlier grants to expire",
         rule: "recovery_wait_ends",
         scope: "lost-grant",
         falls: Some("lease exclusivity"),
@@ -889,7 +896,7 @@ table![
     // Variants of how the members of a running group change.
     JoinsTooEarly {
         name: "joins-too-early",
-        deviation: "a server promises and votes in an epoch whose past it does not know",
+        deviation: "a server promises and votes in an epoch before it knows all earlier slots",
         source: "Camunda Zeebe #56808, TiKV #9579, Redpanda PR #3055",
         rule: "may_join",
         scope: "taken-in",
@@ -899,7 +906,8 @@ table![
     },
     CommitsBehindChange {
         name: "commits-behind-change",
-        deviation: "a leader goes on in its view behind the change that ends the epoch, and commits by votes of the old members",
+        deviation: "a leader keeps its view after a membership change, and commits later slots with votes of \
+                    the old members",
         source: "openraft PR #364, OmniPaxos #96",
         rule: "in_epoch",
         scope: "replaced",
@@ -909,7 +917,8 @@ table![
     },
     AnyChangeCounts {
         name: "any-change-counts",
-        deviation: "a change counts that was meant for a membership which another change has replaced",
+        deviation: "a membership change takes effect although another change has replaced the members that \
+                    it was meant for",
         source: "Raft as first published (raft-dev 2015), braft #182, Valkey #3926",
         rule: "ends_epoch",
         scope: "joined",
@@ -919,7 +928,7 @@ table![
     },
     EverybodyCounts {
         name: "everybody-counts",
-        deviation: "votes of servers count that only learn",
+        deviation: "the votes of learners count towards a quorum",
         source: "CCF #3948, Camunda Zeebe #57387",
         rule: "is_quorum",
         scope: "taught",
@@ -939,7 +948,8 @@ table![
     },
     RecoveredForEver {
         name: "recovered-for-ever",
-        deviation: "a server that recovered among the members before takes part among the next, where its lost disk may have voted as well",
+        deviation: "a server that recovered in one epoch takes part in the next without recovering again, \
+                    although it may have voted there before it lost its disk",
         source: "CockroachDB #756",
         rule: "has_recovered",
         scope: "lost-disk-alone",
@@ -949,7 +959,7 @@ table![
     },
     SnapshotWithoutEpoch {
         name: "snapshot-without-epoch",
-        deviation: "a server that takes over a snapshot keeps the members that it knew",
+        deviation: "a server that installs a snapshot keeps its old list of members",
         source: "openraft #1808, etcd #13196, MatrixOne PR #23383",
         rule: "epoch_by_snapshot",
         scope: "replaced",
@@ -979,7 +989,7 @@ table![
     },
     LeaseOutlivesEpoch {
         name: "lease-outlives-epoch",
-        deviation: "a leader goes on in its view behind the change that ends the epoch, and serves reads by its lease",
+        deviation: "a leader keeps its view after a membership change, and serves reads under its old lease",
         source: "TiKV #1593, CockroachDB PR #132150",
         rule: "in_epoch",
         scope: "replaced-lease",
@@ -989,7 +999,8 @@ table![
     },
     SwitchedOffAtOnce {
         name: "switched-off-at-once",
-        deviation: "a server that was removed goes when it hears of the change, and not when the next members need it no more",
+        deviation: "a removed server shuts down as soon as it learns of the change, while the new members \
+                    still need it",
         source: "CCF PR #5973, Redpanda PR #3055",
         rule: "environment: when a server may go",
         scope: "replaced",
@@ -999,12 +1010,13 @@ table![
     },
     EpochFromHearsay {
         name: "epoch-from-hearsay",
-        deviation: "a server stands in an epoch that it has only heard of",
+        deviation: "a server runs for leader in an epoch that it has only heard of",
         source: "etcd #12133, TiKV raft-rs #221",
         rule: "next_view",
         scope: "members-lease",
         harmless: Some(
-            "who is to promise there knows every slot before, and the server itself does not promise",
+            "an acceptor promises in that epoch only if it knows all earlier slots, so the candidate's own \
+             acceptor does not",
         ),
         refused: "(safe)",
         ..BASE
@@ -1012,7 +1024,7 @@ table![
     // Variants of snapshots: their contents, and catching up from one.
     ForgottenUnreported {
         name: "forgotten-unreported",
-        deviation: "a Promise leaves out what its sender has forgotten, also that it was chosen",
+        deviation: "a Promise omits compacted slots, and does not even report them as chosen",
         source: "omnipaxos #58",
         rule: "boundary: the committed slot of a Promise",
         scope: "forgotten",
@@ -1022,7 +1034,7 @@ table![
     },
     ForgottenTakenForHole {
         name: "forgotten-taken-for-hole",
-        deviation: "a new leader takes for chosen what a Promise reports, and a slot that its sender has forgotten for a hole",
+        deviation: "a new leader treats a slot that the sender of a Promise has compacted as a hole",
         source: "found by exploring this protocol",
         rule: "boundary: the committed slot of a Promise, as it is read",
         scope: "forgotten",
@@ -1032,7 +1044,7 @@ table![
     },
     SnapshotForgetsPromise {
         name: "snapshot-forgets-promise",
-        deviation: "a snapshot takes the place of all that is on disk, and the promise is gone",
+        deviation: "a snapshot replaces everything on the disk, including the promise",
         rule: "promised_by_snapshot",
         scope: "forgotten-between",
         falls: Some("agreement"),
@@ -1042,7 +1054,8 @@ table![
     },
     SnapshotRefutesNobody {
         name: "snapshot-refutes-nobody",
-        deviation: "a leader whose proposal a snapshot covers goes on leading, as if its own value were the chosen one",
+        deviation: "a leader installs a snapshot that covers its proposal, and keeps leading as if that \
+                    proposal had been chosen",
         source: "found by exploring this protocol",
         rule: "refutes",
         scope: "five-forgotten",
@@ -1052,7 +1065,7 @@ table![
     },
     OlderSnapshotTruncates {
         name: "older-snapshot-truncates",
-        deviation: "a snapshot that comes late takes the place of a newer state and log",
+        deviation: "a delayed snapshot replaces a newer state and log",
         source: "etcd #1763",
         rule: "boundary: how a snapshot is put in place",
         scope: "compaction",
@@ -1063,7 +1076,7 @@ table![
     },
     SnapshotWithoutSessions {
         name: "snapshot-without-sessions",
-        deviation: "the session table is no part of the snapshot: the one that was there stays",
+        deviation: "a snapshot omits the session table, so the receiver keeps its old table",
         source: "redisraft #568",
         rule: "boundary: what a snapshot holds",
         scope: "forgotten-retry",
@@ -1084,7 +1097,8 @@ table![
     // Variants that show only where two features meet, or where something happens more than once.
     GrantBeforeItsRecord {
         name: "grant-before-its-record",
-        deviation: "a Grant is listed before the record of its term, and so does not wait for it",
+        deviation: "a handler emits a Grant before the record of its term, so the Grant does not wait for \
+                    the disk",
         source: "found by editing the handlers",
         rule: "boundary: the order of effects",
         scope: "lease-late-disk",
@@ -1094,7 +1108,8 @@ table![
     },
     MiddlePartFirst {
         name: "middle-part-first",
-        deviation: "when the middle part of a promise arrives first, the parts before it are no longer missed",
+        deviation: "when the middle part of a promise arrives first, the candidate stops waiting for the \
+                    earlier parts",
         source: "found by editing the handlers",
         rule: "boundary: the slots that a Promise is about",
         scope: "three-parts",
@@ -1104,7 +1119,8 @@ table![
     },
     ReadsShareConfirmation {
         name: "reads-share-confirmation",
-        deviation: "the round that confirms the oldest waiting read also releases those that came after it was sent",
+        deviation: "the round that confirms the oldest waiting read also confirms reads that arrived after \
+                    the round began",
         source: "antfly #599, which finds the same in etcd before etcd-io/raft #397",
         rule: "boundary: which reads are served",
         scope: "two-reads",
@@ -1114,7 +1130,8 @@ table![
     },
     LaggingServerElected {
         name: "lagging-server-elected",
-        deviation: "a server gives its pre-vote to one that lags far behind it, which then leads and answers nobody",
+        deviation: "a server gives its pre-vote to a candidate that lags far behind, which is elected but \
+                    cannot answer clients",
         source: "found by the torture",
         rule: "may_pre_vote",
         scope: "far-behind",
@@ -1124,16 +1141,16 @@ table![
     },
 ];
 
-/// The table in Markdown, as it appears between the markers in `model/README.md`.
+/// The table in Markdown, as it appears between the markers in `model/tables/variants.md`.
 pub fn markdown() -> String {
     let mut text = String::from(
-        "| variant | what it does | seen in | rule | scope | falls | the machine refuses |\n\
+        "| variant | what it does | seen in | rule | scope | violates | refinement failure |\n\
          | --- | --- | --- | --- | --- | --- | --- |\n",
     );
     for variant in super::catalog() {
         let falls = match (variant.falls, variant.harmless) {
             (Some(property), _) => property.to_string(),
-            (None, why) => format!("nothing, it is a control: {}", why.unwrap_or_default()),
+            (None, why) => format!("nothing (a control): {}", why.unwrap_or_default()),
         };
         let Description { name, deviation, source, rule, scope, refused, .. } = variant;
         text +=

@@ -33,9 +33,9 @@ impl Children {
         let mut addresses = vec![listener.local_addr()?];
         for (number, child) in (1..).zip(&mut self.0) {
             let address = read_addresses(BufReader::new(child.stdout.take().expect("it is piped")))?.pop();
-            addresses.push(
-                address.ok_or_else(|| io::Error::other(format!("process {number} has ended at once")))?,
-            );
+            addresses.push(address.ok_or_else(|| {
+                io::Error::other(format!("process {number} exited right after it started"))
+            })?);
         }
         let line = addresses.iter().map(SocketAddr::to_string).collect::<Vec<_>>().join(" ");
         for child in &mut self.0 {

@@ -27,7 +27,7 @@ impl<'a> Display<'a> {
         let style = ProgressStyle::with_template("{msg}").expect("the template is well-formed");
         let lines = ProgressBar::with_draw_target(None, ProgressDrawTarget::stderr()).with_style(style);
         if hosts.count() > 1 {
-            lines.set_message(format!("Waiting until all {} processes are there", hosts.count()));
+            lines.set_message(format!("Waiting for all {} processes to connect", hosts.count()));
         }
         Self { hosts, lines, begun: Instant::now(), shown: Mutex::new(Instant::now()) }
     }

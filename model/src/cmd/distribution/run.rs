@@ -125,7 +125,8 @@ fn epilogue(setup: &Setup, finished: &Finished, json: bool) -> String {
     if report.is_cut_short {
         text += &match (&setup.checkpoints, report.saved_sets) {
             (Some(checkpoints), Some(sets)) => format!(
-                "The checkpoint in {} has {} state sets. The same command with --resume goes on from there.\n",
+                "The checkpoint in {} has {} state sets. To continue from it, run the same command with \
+                 --resume.\n",
                 checkpoints.directory.display(),
                 grouped(sets)
             ),

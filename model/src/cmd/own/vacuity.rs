@@ -51,7 +51,7 @@ fn leaders(scope: &Scope, allowed: &Allowed) -> Vec<Finding> {
                 one.max(other) > last,
                 format!("cut names server {}, but the servers are 0 to {last}", one.max(other)),
             ),
-            (one == other, format!("cut parts server {one} from itself: name two different servers")),
+            (one == other, format!("cut separates server {one} from itself: name two different servers")),
         ]
     });
     let rest = [
@@ -64,7 +64,8 @@ fn leaders(scope: &Scope, allowed: &Allowed) -> Vec<Finding> {
         (
             scope.pre_votes && allowed.candidates < allowed.phase1,
             format!(
-                "pre_votes elect nobody unless a quorum misses a leader: set candidates to at least {}",
+                "pre_votes elect nobody unless a quorum of servers can time out: set candidates to at least \
+                 {}",
                 allowed.phase1
             ),
         ),
@@ -91,7 +92,7 @@ fn features(scope: &Scope, allowed: &Allowed) -> Vec<Finding> {
     let members = || scope.changes().map(|(_, membership)| membership);
     let joins = |server| members().any(|next| next.members().any(|member| member == ServerId(server)));
     vec![
-        needs("lease", leases, asks, "without a round in which it is asked for: set rounds (and rounds_together, if it is set) to at least 1"),
+        needs("lease", leases, asks, "without a round that requests it: set rounds (and rounds_together, if it is set) to at least 1"),
         needs("lease", leases, has_term, "with a term of 0: set lease_term to at least 1"),
         needs("reads", scope.reads > 0, scope.rounds > 0, "without a round that confirms the leader: set rounds to at least 1"),
         needs("restart_lease", scope.restart_lease.is_some(), allowed.crashes || scope.disks_fail(), "without a restart: set crashes to at least 1"),
@@ -118,7 +119,7 @@ fn features(scope: &Scope, allowed: &Allowed) -> Vec<Finding> {
         needs("learners", scope.learners, members().any(|next| !next.learners.is_empty()), "unless a change leaves a server without a vote: add such a change"),
         (
             !(allowed.founders..scope.servers).all(joins),
-            "founders leaves out a server that no change takes in: add such a change, or lower servers".into(),
+            "founders leaves out a server that no change adds: add such a change, or lower servers".into(),
         ),
     ]
 }
@@ -224,7 +225,7 @@ fn qualifiers(scope: &Scope, allowed: &Allowed) -> Vec<Finding> {
         ),
         (
             candidates > scope.servers,
-            format!("candidates = {candidates} is more than the servers: lower it to {}", scope.servers),
+            format!("candidates = {candidates} exceeds the number of servers: lower it to {}", scope.servers),
         ),
         (
             u16::from(scope.views) > views,

@@ -123,7 +123,7 @@ const guide = () => {
   const { title, before, question, answer } = data.tour[stop], asks = place.at < place.steps.length, next = data.tour[stop + 1];
   const on = next ? make("button", { onclick: () => tour(stop + 1) }, `Next: ${next.title} →`) : make("button", { onclick: () => element("choose").click() }, "That was the tour. Choose another bug");
   element("tour").replaceChildren(make("p", { className: "faint" }, `Tour, ${stop + 1} of ${data.tour.length}: ${title}`),
-    ...(asks ? [make("p", {}, before), make("p", { className: "asked" }, question), make("button", { onclick: () => walk(here.steps.length) }, "Show what happens if so")]
+    ...(asks ? [make("p", {}, before), make("p", { className: "asked" }, question), make("button", { onclick: () => walk(here.steps.length) }, "Show what would happen")]
       : [make("p", { className: "asked" }, question), make("p", {}, answer), on]));
   return asks;
 };

@@ -63,7 +63,7 @@ fn origin(source: &'static str) -> (u8, &'static str) {
         return (1, "Known from papers");
     }
     if begins(&["found", "this protocol"]) {
-        return (3, "Found while this protocol was made");
+        return (3, "Found while this protocol was developed");
     }
     (2, source.split([' ', ',']).next().unwrap_or(source))
 }

@@ -68,8 +68,8 @@ pub(super) fn table(scope: &Scope, variant: Variant, reductions: Reductions) -> 
     }
     let seen = seen.into_inner().expect("no panics while held");
     if seen.ambiguous {
-        let what =
-            "what an observer notes there depends on several servers at once, which the page does not know";
+        let what = "the observer's state in this scope depends on several servers at once, which the page cannot \
+             model";
         return Err(format!("scope {}: {what}; choose another", scope.name));
     }
     Ok(seen.table(system))

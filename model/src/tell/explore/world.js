@@ -170,7 +170,7 @@ const world = (table) => {
     for (let server = 0; server < servers; server++) {
       const [was, is] = [lease(before[server]), lease(after[server])];
       if (is && !was) told.push(`server ${server} h${is.slice(1)}`);
-      if (was && !is) told.push(`server ${server} holds the lease no longer`);
+      if (was && !is) told.push(`server ${server} no longer holds the lease`);
       if (reads(after[server]) && !reads(before[server])) told.push(`server ${server} may serve reads under its lease`);
     }
     const chosen = lines(ghosts[before[servers]][0]);

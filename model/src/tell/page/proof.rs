@@ -54,9 +54,9 @@ fn counterexamples(proved: &Proved<'_>) -> String {
 
 /// A table for each machine: a row for each invariant, a column for each action.
 fn obligations(machines: &[Machine], proved: &Proved<'_>) -> String {
-    let intro = "<p>Each cell is a proof obligation, a question to a solver: can the action, from a state in which all invariants hold, lead \
-         to one in which this one does not? ✓ says that it cannot, whatever the sizes; the number is the time in \
-         seconds. <code>model prove --report</code> writes each question as a file beside this one.</p>\n";
+    let intro = "<p>Each cell is a proof obligation: if all invariants hold before the action, this invariant must \
+         hold after it. ✓ means that a solver proved that for every size, and the number is its time in \
+         seconds. <code>model prove --report</code> writes each query to a file next to this page.</p>\n";
     let matrix = |machine: &Machine| {
         let of_it = |outcome: &&Outcome<'_>| outcome.obligation.machine.name == machine.name;
         let outcomes: Vec<_> = proved.outcomes.iter().filter(of_it).collect();

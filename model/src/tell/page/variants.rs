@@ -18,7 +18,7 @@ pub fn variants(trials: &[Trial], moment: SystemTime) -> String {
         ("table", "One rule replaced at a time", results(trials)),
         ("controls", "Controls", controls(trials)),
         ("counterexamples", "Counterexamples", counterexamples(trials)),
-        ("limits", "What this covers, and what not", limits()),
+        ("limits", "What is checked, and what is not", limits()),
         ("errata", "Where the handlers differ from the thesis", errata()),
     ];
     page("Leasehold: every rule replaced in turn", &lead(trials, moment), &sections)
@@ -37,7 +37,10 @@ fn lead(trials: &[Trial], moment: SystemTime) -> String {
             "{killed} faulty variants violate their property, and {survived} harmless controls violate none."
         )
     } else {
-        format!("{amiss} of {} variants are not as they should be: see the marks in the table.", trials.len())
+        format!(
+            "{amiss} of {} variants did not behave as expected: see the marks in the table.",
+            trials.len()
+        )
     };
     let seconds: f64 = trials.iter().map(|trial| trial.outcome.elapsed.as_secs_f64()).sum();
     let distinct: usize = trials.iter().map(|trial| trial.outcome.distinct).sum();

@@ -75,8 +75,8 @@ impl fmt::Display for Network {
         match self {
             Self::Whole => write!(f, "every message arrives"),
             Self::Gone(server) => write!(f, "server {server} is gone for good"),
-            Self::Deaf(server) => write!(f, "server {server} is heard and hears nobody"),
-            Self::Mute(server) => write!(f, "server {server} hears the others and is heard by nobody"),
+            Self::Deaf(server) => write!(f, "server {server} can send but not receive"),
+            Self::Mute(server) => write!(f, "server {server} can receive but not send"),
             Self::Cut { from, to } => write!(f, "nothing that server {from} sends to server {to} arrives"),
         }
     }

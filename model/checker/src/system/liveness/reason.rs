@@ -77,7 +77,7 @@ pub enum Stuck {
 impl std::fmt::Display for Stuck {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
-            Self::NoLeader => write!(f, "no server leads with nothing left to finish"),
+            Self::NoLeader => write!(f, "there is no leader that has finished all its slots"),
             Self::Waiting(server) => write!(f, "a client of server {server} still waits for its answer"),
             Self::Behind(server) => write!(f, "server {server} has not applied what others have"),
             Self::MayNotVote(server) => write!(f, "server {server} still lacks what its disk lost"),
