@@ -6,7 +6,7 @@
 #   ci/distributed.sh namespaces   four processes in network namespaces give the figures of one, and notice a cut cable. Linux, as root
 #   ci/distributed.sh absent       `model` without the feature passes the lints, and says how to get it
 #
-#   ci/distributed.sh bench        time, CPU time and memory against the targets, as the page's tables. Needs two idle cores for four minutes
+#   ci/distributed.sh bench        time, CPU time and memory against the targets. Needs two idle cores for four minutes
 # shellcheck disable=SC2016 # the dollars in quotes are jq's
 source "$(dirname "$0")/env.sh"
 need jq

@@ -14,7 +14,7 @@ readonly CODE=(. ':!*.md' ':!docs/measurements')
 readonly UNEXPLAINED=13
 
 target=$(realpath -m "${CARGO_TARGET_DIR:-target}/measure")
-results=$target/results
+raw=$target/results
 
 # tables FILTER ARGUMENT...: runs jq with the filters of ci/measure.jq.
 tables() { jq --raw-output -L ci "include \"measure\"; $1" "${@:2}"; }
@@ -30,10 +30,10 @@ machine() {
 # timed COMMAND...: a row with the command's duration, and the part of it that cargo reports for building.
 timed() {
     local begun=$SECONDS
-    "$@" >"$results/command.log" 2>&1 || fail "$* failed: see $results/command.log"
-    cat "$results/command.log" >>"$results/first-runs.log"
+    "$@" >"$raw/command.log" 2>&1 || fail "$* failed: see $raw/command.log"
+    cat "$raw/command.log" >>"$raw/first-runs.log"
     [[ $1 == cargo ]] || shift
-    echo "| \`$*\` | $((SECONDS - begun)) | $(awk '/Finished .* in / { s += $NF + 60 * $(NF - 1) } END { printf "%.0f", s }' "$results/command.log") |"
+    echo "| \`$*\` | $((SECONDS - begun)) | $(awk '/Finished .* in / { s += $NF + 60 * $(NF - 1) } END { printf "%.0f", s }' "$raw/command.log") |"
 }
 
 # until_serving COMMAND...: stops a web server once it has printed its address.
@@ -46,7 +46,7 @@ until_serving() (
 first-runs() {
     need_test_programs >&2
     cargo fetch --quiet --locked
-    rm -rf "$target"/{debug,release,criterion} "$results/first-runs.log"
+    rm -rf "$target"/{debug,release,criterion} "$raw/first-runs.log"
     tables 'header(["command", "total, s", "building, s"])' --null-input
     timed cargo run -p model -- check
     timed cargo test --workspace
@@ -65,41 +65,41 @@ cluster() {
 }
 
 checker() {
-    cargo run --quiet --locked -p model -- check --all --json >"$results/check.json"
-    cargo run --quiet --locked -p model -- variants --json >"$results/variants.json"
-    tables checker --slurp "$results"/{check,variants}.json
+    cargo run --quiet --locked -p model -- check --all --json >"$raw/check.json"
+    cargo run --quiet --locked -p model -- variants --json >"$raw/variants.json"
+    tables checker --slurp "$raw"/{check,variants}.json
 }
 
 # compare NAME OPTION...
 compare() {
-    ci/benches.sh peers --out "$results/$1" "${@:2}" >&2
+    ci/benches.sh peers --out "$raw/$1" "${@:2}" >&2
     echo "\`ci/benches.sh peers ${*:2}\`:"
     echo
-    tables peers "$results/$1/peers.json"
+    tables peers "$raw/$1/peers.json"
 }
 
 peers() {
     compare peers --rounds 5 --seconds 3 --warm-up 1 --work updates,reads
     echo
     compare million --rounds 3 --seconds 3 --warm-up 1 --work updates --clients 256 --keys 1000000 --only leasehold,openraft,omnipaxos
-    cp "$results/peers/updates.svg" docs/measurements
+    cp "$raw/peers/updates.svg" docs/measurements
 }
 
 fail-over() {
     compare fail-over --rounds 3 --work fail-over,standstill,replacement --only leasehold,etcd,openraft,omnipaxos
-    cp "$results/fail-over/replacement.svg" docs/measurements
+    cp "$raw/fail-over/replacement.svg" docs/measurements
 }
 
 large-stores() {
     build_programs
-    "$target/release/benches" large-store --keys 1000,1000000 | tee "$results/large-stores" | tables aligned_text --raw-input --slurp
+    "$target/release/benches" large-store --keys 1000,1000000 | tee "$raw/large-stores" | tables aligned_text --raw-input --slurp
 }
 
 several-leaders() {
     need tc iproute2 >&2
     build_programs
-    "$target/release/benches" figures 004-6.1 --out "$results/figures" >&2
-    tables several_leaders --raw-input --slurp "$results/figures/004-6.1.csv"
+    "$target/release/benches" figures 004-6.1 --out "$raw/figures" >&2
+    tables several_leaders --raw-input --slurp "$raw/figures/004-6.1.csv"
 }
 
 # throughput TRACED: the updates a second of three new servers, which write traces if TRACED is 1.
@@ -119,19 +119,19 @@ traces() {
             rates[turn]=$(throughput "$turn")
         done
         echo "[${rates[0]}, ${rates[1]}]"
-    done | tee "$results/traces" | tables traces --slurp
+    done | tee "$raw/traces" | tables traces --slurp
 }
 
 storms() {
-    ci/torture.sh --json --minutes 10 | grep -v '^installing ' >"$results/storm-1.json"
-    ci/torture.sh --json --minutes 5 --groups 3 >"$results/storm-3.json"
-    tables storms --slurp "$results"/storm-{1,3}.json
+    ci/torture.sh --json --minutes 10 | grep -v '^installing ' >"$raw/storm-1.json"
+    ci/torture.sh --json --minutes 5 --groups 3 >"$raw/storm-3.json"
+    tables storms --slurp "$raw"/storm-{1,3}.json
 }
 
 # simulate SEEDS TEST: the rows that a test prints. Naming the facade too reuses the crates that were built for it.
 simulate() {
     SEEDS=$1 cargo test --quiet --release --locked -p leasehold -p leasehold-testkit --lib -- "$2" --include-ignored --nocapture |
-        tee "$results/${2##*:}.log" | grep '^| '
+        tee "$raw/${2##*:}.log" | grep '^| '
 }
 
 simulation() {
@@ -148,17 +148,17 @@ elections() {
 }
 
 crash-states() {
-    cargo test --quiet --locked --workspace --lib every_crash -- --show-output | tee "$results/crash-states" |
+    cargo test --quiet --locked --workspace --lib every_crash -- --show-output | tee "$raw/crash-states" |
         tables crash_states --raw-input --slurp
 }
 
 detection() {
     local code=0
-    cargo run --quiet --release --locked -p leasehold --features variants --example detection >"$results/detection" || code=$?
+    cargo run --quiet --release --locked -p leasehold --features variants --example detection >"$raw/detection" || code=$?
     # The score holds even if the list of reasons is out of date.
     ((code == 0 || code == UNEXPLAINED)) || exit $code
-    publish variants docs/measurements/detection.md <"$results/detection"
-    sed 's/:$/./;q' "$results/detection"
+    publish variants docs/measurements/detection.md <"$raw/detection"
+    sed 's/:$/./;q' "$raw/detection"
     exit_code=$code
 }
 
@@ -184,11 +184,11 @@ case $# in
         exit $failed
         ;;
     1)
-        mkdir -p "$results"
+        mkdir -p "$raw"
         export CARGO_TARGET_DIR=$target
         exit_code=0
-        "$1" >"$results/$1.md"
-        publish "$1" docs/measurements.md <"$results/$1.md"
+        "$1" >"$raw/$1.md"
+        publish "$1" docs/measurements.md <"$raw/$1.md"
         exit $exit_code
         ;;
     *) steps "${@/#/measure }" ;;

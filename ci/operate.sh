@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# docs/operate.md, command by command; then two of three servers are stopped, and whatever says how the cluster is must say the same.
+# docs/operate.md, failures.md and upgrade.md, command by command.
+# Then two of three servers are stopped, and whatever says how the cluster is must say the same.
 #
 # The four machines are mount namespaces with an /etc, a /usr/local and a /var/lib of their own, and the page's addresses are on one
 # loopback device. cargo, ssh, scp and systemctl are small stand-ins. What is left out are the commands for Docker. Linux, as root.

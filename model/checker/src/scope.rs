@@ -489,7 +489,7 @@ impl Scope {
             parts.push("all others learn".into());
         }
         if self.views_each > 1 {
-            parts.push(format!("up to {} by one server", self.views_each));
+            parts.push(format!("up to {} views for each server", self.views_each));
         }
         if self.begun {
             parts.push("server 0 leads from the start".into());
