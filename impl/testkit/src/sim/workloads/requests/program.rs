@@ -110,7 +110,7 @@ impl<T> Program<T> {
                         application.ended(ticket, Answer::Unknown);
                     }
                     ended => {
-                        self.judge.complain(|| format!("{ended:?} is not a valid response to an update"))
+                        self.judge.complain(|| format!("{ended:?} is not a valid response to an update"));
                     }
                 },
                 Awaited::Read(answer) => match answer.try_recv() {
