@@ -135,10 +135,16 @@ pub enum Refusal {
 impl<V: Value, R: Rules> Replica<V, R> {
     /// The same membership, where each voter speaks by the disk that this server has heard of last. So a change ends the
     /// recoveries of those whom it names.
+    ///
+    /// A server that joined later may know a voter's disk only from the current epoch. If it named an older disk, that voter would
+    /// have to recover again, and would wait for every other voter, even a dead one that is being replaced.
     #[must_use]
     pub fn with_disks(&self, mut membership: Membership) -> Membership {
         let voters = membership.voters.iter();
-        let latest = voters.map(|voter| (voter, self.durable.incarnation_of(self.config.me, voter)));
+        let latest = voters.map(|voter| {
+            let named = self.epoch.membership.incarnation(voter).unwrap_or(0);
+            (voter, named.max(self.durable.incarnation_of(self.config.me, voter)))
+        });
         membership.incarnations = latest.filter(|&(_, incarnation)| incarnation > 0).collect();
         membership
     }
@@ -542,6 +548,18 @@ mod tests {
         let replica =
             start_from(three(), [Record::Noted { server: OTHER, incarnation: 7 }].into_iter().collect());
         assert_eq!(replica.with_disks(three().founders()).incarnations, [(OTHER, 7)].into());
+    }
+
+    #[test]
+    fn a_change_keeps_the_disk_of_a_voter_that_its_proposer_has_never_heard() {
+        let membership = Membership { incarnations: [(THIRD, 7)].into(), ..three().founders() };
+        let change = Change { nonce: 1, replaces: Slot::NONE, membership, contacts: Vec::new() };
+        for (noted, named) in [(None, 7), (Some(5), 7), (Some(9), 9)] {
+            let noted = noted.map(|incarnation| Record::Noted { server: THIRD, incarnation });
+            let mut replica = start_from(three(), noted.into_iter().collect());
+            give(&mut replica, OTHER, commit(1, [Command::Change(Box::new(change.clone()))]));
+            assert_eq!(replica.with_disks(three().founders()).incarnations, [(THIRD, named)].into());
+        }
     }
 
     #[test]
