@@ -89,9 +89,12 @@ pub(super) struct Fence {
 }
 
 impl Fence {
-    /// Takes an incarnation of the peer that the handlers have noted, perhaps before this server restarted.
+    /// Takes the peer's incarnation from a datagram or a group's records. A new disk is not held to what the old one had.
     pub(super) fn know(&mut self, incarnation: Incarnation) {
-        self.generation = self.generation.max(Generation::new(incarnation, 0));
+        let generation = Generation::new(incarnation, 0);
+        if self.is_new(generation) {
+            (self.generation, self.held) = (generation, 0);
+        }
     }
 
     pub(super) fn generation(&self) -> Generation {
@@ -106,9 +109,7 @@ impl Fence {
     /// Checks a datagram's generation; the log's extent is checked separately. The error is the rejection to send, if any.
     pub(super) fn hear(&mut self, generation: Generation, now: LocalTime) -> Result<(), Option<Fenced>> {
         if self.is_new(generation) {
-            if generation.incarnation() > self.generation.incarnation() {
-                self.held = 0;
-            }
+            self.know(generation.incarnation());
             (self.generation, self.start) = (generation, None);
             self.standing = if self.held > 0 { Standing::Unchecked } else { Standing::Heard };
         }
@@ -255,6 +256,18 @@ mod tests {
         assert!(!fence.check(extent(3, 50, 50)) && fence.incarnation() == Some(0), "put right");
         hear(&mut fence, 7, 1);
         assert_eq!(fence.incarnation(), Some(7), "recovered, and begun with nothing");
+    }
+
+    #[test]
+    fn a_new_disk_may_be_empty_even_if_a_group_names_it_before_it_is_heard() {
+        for (named, is_fenced) in [(7, false), (0, true)] {
+            let mut fence = Fence::default();
+            hear(&mut fence, 0, 1);
+            fence.check(extent(1, 0, 50));
+            fence.know(named);
+            assert_eq!(hear(&mut fence, named, 2), None);
+            assert_eq!(fence.check(extent(2, 0, 0)), is_fenced);
+        }
     }
 
     #[test]
