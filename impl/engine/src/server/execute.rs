@@ -1,8 +1,8 @@
 //! Executes the handlers' effects, in order.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 
-use spec::{Effect, Effects, Input, LocalTime, Message, Record, ServerId, ServerSet, Timer, When};
+use spec::{Command, Effect, Effects, Input, LocalTime, Message, Record, ServerId, ServerSet, Timer, When};
 
 use super::endpoint::Endpoint;
 use super::group::Group;
@@ -26,13 +26,27 @@ pub(super) struct Io<D, N> {
     effects: Effects<Payload>,
     /// The servers that get no values in answer to the input at hand.
     spared: ServerSet,
+    /// The bytes of chosen values that the handlers have passed on in this step, by group and receiver.
+    passed_on: BTreeMap<(u16, ServerId), usize>,
     rng: Rng,
 }
 
 impl<D: Storage, N: Network> Io<D, N> {
     pub(super) fn new(storage: D, endpoint: Endpoint<N>, rng: Rng) -> Self {
         let (journal, effects) = (Journal::new(storage), Effects::new());
-        Self { journal, endpoint, to_self: VecDeque::new(), effects, spared: ServerSet::EMPTY, rng }
+        let (spared, passed_on) = (ServerSet::EMPTY, BTreeMap::new());
+        Self { journal, endpoint, to_self: VecDeque::new(), effects, spared, passed_on, rng }
+    }
+
+    pub(super) fn begin_step(&mut self) {
+        self.passed_on.clear();
+    }
+
+    /// Whether a server has had a long answer to its catch-up requests in this step. Long means half the limit, because an answer
+    /// ends with the last value that fits.
+    pub(super) fn has_had_long_answer<S>(&self, group: &Group<S>, server: ServerId) -> bool {
+        let bytes = self.passed_on.get(&(group.id, server));
+        bytes.is_some_and(|&bytes| bytes >= group.replica.config().list_bytes / 2)
     }
 
     /// Gives a group's handlers an input at `now`, and executes their effects. All inputs go through here.
@@ -117,6 +131,10 @@ impl<D: Storage, N: Network> Io<D, N> {
     pub(super) fn send(&mut self, group: u16, to: ServerId, message: Message<Payload>) {
         if let Some(recorder) = self.recorder() {
             recorder.sent(group, to, &message);
+        }
+        if let Message::Commit { commands, .. } = &message {
+            *self.passed_on.entry((group, to)).or_default() +=
+                commands.iter().map(Command::size_bytes).sum::<usize>();
         }
         if to == self.endpoint.me() {
             self.to_self.push_back((group, message));
