@@ -200,9 +200,7 @@ impl Report {
         Some(Plot {
             title: "Updates while a new server takes a follower's place".into(),
             size: Size::Wide,
-            x: Axis::linear(
-                "s after the new server was asked to join; a dot where it has the other one's place",
-            ),
+            x: Axis::linear("seconds since the replacement began (a dot marks its end)"),
             y: Axis::linear("updates/s"),
             series: series.collect(),
             moments: Vec::new(),

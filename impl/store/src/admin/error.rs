@@ -77,12 +77,12 @@ pub enum Cause {
     GroupRemoved(GroupId),
     #[error("there is no server {0}: a server's id is a number from 0 to {max}", max = SERVERS_MAX - 1)]
     NoSuchServer(ServerId),
-    #[error("{} is not a member: the members are {}", name(*.servers), name(*.members))]
+    #[error("{} {}: the members are {}", name(*.servers), inflect(*.servers, "is not a member", "are not members"), name(*.members))]
     NotAMember { servers: ServerSet, members: ServerSet },
     #[error(
-        "{} is not a member of the first group, as every server must be: the members are {}. `leasehold members add` lets it \
-         join",
-        name(*.servers), name(*.members)
+        "{} {} of the first group, as every server must be: the members are {}. `leasehold members add` lets a \
+         server join",
+        name(*.servers), inflect(*.servers, "is not a member", "are not members"), name(*.members)
     )]
     NotInCluster { servers: ServerSet, members: ServerSet },
     #[error(
@@ -122,10 +122,9 @@ pub enum Cause {
     )]
     Down(ServerSet),
     #[error(
-        "{} has not caught up yet in group {group}, and cannot take its place until it has. {whereabouts}Is it running there? \
-         Check its log, and correct the address if it is wrong. The cluster sends it what it lacks, and the next run goes on \
-         from here",
-        name(*.servers)
+        "{} {} not caught up yet in group {group}, so the change must wait. {whereabouts}{} running there? \
+         Check the log, and correct the address if it is wrong. The catch-up continues, and the next run goes on from here",
+        name(*.servers), inflect(*.servers, "has", "have"), inflect(*.servers, "Is it", "Are they")
     )]
     NotCaughtUp { group: GroupId, servers: ServerSet, whereabouts: String },
     #[error(
@@ -244,6 +243,10 @@ fn without_claim(error: &ClientError) -> String {
         ClientError::SessionLost => "the servers no longer know this client's session".into(),
         error => error.to_string().replace("; nothing was changed", ""),
     }
+}
+
+fn inflect<'a>(servers: ServerSet, singular: &'a str, plural: &'a str) -> &'a str {
+    if servers.len() == 1 { singular } else { plural }
 }
 
 fn list(groups: &BTreeSet<GroupId>) -> String {

@@ -170,7 +170,7 @@ impl Storm {
         if let Some(silence) = silence.as_ref().filter(|silence| length(silence) > BUDGET) {
             let (from, ms) = (silence.start.as_secs_f32(), length(silence).as_millis());
             failures.push(format!(
-                "no client got a response for {ms} ms from {from:.1} s on, though a majority could talk"
+                "no client got a response for {ms} ms from {from:.1} s on, though a majority was connected"
             ));
         }
         // Only now: an export is no answer that ends a silence.
