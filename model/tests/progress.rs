@@ -104,6 +104,12 @@ fn faults_are_those_that_the_present_members_survive_and_not_the_founders() {
 }
 
 #[test]
+fn a_server_whose_new_disk_was_named_may_not_wait_for_a_dead_voter_again() {
+    let (_, lasso) = stuck_by("change-forgets-disk");
+    assert_eq!((lasso.network, lasso.reason), (Network::Gone(ServerId(0)), Reason::Recovering(ServerId(2))));
+}
+
+#[test]
 fn a_saved_lasso_keeps_its_variant_and_fails_no_more_under_the_correct_rules() {
     let variant = variants::find("recovery-awaits-hearsay").unwrap();
     let scope = variants::apply(Some(variant), &named(variant.scope));

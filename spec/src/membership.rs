@@ -135,15 +135,12 @@ pub enum Refusal {
 impl<V: Value, R: Rules> Replica<V, R> {
     /// The same membership, where each voter speaks by the disk that this server has heard of last. So a change ends the
     /// recoveries of those whom it names.
-    ///
-    /// A server that joined later may know a voter's disk only from the current epoch. If it named an older disk, that voter would
-    /// have to recover again, and would wait for every other voter, even a dead one that is being replaced.
     #[must_use]
     pub fn with_disks(&self, mut membership: Membership) -> Membership {
         let voters = membership.voters.iter();
         let latest = voters.map(|voter| {
             let named = self.epoch.membership.incarnation(voter).unwrap_or(0);
-            (voter, named.max(self.durable.incarnation_of(self.config.me, voter)))
+            (voter, self.rules.incarnation_to_name(named, self.durable.incarnation_of(self.config.me, voter)))
         });
         membership.incarnations = latest.filter(|&(_, incarnation)| incarnation > 0).collect();
         membership

@@ -559,6 +559,14 @@ pub trait Rules {
         !has_ended_epoch
     }
 
+    /// Which incarnation of a voter does a change of members name, if the current epoch has `named` one and the proposer has `noted` one?
+    ///
+    /// The later of the two. A proposer that joined recently may never have heard that voter. If it named an older disk, the voter
+    /// would recover again, and wait for every other voter, even a dead one that is being replaced. Safety does not rest on it.
+    fn incarnation_to_name(&self, named: Incarnation, noted: Incarnation) -> Incarnation {
+        named.max(noted)
+    }
+
     /// When may a recovering server take part again, if the last report arrived at `told` and no grant lasts longer
     /// than `grant_term`?
     ///

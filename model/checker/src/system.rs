@@ -403,7 +403,8 @@ impl System {
         if leading {
             let submitted = |number: &u8| ghost.changes.contains_key(number);
             let changes = scope.changes().map(|(number, _)| number).filter(|number| !submitted(number));
-            changes.for_each(|number| add(Input::Change(number)));
+            let some = if scope.limits.changes_in_order { 1 } else { usize::MAX };
+            changes.take(some).for_each(|number| add(Input::Change(number)));
         }
         if !node.unwritten.is_empty() {
             add(Input::Flush);

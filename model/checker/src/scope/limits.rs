@@ -39,6 +39,9 @@ pub struct Limits {
     /// Whether recoverability is also checked while requests and snapshots go on.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub load: bool,
+    /// Whether a scope's `other_change` is submitted only after its `change`.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub changes_in_order: bool,
     /// The name of a variant that the released enum of variants cannot hold, if the servers follow one.
     #[serde(skip)]
     pub(crate) variant: Option<&'static str>,
@@ -56,6 +59,7 @@ impl Limits {
         timers: false,
         repeats: false,
         load: false,
+        changes_in_order: false,
         variant: None,
     };
 
@@ -97,6 +101,7 @@ impl Limits {
             self.list_values.map(|most| format!("{} in an answer", count(most, "value"))),
             self.slots_ahead_max.map(|most| format!("votes up to {} ahead", count(most, "slot"))),
             self.waiting_max.map(|most| format!("room for {}", count(most, "waiting request"))),
+            self.changes_in_order.then(|| "changes submitted in order".into()),
             self.backoff.then(|| "requests repeated with back-off".into()),
             self.timers
                 .then(|| if self.repeats { "all timers with retransmissions" } else { "all timers" }.into()),

@@ -242,6 +242,22 @@ pub const VARIANT_SCOPES: &[Scope] = &[
         ..RECOVERS
     },
     Scope {
+        name: "lost-two-changes",
+        purpose: "a server loses its disk, and two leaders each change the members, one without having \
+                  heard of the loss",
+        change: Some((0, 2)),
+        other_change: Some((0, 2)),
+        cut: Some([(1, 2); 3]),
+        candidates: Some(2),
+        limits: Limits { window: Some(1), changes_in_order: true, ..RECOVERS.limits },
+        updates: 0,
+        views: 3,
+        views_each: 2,
+        begun: true,
+        wipes: 1,
+        ..RECOVERS
+    },
+    Scope {
         name: "lost-under-load",
         purpose: "a server loses its disk, and recovers while the others are under load",
         slots: 1,

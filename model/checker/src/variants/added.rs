@@ -82,6 +82,15 @@ table![
         refused: "tell.noted",
         ..BASE
     },
+    ChangeForgetsDisk {
+        name: "change-forgets-disk",
+        deviation: "a leader that has never heard from a recovered voter names that voter's old disk in a \
+                    membership change, so the voter must recover again",
+        source: "found by a storm",
+        rule: "incarnation_to_name",
+        scope: "lost-two-changes",
+        ..WAITED
+    },
 ];
 
 thread_local! {

@@ -473,6 +473,11 @@ rules! {
         *self != Self::ReportedVotesDropped && Paxos.keeps_reported_vote(held, reported)
     }
 
+    #[outcomes(_ => "an incarnation")]
+    fn incarnation_to_name(&self, named: Incarnation, noted: Incarnation) -> Incarnation {
+        if Added::ChangeForgetsDisk.is_in_force() { noted } else { Paxos.incarnation_to_name(named, noted) }
+    }
+
     #[outcomes(_ => "a time")]
     fn recovery_wait_ends(&self, told: LocalTime, grant_term: Span) -> LocalTime {
         match self {

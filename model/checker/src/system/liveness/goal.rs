@@ -3,11 +3,12 @@
 //! A fault exempts one server and its clients; the others are *healthy*. The *present* members are those of the latest epoch that a
 //! healthy server knows. Progress is promised while the healthy ones among them form quorums of both phases. A server whose disk was
 //! damaged does not count until it is repaired. One that lost its disk counts, and must recover, if every other voter can answer it.
+//! Once an epoch has named its new disk, it counts like any other voter.
 //!
 //! The goal is that a present member leads with nothing left to finish and with its lease, that all healthy members have applied the
 //! same slots, and that no request or read waits at any of them.
 
-use spec::{Membership, Role, ServerId, Slot, View};
+use spec::{Command, Membership, Role, ServerId, Slot, View};
 
 use super::{Network, Reason, Stuck};
 use crate::state::{FactsRef, Node};
@@ -72,7 +73,7 @@ impl Standing {
             voters: voters.iter().map(bit).sum(),
             members: replica.epoch().membership.members().map(bit).sum(),
             quorums: (phase1_quorum.min(phase2_quorum), phase1_quorum.max(phase2_quorum)),
-            lost: replica.recovering().is_some() && node.durable.incarnation > 0,
+            lost: replica.recovering().is_some() && node.durable.incarnation > 0 && !was_named(node),
             damaged: node.facts.lacks,
             recovering: replica.recovering().is_some(),
             repairing: replica.repairing().is_some(),
@@ -97,6 +98,20 @@ impl Standing {
     pub(super) fn takes_load(&self) -> bool {
         self.can_compact || self.leads.is_some()
     }
+}
+
+/// Whether an epoch has named the server's present disk, as far as its log shows.
+fn was_named(node: &Node) -> bool {
+    let (durable, me) = (node.replica.durable(), node.replica.config().me);
+    let mut epoch = durable.epoch.as_ref().map_or(Slot::NONE, |epoch| epoch.name);
+    let mut applied = durable.history.above(epoch).take_while(|&(slot, _)| slot <= node.replica.applied());
+    applied.any(|(slot, entry)| match &entry.command {
+        Command::Change(change) if change.replaces == epoch => {
+            epoch = slot;
+            change.membership.incarnation(me) == Some(durable.incarnation)
+        }
+        _ => false,
+    })
 }
 
 /// How a moment stands to the goal.
