@@ -78,6 +78,7 @@ fn a_bound_without_effect_is_refused_with_its_line() {
         ("slots=0; change=[0,1]", "line 2: change has no effect"),
         ("change=[0,2]", "line 1: change has no effect since its leader"),
         ("views_each=2; change=[0,2]; learners=true", "line 3: learners has no effect"),
+        ("limits={changes_in_order=true}", "line 1: limits changes_in_order has no effect"),
         ("founders=2", "line 1: founders leaves out a server"),
         ("sessions_max=2", "line 1: sessions_max = 2 is never exceeded"),
         ("slots=1; part_votes=1", "line 2: part_votes = 1 is never exceeded"),

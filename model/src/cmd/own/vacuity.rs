@@ -116,6 +116,7 @@ fn features(scope: &Scope, allowed: &Allowed) -> Vec<Finding> {
         needs("change", scope.change.is_some(), can_end(scope.change), NEXT_VIEW),
         needs("other_change", scope.other_change.is_some(), can_end(scope.other_change), NEXT_VIEW),
         needs("other_change", scope.other_change.is_some(), allowed.changes, SLOT),
+        needs("limits changes_in_order", scope.limits.changes_in_order, members().count() > 1, "without two changes: set change and other_change"),
         needs("learners", scope.learners, members().any(|next| !next.learners.is_empty()), "unless a change leaves a server without a vote: add such a change"),
         (
             !(allowed.founders..scope.servers).all(joins),
