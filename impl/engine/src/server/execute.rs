@@ -1,9 +1,10 @@
 //! Executes the handlers' effects, in order.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
-use spec::{Command, Effect, Effects, Input, LocalTime, Message, Record, ServerId, ServerSet, Timer, When};
+use spec::{Effect, Effects, Input, LocalTime, Message, Record, ServerId, ServerSet, Timer, When};
 
+use super::answer_budget::{AnswerBudget, may_ask_for_values};
 use super::endpoint::Endpoint;
 use super::group::Group;
 use super::journal::Journal;
@@ -20,33 +21,28 @@ use leasehold_transport::Network;
 pub(super) struct Io<D, N> {
     pub(super) journal: Journal<D>,
     pub(super) endpoint: Endpoint<N>,
+    pub(super) answers: AnswerBudget,
     /// Messages from this server to itself.
     to_self: VecDeque<(u16, Message<Payload>)>,
     /// The effect buffer; empty between calls, and kept to reuse its allocation.
     effects: Effects<Payload>,
     /// The servers that get no values in answer to the input at hand.
     spared: ServerSet,
-    /// The bytes of chosen values that the handlers have passed on in this step, by group and receiver.
-    passed_on: BTreeMap<(u16, ServerId), usize>,
     rng: Rng,
 }
 
 impl<D: Storage, N: Network> Io<D, N> {
     pub(super) fn new(storage: D, endpoint: Endpoint<N>, rng: Rng) -> Self {
         let (journal, effects) = (Journal::new(storage), Effects::new());
-        let (spared, passed_on) = (ServerSet::EMPTY, BTreeMap::new());
-        Self { journal, endpoint, to_self: VecDeque::new(), effects, spared, passed_on, rng }
-    }
-
-    pub(super) fn begin_step(&mut self) {
-        self.passed_on.clear();
-    }
-
-    /// Whether a server has had a long answer to its catch-up requests in this step. Long means half the limit, because an answer
-    /// ends with the last value that fits.
-    pub(super) fn has_had_long_answer<S>(&self, group: &Group<S>, server: ServerId) -> bool {
-        let bytes = self.passed_on.get(&(group.id, server));
-        bytes.is_some_and(|&bytes| bytes >= group.replica.config().list_bytes / 2)
+        Self {
+            journal,
+            endpoint,
+            answers: AnswerBudget::default(),
+            to_self: VecDeque::new(),
+            effects,
+            spared: ServerSet::EMPTY,
+            rng,
+        }
     }
 
     /// Gives a group's handlers an input at `now`, and executes their effects. All inputs go through here.
@@ -64,10 +60,9 @@ impl<D: Storage, N: Network> Io<D, N> {
         }
         // These inputs repeat until they succeed. On a slow link each would add a copy of what still waits, and delay the
         // renewals of the lease behind it. To the handlers, what is left out is lost.
-        if matches!(
-            input,
-            Input::Timeout(Timer::Retry) | Input::Receive { message: Message::CatchUp { .. }, .. }
-        ) {
+        if matches!(input, Input::Timeout(Timer::Retry))
+            || matches!(&input, Input::Receive { message, .. } if may_ask_for_values(message))
+        {
             self.spared = self.endpoint.congested();
         }
         let mut effects = std::mem::take(&mut self.effects);
@@ -96,6 +91,9 @@ impl<D: Storage, N: Network> Io<D, N> {
     ) {
         let id = group.id;
         for effect in listed {
+            if let Effect::Send { to, message, .. } = &effect {
+                self.answers.count(id, *to, message);
+            }
             match effect {
                 // Already logged when the snapshot's file was written.
                 Effect::Persist(Record::Snapshot(snapshot)) if snapshot.slot <= group.snapshots.logged() => {}
@@ -131,10 +129,6 @@ impl<D: Storage, N: Network> Io<D, N> {
     pub(super) fn send(&mut self, group: u16, to: ServerId, message: Message<Payload>) {
         if let Some(recorder) = self.recorder() {
             recorder.sent(group, to, &message);
-        }
-        if let Message::Commit { commands, .. } = &message {
-            *self.passed_on.entry((group, to)).or_default() +=
-                commands.iter().map(Command::size_bytes).sum::<usize>();
         }
         if to == self.endpoint.me() {
             self.to_self.push_back((group, message));

@@ -6,7 +6,7 @@ use leasehold_engine::payload::Payload;
 use leasehold_engine::wire::PeerMessage;
 use leasehold_node::node::GROUP;
 use leasehold_transport::{Entropy, Origin, Sender, Socket};
-use spec::{Message, ServerId, Slot};
+use spec::{DiskLoss, Message, ServerId, Slot, View};
 
 use super::scripted::{World, calm, calmed, run_until};
 use crate::sim::Plan;
@@ -19,17 +19,16 @@ use crate::sim::world::workload::CLUSTER;
 
 const VALUE_BYTES: usize = 4_000;
 
-/// The bytes that server 0 sends in one step, in which each of these servers asks for these ranges of slots.
-fn answer_bytes(world: &mut World, askers: &[u8], ranges: &[(Slot, Slot)]) -> usize {
+/// The bytes that server 0 sends in one step, in which each of these servers sends it these requests.
+fn answer_bytes(world: &mut World, askers: &[u8], requests: &[Message<Payload>]) -> usize {
     for &asker in askers {
         let (card, generation) = (Card::default(), world.servers[usize::from(asker)].generation());
         let origin =
             Origin { cluster: CLUSTER, sender: Sender::Server(asker), generation: generation.number() };
         let mut socket =
             Socket::over(card.clone(), origin, world.plan.datagram_bytes, None, Entropy::seeded(1));
-        for &(first, last) in ranges {
-            let request = PeerMessage::Protocol(Message::<Payload>::CatchUp { first, last });
-            socket.send(world.addresses[0], GROUP, &request);
+        for request in requests {
+            socket.send(world.addresses[0], GROUP, &PeerMessage::Protocol(request));
         }
         socket.flush();
         for (from, _, datagram) in card.take_sent(world.addresses[usize::from(asker)]) {
@@ -38,12 +37,14 @@ fn answer_bytes(world: &mut World, askers: &[u8], ranges: &[(Slot, Slot)]) -> us
         }
     }
     let server = &mut world.servers[0];
-    server.process.as_mut().unwrap().step().unwrap();
+    let process = server.process.as_mut().unwrap();
+    process.step().unwrap();
+    process.take_heard(); // The world would count it towards the next step.
     server.hardware.borrow_mut().sent.drain(..).map(|(_, _, datagram)| datagram.len()).sum()
 }
 
-#[test]
-fn a_step_gives_each_server_one_long_answer_however_often_it_asks_and_every_short_one() {
+/// Servers whose logs hold more than one answer, and the limit of an answer in bytes.
+fn with_long_log() -> (World, usize) {
     let plan =
         Plan { clients: 4, keys: false, datagram_bytes: 60_000, snapshot_slots: 100_000, ..calm(0).plan };
     let subject = Subject {
@@ -54,11 +55,39 @@ fn a_step_gives_each_server_one_long_answer_however_often_it_asks_and_every_shor
     world.heal();
     run_until(&mut world, 20_000);
     let long = world.servers[0].process.as_ref().unwrap().replica(GROUP).unwrap().config().list_bytes;
+    (world, long)
+}
 
+#[test]
+fn a_step_gives_each_server_one_long_answer_however_often_it_asks_and_every_short_one() {
+    let (mut world, long) = with_long_log();
+    let requests = vec![Message::CatchUp { first: Slot(1), last: Slot::LAST }; 50];
     for askers in [&[1][..], &[1], &[1, 2]] {
-        let bytes = answer_bytes(&mut world, askers, &[(Slot(1), Slot::LAST); 50]);
+        let bytes = answer_bytes(&mut world, askers, &requests);
         assert_eq!((bytes + long / 2) / long, askers.len(), "{bytes} bytes");
     }
-    let gaps: Vec<_> = (100..132).map(|slot| (Slot(slot), Slot(slot))).collect();
+    let gaps: Vec<_> =
+        (100..132).map(|slot| Message::CatchUp { first: Slot(slot), last: Slot(slot) }).collect();
     assert_eq!(answer_bytes(&mut world, &[1], &gaps) / VALUE_BYTES, gaps.len());
+}
+
+#[test]
+fn a_lagging_candidate_or_a_damaged_server_gets_no_more() {
+    let (mut world, long) = with_long_log();
+    world.servers[1..].iter_mut().for_each(|server| server.busy_until = i64::MAX);
+    run_until(&mut world, 23_000);
+    let (view, committed) = (View { epoch: Slot::NONE, number: 1_000, leader: ServerId(1) }, Slot::NONE);
+    for request in [
+        Message::PreVoteRequest { view, committed },
+        Message::DiskLoss(DiskLoss::Lack { first: Slot(1), up_to: Slot(200) }),
+    ] {
+        let bytes = answer_bytes(&mut world, &[1], &vec![request.clone(); 50]);
+        assert_eq!((bytes + long / 2) / long, 1, "{request:?}: {bytes} bytes");
+    }
+
+    let prepare = Message::Prepare { view, committed, up_to: Slot::LAST, hears: true };
+    answer_bytes(&mut world, &[1], std::slice::from_ref(&prepare));
+    run_until(&mut world, 23_100); // Once the promise is durable, its copies leave in the same step.
+    let bytes = answer_bytes(&mut world, &[1], &vec![prepare; 500]);
+    assert!((long / 2..2 * long).contains(&bytes), "{bytes} bytes");
 }
