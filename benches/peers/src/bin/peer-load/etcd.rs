@@ -25,6 +25,8 @@ use crate::measured::{Measured, Progress};
 const ROTATE_AFTER: Duration = Duration::from_millis(5);
 /// Timeout for asking a server whether it leads.
 const LEADS_TIMEOUT: Duration = Duration::from_millis(500);
+/// Timeout for one attempt to change the members or to fill keys. etcd may leave a change of members unanswered for ever.
+const SETUP_TIMEOUT: Duration = Duration::from_secs(5);
 /// The default of `--max-txn-ops`.
 const TXN_OPS_MAX: usize = 128;
 
@@ -131,6 +133,12 @@ fn runtime() -> io::Result<Runtime> {
     tokio::runtime::Builder::new_current_thread().enable_all().build()
 }
 
+/// Runs requests that are not part of the load, for at most [`SETUP_TIMEOUT`].
+fn set_up<T>(requests: impl Future<Output = Result<T, tonic::Status>>) -> io::Result<()> {
+    let answer = runtime()?.block_on(async { timeout(SETUP_TIMEOUT, requests).await })?;
+    answer.map(drop).map_err(io::Error::other)
+}
+
 /// The server that claims to lead.
 pub(crate) fn leader(servers: &[SocketAddr]) -> Option<usize> {
     let runtime = runtime().ok()?;
@@ -151,7 +159,7 @@ pub(crate) fn join(leader: SocketAddr, peer: SocketAddr) -> io::Result<()> {
     let request = MemberAddRequest { peer_urls: vec![format!("http://{peer}")], is_learner: true };
     let asked =
         async { call::<_, Nothing>(&channel(leader), "/etcdserverpb.Cluster/MemberAdd", request).await };
-    runtime()?.block_on(asked).map(drop).map_err(io::Error::other)
+    set_up(asked)
 }
 
 /// Promotes the learner to voter, which etcd refuses until it has caught up, then removes `old`.
@@ -168,12 +176,12 @@ pub(crate) fn replace(servers: &[SocketAddr], leader: usize, old: u8) -> io::Res
         }
         Ok::<(), tonic::Status>(())
     };
-    runtime()?.block_on(changed).map_err(io::Error::other)
+    set_up(changed)
 }
 
 /// Runs these updates concurrently.
 pub(crate) fn fill(server: SocketAddr, puts: Vec<Put>) -> io::Result<()> {
-    runtime()?.block_on(async {
+    set_up(async {
         let channel = channel(server);
         let mut all = JoinSet::new();
         let mut puts = puts.into_iter().map(|Put { key, value }| PutRequest { key, value }).peekable();
@@ -186,7 +194,7 @@ pub(crate) fn fill(server: SocketAddr, puts: Vec<Put>) -> io::Result<()> {
             });
         }
         let answers = all.join_all().await;
-        answers.into_iter().try_for_each(|answer| answer.map(drop)).map_err(io::Error::other)
+        answers.into_iter().try_for_each(|answer| answer.map(drop))
     })
 }
 
@@ -259,4 +267,21 @@ async fn attempt(shared: &Shared, key: &[u8]) -> bool {
         shared.server.set((server + 1) % shared.channels.len());
     }
     answered
+}
+
+#[cfg(test)]
+mod tests {
+    use std::net::TcpListener;
+
+    use super::*;
+
+    #[test]
+    fn no_request_waits_for_ever_for_a_silent_server() {
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let silent = listener.local_addr().unwrap();
+        let put = Put { key: vec![1], value: vec![2] };
+        for result in [join(silent, silent), replace(&[silent], 0, 0), fill(silent, vec![put])] {
+            assert_eq!(result.unwrap_err().kind(), io::ErrorKind::TimedOut);
+        }
+    }
 }
