@@ -123,7 +123,7 @@ pub enum Cause {
     Down(ServerSet),
     #[error(
         "{} {} not caught up yet in group {group}, so the change must wait. {whereabouts}{} running there? \
-         Check the log, and correct the address if it is wrong. The catch-up continues, and the next run goes on from here",
+         Check the log, and correct the address if it is wrong. Then run this command again; it keeps the progress so far",
         name(*.servers), inflect(*.servers, "has", "have"), inflect(*.servers, "Is it", "Are they")
     )]
     NotCaughtUp { group: GroupId, servers: ServerSet, whereabouts: String },
