@@ -3,6 +3,8 @@
 mod figures;
 mod large_store;
 mod merged;
+#[path = "../pause.rs"]
+mod pause;
 mod peers;
 mod plot;
 mod servers;

@@ -234,7 +234,7 @@ impl Report {
         }
         let mut text = table.trim_fmt();
         text += &format!(
-            "\n\nUpdates and reads: operations a second. Fail-over: ms without a completed update after the leader was \
+            "\n\nUpdates and reads: operations a second. Fail-over: ms in which no update both began and completed, after the leader was \
              killed, or stood still, or a follower replaced. Syncs: of all servers, for each update.\nMedians of {} rounds of {} s each, {} servers, {} keys, values of {} B; ratios are medians of each round's.",
             self.rounds,
             self.seconds,

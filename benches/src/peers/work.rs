@@ -133,7 +133,7 @@ pub(super) struct Outcome {
     pub(super) per_second: f64,
     /// In the order of [`QUANTILES`].
     pub(super) latency_us: [f64; QUANTILES.len()],
-    /// The longest gap between completions; only if a server fails or is replaced.
+    /// The longest time in which no operation both began and completed; only if a server fails or is replaced.
     pub(super) longest_pause_ms: Option<f64>,
     /// Completions per [`PART`]; only if a server fails or is replaced.
     pub(super) parts: Vec<u64>,

@@ -144,7 +144,7 @@ fn outcome(work: &Work, measured: &Measured) -> Outcome {
         latency_us: QUANTILES.map(|(_, part)| micros(part)),
         longest_pause_ms: work
             .struck_after
-            .map(|_| 1000.0 * measured.longest_pause(Duration::ZERO).as_secs_f64()),
+            .map(|_| 1000.0 * crate::pause::longest(&measured.trace, measured.elapsed).as_secs_f64()),
         parts: parts(&measured.trace, measured.elapsed),
         replaced_within: None,
         syncs_per_update: None,

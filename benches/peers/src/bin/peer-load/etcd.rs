@@ -243,7 +243,7 @@ async fn client(shared: Rc<Shared>) {
         let now = Instant::now();
         if now >= from && now < until {
             shared.measured.borrow_mut().record(now - begun);
-            shared.progress.ended(now);
+            shared.progress.ended(begun, now);
         }
     }
 }

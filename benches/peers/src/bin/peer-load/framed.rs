@@ -142,7 +142,7 @@ fn converse(
             let Some((begun, operation)) = client else { continue };
             if now >= work.from && now < work.until {
                 measured.record(now - *begun);
-                progress.ended(now);
+                progress.ended(*begun, now);
             }
             *begun = now;
             *operation = next(work);

@@ -53,13 +53,13 @@ impl Measured {
 /// Width of the buckets in which completions are counted.
 const PART: Duration = Duration::from_millis(100);
 
-/// Progress across all threads: the last completion, the longest pause, and completions per bucket.
+/// Progress across all threads: the longest pause, as `benches/pause.rs` defines it, and completions per bucket.
 #[derive(Debug)]
 pub(crate) struct Progress {
     from: Instant,
     until: Instant,
-    /// In nanoseconds after `from`.
-    last: AtomicU64,
+    /// The latest start of a completed operation, in nanoseconds after `from`.
+    latest_start: AtomicU64,
     longest: AtomicU64,
     parts: Vec<AtomicU64>,
 }
@@ -68,17 +68,18 @@ impl Progress {
     pub(crate) fn new(from: Instant, until: Instant) -> Self {
         let parts = (until - from).as_nanos().div_ceil(PART.as_nanos());
         let parts = (0..parts).map(|_| AtomicU64::new(0)).collect();
-        Self { from, until, last: AtomicU64::new(0), longest: AtomicU64::new(0), parts }
+        Self { from, until, latest_start: AtomicU64::new(0), longest: AtomicU64::new(0), parts }
     }
 
     /// Records a completion within the measurement window.
-    pub(crate) fn ended(&self, at: Instant) {
+    pub(crate) fn ended(&self, begun: Instant, at: Instant) {
         let at = at.duration_since(self.from);
         if let Some(part) = self.parts.get((at.as_nanos() / PART.as_nanos()) as usize) {
             part.fetch_add(1, Ordering::Relaxed);
         }
-        let at = u64::try_from(at.as_nanos()).unwrap_or(u64::MAX);
-        let before = self.last.fetch_max(at, Ordering::Relaxed);
+        let Some(begun) = begun.checked_duration_since(self.from) else { return };
+        let [begun, at] = [begun, at].map(|time| u64::try_from(time.as_nanos()).unwrap_or(u64::MAX));
+        let before = self.latest_start.fetch_max(begun, Ordering::Relaxed);
         self.longest.fetch_max(at.saturating_sub(before), Ordering::Relaxed);
     }
 
@@ -86,9 +87,9 @@ impl Progress {
         self.parts.iter().map(|part| part.load(Ordering::Relaxed)).collect()
     }
 
-    /// Includes the gap between the last completion and the end.
+    /// Includes a pause that lasts until the end.
     pub(crate) fn longest_pause(&self) -> Duration {
-        self.ended(self.until);
+        self.ended(self.until, self.until);
         Duration::from_nanos(self.longest.load(Ordering::Relaxed))
     }
 }
@@ -102,13 +103,24 @@ mod tests {
         let pause = |ends: &[u64]| {
             let from = Instant::now();
             let progress = Progress::new(from, from + Duration::from_millis(100));
-            ends.iter().for_each(|&at| progress.ended(from + Duration::from_millis(at)));
+            ends.iter().map(|&at| from + Duration::from_millis(at)).for_each(|at| progress.ended(at, at));
             progress.longest_pause().as_millis()
         };
         assert_eq!(pause(&[60, 70, 80]), 60);
         assert_eq!(pause(&[10, 20, 75]), 55);
         assert_eq!(pause(&[10, 20, 30]), 70);
         assert_eq!(pause(&[]), 100);
+    }
+
+    #[test]
+    fn a_late_answer_does_not_split_the_pause() {
+        let from = Instant::now();
+        let at = |millis| from + Duration::from_millis(millis);
+        let progress = Progress::new(from, at(100));
+        for (begun, ended) in [(10, 12), (11, 50), (12, 90), (90, 92)] {
+            progress.ended(at(begun), at(ended));
+        }
+        assert_eq!(progress.longest_pause().as_millis(), 80);
     }
 
     #[test]
@@ -122,7 +134,7 @@ mod tests {
         }
         let from = Instant::now();
         let progress = Progress::new(from, from + 2 * PART);
-        progress.ended(from + PART);
+        progress.ended(from, from + PART);
         let object = all.object(Duration::from_secs(2), &progress);
         assert_eq!(object["per_100_ms"], json!([0, 1]));
         assert_eq!(
