@@ -6,7 +6,7 @@
 # shellcheck disable=SC2317 # functions are called by name
 source "$(dirname "$0")/env.sh"
 [[ $EUID -eq 0 ]] || fail "only root may mount volumes: sudo ci/disks.sh"
-readonly ALL=(smallest_disk many_groups filled_by_another filled_while_down too_small receiver_without_room)
+readonly ALL=(smallest_disk many_groups filled_by_another kept_full_by_another filled_while_down too_small receiver_without_room)
 
 if [[ ${1:-} != inside ]]; then
     need ip iproute2
@@ -39,7 +39,8 @@ eventually() {
 
 is_well() { [[ $("$program" status --config 0.toml 2>&1) == *'all well'* ]]; }
 resize() { mount -o "remount,size=${2}000000" "$1"; }
-fill() { cat /dev/zero >"$1/filler" 2>/dev/null || true; }
+fill() { cat /dev/zero >>"$1/filler" 2>/dev/null || true; }
+lacks_room_when_filled() { fill "$1" && grep -q 'the disk lacks' "$1.log" && fill "$1"; }
 crash() { kill -KILL "${pids[$1]}" && { wait "${pids[$1]}" 2>/dev/null || true; }; }
 
 start() {
@@ -101,8 +102,23 @@ case_many_groups() {
 case_filled_by_another() {
     cluster 1 600
     write 150 100
+    # A running server frees space while the filler still writes, which is the next case.
+    kill -STOP "${pids[0]}"
     fill 0
+    kill -CONT "${pids[0]}"
     write 300 100
+    survives_a_crash 100
+}
+
+# The other program also takes all that the server frees. The server says so, and resumes when there is room.
+case_kept_full_by_another() {
+    cluster 1 600
+    write 150 100
+    eventually lacks_room_when_filled 0
+    ! write 20 100 >/dev/null || fail "20 MB cannot have fitted"
+    rm 0/filler
+    eventually is_well
+    write 100 100
     survives_a_crash 100
 }
 
