@@ -16,7 +16,8 @@ pub(in crate::server) const WINDOW_BYTES: u64 = 64 << 10;
 const WAITING_BYTES_MAX: u64 = 64 * WINDOW_BYTES;
 /// Retransmission timeout.
 const ASK_AGAIN_AFTER: Span = millis(50);
-/// Timeout after which a silent source is replaced.
+/// Limits of the timeout after which a silent source is replaced.
+const SILENT_MIN: Span = millis(250);
 const SILENT_MAX: Span = millis(1_000);
 
 /// What has arrived of a snapshot.
@@ -128,6 +129,8 @@ struct Fetching {
     early: BTreeMap<u64, Payload>,
     ask_at: LocalTime,
     heard_at: LocalTime,
+    /// The time of the first request, to any source.
+    begun_at: LocalTime,
     /// The end of the last requested window.
     window_end: u64,
 }
@@ -144,6 +147,7 @@ impl Fetching {
             early: BTreeMap::new(),
             ask_at: now,
             heard_at: now,
+            begun_at: now,
             window_end: 0,
         }
     }
@@ -168,8 +172,11 @@ impl Fetching {
         self.received.len() as u64 >= WAITING_BYTES_MAX
     }
 
+    /// The source is usually the leader. If it dies, the election may need this server, so the timeout starts short. It grows with the
+    /// age of the fetch, because more bytes may be lost by a change of source, and because all sources may be slow to answer.
     fn is_silent(&self, now: LocalTime) -> bool {
-        now - self.heard_at > SILENT_MAX
+        let Span(age) = self.heard_at - self.begun_at;
+        now - self.heard_at > Span(age / 2).clamp(SILENT_MIN, SILENT_MAX)
     }
 
     fn take(&mut self, from: ServerId, piece: SnapshotPiece, now: LocalTime) {
@@ -277,6 +284,42 @@ mod tests {
         assert_eq!((ask.offset, ask.edition), (WINDOW_BYTES, Some(edition(&body))));
         fetching.take(ServerId(2), pieces(&body, ask).remove(0), NOW);
         assert_eq!(fetching.received.len() as u64, WINDOW_BYTES + 1_000);
+    }
+
+    /// The milliseconds for which the current source is still asked, if it is silent from `since` on while another one makes offers.
+    fn waits_ms(fetch: &mut Fetch, since: LocalTime) -> i64 {
+        let source = |fetch: &Fetch| fetch.0.as_ref().unwrap().from;
+        let other = ServerId(3 - source(fetch).0);
+        let is_replaced = |&ms: &i64| {
+            fetch.want(other, Slot(5), since + millis(ms) + Span(1), true);
+            source(fetch) == other
+        };
+        (0..60_000).find(is_replaced).expect("it waits for ever")
+    }
+
+    #[test]
+    fn a_source_that_dies_is_replaced_the_sooner_the_less_is_lost() {
+        let body = content().encode();
+        let waits = [0, 400, 1_200, 60_000].map(|dies_at_ms| {
+            let (mut fetch, dies_at) = (Fetch::default(), NOW + millis(dies_at_ms));
+            fetch.want(SOURCE, Slot(5), NOW, true);
+            let (_, ask) = fetch.ask_if_due(Slot(3), NOW).unwrap();
+            fetch.on_piece(SOURCE, pieces(&body, ask).remove(0), dies_at);
+            waits_ms(&mut fetch, dies_at)
+        });
+        assert_eq!(waits, [250, 250, 600, 1_000]);
+    }
+
+    #[test]
+    fn sources_that_are_all_slow_to_answer_get_more_time_in_turn() {
+        let (mut fetch, mut now) = (Fetch::default(), NOW);
+        fetch.want(SOURCE, Slot(5), now, true);
+        let waits = [(); 7].map(|()| {
+            let ms = waits_ms(&mut fetch, now);
+            now = now + millis(ms) + Span(1);
+            ms
+        });
+        assert!(waits.is_sorted() && waits[0] == 250 && waits[6] == 1_000, "{waits:?}");
     }
 
     #[test]
