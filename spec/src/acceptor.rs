@@ -6,7 +6,7 @@ use crate::command::{Command, Value};
 use crate::effect::Effects;
 use crate::history::Slot;
 use crate::message::Message;
-use crate::record::Record;
+use crate::participation::Permit;
 use crate::replica::{Replica, Role};
 use crate::report::Slots;
 use crate::rules::Rules;
@@ -21,6 +21,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
     /// Figure 5.5, acceptor: upon receiving Prepare.
     pub(crate) fn on_prepare(
         &mut self,
+        permit: &Permit,
         view: View,
         (asked, hears): (Slots, bool),
         now: LocalTime,
@@ -33,7 +34,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
             return; // A candidate that is up against a lease tries again; there is nothing to tell it.
         }
         let is_news = view > self.durable.promised || hears;
-        self.promise(view, now, effects);
+        self.promise(permit, view, now, effects);
         self.report(view, asked, effects);
         // A candidate that repeats itself may hear nobody; and to a candidate its own Prepare is no sign of a leader.
         if is_news && matches!(self.role, Role::Follower) {
@@ -48,16 +49,17 @@ impl<V: Value, R: Rules> Replica<V, R> {
     }
 
     /// Closes every lower view.
-    pub(crate) fn promise(&mut self, view: View, now: LocalTime, effects: &mut Effects<V>) {
+    pub(crate) fn promise(&mut self, permit: &Permit, view: View, now: LocalTime, effects: &mut Effects<V>) {
         if view > self.durable.promised {
-            self.persist(Record::Promise(view), effects);
+            self.record_promise(permit, view, effects);
             self.on_higher_promise(view, now, effects);
         }
     }
 
-    /// Figure 5.6, acceptor: upon receiving Propose. `receive` has checked the sender, the epoch, and that this server takes part.
+    /// Figure 5.6, acceptor: upon receiving Propose. `receive` has checked the sender and the epoch.
     pub(crate) fn on_propose(
         &mut self,
+        permit: &Permit,
         view: View,
         (slot, command): (Slot, Command<V>),
         committed: Slot,
@@ -83,7 +85,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
         let voted = self.durable.history.entry(slot).is_some_and(|entry| entry.view == view);
         if !voted {
             let rises = view > self.durable.promised;
-            self.persist(Record::Vote { view, slot, command }, effects);
+            self.record_vote(permit, view, (slot, command), effects);
             if rises {
                 self.on_higher_promise(view, now, effects);
             }

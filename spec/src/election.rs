@@ -10,7 +10,7 @@ use crate::effect::{Effects, Timer};
 use crate::history::Slot;
 use crate::leader::Leading;
 use crate::message::Message;
-use crate::record::Record;
+use crate::participation::Cause;
 use crate::replica::{Replica, Role};
 use crate::report::{Reported, Slots};
 use crate::rules::{Choice, Departure, Phase, Promised, Promises, Rules};
@@ -64,7 +64,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
             effects.arm(Timer::Election, rest, self.config.election_spread);
             return;
         }
-        self.prepare(view, false, effects);
+        self.prepare(Cause::Election, effects);
     }
 
     /// The view that this server would attempt next.
@@ -73,10 +73,12 @@ impl<V: Value, R: Rules> Replica<V, R> {
         self.rules.next_view(self.config.me, self.epoch.name, self.durable.attempted, seen)
     }
 
-    /// `starts_prepare`, Figure 5.5.
-    pub(crate) fn prepare(&mut self, view: View, stalled: bool, effects: &mut Effects<V>) {
+    /// `starts_prepare`, Figure 5.5. A leader that may not attempt another view makes room instead.
+    pub(crate) fn prepare(&mut self, cause: Cause, effects: &mut Effects<V>) {
+        let Some(permit) = self.permit_to_attempt(cause) else { return self.resign(effects) };
+        let (view, stalled) = (self.next_view(), cause == Cause::Stall);
         self.leave_view(effects);
-        self.persist(Record::Attempt(view), effects);
+        self.record_attempt(&permit, view, effects);
         self.seen = self.seen.max(view);
         self.pre_votes = None;
         self.role = Role::Preparing(Preparing {
@@ -227,12 +229,12 @@ impl<V: Value, R: Rules> Replica<V, R> {
     /// A leader heard of a higher promise: quit, or answer with a higher view of its own.
     fn depart(&mut self, now: LocalTime, effects: &mut Effects<V>) {
         let quiet = self.quiet_until.is_some_and(|until| now < until);
-        match self.rules.departure(self.holds_lease(now), quiet) {
+        match self.rules.departure(self.is_granted(now), quiet) {
             Departure::Stay => {}
             Departure::StepDown => self.step_down(effects),
             Departure::PrepareHigher => {
                 self.quiet_until = Some(now + self.config.renew_interval);
-                self.prepare(self.next_view(), false, effects);
+                self.prepare(Cause::Election, effects);
             }
         }
     }

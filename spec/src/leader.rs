@@ -9,6 +9,7 @@ use crate::effect::{Delivery, Effect, Effects, ReadId, Timer, When};
 use crate::history::Slot;
 use crate::lease::Lease;
 use crate::message::Message;
+use crate::participation::Cause;
 use crate::record::Record;
 use crate::replica::{Replica, Role};
 use crate::rules::{Phase, Rules};
@@ -308,7 +309,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
         if leading.stalled || !is_heard {
             self.resign(effects);
         } else {
-            self.prepare(self.next_view(), true, effects);
+            self.prepare(Cause::Stall, effects);
         }
         true
     }

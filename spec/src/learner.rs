@@ -165,6 +165,10 @@ impl<V: Value, R: Rules> Replica<V, R> {
             self.offer_snapshot(from, effects);
             return;
         }
+        // A question without an end begins just above what its sender has committed.
+        if last == Slot::LAST && first > history.committed().next() && self.rules.asks_back() {
+            effects.send_at_once(from, self.catch_up_request()); // A question promises nothing.
+        }
         let Config { catch_up_max, part_bytes, .. } = self.config;
         let mut has_room = self.config.has_room();
         let chosen = (first.0..=last.min(history.last()).0)

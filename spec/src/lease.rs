@@ -8,11 +8,12 @@ use alloc::collections::VecDeque;
 
 use serde::{Deserialize, Serialize};
 
-use crate::command::Value;
+use crate::command::{Command, Value};
 use crate::effect::{Effects, Timer};
 use crate::history::Slot;
 use crate::leader::Leading;
 use crate::message::Message;
+use crate::participation::Permit;
 use crate::record::Record;
 use crate::replica::{Replica, Role};
 use crate::rules::Rules;
@@ -119,6 +120,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
     /// Lease request, acceptor (4.3.2, 4.3.4).
     pub(crate) fn on_renew(
         &mut self,
+        permit: &Permit,
         (view, round): (View, u64),
         term: Span,
         committed: Slot,
@@ -131,11 +133,11 @@ impl<V: Value, R: Rules> Replica<V, R> {
         }
         if self.rules.may_promise(self.promised(), self.grant, view, now) {
             // If its Prepare was lost: the view is established or about to be, so join it.
-            self.promise(view, now, effects);
+            self.promise(permit, view, now, effects);
         }
         if self.rules.may_grant(&self.config, self.durable.promised, view, term) {
             let known = self.grant.map(|grant| (grant.view, grant.round));
-            self.extend_grant(view, round, now, effects);
+            self.extend_grant(permit, view, round, now, effects);
             effects.send_when_durable(
                 view.leader,
                 Message::Grant { view, round, committed: self.durable.history.committed() },
@@ -152,13 +154,20 @@ impl<V: Value, R: Rules> Replica<V, R> {
     }
 
     /// Starts or extends the grant.
-    fn extend_grant(&mut self, view: View, round: u64, now: LocalTime, effects: &mut Effects<V>) {
+    fn extend_grant(
+        &mut self,
+        permit: &Permit,
+        view: View,
+        round: u64,
+        now: LocalTime,
+        effects: &mut Effects<V>,
+    ) {
         if self.config.grant_term > self.durable.grant_term {
             self.persist(Record::GrantTerm(self.config.grant_term), effects);
         }
         let until = self.rules.grant_end(self.grant, (view, round), now, self.config.grant_term);
         let granted = self.grant.filter(|grant| grant.view == view).map_or(0, |grant| grant.round);
-        self.grant = Some(Grant { view, round: round.max(granted), until });
+        self.record_grant(permit, Grant { view, round: round.max(granted), until });
     }
 
     /// Lease grant, leader: a phase-2 quorum for one and the same round makes the lease.
@@ -230,6 +239,22 @@ impl<V: Value, R: Rules> Replica<V, R> {
 
     /// Whether this server leads and may rely on its lease at `now`.
     pub fn holds_lease(&self, now: LocalTime) -> bool {
+        self.is_granted(now) && self.rules.lease_is_exclusive(self.epoch_may_be_over())
+    }
+
+    /// Whether an older view may have ended this leader's epoch: a slot that the promises reported, and that is not committed
+    /// here, holds a change or a value that has not arrived.
+    fn epoch_may_be_over(&self) -> bool {
+        let Role::Leading(leading) = &self.role else { return false };
+        let history = &self.durable.history;
+        (history.committed().next().0..=leading.reported.0).map(Slot).any(|slot| {
+            let proposed = || leading.proposals.get(&slot).map(|proposal| &proposal.command);
+            matches!(history.committed_command(slot).or_else(proposed), None | Some(Command::Change(_)))
+        })
+    }
+
+    /// Whether this server leads, and a quorum's grants keep its epoch from electing another at `now`.
+    pub(crate) fn is_granted(&self, now: LocalTime) -> bool {
         match &self.role {
             Role::Leading(leading) => self.rules.holds_lease(leading.lease.until, now),
             Role::Follower | Role::Preparing(_) => false,

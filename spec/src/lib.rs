@@ -136,6 +136,7 @@ mod lease;
 mod membership;
 pub mod merge;
 mod message;
+mod participation;
 mod pre_vote;
 mod record;
 mod repair;

@@ -23,6 +23,7 @@ use crate::effect::Effects;
 use crate::election::Preparing;
 use crate::history::Slot;
 use crate::message::Message;
+use crate::participation::Cause;
 use crate::replica::{Replica, Role};
 use crate::rules::Rules;
 use crate::view::{ServerId, ServerSet, View};
@@ -202,11 +203,6 @@ impl<V: Value, R: Rules> Replica<V, R> {
         removed.contains(self.config.me) && self.durable.history.committed() > *name
     }
 
-    /// Whether this server has a vote, as far as it knows.
-    fn has_vote(&self) -> bool {
-        self.epoch.membership.voters.contains(self.config.me)
-    }
-
     /// May this server stand for leader, now that it misses one?
     ///
     /// Also if it has heard of a later epoch: where all are gone who know it, somebody has to complete the change once more. But
@@ -274,7 +270,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
         told.iter().for_each(|to| effects.send_at_once(to, committed.clone()));
     }
 
-    /// A view ends with its epoch. Who led it stands in the next one at once, or makes room if it has no vote there.
+    /// A view ends with its epoch. Who led it stands in the next one at once, or makes room if it may not.
     pub(crate) fn end_view(&mut self, effects: &mut Effects<V>) {
         let (view, led) = match &self.role {
             Role::Leading(leading) => (leading.view, true),
@@ -284,10 +280,8 @@ impl<V: Value, R: Rules> Replica<V, R> {
         if self.rules.in_epoch(self.epoch.name, view) {
             return;
         }
-        if led && self.has_vote() && self.takes_part() {
-            self.prepare(self.next_view(), false, effects);
-        } else if led {
-            self.resign(effects);
+        if led {
+            self.prepare(Cause::Election, effects);
         } else {
             self.step_down(effects);
         }
@@ -532,6 +526,80 @@ mod tests {
         assert_eq!((replica.history().committed(), name(&replica)), (Slot(1), Slot(1)));
         let Role::Preparing(preparing) = replica.role() else { panic!("it does not stand") };
         assert_eq!(preparing.view, View { epoch: Slot(1), ..MINE }, "numbers begin anew");
+    }
+
+    #[test]
+    fn a_leader_holds_no_lease_while_an_older_view_may_have_ended_its_epoch() {
+        let holds = |committed, reported: &[(Command<u8>, bool)]| {
+            let mut replica = start(crate::testing::with_leases());
+            replica.campaign(NOW, &mut Effects::new());
+            give(&mut replica, ME, promise(MINE));
+            let report = |(slot, (command, committed))| crate::Report {
+                slot: Slot(slot),
+                view: View::new(0, OTHER),
+                command,
+                committed,
+            };
+            let reports = (1..).zip(reported.iter().cloned()).map(report).collect();
+            let (above, up_to) = (Slot::NONE, Slot::LAST);
+            give(
+                &mut replica,
+                OTHER,
+                Message::Promise { view: MINE, committed, reports, above, up_to, more: false },
+            );
+            fire(&mut replica, Timer::Renew, NOW);
+            for from in [ME, OTHER] {
+                give(&mut replica, from, Message::Grant { view: MINE, round: 1, committed: Slot::NONE });
+            }
+            assert!(replica.is_granted(NOW));
+            replica.submit(change(2, 0, &[ME]), &mut Effects::new());
+            replica.holds_lease(NOW)
+        };
+        assert!(holds(Slot::NONE, &[(open(1), false), (open(2), true)]), "only it can commit its own change");
+        for is_chosen in [false, true] {
+            assert!(!holds(Slot::NONE, &[(open(1), false), (change(1, 0, &[OTHER]), is_chosen)]));
+        }
+        assert!(!holds(Slot(1), &[]), "the value that it lacks may be a change");
+    }
+
+    #[test]
+    fn a_sole_founder_whose_disk_lost_the_change_waits_for_a_leader_once_it_is_repaired() {
+        let lacks = Record::Lacks { up_to: Slot(1), snapshot: false };
+        let mut replica = start_from(crate::Config::new(ME, 1, Span::ZERO), [lacks].into_iter().collect());
+        assert_eq!(sent(&fire(&mut replica, Timer::Retry, NOW)), []);
+        let repaired = give(&mut replica, OTHER, commit(1, [change(1, 0, &[ME, OTHER])]));
+        assert!(armed(&repaired, Timer::Election).is_some());
+    }
+
+    #[test]
+    fn a_repair_that_led_into_a_recovery_ends_with_it() {
+        let recovered = Record::Recovered { promised: MINE, attempted: MINE, grant_term: Span::ZERO };
+        let disk = [Record::Recovering(1), recovered, Record::Lacks { up_to: Slot(1), snapshot: false }];
+        let mut replica = start_from(three(), disk.into_iter().collect());
+        give(&mut replica, OTHER, commit(1, [change(1, 0, &[ME, OTHER])]));
+        let (first, grant_term, reports) = (Slot(2), Span::ZERO, Vec::new());
+        let told = DiskLoss::Told {
+            incarnation: 1,
+            first,
+            promised: MINE,
+            seen: MINE,
+            grant_term,
+            reports,
+            next: None,
+        };
+        for answer in [DiskLoss::Noted(1), told] {
+            give(&mut replica, OTHER, Message::DiskLoss(answer));
+        }
+        fire(&mut replica, Timer::Retry, NOW + Span(100));
+        assert_eq!((replica.recovering(), replica.repairing()), (None, None));
+    }
+
+    #[test]
+    fn a_server_that_is_asked_by_one_with_more_committed_slots_asks_back() {
+        let answer = |first, last| sent(&give(&mut start(three()), OTHER, Message::CatchUp { first, last }));
+        assert_eq!(answer(Slot(2), Slot::LAST), [(OTHER, start(three()).catch_up_request())]);
+        assert_eq!(answer(Slot(1), Slot::LAST), []);
+        assert_eq!(answer(Slot(2), Slot(3)), [], "a gap says nothing of the slots below it");
     }
 
     #[test]

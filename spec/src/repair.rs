@@ -25,7 +25,7 @@ use crate::view::ServerId;
 /// A server that lacks what its disk lost. All of it is volatile: after a crash it asks again.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Repairing {
-    /// Whom it asks next.
+    /// Whom it asks next; itself, while it knows of no other server.
     pub next: ServerId,
 }
 
@@ -37,13 +37,21 @@ impl<V: Value, R: Rules> Replica<V, R> {
 
     /// Waits for a leader, or first for what is needed to take part.
     pub(crate) fn repair_or_await_leader(&mut self, effects: &mut Effects<V>) {
-        match self.others().next() {
+        match self.first_to_ask() {
             Some(next) if !self.takes_part() => {
                 self.repairing = Some(Repairing { next });
                 self.ask_for_lost(effects);
             }
-            _ => self.arm_election(effects),
+            _ => {
+                self.repairing.take_if(|_| self.rules.recovery_ends_repair());
+                self.arm_election(effects);
+            }
         }
+    }
+
+    /// The first of the others. A server that knows of none names itself, and waits to hear of the epoch that added some.
+    fn first_to_ask(&self) -> Option<ServerId> {
+        self.others().next().or_else(|| self.rules.repairs_alone().then_some(self.config.me))
     }
 
     /// Asks the next server for what is chosen, and another one if that takes too long.
@@ -51,8 +59,10 @@ impl<V: Value, R: Rules> Replica<V, R> {
         let Some(Repairing { next: to }) = self.repairing else { return };
         let lack =
             DiskLoss::Lack { first: self.durable.history.committed().next(), up_to: self.durable.lacks };
-        effects.send_at_once(to, Message::DiskLoss(lack)); // A question promises nothing.
-        let after = self.others().find(|&server| server > to).or_else(|| self.others().next());
+        if to != self.config.me {
+            effects.send_at_once(to, Message::DiskLoss(lack)); // A question promises nothing.
+        }
+        let after = self.others().find(|&server| server > to).or_else(|| self.first_to_ask());
         self.repairing = after.map(|next| Repairing { next });
         effects.arm(Timer::Retry, self.config.retry_interval, Span::ZERO);
     }

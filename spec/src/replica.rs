@@ -229,41 +229,39 @@ impl<V: Value, R: Rules> Replica<V, R> {
                 _ => self.hear_of_epoch(view, effects),
             };
         }
-        // A server that has lost what it promised neither votes nor promises until it has recovered.
-        if !self.takes_part() && !is_safe_while_recovering(&message) {
-            return;
-        }
-        match message {
-            Message::Forward(command) => self.on_forward(from, command, effects),
-            Message::Redirect { request, view } => self.on_redirect(request, view, effects),
-            Message::PreVoteRequest { view, committed } => {
+        match (message, &self.permit()) {
+            // Chosen values, and recovery itself, are safe for a server that has forgotten its promises. Nothing else is.
+            (Message::Commit { first, commands }, _) => self.on_commit(first, commands, now, effects),
+            (Message::CatchUp { first, last }, _) => self.on_catch_up(from, (first, last), effects),
+            (Message::SnapshotOffer { slot }, _) => self.on_snapshot_offer(from, slot, effects),
+            (Message::DiskLoss(message), _) => self.on_disk_loss(from, message, now, effects),
+            (_, None) => {}
+            (Message::Forward(command), _) => self.on_forward(from, command, effects),
+            (Message::Redirect { request, view }, _) => self.on_redirect(request, view, effects),
+            (Message::PreVoteRequest { view, committed }, _) => {
                 self.on_pre_vote_request(view, committed, now, effects);
             }
-            Message::PreVote { view } => self.on_pre_vote(from, view, now, effects),
-            Message::Prepare { view, committed: above, up_to, hears } => {
-                self.on_prepare(view, (Slots { above, up_to }, hears), now, effects);
+            (Message::PreVote { view }, _) => self.on_pre_vote(from, view, now, effects),
+            (Message::Prepare { view, committed: above, up_to, hears }, Some(permit)) => {
+                self.on_prepare(permit, view, (Slots { above, up_to }, hears), now, effects);
             }
-            Message::Promise { view, committed, reports, above, up_to, more } => {
+            (Message::Promise { view, committed, reports, above, up_to, more }, _) => {
                 let (part, about) = (Promised { committed, reports }, Slots { above, up_to });
                 self.on_promise(from, view, part, (about, more), now, effects);
             }
-            Message::Reject { view, promised } => self.on_reject(view, promised, now, effects),
-            Message::Propose { view, slot, command, committed } => {
-                self.on_propose(view, (slot, command), committed, now, effects);
+            (Message::Reject { view, promised }, _) => self.on_reject(view, promised, now, effects),
+            (Message::Propose { view, slot, command, committed }, Some(permit)) => {
+                self.on_propose(permit, view, (slot, command), committed, now, effects);
             }
-            Message::Accept { view, slot } => self.on_accept(from, view, slot, now, effects),
-            Message::Commit { first, commands } => self.on_commit(first, commands, now, effects),
-            Message::Committed { view, up_to } => self.on_committed(view, up_to, now, effects),
-            Message::CatchUp { first, last } => self.on_catch_up(from, (first, last), effects),
-            Message::Renew { view, round, term, committed } => {
-                self.on_renew((view, round), term, committed, now, effects);
+            (Message::Accept { view, slot }, _) => self.on_accept(from, view, slot, now, effects),
+            (Message::Committed { view, up_to }, _) => self.on_committed(view, up_to, now, effects),
+            (Message::Renew { view, round, term, committed }, Some(permit)) => {
+                self.on_renew(permit, (view, round), term, committed, now, effects);
             }
-            Message::Grant { view, round, committed } => {
+            (Message::Grant { view, round, committed }, _) => {
                 self.on_grant(from, (view, round), committed, now, effects);
             }
-            Message::Release { view } => self.on_release(view, now, effects),
-            Message::SnapshotOffer { slot } => self.on_snapshot_offer(from, slot, effects),
-            Message::DiskLoss(message) => self.on_disk_loss(from, message, now, effects),
+            (Message::Release { view }, _) => self.on_release(view, now, effects),
         }
     }
 
@@ -277,12 +275,6 @@ impl<V: Value, R: Rules> Replica<V, R> {
                 votes || !matches!(message, Message::DiskLoss(it) if !matches!(it, DiskLoss::Lack { .. }))
             }
         }
-    }
-
-    /// Whether it has recovered what it lost, if anything.
-    pub(crate) fn takes_part(&self) -> bool {
-        let (lacks, committed) = (self.durable.lacks, self.durable.history.committed());
-        self.rules.takes_part(self.recovering.is_some()) && self.rules.has_repaired(lacks, committed)
     }
 
     #[doc(hidden)]
@@ -448,17 +440,6 @@ impl<V, R> Replica<V, R> {
         self.recovering.iter_mut().flat_map(|recovering| &mut recovering.until).for_each(&mut change);
         self.grant.iter_mut().for_each(|grant| change(&mut grant.until));
     }
-}
-
-/// Whether a server may handle the message though it has forgotten its promises: recovery itself, and chosen values.
-fn is_safe_while_recovering<V>(message: &Message<V>) -> bool {
-    matches!(
-        message,
-        Message::DiskLoss(_)
-            | Message::Commit { .. }
-            | Message::CatchUp { .. }
-            | Message::SnapshotOffer { .. }
-    )
 }
 
 /// The view of whose leader a message is.

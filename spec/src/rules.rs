@@ -416,6 +416,13 @@ pub trait Rules {
         until.is_some_and(|until| now < until)
     }
 
+    /// Does a lease that a quorum has granted exclude every other, if an older view may have ended the leader's epoch?
+    ///
+    /// Only if none can have (J5). Grants bind the voters of one epoch, and the next may have a holder of its own.
+    fn lease_is_exclusive(&self, epoch_may_be_over: bool) -> bool {
+        !epoch_may_be_over
+    }
+
     /// May a leader serve a read, if it has applied the slots up to `applied` and knows of chosen or reported values
     /// up to `known`?
     ///
@@ -493,6 +500,37 @@ pub trait Rules {
     /// say so, and the vote is not needed.
     fn has_repaired(&self, lacks: Slot, committed: Slot) -> bool {
         committed >= lacks
+    }
+
+    /// May a server attempt a view? It is `eligible` if it has a vote in its epoch and takes part there.
+    ///
+    /// Only then, also if it led until it installed a snapshot (K0, K3). After a restart, the epoch of the last attempt counts as
+    /// one in which the server has recovered.
+    fn may_attempt(&self, eligible: bool, _after_snapshot: bool) -> bool {
+        eligible
+    }
+
+    /// Does a server with a damaged disk count as repairing while it knows of no other server?
+    ///
+    /// Yes. The disk may have lost the change that added the others, and only the end of a repair starts its election timer.
+    /// Safety does not rest on it.
+    fn repairs_alone(&self) -> bool {
+        true
+    }
+
+    /// Does the end of a recovery also end a repair, if nothing is lacking any more?
+    ///
+    /// Yes. Otherwise the server would go on asking until the next slot is committed. Safety does not rest on it.
+    fn recovery_ends_repair(&self) -> bool {
+        true
+    }
+
+    /// Does a server ask for chosen values in return, when it is asked by one that has committed more?
+    ///
+    /// Yes. The other may be the last to know of a change, and a learner or a damaged server stands for nothing that would tell.
+    /// Safety does not rest on it.
+    fn asks_back(&self) -> bool {
+        true
     }
 
     /// Does a message from this `incarnation` of its sender count, if `noted` is the sender's latest incarnation

@@ -16,6 +16,7 @@ use crate::effect::{Delivery, Effect, Effects};
 use crate::history::Slot;
 use crate::membership::Epoch;
 use crate::message::Message;
+use crate::participation::Cause;
 use crate::record::Record;
 use crate::replica::{Replica, Role};
 use crate::rules::{Departure, Rules};
@@ -144,8 +145,8 @@ impl<V: Value, R: Rules> Replica<V, R> {
     /// Leaves a view whose word 'chosen up to here' can no longer be trusted. Unlike a leader that learnt
     /// another value it may well be the only leader, so with a lease it goes on in a higher view, at once.
     fn leave_for_snapshot(&mut self, now: LocalTime, effects: &mut Effects<V>) {
-        match self.rules.departure(self.holds_lease(now), false) {
-            Departure::PrepareHigher => self.prepare(self.next_view(), false, effects),
+        match self.rules.departure(self.is_granted(now), false) {
+            Departure::PrepareHigher => self.prepare(Cause::Snapshot, effects),
             Departure::StepDown | Departure::Stay => self.step_down(effects),
         }
     }
