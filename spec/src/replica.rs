@@ -290,13 +290,24 @@ impl<V: Value, R: Rules> Replica<V, R> {
         }
     }
 
-    /// Replaces each time that is over at `now`, however long ago, by one that has just ended, so that
-    /// servers which will behave alike are equal.
+    /// Forgets a lease that is over at `now`, and how long ago any other time has ended, so that servers which will behave alike
+    /// are equal.
     pub fn forget_expired(&mut self, now: LocalTime) {
+        self.clamp_expired(now);
+        if let Role::Leading(leading) = &mut self.role {
+            leading.lease.until.take_if(|until| *until < now);
+        }
+    }
+
+    /// Replaces each time that is over at `now`, however long ago, by one that has just ended. The model needs that to be finite.
+    #[doc(hidden)]
+    pub fn clamp_expired(&mut self, now: LocalTime) {
         let term = self.config.lease_term;
         if let Role::Leading(leading) = &mut self.role {
-            let until = leading.lease.until.map(|until| until.max(now - Span(1)));
-            leading.lease.until = until.filter(|_| self.rules.holds_lease(until, now));
+            let is_held = self.rules.holds_lease(leading.lease.until, now);
+            let ended = now - Span(1);
+            leading.lease.until =
+                leading.lease.until.map(|until| if is_held { until.max(ended) } else { ended });
             // A round sent a term ago can no longer make a lease; it can still confirm the view.
             leading.lease.rounds.iter_mut().for_each(|round| round.sent = round.sent.max(now - term));
         }
@@ -307,6 +318,23 @@ impl<V: Value, R: Rules> Replica<V, R> {
         if let Some(grant) = &mut self.grant {
             grant.until = grant.until.max(now);
         }
+    }
+
+    /// The opposite: each time that is over at `now` has ended earlier `by` so much. The model tests that no handler can tell.
+    #[doc(hidden)]
+    pub fn age_expired(&mut self, now: LocalTime, by: Span) {
+        let age = |time: &mut LocalTime, lasts: Span| {
+            if *time + lasts <= now {
+                *time = *time - by;
+            }
+        };
+        if let Role::Leading(leading) = &mut self.role {
+            leading.lease.until.iter_mut().for_each(|until| age(until, Span::ZERO));
+            leading.lease.rounds.iter_mut().for_each(|round| age(&mut round.sent, self.config.lease_term));
+        }
+        age(self.quiet_until.get_or_insert(now), Span::ZERO);
+        self.recovering.iter_mut().flat_map(|it| &mut it.until).for_each(|until| age(until, Span::ZERO));
+        self.grant.iter_mut().for_each(|grant| age(&mut grant.until, Span::ZERO));
     }
 
     /// Forgets how often questions were repeated in vain, so that the model can take servers for equal that differ only in that.
@@ -574,6 +602,18 @@ mod tests {
         assert_eq!(lease(&replica).until, Some(LocalTime(8)));
         replica.forget_expired(LocalTime(8));
         assert_eq!(lease(&replica).until, None);
+    }
+
+    #[test]
+    fn only_times_that_are_over_age_and_clamping_keeps_an_expired_lease() {
+        let times = |replica: &Replica<u8>| (lease(replica).until, lease(replica).rounds[0].sent);
+        let mut replica = holder();
+        replica.age_expired(LocalTime(7), Span(100));
+        assert_eq!(times(&replica), (Some(LocalTime(8)), NOW));
+        replica.age_expired(LocalTime(8), Span(100));
+        assert_eq!(times(&replica), (Some(LocalTime(-92)), LocalTime(-100)));
+        replica.clamp_expired(LocalTime(8));
+        assert_eq!(times(&replica), (Some(LocalTime(7)), NOW));
     }
 
     #[test]

@@ -32,7 +32,7 @@ Preparing(view, stalled) ==
 
 \* reported: the highest slot that older views can have chosen.  next: availableSeq.
 \* proposals: slot -> value, who voted, whether it is chosen.  rounds: lease requests that no
-\* quorum has granted.  until: when the lease ends, -1 if it was never held.
+\* quorum has granted.  until: when the lease ends, -1 if it is over or was never held.
 Proposing(view, reported, committed, stalled) ==
     [state |-> "PROPOSING", view |-> view, reported |-> Max(reported, committed),
      next |-> FirstFreeSlot(committed, reported), proposals |-> << >>, unapplied |-> {},
@@ -44,7 +44,16 @@ IsLeading(n) == n.lead.state = "PROPOSING"
 Prepares(n, view) == IsPreparing(n) /\ n.lead.view = view
 Leads(n, view) == IsLeading(n) /\ n.lead.view = view
 
-Holds(n) == IsLeading(n) /\ HoldsLease(n.lead.until)
+IsGranted(n) == IsLeading(n) /\ HoldsLease(n.lead.until)
+
+\* Whether a slot that the promises reported, and that is not committed here, holds a change or a
+\* value that has not arrived.
+EpochMayBeOver(n) ==
+    \E slot \in n.durable.committed + 1 .. n.lead.reported :
+        IF IsCommitted(n.durable, slot) THEN n.durable.history[slot].value = Change
+        ELSE slot \in DOMAIN n.lead.proposals => n.lead.proposals[slot].value = Change
+
+Holds(n) == IsGranted(n) /\ LeaseIsExclusive(EpochMayBeOver(n))
 
 \* What the disk holds.
 OnDisk(n) == IF Flush THEN n.disk ELSE n.durable
@@ -119,7 +128,7 @@ Resign(n) == Step(StepDown(n), ReleaseAll(n, n.lead.view))
 
 \* A leader heard of a higher promise.
 Depart(n) ==
-    LET answer == Departure(Holds(n), n.quiet > 0)
+    LET answer == Departure(IsGranted(n), n.quiet > 0)
     IN  CASE answer = "stay"           -> Done(n)
           [] answer = "step down"      -> Done(StepDown(n))
           [] answer = "prepare higher" -> StartPrepare([n EXCEPT !.quiet = RenewInterval], NextViewOf(n), FALSE)
@@ -305,7 +314,9 @@ OnCatchUp(n, m) ==
         last    == Greatest({s \in m.first .. upTo : \A t \in m.first .. s : Fits(t)})
         values  == [i \in 1 .. last - m.first + 1 |-> history[m.first + i - 1].value]
         again   == IsPreparing(n) /\ m.first <= Epoch(n.lead.view) /\ m.from \in Members(n.epoch)
-    IN  Step(n, (IF values = << >> THEN << >> ELSE << SendAtOnce(Commit(n.me, m.from, m.first, values)) >>)
+        own     == n.durable.committed + 1
+    IN  Step(n, (IF m.last = 0 /\ m.first > own THEN << SendAtOnce(CatchUp(n.me, m.from, own, 0)) >> ELSE << >>)
+                \o (IF values = << >> THEN << >> ELSE << SendAtOnce(Commit(n.me, m.from, m.first, values)) >>)
                 \o (IF again THEN << PrepareOf(n, m.from) >> ELSE << >>))
 
 -----------------------------------------------------------------------------

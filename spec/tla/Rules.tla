@@ -99,6 +99,9 @@ LeaseEnd(sent) == sent + LeaseTerm
 
 HoldsLease(until) == until > 0
 
+\* Grants bind the voters of one epoch, and the next may have a holder of its own.
+LeaseIsExclusive(epochMayBeOver) == ~epochMayBeOver
+
 \* Under the lease: everything that an older view may have acknowledged is applied (4.3.2).
 MayServeRead(applied, known) == applied >= known
 

@@ -1,8 +1,10 @@
 //! Scopes: the bounds within which every reachable state is explored, and the table that `check` runs.
 
+mod combination;
 mod deep;
 mod default;
-mod features;
+pub(crate) mod features;
+pub mod generated;
 mod limits;
 mod pairs;
 mod queues;
@@ -612,7 +614,7 @@ pub fn all() -> impl Iterator<Item = &'static Scope> {
     SCOPES.iter().chain(widened::all()).chain(DEEP_SCOPES).chain(VARIANT_SCOPES).chain(TLC_SCOPES)
 }
 
-/// Looks up a default, widened, deep, variant or TLC scope by name.
+/// Looks up one of [`all`] by name, or a [`generated`] scope.
 pub fn named(name: &str) -> Option<&'static Scope> {
     // Two had other names in the first release.
     let name = match name {
@@ -620,5 +622,5 @@ pub fn named(name: &str) -> Option<&'static Scope> {
         "deep-astray" => "deep-out-of-bound",
         name => name,
     };
-    all().find(|scope| scope.name == name)
+    all().find(|scope| scope.name == name).or_else(|| generated::named(name))
 }

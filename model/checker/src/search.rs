@@ -1,6 +1,7 @@
 //! Exhaustive exploration: one search per scope, by one of three [engines](Engine), several scopes in parallel.
 
 pub mod engine;
+mod meeting;
 pub mod onward;
 pub mod reduced;
 mod reference;
@@ -13,6 +14,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
+use crate::scope::features::IN_ONE_RUN;
 use crate::scope::{Reductions, Scope};
 use crate::search::engine::{End, Found, Limits};
 use crate::state::State;
@@ -368,8 +370,15 @@ pub fn outcome(system: &Arc<System>, found: Found<System>, limits: &Limits<'_>, 
         End::Exhausted if found.broken.is_empty() && system.drops_live_messages() => {
             Some(DROPS_LIVE_MESSAGES)
         }
+        End::Exhausted if found.broken.is_empty() && system.stepper().tidying_matters() => {
+            Some(TIDYING_MATTERS)
+        }
         End::Exhausted | End::Broken => overflow(system),
     };
+    let missed = system.probes().into_iter().filter(|(_, reached)| !reached).map(|(name, _)| name);
+    if incomplete.is_none() && found.broken.is_empty() && missed.eq([IN_ONE_RUN]) && meeting::exists(system) {
+        system.note_reached(IN_ONE_RUN);
+    }
     let mut paths = found.broken;
     let verdicts =
         PROPERTIES.iter().enumerate().filter(|(at, _)| wanted & (1 << at) != 0).map(|(at, rule)| {
@@ -392,6 +401,9 @@ pub fn outcome(system: &Arc<System>, found: Found<System>, limits: &Limits<'_>, 
         scope: system.scope.clone(),
     }
 }
+
+const TIDYING_MATTERS: &str = "a handler depends on what the model forgets: the absolute time, how long ago a \
+                               time has passed, or how often a question was repeated";
 
 const OVERGROWN: &str =
     "the state of a server grows without bound; look for a list that a handler only adds to";

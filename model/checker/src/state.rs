@@ -159,6 +159,9 @@ pub enum Broken {
     NotRefined,
 }
 
+/// The bit of [`Ghost::broken`] for a request or read that was dropped. [`Broken`] is released, and cannot name it.
+pub(crate) const UNANSWERED: u16 = 1 << (Broken::NotRefined as u8 + 1);
+
 /// Ghost state: facts about the run so far that an observer knows and no server does.
 #[derive(Clone, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Ghost {

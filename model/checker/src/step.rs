@@ -1,9 +1,11 @@
 //! Local transitions: one input given to one server's real handlers, and its effects carried out as a caller
 //! would. A local transition depends on that server alone, so the layer above computes it once and remembers it.
 
+pub(crate) mod answers;
 pub mod boundary;
 pub mod durability;
 mod run;
+mod tidying;
 pub(crate) mod timers;
 
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
@@ -25,6 +27,8 @@ use crate::variants::rules::{self, Branch, Watched};
 pub use durability::covered;
 use run::Run;
 pub use timers::timer_bit;
+
+type Server = Replica<Value, Watched>;
 
 /// A server in a search is a small fraction of this. Wrong handlers that add to a list with each message would fill any memory.
 const NODE_BYTES_MAX: usize = 1 << 15;
@@ -179,6 +183,9 @@ pub struct Stepper {
     messages: Interner<Envelope>,
     facts: Interner<Facts>,
     has_overgrown: AtomicBool,
+    /// Whether handler calls are repeated on a twin that is not tidied, and whether one has then acted otherwise.
+    has_twins: bool,
+    tidying_matters: AtomicBool,
     /// The memory of the servers that are larger than usual.
     unusual_bytes: AtomicUsize,
 }
@@ -189,6 +196,8 @@ impl Stepper {
     pub fn new(scope: Scope, variant: Variant, own_at_once: bool) -> Self {
         Self {
             added: Added::of(&scope),
+            has_twins: variant == Variant::Correct,
+            tidying_matters: AtomicBool::new(false),
             scope,
             variant,
             own_at_once,
@@ -198,6 +207,48 @@ impl Stepper {
             has_overgrown: AtomicBool::new(false),
             unusual_bytes: AtomicUsize::new(0),
         }
+    }
+
+    /// For schedules: only the steps of a search are tried on twins.
+    pub(crate) fn without_twins(self) -> Self {
+        Self { has_twins: false, ..self }
+    }
+
+    /// Whether a handler has depended on what the model tidies away, so that a search has not seen every run.
+    pub(crate) fn tidying_matters(&self) -> bool {
+        self.tidying_matters.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn note_tidying(&self, is_harmless: bool) {
+        if !is_harmless {
+            self.tidying_matters.store(true, Ordering::Relaxed);
+        }
+    }
+
+    /// Has `call` give an input to a server and, where time passes, tries the same on its twin.
+    fn call(
+        &self,
+        (replica, effects): (&mut Server, &mut Effects<Value>),
+        input: Core<Value>,
+        call: impl FnOnce(&mut Server, Core<Value>, LocalTime, &mut Effects<Value>),
+    ) {
+        let twin =
+            (self.has_twins && self.scope.lease.is_some()).then(|| (tidying::aged(replica), input.clone()));
+        let listed = effects.as_slice().len();
+        call(replica, input, NOW, effects);
+        self.note_tidying(twin.is_none_or(|(twin, input)| {
+            tidying::steps_alike(twin, input, replica, &effects.as_slice()[listed..])
+        }));
+    }
+
+    /// Asks the handlers which slot a read arriving now would see; `None` if it would not be served at once.
+    fn lease_read(&self, replica: &Server) -> Option<Slot> {
+        let (read, now) = (next_read(waiting_reads(replica)), self.variant.time_of_reads(replica.config()));
+        let mut effects = Effects::new();
+        self.call((&mut replica.clone(), &mut effects), Core::Read(read), |it, read, _, effects| {
+            it.step(read, now, effects)
+        });
+        effects.as_slice().contains(&Effect::Deliver(Delivery::Serve(read))).then(|| replica.applied())
     }
 
     /// A server's initial state, with every client session open.
@@ -236,15 +287,13 @@ impl Stepper {
         applied: &[(Slot, Value)],
         snapshots: &[Kept],
     ) -> FactsRef {
-        let leads = self.scope.lease.is_some() && matches!(replica.role(), Role::Leading(_));
-        let now = self.variant.time_of_reads(replica.config());
         self.facts.intern_quickly(Facts {
             committed: Facts::values(replica.history(), snapshots, true),
             disk: Facts::values(&durable.history, snapshots, false),
             applied: applied.to_vec(),
             applied_to: replica.applied(),
             holder: replica.holds_lease(NOW),
-            readable: leads.then(|| lease_read(replica, now)).flatten(),
+            readable: self.scope.lease.and_then(|_| self.lease_read(replica)),
             incarnation: durable.incarnation,
             recovered: (!durable.recovering).then_some(durable.attempted.epoch),
             lacks: durable.lacks > durable.history.committed(),
@@ -365,7 +414,11 @@ impl Stepper {
         let mut effects = Effects::new();
         run.node.armed = timers::still_armed(node.armed, input);
         let replica = &mut run.node.replica;
-        let mut give = |replica: &mut _, input| self.variant.give(replica, input, NOW, &mut effects);
+        let mut give = |replica: &mut _, input| {
+            self.call((replica, &mut effects), input, |it, input, now, effects| {
+                self.variant.give(it, input, now, effects)
+            });
+        };
         match input {
             Input::Deliver(envelope) => {
                 let (from, incarnation, message) =
@@ -438,7 +491,7 @@ impl Stepper {
             }
             Input::Tick(step) => {
                 replica.shift_time(Span(-self.variant.clock(&self.scope, step).0));
-                replica.forget_expired(self.variant.time_of_reads(replica.config()));
+                replica.clamp_expired(self.variant.time_of_reads(replica.config()));
             }
         }
         self.variant.afterwards(input, node, &mut run.node);
@@ -458,18 +511,15 @@ impl Stepper {
         durable: Durable<Value>,
     ) -> (Replica<Value, Watched>, Effects<Value>) {
         let mut effects = Effects::new();
+        let twin = self.has_twins.then(|| (config.clone(), durable.clone()));
         let replica =
             Replica::start(self.variant.config(config), Watched(self.variant), durable, NOW, &mut effects)
                 .unwrap_or_else(|error| panic!("scope {}: {error}", self.scope.name));
+        self.note_tidying(
+            twin.is_none_or(|(config, disk)| {
+                tidying::starts_alike(config, disk, &replica, effects.as_slice())
+            }),
+        );
         (replica, effects)
     }
-}
-
-/// Asks the handlers which slot a read arriving now would see; `None` if it would not be served at once.
-fn lease_read(replica: &Replica<Value, Watched>, now: LocalTime) -> Option<Slot> {
-    let mut effects = Effects::new();
-    let read = next_read(waiting_reads(replica));
-    replica.clone().step(Core::Read(read), now, &mut effects);
-    let served = effects.as_slice().contains(&Effect::Deliver(Delivery::Serve(read)));
-    served.then(|| replica.applied())
 }

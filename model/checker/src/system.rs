@@ -352,6 +352,10 @@ impl System {
         self.reached.list()
     }
 
+    pub(crate) fn note_reached(&self, probe: &str) {
+        self.reached.add(probe);
+    }
+
     /// Whether the scope had more different messages than a state can hold, or a server that grows without bound, so that the
     /// exploration is not complete.
     pub fn overflowed(&self) -> bool {
@@ -374,8 +378,7 @@ impl System {
         let scope = &self.scope;
         let total = |of: fn(&Spent) -> u8| spent.iter().map(of).sum::<u8>();
         let leading = matches!(node.replica.role(), Role::Leading(_));
-        let waits = node.replica.recovering().is_some() || node.replica.repairing().is_some();
-        if !leading && !waits && self.may_stand(spent, server, node) {
+        if !leading && self.may_stand(spent, server, node) {
             add(Input::Elect);
         }
         let requests = total(|spent| spent.requests);
@@ -502,15 +505,23 @@ impl System {
         panic!("scope {}: nobody is elected", self.scope.name)
     }
 
-    /// The state after a step at one server, before the ghost is updated; `None` if it is outside the scope.
-    fn move_one(&self, state: &State, server: ServerId, local: &Local) -> Option<State> {
-        if !self.is_within(local) {
+    /// The state after a step beyond the bounds, if that violates a property. Only a harmless one may be left out.
+    fn harm_beyond(
+        &self,
+        state: &State,
+        server: ServerId,
+        input: Input,
+        local: &'static Judged,
+    ) -> Option<State> {
+        let mut next = *state;
+        let was = std::mem::replace(&mut next.nodes[usize::from(server.0)], local.node);
+        if local.is_unseen(&was) {
             return None;
         }
-        let mut next = *state;
-        next.nodes[usize::from(server.0)] = local.node;
-        local.sent.iter().for_each(|&message| _ = next.messages.insert(message));
-        Some(next)
+        let in_flight = || self.stepper.messages(state.messages.indices());
+        next.ghost = self.observer.observe(state, &next, server, input, local, (&self.machine, &in_flight));
+        let broken = self.broken_by_facts(&next);
+        (broken != 0 && broken & !self.broken_by_facts(state) != 0).then_some(next)
     }
 
     /// Whether a step stays within the scope, and a state can hold what it sends.
@@ -527,7 +538,7 @@ impl System {
         self.overflow.store(true, Ordering::Relaxed);
     }
 
-    /// The single next-state function. Returns `None` if the action leaves the scope or changes nothing. `memory` is the
+    /// The single next-state function. Returns `None` if the action harmlessly leaves the scope, or changes nothing. `memory` is the
     /// caller's cache.
     fn next(&self, memory: &mut Memory, state: &State, action: Action) -> Option<State> {
         match action {
@@ -538,7 +549,12 @@ impl System {
 
     fn at(&self, memory: &mut Memory, state: &State, server: ServerId, input: Input) -> Option<State> {
         let local = memory.step(self, state.nodes[usize::from(server.0)], input);
-        let mut next = self.move_one(state, server, local)?;
+        if !self.is_within(local) {
+            return self.harm_beyond(state, server, input, local);
+        }
+        let mut next = *state;
+        next.nodes[usize::from(server.0)] = local.node;
+        local.sent.iter().for_each(|&message| _ = next.messages.insert(message));
         if !local.quiet || (self.scope.lease.is_some() && observer::shows(&next)) {
             let in_flight = || self.stepper.messages(state.messages.indices());
             next.ghost =
@@ -590,7 +606,7 @@ impl System {
         }
     }
 
-    /// The state after an action; none if it changes nothing or leads out of the scope.
+    /// The state after an action; none if it changes nothing or harmlessly leads out of the scope.
     pub fn next_state(&self, state: &State, action: Action) -> Option<State> {
         self.next(&mut self.memory.lock().expect("no panics while held"), state, action)
     }

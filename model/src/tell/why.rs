@@ -4,11 +4,12 @@
 
 use std::collections::BTreeMap;
 
-use spec::{Effect, Membership, Message, Role, ServerId, ServerSet, Slot, View};
+use spec::{Delivery, Effect, Membership, Message, Role, ServerId, ServerSet, Slot, View};
 
 use crate::search::Counterexample;
 use crate::state::{Broken, Choice, NOW, Node, State, letter, members};
 use crate::step::{Event, Local, durability};
+use crate::system::properties::{ANSWERS, place};
 use crate::system::{Action, System};
 use crate::tell::words::{self, the_servers};
 use crate::tell::{lasso, refusal};
@@ -32,6 +33,7 @@ pub fn why(system: &System, property: &str, run: &Steps) -> String {
         "old views under a lease" => surprised(system, run),
         "reads" => stale_read(system, run),
         "stable leader" => unseated(run),
+        "answers" => unanswered(system, run),
         "refinement" => refused(system, run),
         "recoverability" => system.lasso(last).map(|found| lasso::told(&system.scope, &found)),
         _ => None,
@@ -299,6 +301,18 @@ fn stale_read(system: &System, run: &Steps) -> Option<String> {
                 "in step {number} server {server} served a read with slots up to {served} applied, but before it began a client had seen slot {must_see}"
             ))
     })
+}
+
+fn unanswered(system: &System, run: &Steps) -> Option<String> {
+    let property = place(ANSWERS)?;
+    let (number, _, server, local) =
+        steps(system, run).find(|(number, ..)| !system.holds(property, &run[*number].0))?;
+    let refusals = local.effects.iter().filter(|it| matches!(it, Effect::Deliver(Delivery::Refuse { .. })));
+    let ended = local.events.iter().filter(|event| **event == Event::Refused);
+    let what = if ended.count() > refusals.count() { "read" } else { "request" };
+    Some(format!(
+        "in step {number} server {server} forgets a {what} without an answer, so its client waits in vain"
+    ))
 }
 
 fn unseated(run: &Steps) -> Option<String> {

@@ -17,6 +17,9 @@ pub(super) const FORWARDING: &str = "an update is forwarded";
 pub(super) const RETRIES: &str = "a retry is answered with the first result";
 pub(super) const PRE_VOTES: &str = "a server stands after a quorum of pre-votes";
 
+/// The probe that one run reaches all other probes of its scope.
+pub(crate) const IN_ONE_RUN: &str = "the features meet in one run";
+
 /// Each feature's name, and its probe.
 pub const FEATURES: &[(&str, &str)] = &[
     ("leases", LEASES),

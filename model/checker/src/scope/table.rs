@@ -32,7 +32,7 @@ const fn append(all: &mut [Scope], mut place: usize, large: bool) -> usize {
 }
 
 /// Every scope of the table fires all timers, and checks recoverability beside each lasting fault and under load if its configuration promises it.
-const fn in_full(scope: &Scope) -> Scope {
+pub(super) const fn in_full(scope: &Scope) -> Scope {
     let promised = scope.promises_progress();
     Scope {
         recovery: promised,

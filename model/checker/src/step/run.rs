@@ -5,9 +5,9 @@ use spec::{
     Slot, Snapshot, Span, Timer, When,
 };
 
-use super::{Computed, Event, Input, Stepper, durability, timer_bit};
+use super::{Computed, Event, Input, Server, Stepper, answers, durability, timer_bit};
 use crate::scope::Value;
-use crate::state::{Envelope, Held, Kept, NOW, Node};
+use crate::state::{Envelope, Held, Kept, Node};
 use crate::variants::boundary::Cause;
 
 /// How many of its own messages a server handles in one step. The rest go through the network, so that a handler which answers
@@ -74,12 +74,10 @@ impl<'a> Run<'a> {
         }
     }
 
-    /// Tells the observer of reads that no longer wait and got no answer: their clients' connections broke.
+    /// Tells the observer of reads that no longer wait and got no answer.
     pub(super) fn note_lost_reads(&mut self, was: &Node) {
-        let answers = |read, effect: &Effect<Value>| matches!(effect, Effect::Deliver(Delivery::Serve(id) | Delivery::Refuse { read: id, .. }) if *id == read);
-        let gone = was.waiting_reads().filter(|&read| self.node.waiting_reads().all(|other| other != read));
-        let lost = gone.filter(|&read| !self.effects.iter().any(|effect| answers(read, effect)));
-        self.events.extend(lost.map(|_| Event::Refused));
+        let lost = answers::lost_reads((was, &self.node), self.input, &self.effects);
+        self.events.extend(std::iter::repeat_n(Event::Refused, lost));
     }
 
     fn arm(&mut self, timer: Timer, after: Span, spread: Span) {
@@ -109,7 +107,7 @@ impl<'a> Run<'a> {
         if is_new && snapshot.slot > Slot::NONE {
             self.node.snapshots.push(kept);
         }
-        self.node.replica.step(Core::Install(snapshot), NOW, effects);
+        self.stepper.call((&mut self.node.replica, effects), Core::Install(snapshot), Server::step);
     }
 
     /// Restores the state machine from a snapshot.
@@ -159,7 +157,8 @@ impl<'a> Run<'a> {
             self.own_messages += 1;
             let mut effects = Effects::new();
             let incarnation = self.node.replica.durable().incarnation;
-            self.node.replica.step(Core::Receive { from, incarnation, message }, NOW, &mut effects);
+            let input = Core::Receive { from, incarnation, message };
+            self.stepper.call((&mut self.node.replica, &mut effects), input, Server::step);
             self.carry_out(&mut effects);
         } else if !self.stepper.scope.cuts(from, to) && !self.stepper.scope.is_too_long(&message) {
             let snapshot = self.offered(&message);

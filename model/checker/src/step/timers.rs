@@ -2,7 +2,7 @@
 
 use spec::{Effects, Input as Core, Role, Timer};
 
-use super::{Input, Stepper};
+use super::{Input, Stepper, tidying};
 use crate::state::{NOW, Node};
 
 /// Each timer, with the input that it fires.
@@ -52,6 +52,8 @@ impl Stepper {
             node.armed &= !timer_bit(Timer::CatchUp);
         }
         if limits.timers && !limits.backoff && matches!(input, Input::Retry | Input::CatchUp) {
+            let timer = if input == Input::Retry { Timer::Retry } else { Timer::CatchUp };
+            self.note_tidying(!self.has_twins || tidying::backs_off_harmlessly(&node.replica, timer));
             node.replica.forget_backoff();
         }
         if node.armed != 0 && (node.armed != was.armed || node.replica != was.replica) {

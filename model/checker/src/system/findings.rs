@@ -15,6 +15,7 @@ pub struct Findings {
     branches: Vec<bool>,
     overflowed: bool,
     drops_live_messages: bool,
+    tidying_matters: bool,
     recovery_times: RecoveryTimes,
 }
 
@@ -27,6 +28,7 @@ impl Findings {
         }
         self.overflowed |= other.overflowed;
         self.drops_live_messages |= other.drops_live_messages;
+        self.tidying_matters |= other.tidying_matters;
         self.recovery_times.merge(&other.recovery_times);
     }
 }
@@ -40,6 +42,7 @@ impl System {
             branches: branches().chain(actions()).map(|branch| exercised.contains(&branch)).collect(),
             overflowed: self.overflowed(),
             drops_live_messages: self.drops_live_messages(),
+            tidying_matters: self.stepper.tidying_matters(),
             recovery_times: self.recovery_times(),
         }
     }
@@ -56,6 +59,7 @@ impl System {
         if findings.drops_live_messages {
             self.audit.fail();
         }
+        self.stepper.note_tidying(!findings.tidying_matters);
         if findings.overflowed {
             self.note_overflow();
         }

@@ -81,7 +81,7 @@ impl Liveness {
         };
         (scope.limits.timers, scope.limits.repeats) = (false, false);
         Self {
-            stepper: Stepper::new(scope.clone(), variant, true),
+            stepper: Stepper::new(scope.clone(), variant, true).without_twins(),
             election_timeout: scope.config(ServerId(0)).election_timeout.0,
             scope,
             faults,

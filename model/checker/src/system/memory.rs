@@ -31,7 +31,7 @@ pub struct Memory {
 /// Cached results for one server state.
 struct Row {
     delivered: Vec<Option<&'static Judged>>,
-    /// Deliveries that change nothing, or lead out of the scope.
+    /// Deliveries that change nothing, or lead out of the scope unseen by the properties.
     idle: Bits,
     others: Vec<(Input, &'static Judged)>,
     says: Says,
@@ -155,7 +155,7 @@ impl Memory {
         row.delivered[index].unwrap_or_else(|| {
             let local = system.step(node, input);
             let changes = local.node != node || !local.sent.is_empty() || !local.events.is_empty();
-            if local.outside || !changes {
+            if (local.outside && local.is_unseen(&node)) || !changes {
                 row.idle[index / 64] |= 1 << (index % 64); // It still runs this once, for the probes.
             }
             row.delivered[index] = Some(local);

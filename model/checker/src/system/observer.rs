@@ -7,8 +7,8 @@ use spec::{Command, Effect, Epoch, Leading, Message, Phase, Role, Rules, ServerI
 
 use crate::scope::{Scope, Value};
 use crate::state::intern::{Interner, Memo};
-use crate::state::{Broken, Choice, Ghost, GhostRef, MessageRef, Node, Peer, State, next_read};
-use crate::step::{Event, Input, Local};
+use crate::state::{Broken, Choice, Ghost, GhostRef, MessageRef, Node, Peer, State, UNANSWERED, next_read};
+use crate::step::{Event, Input, Local, answers};
 use crate::system::refinement::global::Surroundings;
 use crate::system::refinement::{Machine, Meaning, Refused, Whole};
 use crate::variants::Variant;
@@ -38,8 +38,14 @@ impl Judged {
             && meaning.refused.is_none()
             && meaning.asks.is_empty()
             && proposals(&local).next().is_none()
-            && !unseats(was, input, &local.node);
+            && !unseats(was, input, &local.node)
+            && !answers::drops_client((was, &local.node), (input, None), &local.effects);
         Self { local, meaning, quiet }
+    }
+
+    /// Whether no safety property can tell that a server in state `was` has taken this step.
+    pub(crate) fn is_unseen(&self, was: &Node) -> bool {
+        self.quiet && self.node.facts == was.facts
     }
 }
 
@@ -136,6 +142,8 @@ impl Observer {
         };
         let is_refused =
             local.meaning.refused.or_else(|| machine.among_others(&around, &local.meaning.asks)).is_some();
+        let asked = (input, answers::submitted(&self.scope, input));
+        let is_dropped = answers::drops_client((was, &local.node), asked, &local.effects);
         [
             (Broken::OldViewUnderLease, self.scope.lease.is_some() && observed.chosen.iter().any(surprises)),
             (Broken::LeaderUnseated, unseats(was, input, &local.node)),
@@ -143,7 +151,9 @@ impl Observer {
             (Broken::NotRefined, is_refused),
         ]
         .into_iter()
-        .fold(0, |bits, (what, is_so)| bits | u16::from(is_so) << what as u8)
+        .fold(if is_dropped { UNANSWERED } else { 0 }, |bits, (what, is_so)| {
+            bits | u16::from(is_so) << what as u8
+        })
     }
 
     /// The ghost after a tick, given each server's transition.
@@ -329,9 +339,11 @@ pub fn refused(machine: &Machine, whole: &Whole<'_>, local: &Judged) -> Option<R
     local.meaning.refused.or_else(|| machine.global(whole, &local.meaning.asks))
 }
 
-/// Whether a lease holder became a follower, other than voluntarily or by ceasing to be a voter.
+/// Whether a lease holder became a follower, other than voluntarily or by entering an epoch that gives its disk no vote.
 fn unseats(was: &Node, input: Input, is: &Node) -> bool {
-    let votes = is.replica.epoch().membership.voters.contains(is.replica.config().me);
+    let (epoch, disk) = (is.replica.epoch(), is.durable.incarnation);
+    let votes = epoch.name == was.replica.epoch().name
+        || epoch.membership.incarnation(is.replica.config().me) == Some(disk);
     was.holder && !by_its_own_will(was, input) && matches!(is.replica.role(), Role::Follower) && votes
 }
 

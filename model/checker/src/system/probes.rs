@@ -12,6 +12,7 @@ use spec::{Delivery, Effect, Message, Record, ServerId};
 use crate::state::{Node, State, ones};
 use crate::step::{Input, Local};
 pub use features::FEATURES;
+use features::GENERATED;
 pub use limits::LIMITS;
 use protocol::PROTOCOL;
 pub(crate) use protocol::{OF_OTHERS, may_look_at_others};
@@ -37,9 +38,9 @@ pub struct Probe {
 
 /// All probes; a scope names those that it must reach.
 pub const PROBES: &[Probe] = &{
-    let tables = [PROTOCOL, FEATURES, LIMITS];
-    let mut all =
-        [const { Probe { name: "", witnessed: |_| false } }; PROTOCOL.len() + FEATURES.len() + LIMITS.len()];
+    let tables = [PROTOCOL, FEATURES, LIMITS, GENERATED];
+    let mut all = [const { Probe { name: "", witnessed: |_| false } };
+        PROTOCOL.len() + FEATURES.len() + LIMITS.len() + GENERATED.len()];
     let (mut table, mut row, mut place) = (0, 0, 0);
     while place < all.len() {
         let Probe { name, witnessed } = tables[table][row];
@@ -96,7 +97,7 @@ impl Reached {
         }
     }
 
-    /// Notes a probe that another process has reached.
+    /// Notes a probe that another process or search has reached.
     pub(crate) fn add(&self, name: &str) {
         let place = wide_mask(&[name]).trailing_zeros() as usize;
         self.reached[place / 64].fetch_or(1 << (place % 64), Ordering::Relaxed);

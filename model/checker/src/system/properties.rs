@@ -5,7 +5,7 @@
 use spec::{Epoch, Membership, Rules, ServerId};
 
 use crate::scope::Scope;
-use crate::state::{Broken, Choice, FactsRef, Ghost, NodeRef};
+use crate::state::{Broken, Choice, FactsRef, Ghost, NodeRef, UNANSWERED};
 use crate::system::applied::{at_most_once, prefixes};
 use crate::system::liveness::Liveness;
 use crate::variants::Variant;
@@ -90,7 +90,7 @@ pub const PROPERTIES: &[Property] = &[
     },
     Property {
         name: "stable leader",
-        says: "A leader with a valid lease leaves its view only to prepare a higher one of its own, or when it crashes, resigns, stalls or stops being a voter.",
+        says: "A leader with a valid lease leaves its view only to prepare a higher one of its own, or when it crashes, resigns, stalls, or enters an epoch in which it has no vote or must recover.",
         holds: |seen| seen.ghost.stands(Broken::LeaderUnseated),
     },
     Property {
@@ -105,7 +105,15 @@ pub const PROPERTIES: &[Property] = &[
                fault is permanent.",
         holds: recovers,
     },
+    Property {
+        name: ANSWERS,
+        says: "A request or read waits at its server until it is answered, or until that server restarts.",
+        holds: |seen| seen.ghost.broken & UNANSWERED == 0,
+    },
 ];
+
+/// The property that no client is forgotten.
+pub const ANSWERS: &str = "answers";
 
 /// The property that the handlers refine the machine.
 pub const REFINEMENT: &str = "refinement";
@@ -132,6 +140,7 @@ pub fn can_fail(property: &str, scope: &Scope) -> bool {
         "old views under a lease" => leases && values && scope.views > 1,
         "reads" => updates && (leases || scope.reads > 0),
         "stable leader" => leases,
+        ANSWERS => values || scope.reads > 0,
         RECOVERABILITY => scope.recovery,
         _ => true,
     }

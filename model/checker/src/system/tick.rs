@@ -2,7 +2,7 @@
 //! instead stand still or leap, while every leader doubts it.
 
 use serde::{Deserialize, Serialize};
-use spec::{Role, ServerId};
+use spec::{Lease, Role, ServerId};
 
 use crate::scope::{Clocks, OutOfBound, SERVERS_MAX};
 use crate::state::{NOW, NodeRef, State};
@@ -121,12 +121,13 @@ impl System {
 
 /// Whether the passing of time can make a difference to a server.
 pub fn timed(node: &NodeRef) -> bool {
-    let has_round = matches!(node.replica.role(), Role::Leading(leading) if !leading.lease.rounds.is_empty());
+    let runs = |lease: &Lease| !lease.rounds.is_empty() || lease.until > Some(NOW);
+    let has_term = matches!(node.replica.role(), Role::Leading(leading) if runs(&leading.lease));
     let replica = &node.replica;
     let waits = replica.recovering().and_then(|recovering| recovering.until).is_some_and(|until| until > NOW);
     waits
         || node.holder
-        || has_round
+        || has_term
         || replica.quiet()
         || replica.grant().is_some_and(|grant| grant.until > NOW)
 }

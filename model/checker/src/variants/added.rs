@@ -91,6 +91,61 @@ table![
         scope: "lost-two-changes",
         ..WAITED
     },
+    AttemptWhileRecovering {
+        name: "attempt-while-recovering",
+        deviation: "a leader that a snapshot brings into the next epoch attempts a view there, although it \
+                    must recover its lost disk again",
+        source: "found by exploring this protocol",
+        rule: "may_attempt",
+        scope: "same-one-lease-snapshot-lost",
+        falls: Some("refinement"),
+        refused: "attempt.active",
+        ..BASE
+    },
+    LeaseAcrossEpochs {
+        name: "lease-across-epochs",
+        deviation: "a new leader holds a lease before it has committed the membership change that its \
+                    promises reported",
+        source: "found by exploring this protocol",
+        rule: "lease_is_exclusive",
+        scope: "shrink-rival-lease",
+        falls: Some("lease exclusivity"),
+        refused: "(no read is served)",
+        ..BASE
+    },
+    RepairedWithoutTimer {
+        name: "repaired-without-timer",
+        deviation: "a sole founder whose disk lost a membership change is repaired without an election timer",
+        rule: "repairs_alone",
+        scope: "sole-one-damaged",
+        ..WAITED
+    },
+    RepairNeverEnds {
+        name: "repair-never-ends",
+        deviation: "a server that is repaired by the change which makes it recover still counts as repairing \
+                    afterwards",
+        rule: "recovery_ends_repair",
+        scope: "same-one-lost-damaged",
+        ..WAITED
+    },
+    NeverAsksBack {
+        name: "never-asks-back",
+        deviation: "a server ignores a question from one that has committed more, although only that one \
+                    knows of a membership change",
+        rule: "asks_back",
+        scope: "grow-one-learner",
+        ..WAITED
+    },
+    ReadsDropped {
+        name: "reads-dropped",
+        deviation: "a leader that leaves its view forgets the reads that wait, and does not refuse them",
+        source: "planted to test the checker",
+        rule: "boundary: refusals of reads",
+        scope: "two-rival-read",
+        falls: Some("answers"),
+        refused: "(safe: the machine owes no answers)",
+        ..BASE
+    },
 ];
 
 thread_local! {

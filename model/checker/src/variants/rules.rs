@@ -47,6 +47,14 @@ pub fn take_outcomes() -> Vec<Branch> {
     NOTED.take()
 }
 
+/// Calls the handlers without recording what the rules decide.
+pub(crate) fn unwatched<T>(call: impl FnOnce() -> T) -> T {
+    let before = NOTED.with_borrow(Vec::len);
+    let result = call();
+    NOTED.with_borrow_mut(|noted| noted.truncate(before));
+    result
+}
+
 fn note(rule: &'static str, outcome: &'static str) {
     NOTED.with_borrow_mut(|noted| {
         if !noted.contains(&(rule, outcome)) {
@@ -443,6 +451,31 @@ rules! {
     #[outcomes(true => "yes", false => "no")]
     fn has_repaired(&self, lacks: Slot, committed: Slot) -> bool {
         *self == Self::VotesWhileDamaged || Paxos.has_repaired(lacks, committed)
+    }
+
+    #[outcomes(true => "yes", false if after_snapshot => "no: after a snapshot", false => "no")]
+    fn may_attempt(&self, eligible: bool, after_snapshot: bool) -> bool {
+        (after_snapshot && Added::AttemptWhileRecovering.is_in_force()) || Paxos.may_attempt(eligible, after_snapshot)
+    }
+
+    #[outcomes(true => "yes", false => "no")]
+    fn lease_is_exclusive(&self, epoch_may_be_over: bool) -> bool {
+        Added::LeaseAcrossEpochs.is_in_force() || Paxos.lease_is_exclusive(epoch_may_be_over)
+    }
+
+    #[outcomes(_ => "yes")]
+    fn repairs_alone(&self) -> bool {
+        !Added::RepairedWithoutTimer.is_in_force() && Paxos.repairs_alone()
+    }
+
+    #[outcomes(_ => "yes")]
+    fn recovery_ends_repair(&self) -> bool {
+        !Added::RepairNeverEnds.is_in_force() && Paxos.recovery_ends_repair()
+    }
+
+    #[outcomes(_ => "yes")]
+    fn asks_back(&self) -> bool {
+        !Added::NeverAsksBack.is_in_force() && Paxos.asks_back()
     }
 
     #[outcomes(true => "yes", false => "no")]

@@ -48,6 +48,8 @@ pub(super) struct Closure {
     pub(super) observed: Vec<Step>,
     /// The steps that a probe may witness, depending on the other servers.
     pub(super) probed: Vec<Step>,
+    /// The steps that leave the scope, each with the ghost after it.
+    pub(super) beyond: Vec<(Step, GhostRef)>,
 }
 
 /// What a closure depends on.
@@ -178,6 +180,7 @@ impl Closure {
         self.visible.clear();
         self.observed.clear();
         self.probed.clear();
+        self.beyond.clear();
     }
 
     /// Files an edge from a state of this place and class as silent or visible. The caller fills in where a silent one leads.
@@ -185,6 +188,9 @@ impl Closure {
         let step = Step { from, input: edge.input, result: edge.step };
         if !edge.step.quiet {
             self.observed.push(step);
+        }
+        if edge.is_beyond {
+            return self.beyond.push((step, ghost));
         }
         if edge.probed {
             self.probed.push(step);

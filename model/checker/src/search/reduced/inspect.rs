@@ -60,6 +60,11 @@ impl Inspector {
                 before.nodes[place] = closure.nodes[step.from];
                 self.step(expander.rows(), set, (before, server), step);
             }
+            for (step, ghost) in &closure.beyond {
+                let mut before = state;
+                before.nodes[place] = closure.nodes[step.from];
+                self.beyond(expander.rows(), set, (before, server), (step, *ghost));
+            }
         }
         if expander.kinds_of_tick().next().is_some() {
             self.ticks(expander, set, example);
@@ -132,6 +137,30 @@ impl Inspector {
         let peers =
             rows.servers().map(|(at, _)| if at == me { &own } else { rows.sets[set.servers[at]].peers() });
         self.each_new(peers, wide_hash(&(2, set.ghost.0.index, address, guarded)), &before, judge, action);
+    }
+
+    /// The safety of the states to which a step beyond the bounds leads, whatever the states of the other servers.
+    fn beyond(
+        &mut self,
+        rows: &Rows<'_>,
+        set: &StateSet,
+        (before, server): (State, ServerId),
+        (step, ghost): (&Step, GhostRef),
+    ) {
+        let (me, node) = (usize::from(server.0), step.result.node);
+        if ghost == set.ghost && node.facts == before.nodes[me].facts {
+            return;
+        }
+        let violated = |before: &State| {
+            let mut after = State { ghost, ..*before };
+            after.nodes[me] = node;
+            rows.system.broken_by_facts(&after)
+        };
+        let own = Projection { examples: Box::new([(0, before.nodes[me])]), hash: [0; 2] };
+        let facts =
+            rows.servers().map(|(at, _)| if at == me { &own } else { rows.sets[set.servers[at]].facts() });
+        let seed = wide_hash(&(3, ghost.0.index, me, node.facts.0.index));
+        self.each_new(facts, seed, &before, violated, Some(Action::At(server, step.input)));
     }
 
     /// Refinement, of ticks.

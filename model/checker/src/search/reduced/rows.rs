@@ -12,7 +12,7 @@ use crate::step::Input;
 use crate::system::observer::Judged;
 use crate::system::{System, probes, reduction};
 
-/// An input that changes something at a server, within the scope.
+/// An input that changes something at a server.
 pub(super) struct Edge {
     pub(super) input: Input,
     pub(super) step: &'static Judged,
@@ -25,6 +25,8 @@ pub(super) struct Edge {
     pub(super) unobserved: bool,
     /// Whether a probe that looks at the other servers may witness it.
     pub(super) probed: bool,
+    /// Whether it leaves the scope: it is then judged, and not followed.
+    pub(super) is_beyond: bool,
 }
 
 /// A message that an edge sends.
@@ -137,14 +139,15 @@ impl<'a> Rows<'a> {
         self.rows[node.0.index].as_ref().expect("it was made before")
     }
 
-    /// Runs an input through the handlers. `None` if it changes nothing or leaves the scope.
+    /// Runs an input through the handlers. `None` if it changes nothing, or leaves the scope unseen by the properties.
     pub(super) fn edge(&mut self, node: NodeRef, input: Input) -> (&'static Judged, Option<Edge>) {
         let step = self.system.step(node, input);
         if step.sent.iter().any(|message| message.0.index >= self.messages.len()) {
             self.learn();
         }
         let idle = step.node == node && step.sent.is_empty() && step.quiet;
-        if idle || !self.system.is_within(step) {
+        let is_beyond = !self.system.is_within(step);
+        if idle || (is_beyond && step.is_unseen(&node)) {
             return (step, None);
         }
         let (to, drops, compacts) = (step.node, self.system.reduces().0, self.system.scope.compactions > 0);
@@ -165,6 +168,7 @@ impl<'a> Rows<'a> {
             sent: sent.collect(),
             unobserved: step.quiet && to.readable.is_none(),
             probed: probes::may_look_at_others(&node, input, step),
+            is_beyond,
         };
         (step, Some(edge))
     }

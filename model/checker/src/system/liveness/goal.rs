@@ -5,12 +5,13 @@
 //! damaged does not count until it is repaired. One that lost its disk counts, and must recover, if every other voter can answer it.
 //! Once an epoch has named its new disk, it counts like any other voter.
 //!
-//! The goal is that a present member leads with nothing left to finish and with its lease, that all healthy members have applied the
+//! The goal is that a present member leads the present epoch with nothing left to finish and with its lease, that all healthy members have applied the
 //! same slots, and that no request or read waits at any of them.
 
-use spec::{Command, Membership, Role, ServerId, Slot, View};
+use spec::{Command, Incarnation, Membership, Role, ServerId, Slot, View};
 
 use super::{Network, Reason, Stuck};
+use crate::scope::SERVERS_MAX;
 use crate::state::{FactsRef, Node};
 
 /// Servers, as bits.
@@ -42,6 +43,8 @@ pub(super) struct Standing {
     lost: bool,
     /// The same for a damaged disk.
     damaged: bool,
+    /// See [`named_disks`].
+    named: [Incarnation; SERVERS_MAX],
     recovering: bool,
     repairing: bool,
     requests: bool,
@@ -73,7 +76,8 @@ impl Standing {
             voters: voters.iter().map(bit).sum(),
             members: replica.epoch().membership.members().map(bit).sum(),
             quorums: (phase1_quorum.min(phase2_quorum), phase1_quorum.max(phase2_quorum)),
-            lost: replica.recovering().is_some() && node.durable.incarnation > 0 && !was_named(node),
+            lost: replica.recovering().is_some() && node.durable.incarnation > 0,
+            named: named_disks(node),
             damaged: node.facts.lacks,
             recovering: replica.recovering().is_some(),
             repairing: replica.repairing().is_some(),
@@ -100,18 +104,24 @@ impl Standing {
     }
 }
 
-/// Whether an epoch has named the server's present disk, as far as its log shows.
-fn was_named(node: &Node) -> bool {
-    let (durable, me) = (node.replica.durable(), node.replica.config().me);
+/// The latest disk of each server that an epoch has named, as far as this server's snapshot and log show.
+fn named_disks(node: &Node) -> [Incarnation; SERVERS_MAX] {
+    let durable = node.replica.durable();
     let mut epoch = durable.epoch.as_ref().map_or(Slot::NONE, |epoch| epoch.name);
-    let mut applied = durable.history.above(epoch).take_while(|&(slot, _)| slot <= node.replica.applied());
-    applied.any(|(slot, entry)| match &entry.command {
+    let applied = durable.history.above(epoch).take_while(|&(slot, _)| slot <= node.replica.applied());
+    let logged = applied.filter_map(|(slot, entry)| match &entry.command {
         Command::Change(change) if change.replaces == epoch => {
             epoch = slot;
-            change.membership.incarnation(me) == Some(durable.incarnation)
+            Some(&change.membership)
         }
-        _ => false,
-    })
+        _ => None,
+    });
+    let memberships = durable.epoch.iter().map(|epoch| &epoch.membership).chain(logged);
+    let mut named = [0; SERVERS_MAX];
+    for (server, &disk) in memberships.flat_map(|membership| &membership.incarnations) {
+        named[usize::from(server.0)] = disk.max(named[usize::from(server.0)]);
+    }
+    named
 }
 
 /// How a moment stands to the goal.
@@ -139,8 +149,8 @@ impl Moment<'_> {
     /// The best verdict among the choices of the exempt server.
     pub(super) fn verdict(&self) -> Verdict {
         let mut verdict = Verdict::NotPromised;
-        for asked in self.network.excused().filter_map(|exempt| self.asked(exempt)) {
-            match self.leader(asked) {
+        for (asked, epoch) in self.network.excused().filter_map(|exempt| self.asked(exempt)) {
+            match self.leader(asked, epoch) {
                 Ok(leader) => return Verdict::Settled { asked, leader },
                 Err(reason) if matches!(verdict, Verdict::NotPromised) => {
                     verdict = Verdict::Unmet { asked, reason }
@@ -160,12 +170,19 @@ impl Moment<'_> {
         each(set).filter(|&server| is_so(self.at(server))).map(bit).sum()
     }
 
-    /// The servers that must settle if this one is exempt; `None` if nothing is promised.
-    fn asked(&self, exempt: Option<ServerId>) -> Option<Set> {
+    /// The servers that must settle if this one is exempt, and the present epoch; `None` if nothing is promised.
+    fn asked(&self, exempt: Option<ServerId>) -> Option<(Set, Slot)> {
         let healthy = ((1 << self.servers.len()) - 1) & !exempt.map_or(0, bit);
         let present = each(healthy).map(|server| self.at(server)).max_by_key(|server| server.epoch)?;
         let is_quorum = |set: Set| (set & present.voters).count_ones() >= present.quorums.1.into();
-        let lost = self.those(healthy & present.voters, |server| server.lost);
+        let is_unnamed = |&server: &ServerId| {
+            let disk = self.at(server).facts.incarnation;
+            each(healthy).all(|other| self.at(other).named[usize::from(server.0)] < disk)
+        };
+        let lost: Set = each(self.those(healthy & present.voters, |server| server.lost))
+            .filter(is_unnamed)
+            .map(bit)
+            .sum();
         let able = healthy & !lost & !self.those(healthy, |server| server.damaged);
         let answers = |asker: ServerId, other: ServerId| {
             self.network.delivers(asker, other)
@@ -177,18 +194,28 @@ impl Moment<'_> {
             present.quorums.0 > 1 && each(present.voters & !bit(asker)).all(|other| answers(asker, other))
         };
         let returning: Set = if lost == 0 { 0 } else { each(lost).filter(recovers).map(bit).sum() };
-        let concerned = if self.everybody { healthy } else { healthy & present.members };
-        is_quorum(able | returning).then_some(concerned & (!lost | returning))
+        let concerned =
+            if self.everybody { self.in_touch(healthy, present.members) } else { healthy & present.members };
+        is_quorum(able | returning).then_some((concerned & (!lost | returning), present.epoch))
+    }
+
+    /// Those of `servers` that can catch up with the members. One whose disk failed may know only servers that were removed too, or
+    /// none, and nobody has a reason to speak to it.
+    fn in_touch(&self, servers: Set, members: Set) -> Set {
+        let sound = (servers & members) | self.those(servers, |server| !server.lost && !server.damaged);
+        each(servers)
+            .fold(sound, |known, _| known | self.those(servers, |server| server.members & known != 0))
     }
 
     /// The leader under which these servers have settled, or else the first requirement that they do not meet.
-    fn leader(&self, asked: Set) -> Result<ServerId, Reason> {
+    fn leader(&self, asked: Set, epoch: Slot) -> Result<ServerId, Reason> {
         let none = |is_so: &dyn Fn(&Standing) -> bool, reason: fn(ServerId) -> Reason| {
             each(asked).find(|&server| is_so(self.at(server))).map_or(Ok(()), |server| Err(reason(server)))
         };
         none(&|server| server.recovering, Reason::Recovering)?;
         let leader = each(asked).filter_map(|server| Some((self.at(server).leads?, server))).max();
-        let (view, leader) = leader.ok_or(Reason::Stuck(Stuck::NoLeader))?;
+        let (view, leader) =
+            leader.filter(|(view, _)| view.epoch >= epoch).ok_or(Reason::Stuck(Stuck::NoLeader))?;
         let its = self.at(leader);
         none(&|server| server.repairing, |server| Reason::Stuck(Stuck::MayNotVote(server)))?;
         none(&|server| server.requests, |server| Reason::Stuck(Stuck::Waiting(server)))?;

@@ -12,7 +12,8 @@ use super::{Liveness, Reason};
 use crate::state::intern::{Wide, deep_size, wide_hash};
 use crate::state::{MessageRef, Node};
 use crate::step::timers::TIMERS;
-use crate::step::{Computed, Event, Input};
+use crate::step::{Computed, Event, Input, answers};
+use crate::system::properties::ANSWERS;
 
 /// Many times the log that a schedule under load can write before its deadline.
 const NODE_BYTES_MAX: usize = 1 << 18;
@@ -121,6 +122,8 @@ impl Servers {
         let is_pre_vote =
             matches!(input, Input::Deliver(sent) if matches!(sent.message, Message::PreVote { .. }));
         let uncovered = events.contains(&Event::Uncovered).then_some(Reason::Unsafe("covered by the disk"));
+        let asked = (input, answers::submitted(&liveness.scope, input));
+        let dropped = answers::drops_client((was, &node), asked, &effects).then_some(Reason::Unsafe(ANSWERS));
         let first = self.sent.len();
         let edge = Edge {
             to: from,
@@ -129,7 +132,7 @@ impl Servers {
             changes_facts: node.facts != was.facts,
             serves_read: effects.iter().any(|effect| matches!(effect, Effect::Deliver(Delivery::Serve(_)))),
             stands_on_pre_vote: is_pre_vote && node.durable.attempted > was.durable.attempted,
-            wrong: endless.then_some(Reason::Endless(me)).or(uncovered).or(overgrown),
+            wrong: endless.then_some(Reason::Endless(me)).or(uncovered).or(dropped).or(overgrown),
         };
         let to = if changed { self.add(liveness, node) } else { from };
         self.sent.extend(sent.into_iter().map(|message| Mail {

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use spec::{Command, Message, Record, Role, Slot};
 
 use super::Probe;
+use crate::scope::features::IN_ONE_RUN;
 use crate::state::NOW;
 use crate::step::Input;
 
@@ -83,8 +84,42 @@ pub const FEATURES: &[Probe] = &[
     Probe {
         name: "a server stands after a quorum of pre-votes",
         witnessed: |step| {
-            matches!(step.message(), Some(Message::PreVote { .. }))
+            step.message().into_iter().chain(step.sent()).any(|it| matches!(it, Message::PreVote { .. }))
                 && step.persists(|record| matches!(record, Record::Attempt(_)))
         },
     },
+];
+
+/// The probes that only generated scopes need.
+pub(super) const GENERATED: &[Probe] = &[
+    Probe {
+        name: "a restart loses what a server had in memory",
+        witnessed: |step| step.is().crashes > step.was().crashes,
+    },
+    Probe {
+        name: "a server enters an epoch as a learner",
+        witnessed: |step| {
+            let (was, is) = (step.was().replica.epoch(), step.is().replica.epoch());
+            was.name < is.name && is.membership.learners.contains(step.server)
+        },
+    },
+    Probe {
+        name: "a second change of the members takes effect",
+        witnessed: |step| {
+            (Slot(1)..step.is().replica.epoch().name).contains(&step.was().replica.epoch().name)
+        },
+    },
+    Probe {
+        name: "a leader gives its leadership up",
+        witnessed: |step| step.input == Input::Resign && !step.is().leads(),
+    },
+    Probe {
+        name: "a leader proposes a forwarded update",
+        witnessed: |step| {
+            matches!(step.message(), Some(Message::Forward(_)))
+                && step.sends(|sent| matches!(sent, Message::Propose { .. }))
+        },
+    },
+    // No single step shows it: a search for that run follows the search of the scope.
+    Probe { name: IN_ONE_RUN, witnessed: |_| false },
 ];

@@ -14,7 +14,11 @@ pub(super) const PROTOCOL: &[Probe] = &[
     },
     Probe {
         name: "a server whose disk was damaged takes part again",
-        witnessed: |step| step.was().replica.repairing().is_some() && step.is().replica.repairing().is_none(),
+        witnessed: |step| {
+            !step.restarts()
+                && step.was().replica.repairing().is_some()
+                && step.is().replica.repairing().is_none()
+        },
     },
     Probe {
         name: "a server that lacks votes tells another what is chosen",
@@ -291,13 +295,13 @@ pub(super) const PROTOCOL: &[Probe] = &[
     },
     Probe {
         name: "a lagging server is brought up to date by a snapshot",
-        witnessed: |step| !matches!(step.input, Input::Crash(_)) && step.restores(),
+        witnessed: |step| !step.restarts() && step.restores(),
     },
     Probe {
         name: "a follower is brought up to date by a snapshot",
         witnessed: |step| {
             let follows = matches!(step.was().replica.role(), Role::Follower);
-            follows && !matches!(step.input, Input::Crash(_)) && step.restores()
+            follows && !step.restarts() && step.restores()
         },
     },
     Probe {

@@ -1,0 +1,234 @@
+//! The generator: the smallest scope in which some features can meet, for a shape of the group and its change.
+//!
+//! The scope's name lists what it is made of: `swap-rival-lease-lost`. A feature that is named twice happens twice.
+
+use super::features::{self as probe, IN_ONE_RUN};
+use super::table::in_full;
+use super::{Limits, ONE_PACE, OutOfBound, Scope};
+use spec::ServerId;
+
+/// Something that a run may have or lack.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Feature {
+    Lease,
+    Doubt,
+    Read,
+    Crash,
+    Flush,
+    Snapshot,
+    Lost,
+    Damaged,
+    Learner,
+    Resign,
+    Parts,
+    Forward,
+    Retry,
+    PreVote,
+}
+
+/// Each feature in the order of the enum, with its name and the probe that shows one use of it.
+pub(super) const FEATURES: [(Feature, &str, &str); 14] = [
+    (Feature::Lease, "lease", probe::LEASES),
+    (Feature::Doubt, "doubt", "a lease ends because a clock is in doubt"),
+    (Feature::Read, "read", probe::QUORUM_READS),
+    (Feature::Crash, "crash", "a restart loses what a server had in memory"),
+    (Feature::Flush, "flush", probe::LATE_DISKS),
+    (Feature::Snapshot, "snapshot", probe::SNAPSHOTS),
+    (Feature::Lost, "lost", probe::LOST_DISKS),
+    (Feature::Damaged, "damaged", probe::DAMAGED_DISKS),
+    (Feature::Learner, "learner", "a server enters an epoch as a learner"),
+    (Feature::Resign, "resign", "a leader gives its leadership up"),
+    (Feature::Parts, "parts", probe::PARTS),
+    (Feature::Forward, "forward", "a leader proposes a forwarded update"),
+    (Feature::Retry, "retry", probe::RETRIES),
+    (Feature::PreVote, "prevote", probe::PRE_VOTES),
+];
+
+/// The servers of a group, and how its members change.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Shape {
+    Two,
+    Three,
+    Same,
+    Sole,
+    Grow,
+    Swap,
+    Shrink,
+    Twice,
+}
+
+/// Each shape in the order of the enum, with its name and in words.
+pub(super) const SHAPES: [(Shape, &str, &str); 8] = [
+    (Shape::Two, "two", "two fixed members"),
+    (Shape::Three, "three", "three fixed members"),
+    (Shape::Same, "same", "a change keeps both members"),
+    (Shape::Sole, "sole", "a sole founder adds a member"),
+    (Shape::Grow, "grow", "two members add a third"),
+    (Shape::Swap, "swap", "one of two members is replaced"),
+    (Shape::Shrink, "shrink", "three members shrink to one"),
+    (Shape::Twice, "twice", "the members change twice"),
+];
+
+impl Shape {
+    pub(super) fn changes(self) -> u8 {
+        match self {
+            Self::Two | Self::Three => 0,
+            Self::Same | Self::Sole | Self::Grow | Self::Swap | Self::Shrink => 1,
+            Self::Twice => 2,
+        }
+    }
+
+    /// Sets the servers and the changes. Where no change leaves a server out, a learner needs one more.
+    fn apply(self, learners: bool, scope: Scope) -> Scope {
+        let spare = u8::from(learners);
+        let (servers, founders, change, other_change) = match self {
+            Self::Two => (2, None, None, None),
+            Self::Three => (3, None, None, None),
+            Self::Same => (2 + spare, learners.then_some(2), Some((0, 1)), None),
+            Self::Sole => (2 + spare, Some(1), Some((0, 1)), None),
+            Self::Grow => (3 + spare, Some(2), Some((0, 2)), None),
+            Self::Swap => (3, Some(2), Some((1, 2)), None),
+            Self::Shrink => (3, None, Some((0, 0)), None),
+            // As `leasehold members` does it: the new server learns before it gets a vote.
+            Self::Twice if learners => (3, Some(2), Some((0, 1)), Some((1, 2))),
+            Self::Twice => (3, Some(2), Some((0, 2)), Some((1, 2))),
+        };
+        let limits = Limits { changes_in_order: other_change.is_some(), ..scope.limits };
+        Scope { servers, founders, change, other_change, learners, limits, ..scope }
+    }
+}
+
+/// What a generated scope is made of.
+#[derive(Clone, PartialEq, Eq)]
+pub(super) struct Combination {
+    pub(super) shape: Shape,
+    /// Whether a second server may lead.
+    pub(super) rival: bool,
+    /// In order, each as often as it happens.
+    pub(super) features: Vec<Feature>,
+}
+
+impl Combination {
+    /// The combination of this name, whose features may be in any order.
+    pub(super) fn parse(name: &str) -> Option<Self> {
+        let mut words = name.split('-');
+        let (shape, leaders) = (words.next()?, words.next()?);
+        let shape = SHAPES.iter().find(|row| row.1 == shape)?.0;
+        let feature = |word| Some(FEATURES.iter().find(|row| row.1 == word)?.0);
+        let mut features = words.map(feature).collect::<Option<Vec<_>>>()?;
+        features.sort_unstable();
+        let is_known = matches!(leaders, "one" | "rival") && features.windows(3).all(|it| it[0] != it[2]);
+        Some(Self { shape, rival: leaders == "rival", features }).filter(|it| is_known && it.is_possible())
+    }
+
+    pub(super) fn name(&self) -> String {
+        let group = [SHAPES[self.shape as usize].1, if self.rival { "rival" } else { "one" }];
+        group.into_iter().chain(self.words()).collect::<Vec<_>>().join("-")
+    }
+
+    /// The names of its features.
+    pub(super) fn words(&self) -> impl Iterator<Item = &'static str> {
+        self.features.iter().map(|&feature| FEATURES[feature as usize].1)
+    }
+
+    /// How often a feature happens.
+    pub(super) fn times(&self, feature: Feature) -> u8 {
+        self.features.iter().map(|&other| u8::from(other == feature)).sum()
+    }
+
+    /// Whether the shape has room for the features.
+    pub(super) fn is_possible(&self) -> bool {
+        // Where every server must vote, one falls behind only at a change of leader or of epoch.
+        let lags = match self.shape {
+            Shape::Two => self.rival.into(),
+            Shape::Same | Shape::Sole | Shape::Swap | Shape::Shrink => 1,
+            Shape::Three | Shape::Grow | Shape::Twice => 2,
+        };
+        self.times(Feature::Learner) <= self.shape.changes() && self.times(Feature::Snapshot) <= lags
+    }
+
+    /// The scope. Its texts are never freed.
+    pub(super) fn scope(&self) -> Scope {
+        let leaders = if self.rival { "two leaders" } else { "one leader" };
+        let purpose = [SHAPES[self.shape as usize].2, leaders].into_iter().chain(self.words());
+        let changes = [probe::MEMBERS, "a second change of the members takes effect"];
+        let used = self.features.iter().map(|&feature| FEATURES[feature as usize].2);
+        let mut probes: Vec<_> = used.chain(changes.into_iter().take(self.shape.changes().into())).collect();
+        probes.push(IN_ONE_RUN);
+        Scope {
+            name: self.name().leak(),
+            purpose: purpose.collect::<Vec<_>>().join(", ").leak(),
+            large: true,
+            probes: probes.leak(),
+            ..in_full(&self.bounds())
+        }
+    }
+
+    fn bounds(&self) -> Scope {
+        let [
+            lease,
+            doubt,
+            reads,
+            crashes,
+            flush,
+            compactions,
+            wipes,
+            damages,
+            learner,
+            resigns,
+            parts,
+            forward,
+            retries,
+            pre_votes,
+        ] = FEATURES.map(|(feature, ..)| self.times(feature));
+        let (changes, rival) = (self.shape.changes(), u8::from(self.rival));
+
+        // A change fills a slot as well as an update does. A promise has parts only with two votes in it.
+        let filled = 1.max(compactions).max(flush).max(if parts > 0 { 2 } else { 0 });
+        let updates = filled.saturating_sub(changes).max(forward).max(u8::from(reads + retries > 0));
+
+        // A leader that stays a voter attempts a view of the next epoch unasked.
+        let unasked = u8::from(changes > 0 && self.shape != Shape::Swap);
+        // After a fault somebody leads again, or nothing would rely on what the fault has left.
+        let again = crashes.max(resigns).max(parts).max(u8::from(wipes + damages > 0));
+        let elected = (1 + again.max(rival)).max(pre_votes).max(crashes + resigns);
+
+        // The clock is trusted again between two doubts, and each turn asks for a round of its own.
+        let doubts = (2 * doubt).saturating_sub(1);
+        // A follower of the only leader finds out from a renewal that it lags.
+        let renewals = if self.rival && compactions < 2 { 0 } else { compactions.saturating_sub(changes) };
+        let renewals = renewals.max(lease).max(u8::from(doubt > 0));
+        let rounds = (renewals + doubts).max(reads);
+        // A server that a change leaves without a leader asks only by its timer.
+        let repeats = compactions > 0 && !self.rival && matches!(self.shape, Shape::Swap | Shape::Shrink);
+
+        let scope = Scope {
+            slots: updates + changes,
+            updates,
+            views: elected + unasked,
+            views_each: elected + unasked,
+            candidates: Some(1 + rival),
+            begun: flush + pre_votes == 0,
+            rounds,
+            rounds_together: (rounds > 0).then_some(renewals.max(lease.min(1) * (1 + rival))),
+            lease: (lease + doubt > 0).then_some(ONE_PACE),
+            out_of_bound: (doubt > 0).then_some(OutOfBound { server: ServerId(1), doubts }),
+            reads,
+            crashes,
+            crashes_together: (crashes > 0).then_some(crashes),
+            flush: flush > 0,
+            compactions,
+            wipes,
+            damages,
+            // Only a later view gets promises with votes in them.
+            resigns: resigns.max(parts.saturating_sub(crashes) * (1 - rival)),
+            part_votes: (parts > 0).then_some(1),
+            forward: forward > 0,
+            retries,
+            pre_votes: pre_votes > 0,
+            limits: Limits { repeats, ..Limits::NONE },
+            ..Scope::BASE
+        };
+        self.shape.apply(learner > 0, scope)
+    }
+}

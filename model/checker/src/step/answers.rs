@@ -1,0 +1,45 @@
+//! Requests and reads that vanish: they no longer wait at their server, and their client was told nothing.
+
+use spec::{Delivery, Effect, ReadId, RequestId};
+
+use super::Input;
+use crate::scope::{Scope, Value};
+use crate::state::{Node, next_read};
+
+/// The request that an input submits, if any.
+pub(crate) fn submitted(scope: &Scope, input: Input) -> Option<RequestId> {
+    match input {
+        Input::Submit(value) => {
+            let (session, sequence) = scope.request(value);
+            Some(RequestId::Update { session, sequence })
+        }
+        Input::Change(number) => Some(RequestId::Change { nonce: number.into() }),
+        _ => None,
+    }
+}
+
+/// Whether a step drops a request or a read that waited, or has just come. A restart may: it breaks the clients' connections.
+pub(crate) fn drops_client(
+    (was, is): (&Node, &Node),
+    (input, submitted): (Input, Option<RequestId>),
+    effects: &[Effect<Value>],
+) -> bool {
+    let is_answered = |request: RequestId| {
+        effects
+            .iter()
+            .any(|it| matches!(it, Effect::Deliver(Delivery::Answer { request: of, .. }) if *of == request))
+    };
+    let is_dropped = |request| is.replica.waiting().all(|other| other != request) && !is_answered(request);
+    !matches!(input, Input::Crash(_) | Input::Wipe | Input::Damage(_))
+        && (was.replica.waiting().chain(submitted).any(is_dropped)
+            || lost_reads((was, is), input, effects) > 0)
+}
+
+/// How many reads no longer wait after a step, and were neither served nor refused.
+pub(super) fn lost_reads((was, is): (&Node, &Node), input: Input, effects: &[Effect<Value>]) -> usize {
+    let is_answered = |read: ReadId| {
+        effects.iter().any(|it| matches!(it, Effect::Deliver(Delivery::Serve(of) | Delivery::Refuse { read: of, .. }) if *of == read))
+    };
+    let reads = was.waiting_reads().chain((input == Input::Read).then(|| next_read(was.waiting_reads())));
+    reads.filter(|&read| is.waiting_reads().all(|other| other != read) && !is_answered(read)).count()
+}
