@@ -157,7 +157,7 @@ pub use command::{Change, Command, Outcome, RequestId, SessionId, Update, Value}
 pub use config::{Config, ConfigError};
 #[expect(deprecated)]
 pub use deprecated::Recovery;
-pub use disk_loss::{DiskLoss, Incarnation, Recovering};
+pub use disk_loss::{DiskLoss, Incarnation, Recovering, recovery_epoch, recovery_id};
 pub use effect::{Delivery, Effect, Effects, ReadId, Timer, When};
 pub use election::Preparing;
 pub use history::{Entry, History, Slot};

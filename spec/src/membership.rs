@@ -579,7 +579,7 @@ mod tests {
         give(&mut replica, OTHER, commit(1, [change(1, 0, &[ME, OTHER])]));
         let (first, grant_term, reports) = (Slot(2), Span::ZERO, Vec::new());
         let told = DiskLoss::Told {
-            incarnation: 1,
+            incarnation: crate::recovery_id(1, Slot(1)),
             first,
             promised: MINE,
             seen: MINE,

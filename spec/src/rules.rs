@@ -558,6 +558,29 @@ pub trait Rules {
         others.without(answered).is_empty()
     }
 
+    /// Which epoch do the questions and reports of a recovery in `epoch` name?
+    ///
+    /// That one (K2). The answer to a question of an earlier epoch was given before the present voters had noted the incarnation.
+    fn epoch_of_recovery(&self, epoch: Slot) -> Slot {
+        epoch
+    }
+
+    /// May a server in the epoch `own` report to one that recovers in the epoch `asked`? The report `only_informs` if it cannot end
+    /// that recovery.
+    ///
+    /// Only in the same epoch (K0). A server that takes part in another may have lost its own votes of this one. A server that is
+    /// ahead may inform the asker, which so learns the slots up to the next epoch.
+    fn may_report(&self, asked: Slot, own: Slot, only_informs: bool) -> bool {
+        own == asked || (own > asked && only_informs)
+    }
+
+    /// Which grant term does a server report to a recovery, if it has `granted` for one term and is `configured` with another?
+    ///
+    /// The longer (J3). It may lead, and count a grant of the lost disk before any other server has written a term down.
+    fn term_to_report(&self, granted: Span, configured: Span) -> Span {
+        granted.max(configured)
+    }
+
     /// Does a recovering server replace a reported vote of the view `held` by one of the view `reported`?
     ///
     /// Only if that view is higher (I4). For each slot an acceptor keeps the vote of the highest view.

@@ -128,6 +128,11 @@ pub(crate) fn next_read(waiting: impl Iterator<Item = ReadId>) -> ReadId {
     waiting.max().map_or(0, |last| last + 1)
 }
 
+/// The incarnation in a [`spec::recovery_id`]. In a scope it is small, and so is the epoch: each has its half of the bits.
+pub(crate) fn incarnation_in(id: u64) -> Incarnation {
+    id & u64::from(u32::MAX)
+}
+
 /// An interned message.
 pub type MessageRef = Interned<Envelope>;
 /// An interned server.

@@ -63,9 +63,12 @@ fn recovery_words(recovery: &DiskLoss<Value>) -> String {
     match recovery {
         DiskLoss::Note(incarnation) => format!("Note({incarnation})"),
         DiskLoss::Noted(incarnation) => format!("Noted({incarnation})"),
-        DiskLoss::Tell { incarnation, first } => format!("Tell({incarnation}, from {first})"),
+        DiskLoss::Tell { incarnation, first } => {
+            format!("Tell({}, from {first})", recovery_named(*incarnation))
+        }
         DiskLoss::Lack { first, up_to } => format!("Lack({first} to {up_to})"),
         DiskLoss::Told { incarnation, promised, reports, .. } => {
+            let incarnation = recovery_named(*incarnation);
             format!("Told({incarnation}, promised {promised}, [{}])", report_words(reports))
         }
     }
@@ -316,5 +319,14 @@ pub fn record_words(record: &Record<Value>) -> String {
         Record::Recovering(incarnation) => format!("recovering as incarnation {incarnation}"),
         Record::Lacks { up_to, .. } => format!("lacks up to {up_to}"),
         Record::Recovered { promised, .. } => format!("recovered, promised {promised}"),
+    }
+}
+
+/// The incarnation and the epoch in a [`spec::recovery_id`]. Both are small here, so each has its half of the bits.
+fn recovery_named(id: u64) -> String {
+    let incarnation = id & u64::from(u32::MAX);
+    match spec::recovery_epoch(id, incarnation) {
+        spec::Slot::NONE => incarnation.to_string(),
+        epoch => format!("{incarnation} in epoch {epoch}"),
     }
 }

@@ -407,3 +407,35 @@ fn it_asks_for_what_follows_a_snapshot_at_once_unless_all_have_reported() {
     assert_eq!(install(noted()), [(OTHER, tell.clone()), (THIRD, tell)]);
     assert_eq!(install(told_of(VIEW, VIEW)), []);
 }
+
+#[test]
+fn a_server_of_another_epoch_gives_no_report_that_could_end_a_recovery() {
+    let mut replica = start(Config { catch_up_max: 1, ..three() });
+    let change =
+        Change { nonce: 1, replaces: Slot::NONE, membership: three().founders(), contacts: Vec::new() };
+    give(&mut replica, OTHER, commit(1, [open(1), Command::Change(change.into()), open(3)]));
+    give(&mut replica, OTHER, recovery(DiskLoss::Note(NEW)));
+    let reports = |replica: &mut Replica<u8>, epoch, first| {
+        let tell = DiskLoss::Tell { incarnation: recovery_id(NEW, Slot(epoch)), first: Slot(first) };
+        match &sent(&give(replica, OTHER, recovery(tell)))[..] {
+            [(OTHER, Message::DiskLoss(DiskLoss::Told { .. }))] => true,
+            [(OTHER, Message::CatchUp { .. })] => false,
+            other => panic!("{other:?}"),
+        }
+    };
+    let asked = [(2, 3), (0, 1), (0, 2), (0, 3), (5, 1)];
+    assert_eq!(
+        asked.map(|(epoch, first)| reports(&mut replica, epoch, first)),
+        [true, true, false, false, false]
+    );
+    give(&mut replica, THIRD, prepare(View { epoch: Slot(2), ..VIEW }, 3));
+    assert!(reports(&mut replica, 0, 3), "so an earlier release, which names no epoch, is answered");
+}
+
+#[test]
+fn a_report_has_the_term_of_its_senders_own_lease_before_anybody_has_granted_it() {
+    let tell = DiskLoss::Tell { incarnation: 0, first: Slot(1) };
+    let told = sent(&give(&mut start(with_leases()), OTHER, recovery(tell)));
+    let [(_, Message::DiskLoss(DiskLoss::Told { grant_term, .. }))] = told[..] else { panic!("{told:?}") };
+    assert_eq!(grant_term, with_leases().grant_term);
+}

@@ -57,9 +57,12 @@ fn recovery(recovery: &DiskLoss<u8>) -> String {
     match recovery {
         DiskLoss::Note(incarnation) => format!("Note incarnation {incarnation}"),
         DiskLoss::Noted(incarnation) => format!("Noted incarnation {incarnation}"),
-        DiskLoss::Tell { incarnation, first } => format!("Tell incarnation {incarnation} from slot {first}"),
+        DiskLoss::Tell { incarnation, first } => {
+            format!("Tell incarnation {} from slot {first}", recovery_named(*incarnation))
+        }
         DiskLoss::Lack { first, up_to } => format!("Lack from slot {first}, to take part up to slot {up_to}"),
         DiskLoss::Told { incarnation, promised, seen, reports, next, .. } => {
+            let incarnation = recovery_named(*incarnation);
             let more = next.map_or(String::new(), |next| format!(", more from slot {next}"));
             let reports = reported(reports);
             format!("Told incarnation {incarnation} promised {promised} seen {seen} ({reports}{more})")
@@ -202,5 +205,14 @@ fn ask(view: View) -> String {
         "no leader is known".into()
     } else {
         format!("ask server {} (view {view})", view.leader)
+    }
+}
+
+/// The incarnation and the epoch in a [`spec::recovery_id`]. Both are small here, so each has its half of the bits.
+fn recovery_named(id: u64) -> String {
+    let incarnation = id & u64::from(u32::MAX);
+    match spec::recovery_epoch(id, incarnation) {
+        spec::Slot::NONE => incarnation.to_string(),
+        epoch => format!("{incarnation} in epoch {epoch}"),
     }
 }

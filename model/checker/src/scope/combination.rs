@@ -30,7 +30,7 @@ pub(super) enum Feature {
 pub(super) const FEATURES: [(Feature, &str, &str); 14] = [
     (Feature::Lease, "lease", probe::LEASES),
     (Feature::Doubt, "doubt", "a lease ends because a clock is in doubt"),
-    (Feature::Read, "read", probe::QUORUM_READS),
+    (Feature::Read, "read", "a read is served after a round"),
     (Feature::Crash, "crash", "a restart loses what a server had in memory"),
     (Feature::Flush, "flush", probe::LATE_DISKS),
     (Feature::Snapshot, "snapshot", probe::SNAPSHOTS),
@@ -89,9 +89,8 @@ impl Shape {
             Self::Grow => (3 + spare, Some(2), Some((0, 2)), None),
             Self::Swap => (3, Some(2), Some((1, 2)), None),
             Self::Shrink => (3, None, Some((0, 0)), None),
-            // As `leasehold members` does it: the new server learns before it gets a vote.
-            Self::Twice if learners => (3, Some(2), Some((0, 1)), Some((1, 2))),
-            Self::Twice => (3, Some(2), Some((0, 2)), Some((1, 2))),
+            // With learners, as `leasehold members` does it: the new server learns before it gets a vote.
+            Self::Twice => (3, Some(2), Some((0, 1)), Some((1, 2))),
         };
         let limits = Limits { changes_in_order: other_change.is_some(), ..scope.limits };
         Scope { servers, founders, change, other_change, learners, limits, ..scope }
@@ -144,7 +143,10 @@ impl Combination {
             Shape::Same | Shape::Sole | Shape::Swap | Shape::Shrink => 1,
             Shape::Three | Shape::Grow | Shape::Twice => 2,
         };
-        self.times(Feature::Learner) <= self.shape.changes() && self.times(Feature::Snapshot) <= lags
+        // Only a server that may lead misses a leader, and gives a pre-vote.
+        (self.rival || self.times(Feature::PreVote) == 0)
+            && self.times(Feature::Learner) <= self.shape.changes()
+            && self.times(Feature::Snapshot) <= lags
     }
 
     /// The scope. Its texts are never freed.
@@ -183,20 +185,23 @@ impl Combination {
         ] = FEATURES.map(|(feature, ..)| self.times(feature));
         let (changes, rival) = (self.shape.changes(), u8::from(self.rival));
 
-        // A change fills a slot as well as an update does. A promise has parts only with two votes in it.
-        let filled = 1.max(compactions).max(flush).max(if parts > 0 { 2 } else { 0 });
-        let updates = filled.saturating_sub(changes).max(forward).max(u8::from(reads + retries > 0));
+        // A change fills a slot as well as an update does.
+        let filled = 1.max(compactions).max(flush).saturating_sub(changes);
+        // A promise has parts only with two votes in it, and a sole founder's change is committed at once.
+        let voted = if parts > 0 { 2 - u8::from(changes > 0 && self.shape != Shape::Sole) } else { 0 };
+        let updates = filled.max(voted).max(forward).max(u8::from(reads + retries > 0));
 
         // A leader that stays a voter attempts a view of the next epoch unasked.
         let unasked = u8::from(changes > 0 && self.shape != Shape::Swap);
-        // After a fault somebody leads again, or nothing would rely on what the fault has left.
-        let again = crashes.max(resigns).max(parts).max(u8::from(wipes + damages > 0));
-        let elected = (1 + again.max(rival)).max(pre_votes).max(crashes + resigns);
+        // With two voters there is room for an election after each fault, and in each epoch. With more, the schedules have those.
+        let is_small = matches!(self.shape, Shape::Two | Shape::Same | Shape::Sole);
+        let after_fault = u8::from(is_small && crashes + resigns + wipes + damages > 0);
+        let elected = (1 + after_fault.max(rival).max(parts)).max(pre_votes).max(crashes + resigns);
 
         // The clock is trusted again between two doubts, and each turn asks for a round of its own.
         let doubts = (2 * doubt).saturating_sub(1);
-        // A follower of the only leader finds out from a renewal that it lags.
-        let renewals = if self.rival && compactions < 2 { 0 } else { compactions.saturating_sub(changes) };
+        // A server finds out that it lags when an epoch begins, when it is elected, or else from a renewal.
+        let renewals = compactions.saturating_sub(changes.max(rival * u8::from(parts + forward == 0)));
         let renewals = renewals.max(lease).max(u8::from(doubt > 0));
         let rounds = (renewals + doubts).max(reads);
         // A server that a change leaves without a leader asks only by its timer.
@@ -205,8 +210,8 @@ impl Combination {
         let scope = Scope {
             slots: updates + changes,
             updates,
-            views: elected + unasked,
-            views_each: elected + unasked,
+            views: elected + if is_small { unasked } else { 0 },
+            views_each: elected - rival + unasked,
             candidates: Some(1 + rival),
             begun: flush + pre_votes == 0,
             rounds,

@@ -11,7 +11,7 @@ use spec::{
 
 use super::{Input, Local};
 use crate::scope::Value;
-use crate::state::Node;
+use crate::state::{Node, incarnation_in};
 
 /// What a disk lacks of that which a message relies on.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -79,7 +79,7 @@ fn needs(holds: bool, otherwise: Missing) -> Result<(), Missing> {
     if holds { Ok(()) } else { Err(otherwise) }
 }
 
-/// Checks the views, votes and terms that a message names.
+/// Checks the views and votes that a message names.
 fn stated(disk: &Durable<Value>, message: &Message<Value>) -> Result<(), Missing> {
     let history = &disk.history;
     let promised = |view: View| needs(disk.promised >= view, Missing::Promise(disk.promised));
@@ -104,9 +104,8 @@ fn stated(disk: &Durable<Value>, message: &Message<Value>) -> Result<(), Missing
         }
         Message::Accept { view, slot } => promised(*view).and_then(|()| voted(*slot, *view)),
         Message::Grant { view, .. } => promised(*view),
-        Message::DiskLoss(DiskLoss::Told { promised: view, grant_term, reports, .. }) => {
+        Message::DiskLoss(DiskLoss::Told { promised: view, reports, .. }) => {
             promised(*view)?;
-            needs(disk.grant_term >= *grant_term, Missing::GrantTerm(disk.grant_term))?;
             reports.iter().try_for_each(reported)
         }
         // Questions, refusals and chosen values are true whatever this disk holds. By name, so that a new message must be placed.
@@ -144,10 +143,12 @@ fn implied(
         }
         Message::Promise { view, .. } | Message::Accept { view, .. } => speaks_for_voter(sender, disk, view),
         Message::DiskLoss(DiskLoss::Note(incarnation) | DiskLoss::Tell { incarnation, .. }) => {
-            knows(me, incarnation)
+            knows(me, incarnation_in(incarnation))
         }
-        Message::DiskLoss(DiskLoss::Noted(incarnation) | DiskLoss::Told { incarnation, .. }) => {
-            knows(to, incarnation)
+        Message::DiskLoss(DiskLoss::Noted(incarnation)) => knows(to, incarnation),
+        Message::DiskLoss(DiskLoss::Told { incarnation, grant_term: told, .. }) => {
+            needs(disk.grant_term.max(grant_term) >= told, Missing::GrantTerm(disk.grant_term))?;
+            knows(to, incarnation_in(incarnation))
         }
         Message::SnapshotOffer { slot } => {
             needs(sender.snapshots.iter().any(|kept| kept.snapshot.slot == slot), Missing::Snapshot(slot))

@@ -136,6 +136,36 @@ table![
         scope: "grow-one-learner",
         ..WAITED
     },
+    ReporterOfAnyEpoch {
+        name: "reporter-of-any-epoch",
+        deviation: "a server reports to a recovery in an epoch that it does not take part in",
+        source: "found by the proof",
+        rule: "may_report",
+        scope: "same-one-lost",
+        falls: Some("refinement"),
+        refused: "tell.active",
+        ..BASE
+    },
+    ReportOfAnyEpoch {
+        name: "report-of-any-epoch",
+        deviation: "a recovering server counts a report that may answer its question of an earlier epoch",
+        source: "found by the proof",
+        rule: "epoch_of_recovery",
+        scope: "same-one-lost",
+        falls: Some("refinement"),
+        refused: "tell sets told",
+        ..BASE
+    },
+    OwnTermUnreported {
+        name: "own-term-unreported",
+        deviation: "a report to a recovery leaves out the term of a lease that its sender has asked for",
+        source: "found by the proof",
+        rule: "term_to_report",
+        scope: "two-one-lease-lost",
+        falls: Some("refinement"),
+        refused: "tell sets shut",
+        ..BASE
+    },
     ReadsDropped {
         name: "reads-dropped",
         deviation: "a leader that leaves its view forgets the reads that wait, and does not refuse them",

@@ -501,6 +501,23 @@ rules! {
         }
     }
 
+    #[outcomes(_ => "an epoch")]
+    fn epoch_of_recovery(&self, epoch: Slot) -> Slot {
+        if Added::ReportOfAnyEpoch.is_in_force() { Slot::NONE } else { Paxos.epoch_of_recovery(epoch) }
+    }
+
+    #[outcomes(true if own == asked => "yes", true => "yes: it only informs", false => "no")]
+    fn may_report(&self, asked: Slot, own: Slot, only_informs: bool) -> bool {
+        Added::ReportOfAnyEpoch.is_in_force()
+            || Added::ReporterOfAnyEpoch.is_in_force()
+            || Paxos.may_report(asked, own, only_informs)
+    }
+
+    #[outcomes(_ => "a term")]
+    fn term_to_report(&self, granted: Span, configured: Span) -> Span {
+        if Added::OwnTermUnreported.is_in_force() { granted } else { Paxos.term_to_report(granted, configured) }
+    }
+
     #[outcomes(true => "yes", false => "no")]
     fn keeps_reported_vote(&self, held: View, reported: View) -> bool {
         *self != Self::ReportedVotesDropped && Paxos.keeps_reported_vote(held, reported)

@@ -238,7 +238,12 @@ fn keeps_answers(step: &Step<'_>, was: &Recovering, is: &Recovering) -> Verdict 
             return Err(Refused::Set("tell", "told"));
         };
         let reaches = next.is_none_or(|next| !is.told.contains(from) && wanted(is, from) <= next);
-        require(incarnation == own && first <= wanted(was, from) && reaches, Refused::Set("tell", "told"))?;
+        require(
+            incarnation == spec::recovery_id(own, step.is.replica.epoch().name)
+                && first <= wanted(was, from)
+                && reaches,
+            Refused::Set("tell", "told"),
+        )?;
         require(step.told().iter().all(is_kept), Refused::Set("finish", "voted"))?;
         let keeps = is.promised() >= promised && is.seen() >= seen && is.grant_term() >= grant_term;
         require(keeps, Refused::Set("finish", "left"))?;
