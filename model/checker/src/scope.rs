@@ -580,7 +580,7 @@ impl Scope {
         }
         if self.recovery {
             let ways = [
-                (self.one_fault, " despite a lasting fault"),
+                (self.one_fault && self.survives_a_fault(), " despite a lasting fault"),
                 (self.limits.load, " under load"),
                 (self.patient, " with a long election timeout"),
             ];
@@ -601,6 +601,13 @@ impl Scope {
     /// grantor refuses a lease that is longer than its grant.
     pub const fn promises_progress(&self) -> bool {
         self.restart_lease.is_none()
+    }
+
+    /// Whether some server can fail for good and leave quorums, before a change or after it. If not, no lasting fault is judged.
+    pub fn survives_a_fault(&self) -> bool {
+        let mut all =
+            self.changes().map(|(_, membership)| membership).chain([self.config(ServerId(0)).founders()]);
+        all.any(|it| it.phase1_quorum.max(it.phase2_quorum) < self.servers)
     }
 
     /// Whether disks can lose durable state; most reductions assume that they cannot.

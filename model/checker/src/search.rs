@@ -276,6 +276,18 @@ pub fn run_timed(
     progress: &Progress,
     tell: &(dyn Fn(&Outcome) + Sync),
 ) -> Vec<(Outcome, RecoveryTimes)> {
+    run_or_delegate(method, request, progress, tell, &|_| None)
+}
+
+/// Like `run_timed`, but a scope is explored here only if `delegate` has no outcome for its index.
+#[doc(hidden)]
+pub fn run_or_delegate(
+    method: Method,
+    request: &Request,
+    progress: &Progress,
+    tell: &(dyn Fn(&Outcome) + Sync),
+    delegate: &(dyn Fn(usize) -> Option<(Outcome, RecoveryTimes)> + Sync),
+) -> Vec<(Outcome, RecoveryTimes)> {
     let queue: Mutex<VecDeque<usize>> = Mutex::new((0..request.scopes.len()).collect());
     let outcomes: Vec<Mutex<Option<_>>> = request.scopes.iter().map(|_| Mutex::default()).collect();
     std::thread::scope(|threads| {
@@ -284,7 +296,8 @@ pub fn run_timed(
                 loop {
                     let next = queue.lock().expect("no panics while held").pop_front();
                     let Some(index) = next else { break };
-                    let (outcome, times) = explore_timed(method, request, index, progress);
+                    let (outcome, times) =
+                        delegate(index).unwrap_or_else(|| explore_timed(method, request, index, progress));
                     if method.stops_at_first && !outcome.holds() {
                         progress.stop.store(true, Ordering::Relaxed);
                     }
@@ -405,14 +418,14 @@ pub fn outcome(system: &Arc<System>, found: Found<System>, limits: &Limits<'_>, 
 const TIDYING_MATTERS: &str = "a handler depends on what the model forgets: the absolute time, how long ago a \
                                time has passed, or how often a question was repeated";
 
+#[doc(hidden)]
+pub const TOO_MANY_MESSAGES: &str =
+    "the scope has more different messages than a state can hold; choose smaller bounds";
+
 const OVERGROWN: &str =
     "the state of a server grows without bound; look for a list that a handler only adds to";
 
 fn overflow(system: &System) -> Option<&'static str> {
-    let reason = if system.has_overgrown() {
-        OVERGROWN
-    } else {
-        "the scope has more different messages than a state can hold; choose smaller bounds"
-    };
+    let reason = if system.has_overgrown() { OVERGROWN } else { TOO_MANY_MESSAGES };
     system.overflowed().then_some(reason)
 }

@@ -246,7 +246,7 @@ impl Stepper {
         let (read, now) = (next_read(waiting_reads(replica)), self.variant.time_of_reads(replica.config()));
         let mut effects = Effects::new();
         self.call((&mut replica.clone(), &mut effects), Core::Read(read), |it, read, _, effects| {
-            it.step(read, now, effects)
+            it.step(read, now, effects);
         });
         effects.as_slice().contains(&Effect::Deliver(Delivery::Serve(read))).then(|| replica.applied())
     }
@@ -416,7 +416,7 @@ impl Stepper {
         let replica = &mut run.node.replica;
         let mut give = |replica: &mut _, input| {
             self.call((replica, &mut effects), input, |it, input, now, effects| {
-                self.variant.give(it, input, now, effects)
+                self.variant.give(it, input, now, effects);
             });
         };
         match input {

@@ -9,8 +9,8 @@ const LIST: &str = "model check --list";
 
 /// The scope of that name.
 pub(crate) fn table_scope(name: &str) -> Result<Scope, Failure> {
-    let names = scope::all().map(|scope| scope.name);
-    scope::named(name).cloned().ok_or_else(|| unknown("scope", name, names, LIST))
+    let names = || scope::all().chain(scope::generated::planned()).map(|scope| scope.name);
+    scope::named(name).cloned().ok_or_else(|| unknown("scope", name, names(), LIST))
 }
 
 /// The rules that a command line asks for: a variant's, or the correct ones.

@@ -7,14 +7,13 @@ use std::time::Duration;
 use serde_json::{Value, json};
 
 use crate::exit::Exit;
-use crate::scope::{self, Scope};
+use crate::scope::{self, Scope, generated};
 use crate::search::{Counterexample, Engine, Method, Outcome};
 use crate::system::branch_coverage::{actions, branches};
 use crate::system::liveness::{Reason, RecoveryTimes, Stuck};
 use crate::system::properties::{PROPERTIES, RECOVERABILITY, REFINEMENT};
 use crate::system::refinement::Guard;
 use crate::system::refinement::exercise::idle_guards;
-use crate::tell::published;
 use crate::tell::why::reason;
 use crate::tell::words::steps;
 use crate::variants::rules::Branch;
@@ -68,9 +67,11 @@ pub fn exercised(outcomes: &[Outcome]) -> BTreeSet<Branch> {
     outcomes.iter().flat_map(|outcome| outcome.exercised.iter().copied()).collect()
 }
 
-/// The scopes of the table that are not among these.
+/// The scopes of `check --all` that are not among these.
 fn left_out(outcomes: &[Outcome]) -> impl Iterator<Item = &'static Scope> {
-    scope::table().filter(|scope| outcomes.iter().all(|outcome| outcome.scope.name != scope.name))
+    let names: BTreeSet<_> = outcomes.iter().map(|outcome| outcome.scope.name).collect();
+    let generated = std::iter::once_with(generated::topics).flatten().flat_map(|(_, scopes)| scopes);
+    scope::table().chain(generated).filter(move |scope| !names.contains(scope.name))
 }
 
 /// The branches and outcomes that no scope of the table exercised, and the guards that refuse nothing; only known if all of
@@ -165,15 +166,7 @@ impl Table {
 
     /// One scope's result. Success is reported once for all scopes, at the end.
     pub fn row(&self, outcome: &Outcome) -> String {
-        let fell: Vec<_> = outcome.verdicts.iter().filter(|it| !it.holds()).map(|it| it.name).collect();
-        let missed: Vec<_> = outcome.probes.iter().filter(|it| !it.1).map(|it| it.0).collect();
-        let trouble = if !fell.is_empty() {
-            Some(format!("BROKEN: {}", fell.join(", ")))
-        } else if let Some(reason) = outcome.incomplete {
-            Some(format!("holds so far, but {reason}"))
-        } else {
-            (!missed.is_empty()).then(|| format!("NEVER REACHED: {}", missed.join(", ")))
-        };
+        let trouble = trouble(outcome);
         let (scope, seconds) = (&outcome.scope, format!("{:.1}", outcome.elapsed.as_secs_f64()));
         let told = trouble.as_deref().unwrap_or(scope.purpose);
         let row = self.cells(scope.name, main_bounds(scope), &grouped(outcome.distinct), &seconds, told);
@@ -188,6 +181,19 @@ impl Table {
         let bounds = bounds.into_iter().zip(BOUNDS).map(|(bound, head)| format!("{bound:>0$}", head.len()));
         let bounds = bounds.collect::<Vec<_>>().join(" ");
         format!("{scope:name$} {bounds} {states:>STATES$} {seconds:>SECONDS$}  {told}")
+    }
+}
+
+/// Why a scope is no pass, if it is none.
+pub fn trouble(outcome: &Outcome) -> Option<String> {
+    let fell: Vec<_> = outcome.verdicts.iter().filter(|it| !it.holds()).map(|it| it.name).collect();
+    let missed: Vec<_> = outcome.probes.iter().filter(|it| !it.1).map(|it| it.0).collect();
+    if !fell.is_empty() {
+        Some(format!("BROKEN: {}", fell.join(", ")))
+    } else if let Some(reason) = outcome.incomplete {
+        Some(format!("holds so far, but {reason}"))
+    } else {
+        (!missed.is_empty()).then(|| format!("NEVER REACHED: {}", missed.join(", ")))
     }
 }
 
@@ -411,9 +417,10 @@ fn all_hold(outcomes: &[Outcome], states: &str) -> String {
         (some, all) => Some(format!("{some} of {all} scopes")),
     };
     let all = |has: fn(&Scope) -> bool| outcomes.iter().all(|it| !it.tests(RECOVERABILITY) || has(&it.scope));
-    let also = match (all(|scope| scope.one_fault), all(|scope| scope.limits.load)) {
-        (true, true) => ", even with a lasting fault and under load",
-        (true, false) => ", even with a lasting fault",
+    let has_fault = all(|scope| scope.one_fault) && outcomes.iter().any(|it| it.scope.survives_a_fault());
+    let also = match (has_fault, all(|scope| scope.limits.load)) {
+        (true, true) => ", also under load and with any lasting fault that leaves a quorum",
+        (true, false) => ", also with any lasting fault that leaves a quorum",
         (false, true) => ", also under load",
         (false, false) => "",
     };
@@ -421,7 +428,7 @@ fn all_hold(outcomes: &[Outcome], states: &str) -> String {
         format!("a healthy quorum recovers from every reachable state of {scopes}{also}")
     });
     let refinement = scopes(REFINEMENT).map_or("not checked".into(), |scopes| {
-        format!("every step in {scopes} is allowed by the state machines that are proved safe for any size")
+        format!("every step in {scopes} is allowed by the machine that spec/PROOF.md proves")
     });
     format!("{}Progress:   {progress}.\nRefinement: {refinement}.\n", safety(outcomes, states))
 }
@@ -472,7 +479,7 @@ pub fn times_line(times: &RecoveryTimes) -> String {
     if all.is_empty() {
         String::new()
     } else {
-        format!("Worst time to recover, in election timeouts: {}.\n", all.join(", "))
+        format!("Worst time to recover, in election timeouts and without back-off: {}.\n", all.join(", "))
     }
 }
 
@@ -481,25 +488,19 @@ pub fn times_json(times: &RecoveryTimes) -> Value {
     times.by_fault().map(|(fault, time)| (fault.to_string(), json!(time))).collect()
 }
 
-/// The note on scopes too large for the default check, which took `elapsed`.
-pub fn larger(outcomes: &[Outcome], elapsed: Duration, program: &str) -> String {
-    let known = |scope: &Scope| published::state_sets(scope.name).unwrap_or(0);
-    let rest: usize = left_out(outcomes).map(known).sum();
-    let done: usize = outcomes.iter().map(|outcome| known(&outcome.scope)).sum();
-    let more = about(elapsed.mul_f64(rest as f64 / done.max(1) as f64));
-    let count = left_out(outcomes).count();
-    format!(
-        "Not explored: {count} larger scopes, which take {more} more: {program} check --all\n              \
-         model/README.md says what no scope covers.\n"
-    )
+/// The note on the scopes that the default check leaves out.
+pub fn larger(outcomes: &[Outcome], _elapsed: Duration, program: &str) -> String {
+    format!("Left out:   {} more scopes: {program} check --all\n", grouped(left_out(outcomes).count()))
 }
 
 /// The note on the scopes that an engine which visits single states was not given.
 pub fn too_large_for(engine: Engine, outcomes: &[Outcome], program: &str) -> String {
-    let names: Vec<_> =
-        left_out(outcomes).map(|scope| scope.name).filter(|name| !name.ends_with('+')).collect();
+    let names: Vec<_> = left_out(outcomes)
+        .map(|scope| scope.name)
+        .filter(|name| !name.ends_with('+') && !generated::has(name))
+        .collect();
     format!(
-        "Not explored, because this engine would take too long: the widened scopes, {}.\n\
+        "Not explored, because this engine would take too long: the generated and widened scopes, {}.\n\
          To try one all the same:    {program} check --engine {} NAME\n\
          All, by the reduced search: {program} check --all\n",
         names.join(", "),

@@ -79,7 +79,7 @@ impl Shape {
     }
 
     /// Sets the servers and the changes. Where no change leaves a server out, a learner needs one more.
-    fn apply(self, learners: bool, scope: Scope) -> Scope {
+    fn apply(self, learners: bool, scope: &Scope) -> Scope {
         let spare = u8::from(learners);
         let (servers, founders, change, other_change) = match self {
             Self::Two => (2, None, None, None),
@@ -93,7 +93,7 @@ impl Shape {
             Self::Twice => (3, Some(2), Some((0, 1)), Some((1, 2))),
         };
         let limits = Limits { changes_in_order: other_change.is_some(), ..scope.limits };
-        Scope { servers, founders, change, other_change, learners, limits, ..scope }
+        Scope { servers, founders, change, other_change, learners, limits, ..*scope }
     }
 }
 
@@ -139,7 +139,8 @@ impl Combination {
     pub(super) fn is_possible(&self) -> bool {
         // Where every server must vote, one falls behind only at a change of leader or of epoch.
         let lags = match self.shape {
-            Shape::Two => self.rival.into(),
+            Shape::Two | Shape::Same | Shape::Sole if self.rival => 2,
+            Shape::Two => 0,
             Shape::Same | Shape::Sole | Shape::Swap | Shape::Shrink => 1,
             Shape::Three | Shape::Grow | Shape::Twice => 2,
         };
@@ -160,10 +161,31 @@ impl Combination {
         Scope {
             name: self.name().leak(),
             purpose: purpose.collect::<Vec<_>>().join(", ").leak(),
-            large: true,
             probes: probes.leak(),
             ..in_full(&self.bounds())
         }
+    }
+
+    /// How many views servers stand for in all, and how many one of them may attempt.
+    fn views(&self) -> (u8, u8) {
+        use Feature::{Crash, Damaged, Lost, Parts, PreVote, Resign, Snapshot};
+        let (changes, rival) = (self.shape.changes(), u8::from(self.rival));
+        let departures = self.times(Crash) + self.times(Resign);
+        // With two voters there is room for an election after a fault, and in the next epoch. Elsewhere only schedules have those.
+        let is_small = matches!(self.shape, Shape::Two | Shape::Same | Shape::Sole | Shape::Swap)
+            || (self.shape == Shape::Twice && self.times(Resign) > 0);
+        let after_fault = u8::from(is_small && departures + self.times(Lost) + self.times(Damaged) > 0);
+        let lagging = self.times(Snapshot).saturating_sub(changes) * rival;
+        let later = after_fault.max(rival).max(self.times(Parts) + lagging);
+        // A change that removes the leader can only come after its departures.
+        let is_removed = matches!(self.shape, Shape::Swap | Shape::Twice);
+        let elected = (1 + later).max(self.times(PreVote)).max(departures + u8::from(is_removed && is_small));
+        // A leader that stays a voter attempts a view of the next epoch unasked.
+        let unasked = changes - u8::from(is_removed);
+        (
+            elected + if is_small { unasked } else { 0 },
+            if self.rival { elected - 1 + changes } else { elected + unasked },
+        )
     }
 
     fn bounds(&self) -> Scope {
@@ -185,33 +207,32 @@ impl Combination {
         ] = FEATURES.map(|(feature, ..)| self.times(feature));
         let (changes, rival) = (self.shape.changes(), u8::from(self.rival));
 
-        // A change fills a slot as well as an update does.
-        let filled = 1.max(compactions).max(flush).saturating_sub(changes);
+        // A change fills a slot as well as an update does. Doubts are about leases, and need neither.
+        let filled = u8::from(doubt == 0 || damages > 0)
+            .max(compactions)
+            .max(if flush > 1 { 2 } else { 0 })
+            .saturating_sub(changes);
         // A promise has parts only with two votes in it, and a sole founder's change is committed at once.
         let voted = if parts > 0 { 2 - u8::from(changes > 0 && self.shape != Shape::Sole) } else { 0 };
         let updates = filled.max(voted).max(forward).max(u8::from(reads + retries > 0));
 
-        // A leader that stays a voter attempts a view of the next epoch unasked.
-        let unasked = u8::from(changes > 0 && self.shape != Shape::Swap);
-        // With two voters there is room for an election after each fault, and in each epoch. With more, the schedules have those.
-        let is_small = matches!(self.shape, Shape::Two | Shape::Same | Shape::Sole);
-        let after_fault = u8::from(is_small && crashes + resigns + wipes + damages > 0);
-        let elected = (1 + after_fault.max(rival).max(parts)).max(pre_votes).max(crashes + resigns);
+        let (views, views_each) = self.views();
 
         // The clock is trusted again between two doubts, and each turn asks for a round of its own.
         let doubts = (2 * doubt).saturating_sub(1);
         // A server finds out that it lags when an epoch begins, when it is elected, or else from a renewal.
-        let renewals = compactions.saturating_sub(changes.max(rival * u8::from(parts + forward == 0)));
+        let renewals = compactions.saturating_sub(changes) * (1 - rival);
         let renewals = renewals.max(lease).max(u8::from(doubt > 0));
         let rounds = (renewals + doubts).max(reads);
         // A server that a change leaves without a leader asks only by its timer.
         let repeats = compactions > 0 && !self.rival && matches!(self.shape, Shape::Swap | Shape::Shrink);
 
         let scope = Scope {
-            slots: updates + changes,
+            // A new leader that lags proposes its clients' update again, before a snapshot shows that it is done.
+            slots: updates + changes + u8::from(self.rival && compactions > 0 && forward > 0),
             updates,
-            views: elected + if is_small { unasked } else { 0 },
-            views_each: elected - rival + unasked,
+            views,
+            views_each,
             candidates: Some(1 + rival),
             begun: flush + pre_votes == 0,
             rounds,
@@ -234,6 +255,6 @@ impl Combination {
             limits: Limits { repeats, ..Limits::NONE },
             ..Scope::BASE
         };
-        self.shape.apply(learner > 0, scope)
+        self.shape.apply(learner > 0, &scope)
     }
 }

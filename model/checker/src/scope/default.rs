@@ -480,6 +480,15 @@ pub(super) const PROTOCOL: &[Scope] = &[
         ..OUT_OF_BOUND
     },
     Scope {
+        name: "paxos-lease-two",
+        purpose: "the central claim on two servers, whose states stateright visits one by one in seconds",
+        servers: 2,
+        rounds: 1,
+        lease: Some(ONE_PACE),
+        probes: &[LEASES, SLOTS, "the lease moves to another server"],
+        ..Scope::BASE
+    },
+    Scope {
         name: "agreement",
         purpose: "each server leads once, and servers restart; chosen values never change",
         views: 3,

@@ -5,9 +5,10 @@ use super::{SCOPES, Scope, widened};
 /// Each topic, and the names of its scopes.
 const TOPICS: &[(&str, &[&str])] = &[
     (
-        "The central claim: Paxos with several views, several slots and a moving lease",
+        "The central claim: views, slots and a lease",
         &["paxos-lease", "agreement", "lease", "paxos-lease-drift", "lease-crash"],
     ),
+    ("The same on two servers, also by stateright", &["paxos-lease-two"]),
     (
         "Elections and quorums",
         &[
@@ -38,7 +39,7 @@ const TOPICS: &[(&str, &[&str])] = &[
         ],
     ),
     (
-        "Reads",
+        "Reads and clients",
         &[
             "reads",
             "confirmed-reads",
@@ -47,13 +48,27 @@ const TOPICS: &[(&str, &[&str])] = &[
             "reads-pre-votes",
             "reads-flush",
             "reads-views",
+            "forwarding",
+            "lease-forwarding",
+            "retries",
+            "one-client",
+            "evicted",
         ],
     ),
-    ("Clients", &["forwarding", "lease-forwarding", "retries", "one-client", "evicted"]),
-    ("Restarts and delayed disk writes", &["flush", "late-disk", "reborn", "second-crash", "lease-flush"]),
     (
-        "Catching up, and snapshots",
-        &["asked-for", "lagging", "lagging-candidate", "compaction", "second-snapshot"],
+        "Restarts, delayed writes and snapshots",
+        &[
+            "flush",
+            "late-disk",
+            "reborn",
+            "second-crash",
+            "lease-flush",
+            "asked-for",
+            "lagging",
+            "lagging-candidate",
+            "compaction",
+            "second-snapshot",
+        ],
     ),
     (
         "Limits of windows, queues and messages",
@@ -83,7 +98,7 @@ const TOPICS: &[(&str, &[&str])] = &[
         ],
     ),
     (
-        "Lost disks",
+        "Lost and damaged disks",
         &[
             "lost-disk",
             "lost-grant",
@@ -101,11 +116,6 @@ const TOPICS: &[(&str, &[&str])] = &[
             "lost-clients",
             "lost-parts",
             "lost-comeback",
-        ],
-    ),
-    (
-        "Damaged disks",
-        &[
             "damaged",
             "damaged-two",
             "damaged-lease",
@@ -148,7 +158,7 @@ pub fn topics() -> impl Iterator<Item = (&'static str, impl Iterator<Item = &'st
     TOPICS.iter().map(move |&(topic, names)| (topic, names.iter().flat_map(with_wider)))
 }
 
-/// All scopes of `check --all`, in the order of [`topics`].
+/// The hand-written scopes of `check --all`, in the order of [`topics`].
 pub fn table() -> impl Iterator<Item = &'static Scope> {
     topics().flat_map(|(_, scopes)| scopes)
 }

@@ -1,0 +1,35 @@
+//! stateright's own checker within the default check: it explores one scope, and must count the states of the plain search.
+
+use std::time::Duration;
+
+use model::search::{self, Engine, Method, Outcome, Progress, Request};
+
+/// The scope that both explore.
+pub(super) const SCOPE: &str = "paxos-lease-two";
+
+/// What both searches have counted, and how long stateright took.
+#[derive(Clone, Copy)]
+pub(super) struct Agreed {
+    pub(super) states: usize,
+    pub(super) elapsed: Duration,
+}
+
+/// Explores the scope at this index with both. The error is an outcome that is no pass.
+pub(super) fn compare(
+    mut method: Method,
+    request: &Request,
+    index: usize,
+    progress: &Progress,
+) -> Result<Agreed, Box<Outcome>> {
+    let mut passed = |engine| {
+        method.engine = engine;
+        let outcome = Box::new(search::explore_by(method, request, index, progress));
+        if outcome.holds() && outcome.complete() { Ok(outcome) } else { Err(outcome) }
+    };
+    let (ours, mut theirs) = (passed(Engine::Plain)?, passed(Engine::Stateright)?);
+    if (ours.distinct, ours.transitions) != (theirs.distinct, theirs.transitions) {
+        theirs.incomplete = Some("stateright's checker and the plain search have reached different states");
+        return Err(theirs);
+    }
+    Ok(Agreed { states: theirs.distinct, elapsed: theirs.elapsed })
+}

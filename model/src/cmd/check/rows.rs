@@ -1,0 +1,144 @@
+//! The table that `check` prints while it searches: a row for each topic, or for each scope. Scopes end in any order, and a row
+//! appears as soon as it and those before it are known.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::time::Duration;
+
+use model::scope::{self, Scope, generated};
+use model::search::{Method, Outcome};
+use model::tell::report::{Table, grouped, trouble};
+
+use super::reference::{self, Agreed};
+use crate::cmd::progress::columns;
+
+/// What has a row.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Layout {
+    Topics,
+    ScopesByTopic,
+    Scopes,
+}
+
+/// Scopes that are printed together.
+#[derive(Default)]
+struct Group {
+    topic: &'static str,
+    /// Whether it is the first of its topic.
+    begins_topic: bool,
+    running: Vec<&'static str>,
+    scopes: usize,
+    passed: usize,
+    distinct: usize,
+    elapsed: Duration,
+    /// The rows of its scopes, or below the row of a topic what went wrong in them.
+    lines: String,
+}
+
+pub(super) struct Rows {
+    layout: Layout,
+    method: Method,
+    table: Table,
+    waiting: VecDeque<Group>,
+    /// Whether a scope has ended with a violation.
+    violated: bool,
+    pub(super) stateright: Option<Agreed>,
+}
+
+impl Rows {
+    pub(super) fn new(layout: Layout, method: Method, scopes: &[Scope]) -> Self {
+        let mut topics = BTreeMap::new();
+        if layout != Layout::Scopes {
+            let written = scope::topics().map(|(topic, scopes)| (topic, scopes.collect()));
+            for (topic, scopes) in written.chain(generated::topics()) {
+                topics.extend(scopes.into_iter().map(|scope| (scope.name, topic)));
+            }
+        }
+        let mut waiting = VecDeque::<Group>::new();
+        for scope in scopes {
+            let topic = topics.get(scope.name).copied().unwrap_or_default();
+            let begins_topic = waiting.back().is_none_or(|last| last.topic != topic);
+            match waiting.back_mut().filter(|_| layout == Layout::Topics && !begins_topic) {
+                Some(last) => last.running.push(scope.name),
+                None => waiting.push_back(Group {
+                    topic,
+                    begins_topic,
+                    running: vec![scope.name],
+                    ..Group::default()
+                }),
+            }
+        }
+        let table = Table::new(scopes, columns()).of(method.engine);
+        Self { layout, method, table, waiting, violated: false, stateright: None }
+    }
+
+    pub(super) fn head(&self) -> String {
+        match self.layout {
+            Layout::Topics => cells("topic", "scopes", self.method.engine.counts(), "seconds"),
+            Layout::ScopesByTopic | Layout::Scopes => self.table.head(),
+        }
+    }
+
+    /// Takes a scope's outcome, and returns the lines that can be printed now.
+    pub(super) fn add(&mut self, outcome: &Outcome) -> String {
+        self.violated |= !outcome.holds();
+        let (name, lines) = (outcome.scope.name, self.lines(outcome));
+        if let Some(group) = self.waiting.iter_mut().find(|group| group.running.contains(&name)) {
+            group.running.retain(|other| *other != name);
+            group.scopes += 1;
+            group.passed += usize::from(trouble(outcome).is_none());
+            group.distinct += outcome.distinct;
+            group.elapsed += outcome.elapsed;
+            group.lines += &lines;
+        }
+        let due = self.waiting.iter().take_while(|group| group.running.is_empty()).count();
+        self.waiting.drain(..due).map(|group| group.text(self.layout)).collect()
+    }
+
+    fn lines(&self, outcome: &Outcome) -> String {
+        let is_cut_short = self.method.stops_at_first && self.violated && !outcome.complete();
+        if outcome.holds() && (is_cut_short || !outcome.begun()) {
+            return String::new();
+        }
+        let name = outcome.scope.name;
+        let own = match self.layout {
+            Layout::Topics => {
+                trouble(outcome).map_or_else(String::new, |trouble| format!("{name}  {trouble}\n"))
+            }
+            Layout::ScopesByTopic | Layout::Scopes => self.table.row(outcome),
+        };
+        let Some(Agreed { states, .. }) = self.stateright.filter(|_| name == reference::SCOPE) else {
+            return own;
+        };
+        format!(
+            "{own}  stateright's checker reached the same {} states as our plain search.\n",
+            grouped(states)
+        )
+    }
+}
+
+impl Group {
+    fn text(self, layout: Layout) -> String {
+        let Self { topic, scopes, passed, lines, .. } = self;
+        match layout {
+            _ if passed == 0 && lines.is_empty() => lines,
+            Layout::ScopesByTopic if self.begins_topic => format!("\n{topic}\n{lines}"),
+            Layout::ScopesByTopic | Layout::Scopes => lines,
+            Layout::Topics => {
+                let count = if passed == scopes { grouped(scopes) } else { format!("{passed} of {scopes}") };
+                let row = cells(
+                    topic,
+                    &count,
+                    &grouped(self.distinct),
+                    &format!("{:.1}", self.elapsed.as_secs_f64()),
+                );
+                let is_central = scope::topics().next().is_some_and(|(first, _)| first == topic);
+                let verdict = "  Agreement and lease exclusivity hold in every state of these scopes.\n";
+                row + if is_central && passed == scopes { verdict } else { &lines }
+            }
+        }
+    }
+}
+
+fn cells(topic: &str, scopes: &str, states: &str, seconds: &str) -> String {
+    format!("{topic:46} {scopes:>12} {states:>11} {seconds:>8}\n")
+}
