@@ -167,6 +167,7 @@ const GUARDS: &[(&[&str], &str, &str)] = &[
     (&["hold"], "members", "takes a lease without knowing the members of its view"),
     (&["hold"], "quorum", "counts grants that do not form a phase-2 quorum for one round"),
     (&["hold"], "trusted", "takes a lease that rests on a clock that it doubts"),
+    (&["claim"], "current", "holds a lease although a slot that it knows of may have changed the members"),
     (&["slip"], "doubted", "has a clock that leaves the drift bound while a lease may rest on it"),
     (&["forget"], "quit", "ends a grant early while the leader is still in that view"),
     (&["forget"], "remembered", "ends its grant because of a Release of another view"),

@@ -8,6 +8,7 @@
 //!   once per local transition; the second from the other servers, at each transition with an action that needs them.
 //! - `evidence` evaluates the file's guards over those facts, once per distinct case.
 //! - `bookkeeping` and `promises` check each of the handlers' own records that those facts are taken from.
+//! - `claim` checks a leader that says that it holds the lease.
 //! - `fault` maps failing disks and clocks to actions, and `recovery` checks a lost disk against `spec/proof/recover.machine`.
 //! - [`guards`] names the guards and the other failures: an action that changes the state differently than in the machine,
 //!   and a violated assumption about disks or clocks.
@@ -20,6 +21,7 @@
 pub mod abstraction;
 pub mod act;
 mod bookkeeping;
+mod claim;
 mod counting;
 mod evidence;
 pub mod exercise;
@@ -155,17 +157,19 @@ impl Machine {
         judge.slips(&faults)?;
         judge.judge()?;
         judge.bookkeeping()?;
-        recovery::effects(step)
+        recovery::effects(step)?;
+        step.claims().map_or(Ok(()), |view| self.claim(step, view))
     }
 
-    /// The names of the actions for failing disks and clocks that a step takes. [`Meaning`] has the others.
+    /// The names of the actions for failing disks and clocks that a step takes, and of its claim. [`Meaning`] has the others.
     pub(crate) fn faults_taken(
         &self,
         was: &Node,
         input: Input,
         local: &Local,
     ) -> impl Iterator<Item = &'static str> + use<> {
-        self.faults(&self.step(was, input, local)).into_iter().map(Fault::name)
+        let step = self.step(was, input, local);
+        self.faults(&step).into_iter().map(Fault::name).chain(step.claims().map(|_| "claim"))
     }
 
     /// Whether a server's own clock is the faulty one, and it therefore doubts all others.

@@ -152,6 +152,9 @@ fn forge(system: &System, before: &State, action: Action, forged: &[Vec<Taken>],
         note(Judge::new(machine, &step, &[]).slips(&[fault]));
         note(machine.recovery_guards(&step, &[fault], &[]));
     }
+    if let Some(view) = view_of(step.is) {
+        note(machine.claim(&step, view));
+    }
     // Backwards, a change of doubts is one that keeps the lease.
     if let (Some(view), Some(slot)) = (view_of(was), was.readable) {
         let doubts = system.local(before, server, Input::Doubt(system.servers().collect()));

@@ -80,6 +80,15 @@ fn faults(system: &System, state: &State, action: Action) -> Vec<(ServerId, Faul
     }
 }
 
+/// The view whose lease a step claims. A tick changes nothing that a claim rests on.
+fn claim(system: &System, state: &State, action: Action) -> Option<View> {
+    let Action::At(server, input) = action else { return None };
+    system
+        .machine()
+        .step(&state.nodes[usize::from(server.0)], input, system.local(state, server, input))
+        .claims()
+}
+
 /// Takes an action with the first of these lists of arguments that satisfies its guards.
 fn take(structure: &mut Structure<'static>, name: &str, candidates: Vec<Vec<Value>>) -> Result<(), Refused> {
     let action = structure.machine.action(name).expect("the file has this action");
@@ -265,7 +274,10 @@ impl History {
             .into_iter()
             .filter(|(_, when, _)| matches!(when, When::Now | When::Written));
         let faults = faults(system, state, action).into_iter().map(|(_, fault, _)| fault.name());
-        faults.chain(taken.map(|(.., act)| act.name())).collect()
+        faults
+            .chain(taken.map(|(.., act)| act.name()))
+            .chain(claim(system, state, action).map(|_| "claim"))
+            .collect()
     }
 
     /// Applies a step, checking the file's guards.
@@ -284,6 +296,9 @@ impl History {
                 When::Counted => self.counted(&act)?,
                 When::Now | When::Written => self.take(server, &act)?,
             }
+        }
+        if let Some(view) = claim(system, state, action) {
+            self.take_one("claim", vec![vec![self.view(view)]])?;
         }
         slips.into_iter().try_for_each(|fault| self.fails(system, fault))
     }
