@@ -18,30 +18,59 @@ use serde_json::{Value, json};
 
 #[test]
 fn along_walks_the_file_allows_every_step_and_its_state_is_what_the_servers_show() {
-    const WALKS: u64 = 60;
     let mut taken = BTreeSet::new();
     for name in WALKED {
-        // The machine's full state only knows of an established view if it saw it being established.
-        let scope = Scope { begun: false, ..scope::named(name).expect("it is one").clone() };
-        let system = System::new(&scope, Variant::Correct, Reductions::ON);
-        for seed in 0..WALKS {
-            let run = walk(&system, seed, 60);
-            let mut history = History::new(&system, &run);
-            for (place, pair) in run.windows(2).enumerate() {
-                let (state, action) = (&pair[0].0, pair[0].1.expect("all but the last lead on"));
-                let at = || format!("{name}, walk {seed}, step {}: {}", place + 1, words::action(action));
-                taken.extend(history.names(&system, state, action));
-                let verdict = history.step(&system, state, action);
-                assert_eq!(verdict, Ok(()), "{}", at());
-                assert_eq!(history.differs(&pair[1].0), None, "{}", at());
-                assert_eq!(history.broken_invariants(), [""; 0], "{}", at());
-            }
+        taken.extend(execute(scope::named(name).expect("it is one"), 60, 60));
+    }
+    let actions = refinement::file().actions.iter().map(|action| action.name.as_str());
+    let never: Vec<_> = actions.filter(|name| !RECOVERY.contains(name) && !taken.contains(name)).collect();
+    assert!(never.is_empty(), "the walks never take {never:?}");
+}
+
+#[test]
+fn so_it_is_where_a_lost_disk_meets_changes_and_other_faults() {
+    let mut taken = BTreeSet::new();
+    for name in [
+        "three-rival-lease-crash-lost-lost",
+        "same-rival-lease-crash-lost",
+        "same-one-lost-damaged-learner",
+        "sole-one-read-lost-lost",
+        "grow-rival-snapshot-lost-lost",
+        "swap-rival-doubt-lost",
+        "twice-one-lost-parts",
+    ] {
+        let scope = scope::named(name).expect("it is generated");
+        taken.extend(execute(&Scope { views: 4, views_each: 4, ..scope.clone() }, 40, 150));
+    }
+    let never: Vec<_> = RECOVERY.iter().filter(|name| !taken.contains(*name)).collect();
+    assert!(never.is_empty(), "the walks never take {never:?}");
+}
+
+/// The actions that only a lost disk brings about.
+const RECOVERY: [&str; 5] = ["lose", "note", "tell", "adopt", "rejoin"];
+
+/// Executes the machine along walks of a scope, with its full state. Returns the names of the actions that were taken.
+fn execute(scope: &Scope, walks: u64, steps: usize) -> BTreeSet<&'static str> {
+    // The machine's full state only knows of an established view if it saw it being established.
+    let system = System::new(&Scope { begun: false, ..scope.clone() }, Variant::Correct, Reductions::ON);
+    let mut taken = BTreeSet::new();
+    for seed in 0..walks {
+        let run = walk(&system, seed, steps);
+        let mut history = History::new(&system, &run);
+        for (place, pair) in run.windows(2).enumerate() {
+            let (state, action) = (&pair[0].0, pair[0].1.expect("all but the last lead on"));
+            let at = || {
+                let steps: Vec<_> =
+                    run[..=place].iter().filter_map(|(_, action)| action.map(words::action)).collect();
+                format!("{}, walk {seed}, after\n{}", scope.name, steps.join("\n"))
+            };
+            taken.extend(history.names(&system, state, action));
+            assert_eq!(history.step(&system, state, action), Ok(()), "{}", at());
+            assert_eq!(history.differs(&pair[1].0), None, "{}", at());
+            assert_eq!(history.broken_invariants(), [""; 0], "{}", at());
         }
     }
-    // The first machine has no way back from a lost disk.
-    let actions = refinement::file().actions.iter().map(|action| action.name.as_str());
-    let never: Vec<_> = actions.filter(|name| *name != "lose" && !taken.contains(name)).collect();
-    assert!(never.is_empty(), "the walks never take {never:?}");
+    taken
 }
 
 #[test]

@@ -9,7 +9,8 @@
 //! - `evidence` evaluates the file's guards over those facts, once per distinct case.
 //! - `bookkeeping` and `promises` check each of the handlers' own records that those facts are taken from.
 //! - `claim` checks a leader that says that it holds the lease.
-//! - `fault` maps failing disks and clocks to actions, and `recovery` checks a lost disk against `spec/proof/recover.machine`.
+//! - `fault` maps failing disks and clocks to actions. `rejoin` checks the guards of a recovery; `recovery` checks its records,
+//!   and the guards of `spec/proof/recover.machine`.
 //! - [`guards`] names the guards and the other failures: an action that changes the state differently than in the machine,
 //!   and a violated assumption about disks or clocks.
 //! - [`exercise`] makes each guard reject something, so that none can be lost unnoticed.
@@ -34,6 +35,7 @@ mod judge;
 mod memberships;
 mod promises;
 mod recovery;
+mod rejoin;
 
 use std::sync::OnceLock;
 
@@ -158,6 +160,7 @@ impl Machine {
         judge.judge()?;
         judge.bookkeeping()?;
         recovery::effects(step)?;
+        self.rejoin_guards(step, &faults, acts)?;
         step.claims().map_or(Ok(()), |view| self.claim(step, view))
     }
 

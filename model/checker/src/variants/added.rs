@@ -110,7 +110,7 @@ table![
         rule: "lease_is_exclusive",
         scope: "shrink-rival-lease",
         falls: Some("lease exclusivity"),
-        refused: "(no read is served)",
+        refused: "claim.current",
         ..BASE
     },
     RepairedWithoutTimer {
@@ -153,7 +153,7 @@ table![
         rule: "epoch_of_recovery",
         scope: "same-one-lost",
         falls: Some("refinement"),
-        refused: "tell sets told",
+        refused: "tell.active",
         ..BASE
     },
     OwnTermUnreported {
@@ -163,7 +163,7 @@ table![
         rule: "term_to_report",
         scope: "two-one-lease-lost",
         falls: Some("refinement"),
-        refused: "tell sets shut",
+        refused: "tell.term",
         ..BASE
     },
     ReadsDropped {

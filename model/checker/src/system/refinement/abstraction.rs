@@ -10,8 +10,8 @@
 //! - *serve* is taken in each state in which a read under the lease could be served: the model needs no read for that.
 
 use spec::{
-    Command, Delivery, Durable, Effect, Leading, Message, ReadId, Record, Report, Role, ServerId, ServerSet,
-    Slot, Span, View,
+    Command, Delivery, Durable, Effect, Leading, Message, ReadId, Record, Role, ServerId, ServerSet, Slot,
+    Span, View,
 };
 
 use super::act::{Act, Taken, When};
@@ -109,9 +109,20 @@ impl Step<'_> {
         if self.restarts() { self.is } else { self.was }
     }
 
+    /// Whether it is in the view when the step begins, or attempts it in the step.
+    pub(super) fn stands_for(&self, view: View) -> bool {
+        view_of(self.before()) == Some(view) || self.asks_for(|record| *record == Record::Attempt(view))
+    }
+
     /// Whether it notes a new incarnation of that server.
     pub(super) fn notes(&self, other: ServerId) -> bool {
         self.asks_for(|record| matches!(record, Record::Noted { server, .. } if *server == other))
+    }
+
+    /// Whether the message that arrived is of an incarnation that the server knows to be over.
+    pub(super) fn hears_lost_disk(&self) -> bool {
+        let noted = |from| self.was.replica.durable().incarnation_of(self.me(), from);
+        matches!(&self.input, Input::Deliver(envelope) if envelope.incarnation < noted(envelope.from))
     }
 
     /// Whether it begins or ceases to doubt a clock.
@@ -345,10 +356,7 @@ impl Scan<'_> {
             }
             Record::Promise(view) => self.durably(Act::Promise { view: *view }),
             Record::Vote { view, slot, command } => {
-                // A vote that a recovery takes over was cast by another server.
-                let is_it =
-                    |told: &Report<Value>| (told.view, told.slot, &told.command) == (*view, *slot, command);
-                if self.step.was.replica.recovering().is_none() || !self.step.told().iter().any(is_it) {
+                if !self.step.is_adopted(record) {
                     self.durably(Act::Vote { slot: *slot, view: *view, value: command.into() });
                 }
             }
@@ -444,6 +452,7 @@ impl Scan<'_> {
                 self.once_sent(message, Act::Promise { view: *view });
             }
             Message::Propose { view, slot, command, .. } => {
+                self.leads_in_passing(*view);
                 let known = leading(step.was, *view).and_then(|leading| leading.proposals.get(slot));
                 if known.is_none_or(|known| known.command != *command) {
                     self.now(Act::Propose { slot: *slot, view: *view, value: command.into() });

@@ -54,6 +54,16 @@ impl Scan<'_> {
         }
     }
 
+    /// Adds an Establish for a view that proposes, and is led neither before the step nor after it. A value in its promises can
+    /// close the gap before a change that is known here, and so end its epoch at once.
+    pub(super) fn leads_in_passing(&mut self, view: View) {
+        let step = self.step;
+        if leading(step.was, view).is_none() && view_of(step.is) != Some(view) && step.stands_for(view) {
+            let is_promise = |message: &Message<Value>| matches!(message, Message::Promise { view: of, .. } if *of == view);
+            self.now(Act::Establish { view, quorum: step.heard_of(step.counted_promises(view), is_promise) });
+        }
+    }
+
     /// Adds a Propose for each new proposal. One that waits for the window would pass as a repetition when it is sent.
     fn proposes_unsent(&mut self, view: View) {
         let Some(is) = leading(self.step.is, view) else { return };

@@ -297,6 +297,10 @@ impl World for Known<'_> {
             "replaces" => {
                 Value::Truth(change(of[0]).is_some_and(|(_, epoch)| memberships.epoch(epoch) == of[1]))
             }
+            // Guards ask more of voters, so where the members are not known everybody is one.
+            "votes" => Value::Truth(
+                memberships.votes(of[0], of[1]) || self.case.facts.iter().all(|fact| fact.piece != "members"),
+            ),
             "of1" | "of2" => Value::Element(membership_of(of[0])),
             "in1" | "in2" => Value::Truth(of[1] & (1 << of[0]) != 0),
             name => {
@@ -307,10 +311,13 @@ impl World for Known<'_> {
         }
     }
 
-    /// All servers; for other sorts only the elements in the case's facts, since nothing holds of the rest.
+    /// All servers and quorums; for other sorts only the elements in the case's facts, since nothing holds of the rest.
     fn elements(&self, sort: usize) -> Vec<u64> {
-        if self.machine().sorts[sort].name == "server" {
-            return self.guards.memberships.servers().map(server).collect();
+        match self.machine().sorts[sort].name.as_str() {
+            "server" => return self.guards.memberships.servers().map(server).collect(),
+            "phase1" => return self.guards.quorums[0].clone(),
+            "phase2" => return self.guards.quorums[1].clone(),
+            _ => {}
         }
         let mut all = Vec::new();
         for fact in &self.case.facts {

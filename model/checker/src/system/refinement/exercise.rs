@@ -152,6 +152,8 @@ fn forge(system: &System, before: &State, action: Action, forged: &[Vec<Taken>],
         note(Judge::new(machine, &step, &[]).slips(&[fault]));
         note(machine.recovery_guards(&step, &[fault], &[]));
     }
+    note(machine.report(&step, server, (Slot::NONE, Span::ZERO)));
+    forged_recoveries(&step).for_each(|fault| note(machine.rejoin_guards(&step, &[fault], &[])));
     if let Some(view) = view_of(step.is) {
         note(machine.claim(&step, view));
     }
@@ -166,10 +168,19 @@ fn forge(system: &System, before: &State, action: Action, forged: &[Vec<Taken>],
         if system.scope.wipes > 0 {
             note(machine.recovery_guards(&step, &[], acts));
         }
+        note(machine.rejoin_guards(&step, &[], acts));
         let with_others =
             acts.iter().map(|(_, act)| machine.global(&whole, std::slice::from_ref(act)).map_or(Ok(()), Err));
         with_others.chain([alone]).for_each(&mut note);
     }
+}
+
+/// Actions of a recovery that nobody asked for, that come too early, or that take too little of what was reported.
+fn forged_recoveries(step: &Step<'_>) -> impl Iterator<Item = Fault> {
+    let told = step.told().iter().map(|it| (it.slot, it.view, Choice::from(&it.command)));
+    let votes = told.chain([(Slot(1), View::NONE, Choice::NoOp)]);
+    let promises = [View::NONE, View::new(9, step.me())].map(|promised| Fault::Rejoin { promised });
+    votes.map(|(slot, view, value)| Fault::Adopt { slot, view, value }).chain(promises)
 }
 
 /// The forged actions: single ones, and two pairs in which the first action invalidates the second.
@@ -210,6 +221,7 @@ fn of_view(view: View) -> impl Iterator<Item = Act> {
         Act::Attempt { view },
         Act::Promise { view },
         Act::Establish { view, quorum: ServerSet::EMPTY },
+        Act::Establish { view, quorum: (0..5).map(ServerId).collect() },
         Act::Forget { view },
         Act::Restart { view, until: NOW },
     ]

@@ -1,12 +1,12 @@
 //! The actions for failing disks and clocks, and the steps of the handlers that take them.
 //!
-//! Damage and doubt are actions of `leasehold.machine`; a lost disk and its recovery are actions of `recover.machine`.
+//! All but `wipe` and `finish` are actions of `leasehold.machine`. `recover.machine` has those two, `note` and `tell`.
 
-use spec::{DiskLoss, LocalTime, Message, Record, ServerId, Slot};
+use spec::{DiskLoss, LocalTime, Message, Record, ServerId, Slot, View};
 
 use super::Machine;
 use super::abstraction::Step;
-use crate::state::NOW;
+use crate::state::{Choice, NOW};
 use crate::step::Input;
 
 /// An action that only a failing disk or clock brings about. The server that takes it is its first parameter.
@@ -15,7 +15,6 @@ pub(super) enum Fault {
     Damage {
         last: Slot,
     },
-    /// A lost disk, in the machine where nobody comes back under the same name.
     Lose,
     Doubt {
         clock: ServerId,
@@ -30,6 +29,15 @@ pub(super) enum Fault {
     },
     Tell {
         to: ServerId,
+    },
+    Adopt {
+        slot: Slot,
+        view: View,
+        value: Choice,
+    },
+    /// Taken when the wait for old grants is over.
+    Rejoin {
+        promised: View,
     },
     /// Taken when the wait for old grants begins, which ends at `until`.
     Finish {
@@ -48,6 +56,8 @@ impl Fault {
             Self::Wipe => "wipe",
             Self::Note { .. } => "note",
             Self::Tell { .. } => "tell",
+            Self::Adopt { .. } => "adopt",
+            Self::Rejoin { .. } => "rejoin",
             Self::Finish { .. } => "finish",
         }
     }
@@ -79,6 +89,7 @@ impl Machine {
             let skipped = step.recovered().map(|_| NOW);
             faults.extend(begins.or(skipped).map(|until| Fault::Finish { until }));
         }
+        faults.extend(step.adopts().chain(step.rejoins()));
         faults
     }
 

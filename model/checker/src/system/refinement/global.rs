@@ -139,6 +139,7 @@ impl Machine {
             Act::Forget { view: of } => {
                 let mut case = Case::of(act, Asked::WithOthers, [me, view(of)]);
                 case.is(around.after(of.leader).view() != Some(of), "quit", [view(of)]);
+                case.governs(&self.guards.memberships, [around.is].into_iter(), of);
                 case
             }
             _ => return None,
@@ -188,6 +189,7 @@ impl Machine {
             case.is(true, "promised", [server(id), view(of)]);
             if let Some((below, vote)) = highest_vote((id, around.before(id)), around.before, of, slot) {
                 case.is(true, "report", [server(id), view(of), slot.0, view(below), value(vote)]);
+                case.is(true, "proposed", [slot.0, view(below), value(vote)]);
             }
         }
         case

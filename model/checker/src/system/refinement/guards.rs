@@ -20,7 +20,8 @@ impl Guard {
             actions.flat_map(|action| action.guards.iter().map(|guard| Self(&action.name, &guard.name)))
         };
         let is_added = |guard: &Self| file().action(guard.0).is_none() || TAKING_PART.contains(&guard.1);
-        of(file()).chain(of(recovery_file()).filter(is_added))
+        let is_new = move |guard: &Self| of(file()).all(|known| known != *guard);
+        of(file()).chain(of(recovery_file()).filter(is_added).filter(is_new))
     }
 }
 

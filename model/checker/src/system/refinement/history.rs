@@ -17,6 +17,7 @@ use super::file;
 use super::guards::{Guard, Refused};
 use super::interpret::{Structure, Value, World};
 use super::memberships::{FOUNDERS, Memberships, mask, membership_of, servers_of};
+use super::rejoin::first_view;
 use crate::scope::Scope;
 use crate::state::{Choice, NOW, Node, NodeRef, State};
 use crate::step::Input;
@@ -36,6 +37,8 @@ pub struct History {
     now: i64,
     /// The name of the first epoch.
     founding: u64,
+    /// The last epoch in which each present disk has recovered.
+    rejoined: BTreeMap<ServerId, Slot>,
 }
 
 fn element(value: impl Into<u64>) -> Value {
@@ -131,6 +134,11 @@ impl Elements {
             let Some(action) = action else { continue };
             for (.., act) in acts(system, state, *action) {
                 all.add(&act);
+            }
+            for (_, fault, _) in faults(system, state, *action) {
+                if let Fault::Rejoin { promised } = fault {
+                    all.views.insert(promised);
+                }
             }
             if let Action::At(server, input) = action {
                 for effect in &system.local(state, *server, *input).effects {
@@ -229,6 +237,7 @@ impl History {
                 "founders" => element(FOUNDERS),
                 "replaces" => Value::Truth(change().is_some_and(|(_, epoch)| epoch == numbers[1])),
                 "brings" => element(change().map_or(FOUNDERS, |(number, _)| memberships.brought_by(number))),
+                "votes" => Value::Truth(memberships.votes(numbers[0], numbers[1])),
                 "of1" | "of2" => element(membership_of(numbers[0])),
                 "any1" | "any2" => element(u64::from(numbers[0].trailing_zeros())),
                 "below" | "under" | "earlier" => Value::Truth(numbers[0] < numbers[1]),
@@ -240,7 +249,16 @@ impl History {
         };
         let mut structure = Structure::new(machine, domains, rigid);
         structure.set("begun", vec![element(founding)], Value::Truth(true));
-        Self { structure, scope: system.scope.clone(), views, values, rates: (slow, fast), now: 0, founding }
+        Self {
+            structure,
+            scope: system.scope.clone(),
+            views,
+            values,
+            rates: (slow, fast),
+            now: 0,
+            founding,
+            rejoined: BTreeMap::new(),
+        }
     }
 
     fn view(&self, view: View) -> Value {
@@ -289,7 +307,7 @@ impl History {
         let (slips, others): (Vec<_>, Vec<_>) = faults(system, state, action)
             .into_iter()
             .partition(|(_, fault, _)| matches!(fault, Fault::Slip { .. }));
-        others.into_iter().try_for_each(|fault| self.fails(system, fault))?;
+        others.into_iter().try_for_each(|fault| self.fails(system, (state, action), fault))?;
         for (server, when, act) in acts(system, state, action) {
             match when {
                 When::Announced => {}
@@ -300,19 +318,44 @@ impl History {
         if let Some(view) = claim(system, state, action) {
             self.take_one("claim", vec![vec![self.view(view)]])?;
         }
-        slips.into_iter().try_for_each(|fault| self.fails(system, fault))
+        slips.into_iter().try_for_each(|fault| self.fails(system, (state, action), fault))
     }
 
-    /// Takes the action of a fault, unless it is one of the machine for lost disks.
+    /// Takes the action of a fault, unless only the machine for lost disks has it, or it answers a disk that is lost by now.
     fn fails(
         &mut self,
         system: &System,
+        (state, action): (&State, Action),
         (server, fault, is): (ServerId, Fault, NodeRef),
     ) -> Result<(), Refused> {
         let n = element(server.0);
+        let knows_disk = |of: ServerId| {
+            is.replica.durable().incarnation_of(server, of)
+                == state.nodes[usize::from(of.0)].durable.incarnation
+        };
         let arguments = match fault {
             Fault::Damage { last } => vec![n, element(last.0)],
-            Fault::Lose => vec![n],
+            Fault::Lose => {
+                self.rejoined.remove(&server);
+                self.take_one("lose", vec![vec![n]])?;
+                return self.take_one("note", vec![vec![n, n]]);
+            }
+            Fault::Note { of } if knows_disk(of) => vec![n, element(of.0)],
+            Fault::Tell { to } if knows_disk(to) => {
+                let Action::At(_, input) = action else { unreachable!("a tick sends nothing") };
+                let was = &state.nodes[usize::from(server.0)];
+                let step = system.machine().step(was, input, system.local(state, server, input));
+                let Some((epoch, term)) = step.reports_to(to).next() else { return Ok(()) };
+                let epoch = element(self.founding.max(epoch.0));
+                vec![n, element(to.0), epoch, Value::Number(self.moment(NOW + term, self.rates.0))]
+            }
+            Fault::Adopt { slot, view, value } => {
+                vec![n, element(slot.0), self.view(view), self.choice(value)]
+            }
+            Fault::Rejoin { promised } => {
+                self.rejoined.insert(server, promised.epoch);
+                vec![n, self.view(promised)]
+            }
             Fault::Doubt { clock } => {
                 if system.machine().doubts_own_clock(&is) != self.says("doubts", &[n, n]) {
                     self.take_one("doubt", vec![vec![n, n]])?;
@@ -346,6 +389,16 @@ impl History {
 
     /// Takes an action. If the step leaves the quorum or value open, uses any that satisfies the guards.
     fn take(&mut self, server: ServerId, act: &Act) -> Result<(), Refused> {
+        // A new disk learns the slots that opened the sessions, which lie before the machine's history.
+        if matches!(*act, Act::Learn { slot, .. } if slot.0 <= self.founding) {
+            return Ok(());
+        }
+        // A recovery closes the earlier epochs, though the disk may still name a promise of one. A grant for that binds nobody.
+        if let Act::Restart { view, .. } | Act::Forget { view } = *act
+            && self.rejoined.get(&server).is_some_and(|epoch| view.epoch < *epoch)
+        {
+            return Ok(());
+        }
         self.take_one(act.name(), self.arguments(server, act))?;
         self.relies(act)
     }
@@ -488,8 +541,13 @@ impl History {
         self.structure.says(name, arguments).holds()
     }
 
+    /// The first view of the last epoch in which the server has recovered.
+    fn closed_below(&self, node: &Node) -> View {
+        self.rejoined.get(&node.replica.config().me).copied().map_or(View::NONE, first_view)
+    }
+
     fn left(&self, n: Value, node: &Node) -> bool {
-        let floor = floor(&node.durable);
+        let floor = floor(&node.durable).max(self.closed_below(node));
         self.views.iter().all(|&view| self.says("left", &[n, self.view(view)]) == (view < floor))
     }
 
@@ -498,7 +556,7 @@ impl History {
         let votes = history.above(Slot(self.scope.sessions())).filter(|(_, entry)| !entry.committed);
         let shown = votes.filter(|(_, entry)| entry.view > View::NONE).all(|(slot, entry)| {
             let vote = [n, element(slot.0), self.view(entry.view), self.choice(Choice::from(&entry.command))];
-            self.says("disk", &vote) && self.says("voted", &vote)
+            self.says("disk", &vote) && (node.durable.incarnation > 0 || self.says("voted", &vote))
         });
         let stays = self.structure.all("disk").filter(|vote| vote[0] == n).all(|vote| {
             let Value::Element(slot) = vote[1] else { return false };
@@ -521,7 +579,8 @@ impl History {
         let me = node.replica.config().me;
         let own = self.views.iter().filter(|view| view.leader == me);
         let acts = |view: View| view_of(node) == Some(view);
-        let attempted = |view| self.says("attempted", &[self.view(view)]);
+        let attempted =
+            |view| self.says("attempted", &[self.view(view)]) && !self.says("withdrawn", &[self.view(view)]);
         let led = view_of(node)
             .is_none_or(|view| leading(node, view).is_none() || self.says("established", &[self.view(view)]));
         led && own
@@ -537,6 +596,8 @@ impl History {
         let views: Vec<Value> = all.map(|remembered| remembered[1]).collect();
         ends <= self.now
             || waits
+            || views.is_empty()
+            || floor(&node.durable) < self.closed_below(node)
             || node.replica.grant().is_some_and(|grant| {
                 views == [self.view(grant.view)] && self.moment(grant.until, self.rates.0) >= ends
             })

@@ -52,7 +52,7 @@ impl<'a> Judge<'a> {
     }
 
     fn act(&mut self, act: &Act) -> Verdict {
-        // Attempt and Leave have no guards; the other two depend on chosen values, which only the global check knows.
+        // Leave has no guards, and `rejoin` judges Attempt. The other two depend on chosen values, which only the global check knows.
         if matches!(
             act,
             Act::Attempt { .. } | Act::Leave { .. } | Act::Learn { .. } | Act::Acknowledge { .. }
@@ -101,6 +101,7 @@ impl<'a> Judge<'a> {
             Act::Promise { view: of } => {
                 let mut case = Case::of(act, Asked::Alone, [me, view(of)]);
                 case.is(step.heard(of.leader, asks_for(of)), "attempted", [view(of)]);
+                case.is(step.hears_lost_disk(), "withdrawn", [view(of)]);
                 self.knows_all_before(&mut case, of);
                 self.left(&mut case, of, self.floor);
                 self.remembers(&mut case);
@@ -114,11 +115,16 @@ impl<'a> Judge<'a> {
                 let mut case = Case::of(act, Asked::Alone, [view(of)]);
                 self.governs(&mut case, of);
                 self.each(quorum, |id| case.is(true, "promised", [id, view(of)]));
+                // It enters a view only by attempting it, and leaves it when it loses its disk.
+                case.is(step.stands_for(of), "spent", [view(of)]);
                 case
             }
             Act::Propose { slot, view: of, value: what } => {
                 let mut case = Case::of(act, Asked::Alone, [slot.0, view(of), value(what)]);
-                case.is(led(of), "established", [view(of)]);
+                let establishes = |(when, act): &Taken| {
+                    *when == When::Now && matches!(*act, Act::Establish { view, .. } if view == of)
+                };
+                case.is(led(of) || self.acts.iter().any(establishes), "established", [view(of)]);
                 let before = leading(step.was, of).and_then(|was| was.proposals.get(&slot));
                 let before = before.map(|known| Choice::from(&known.command));
                 let others = self.acts.iter().filter_map(|(_, act)| match act {
@@ -204,7 +210,7 @@ impl<'a> Judge<'a> {
                 case.is(term.is_some(), "requested", [view(of), round]);
                 // In true time, if this clock is fast and the holder's slow. The request lies in the past.
                 case.number("term", [view(of)], term.unwrap_or_default().0 * fast);
-                case.is(of <= self.floor, "promised", [me, view(of)]);
+                case.is(of <= self.floor, "reached", [me, view(of)]);
                 self.left(&mut case, of, self.floor);
                 self.remembers(&mut case);
                 case
@@ -232,10 +238,10 @@ impl<'a> Judge<'a> {
             Act::Restart { view: of, until } => {
                 let durable = &step.is.durable;
                 let mut case = Case::of(act, Asked::Alone, [me, view(of)]).until((until - NOW).0);
-                case.is(of <= floor(durable), "promised", [me, view(of)]);
+                case.is(of <= floor(durable), "reached", [me, view(of)]);
                 self.left(&mut case, of, floor(durable));
                 // It may have granted a lease, for at most the term on its disk.
-                case.is(true, "granted", [me, view(of), 0]);
+                case.is(true, "gave", [me, view(of)]);
                 case.number("term", [view(of)], durable.grant_term.0);
                 case
             }
@@ -285,6 +291,7 @@ impl<'a> Judge<'a> {
             if let Some(report) = heard.report(slot) {
                 let vote = value(Choice::from(&report.command));
                 case.is(true, "report", [id, view(of), slot.0, view(report.view), vote]);
+                case.is(true, "proposed", [slot.0, view(report.view), vote]);
             }
         }
         case
@@ -337,7 +344,8 @@ impl<'a> Judge<'a> {
 
     /// Records whether the server is out of a view: it has left all below `floor`, and may have lost its disk.
     fn left(&self, case: &mut Case, of: View, floor: View) {
-        case.is(self.step.is_lost(of), "lost", [server(self.step.me())]);
+        let epoch = self.machine.guards.memberships.epoch(of.epoch);
+        case.is(self.step.is_lost(of), "lost", [server(self.step.me()), epoch]);
         case.is(of < floor, "left", [server(self.step.me()), view(of)]);
     }
 

@@ -42,6 +42,11 @@ impl Memberships {
         self.number(&self.all[1 + usize::from(change)])
     }
 
+    /// Whether a server is a voter of the membership with this number.
+    pub(super) fn votes(&self, server: u64, number: u64) -> bool {
+        mask(self.all[usize::try_from(number).expect("it is an index")].voters) & (1 << server) != 0
+    }
+
     /// The minimal quorums of every membership.
     pub(super) fn quorums(&self, phase: Phase) -> Vec<u64> {
         let of = |membership: &Membership| {

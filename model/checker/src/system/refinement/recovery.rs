@@ -16,6 +16,7 @@ use super::bookkeeping::{membership, require};
 use super::evidence::{Asked, Case, server, value, view};
 use super::fault::Fault;
 use super::guards::Refused;
+use super::rejoin::first_view;
 use super::{Machine, Verdict};
 use crate::scope::Value;
 use crate::state::NOW;
@@ -23,7 +24,7 @@ use crate::step::Input;
 
 /// What a recovery ends with.
 pub(super) struct Recovered {
-    promised: View,
+    pub(super) promised: View,
     attempted: View,
     grant_term: Span,
 }
@@ -33,7 +34,10 @@ impl Step<'_> {
     fn is_lost_in(&self, epoch: &Epoch) -> bool {
         let Durable { incarnation, recovering, attempted, .. } = *self.before().replica.durable();
         let named = epoch.membership.incarnation(self.me());
-        named.is_some_and(|named| named != incarnation) && (recovering || attempted.epoch != epoch.name)
+        // A recovery closes the earlier epochs, whichever disk they name.
+        let is_closed = incarnation > 0 && attempted.epoch > epoch.name;
+        named.is_some_and(|named| named != incarnation || is_closed)
+            && (recovering || attempted.epoch != epoch.name)
     }
 
     /// Whether it is lost in the epoch of a view. In an epoch that it is not in, only its first disk is above suspicion.
@@ -62,6 +66,18 @@ impl Step<'_> {
             }
             _ => None,
         })
+    }
+
+    /// Whether the id in a question or a report is that of the server's disk and epoch.
+    fn names_its_recovery(&self, id: u64) -> bool {
+        spec::recovery_epoch(id, self.is.durable.incarnation) == self.is.replica.epoch().name
+    }
+
+    /// Whether a record is of a vote that another server cast, and that a recovery takes over.
+    pub(super) fn is_adopted(&self, record: &Record<Value>) -> bool {
+        let Record::Vote { view, slot, command } = record else { return false };
+        let is_it = |told: &Report<Value>| (told.view, told.slot, &told.command) == (*view, *slot, command);
+        self.was.replica.recovering().is_some() && self.told().iter().any(is_it)
     }
 
     /// The reports of the Told that arrived.
@@ -123,10 +139,18 @@ impl Machine {
             return Ok(());
         };
         let (me, is) = (server(step.me()), &step.is.replica);
-        let mut case = Case::recovery("tell", Asked::These(&["noted"]), [server(to), me]);
+        // It vouches for the epoch that it names, and who has noted is known only of the present one.
+        let is_present = step.sent().all(|(_, message)| match *message {
+            Message::DiskLoss(DiskLoss::Tell { incarnation, .. }) => step.names_its_recovery(incarnation),
+            _ => true,
+        });
+        let (epoch, memberships) = (is.epoch().name, &self.guards.memberships);
+        let arguments = [server(to), me, memberships.epoch(epoch)];
+        let mut case = Case::new("tell", Asked::These(&["noted"]), arguments).until(0);
+        case.governs(memberships, [step.is].into_iter(), first_view(epoch));
         for id in self.guards.memberships.servers() {
             let noted = is.recovering().is_some_and(|recovering| recovering.noted.contains(id));
-            case.is(noted || !is.epoch().membership.voters.contains(id), "noted", [server(id), me]);
+            case.is((noted && is_present) || id == step.me(), "noted", [server(id), me]);
         }
         self.guards.judge(case)
     }
@@ -181,7 +205,7 @@ pub(super) fn effects(step: &Step<'_>) -> Verdict {
         promised >= so_far.promised() && grant_term >= so_far.grant_term(),
         Refused::Set("finish", "left"),
     )?;
-    // The machine's views name their leader's incarnation. The handlers' do not, so it must pass all that it may have led.
+    // A view does not name its leader's disk, so the next attempt must pass all that the lost one may have led.
     let epoch = step.is.replica.epoch().name;
     let heard_of = [so_far.seen(), so_far.promised()];
     let passes =
@@ -239,9 +263,7 @@ fn keeps_answers(step: &Step<'_>, was: &Recovering, is: &Recovering) -> Verdict 
         };
         let reaches = next.is_none_or(|next| !is.told.contains(from) && wanted(is, from) <= next);
         require(
-            incarnation == spec::recovery_id(own, step.is.replica.epoch().name)
-                && first <= wanted(was, from)
-                && reaches,
+            step.names_its_recovery(incarnation) && first <= wanted(was, from) && reaches,
             Refused::Set("tell", "told"),
         )?;
         require(step.told().iter().all(is_kept), Refused::Set("finish", "voted"))?;
