@@ -1,13 +1,13 @@
 #!/usr/bin/env bash
 # What the fast tier cannot say about releases. A loaded cluster of the last release is upgraded one server at a time, with one group and
-# with three, and no acknowledged write may be lost. That release's Python example runs against the result, and its example that needs
-# the feature `variants` compiles. The release is built from git's history, once; OLD=PROGRAM and NEW=PROGRAM name a `leasehold` to use.
+# with three, and no acknowledged write may be lost. The recorded Python examples run against the result, and those that need
+# the feature `variants` compile. The release is built from git's history, once; OLD=PROGRAM and NEW=PROGRAM name a `leasehold` to use.
 #
 # ci/releases.sh record [PART...]: records the commit that is checked out as a release, in tests/golden/COMMIT of impl, impl/compat, model and benches.
 # The parts are `programs`, `commands`, `files` and `keys`. PROGRAMS=DIRECTORY has its `leasehold`, `model` and `benches`, if they are built.
 source "$(dirname "$0")/env.sh"
 
-readonly LAST_RELEASE=e29b85a REDIS_PY_VERSION=8.2.1
+readonly LAST_RELEASE=56a154b REDIS_PY_VERSION=8.2.1
 directory=$(realpath -m "${CARGO_TARGET_DIR:-target}/releases")
 mkdir -p "$directory"
 
@@ -32,7 +32,8 @@ upgrade() {
     done
 }
 
-# Uses of every public item, and the examples. Each becomes a module of a test program, which is all that is changed in them.
+# Uses of every public item, and the examples that differ from the last release's. Each becomes a module of a test program,
+# without its own tests.
 record_programs() {
     local json=${CARGO_TARGET_DIR:-target}/doc of_impl=impl/tests/golden/$release/programs of_model=model/tests/golden/$release/programs
     local of_compat=impl/compat/tests/golden/$release/programs
@@ -43,22 +44,18 @@ record_programs() {
     chmod +x "$directory/rustdoc"
     rm -rf "$json"
     RUSTDOC=$directory/rustdoc cargo doc --quiet --locked --workspace --no-deps --lib
-    record_paths "$json" "$of_impl" spec leasehold_{transport,engine,store,node,testkit} leasehold
+    record_paths "$json" "$of_impl" spec leasehold_{transport,engine,store,node,testbed,testkit} leasehold
     record_paths "$json" "$of_model" model_checker model_distributed model
     record_paths "$json" "$of_compat" cluster
     rm -r "$json"
 
-    cp -r impl/examples/. impl/testkit/programs/. "$of_impl"
     local example name
-    for example in "$of_impl"/*.rs "$of_impl"/*/main.rs; do
-        name=$(basename "${example%/main.rs}" .rs)
-        [[ $name != mod && $name != *_paths ]] || continue
-        sed -i 's/^fn main(/pub(crate) fn main(/' "$example"
-        find "$of_impl/$name"* -name '*.rs' -exec sed -i \
-            "s/\bcrate::/crate::releases::programs::of_$release::$name::/g; /^#\[cfg(test)\]/,\$d" {} +
-        ! grep -q '^use model::' "$example" || echo '#[cfg(feature = "variants")]'
-        printf '#[path = "%s"]\npub(crate) mod %s;\n' "${example#"$of_impl"/}" "$name"
-    done >>"$of_impl/mod.rs"
+    for example in impl/examples/*; do
+        name=$(basename "$example")
+        ! git diff --quiet "$LAST_RELEASE" HEAD -- "$example" || continue
+        sed 's/^fn main(/pub(crate) fn main(/; /^#\[.*test.*\]/,$d' "$example" >"$of_impl/$name"
+        [[ $name != *.rs ]] || echo "pub(crate) mod ${name%.rs};" >>"$of_impl/mod.rs"
+    done
 }
 
 # record_paths JSON_DIRECTORY TO CRATE...
@@ -86,7 +83,7 @@ record_files() {
     ci/releases/files.py "$(program leasehold)" "$(program model)" {impl,model}"/tests/golden/$release"
 }
 
-# The tests that compare JSON keys, routes and metrics also write them, and so does the test of a log with reused segments.
+# The tests that compare JSON keys, routes and metrics also write them, and so do the tests of reused segments and of the merged order.
 record_keys() {
     need_solver z3
     RECORD_RELEASE=$release cargo test --workspace --locked --test all releases::
@@ -99,7 +96,7 @@ case ${1:-} in
         echo "the released examples compile with the feature variants"
         ;;
     record)
-        git diff --quiet HEAD -- ':(glob)**/src/**' impl/examples impl/testkit/programs || fail "the code differs from the commit's: commit it first"
+        git diff --quiet HEAD -- ':(glob)**/src/**' impl/examples || fail "the code differs from the commit's: commit it first"
         release=$(git rev-parse --short=7 HEAD)
         parts=("${@:2}")
         ((${#parts[@]})) || parts=(programs commands files keys)

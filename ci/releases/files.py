@@ -21,6 +21,8 @@ LONG_TTL_S = 1_000_000
 BLOCK_BYTES = 4096
 # Between them their runs have elections, updates, leases, a crash, a snapshot, a change of members, limits and a promise in parts.
 VARIANTS = ["thesis-quorum-half", "thesis-grant-forgotten", "snapshot-without-epoch", "middle-part-first", "lagging-server-elected"]
+# One that the enum `Variant` does not hold.
+VARIANTS += ["deaf-candidate-hears"]
 SCOPE = """\
 like = "evicted"
 quorums = [2, 2]
@@ -35,7 +37,7 @@ slots = 2
 views = 2
 updates = 3
 lease = true
-limits = { window = 1, window_values = 1, list_values = 1, slots_ahead_max = 1, waiting_max = 1, backoff = true }
+limits = { window = 1, window_values = 1, list_values = 1, slots_ahead_max = 1, waiting_max = 1, backoff = true, timers = true, repeats = true }
 """
 QUOTA_BYTES = 123_456_789
 

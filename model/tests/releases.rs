@@ -21,6 +21,11 @@ mod of_06474b6;
 #[path = "golden/e29b85a/programs/mod.rs"]
 mod of_e29b85a;
 
+#[allow(warnings, clippy::all, clippy::pedantic)]
+#[rustfmt::skip]
+#[path = "golden/56a154b/programs/mod.rs"]
+mod of_56a154b;
+
 use std::path::{Path, PathBuf};
 use std::process::Command;
 

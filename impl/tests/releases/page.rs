@@ -65,9 +65,17 @@ fn every_released_route_and_metric_is_served() {
     let (page, mut facts) = (pages[0], Facts::default());
     put(&cluster.client(), 0);
 
-    for path in
-        ["/", "/page.css", "/page.js", "/events", "/status.json", "/history.json", "/metrics", "/health"]
-    {
+    for path in [
+        "/",
+        "/page.css",
+        "/page.js",
+        "/events",
+        "/status.json",
+        "/history.json",
+        "/metrics",
+        "/health",
+        "/ready",
+    ] {
         let (status, media, _) = answer(page, &format!("GET {path}"), "");
         facts.note(format!("GET {path}"), &format!("{status} {media}"));
     }

@@ -17,6 +17,11 @@ mod of_06474b6;
 #[path = "../golden/e29b85a/programs/mod.rs"]
 mod of_e29b85a;
 
+#[allow(warnings, clippy::all, clippy::pedantic)]
+#[rustfmt::skip]
+#[path = "../golden/56a154b/programs/mod.rs"]
+mod of_56a154b;
+
 /// Runs an example as the test `test` in a process of its own, to read what it prints.
 fn assert_prints(test: &str, example: fn() -> Result<(), Box<dyn std::error::Error>>, expected: &str) {
     const IS_EXAMPLE: &str = "RUN_RELEASED_EXAMPLE";

@@ -3,7 +3,7 @@
 use std::net::SocketAddr;
 use std::path::Path;
 
-use leasehold::config::NodeConfig;
+use leasehold::config::{Configuration, NodeConfig, RedisOrder};
 use leasehold_transport::Role;
 
 use super::recorded;
@@ -15,8 +15,20 @@ fn every_setting_of_06474b6_takes_effect() {
 
 #[test]
 fn every_setting_of_e29b85a_takes_effect() {
-    let directory = recorded::directory("e29b85a");
-    assert_settings_of_06474b6(&directory);
+    assert_settings_of_e29b85a(&recorded::directory("e29b85a"));
+}
+
+#[test]
+fn every_setting_of_56a154b_takes_effect() {
+    let directory = recorded::directory("56a154b");
+    assert_settings_of_e29b85a(&directory);
+    let configuration = Configuration::load(&directory.join("settings.toml")).unwrap();
+    assert_eq!(configuration.redis_order, RedisOrder::Key);
+    assert_eq!(configuration.redis_sentinel_port.map(u16::from), Some(26379));
+}
+
+fn assert_settings_of_e29b85a(directory: &Path) {
+    assert_settings_of_06474b6(directory);
     let config = NodeConfig::load(&directory.join("settings.toml")).unwrap();
     let addresses = ["127.0.0.1:6379", "b.example:6379", "[::1]:6381", "127.0.0.1:6382"];
     assert_eq!(config.redis_servers, addresses.map(|address| address.parse().unwrap()));

@@ -34,6 +34,9 @@ fn released_counterexamples_still_break_their_properties() {
             assert_replayed(&here, &path, read(&path)["property"].as_str().expect("it names a property"));
         }
     }
+    for path in recorded::since("56a154b", "deaf-candidate-hears.json") {
+        assert_replayed(&here, &path, "recoverability");
+    }
 }
 
 #[test]

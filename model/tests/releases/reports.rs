@@ -4,9 +4,8 @@ use std::io::{BufRead, BufReader, Write};
 use std::net::TcpStream;
 use std::process::{Child, Stdio};
 
-use model::scope::{DEEP_SCOPES, SCOPES, TLC_SCOPES, VARIANT_SCOPES};
 use model::system::properties::PROPERTIES;
-use model::variants;
+use model::{scope, variants};
 
 use super::facts::Facts;
 use super::{command, recorded, report, scratch};
@@ -23,10 +22,10 @@ impl Drop for KillOnDrop {
 #[test]
 fn every_released_scope_variant_and_property_has_its_name() {
     let mut facts = Facts::default();
-    for scope in [SCOPES, DEEP_SCOPES, VARIANT_SCOPES, TLC_SCOPES].into_iter().flatten() {
+    for scope in scope::all() {
         facts.note(format!("scope {}", scope.name), "name");
     }
-    for name in variants::all().flat_map(|variant| variant.alias.into_iter().chain([variant.name])) {
+    for name in variants::catalog().flat_map(|variant| variant.alias.into_iter().chain([variant.name])) {
         facts.note(format!("variant {name}"), "name");
     }
     PROPERTIES.iter().for_each(|property| facts.note(format!("property {}", property.name), "name"));
