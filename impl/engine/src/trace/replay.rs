@@ -238,7 +238,7 @@ impl ServerRun {
         let mut group = Group::new(replica, LocalTime(i64::MIN), logged);
         group.timers.extend(timers);
         self.groups.insert(id, group);
-        self.look_at(id, LocalTime(i64::MIN), judge)
+        self.look_at(id, self.latest, judge) // Of a lease, only the part from this file on is known.
     }
 
     fn input(

@@ -69,15 +69,15 @@ pub(crate) fn traces(seed: u64, lasts_ms: i64) -> Vec<Vec<(String, Vec<u8>)>> {
 /// The name and contents of each of a server's trace files.
 type TraceFiles = Vec<(String, Vec<u8>)>;
 
-/// The same after a hand-over, one file for each server, and who handed over.
-pub(crate) fn traces_of_handover() -> (Vec<TraceFiles>, usize) {
-    let mut world = calm(4_000);
-    world.servers.iter_mut().for_each(|server| server.record = Memory::new(64 << 20));
+/// The same after a hand-over, in files of this size, and who handed over.
+pub(crate) fn traces_of_handover(file_bytes: usize) -> (Vec<TraceFiles>, usize) {
+    let mut world = calm(8_000);
+    world.servers.iter_mut().for_each(|server| server.record = Memory::new(file_bytes));
     run_until(&mut world, 3_000);
     let leader = world.leader.expect("somebody leads");
     let heir = ServerId(u8::from(leader == 0));
     assert!(world.servers[leader].process.as_mut().unwrap().transfer(GROUP, heir));
-    run_until(&mut world, 4_000);
+    run_until(&mut world, 8_000);
     (take_traces(&mut world), leader)
 }
 

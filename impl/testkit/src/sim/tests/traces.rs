@@ -195,12 +195,24 @@ fn servers_that_take_different_commands_for_chosen_are_found_though_each_did_wha
 
 #[test]
 fn a_leader_that_was_killed_before_its_trace_told_of_its_handover_overlaps_with_nobody() {
-    let (mut traces, leader) = traces_of_handover();
+    let (mut traces, leader) = traces_of_handover(64 << 20);
     let mut opened = Opened::new(traces[leader].remove(0));
     let resigned =
         opened.after(0, |entry| matches!(entry, Entry::Input { input, .. } if **input == Input::Resign));
     opened.entries.truncate(resigned);
     traces[leader] = vec![(opened.name.clone(), opened.close())];
+    let verdict = verdict(traces.iter().flatten());
+    assert!(verdict.violations.is_empty() && verdict.leases >= 2, "{verdict:?}");
+}
+
+#[test]
+fn a_leader_whose_oldest_files_were_removed_overlaps_with_no_earlier_one() {
+    let (mut traces, leader) = traces_of_handover(1 << 10);
+    let of_heir = &mut traces[usize::from(leader == 0)];
+    of_heir.drain(..of_heir.len() - 1);
+    let is_handover =
+        |entry: &Entry<'_>| matches!(entry, Entry::Input { input, .. } if **input == Input::Campaign);
+    assert!(!Opened::new(of_heir[0].clone()).entries.iter().any(is_handover), "it leads from the start");
     let verdict = verdict(traces.iter().flatten());
     assert!(verdict.violations.is_empty() && verdict.leases >= 2, "{verdict:?}");
 }
