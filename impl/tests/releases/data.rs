@@ -193,18 +193,38 @@ fn a_released_trace_is_replayed_to_its_end() {
     recorded::each("trace").for_each(|path| assert_same_verdict(&path));
 }
 
-/// Each is a file that a simulated server of e29b85a wrote, in which that rule gave an answer that it no longer gives.
+/// Asserts the verdict on what simulated servers of a release wrote while a rule gave an answer that it no longer gives. Returns a
+/// copy that claims to have the next format.
+fn replay_and_relabel(release: &str, rule: &str) -> Installation {
+    let path = recorded::directory(release).join("traces-of-old-rules").join(rule);
+    assert_same_verdict(&path);
+    let relabelled = Installation::of(&path);
+    for file in fs::read_dir(relabelled.path("")).unwrap().map(|entry| entry.unwrap().path()) {
+        if let Some([format, frames @ ..]) = fs::read(&file).unwrap().strip_prefix(b"LEASTRC") {
+            fs::write(&file, [&b"LEASTRC"[..], &[format + 1], frames].concat()).unwrap();
+        }
+    }
+    relabelled
+}
+
 #[test]
 fn a_released_trace_is_replayed_under_the_rules_of_its_release_and_fails_under_later_ones() {
-    for rule in ["asks_after_snapshot", "asks_unknown_voter", "view_to_exceed"] {
-        let path = recorded::directory("e29b85a").join("traces-of-old-rules").join(rule);
-        assert_same_verdict(&path);
-        let relabelled = Installation::of(&path);
-        for file in fs::read_dir(relabelled.path("")).unwrap().map(|entry| entry.unwrap().path()) {
-            if let Some(frames) = fs::read(&file).unwrap().strip_prefix(b"LEASTRC\x07") {
-                fs::write(&file, [b"LEASTRC\x08", frames].concat()).unwrap();
-            }
-        }
+    for (release, rule) in [
+        ("e29b85a", "asks_after_snapshot"),
+        ("e29b85a", "asks_unknown_voter"),
+        ("e29b85a", "view_to_exceed"),
+        ("56a154b", "may_attempt"),
+        ("56a154b", "repairs_alone"),
+    ] {
+        let relabelled = replay_and_relabel(release, rule);
         assert_eq!(report(&mut relabelled.command("verify --json ."), 10)["verified"], false, "{rule}");
     }
+}
+
+#[test]
+fn a_released_trace_passes_with_a_lease_of_an_ended_epoch_which_later_rules_do_not_hold() {
+    let relabelled = replay_and_relabel("56a154b", "lease_is_exclusive");
+    let then: Value = serde_json::from_str(&recorded::read(&relabelled.path("verdict.json"))).unwrap();
+    let now = report(&mut relabelled.command("verify --json ."), 0);
+    assert_eq!(now["leases"], then["leases"].as_u64().unwrap() - 1);
 }

@@ -1,7 +1,4 @@
-//! Cross-server checks: each group has one command per slot and in each epoch one lease holder at a time.
-//!
-//! A leader whose epoch has ended may still count down its lease while the new members grant another. It serves no read under it,
-//! because it must first apply the change that it proposed or was told of.
+//! Cross-server checks: each group has one command per slot, and one lease holder at a time.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -9,6 +6,7 @@ use std::fmt;
 use spec::{Command, LocalTime, ServerId, Slot, Span, View};
 
 use super::deeds::hash;
+use super::rules::RulesOf;
 use crate::clock::{millis, to_millis};
 use crate::payload::Payload;
 
@@ -66,13 +64,53 @@ impl fmt::Display for Violation {
 #[derive(Clone, Copy, Debug)]
 struct Tenure {
     group: u16,
-    epoch: Slot,
+    rules: RulesOf,
     server: ServerId,
     view: View,
     from: i64,
     until: i64,
-    /// Whether the trace ends within it, so that `until` is only when it would have run out.
-    is_cut_off: bool,
+    /// When the trace ends, if it does so within it. Then `until` is only when it would have run out.
+    cut_off: Option<i64>,
+}
+
+impl Tenure {
+    /// The violation, if another server's lease that began earlier lasted too far into this one.
+    fn overlap_with(&self, earlier: &Self) -> Option<Violation> {
+        let Self { group, server, view, from, .. } = *self;
+        let both = Span(earlier.end_beside(self).min(self.end_beside(earlier)) - from);
+        let is_excused = self.is_allowed_beside(earlier) || earlier.is_allowed_beside(self);
+        (earlier.server != server && both > LEASE_TOLERANCE && !is_excused).then(|| Violation {
+            server,
+            file: String::new(),
+            inputs: 0,
+            wall: from,
+            input: format!(
+                "server {server} came to hold the lease of group {group}, as leader of view {view}"
+            ),
+            expected: format!(
+                "that nobody else held it for more than {} ms longer",
+                to_millis(LEASE_TOLERANCE)
+            ),
+            happened: format!(
+                "server {} held it for {:.1} ms more, as leader of view {}",
+                earlier.server,
+                to_millis(both),
+                earlier.view
+            ),
+        })
+    }
+
+    /// A killed server may have ended its epoch in the moments that its trace lacks, and new voters need not wait for its lease.
+    fn end_beside(&self, other: &Self) -> i64 {
+        self.cut_off
+            .filter(|_| self.view.epoch < other.view.epoch)
+            .map_or(self.until, |end| end.min(self.until))
+    }
+
+    /// A trace keeps the verdict that its release gave it.
+    fn is_allowed_beside(&self, other: &Self) -> bool {
+        self.view.epoch < other.view.epoch && self.rules.lease_may_outlive_epoch()
+    }
 }
 
 /// The chosen commands and leases seen so far, across all servers.
@@ -120,16 +158,16 @@ impl Judge {
     }
 
     pub(super) fn held(&mut self, server: ServerId, lease: &Lease, clocks: &Clocks) {
-        let Lease { group, epoch, view, from, until } = *lease;
+        let Lease { group, rules, view, from, until } = *lease;
         let (from, until) = (clocks.wall(from), clocks.wall(until));
-        self.tenures.push(Tenure { group, epoch, server, view, from, until, is_cut_off: false });
+        self.tenures.push(Tenure { group, rules, server, view, from, until, cut_off: None });
     }
 
     /// Records a lease that the server still held where its trace ends.
     pub(super) fn held_to_the_end(&mut self, server: ServerId, lease: &Lease, clocks: &Clocks) {
         self.held(server, lease, clocks);
         if let Some(tenure) = self.tenures.last_mut() {
-            tenure.is_cut_off = true;
+            tenure.cut_off = clocks.0.last().map(|&(_, wall)| wall);
         }
     }
 
@@ -145,48 +183,21 @@ impl Judge {
         own.for_each(|tenure| tenure.until = tenure.until.min(wall));
     }
 
-    /// The first time that two servers held a lease of one epoch at once.
+    /// The first time that two servers held a group's lease at once.
     pub(super) fn held_twice(&mut self) -> Option<Violation> {
         // A killed server's trace lacks its last moments. If it handed over in those, only the others' traces say so.
-        for tenure in self.tenures.iter_mut().filter(|tenure| tenure.is_cut_off) {
+        for tenure in self.tenures.iter_mut().filter(|tenure| tenure.cut_off.is_some()) {
             let released = self.released.get(&(tenure.group, tenure.view));
             tenure.until = released.map_or(tenure.until, |&wall| wall.min(tenure.until));
         }
-        self.tenures.sort_by_key(|tenure| (tenure.group, tenure.epoch, tenure.from));
-        let mut latest: Option<Tenure> = None;
-        for &tenure in &self.tenures {
-            if let Some(other) =
-                latest.filter(|other| (other.group, other.epoch) == (tenure.group, tenure.epoch))
-            {
-                let both = Span(other.until.min(tenure.until) - tenure.from);
-                if other.server != tenure.server && both > LEASE_TOLERANCE {
-                    let Tenure { group, server, view, from, .. } = tenure;
-                    let (other, theirs) = (other.server, other.view);
-                    return Some(Violation {
-                        server,
-                        file: String::new(),
-                        inputs: 0,
-                        wall: from,
-                        input: format!(
-                            "server {server} came to hold the lease of group {group}, as leader of view {view}"
-                        ),
-                        expected: format!(
-                            "that nobody else held it for more than {} ms longer",
-                            to_millis(LEASE_TOLERANCE)
-                        ),
-                        happened: format!(
-                            "server {other} held it for {:.1} ms more, as leader of view {theirs}",
-                            to_millis(both)
-                        ),
-                    });
-                }
-                if other.until > tenure.until {
-                    continue;
-                }
-            }
-            latest = Some(tenure);
-        }
-        None
+        self.tenures.sort_by_key(|tenure| (tenure.group, tenure.from));
+        let mut running: Vec<&Tenure> = Vec::new();
+        self.tenures.iter().find_map(|tenure| {
+            running.retain(|earlier| earlier.group == tenure.group && earlier.until > tenure.from);
+            let violation = running.iter().find_map(|earlier| tenure.overlap_with(earlier));
+            running.push(tenure);
+            violation
+        })
     }
 }
 
@@ -194,8 +205,7 @@ impl Judge {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Lease {
     pub(super) group: u16,
-    /// The name of the epoch that the holder was in.
-    pub(super) epoch: Slot,
+    pub(super) rules: RulesOf,
     pub(super) view: View,
     pub(super) from: LocalTime,
     pub(super) until: LocalTime,
@@ -234,27 +244,33 @@ impl Clocks {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::trace::files::FORMAT;
 
-    /// The verdict on leases that are each given as server, epoch, and the seconds from and until.
-    fn verdict(leases: &[(u8, u64, i64, i64)]) -> Option<ServerId> {
+    /// The verdict on leases that are each given as trace format, epoch, and the seconds from and until. Each has its own server.
+    fn verdict(leases: &[(u8, u64, i64, i64)]) -> Option<u8> {
         let (mut judge, mut clocks) = (Judge::default(), Clocks::default());
         clocks.note(LocalTime(0), 0);
-        for &(server, epoch, from, until) in leases {
+        for (server, &(format, epoch, from, until)) in (0..).map(ServerId).zip(leases) {
             let [from, until] = [from, until].map(|seconds| LocalTime(millis(1_000 * seconds).0));
-            let view = View::new(1, ServerId(server));
-            judge.held(ServerId(server), &Lease { group: 0, epoch: Slot(epoch), view, from, until }, &clocks);
+            let view = View { epoch: Slot(epoch), ..View::new(1, server) };
+            judge.held(server, &Lease { group: 0, rules: RulesOf { format }, view, from, until }, &clocks);
         }
-        judge.held_twice().filter(Violation::is_overlap_of_leases).map(|violation| violation.server)
+        judge.held_twice().filter(Violation::is_overlap_of_leases).map(|violation| violation.server.0)
     }
 
     #[test]
-    fn leases_may_overlap_only_if_they_are_of_different_epochs() {
-        assert_eq!(verdict(&[(0, 0, 0, 5), (1, 9, 3, 8)]), None);
-        assert_eq!(verdict(&[(0, 9, 0, 5), (1, 9, 3, 8)]), Some(ServerId(1)));
-        assert_eq!(
-            verdict(&[(0, 0, 0, 5), (1, 9, 1, 8), (2, 0, 3, 4)]),
-            Some(ServerId(2)),
-            "none hides another"
-        );
+    fn leases_must_not_overlap_whatever_their_epochs() {
+        for (first, second) in [(0, 0), (0, 4), (4, 0)] {
+            assert_eq!(verdict(&[(FORMAT, first, 0, 5), (FORMAT, second, 3, 8)]), Some(1));
+            assert_eq!(verdict(&[(FORMAT, first, 0, 5), (FORMAT, second, 5, 8)]), None);
+        }
+    }
+
+    #[test]
+    fn up_to_format_8_a_lease_may_overlap_with_those_of_later_epochs_only() {
+        assert_eq!(verdict(&[(8, 0, 0, 5), (FORMAT, 4, 3, 8)]), None);
+        assert_eq!(verdict(&[(FORMAT, 4, 0, 5), (8, 0, 3, 8)]), None);
+        assert_eq!(verdict(&[(FORMAT, 0, 0, 5), (8, 4, 3, 8)]), Some(1));
+        assert_eq!(verdict(&[(8, 0, 0, 5), (8, 4, 1, 8), (8, 0, 3, 4)]), Some(2), "none hides another");
     }
 }

@@ -339,12 +339,9 @@ impl ServerRun {
             }
             _ => None,
         };
-        let epoch = group.replica.epoch().name;
         match (&mut group.lease, holds) {
             (None, None) => {}
-            (Some(lease), Some((view, until)))
-                if (lease.epoch, lease.view) == (epoch, view) && now <= lease.until =>
-            {
+            (Some(lease), Some((view, until))) if lease.view == view && now <= lease.until => {
                 lease.until = until;
             }
             (lease, _) => {
@@ -352,7 +349,8 @@ impl ServerRun {
                     over.until = over.until.min(now);
                     judge.held(self.server, &over, &self.clocks);
                 }
-                *lease = holds.map(|(view, until)| Lease { group: id, epoch, view, from: now, until });
+                *lease =
+                    holds.map(|(view, until)| Lease { group: id, rules: self.rules, view, from: now, until });
             }
         }
         Ok(())

@@ -1,7 +1,7 @@
 //! The rules under which a trace is replayed: those that the handlers followed in the release that wrote its format.
 
 use serde::{Deserialize, Serialize};
-use spec::{Paxos, Rules, Slot, View};
+use spec::{Paxos, Rules, Slot, Span, View};
 
 use crate::handlers;
 use crate::payload::Payload;
@@ -37,12 +37,53 @@ impl Rules for RulesOf {
     fn asks_for_next_piece(&self, has_ended_epoch: bool) -> bool {
         self.format <= 7 || Paxos.asks_for_next_piece(has_ended_epoch)
     }
+
+    fn may_attempt(&self, eligible: bool, after_snapshot: bool) -> bool {
+        if self.format <= 8 {
+            eligible || after_snapshot
+        } else {
+            Paxos.may_attempt(eligible, after_snapshot)
+        }
+    }
+
+    fn lease_is_exclusive(&self, epoch_may_be_over: bool) -> bool {
+        self.lease_may_outlive_epoch() || Paxos.lease_is_exclusive(epoch_may_be_over)
+    }
+
+    fn repairs_alone(&self) -> bool {
+        if self.format <= 8 { false } else { Paxos.repairs_alone() }
+    }
+
+    fn recovery_ends_repair(&self) -> bool {
+        if self.format <= 8 { false } else { Paxos.recovery_ends_repair() }
+    }
+
+    fn asks_back(&self) -> bool {
+        if self.format <= 8 { false } else { Paxos.asks_back() }
+    }
+
+    fn epoch_of_recovery(&self, epoch: Slot) -> Slot {
+        if self.format <= 8 { Slot::NONE } else { Paxos.epoch_of_recovery(epoch) }
+    }
+
+    fn may_report(&self, asked: Slot, own: Slot, only_informs: bool) -> bool {
+        self.format <= 8 || Paxos.may_report(asked, own, only_informs)
+    }
+
+    fn term_to_report(&self, granted: Span, configured: Span) -> Span {
+        if self.format <= 8 { granted } else { Paxos.term_to_report(granted, configured) }
+    }
 }
 
 /// A replica in a replay.
 pub(super) type Replica = spec::Replica<Payload, RulesOf>;
 
 impl RulesOf {
+    /// Whether a leader could hold a lease beside the leader of a later epoch. It served no read under it.
+    pub(super) fn lease_may_outlive_epoch(self) -> bool {
+        self.format <= 8
+    }
+
     /// A recorded replica under these rules. Only its encoding lets them be exchanged: there they follow the configuration.
     pub(super) fn adopt(self, recorded: &handlers::Replica) -> Replica {
         let exchange = || {
@@ -55,11 +96,12 @@ impl RulesOf {
     }
 }
 
-// The records of e29b85a have traces for the other rules. No trace shows `hears`, and a recovery seldom meets such hearsay.
+// The releases' records have traces for the other rules.
 #[cfg(test)]
 mod tests {
     use spec::{
-        Config, DiskLoss, Durable, Effect, Effects, Input, LocalTime, Message, Record, ServerId, Span, Timer,
+        Change, Command, Config, DiskLoss, Durable, Effect, Effects, Input, LocalTime, Membership, Message,
+        Record, ServerId, Timer,
     };
 
     use super::*;
@@ -73,11 +115,11 @@ mod tests {
     }
 
     /// One of two servers after these inputs, which it takes under each format's rules, and the effects of the last.
-    fn after(durable: &Durable<Payload>, inputs: &[Input<Payload>]) -> [(Replica, Effects<Payload>); 3] {
+    fn after(durable: &Durable<Payload>, inputs: &[Input<Payload>]) -> [(Replica, Effects<Payload>); 4] {
         let (config, rules) = (Config::new(ServerId(0), 2, Span(1000)), handlers::Rules::default());
         let recorded =
             handlers::Replica::start(config, rules, durable.clone(), NOW, &mut Effects::new()).unwrap();
-        [6, 7, FORMAT].map(|format| {
+        [6, 7, 8, FORMAT].map(|format| {
             let (mut replica, mut effects) = (RulesOf { format }.adopt(&recorded), Effects::new());
             for input in inputs {
                 effects = Effects::new();
@@ -104,7 +146,7 @@ mod tests {
         };
         let said =
             after(&Durable::default(), &inputs).map(|(_, effects)| effects.as_slice().iter().any(hears));
-        assert_eq!(said, [true, true, false]);
+        assert_eq!(said, [true, true, false, false]);
     }
 
     #[test]
@@ -124,6 +166,69 @@ mod tests {
         let inputs = [DiskLoss::Noted(incarnation), told].map(|answer| receive(Message::DiskLoss(answer)));
         let lost = Durable::from_iter([Record::Recovering(incarnation)]);
         let waits = after(&lost, &inputs).map(|(replica, _)| replica.recovering().unwrap().until.is_none());
-        assert_eq!(waits, [true, true, false]);
+        assert_eq!(waits, [true, true, false, false]);
+    }
+
+    /// Slot 1 ends the founders' epoch. The next has the same voters, and names their first disks.
+    fn change() -> Input<Payload> {
+        let membership = Membership::of([ServerId(0), OTHER].into_iter().collect());
+        let change = Change { nonce: 1, replaces: Slot::NONE, membership, contacts: Vec::new() };
+        receive(Message::Commit { first: Slot(1), commands: vec![Command::Change(change.into())] })
+    }
+
+    /// What a new server sends first for the last of these inputs.
+    fn answers(inputs: &[Input<Payload>]) -> [Option<Message<Payload>>; 4] {
+        after(&Durable::default(), inputs).map(|(_, mut effects)| {
+            effects.drain().find_map(|effect| match effect {
+                Effect::Send { message, .. } => Some(message),
+                _ => None,
+            })
+        })
+    }
+
+    #[test]
+    fn up_to_format_8_a_server_ignores_the_question_of_one_that_knows_more() {
+        let answers = answers(&[receive(Message::CatchUp { first: Slot(5), last: Slot::LAST })]);
+        assert_eq!(answers, [None, None, None, Some(Message::CatchUp { first: Slot(1), last: Slot::LAST })]);
+    }
+
+    #[test]
+    fn up_to_format_8_a_server_reports_in_any_epoch_and_only_a_term_that_it_has_granted() {
+        let tell = || receive(Message::DiskLoss(DiskLoss::Tell { incarnation: 0, first: Slot(1) }));
+        let has_term = |answer| match answer {
+            Some(Message::DiskLoss(DiskLoss::Told { grant_term, .. })) => Some(grant_term > Span::ZERO),
+            _ => None,
+        };
+        assert_eq!(answers(&[tell()]).map(has_term), [false, false, false, true].map(Some));
+        assert_eq!(answers(&[change(), tell()]).map(|it| has_term(it).is_some()), [true, true, true, false]);
+    }
+
+    #[test]
+    fn up_to_format_8_a_repair_outlasts_a_recovery() {
+        let (none, grant_term) = (View::NONE, Span::ZERO);
+        let damaged = Durable::from_iter([
+            Record::Recovering(1),
+            Record::Recovered { promised: none, attempted: none, grant_term },
+            Record::Lacks { up_to: Slot(1), snapshot: false },
+        ]);
+        let noted = after(&damaged, &[change(), receive(Message::DiskLoss(DiskLoss::Noted(1)))]);
+        let repairs = noted.map(|(mut replica, mut effects)| {
+            let incarnation = spec::recovery_id(1, replica.rules().epoch_of_recovery(Slot(1)));
+            let (first, reports) = (Slot(2), Vec::new());
+            let told = DiskLoss::Told {
+                incarnation,
+                first,
+                promised: none,
+                seen: none,
+                grant_term,
+                reports,
+                next: None,
+            };
+            replica.step(receive(Message::DiskLoss(told)), NOW, &mut effects);
+            replica.step(Input::Timeout(Timer::Retry), NOW + replica.config().grant_term, &mut effects);
+            assert!(replica.recovering().is_none());
+            replica.repairing().is_some()
+        });
+        assert_eq!(repairs, [true, true, true, false]);
     }
 }

@@ -3,8 +3,11 @@
 use spec::View;
 
 use super::judge::{Clocks, Judge, Lease};
+use super::rules::RulesOf;
 use super::*;
 use crate::clock::millis;
+
+const RULES: RulesOf = RulesOf { format: files::FORMAT };
 
 #[test]
 fn two_servers_that_held_the_lease_at_once_are_found_and_a_handover_is_none() {
@@ -17,7 +20,7 @@ fn two_servers_that_held_the_lease_at_once_are_found_and_a_handover_is_none() {
             let view = View::new(1, ServerId(server));
             judge.held(
                 ServerId(server),
-                &Lease { group: 0, epoch: spec::Slot::NONE, view, from, until: from + millis(250) },
+                &Lease { group: 0, rules: RULES, view, from, until: from + millis(250) },
                 &clocks,
             );
         }
@@ -35,7 +38,7 @@ fn a_release_ends_a_lease_only_where_its_holders_trace_is_cut_off() {
         let from = LocalTime(0) + millis(from);
         Lease {
             group: 0,
-            epoch: spec::Slot::NONE,
+            rules: RULES,
             view: View::new(1, ServerId(server)),
             from,
             until: from + millis(250),
@@ -52,6 +55,29 @@ fn a_release_ends_a_lease_only_where_its_holders_trace_is_cut_off() {
     assert!(!overlaps(true, lease(0, 0).view));
     assert!(overlaps(false, lease(0, 0).view), "its own trace shows that it kept the lease");
     assert!(overlaps(true, View::new(7, ServerId(0))));
+}
+
+#[test]
+fn beside_a_later_epoch_a_lease_counts_only_as_far_as_its_holders_trace_goes() {
+    let overlaps = |trace_ends_ms, later_epoch| {
+        let (mut judge, mut clocks) = (Judge::default(), Clocks::default());
+        clocks.note(LocalTime(0) + millis(trace_ends_ms), millis(trace_ends_ms).0);
+        let lease = |view| Lease {
+            group: 0,
+            rules: RULES,
+            view,
+            from: LocalTime(0),
+            until: LocalTime(0) + millis(250),
+        };
+        judge.held_to_the_end(ServerId(0), &lease(View::new(1, ServerId(0))), &clocks);
+        judge.held(
+            ServerId(1),
+            &lease(View { epoch: spec::Slot(later_epoch), ..View::new(2, ServerId(1)) }),
+            &clocks,
+        );
+        judge.held_twice().is_some()
+    };
+    assert_eq!([overlaps(0, 4), overlaps(100, 4), overlaps(0, 0)], [false, true, true]);
 }
 
 #[test]
