@@ -29,7 +29,7 @@
 //!   membership),
 //! - two servers apply different updates in a slot, or an update is applied twice,
 //! - an answer contradicts an earlier one: an acknowledged update is missing, or a read is stale,
-//! - two servers hold the lease of one epoch at the same time,
+//! - two servers hold the lease at the same time,
 //! - a server takes a message for one of another start of its sender,
 //! - a clock within the bound is reported as exceeding it,
 //! - a server did not execute its handlers' effects, or not in order ([`trace`](leasehold_engine::trace)),

@@ -5,6 +5,7 @@ mod catch_up;
 mod clocks;
 mod dead_groups;
 mod elections;
+mod epochs;
 mod lasting;
 mod merged;
 mod operations;

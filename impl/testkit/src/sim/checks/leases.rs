@@ -1,6 +1,4 @@
-//! No two servers hold the lease of one epoch at once.
-
-use std::collections::BTreeSet;
+//! No two servers hold the lease at once, whatever their epochs.
 
 use leasehold_node::node::GROUP;
 use spec::Span;
@@ -24,9 +22,7 @@ pub(crate) fn holders(servers: &[Machine], now: i64) -> Vec<usize> {
 /// Checks the holders, and returns them.
 pub(crate) fn check(servers: &[Machine], now: i64, judge: &Judge) -> Vec<usize> {
     let holders = holders(servers, now);
-    // A holder whose epoch has ended may still count down its term, but serves nothing under that lease.
-    let epoch = |&index: &usize| Some(servers[index].process.as_ref()?.replica(GROUP)?.epoch().name);
-    if holders.len() > 1 && holders.iter().map(epoch).collect::<BTreeSet<_>>().len() < holders.len() {
+    if holders.len() > 1 {
         let complaint = || format!("the servers {holders:?} hold a lease at the same time");
         judge.complain_unless(judge.excuses().overlapping_leases, complaint);
     }

@@ -100,6 +100,12 @@ impl Links {
         Some(first.remove())
     }
 
+    /// Drops some of the datagrams that are in flight.
+    #[cfg(test)]
+    pub(crate) fn lose(&mut self, is_lost: impl Fn(&Flight) -> bool) {
+        self.flying.retain(|_, (flight, _)| !is_lost(flight));
+    }
+
     /// Makes a link drop every datagram.
     pub(crate) fn cut(&mut self, link: Link, until: i64, fault: Fault) {
         self.add(link, Cut { until, fault, period: None });
