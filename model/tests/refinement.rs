@@ -40,14 +40,16 @@ fn so_it_is_where_a_lost_disk_meets_changes_and_other_faults() {
         "twice-one-lost-parts",
     ] {
         let scope = scope::named(name).expect("it is generated");
-        taken.extend(execute(&Scope { views: 4, views_each: 4, ..scope.clone() }, 40, 150));
+        taken.extend(execute(&Scope { views: 4, views_each: 4, ..scope.clone() }, 100, 150));
     }
-    let never: Vec<_> = RECOVERY.iter().filter(|name| !taken.contains(*name)).collect();
+    let never: Vec<_> =
+        RECOVERY.iter().chain([&AFTER_A_CHANGE]).filter(|name| !taken.contains(*name)).collect();
     assert!(never.is_empty(), "the walks never take {never:?}");
 }
 
 /// The actions that only a lost disk brings about.
 const RECOVERY: [&str; 5] = ["lose", "note", "tell", "adopt", "rejoin"];
+const AFTER_A_CHANGE: &str = "rejoin, in an epoch that a change began";
 
 /// Executes the machine along walks of a scope, with its full state. Returns the names of the actions that were taken.
 fn execute(scope: &Scope, walks: u64, steps: usize) -> BTreeSet<&'static str> {
@@ -64,7 +66,14 @@ fn execute(scope: &Scope, walks: u64, steps: usize) -> BTreeSet<&'static str> {
                     run[..=place].iter().filter_map(|(_, action)| action.map(words::action)).collect();
                 format!("{}, walk {seed}, after\n{}", scope.name, steps.join("\n"))
             };
-            taken.extend(history.names(&system, state, action));
+            let names = history.names(&system, state, action);
+            if let Action::At(server, _) = action
+                && names.contains(&"rejoin")
+                && state.nodes[usize::from(server.0)].replica.epoch().name > spec::Slot::NONE
+            {
+                taken.insert(AFTER_A_CHANGE);
+            }
+            taken.extend(names);
             assert_eq!(history.step(&system, state, action), Ok(()), "{}", at());
             assert_eq!(history.differs(&pair[1].0), None, "{}", at());
             assert_eq!(history.broken_invariants(), [""; 0], "{}", at());
