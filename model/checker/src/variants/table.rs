@@ -853,7 +853,7 @@ table![
         rule: "counts_incarnation",
         scope: "lost-disk",
         falls: Some("learnt is chosen"),
-        refused: "choose.quorum",
+        refused: "promise.current",
         ..DISK_LOST
     },
     OldVotesKept {
@@ -994,7 +994,7 @@ table![
         rule: "in_epoch",
         scope: "replaced-lease",
         falls: Some("reads"),
-        refused: "serve.epoch",
+        refused: "claim.current",
         ..BASE
     },
     SwitchedOffAtOnce {

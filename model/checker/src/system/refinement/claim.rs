@@ -8,7 +8,7 @@ use super::{Machine, Verdict};
 use crate::state::Choice;
 
 impl Step<'_> {
-    /// The view whose lease the server says that it holds after the step. *claim* is the last action of every such step.
+    /// The view whose lease the server says that it holds after the step. Every such step takes *claim*.
     pub(super) fn claims(&self) -> Option<View> {
         view_of(self.is).filter(|_| self.is.holder)
     }

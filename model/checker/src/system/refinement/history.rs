@@ -308,7 +308,10 @@ impl History {
             .into_iter()
             .partition(|(_, fault, _)| matches!(fault, Fault::Slip { .. }));
         others.into_iter().try_for_each(|fault| self.fails(system, (state, action), fault))?;
-        for (server, when, act) in acts(system, state, action) {
+        // A read that could be served after the step rests on the claim, so that comes first.
+        let mut acts = acts(system, state, action);
+        let read = acts.pop_if(|(.., act)| matches!(act, Act::Serve { .. }));
+        for (server, when, act) in acts {
             match when {
                 When::Announced => {}
                 When::Counted => self.counted(&act)?,
@@ -318,6 +321,7 @@ impl History {
         if let Some(view) = claim(system, state, action) {
             self.take_one("claim", vec![vec![self.view(view)]])?;
         }
+        read.into_iter().try_for_each(|(server, _, act)| self.take(server, &act))?;
         slips.into_iter().try_for_each(|fault| self.fails(system, (state, action), fault))
     }
 

@@ -291,7 +291,6 @@ impl<'a> Judge<'a> {
             if let Some(report) = heard.report(slot) {
                 let vote = value(Choice::from(&report.command));
                 case.is(true, "report", [id, view(of), slot.0, view(report.view), vote]);
-                case.is(true, "proposed", [slot.0, view(report.view), vote]);
             }
         }
         case
