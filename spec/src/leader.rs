@@ -259,6 +259,8 @@ impl<V: Value, R: Rules> Replica<V, R> {
             let (before, proposed) = (leading.proposals_bytes, leading.proposals.len());
             leading.drop_committed(self.durable.history.committed());
             let (freed, unsent) = (before - leading.proposals_bytes, leading.unsent);
+            // After an election the check of the lease looks at each reported slot, which no commit must cost.
+            let has_reads = !leading.reads.is_empty();
             if let Some(first) = unsent.filter(|_| freed > 0) {
                 self.send_proposals_from(first, freed, effects);
             }
@@ -268,7 +270,9 @@ impl<V: Value, R: Rules> Replica<V, R> {
                 let when = if proposed > submitted_here { When::AtOnce } else { When::Soon };
                 self.tell_committed(when, effects);
             }
-            self.serve_reads(now, effects);
+            if has_reads {
+                self.serve_reads(now, effects);
+            }
         }
     }
 

@@ -231,7 +231,7 @@ impl Combination {
 
         let scope = Scope {
             // A new leader that lags proposes its clients' update again, before a snapshot shows that it is done.
-            slots: updates + changes + u8::from(self.rival && compactions > 0 && forward > 0),
+            slots: updates + changes + u8::from(self.rival && compactions > 0 && forward + parts > 0),
             updates,
             views,
             views_each,

@@ -13,7 +13,6 @@ use crate::state::intern::{Wide, deep_size, wide_hash};
 use crate::state::{MessageRef, Node};
 use crate::step::timers::TIMERS;
 use crate::step::{Computed, Event, Input, answers};
-use crate::system::properties::ANSWERS;
 
 /// Many times the log that a schedule under load can write before its deadline.
 const NODE_BYTES_MAX: usize = 1 << 18;
@@ -123,7 +122,7 @@ impl Servers {
             matches!(input, Input::Deliver(sent) if matches!(sent.message, Message::PreVote { .. }));
         let uncovered = events.contains(&Event::Uncovered).then_some(Reason::Unsafe("covered by the disk"));
         let asked = (input, answers::submitted(&liveness.scope, input));
-        let dropped = answers::drops_client((was, &node), asked, &effects).then_some(Reason::Unsafe(ANSWERS));
+        let dropped = answers::drops_client((was, &node), asked, &effects).then_some(Reason::Unsafe("answers"));
         let first = self.sent.len();
         let edge = Edge {
             to: from,
