@@ -210,10 +210,7 @@ impl Combination {
         // A change fills a slot as well as an update does. Doubts are about leases, and need neither.
         // What happens to a disk for the second time must be able to meet another slot than the first.
         let twice = if [crashes, flush, wipes, damages].contains(&2) { 2 } else { 0 };
-        let filled = u8::from(doubt == 0 || damages > 0)
-            .max(compactions)
-            .max(twice)
-            .saturating_sub(changes);
+        let filled = u8::from(doubt == 0 || damages > 0).max(compactions).max(twice).saturating_sub(changes);
         // A promise has parts only with two votes in it, and a sole founder's change is committed at once.
         let voted = if parts > 0 { 2 - u8::from(changes > 0 && self.shape != Shape::Sole) } else { 0 };
         let updates = filled.max(voted).max(forward).max(u8::from(reads + retries > 0));

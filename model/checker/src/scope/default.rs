@@ -103,6 +103,7 @@ pub(super) const PROTOCOL: &[Scope] = &[
     },
     Scope {
         name: "joined",
+        large: true,
         purpose: "the only member adds a second server; a competing change comes too late",
         servers: 2,
         founders: Some(1),
@@ -141,6 +142,7 @@ pub(super) const PROTOCOL: &[Scope] = &[
     },
     Scope {
         name: "members",
+        large: true,
         purpose: "a new server replaces one of three members",
         servers: 4,
         founders: Some(3),
@@ -234,6 +236,7 @@ pub(super) const PROTOCOL: &[Scope] = &[
     },
     Scope {
         name: "all-must-vote",
+        large: true,
         purpose: "one promise elects a leader, and a value needs the votes of all servers",
         quorums: Some((1, 3)),
         slots: 1,
@@ -306,6 +309,7 @@ pub(super) const PROTOCOL: &[Scope] = &[
     },
     Scope {
         name: "comeback",
+        large: true,
         purpose: "the same server runs for leader twice, competing with another",
         slots: 1,
         views: 3,
@@ -359,6 +363,7 @@ pub(super) const PROTOCOL: &[Scope] = &[
     },
     Scope {
         name: "lease-forwarding",
+        large: true,
         purpose: "followers and failed candidates forward requests, with delayed disk writes",
         servers: 2,
         slots: 1,
@@ -437,6 +442,7 @@ pub(super) const PROTOCOL: &[Scope] = &[
     },
     Scope {
         name: "lasting-crash",
+        large: true,
         purpose: "work completes although one server or one link fails permanently",
         slots: 1,
         views: 3,
@@ -447,6 +453,7 @@ pub(super) const PROTOCOL: &[Scope] = &[
     },
     Scope {
         name: "renewal",
+        large: true,
         purpose: "a lease is renewed and then moves, in one run",
         slots: 0,
         updates: 0,
@@ -476,13 +483,15 @@ pub(super) const PROTOCOL: &[Scope] = &[
     },
     Scope {
         name: "out-of-bound",
+        large: true,
         purpose: "a clock exceeds the drift bound; leaders distrust it, then trust it again",
         ..OUT_OF_BOUND
     },
     Scope {
-        name: "paxos-lease-two",
-        purpose: "the central claim on two servers, whose states stateright visits one by one in seconds",
-        servers: 2,
+        name: "paxos-lease-cut",
+        purpose: "the central claim with two leaders that cannot reach each other, which stateright exhausts in seconds",
+        candidates: Some(2),
+        cut: Some([(0, 1); 3]),
         rounds: 1,
         lease: Some(ONE_PACE),
         probes: &[LEASES, SLOTS, "the lease moves to another server"],
@@ -513,6 +522,7 @@ pub(super) const PROTOCOL: &[Scope] = &[
     },
     Scope {
         name: "compaction",
+        large: true,
         purpose: "servers compact their logs, and a lagging server catches up from a snapshot",
         crashes: 1,
         crashes_together: Some(1),
@@ -550,6 +560,7 @@ pub(super) const PROTOCOL: &[Scope] = &[
     },
     Scope {
         name: "unaided",
+        large: true,
         purpose: "a leader completes all pending work without a new election",
         patient: true,
         forward: true,
@@ -593,6 +604,7 @@ pub(super) const PROTOCOL: &[Scope] = &[
     },
     Scope {
         name: "flush",
+        large: true,
         purpose: "disk writes are delayed, and a crash can lose pending writes",
         slots: 1,
         crashes: 1,
@@ -610,6 +622,7 @@ pub(super) const PROTOCOL: &[Scope] = &[
     },
     Scope {
         name: "majorities",
+        large: true,
         purpose: "five servers and majorities of three",
         servers: 5,
         slots: 1,
@@ -655,6 +668,7 @@ pub(super) const PROTOCOL: &[Scope] = &[
     },
     Scope {
         name: "retries",
+        large: true,
         purpose: "a client retries at any server, so its update is chosen in two slots",
         views: 3,
         retries: 1,
@@ -668,6 +682,7 @@ pub(super) const PROTOCOL: &[Scope] = &[
     },
     Scope {
         name: "stable",
+        large: true,
         purpose: "a rejected lease holder moves to a higher view; a leader may resign",
         slots: 0,
         updates: 0,

@@ -1,10 +1,10 @@
-//! Scopes in which [features](super::FEATURES) meet that meet in no other. Where a third feature fits, it is there too.
+//! Scopes in which [features](super::FEATURES) meet in pairs, with more servers, views or drift than a generated scope has.
 
 use super::features::{
     CRASHES, DAMAGED_DISKS, DRIFT, FIVE_SERVERS, FORWARDING, LATE_DISKS, LEASES, LOST_DISKS, MEMBERS, PARTS,
     PRE_VOTES, QUORUM_READS, RETRIES, SLOTS, SNAPSHOTS, VIEWS,
 };
-use super::{Clocks, ONE_PACE, SHORT_CLOCKS, Scope};
+use super::{Clocks, Limits, ONE_PACE, SHORT_CLOCKS, Scope};
 
 pub(super) const PAIRS: &[Scope] = &[
     Scope {
@@ -49,6 +49,7 @@ pub(super) const PAIRS: &[Scope] = &[
     },
     Scope {
         name: "five-parts",
+        large: true,
         purpose: "five servers with some links cut send their promises in parts",
         begun: true,
         candidates: Some(2),
@@ -194,6 +195,7 @@ pub(super) const PAIRS: &[Scope] = &[
     },
     Scope {
         name: "lease-pre-votes",
+        large: true,
         purpose: "candidates ask for pre-votes while a lease is held, and a client retries",
         slots: 1,
         updates: 1,
@@ -273,6 +275,7 @@ pub(super) const PAIRS: &[Scope] = &[
     },
     Scope {
         name: "five-pre-votes",
+        large: true,
         purpose: "three of five servers ask for pre-votes and run for leader",
         servers: 5,
         views: 3,
@@ -285,6 +288,7 @@ pub(super) const PAIRS: &[Scope] = &[
     },
     Scope {
         name: "lost-clients",
+        large: true,
         purpose: "updates, retries and reads, while the members change and one loses its disk",
         begun: true,
         views: 1,
@@ -304,6 +308,7 @@ pub(super) const PAIRS: &[Scope] = &[
     },
     Scope {
         name: "lost-flush",
+        large: true,
         purpose: "a server loses its disk, and all disk writes are delayed",
         slots: 0,
         updates: 0,
@@ -315,6 +320,7 @@ pub(super) const PAIRS: &[Scope] = &[
     },
     Scope {
         name: "lost-member",
+        large: true,
         purpose: "the members change, one loses its disk and one restarts",
         slots: 1,
         updates: 0,
@@ -328,8 +334,26 @@ pub(super) const PAIRS: &[Scope] = &[
         probes: &[CRASHES, MEMBERS, LOST_DISKS, PRE_VOTES],
         ..Scope::BASE
     },
+    // No generated shape has three voters in two epochs, and only three go on without one of them.
+    Scope {
+        name: "lost-named",
+        purpose: "a change names a new disk, and a leader that has never heard that disk changes the members again",
+        change: Some((0, 2)),
+        other_change: Some((0, 2)),
+        cut: Some([(1, 2); 3]),
+        candidates: Some(2),
+        limits: Limits { window: Some(1), changes_in_order: true, ..Limits::NONE },
+        updates: 0,
+        views: 3,
+        views_each: 2,
+        begun: true,
+        wipes: 1,
+        probes: &[MEMBERS, LOST_DISKS, "a second change of the members takes effect"],
+        ..Scope::BASE
+    },
     Scope {
         name: "lost-two-leaders",
+        large: true,
         purpose: "two leaders compete for one slot, and any server loses its disk",
         begun: true,
         candidates: Some(2),
@@ -367,6 +391,7 @@ pub(super) const PAIRS: &[Scope] = &[
     },
     Scope {
         name: "damaged-lease",
+        large: true,
         purpose: "a disk is damaged under a lease, and candidates ask for pre-votes",
         slots: 1,
         updates: 1,
@@ -381,6 +406,7 @@ pub(super) const PAIRS: &[Scope] = &[
     },
     Scope {
         name: "damaged-views",
+        large: true,
         purpose: "three leaders compete for one slot, and a disk is damaged",
         views: 3,
         slots: 1,
@@ -405,6 +431,7 @@ pub(super) const PAIRS: &[Scope] = &[
     },
     Scope {
         name: "reads-pre-votes",
+        large: true,
         purpose: "a read without a lease, while candidates ask for pre-votes",
         slots: 1,
         updates: 1,
@@ -418,6 +445,7 @@ pub(super) const PAIRS: &[Scope] = &[
     },
     Scope {
         name: "reads-flush",
+        large: true,
         purpose: "a quorum confirms a read, with delayed disk writes",
         views: 1,
         slots: 1,

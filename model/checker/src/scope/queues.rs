@@ -135,6 +135,7 @@ pub(super) const QUEUES: &[Scope] = &[
     },
     Scope {
         name: "reads-crash",
+        large: true,
         purpose: "two reads wait at once, and any server restarts",
         begun: true,
         candidates: Some(2),
@@ -190,6 +191,7 @@ pub(super) const QUEUES: &[Scope] = &[
     },
     Scope {
         name: "second-snapshot",
+        large: true,
         purpose: "a second snapshot replaces the first, and any server restarts",
         begun: true,
         candidates: Some(2),
@@ -201,6 +203,7 @@ pub(super) const QUEUES: &[Scope] = &[
     },
     Scope {
         name: "second-crash",
+        large: true,
         purpose: "a server restarts twice, and runs for leader again",
         slots: 1,
         crashes: 2,

@@ -8,7 +8,7 @@ const TOPICS: &[(&str, &[&str])] = &[
         "The central claim: views, slots and a lease",
         &["paxos-lease", "agreement", "lease", "paxos-lease-drift", "lease-crash"],
     ),
-    ("The same on two servers, also by stateright", &["paxos-lease-two"]),
+    ("The same with one link cut, also by stateright", &["paxos-lease-cut"]),
     (
         "Elections and quorums",
         &[
@@ -112,6 +112,7 @@ const TOPICS: &[(&str, &[&str])] = &[
             "asks-again",
             "lost-member",
             "lost-founder",
+            "lost-named",
             "lost-snapshot",
             "lost-clients",
             "lost-parts",

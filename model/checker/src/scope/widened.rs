@@ -1,7 +1,7 @@
 //! Wider bounds for the scopes of the table, as far as that is cheap. The widened form of `NAME` is called `NAME+`.
 //!
-//! A mistake at a limit does harm only if there is room behind it, and nobody knows beforehand where. So `model/examples/widen.rs` chooses these
-//! bounds by rule, and writes `widened.txt`. The narrow scopes stay: they fail first, and single states can still be counted there.
+//! A mistake at a limit does harm only if there is room behind it, and nobody knows beforehand where.
+//! The narrow scopes stay: they fail first, and single states can still be counted there.
 
 use std::sync::LazyLock;
 
@@ -9,6 +9,9 @@ use super::{SCOPES, Scope};
 
 /// A line for each scope: its name, and `bound=value` for each bound that differs.
 const WIDENED: &str = include_str!("widened.txt");
+
+/// Those of the default check. They deliver what the timers repeat.
+const DEFAULT: [&str; 4] = ["every-message+", "forwarding+", "lagging+", "lost-snapshot+"];
 
 static ALL: LazyLock<Vec<Scope>> = LazyLock::new(|| WIDENED.lines().map(read).collect());
 
@@ -27,7 +30,7 @@ fn read(line: &'static str) -> Scope {
     let narrow = narrow.unwrap_or_else(|| panic!("widened.txt: the table has no scope for {name}"));
     let purpose =
         format!("like {}, with {}", narrow.name, bounds.replace(' ', ", ").replace('=', " = ")).leak();
-    let mut scope = Scope { name, purpose, ..narrow.clone() };
+    let mut scope = Scope { name, purpose, large: !DEFAULT.contains(&name), ..narrow.clone() };
     for bound in bounds.split(' ') {
         let is_set =
             bound.split_once('=').and_then(|(bound, value)| set(&mut scope, bound, value.parse().ok()?));

@@ -48,8 +48,8 @@ table![
     },
     UnknownVoterIgnored {
         name: "unknown-voter-ignored",
-        deviation: "a server that missed a membership change ignores the recovery of a new voter, although \
-                    only that voter knows of the change",
+        deviation: "a server that missed a membership change ignores the recovery and the questions of a new \
+                    voter, although only that voter knows of the change",
         rule: "asks_unknown_voter",
         scope: "lost-change",
         ..WAITED

@@ -475,7 +475,8 @@ rules! {
 
     #[outcomes(_ => "yes")]
     fn asks_back(&self) -> bool {
-        !Added::NeverAsksBack.is_in_force() && Paxos.asks_back()
+        // Asking back would make up for an unknown voter that is ignored, if only after that voter's longest back-off.
+        !Added::NeverAsksBack.is_in_force() && !Added::UnknownVoterIgnored.is_in_force() && Paxos.asks_back()
     }
 
     #[outcomes(true => "yes", false => "no")]

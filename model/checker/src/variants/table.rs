@@ -833,7 +833,7 @@ table![
         rule: "takes_part",
         scope: "lost-disk-duel",
         falls: Some("agreement"),
-        refused: "promise.active",
+        refused: "attempt.active",
         ..DISK_LOST
     },
     VotesWhileDamaged {

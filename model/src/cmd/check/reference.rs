@@ -5,7 +5,7 @@ use std::time::Duration;
 use model::search::{self, Engine, Method, Outcome, Progress, Request};
 
 /// The scope that both explore.
-pub(super) const SCOPE: &str = "paxos-lease-two";
+pub(super) const SCOPE: &str = "paxos-lease-cut";
 
 /// What both searches have counted, and how long stateright took.
 #[derive(Clone, Copy)]

@@ -122,7 +122,8 @@ impl Servers {
             matches!(input, Input::Deliver(sent) if matches!(sent.message, Message::PreVote { .. }));
         let uncovered = events.contains(&Event::Uncovered).then_some(Reason::Unsafe("covered by the disk"));
         let asked = (input, answers::submitted(&liveness.scope, input));
-        let dropped = answers::drops_client((was, &node), asked, &effects).then_some(Reason::Unsafe("answers"));
+        let dropped =
+            answers::drops_client((was, &node), asked, &effects).then_some(Reason::Unsafe("answers"));
         let first = self.sent.len();
         let edge = Edge {
             to: from,
