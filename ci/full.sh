@@ -9,7 +9,7 @@ readonly ALL=(code cross alerts operate networks disks 'model check' 'model prov
     'torture --minutes 3' 'torture --minutes 3 --servers 3 --groups 4' 'torture --minutes 5 --servers 3 --faults replaced,retired,killed'
     'torture --minutes 15 --groups 3' 'torture --minutes 10 --servers 3 --keys 1000000 --faults killed,stopped,disk-lost,retired,isolated,loss,transfer'
     'torture --minutes 3 --servers 3 --faults small-mtu,slow-link,two-addresses,killed'
-    portable browser 'benches peers' benches 'test --more' planted planted-handlers 'model stateright' tlc model-mutants mutants)
+    portable browser 'benches peers' benches 'test --more' planted planted-handlers 'model stateright' 'generated count' tlc model-mutants mutants)
 if (($#)); then
     steps "$@"
 else

@@ -22,7 +22,7 @@ def checker:
       ($scopes | sort_by(-.seconds)[:5][] | ["`\(.name)`", (.distinct | whole), (.seconds | whole)] | row),
       ($scopes | ["all \(length) scopes", (map(.distinct) | add | whole), (map(.seconds) | add | whole)] | row),
       "",
-      "The worst time to recover is \([.[0].recovery_timeouts[] | numbers] | max | decimals(1)) election timeouts.",
+      "The worst time to recover is \([.[0].recovery_timeouts[] | numbers] | max | decimals(1)) election timeouts, without back-off.",
       ($variants | map(select(.control | not))
        | "`model variants` finds \(map(select(.fell)) | length) of \(length) broken rules. Their searches take \(map(.seconds) | add | whole) s in all.");
 

@@ -11,6 +11,7 @@ source "$(dirname "$0")/env.sh"
 need jq
 
 readonly SCOPES_MIN=5 DISTINCT_MIN=1000000 SETS_TOLERANCE=0.2 KILLED_MIN=45 CONTROLS_MIN=3 OBLIGATIONS_MIN=500
+readonly GENERATED='any(.probes[]; .name == "the features meet in one run")' GENERATED_MIN=300
 # Obligations that one solver may leave to the other.
 readonly LEFT_MAX=10
 
@@ -31,7 +32,7 @@ check() {
     [[ ${1:-} != --fast ]] || all=()
     code=0
     "$model" check "${all[@]}" --json >"$report" || code=$?
-    jq -r '.scopes[] | "\(.name): \(.distinct) state sets, \(.seconds) s"' "$report"
+    jq -r '.scopes[] | select('"$GENERATED"' | not) | "\(.name): \(.distinct) state sets, \(.seconds) s"' "$report"
 
     demand "it is the check of the correct rules, in schema 1" '.schema == 1 and .command == "check" and .variant == null'
     demand "every scope was exhausted" '.complete == true'
@@ -46,10 +47,13 @@ check() {
     demand "the scope agreement has 2 slots, 3 views, 2 updates and a crash" \
         '.scopes[] | select(.name == "agreement") | .bounds | .slots >= 2 and .views >= 3 and .updates >= 2 and .crashes >= 1'
     demand "there are at least $DISTINCT_MIN state sets" '([.scopes[].distinct] | add) >= '$DISTINCT_MIN
+    demand "at least $GENERATED_MIN scopes are generated" "[.scopes[] | select($GENERATED)] | length >= $GENERATED_MIN"
+    demand "stateright has explored a scope with views, a lease and two slots" \
+        'any(.scopes[]; .stateright.distinct > 0 and (.bounds | .views > 1 and .slots > 1 and .lease != null))'
     demand "all is well" '.ok == true and all(.scopes[]; .ok != false)'
     # How many sets are expanded depends a little on the order of the search.
-    demand "each scope has about as many state sets as model/tables/scopes.md says" \
-        "$(published)"' as $published | all(.scopes[]; (.distinct / $published[.name].sets - 1 | fabs) <= '$SETS_TOLERANCE')'
+    demand "each hand-written scope has about as many state sets as model/tables/scopes.md says" \
+        "$(published)"' as $published | all(.scopes[] | select('"$GENERATED"' | not); (.distinct / $published[.name].sets - 1 | fabs) <= '$SETS_TOLERANCE')'
     ((code == 0)) || fail "model check ended with exit code $code"
 
     if [[ ${1:-} != --fast ]]; then
@@ -78,7 +82,7 @@ check() {
     mapfile -t scopes < <(jq -r --argjson done "$(published)" '[.variants[].scope] | unique[] | select($done[.] == null)' "$report")
     code=0
     "$model" check "${scopes[@]}" --json >"$report" || code=$?
-    jq -r '.scopes[] | "\(.name): \(.distinct) state sets, \(.seconds) s"' "$report"
+    jq -r '.scopes[] | select('"$GENERATED"' | not) | "\(.name): \(.distinct) state sets, \(.seconds) s"' "$report"
     demand "the correct rules hold in every scope of a variant" \
         '.complete == true and .ok == true and all(.scopes[]; all(.properties[]; .holds == true))'
     ((code == 0)) || fail "model check of the scopes of variants ended with exit code $code"

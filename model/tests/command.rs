@@ -94,11 +94,11 @@ fn check_says_a_line_a_scope_and_a_verdict_and_the_rest_if_asked() {
     let brief = printed(&["check", "forwarding", "evicted"], Exit::Done);
     let lines: Vec<_> = brief.lines().collect();
     let endings = [
-        "Worst time to recover, in election timeouts: ",
+        "Worst time to recover, in election timeouts and without back-off: ",
         "",
         "Not applicable within these bounds: lease exclusivity, ",
-        "Safety:     agreement and 7 more properties hold in every ",
-        "Progress:   a healthy quorum recovers from every reachable state of both scopes, even with a lasting fault and under load.",
+        "Safety:     agreement and 8 more properties hold in every ",
+        "Progress:   a healthy quorum recovers from every reachable state of both scopes, also under load and with any lasting fault that leaves a quorum.",
         "Refinement: every step in both scopes ",
     ];
     assert!(
@@ -109,7 +109,7 @@ fn check_says_a_line_a_scope_and_a_verdict_and_the_rest_if_asked() {
     assert_eq!(row.split_whitespace().skip(1).take(5).collect::<Vec<_>>(), ["3", "2", "1", "1", "no"]);
     let leased = printed(&["check", "members-lease"], Exit::Done);
     assert!(
-        leased.contains("\nSafety:     agreement, lease exclusivity and 10 more properties hold in every "),
+        leased.contains("\nSafety:     agreement, lease exclusivity and 11 more properties hold in every "),
         "{leased}"
     );
     let all = printed(&["check", "forwarding", "--verbose"], Exit::Done);
@@ -133,6 +133,18 @@ fn check_stops_at_the_first_violation_unless_it_is_to_go_on() {
     assert!(!said.contains("--keep-going") && said.contains("\nforwarding "), "{said}");
     let report = json(&[&arguments[..], &["--json"]].concat(), Exit::NotReached);
     assert_eq!((&report["complete"], &report["counts"]), (&json!(true), &json!("state sets")));
+}
+
+#[test]
+fn a_default_check_that_is_cut_short_claims_nothing() {
+    let said = printed(&["check", "--time-limit", "0.3"], Exit::Incomplete);
+    assert!(said.starts_with("topic ") && said.contains("Not complete: 0 of "), "{said}");
+    assert!(!said.contains("exclusivity hold") && !said.contains("stateright's checker reached"), "{said}");
+}
+
+#[test]
+fn no_lasting_fault_is_claimed_where_none_leaves_a_quorum() {
+    assert!(!printed(&["check", "every-message", "--verbose"], Exit::Done).contains("lasting fault"));
 }
 
 #[test]

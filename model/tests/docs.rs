@@ -4,6 +4,7 @@ use std::fmt::Write;
 
 use crate::pages;
 use crate::pages::part;
+use model::scope::generated::{self, Coverage};
 use model::scope::{self, DEEP_SCOPES, FEATURES, SCOPES, Scope};
 use model::system::probes::LIMITS;
 use model::system::properties::PROPERTIES;
@@ -42,6 +43,7 @@ fn the_tables_are_those_of_the_code() {
     }
     hold("deep-scopes", &table);
     hold("pairs", &pairs());
+    hold("generated", &combinations());
 
     let mut table = String::from("| property | what it says |\n| --- | --- |\n");
     for property in PROPERTIES {
@@ -50,6 +52,33 @@ fn the_tables_are_those_of_the_code() {
     hold("properties", &table);
 
     hold("variants", &model::variants::table::markdown());
+}
+
+/// What the generated scopes cover, and how many of each shape count.
+fn combinations() -> String {
+    let counted = || generated::planned().iter().filter(|scope| generated::gap(scope.name).is_none());
+    let default: Vec<_> = counted().filter(|scope| !scope.large).map(|scope| scope.name).collect();
+    let all: Vec<_> = counted().map(|scope| scope.name).collect();
+    let mut table = String::from(
+        "| sets of features | all | `check` | `check --all` | not covered |\n| --- | ---: | ---: | ---: | --- |\n",
+    );
+    for (kind, size) in [("two", Some(2)), ("three", Some(3)), ("one twice, alone or beside another", None)] {
+        let of =
+            |names| size.map_or_else(|| Coverage::of_repeats(names), |size| Coverage::of_size(size, names));
+        let (few, Coverage { total, uncovered, .. }) = (of(&default), of(&all));
+        let (few, most) = (total - few.uncovered.len(), total - uncovered.len());
+        let _ = writeln!(table, "| {kind} | {total} | {few} | {most} | {} |", uncovered.join(", "));
+    }
+    let mut shapes = std::collections::BTreeMap::<String, [usize; 3]>::new();
+    for scope in generated::planned() {
+        let column = generated::gap(scope.name).map_or(0, |gap| if gap == "too large" { 1 } else { 2 });
+        shapes.entry(scope.name.split('-').take(2).collect::<Vec<_>>().join("-")).or_default()[column] += 1;
+    }
+    table += "\n| scopes | exhausted | too large | features never meet |\n| --- | ---: | ---: | ---: |\n";
+    for (shape, [exhausted, large, apart]) in shapes {
+        let _ = writeln!(table, "| `{shape}-…` | {exhausted} | {large} | {apart} |");
+    }
+    table
 }
 
 /// A scope that checks progress too, and must reach the probes of both features: one of the default check, if there is one.

@@ -10,6 +10,7 @@ mod durability;
 mod engine;
 mod exported;
 mod first_release;
+mod generated;
 mod groups;
 mod help;
 mod html;

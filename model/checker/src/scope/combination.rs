@@ -166,6 +166,12 @@ impl Combination {
         }
     }
 
+    /// Whether two disks are lost beside another feature. Each disk sends messages of its own, and with a second slot or election
+    /// they would be more than a state can hold.
+    fn is_crowded(&self) -> bool {
+        self.times(Feature::Lost) > 1 && self.features.len() > 2
+    }
+
     /// How many views servers stand for in all, and how many one of them may attempt.
     fn views(&self) -> (u8, u8) {
         use Feature::{Crash, Damaged, Lost, Parts, PreVote, Resign, Snapshot};
@@ -175,6 +181,7 @@ impl Combination {
         let is_small = matches!(self.shape, Shape::Two | Shape::Same | Shape::Sole | Shape::Swap)
             || (self.shape == Shape::Twice && self.times(Resign) > 0);
         let after_fault = u8::from(is_small && departures + self.times(Lost) + self.times(Damaged) > 0);
+        let after_fault = if self.is_crowded() { departures.min(1) } else { after_fault };
         let lagging = self.times(Snapshot).saturating_sub(changes) * rival;
         let later = after_fault.max(rival).max(self.times(Parts) + lagging);
         // A change that removes the leader can only come after its departures.
@@ -209,7 +216,7 @@ impl Combination {
 
         // A change fills a slot as well as an update does. Doubts are about leases, and need neither.
         // What happens to a disk for the second time must be able to meet another slot than the first.
-        let twice = if [crashes, flush, wipes, damages].contains(&2) { 2 } else { 0 };
+        let twice = if [crashes, flush, wipes, damages].contains(&2) && !self.is_crowded() { 2 } else { 0 };
         let filled = u8::from(doubt == 0 || damages > 0).max(compactions).max(twice).saturating_sub(changes);
         // A promise has parts only with two votes in it, and a sole founder's change is committed at once.
         let voted = if parts > 0 { 2 - u8::from(changes > 0 && self.shape != Shape::Sole) } else { 0 };

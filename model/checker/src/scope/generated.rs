@@ -14,15 +14,25 @@ const DEFAULT: &str = include_str!("generated/default.txt");
 /// A line for each planned scope that does not count, with the reason. `ci/generated.sh gaps` writes it.
 const GAPS: &str = include_str!("generated/gaps.txt");
 
+/// Triples that are too large among fixed members, and not with a swap, whose change takes the place of an update.
+const SMALLER_WITH_SWAP: [&str; 4] = [
+    "swap-one-doubt-flush-damaged",
+    "swap-one-doubt-snapshot-parts",
+    "swap-one-flush-snapshot-parts",
+    "swap-one-lost-damaged-parts",
+];
+
 /// The word for a change of members among features.
 const CHANGE: &str = "change";
 
 /// Every scope with up to three features, or with a feature that happens twice, and those of the default check.
 pub fn planned() -> &'static [Scope] {
     static ALL: LazyLock<Vec<Scope>> = LazyLock::new(|| {
-        let default =
-            DEFAULT.lines().map(|name| Combination::parse(name).expect("default.txt has their names"));
-        scopes(default.chain((1..=3).flat_map(of_size)).chain(repeated()))
+        let listed = DEFAULT
+            .lines()
+            .chain(SMALLER_WITH_SWAP)
+            .map(|name| Combination::parse(name).expect("each is a combination"));
+        scopes(listed.chain((1..=3).flat_map(of_size)).chain(repeated()))
     });
     &ALL
 }

@@ -87,7 +87,8 @@ impl Rows {
             group.scopes += 1;
             group.passed += usize::from(trouble(outcome).is_none());
             group.distinct += outcome.distinct;
-            group.elapsed += outcome.elapsed;
+            let second = self.stateright.filter(|_| name == reference::SCOPE).map(|it| it.elapsed);
+            group.elapsed += outcome.elapsed + second.unwrap_or_default();
             group.lines += &lines;
         }
         let due = self.waiting.iter().take_while(|group| group.running.is_empty()).count();

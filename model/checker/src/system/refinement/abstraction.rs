@@ -288,11 +288,12 @@ impl Scan<'_> {
         });
     }
 
-    /// A restarted grantor assumes that the leader of its promised view holds a lease, unless it has never granted one.
+    /// A restarted grantor assumes that the leader of its promised view holds a lease, unless it has never granted one. A grant
+    /// needs a promise, while a recovery may write a term without one.
     fn restarts(&mut self) {
         let Durable { promised, grant_term, .. } = self.step.is.durable;
         let grant = self.step.is.replica.grant();
-        if grant.is_none() && grant_term == Span::ZERO {
+        if grant.is_none() && (grant_term == Span::ZERO || promised == View::NONE) {
             return;
         }
         let view = grant.map_or(promised, |grant| grant.view);
