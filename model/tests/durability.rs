@@ -32,7 +32,7 @@ fn a_message_is_covered_by_all_of_its_records_and_by_no_fewer() {
         first: slot,
         promised: view,
         seen: view,
-        grant_term: Span(6),
+        grant_term: Span(9), // Longer than its sender's own, which a report names in any case.
         reports: reports.clone(),
         next: None,
     };
@@ -49,11 +49,11 @@ fn a_message_is_covered_by_all_of_its_records_and_by_no_fewer() {
         (promise(none, reports), vec![vote(old), promised.clone()]),
         (promise(slot, vec![]), vec![Record::Learnt { slot, command: command.clone() }, promised.clone()]),
         (Message::Accept { view, slot }, vec![vote(view)]),
-        (Message::Grant { view, round: 1, committed: none }, vec![promised.clone(), term.clone()]),
+        (Message::Grant { view, round: 1, committed: none }, vec![promised.clone(), term]),
         (Message::DiskLoss(DiskLoss::Note(1)), vec![Record::Recovering(1)]),
         (Message::DiskLoss(DiskLoss::Tell { incarnation: 1, first: slot }), vec![Record::Recovering(1)]),
         (Message::DiskLoss(DiskLoss::Noted(1)), vec![noted.clone()]),
-        (Message::DiskLoss(told), vec![vote(old), promised, term, noted]),
+        (Message::DiskLoss(told), vec![vote(old), promised, Record::GrantTerm(Span(9)), noted]),
     ];
     for (message, records) in table {
         let lacks = |records: Vec<_>| missing(&sender, &records.into_iter().collect(), TO, &message);

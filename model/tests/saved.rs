@@ -24,8 +24,8 @@ fn directory(name: &str) -> PathBuf {
 
 /// The counterexample of a variant.
 fn counterexample(name: &str) -> Saved {
-    let description = variants::named(name).expect("it is a variant");
-    let scope = scope::named(description.scope).expect("it is a scope").clone();
+    let description = variants::find(name).expect("it is a variant");
+    let scope = variants::apply(Some(description), scope::named(description.scope).expect("it is a scope"));
     let request = Request::new(vec![scope], description.variant, 1);
     let outcomes = search::run(&request, &Progress::new(1));
     let verdict = &outcomes[0].verdicts[0];
@@ -117,7 +117,7 @@ fn a_run_says_why_it_breaks_its_property() {
 #[test]
 fn every_property_has_words_of_its_own_for_why_it_falls() {
     for property in PROPERTIES {
-        let mut variants = variants::all().filter(|variant| variant.falls == Some(property.name));
+        let mut variants = variants::catalog().filter(|variant| variant.falls == Some(property.name));
         let variant = variants.next().unwrap_or_else(|| panic!("no variant breaks '{}'", property.name));
         let why = counterexample(variant.name).why;
         assert!(!why.is_empty() && !why.contains("does not hold after"), "{}: {why}", variant.name);

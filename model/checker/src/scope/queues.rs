@@ -135,7 +135,6 @@ pub(super) const QUEUES: &[Scope] = &[
     },
     Scope {
         name: "reads-crash",
-        large: true,
         purpose: "two reads wait at once, and any server restarts",
         begun: true,
         candidates: Some(2),
@@ -191,7 +190,6 @@ pub(super) const QUEUES: &[Scope] = &[
     },
     Scope {
         name: "second-snapshot",
-        large: true,
         purpose: "a second snapshot replaces the first, and any server restarts",
         begun: true,
         candidates: Some(2),
@@ -203,7 +201,6 @@ pub(super) const QUEUES: &[Scope] = &[
     },
     Scope {
         name: "second-crash",
-        large: true,
         purpose: "a server restarts twice, and runs for leader again",
         slots: 1,
         crashes: 2,

@@ -199,12 +199,14 @@ impl Moment<'_> {
         is_quorum(able | returning).then_some((concerned & (!lost | returning), present.epoch))
     }
 
-    /// Those of `servers` that can catch up with the members. One whose disk failed may know only servers that were removed too, or
-    /// none, and nobody has a reason to speak to it.
+    /// Those of `servers` that can catch up with the members: they know one, or can complete their own epoch, or know a server that
+    /// can catch up. A failed disk may have erased the only change that named the members, who have no reason to speak to the rest.
     fn in_touch(&self, servers: Set, members: Set) -> Set {
-        let sound = (servers & members) | self.those(servers, |server| !server.lost && !server.damaged);
+        let sound = self.those(servers, |server| !server.lost && !server.damaged);
+        let has_quorum = |server: &Standing| (server.voters & sound).count_ones() >= server.quorums.1.into();
+        let first = (servers & members) | self.those(sound, has_quorum);
         each(servers)
-            .fold(sound, |known, _| known | self.those(servers, |server| server.members & known != 0))
+            .fold(first, |known, _| known | self.those(servers, |server| server.members & known != 0))
     }
 
     /// The leader under which these servers have settled, or else the first requirement that they do not meet.
