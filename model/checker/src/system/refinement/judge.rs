@@ -101,7 +101,9 @@ impl<'a> Judge<'a> {
             Act::Promise { view: of } => {
                 let mut case = Case::of(act, Asked::Alone, [me, view(of)]);
                 case.is(step.heard(of.leader, asks_for(of)), "attempted", [view(of)]);
-                case.is(step.hears_lost_disk(), "withdrawn", [view(of)]);
+                // A lost disk's snapshot may arrive late, and make this server attempt a view of its own.
+                let is_asked = step.arrived().is_some_and(|(_, message)| asks_for(of)(message));
+                case.is(is_asked && step.hears_lost_disk(), "withdrawn", [view(of)]);
                 self.knows_all_before(&mut case, of);
                 self.left(&mut case, of, self.floor);
                 self.remembers(&mut case);
