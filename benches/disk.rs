@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::process;
 use std::sync::LazyLock;
 
-use leasehold::testbed::BenchDirectory;
+use leasehold_testbed::testbed::BenchDirectory;
 
 /// The directory for temporary data: the one that the user named, or else cargo's `target/tmp` if that is on a disk.
 pub(crate) fn directory() -> &'static Path {

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use leasehold::load::Traced;
+use leasehold_testbed::load::Traced;
 
 /// The longest interval, from the load's start to `end`, in which no operation both began and completed.
 ///

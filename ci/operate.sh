@@ -147,7 +147,7 @@ dockerd --data-root "$work/docker" --exec-root "$work/docker-run" --pidfile "$wo
 until docker version >/dev/null 2>&1; do kill -0 $! && sleep 0.1; done
 docker compose version >/dev/null 2>&1 || docker() { if [[ $1 == compose ]]; then docker-compose "${@:2}"; else command docker "$@"; fi; }
 mkdir -p "$work/image/usr/local/bin"
-printf '#!/bin/sh\nmkdir -p target/release && cp /leasehold target/release/\n' >"$work/image/usr/local/bin/cargo"
+printf '#!/bin/sh\nmkdir -p target/release && cp /leasehold target/release/leasehold-cli\n' >"$work/image/usr/local/bin/cargo"
 chmod +x "$work/image/usr/local/bin/cargo"
 cp "$program" "$work/image/leasehold"
 programs=(/bin/sh /bin/cp /bin/mkdir)

@@ -44,11 +44,11 @@ try_commands() {
 
 from_packages() {
     local name version lacking packages=()
-    lacking=$(cargo metadata --format-version 1 --no-deps | jq -r '.packages[] | select(.name != "benches" and .name != "needs")
+    lacking=$(cargo metadata --format-version 1 --no-deps | jq -r '.packages[] | select(.publish != [])
         | select([.description, .license, .readme, .rust_version, .keywords[0], .categories[0]] | any(. == null)) | .name')
     [[ -z $lacking ]] || fail "metadata is missing in: $lacking"
     # Cargo's own verification would compile most dependencies again for each package. They are built together below instead.
-    cargo package --workspace --exclude benches --exclude needs --no-verify --quiet
+    cargo package --workspace --exclude benches --exclude cluster-bench --exclude needs --no-verify --quiet
 
     mkdir "$work/packages"
     while read -r name version; do
@@ -56,7 +56,7 @@ from_packages() {
         mv "$work/packages/$name-$version" "$work/packages/$name"
         [[ -s $work/packages/$name/LICENSE-MIT && -s $work/packages/$name/README.md ]] || fail "$name lacks its licence or README"
         packages+=("$name")
-    done < <(cargo metadata --format-version 1 --no-deps | jq -r '.packages[] | select(.name != "benches" and .name != "needs") | "\(.name) \(.version)"')
+    done < <(cargo metadata --format-version 1 --no-deps | jq -r '.packages[] | select(.publish != []) | "\(.name) \(.version)"')
     {
         printf '[workspace]\nresolver = "3"\nmembers = [%s]\n' "$(printf '"%s",' "${packages[@]}")"
         printf '[profile.dev]\ndebug = false\n[patch.crates-io]\n'

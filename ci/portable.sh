@@ -23,7 +23,7 @@ for part; do
     case $part in
         test) as_on_a_mac ci/test.sh --no-fail-fast ;;
         demo) as_on_a_mac cargo run --locked -p leasehold -- demo --once ;;
-        bench) as_on_a_mac cargo bench --locked -p benches -- cluster ;;
+        bench) as_on_a_mac cargo bench --locked -p cluster-bench ;;
         torture) ci/torture.sh --minutes 2 ;;
         *) fail "there is no part '$part': test, demo, bench or torture" ;;
     esac

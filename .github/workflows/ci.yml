@@ -9,6 +9,8 @@ jobs:
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0 # The releases' examples come from the history.
       # The script installs these itself only as root.
       - run: sudo apt-get update && sudo apt-get install --yes jq redis-server z3
       - run: .ci/run
@@ -23,4 +25,4 @@ jobs:
       - run: cargo test --workspace
       - run: cargo run -p model -- explore --variant grant-forgotten --export target/counterexample.html
       - run: cargo run -p leasehold -- demo --once
-      - run: cargo bench -p benches -- cluster
+      - run: cargo bench -p cluster-bench

@@ -7,8 +7,8 @@ use std::time::{Duration, Instant};
 
 use criterion::measurement::WallTime;
 use criterion::{BenchmarkGroup, BenchmarkId, Throughput};
-use leasehold::exit::Failure;
-use leasehold::testbed::free_addresses;
+use leasehold_node::exit::Failure;
+use leasehold_testbed::testbed::free_addresses;
 
 use crate::floor::{LEASE_READ, Row, UPDATE};
 use crate::servers::{Cluster, Setup, TIMEOUT, or_exit};

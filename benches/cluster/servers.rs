@@ -7,10 +7,10 @@ use std::sync::{Mutex, MutexGuard, Once, PoisonError};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use leasehold::client::{Destination, poll_status};
-use leasehold::exit::{Exit, Failure};
-use leasehold::status::{Standing, Status};
-use leasehold::testbed::{LocalServers, free_addresses};
+use leasehold_engine::status::{Standing, Status};
+use leasehold_node::exit::{Exit, Failure};
+use leasehold_store::client::{Destination, poll_status};
+use leasehold_testbed::testbed::{LocalServers, free_addresses};
 
 use crate::{disk, program};
 

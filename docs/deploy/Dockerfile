@@ -2,7 +2,7 @@
 FROM rust:1-slim-bookworm AS build
 WORKDIR /source
 COPY . .
-RUN cargo build --release --locked --package leasehold --bin leasehold --no-default-features --features cli
+RUN cargo build --release --locked --package leasehold-cli
 # The registry holds the crates of this build. Their licences ask that their notices go with the binary.
 RUN mkdir /notices && for crate in /source "$CARGO_HOME"/registry/src/*/*; do \
         for file in "$crate"/[Ll][Ii][Cc][Ee][Nn]* "$crate"/COPY* "$crate"/NOTICE* "$crate"/THIRD-PARTY* "$crate"/Cargo.toml; do \
@@ -11,7 +11,7 @@ RUN mkdir /notices && for crate in /source "$CARGO_HOME"/registry/src/*/*; do \
     done
 
 FROM debian:bookworm-slim
-COPY --from=build /source/target/release/leasehold /usr/local/bin/
+COPY --from=build /source/target/release/leasehold-cli /usr/local/bin/leasehold
 COPY --from=build /notices /usr/share/doc/leasehold
 USER 1000:1000
 EXPOSE 7000/udp 8000/tcp

@@ -5,7 +5,7 @@
 //! use leasehold::{Client, Node, NodeConfig, Store, data, testbed::free_addresses};
 //!
 //! # fn main() -> Result<(), Box<dyn std::error::Error>> {
-//! // A cluster of one server. It comes from a file in service: `NodeConfig::load`.
+//! // A cluster of one server. It comes from a file in service: `config::Configuration::load`.
 //! let directory = tempfile::tempdir()?;
 //! let config = NodeConfig::new(0, directory.path().into(), free_addresses(1)?);
 //! data::init(&config)?; // Once: a server that finds no data does not take itself for new.
@@ -57,9 +57,12 @@
 //!
 //! # How it is built
 //!
-//! This package is the command `leasehold`, and a facade over five crates. With `default-features = false` it is the
-//! library alone. The feature `cli` adds the command, `sim` the simulation, and `testbed` local clusters; the first two are on by
-//! default, and include the third. Depend on one of the crates to compile still less:
+//! This package is the command `leasehold`, and a facade over six crates. Depend on one of those to compile less. `leasehold-node`
+//! has all of this page but [`sim`] and [`testbed`], under the same names:
+//!
+//! ```toml
+//! leasehold = { package = "leasehold-node", git = "REPOSITORY" }
+//! ```
 //!
 //! | crate | holds | leaves out |
 //! | --- | --- | --- |
@@ -68,21 +71,12 @@
 //! | [`leasehold_node`] | [`node`], [`config`], [`data`], and the front ends for HTTP and Redis | local clusters, the simulation, clap |
 //! | [`leasehold_testbed`] | [local clusters](testbed) and the load generator | the simulation, clap |
 //! | [`leasehold_testkit`] | the simulation | clap |
+//! | [`leasehold_cli`] | the command | the simulation |
 //!
 //! Their modules also resolve here, as `leasehold::server` for instance; this page lists
 //! only those that an embedder needs. `docs/architecture.md` in the repository follows an update and a read through the code.
 
 #![warn(missing_docs)]
-
-// The subcommands name the library as any other program does.
-#[cfg(feature = "cli")]
-extern crate self as leasehold;
-
-#[cfg(feature = "cli")]
-#[doc(hidden)]
-pub mod cli;
-#[cfg(feature = "cli")]
-mod cmd;
 
 #[doc(inline)]
 pub use leasehold_engine::{reason::Reason, state_machine, state_machine::StateMachine, status};
@@ -90,10 +84,8 @@ pub use leasehold_engine::{reason::Reason, state_machine, state_machine::StateMa
 pub use leasehold_node::{config, config::NodeConfig, data, merged, node, node::Node};
 #[doc(inline)]
 pub use leasehold_store::{admin, client, client::Client, kv, kv::Store};
-#[cfg(feature = "testbed")]
 #[doc(inline)]
 pub use leasehold_testbed::testbed;
-#[cfg(feature = "sim")]
 #[doc(inline)]
 pub use leasehold_testkit::sim;
 pub use spec;
@@ -101,6 +93,7 @@ pub use spec;
 // Released paths. They are documented in the crates that define them.
 #[doc(hidden)]
 pub use {
+    leasehold_cli as cli,
     leasehold_engine::{
         clock, generation, handlers, host, members, names, payload, rng, server, settings, storage,
         telemetry, timers, trace, wire,
@@ -108,11 +101,6 @@ pub use {
     leasehold_node::frontend::{page, redis},
     leasehold_node::{exit, memory_log, refound},
     leasehold_store::pending,
+    leasehold_testbed::load,
+    leasehold_testkit::fuzzing,
 };
-
-#[cfg(feature = "testbed")]
-#[doc(hidden)]
-pub use leasehold_testbed::load;
-#[cfg(feature = "sim")]
-#[doc(hidden)]
-pub use leasehold_testkit::fuzzing;

@@ -1,8 +1,7 @@
 //! A Leasehold server as a program runs it: on a thread of its own ([`node`]), from a configuration file ([`config`]) and a data
 //! directory ([`data`]), with [front ends](frontend) for HTTP and Redis' protocol.
 //!
-//! Most programs want the package `leasehold` instead, which re-exports these modules. Depend on this package to leave out the
-//! command line and the test kit.
+//! It is the package `leasehold` without the command line and the test kit, and offers what an embedder needs under the same names.
 
 #![warn(missing_docs)]
 
@@ -20,3 +19,9 @@ pub mod node;
 pub mod refound;
 #[doc(hidden)]
 pub mod system;
+
+pub use leasehold_engine::{reason::Reason, state_machine, state_machine::StateMachine, status};
+pub use leasehold_store::{admin, client, client::Client, kv, kv::Store};
+pub use spec;
+
+pub use {config::NodeConfig, node::Node};

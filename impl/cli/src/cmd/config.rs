@@ -1,0 +1,129 @@
+//! `leasehold config check`: whether a node would start with a file, and whether it should.
+
+use std::fs;
+use std::net::SocketAddr;
+use std::path::{Path, PathBuf};
+
+use clap::{Args, Subcommand};
+use leasehold_node::config::{Configuration, NodeConfig, SecurityError, Warning};
+use leasehold_node::exit::{Exit, Failure, print};
+use leasehold_node::frontend::page::PageError;
+use leasehold_node::memory_log;
+use leasehold_node::node::{Node, StartError};
+use serde_json::json;
+use spec::ConfigError;
+
+use super::JSON_SCHEMA;
+
+const EXAMPLES: &str = "\
+Examples:
+  leasehold config check 0.toml
+  leasehold config check 0.toml --json | jq .warnings
+
+Run it on the node's machine, as the node's user: it also reads the key files, and looks at socket buffers and file systems.
+It does not open the data directory, and sends nothing.
+
+Exit codes: 0 a node can start with it (there may be warnings) · 2 it cannot";
+
+#[derive(Subcommand, Debug)]
+pub(crate) enum Action {
+    /// Check every setting, and report problems with their line numbers
+    Check(Arguments),
+}
+
+#[derive(Args, Debug)]
+#[command(after_help = EXAMPLES)]
+pub(crate) struct Arguments {
+    /// The configuration file
+    #[arg(required_unless_present = "config")]
+    file: Option<PathBuf>,
+    /// The same, as the other commands take it
+    #[arg(long, value_name = "FILE", conflicts_with = "file")]
+    config: Option<PathBuf>,
+    /// Print one JSON object
+    #[arg(long)]
+    json: bool,
+}
+
+pub(crate) fn run(action: &Action) -> Result<Exit, Failure> {
+    let Action::Check(Arguments { file, config, json: as_json }) = action;
+    let file = file.as_ref().or(config.as_ref()).expect("clap requires one of them");
+    let (text, config, memory_log) = load(file)?;
+    if let Err(error) = Node::check(&config) {
+        let at =
+            key_of(&config, &error).map_or_else(|| file.display().to_string(), |key| place(file, &text, key));
+        return Err(Failure::new(error.exit(), format!("{at}: {error}")));
+    }
+    if let Some((key, reason)) = obstacle(&config).filter(|&(key, _)| key != "data" || !memory_log) {
+        return Err(Failure::usage(format!("{}: {reason}", place(file, &text, key))));
+    }
+    let not_durable = memory_log.then(|| Warning { key: "memory_log", reason: memory_log::WARNING.into() });
+    let warnings: Vec<_> = config
+        .warnings()
+        .into_iter()
+        .chain(config.machine_warnings())
+        .chain(not_durable)
+        .map(|warning| format!("{}: {}", place(file, &text, warning.key), warning.reason))
+        .collect();
+    if *as_json {
+        let object = json!({"schema": JSON_SCHEMA, "command": "config check", "warnings": warnings});
+        print(&object)?;
+    } else {
+        warnings.iter().for_each(|warning| eprintln!("warning: {warning}"));
+        eprintln!("{}: a node can start with it", file.display());
+    }
+    Ok(Exit::Done)
+}
+
+fn load(file: &Path) -> Result<(String, NodeConfig, bool), Failure> {
+    let usage = |error: &dyn std::fmt::Display| Failure::usage(error);
+    let Configuration { base: config, memory_log, .. } =
+        Configuration::load(file).map_err(|error| usage(&error))?;
+    let text = fs::read_to_string(file).map_err(|error| usage(&error))?;
+    Ok((text, config, memory_log))
+}
+
+/// A setting that would fail only when the node binds its ports or opens its data, and why.
+fn obstacle(config: &NodeConfig) -> Option<(&'static str, &'static str)> {
+    let collide = |(page, redis): (SocketAddr, SocketAddr)| {
+        let overlap = page.ip() == redis.ip() || page.ip().is_unspecified() || redis.ip().is_unspecified();
+        page.port() == redis.port() && page.port() != 0 && page.is_ipv4() == redis.is_ipv4() && overlap
+    };
+    if config.page.zip(config.redis).is_some_and(collide) {
+        return Some(("redis", "`page` has this port too. Give each its own"));
+    }
+    let is_file = fs::metadata(&config.data).is_ok_and(|found| !found.is_dir());
+    is_file.then_some((
+        "data",
+        "this is a file. Name a directory, or a path where `leasehold init` may make one",
+    ))
+}
+
+/// The setting that a start error refers to; none if the error already names the file or setting.
+fn key_of(config: &NodeConfig, error: &StartError) -> Option<&'static str> {
+    Some(match error {
+        StartError::Config(ConfigError::NotAMember) => "server",
+        StartError::Config(ConfigError::Servers | ConfigError::Quorums | ConfigError::QuorumOfOne) => {
+            "servers"
+        }
+        StartError::Config(ConfigError::Terms) => "lease_ms",
+        StartError::Config(ConfigError::RenewInterval) => "renew_ms",
+        StartError::Config(ConfigError::Limits) if config.waiting == 0 => "waiting",
+        StartError::Config(ConfigError::Limits) if config.sessions == 0 => "sessions",
+        StartError::Config(ConfigError::Limits) => "window",
+        StartError::Security(SecurityError::ServerKeys { .. }) => "server_keys",
+        StartError::Security(SecurityError::NotMine { .. }) => "key",
+        StartError::Security(SecurityError::Contradiction(key)) => key,
+        StartError::Page(PageError::Public(_)) => "page",
+        _ => return None,
+    })
+}
+
+/// A setting's location as `file:line`; just the file if it is not set there.
+fn place(file: &Path, text: &str, key: &str) -> String {
+    let sets = |line: &str| line.split('=').next().is_some_and(|name| name.trim() == key);
+    match text.trim_start_matches('\u{feff}').lines().position(sets) {
+        Some(line) => format!("{}:{}, `{key}`", file.display(), line + 1),
+        None => format!("{}, `{key}` (not given)", file.display()),
+    }
+}

@@ -1,0 +1,80 @@
+//! `leasehold recover`: initialises a replacement for a server's lost disk. The lost state is recovered from its peers.
+
+use std::path::PathBuf;
+use std::time::{SystemTime, UNIX_EPOCH};
+
+use clap::Args;
+use leasehold_node::config::Configuration;
+use leasehold_node::data::{self, Recover, Recovered};
+use leasehold_node::exit::{Exit, Failure, print};
+use serde_json::json;
+
+use super::JSON_SCHEMA;
+
+const EXAMPLES: &str = "\
+Examples:
+  leasehold recover --config 2.toml && leasehold node --config 2.toml    server 2's disk was lost or is damaged
+
+A server whose disk is lost or damaged beyond repair has forgotten its promises and votes. This command creates a new
+log and moves any old data aside; nothing is deleted. Once started, the server fetches its state from every other
+server. It votes again when all have answered and any lease that it may have granted has expired. If a server is down,
+recovery waits; `leasehold status` names it. Recover one server at a time: two recovering servers cannot help each other.
+
+If servers have joined since its configuration was written, first append them to `servers` and `server_keys`.";
+
+#[derive(Args, Debug)]
+#[command(after_help = EXAMPLES)]
+pub(crate) struct Arguments {
+    /// The configuration file
+    #[arg(long, value_name = "FILE")]
+    config: PathBuf,
+    /// Recover even if the log is usable, such as when the server reports a rollback to an old backup
+    #[arg(long)]
+    force: bool,
+    /// Use an incarnation above this one, from the server's error message; needed if the clock was set back
+    #[arg(long, value_name = "INCARNATION", default_value_t = 0)]
+    above: u64,
+    /// Print one JSON object
+    #[arg(long)]
+    json: bool,
+}
+
+pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
+    let path = &arguments.config;
+    let config = Configuration::load(path).map_err(Failure::usage)?.base;
+    let order =
+        Recover { at_least: unix_time_ms().max(arguments.above.saturating_add(1)), force: arguments.force };
+    let Recovered { incarnation, set_aside } = data::recover(&config, order)
+        .map_err(|error| Failure::new(error.exit(), format!("server {}: {error}", config.server)))?;
+    let (server, directory) = (config.server, config.data.display());
+    if arguments.json {
+        let object = json!({
+            "schema": JSON_SCHEMA,
+            "command": "recover",
+            "server": server,
+            "directory": directory.to_string(),
+            "incarnation": incarnation,
+            "set_aside": set_aside.map(|path| path.display().to_string()),
+        });
+        return print(&object).map(|()| Exit::Done);
+    }
+    match set_aside {
+        Some(aside) => {
+            eprintln!("server {server}: moved the old data in {directory} to {}", aside.display());
+        }
+        None => eprintln!("server {server}: nothing was left in {directory}"),
+    }
+    eprintln!(
+        "server {server}: reinitialised {directory} as incarnation {incarnation}. Start the server with `leasehold node \
+         --config {}`: it votes again once it has recovered from every other server",
+        path.display()
+    );
+    Ok(Exit::Done)
+}
+
+/// Wall-clock time is not trusted for decisions. But no earlier disk of this server can have had this number unless the clock was
+/// set back, and the other servers report that.
+fn unix_time_ms() -> u64 {
+    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+    u64::try_from(since.as_millis()).unwrap_or(u64::MAX)
+}
