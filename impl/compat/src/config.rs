@@ -94,7 +94,8 @@ impl NodeConfig {
             path: path.to_owned(),
             source: Box::new(toml::de::Error::custom(reason)),
         };
-        match current::Configuration::load(path).map(|it| (it.base, it.memory_log)) {
+        #[allow(deprecated)]
+        match current::NodeConfig::load_with_memory_log(path) {
             Ok((config, memory_log)) => Self::all_of(&config, memory_log).map_err(unusable),
             Err(current::LoadError::Read { path, source }) => Err(LoadError::Read { path, source }),
             Err(current::LoadError::Parse { path, source }) => Err(LoadError::Parse { path, source }),

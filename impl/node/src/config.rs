@@ -315,22 +315,23 @@ impl NodeConfig {
         SnapshotPolicy { slots: self.snapshot_slots.max(1), bytes: self.snapshot_bytes.max(1) }
     }
 
-    /// Reads a server's file. Relative paths are resolved against its directory. Settings that only a [`Configuration`] has are
-    /// checked, and left out.
+    /// Reads a server's file. Relative paths are resolved against its directory.
+    ///
+    /// Prefer [`Configuration::load`], which has every setting. This type cannot hold the newer ones: if the file changes any, a
+    /// warning on standard error names them.
     ///
     /// # Errors
     /// Names the file, and the line where it is wrong.
     pub fn load(path: &Path) -> Result<Self, LoadError> {
-        // Taken apart, so that whoever adds a setting decides here whether a file that has it must be refused.
-        let Configuration { base, redis_order: _, redis_sentinel_port: _, memory_log: _ } =
-            Configuration::load(path)?;
-        Ok(base)
+        Configuration::load(path).map(|configuration| configuration.into_base(path))
     }
 
     #[doc(hidden)]
     #[deprecated(note = "use `Configuration::load`")]
     pub fn load_with_memory_log(path: &Path) -> Result<(Self, bool), LoadError> {
-        Configuration::load(path).map(|configuration| (configuration.base, configuration.memory_log))
+        let mut configuration = Configuration::load(path)?;
+        let memory_log = std::mem::take(&mut configuration.memory_log);
+        Ok((configuration.into_base(path), memory_log))
     }
 
     /// Reads a client's or a server's file; neither `server` nor `data` is required.

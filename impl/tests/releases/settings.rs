@@ -27,6 +27,20 @@ fn every_setting_of_56a154b_takes_effect() {
     assert_eq!(configuration.redis_sentinel_port.map(u16::from), Some(26379));
 }
 
+#[test]
+fn the_older_loader_names_each_setting_that_it_ignores() {
+    let warnings = |release| {
+        let mut test = std::process::Command::new(std::env::current_exe().unwrap());
+        test.args([&format!("every_setting_of_{release}_takes_effect"), "--nocapture"]);
+        String::from_utf8(test.output().unwrap().stderr).unwrap()
+    };
+    let said = warnings("56a154b");
+    for key in ["redis_order", "redis_sentinel_port"] {
+        assert!(said.contains(&format!("settings.toml: `NodeConfig::load` ignores `{key}`. Use")), "{said}");
+    }
+    assert!(!warnings("e29b85a").contains("redis"));
+}
+
 fn assert_settings_of_e29b85a(directory: &Path) {
     assert_settings_of_06474b6(directory);
     let config = NodeConfig::load(&directory.join("settings.toml")).unwrap();

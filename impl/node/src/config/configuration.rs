@@ -1,5 +1,6 @@
 //! All of a node's settings. [`NodeConfig`] is released with public fields and can get no more, so new settings go here.
 
+use std::io::{self, Write};
 use std::num::NonZeroU16;
 use std::path::Path;
 
@@ -48,6 +49,26 @@ impl Configuration {
             Some((key, _)) => Err(LoadError::NotAServers { path: path.to_owned(), key }),
             None => Ok(configuration),
         }
+    }
+
+    /// Drops the settings that [`NodeConfig`] cannot hold, and warns of those that mattered. Refusing them would break released programs.
+    pub(super) fn into_base(self, path: &Path) -> NodeConfig {
+        // Taken apart, so that a new setting cannot be forgotten here.
+        let Self { base, redis_order, redis_sentinel_port, memory_log } = self;
+        let is_set: [bool; ADDED_KEYS.len()] =
+            [redis_order != RedisOrder::default(), redis_sentinel_port.is_some(), memory_log];
+        for (key, _) in ADDED_KEYS.iter().zip(is_set).filter(|(_, is_set)| *is_set) {
+            let remedy = match *key {
+                "memory_log" => "The log is on disk; remove the setting",
+                _ => "Use `Configuration::load` and `Node::start_configured`",
+            };
+            let _ = writeln!(
+                io::stderr(),
+                "warning: {}: `NodeConfig::load` ignores `{key}`. {remedy}",
+                path.display()
+            );
+        }
+        base
     }
 
     /// Parses a file's text. Errors name its lines, whichever type the setting belongs to.

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::{env, fs};
 
-use leasehold_node::config::NodeConfig;
+use leasehold_node::config::{Configuration, NodeConfig};
 use leasehold_node::data;
 use leasehold_node::exit::Failure;
 use leasehold_store::client::Destination;
@@ -253,7 +253,7 @@ impl LocalServers {
     }
 
     fn config(&self, server: u8) -> Result<NodeConfig, Failure> {
-        NodeConfig::load(&self.config_path(server)).map_err(Failure::runtime)
+        Ok(Configuration::load(&self.config_path(server)).map_err(Failure::runtime)?.base)
     }
 
     /// The destination for a client of these servers.
