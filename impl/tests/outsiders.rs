@@ -171,15 +171,14 @@ fn the_directory_finds_a_group_for_a_server_that_knows_none_of_its_members() {
     change(&cluster, 1, &[2], &[]);
     wait_until("it may be switched off", || cluster.released() == [1]);
     cluster.stop(1);
-    wait_until("the directory has recorded it", || {
-        let mut directory = Store::shard(0, 2);
-        for (slot, command) in (1..).map(Slot).map_while(|slot| Some((slot, cluster.node(0).learnt(slot)?))) {
-            if let spec::Command::Update(update) = command {
-                directory.apply(slot, &update.value.0);
-            }
+    // Server 0 has nobody left to ask, so it must know by now.
+    let mut directory = Store::shard(0, 2);
+    for (slot, command) in (1..).map(Slot).map_while(|slot| Some((slot, cluster.node(0).learnt(slot)?))) {
+        if let spec::Command::Update(update) = command {
+            directory.apply(slot, &update.value.0);
         }
-        directory.recorded_members().iter().any(|(_, epoch)| epoch.membership.voters == set(&[2]))
-    });
+    }
+    assert!(directory.recorded_members().iter().any(|(_, epoch)| epoch.membership.voters == set(&[2])));
     // What server 0 has only heard is lost in a restart.
     cluster.stop(0);
     cluster.launch(0);

@@ -266,7 +266,7 @@ impl<S: StateMachine> GroupTable<S> {
     pub(super) fn has_left_all(&self) -> bool {
         let was_removed = |epoch: &Epoch| epoch.removed.contains(self.me);
         let is_free = |(id, epoch)| match was_removed(epoch) {
-            true => self.directory.is_settled(id),
+            true => self.directory.is_settled(id) && self.is_found_without_me(id, epoch),
             false => !members(epoch).contains(self.me),
         };
         // The log before its removal from the first group may have founded a group with it.
@@ -277,6 +277,16 @@ impl<S: StateMachine> GroupTable<S> {
             && self.directory.iter().any(|(_, epoch)| was_removed(epoch))
             && self.first().is_some_and(has_read_all)
             && self.count() >= self.configured + Self::founded(&self.hosted).len()
+    }
+
+    /// Whether the first group's members can find a group that this server has left. If none of them belongs to it, this server may
+    /// be the only one that can tell them, until their log has its new members.
+    fn is_found_without_me(&self, id: u16, epoch: &Epoch) -> bool {
+        let Some(first) = self.first() else { return false };
+        let (machine, number) = (first.host.machine(), id - first.id);
+        members(epoch).iter().any(|server| self.directory.is_member(first.id, server))
+            || machine.recorded_members().iter().any(|(of, it)| *of == number && it.removed.contains(self.me))
+            || machine.record_members(number, epoch).is_none()
     }
 
     /// Stops removed groups, and groups that this server was removed from. It keeps the first group, whose log it goes on reading:
