@@ -17,15 +17,16 @@ use leasehold::status::{Counters, RecoveryProgress, Stage, Standing, Status};
 use leasehold::storage::wal::{Identity, Log, LogOptions};
 use leasehold::telemetry::{Echo, Heartbeat};
 use leasehold::wire::{
-    Answer, Ask, Edition, Event, Fenced, LogExtent, PeerMessage, Request, Response, Settings, SnapshotAsk,
-    SnapshotPiece, StateHash,
+    Answer, Ask, Edition, Event, Fenced, LogExtent, Request, Response, Settings, SnapshotAsk, SnapshotPiece,
+    StateHash,
 };
+use leasehold_engine::internal::PeerMessage;
 use leasehold_transport::datagram::{DATAGRAM_BYTES_MIN, Packer, Unpacker};
 use leasehold_transport::{Origin, Sender, decode};
 use spec::shard::{Move, TransactionId};
 use spec::{
-    Command, Config, Durable, Effects, Epoch, LocalTime, Membership, Message, Paxos, Record, Refusal,
-    Replica, Report, RequestId, ServerId, SessionId, Slot, Snapshot, Span, Update, View,
+    Command, Config, DiskLoss, Durable, Effects, Epoch, LocalTime, Membership, Message, Paxos, Record,
+    Refusal, Replica, Report, RequestId, ServerId, SessionId, Slot, Snapshot, Span, Update, View,
 };
 
 const VIEW: View = View::new(300, ServerId(2));
@@ -128,7 +129,7 @@ fn messages() -> Vec<Message<Payload>> {
         Message::Promise {
             view: VIEW,
             committed: Slot(8),
-            reports: vec![report],
+            reports: vec![report.clone()],
             above: Slot(8),
             up_to: Slot(40),
             more: false,
@@ -145,6 +146,19 @@ fn messages() -> Vec<Message<Payload>> {
         Message::SnapshotOffer { slot: Slot(9) },
         Message::PreVoteRequest { view: VIEW, committed: Slot(8) },
         Message::PreVote { view: VIEW },
+        Message::DiskLoss(DiskLoss::Note(300)),
+        Message::DiskLoss(DiskLoss::Noted(300)),
+        Message::DiskLoss(DiskLoss::Tell { incarnation: spec::recovery_id(300, Slot(5)), first: Slot(9) }),
+        Message::DiskLoss(DiskLoss::Told {
+            incarnation: 300,
+            first: Slot(9),
+            promised: VIEW,
+            seen: View::NONE,
+            grant_term: Span(1_000_000_000),
+            reports: vec![report],
+            next: Some(Slot(10)),
+        }),
+        Message::DiskLoss(DiskLoss::Lack { first: Slot(7), up_to: Slot(9) }),
     ]
 }
 
@@ -166,7 +180,11 @@ fn name_of_message(message: &Message<Payload>) -> &'static str {
         Message::Grant { .. } => "grant",
         Message::Release { .. } => "release",
         Message::SnapshotOffer { .. } => "snapshot-offer",
-        Message::DiskLoss(_) => "recovery",
+        Message::DiskLoss(DiskLoss::Note(_)) => "note",
+        Message::DiskLoss(DiskLoss::Noted(_)) => "noted",
+        Message::DiskLoss(DiskLoss::Tell { .. }) => "tell",
+        Message::DiskLoss(DiskLoss::Told { .. }) => "told",
+        Message::DiskLoss(DiskLoss::Lack { .. }) => "lack",
     }
 }
 
@@ -243,6 +261,8 @@ fn between() -> Vec<PeerMessage<Message<Payload>>> {
         PeerMessage::ReadAnswer { number: 300, value: Some("1".into()) },
         PeerMessage::Request(Request { number: 300, ask: Ask::Read("get x".into()) }),
         PeerMessage::Response(Response { number: 300, answer: Answer::Busy }),
+        PeerMessage::Announcement("b:80".into()),
+        PeerMessage::Lineage(Some(300)),
     ];
     messages().into_iter().map(PeerMessage::Protocol).chain(others).collect()
 }
@@ -264,6 +284,8 @@ fn name_of_between(between: &PeerMessage<Message<Payload>>) -> &'static str {
         PeerMessage::ReadAnswer { .. } => "read-answer",
         PeerMessage::Request(_) => "request",
         PeerMessage::Response(_) => "response",
+        PeerMessage::Announcement(_) => "announcement",
+        PeerMessage::Lineage(_) => "lineage",
     }
 }
 
@@ -628,8 +650,21 @@ fn messages_of_old_are_understood() {
         let datagram = golden("datagrams.txt", name_of_between(&message));
         let received = unpacker.receive(&datagram).unwrap();
         assert_eq!((received.sender, received.generation), (Sender::Server(2), 5));
-        let frames: Vec<_> = received.messages().map(|(group, body)| (group, decode(body))).collect();
+        let frames: Vec<_> =
+            received.messages().map(|(group, body)| (group, PeerMessage::decode(body))).collect();
         assert_eq!(frames, [(260, Ok(message))]);
+    }
+}
+
+#[test]
+fn the_released_type_reads_the_messages_that_it_has_and_refuses_the_others() {
+    for message in between() {
+        let bytes = postcard::to_allocvec(&message).unwrap();
+        match (decode::<leasehold::wire::PeerMessage<Message<Payload>>>(&bytes), message) {
+            (Err(_), PeerMessage::Announcement(_)) => assert_eq!(bytes, b"\x7e\x04b:80"),
+            (Err(_), PeerMessage::Lineage(_)) => assert_eq!(bytes, [127, 1, 172, 2]),
+            (released, message) => assert_eq!(format!("{:?}", released.unwrap()), format!("{message:?}")),
+        }
     }
 }
 

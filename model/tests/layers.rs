@@ -16,7 +16,8 @@ struct Package {
 const PACKAGES: &[Package] = &[CHECKER, DISTRIBUTED, MODEL, TRANSPORT, BENCHES];
 
 /// The cluster's crates. Cargo keeps the layers between them.
-const CLUSTER: &[&str] = &["src", "engine/src", "store/src", "node/src", "testbed/src", "testkit/src"];
+const CLUSTER: &[&str] =
+    &["src", "cli/src", "engine/src", "store/src", "node/src", "testbed/src", "testkit/src"];
 
 const TRANSPORT: Package = Package {
     source: concat!(env!("CARGO_MANIFEST_DIR"), "/../impl/transport/src"),
@@ -41,7 +42,7 @@ const CHECKER: Package = Package {
         &["system"],
         &["paxos_model"],
         &["search"],
-        &["deprecated"],
+        &["deprecated", "internal"],
         &["lib"],
     ],
 };

@@ -7,6 +7,7 @@
 use spec::{Config, ConfigError, Durable, Effect, Effects, LocalTime};
 
 use crate::payload::Payload;
+use crate::rule_set::RuleSet;
 
 #[cfg(feature = "variants")]
 use model_checker::variants::{self, boundary::Cause};
@@ -21,52 +22,48 @@ pub type Rules = variants::Variant;
 /// A server's replica of one group.
 pub type Replica = spec::Replica<Payload, Rules>;
 
-/// The environment variable that selects a real server's variant.
-#[cfg(feature = "variants")]
-const VARIANT: &str = "LEASEHOLD_VARIANT";
-
-/// The rules that the servers of this process follow.
+/// The rules that the servers of this process follow, as far as [`Rules`] can name them.
 ///
 /// # Panics
 /// If the program is built with variants and the environment names an unknown one.
 #[must_use]
 pub fn rules() -> Rules {
     #[cfg(feature = "variants")]
-    if let Ok(name) = std::env::var(VARIANT) {
-        let found = variants::named(&name);
-        let unknown = || panic!("{VARIANT}={name}: no such variant. `model variants --list` names them");
-        return found.map_or_else(unknown, |description| description.variant);
-    }
-    Rules::default()
+    return crate::rule_set::rules_of_process().variant();
+    #[cfg(not(feature = "variants"))]
+    spec::Paxos
 }
 
 /// Starts a replica from its durable state. Also returns its initial effects.
 pub(crate) fn start(
-    rules: Rules,
+    rules: RuleSet,
     config: Config,
     durable: Durable<Payload>,
     now: LocalTime,
     effects: &mut Effects<Payload>,
 ) -> Result<(Replica, impl Iterator<Item = Effect<Payload>> + use<'_>), ConfigError> {
     #[cfg(not(feature = "variants"))]
-    let replica = Replica::start(config, rules, durable, now, effects)?;
+    return Ok((Replica::start(config, rules, durable, now, effects)?, effects.drain()));
     #[cfg(feature = "variants")]
-    let replica = rules.restart(config, durable, now, effects)?;
-    let listed = effects.drain();
-    #[cfg(feature = "variants")]
-    let listed = rules.effects(&replica, Cause::Restart, listed).into_iter();
-    Ok((replica, listed))
+    {
+        let variant = rules.variant();
+        let durable = variant.disk_after_crash(durable, Durable::default);
+        let replica = spec::Replica::start(variant.config(config), rules, durable, now, effects)?;
+        let listed = rules.effects(&replica, Cause::Restart, effects.drain());
+        Ok((spec::internal::with_rules(replica, variant), listed.into_iter()))
+    }
 }
 
 /// Passes an input to a replica through its variant, and returns the effects.
 #[cfg(feature = "variants")]
 pub(crate) fn step_of_variant(
+    rules: RuleSet,
     replica: &mut Replica,
     input: spec::Input<Payload>,
     now: LocalTime,
     effects: &mut Effects<Payload>,
 ) -> std::vec::IntoIter<Effect<Payload>> {
-    let (rules, cause) = (*replica.rules(), Cause::of(&input));
-    rules.give(replica, input, now, effects);
+    let cause = Cause::of(&input);
+    spec::internal::under(rules, replica, |replica| rules.variant().give(replica, input, now, effects));
     rules.effects(replica, cause, effects.drain()).into_iter()
 }

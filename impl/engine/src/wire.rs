@@ -15,7 +15,8 @@ use crate::telemetry::Heartbeat;
 /// A server's first group, and its only one unless more are configured. Also used for messages about the server as a whole.
 pub const GROUP: u16 = 0;
 
-/// A message between servers. `M` is a [`spec::Message`], or a reference to one when sending.
+/// The messages between servers that programs can build and match. Servers also send others, which this type does not decode.
+/// `M` is a [`spec::Message`], or a reference to one when sending.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum PeerMessage<M> {
     /// A message of the protocol, for the handlers.

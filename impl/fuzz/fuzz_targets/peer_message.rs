@@ -1,14 +1,14 @@
 //! Fuzzes messages between servers.
 #![no_main]
 
-use fuzz::round_trip;
-use leasehold::payload::Payload;
-use leasehold::wire::PeerMessage;
+use leasehold_engine::internal::PeerMessage;
 use libfuzzer_sys::fuzz_target;
-use spec::Message;
 
 fuzz_target!(|data: &[u8]| {
-    if let Some(message) = round_trip::<PeerMessage<Message<Payload>>>(data) {
+    if let Ok(message) = PeerMessage::decode(data) {
+        let encoded = postcard::to_allocvec(&message).expect("what was decoded encodes");
+        let again = PeerMessage::decode(&encoded).expect("what was encoded decodes");
+        assert_eq!(postcard::to_allocvec(&again), Ok(encoded), "one message has two encodings");
         let _ = format!("{message:?}");
     }
 });

@@ -17,6 +17,7 @@ use leasehold_engine::clock::BootClock;
 use leasehold_engine::generation::Generation;
 use leasehold_engine::handlers;
 pub use leasehold_engine::host::{Applied, NodeError};
+use leasehold_engine::internal;
 use leasehold_engine::names::Names;
 use leasehold_engine::reason::Reason;
 use leasehold_engine::rng::Rng;
@@ -222,6 +223,7 @@ impl Node {
 
         let server = Server::new(setup, BootClock, log, socket, Rng::from_system());
         let mut server = server.with_snapshots(config.snapshots());
+        internal::set_rules(&mut server, internal::rules_of_process());
         if let Some(directory) = &config.trace {
             server = server.with_trace(Directory::new(directory));
         }

@@ -12,7 +12,7 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
 use spec::{
     Change, Command, Config, Delivery, Durable, Effect, Effects, Input as Core, LocalTime, Membership,
-    ReadId, Record, Replica, Role, ServerId, ServerSet, Slot, Span, Timer, Update, View,
+    ReadId, Record, Replica, Role, ServerId, ServerSet, Slot, Span, Timer, Update, View, internal,
 };
 
 use crate::scope::{Scope, Value};
@@ -21,14 +21,16 @@ use crate::state::{
     Choice, Envelope, Facts, FactsRef, Kept, MessageRef, NOW, Node, NodeRef, members, next_read,
     waiting_reads,
 };
-use crate::variants::Variant;
-use crate::variants::added::{self, Added};
-use crate::variants::rules::{self, Branch, Watched};
+use crate::variants::rule_set::RuleSet;
+use crate::variants::rules::{self, Branch, Recording, Watched};
+use crate::variants::{self, Variant};
 pub use durability::covered;
 use run::Run;
 pub use timers::timer_bit;
 
-type Server = Replica<Value, Watched>;
+/// A server as a [`Node`] holds it. Its rules cannot name every variant, so its handlers run only as those of a [`Server`].
+type Stored = Replica<Value, Watched>;
+type Server = Replica<Value, Recording>;
 
 /// A server in a search is a small fraction of this. Wrong handlers that add to a list with each message would fill any memory.
 const NODE_BYTES_MAX: usize = 1 << 15;
@@ -177,7 +179,7 @@ pub(crate) struct Computed {
 pub struct Stepper {
     scope: Scope,
     variant: Variant,
-    added: Option<Added>,
+    rules: Recording,
     own_at_once: bool,
     nodes: Interner<Node>,
     messages: Interner<Envelope>,
@@ -195,7 +197,7 @@ impl Stepper {
     /// step that releases them.
     pub fn new(scope: Scope, variant: Variant, own_at_once: bool) -> Self {
         Self {
-            added: Added::of(&scope),
+            rules: Recording(variants::followed(variant, &scope).map(RuleSet::from).unwrap_or_default()),
             has_twins: variant == Variant::Correct,
             tidying_matters: AtomicBool::new(false),
             scope,
@@ -225,24 +227,31 @@ impl Stepper {
         }
     }
 
+    /// A copy of a stored server, to try its handlers on.
+    pub(crate) fn copy(&self, stored: &Stored) -> Server {
+        internal::with_rules(stored.clone(), self.rules)
+    }
+
     /// Has `call` give an input to a server and, where time passes, tries the same on its twin.
     fn call(
         &self,
-        (replica, effects): (&mut Server, &mut Effects<Value>),
+        (stored, effects): (&mut Stored, &mut Effects<Value>),
         input: Core<Value>,
         call: impl FnOnce(&mut Server, Core<Value>, LocalTime, &mut Effects<Value>),
     ) {
-        let twin =
-            (self.has_twins && self.scope.lease.is_some()).then(|| (tidying::aged(replica), input.clone()));
-        let listed = effects.as_slice().len();
-        call(replica, input, NOW, effects);
-        self.note_tidying(twin.is_none_or(|(twin, input)| {
-            tidying::steps_alike(twin, input, replica, &effects.as_slice()[listed..])
-        }));
+        internal::under(self.rules, stored, |replica| {
+            let twin = (self.has_twins && self.scope.lease.is_some())
+                .then(|| (tidying::aged(replica), input.clone()));
+            let listed = effects.as_slice().len();
+            call(replica, input, NOW, effects);
+            self.note_tidying(twin.is_none_or(|(twin, input)| {
+                tidying::steps_alike(twin, input, replica, &effects.as_slice()[listed..])
+            }));
+        });
     }
 
     /// Asks the handlers which slot a read arriving now would see; `None` if it would not be served at once.
-    fn lease_read(&self, replica: &Server) -> Option<Slot> {
+    fn lease_read(&self, replica: &Stored) -> Option<Slot> {
         let (read, now) = (next_read(waiting_reads(replica)), self.variant.time_of_reads(replica.config()));
         let mut effects = Effects::new();
         self.call((&mut replica.clone(), &mut effects), Core::Read(read), |it, read, _, effects| {
@@ -253,7 +262,7 @@ impl Stepper {
 
     /// A server's initial state, with every client session open.
     pub fn first(&self, me: ServerId) -> NodeRef {
-        let (_variant, durable) = (added::set_in_force(self.added), self.first_disk(me));
+        let durable = self.first_disk(me);
         let (replica, effects) = self.start_replica(self.scope.config(me), durable.clone());
         let armed = effects.as_slice().iter().filter_map(|effect| match effect {
             Effect::Arm { timer, .. } if self.tracks_timers() => Some(timer_bit(*timer)),
@@ -292,7 +301,7 @@ impl Stepper {
             disk: Facts::values(&durable.history, snapshots, false),
             applied: applied.to_vec(),
             applied_to: replica.applied(),
-            holder: replica.holds_lease(NOW),
+            holder: internal::holds_lease(&self.rules, replica, NOW),
             readable: self.scope.lease.and_then(|_| self.lease_read(replica)),
             incarnation: durable.incarnation,
             recovered: (!durable.recovering).then_some(durable.attempted.epoch),
@@ -349,7 +358,6 @@ impl Stepper {
 
     /// Like `afresh`, by value.
     pub(crate) fn flushed(&self, node: &Node) -> Node {
-        let _variant = added::set_in_force(self.added);
         Node {
             durable: node.replica.durable().clone(),
             unwritten: Vec::new(),
@@ -409,7 +417,6 @@ impl Stepper {
 
     /// Like `step`, but interns no server, and leaves the rule outcomes on this thread.
     pub(crate) fn compute(&self, node: &Node, input: Input) -> Computed {
-        let _variant = added::set_in_force(self.added);
         let mut run = Run::new(self, node.clone(), input);
         let mut effects = Effects::new();
         run.node.armed = timers::still_armed(node.armed, input);
@@ -444,7 +451,8 @@ impl Stepper {
             Input::Change(number) => {
                 let mut changes = self.scope.changes();
                 let (_, membership) = changes.find(|(known, _)| *known == number).expect("the scope has it");
-                let (replaces, membership) = (replica.epoch().name, replica.with_disks(membership));
+                let (replaces, membership) =
+                    (replica.epoch().name, internal::with_disks(&self.rules, replica, membership));
                 run.events.push(Event::ChangeSubmitted(number, membership.clone()));
                 let change = Change { nonce: number.into(), replaces, membership, contacts: Vec::new() };
                 give(replica, Core::Submit(Command::Change(Box::new(change))));
@@ -491,7 +499,8 @@ impl Stepper {
             }
             Input::Tick(step) => {
                 replica.shift_time(Span(-self.variant.clock(&self.scope, step).0));
-                replica.clamp_expired(self.variant.time_of_reads(replica.config()));
+                let now = self.variant.time_of_reads(replica.config());
+                internal::under(self.rules, replica, |replica| internal::clamp_expired(replica, now));
             }
         }
         self.variant.afterwards(input, node, &mut run.node);
@@ -512,14 +521,13 @@ impl Stepper {
     ) -> (Replica<Value, Watched>, Effects<Value>) {
         let mut effects = Effects::new();
         let twin = self.has_twins.then(|| (config.clone(), durable.clone()));
-        let replica =
-            Replica::start(self.variant.config(config), Watched(self.variant), durable, NOW, &mut effects)
-                .unwrap_or_else(|error| panic!("scope {}: {error}", self.scope.name));
+        let replica = Replica::start(self.variant.config(config), self.rules, durable, NOW, &mut effects)
+            .unwrap_or_else(|error| panic!("scope {}: {error}", self.scope.name));
         self.note_tidying(
             twin.is_none_or(|(config, disk)| {
                 tidying::starts_alike(config, disk, &replica, effects.as_slice())
             }),
         );
-        (replica, effects)
+        (internal::with_rules(replica, Watched(self.variant)), effects)
     }
 }

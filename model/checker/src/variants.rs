@@ -2,13 +2,14 @@
 //! names; a check that no variant can fail would prove nothing. A few are deliberately harmless: these *controls* must pass.
 //!
 //! - [`table`] describes them: what each does, who shipped it, and which property it violates in which scope.
-//! - `added` has those that came after [`Variant`] was released, which can get no more values.
+//! - `added` has those that came after [`Variant`] was released, which can get no more values. `rule_set` stands for both kinds.
 //! - [`rules`] replaces functions of [`spec::Rules`].
 //! - [`boundary`] injects faults outside the handlers: inputs, effects, configuration, disk. `step/boundary.rs` has those
 //!   specific to the model's servers: clock ticks and state rollback.
 
-pub(crate) mod added;
+mod added;
 pub mod boundary;
+pub(crate) mod rule_set;
 pub mod rules;
 pub mod table;
 

@@ -79,7 +79,7 @@ fn variables(node: &Node) -> Variables {
     if replica.doubted() != ServerSet::EMPTY {
         add("doubts the clock of", words::servers(members(replica.doubted())));
     }
-    if let Some(rest) = replica.lease_remaining(NOW) {
+    if let Some(rest) = words::lease_remaining(node) {
         add("lease", format!("held, ends in {rest:?}"));
     }
     if !node.unwritten.is_empty() {

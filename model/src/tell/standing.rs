@@ -62,7 +62,7 @@ fn role(node: &Node) -> String {
 fn lease(node: &Node) -> Vec<String> {
     let replica = &node.replica;
     let mut said = Vec::new();
-    if let Some(rest) = replica.lease_remaining(NOW) {
+    if let Some(rest) = words::lease_remaining(node) {
         said.push(format!("Holds the lease {}", words::remaining(rest)));
     } else if let Role::Leading(leading) = replica.role()
         && let Some(round) = leading.lease.rounds.back()

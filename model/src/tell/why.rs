@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use spec::{Delivery, Effect, Membership, Message, Role, ServerId, ServerSet, Slot, View};
 
 use crate::search::Counterexample;
-use crate::state::{Broken, Choice, NOW, Node, State, letter, members};
+use crate::state::{Broken, Choice, Node, State, letter, members};
 use crate::step::{Event, Local, durability};
 use crate::system::properties::{ANSWERS, place};
 use crate::system::{Action, System};
@@ -243,8 +243,8 @@ fn led(state: &State, server: ServerId) -> Option<View> {
 
 /// Describes the lease that a server believes it holds: its view and remaining time.
 fn belief(state: &State, server: ServerId) -> String {
-    let replica = &state.nodes[usize::from(server.0)].replica;
-    let rest = words::remaining(replica.lease_remaining(NOW).unwrap_or_default());
+    let rest =
+        words::remaining(words::lease_remaining(&state.nodes[usize::from(server.0)]).unwrap_or_default());
     let view = led(state, server).map_or_else(String::new, |view| format!(" of view {view}"));
     format!("the lease{view} {rest}")
 }

@@ -227,7 +227,7 @@ pub fn step(system: &System, before: &State, performed: Action, after: &State) -
     for server in system.servers() {
         let (was, is) = (&before.nodes[usize::from(server.0)], &after.nodes[usize::from(server.0)]);
         if was.holder != is.holder {
-            let end = is.replica.lease_remaining(crate::state::NOW);
+            let end = lease_remaining(is);
             lines.push(match end {
                 Some(rest) => format!("server {server} holds the lease {}", remaining(rest)),
                 None => format!("server {server} no longer holds the lease"),
@@ -329,4 +329,10 @@ fn recovery_named(id: u64) -> String {
         spec::Slot::NONE => incarnation.to_string(),
         epoch => format!("{incarnation} in epoch {epoch}"),
     }
+}
+
+/// What is left of a server's lease. The replica's own method does not know every variant.
+pub(super) fn lease_remaining(node: &crate::state::Node) -> Option<spec::Span> {
+    let spec::Role::Leading(leading) = node.replica.role() else { return None };
+    leading.lease.until.filter(|_| node.holder).map(|until| until - crate::state::NOW)
 }

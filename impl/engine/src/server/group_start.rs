@@ -84,7 +84,7 @@ impl<S: StateMachine> GroupStart<'_, S> {
             recorder.start(id, now, &config, &durable);
         }
         let mut effects = Effects::new();
-        let (replica, listed) = handlers::start(setup.rules, config, durable, now, &mut effects)?;
+        let (replica, listed) = handlers::start(io.rules, config, durable, now, &mut effects)?;
         let Membership { phase1_quorum, phase2_quorum, .. } = replica.epoch().membership;
         if replica.recovering().is_some() && phase1_quorum.min(phase2_quorum) < 2 {
             alarms.push(format!(

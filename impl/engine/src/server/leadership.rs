@@ -6,9 +6,10 @@ use spec::{Input, LocalTime, ServerId, Span};
 
 use super::core::Core;
 use crate::clock::{Clock, millis};
+use crate::peer_message::PeerMessage;
 use crate::state_machine::StateMachine;
 use crate::storage::Storage;
-use crate::wire::{Answer, PeerMessage};
+use crate::wire::Answer;
 
 /// How long a home server must be ready before it gets the leadership back, so that a flapping server does not lead.
 const HOME_AFTER: Span = millis(5_000);

@@ -8,21 +8,17 @@
 //! A server without a lineage is heard by all: it is new, or runs an earlier release, or its cluster trimmed that slot before it
 //! ran this one.
 
-use leasehold_transport::{Received, decode};
+use leasehold_transport::Received;
 use litemap::LiteMap;
 use spec::{Command, ServerId, ServerSet, Slot};
 
 use crate::handlers::Replica;
+use crate::peer_message::PeerMessage;
 use crate::reason::OtherCluster;
 use crate::storage::StorageError;
 
-/// The first byte of a [`Claim`]. No [`PeerMessage`](crate::wire::PeerMessage) begins with it, so earlier releases drop the frame.
-const TAG: u8 = 127;
 /// How many slots are searched for the first session. Only no-ops and membership changes can precede it.
 const SLOTS_SEARCHED: u64 = 256;
-
-/// A message between servers: [`TAG`], and the sender's lineage if it has one.
-pub(super) type Claim = (u8, Option<u64>);
 
 /// This server's lineage, and those that its peers claim.
 #[derive(Debug, Default)]
@@ -42,19 +38,14 @@ impl Lineage {
     }
 
     /// What to tell the peers, if anything.
-    pub(super) fn claim(&self) -> Option<Claim> {
-        self.is_kept.then_some((TAG, self.own))
-    }
-
-    pub(super) fn is_claim(body: &[u8]) -> bool {
-        body.first() == Some(&TAG)
+    pub(super) fn claim(&self) -> Option<Option<u64>> {
+        self.is_kept.then_some(self.own)
     }
 
     /// Takes the claims in a peer's datagram. Returns whether that peer is newly found to be of another cluster.
     pub(super) fn hear(&mut self, from: ServerId, received: &Received) -> bool {
-        let claims = received.messages().filter(|(_, body)| Self::is_claim(body));
-        let claim = claims.filter_map(|(_, body)| decode::<Claim>(body).ok()).last();
-        claim.is_some_and(|(_, theirs)| self.note(from, theirs))
+        let claim = received.messages().filter_map(|(_, body)| PeerMessage::lineage_in(body)).last();
+        claim.is_some_and(|theirs| self.note(from, theirs))
     }
 
     fn note(&mut self, from: ServerId, theirs: Option<u64>) -> bool {
@@ -114,11 +105,7 @@ pub(super) fn complaint(peer: ServerId) -> String {
 
 #[cfg(test)]
 mod tests {
-    use spec::Message;
-
     use super::*;
-    use crate::payload::Payload;
-    use crate::wire::PeerMessage;
 
     #[test]
     fn a_peer_is_foreign_only_while_both_have_a_lineage_and_they_differ() {
@@ -131,12 +118,5 @@ mod tests {
             lineage.note(peer, Some(8));
             assert!(!lineage.note(peer, theirs) && !lineage.is_foreign(peer));
         }
-    }
-
-    #[test]
-    fn a_claim_is_no_message_of_an_earlier_release() {
-        let claim = postcard::to_allocvec(&Lineage::kept(Some(300)).claim().unwrap()).unwrap();
-        assert_eq!(claim, [127, 1, 172, 2]);
-        assert!(decode::<PeerMessage<Message<Payload>>>(&claim).is_err());
     }
 }

@@ -8,9 +8,9 @@ use crate::clock::Clock;
 use crate::host::local_reads::Leader;
 use crate::host::{Applied, Done, NodeError, ReplyTo};
 use crate::payload::Payload;
+use crate::peer_message::PeerMessage;
 use crate::state_machine::StateMachine;
 use crate::storage::Storage;
-use crate::wire::PeerMessage;
 
 /// Queues an update at the group's replica, or at its forwarder.
 pub(super) fn propose(

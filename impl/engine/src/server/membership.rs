@@ -4,12 +4,14 @@
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 
+use spec::internal::with_disks;
 use spec::{Change, LocalTime, Refusal, RequestId, ServerId, ServerSet, Slot};
 
 use super::directory::{Directory, members};
 use super::group::Group;
 use super::peers::Peers;
 use crate::members::{Contacts, Members, contacts};
+use crate::rule_set::RuleSet;
 use crate::state_machine::StateMachine;
 use crate::wire::GROUP;
 
@@ -18,6 +20,7 @@ pub(super) struct Roster<'a, S> {
     pub(super) group: &'a Group<S>,
     pub(super) peers: &'a Peers,
     pub(super) addresses: &'a BTreeMap<ServerId, SocketAddr>,
+    pub(super) rules: RuleSet,
     pub(super) now: LocalTime,
 }
 
@@ -26,7 +29,7 @@ impl<S: StateMachine> Roster<'_, S> {
         let replica = &self.group.replica;
         let (server, committed) = (replica.config().me, replica.history().committed());
         let mut epoch = replica.epoch().clone();
-        epoch.membership = replica.with_disks(epoch.membership);
+        epoch.membership = with_disks(&self.rules, replica, epoch.membership);
         let all: ServerSet = epoch.membership.members().collect();
         let addresses = self.addresses.iter().filter(|(server, _)| all.contains(**server));
         let addresses = addresses.map(|(&server, &address)| (server, address)).collect();
@@ -40,7 +43,7 @@ impl<S: StateMachine> Roster<'_, S> {
     /// The reason for refusing it.
     pub(super) fn check(&self, change: Change) -> Result<Change, Refusal> {
         let (replica, Members { epoch, ready, .. }) = (&self.group.replica, self.members());
-        let change = Change { membership: replica.with_disks(change.membership), ..change };
+        let change = Change { membership: with_disks(&self.rules, replica, change.membership), ..change };
         let request = RequestId::Change { nonce: change.nonce };
         let is_new = change.replaces == epoch.name && !replica.waiting().any(|it| it == request);
         epoch.refuses(&change.membership, ready).filter(|_| is_new).map_or(Ok(change), Err)

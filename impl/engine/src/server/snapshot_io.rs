@@ -13,10 +13,10 @@ use super::snapshots::receive::Failure;
 use super::snapshots::schedule::Origin;
 use super::snapshots::send::Served;
 use crate::clock::{Clock, Steady};
+use crate::peer_message::PeerMessage;
 use crate::state_machine::{NotASnapshot, StateMachine};
 use crate::storage::task::discard;
 use crate::storage::{Storage, WrittenSnapshot};
-use crate::wire::PeerMessage;
 
 /// Values are kept for the receivers of snapshots while the log in memory is below twice all states and this many intervals.
 const KEPT_INTERVALS_MAX: u64 = 3;

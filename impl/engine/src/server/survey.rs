@@ -12,10 +12,11 @@ use super::endpoint::Endpoint;
 use super::group::Group;
 use super::group_table::GroupTable;
 use super::lag::Chosen;
+use crate::peer_message::PeerMessage;
 use crate::state_machine::StateMachine;
 use crate::status::{CATCHING_UP_AFTER, Standing, Status};
 use crate::telemetry::SILENT_AFTER;
-use crate::wire::{Ask, GROUP, PeerMessage, Request};
+use crate::wire::{Ask, GROUP, Request};
 
 /// An answer counts only if it comes within so many rounds.
 const ROUNDS_MAX: u64 = 8;

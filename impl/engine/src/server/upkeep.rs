@@ -14,12 +14,12 @@ use crate::clock::Clock;
 use crate::host::{Applied, Diverged, NodeError};
 use crate::members::Contact;
 use crate::names::Address;
+use crate::peer_message::PeerMessage;
 use crate::state_machine::StateMachine;
 use crate::status::Standing;
 use crate::storage::Storage;
 use crate::storage::StorageError;
 use crate::telemetry::{Heartbeat, verdict};
-use crate::wire::PeerMessage;
 
 /// Follows changes of the members.
 #[derive(Debug, Default)]

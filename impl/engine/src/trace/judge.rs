@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
+use std::ops::Range;
 
 use spec::{Command, LocalTime, ServerId, Slot, Span, View};
 
@@ -183,8 +184,8 @@ impl Judge {
         own.for_each(|tenure| tenure.until = tenure.until.min(wall));
     }
 
-    /// The first time that two servers held a group's lease at once.
-    pub(super) fn held_twice(&mut self) -> Option<Violation> {
+    /// The first time that two servers held a group's lease at once, apart from the times at which leases `may_overlap`.
+    pub(super) fn held_twice(&mut self, may_overlap: &dyn Fn(Range<i64>) -> bool) -> Option<Violation> {
         // A killed server's trace lacks its last moments. If it handed over in those, only the others' traces say so.
         for tenure in self.tenures.iter_mut().filter(|tenure| tenure.cut_off.is_some()) {
             let released = self.released.get(&(tenure.group, tenure.view));
@@ -194,7 +195,9 @@ impl Judge {
         let mut running: Vec<&Tenure> = Vec::new();
         self.tenures.iter().find_map(|tenure| {
             running.retain(|earlier| earlier.group == tenure.group && earlier.until > tenure.from);
-            let violation = running.iter().find_map(|earlier| tenure.overlap_with(earlier));
+            let mut unexcused =
+                running.iter().filter(|earlier| !may_overlap(tenure.from..earlier.until.min(tenure.until)));
+            let violation = unexcused.find_map(|earlier| tenure.overlap_with(earlier));
             running.push(tenure);
             violation
         })
@@ -247,6 +250,7 @@ mod tests {
     use crate::trace::files::FORMAT;
 
     /// The verdict on leases that are each given as trace format, epoch, and the seconds from and until. Each has its own server.
+    /// Overlaps before time 0 are excused.
     fn verdict(leases: &[(u8, u64, i64, i64)]) -> Option<u8> {
         let (mut judge, mut clocks) = (Judge::default(), Clocks::default());
         clocks.note(LocalTime(0), 0);
@@ -255,7 +259,10 @@ mod tests {
             let view = View { epoch: Slot(epoch), ..View::new(1, server) };
             judge.held(server, &Lease { group: 0, rules: RulesOf { format }, view, from, until }, &clocks);
         }
-        judge.held_twice().filter(Violation::is_overlap_of_leases).map(|violation| violation.server.0)
+        judge
+            .held_twice(&|both| both.end <= 0)
+            .filter(Violation::is_overlap_of_leases)
+            .map(|violation| violation.server.0)
     }
 
     #[test]
@@ -264,6 +271,12 @@ mod tests {
             assert_eq!(verdict(&[(FORMAT, first, 0, 5), (FORMAT, second, 3, 8)]), Some(1));
             assert_eq!(verdict(&[(FORMAT, first, 0, 5), (FORMAT, second, 5, 8)]), None);
         }
+    }
+
+    #[test]
+    fn an_excused_overlap_hides_no_later_one() {
+        let leases = [(FORMAT, 0, -9, -3), (FORMAT, 0, -5, 5), (FORMAT, 0, 3, 8)];
+        assert_eq!((verdict(&leases[..2]), verdict(&leases)), (None, Some(2)));
     }
 
     #[test]

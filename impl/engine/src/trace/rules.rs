@@ -84,15 +84,9 @@ impl RulesOf {
         self.format <= 8
     }
 
-    /// A recorded replica under these rules. Only its encoding lets them be exchanged: there they follow the configuration.
+    /// A recorded replica under these rules.
     pub(super) fn adopt(self, recorded: &handlers::Replica) -> Replica {
-        let exchange = || {
-            let before = postcard::to_allocvec(&(recorded.config(), recorded.rules()))?;
-            let mut bytes = postcard::to_allocvec(&(recorded.config(), self))?;
-            bytes.extend(&postcard::to_allocvec(recorded)?[before.len()..]);
-            postcard::from_bytes(&bytes)
-        };
-        exchange().expect("a replica is plain data, and begins with its configuration and its rules")
+        spec::internal::with_rules(recorded.clone(), self)
     }
 }
 

@@ -24,7 +24,7 @@ fn two_servers_that_held_the_lease_at_once_are_found_and_a_handover_is_none() {
                 &clocks,
             );
         }
-        judge.held_twice()
+        judge.held_twice(&|_| false)
     };
     assert!(held(250).is_none() && held(210).is_none());
     assert!(held(100).unwrap().happened.contains("150.0 ms more"));
@@ -50,7 +50,7 @@ fn a_release_ends_a_lease_only_where_its_holders_trace_is_cut_off() {
         held(&mut judge, ServerId(0), &lease(0, 0), &clocks);
         judge.held(ServerId(1), &lease(1, 100), &clocks);
         judge.released(0, released, millis(90).0);
-        judge.held_twice().is_some()
+        judge.held_twice(&|_| false).is_some()
     };
     assert!(!overlaps(true, lease(0, 0).view));
     assert!(overlaps(false, lease(0, 0).view), "its own trace shows that it kept the lease");
@@ -75,7 +75,7 @@ fn beside_a_later_epoch_a_lease_counts_only_as_far_as_its_holders_trace_goes() {
             &lease(View { epoch: spec::Slot(later_epoch), ..View::new(2, ServerId(1)) }),
             &clocks,
         );
-        judge.held_twice().is_some()
+        judge.held_twice(&|_| false).is_some()
     };
     assert_eq!([overlaps(0, 4), overlaps(100, 4), overlaps(0, 0)], [false, true, true]);
 }

@@ -1,5 +1,6 @@
 //! Replays the traces of any number of servers and summarises the results.
 
+use std::ops::Range;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use litemap::LiteMap;
@@ -128,6 +129,10 @@ impl Verifier {
     /// Returns the verdict on all files read.
     #[must_use]
     pub fn end(self) -> Verdict {
+        self.end_excusing(&|_| false)
+    }
+
+    pub(crate) fn end_excusing(self, may_overlap: &dyn Fn(Range<i64>) -> bool) -> Verdict {
         let Self { mut judge, servers, mut verdict, .. } = self;
         verdict.servers = servers.len();
         let walls = servers.values().filter_map(|server| server.walls);
@@ -137,7 +142,7 @@ impl Verifier {
             server.replay.end(&mut judge);
         }
         (verdict.slots, verdict.leases) = (judge.slots(), judge.leases());
-        verdict.violations.extend(judge.held_twice());
+        verdict.violations.extend(judge.held_twice(may_overlap));
         verdict
     }
 }

@@ -3,6 +3,7 @@
 //! The model keeps every clock at zero, lets each time that is over be just over, and forgets how often a question was repeated. So
 //! each handler call of a search is also made on a twin that is not tidy. Both must do the same, and be equal once both are tidied.
 
+use spec::internal::{age_expired, clamp_expired};
 use spec::{Config, Durable, Effect, Effects, Input as Core, LocalTime, Message, Replica, Span, Timer};
 
 use super::Server;
@@ -22,7 +23,7 @@ const REPETITIONS: usize = 7;
 /// The same server at a later time, for which all that is over has been over for long.
 pub(super) fn aged(server: &Server) -> Server {
     let mut twin = server.clone();
-    twin.age_expired(NOW, AHEAD);
+    age_expired(&mut twin, NOW, AHEAD);
     twin.shift_time(AHEAD);
     twin
 }
@@ -58,10 +59,10 @@ pub(super) fn starts_alike(
 fn are_alike(mut twin: Server, server: &Server) -> bool {
     let has_same_lease = twin.lease_remaining(LATER) == server.lease_remaining(NOW);
     twin.shift_time(Span(-AHEAD.0));
-    twin.clamp_expired(NOW);
+    clamp_expired(&mut twin, NOW);
     let tidied = || {
         let mut server = server.clone();
-        server.clamp_expired(NOW);
+        clamp_expired(&mut server, NOW);
         server
     };
     has_same_lease && (twin == *server || twin == tidied())

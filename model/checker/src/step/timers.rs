@@ -53,7 +53,9 @@ impl Stepper {
         }
         if limits.timers && !limits.backoff && matches!(input, Input::Retry | Input::CatchUp) {
             let timer = if input == Input::Retry { Timer::Retry } else { Timer::CatchUp };
-            self.note_tidying(!self.has_twins || tidying::backs_off_harmlessly(&node.replica, timer));
+            self.note_tidying(
+                !self.has_twins || tidying::backs_off_harmlessly(&self.copy(&node.replica), timer),
+            );
             node.replica.forget_backoff();
         }
         if node.armed != 0 && (node.armed != was.armed || node.replica != was.replica) {
@@ -81,7 +83,9 @@ impl Stepper {
     /// Whether the real handler does nothing at all when this timer fires. It is then taken to have fired.
     fn is_idle(&self, node: &Node, timer: Timer) -> bool {
         let (mut replica, mut effects) = (node.replica.clone(), Effects::new());
-        self.variant.give(&mut replica, Core::Timeout(timer), NOW, &mut effects);
+        spec::internal::under(self.rules, &mut replica, |it| {
+            self.variant.give(it, Core::Timeout(timer), NOW, &mut effects);
+        });
         effects.is_empty() && replica == node.replica
     }
 }

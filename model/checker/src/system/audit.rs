@@ -11,6 +11,7 @@ use spec::{Effect, Effects, Input, Message, Timer};
 use super::{System, reduction};
 use crate::scope::Value;
 use crate::state::{Envelope, MessageRef, NOW, Node, NodeRef};
+use crate::step::Stepper;
 use crate::variants::{Variant, rules};
 
 /// How far the audit of a system is.
@@ -43,26 +44,26 @@ impl System {
         let (old_nodes, old_messages) = (nodes.len(), messages.len());
         self.stepper.update(nodes, messages);
         let unasked = |at: usize| &messages[if at < old_nodes { old_messages } else { 0 }..];
-        *has_failed =
-            *has_failed || nodes.iter().enumerate().any(|(at, node)| acts_on_dead(node, unasked(at)));
+        *has_failed = *has_failed
+            || nodes.iter().enumerate().any(|(at, node)| acts_on_dead(&self.stepper, node, unasked(at)));
         rules::take_outcomes();
         *has_failed
     }
 }
 
-fn acts_on_dead(node: &Node, messages: &[MessageRef]) -> bool {
+fn acts_on_dead(stepper: &Stepper, node: &Node, messages: &[MessageRef]) -> bool {
     let me = node.replica.config().me;
     let is_dead = |sent: &&MessageRef| sent.to == me && reduction::receiver_says(node, sent).contains(&true);
     let mut dead = messages.iter().filter(is_dead).peekable();
     if dead.peek().is_none() {
         return false;
     }
-    let (mut replica, mut effects) = (node.replica.clone(), Effects::new());
+    let (mut replica, mut effects) = (stepper.copy(&node.replica), Effects::new());
     dead.any(|sent| {
         let (from, incarnation, message) = (sent.from, sent.incarnation, sent.message.clone());
         replica.step(Input::Receive { from, incarnation, message }, NOW, &mut effects);
         !effects.drain().all(|effect| is_expected(sent, &effect))
-    }) || replica != node.replica
+    }) || spec::internal::with_rules(replica, *node.replica.rules()) != node.replica
 }
 
 /// Whether an effect is an answer that the reduction allows for, since it also asks the sender whether it still has a use for one.

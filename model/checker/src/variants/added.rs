@@ -1,20 +1,14 @@
 //! The variants that [`Variant`](super::Variant) cannot hold, because programs match it whole. New ones go here.
-//!
-//! A server's rules are a `Variant` and nothing else. So the scope names such a variant, and whoever calls the handlers first puts it
-//! [in force](set_in_force) on its thread, where the rules find it.
-
-use std::cell::Cell;
 
 use super::Description;
 use super::table::BASE;
-use crate::scope::Scope;
 
 /// Makes an [`Added`] and its [`Description`] of each row.
 macro_rules! table {
     ($($variant:ident { $($fields:tt)* },)*) => {
         /// One of these variants.
         #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-        pub(crate) enum Added {
+        pub(super) enum Added {
             $($variant,)*
         }
 
@@ -177,33 +171,3 @@ table![
         ..BASE
     },
 ];
-
-thread_local! {
-    static IN_FORCE: Cell<Option<Added>> = const { Cell::new(None) };
-}
-
-impl Added {
-    /// The one that a scope names, if any.
-    pub(crate) fn of(scope: &Scope) -> Option<Self> {
-        let name = scope.limits.variant?;
-        TABLE.iter().find(|(_, description)| description.name == name).map(|&(added, _)| added)
-    }
-
-    /// Whether the handlers that run on this thread follow it.
-    pub(super) fn is_in_force(self) -> bool {
-        IN_FORCE.get() == Some(self)
-    }
-}
-
-/// Has the handlers on this thread follow a variant until the result is dropped.
-pub(crate) fn set_in_force(added: Option<Added>) -> impl Drop {
-    struct Restore(Option<Added>);
-
-    impl Drop for Restore {
-        fn drop(&mut self) {
-            IN_FORCE.set(self.0);
-        }
-    }
-
-    Restore(IN_FORCE.replace(added))
-}

@@ -8,7 +8,6 @@ use spec::{
 };
 
 use super::Variant;
-use super::added::Added;
 
 /// The cause of a list of effects, as far as variants distinguish causes.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -231,9 +230,6 @@ impl Variant {
             }
             Self::CommittedSlotIgnored => {
                 effects.retain(|effect| !(cause == Cause::Propose && sends_commit(effect)));
-            }
-            Self::Correct if Added::ReadsDropped.is_in_force() => {
-                effects.retain(|effect| !matches!(effect, Effect::Deliver(Delivery::Refuse { .. })));
             }
             Self::NoRetry => {
                 effects.retain(|effect| !matches!(effect, Effect::Arm { timer: Timer::Retry, .. }));

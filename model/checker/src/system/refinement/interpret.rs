@@ -2,6 +2,7 @@
 //! symbol. Numbers are integers: the caller chooses a unit that divides all times.
 
 use foldhash::HashMap;
+use smallvec::SmallVec;
 
 use crate::machine::ast::{Action, Machine, Node, Operator, Quantifier, Sort, Term};
 
@@ -108,7 +109,7 @@ fn value(world: &(impl World + ?Sized), term: &Term, environment: &mut Vec<Value
             world.says(*symbol, &arguments)
         }
         Node::Call(definition, arguments) => {
-            let mut inner = values(world, arguments, environment);
+            let mut inner = values(world, arguments, environment).into_vec();
             value(world, &world.machine().definitions[*definition].body, &mut inner)
         }
         Node::Operation(operator, terms) => operation(world, *operator, terms, environment),
@@ -123,8 +124,20 @@ fn value(world: &(impl World + ?Sized), term: &Term, environment: &mut Vec<Value
     }
 }
 
-fn values(world: &(impl World + ?Sized), terms: &[Term], environment: &mut Vec<Value>) -> Vec<Value> {
-    terms.iter().map(|term| value(world, term, environment)).collect()
+fn values(
+    world: &(impl World + ?Sized),
+    terms: &[Term],
+    environment: &mut Vec<Value>,
+) -> SmallVec<[Value; 6]> {
+    let mut values = SmallVec::new();
+    for term in terms {
+        // Most are variables, and are not worth a call.
+        values.push(match term.node {
+            Node::Variable(place) => environment[place],
+            _ => value(world, term, environment),
+        });
+    }
+    values
 }
 
 fn operation(

@@ -1,0 +1,55 @@
+//! The one type that can stand for every variant.
+//!
+//! Released types store a [`Variant`] in each replica, and that enum can get no more values. So whoever runs the handlers keeps a
+//! [`RuleSet`], and calls them [under](spec::internal::under) it.
+
+use spec::{Delivery, Effect, Replica, Value};
+
+use super::added::{self, Added};
+use super::boundary::Cause;
+use super::{Description, Variant};
+
+/// The correct rules, or those of any variant in the [catalog](super::catalog).
+#[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
+pub struct RuleSet {
+    pub(super) variant: Variant,
+    added: Option<Added>,
+}
+
+impl From<Variant> for RuleSet {
+    fn from(variant: Variant) -> Self {
+        Self { variant, added: None }
+    }
+}
+
+impl From<&Description> for RuleSet {
+    fn from(description: &Description) -> Self {
+        let row = added::TABLE.iter().find(|(_, it)| it.name == description.name);
+        Self { variant: description.variant, added: row.map(|&(added, _)| added) }
+    }
+}
+
+impl RuleSet {
+    /// The part that released types can hold.
+    pub fn variant(self) -> Variant {
+        self.variant
+    }
+
+    pub(super) fn is(self, added: Added) -> bool {
+        self.added == Some(added)
+    }
+
+    /// Turns the effects that the handlers of `replica` listed into those that the variant carries out.
+    pub fn effects<V: Value, R>(
+        self,
+        replica: &Replica<V, R>,
+        cause: Cause,
+        listed: impl Iterator<Item = Effect<V>>,
+    ) -> Vec<Effect<V>> {
+        let mut effects = self.variant.effects(replica, cause, listed);
+        if self.is(Added::ReadsDropped) {
+            effects.retain(|effect| !matches!(effect, Effect::Deliver(Delivery::Refuse { .. })));
+        }
+        effects
+    }
+}
