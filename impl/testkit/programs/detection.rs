@@ -19,6 +19,7 @@ use std::time::Instant;
 
 use clap::Parser;
 use leasehold::sim::{Fault, Plan};
+use leasehold_testkit::internal::run_under;
 use model::exit::Exit;
 use model::variants::{self, Description, Variant};
 
@@ -37,6 +38,10 @@ const BY_CALLER: &[Variant] = &[
     Variant::ReadWithEarlierTime,
 ];
 
+fn is_by_caller(variant: &Description) -> bool {
+    BY_CALLER.contains(&variant.variant) || variant.is_called("reads-dropped")
+}
+
 /// A table of the variants that are not found, each with its reason.
 const NOT_FOUND: &str = include_str!("missed.md");
 
@@ -52,7 +57,7 @@ Exit codes: 0 all as expected; 13 a variant was missed without a listed reason o
 #[command(about = "Show which model variants the simulation finds", after_help = AFTER_HELP)]
 struct Arguments {
     /// Variants to try (default: all)
-    #[arg(value_name = "NAME", value_parser = variants::all().map(|variant| variant.name).collect::<Vec<_>>(), hide_possible_values = true)]
+    #[arg(value_name = "NAME", value_parser = variants::catalog().map(|variant| variant.name).collect::<Vec<_>>(), hide_possible_values = true)]
     names: Vec<String>,
     /// Maximum number of simulation runs per variant
     #[arg(long, value_name = "N", default_value_t = SEEDS)]
@@ -101,10 +106,10 @@ thread_local! {
     static PANICKED: RefCell<Option<String>> = const { RefCell::new(None) };
 }
 
-/// The run of a seed in which all servers have the variant.
+/// The plan of a seed, with the faults that the variant stands for.
 fn plan(variant: Variant, seed: u64) -> Plan {
     const BAD_CLOCKS: [Fault; 3] = [Fault::RateBeyond, Fault::StandStill, Fault::Jump];
-    let mut plan = Plan { rules: variant, ..Plan::of_seed(seed) };
+    let mut plan = Plan::of_seed(seed);
     // These variants are simulated clock faults, whose consequences are normally excused until the fault is detectable.
     let clocks = match variant {
         Variant::ClockStops => Fault::StandStill,
@@ -121,8 +126,8 @@ fn plan(variant: Variant, seed: u64) -> Plan {
 const REPLAY: &str = "the replay of what the servers wrote down";
 
 /// Runs a seed. Returns the failure message, if any.
-fn try_seed(variant: Variant, seed: u64) -> Option<String> {
-    let ended = catch_unwind(|| plan(variant, seed).run());
+fn try_seed(variant: &Description, seed: u64) -> Option<String> {
+    let ended = catch_unwind(|| run_under(variant.into(), &plan(variant.variant, seed)));
     let panicked = PANICKED.take();
     match ended {
         Ok(Ok(_)) => None,
@@ -140,8 +145,8 @@ fn try_variant(variant: &'static Description, seeds: u64) -> Row {
     let begun = Instant::now();
     let (mut found, mut differs) = (None, None);
     for seed in 0..seeds {
-        let Some(complaint) = try_seed(variant.variant, seed) else { continue };
-        if complaint != REPLAY || BY_CALLER.contains(&variant.variant) {
+        let Some(complaint) = try_seed(variant, seed) else { continue };
+        if complaint != REPLAY || is_by_caller(variant) {
             found = Some(Found { seed, complaint });
             break;
         }
@@ -216,7 +221,7 @@ fn main() -> ExitCode {
     }));
     let is_chosen =
         |variant: &&Description| names.is_empty() || names.iter().any(|name| variant.name == name);
-    let chosen: Vec<_> = variants::all().filter(is_chosen).collect();
+    let chosen: Vec<_> = variants::catalog().filter(is_chosen).collect();
     let rows = try_all(&chosen, seeds);
     print(&rows);
 

@@ -6,6 +6,8 @@
 
 #[doc(hidden)]
 pub mod fuzzing;
+#[doc(hidden)]
+pub mod internal;
 pub mod sim;
 
 // Released paths.

@@ -25,11 +25,10 @@
 //!
 //! [`Findings`] are gathered throughout. The run fails, reporting its last events, as soon as
 //!
-//! - the servers' disks contradict a value chosen by a quorum, or a server wrongly considers a value chosen (in runs with fixed
-//!   membership),
+//! - the servers' disks contradict a value chosen by a quorum, or a server wrongly considers a value chosen,
 //! - two servers apply different updates in a slot, or an update is applied twice,
 //! - an answer contradicts an earlier one: an acknowledged update is missing, or a read is stale,
-//! - two servers hold the lease at the same time,
+//! - two servers hold a group's lease at the same time,
 //! - a server takes a message for one of another start of its sender,
 //! - a clock within the bound is reported as exceeding it,
 //! - a server did not execute its handlers' effects, or not in order ([`trace`](leasehold_engine::trace)),
@@ -48,6 +47,7 @@ mod tests;
 mod workloads;
 mod world;
 
+use leasehold_engine::internal::{RuleSet, rule_set};
 pub use leasehold_engine::rng::Rng;
 
 pub use fault::{Class, Fault, FaultCounts};
@@ -63,9 +63,13 @@ impl Plan {
     /// # Errors
     /// Says what went wrong, and when.
     pub fn run(&self) -> Result<Findings, String> {
+        self.run_under(rule_set(self.rules))
+    }
+
+    pub(crate) fn run_under(&self, rules: RuleSet) -> Result<Findings, String> {
         match self.shards {
-            0 => ledger::world(self, Faults::default()).run(),
-            groups => store::world(self, store::Data::of_payments(groups)).run(),
+            0 => ledger::world(self, Faults::default()).under(rules).run(),
+            groups => store::world(self, store::Data::of_payments(groups)).under(rules).run(),
         }
     }
 }

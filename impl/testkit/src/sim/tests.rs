@@ -9,6 +9,7 @@ mod epochs;
 mod lasting;
 mod merged;
 mod operations;
+mod planted;
 mod probes;
 mod random;
 mod router;

@@ -14,6 +14,7 @@ use std::net::SocketAddr;
 use std::rc::Rc;
 
 use leasehold_engine::clock::{NANOS_PER_MILLI, millis};
+use leasehold_engine::internal::{self, RuleSet};
 use leasehold_engine::rng::Rng;
 use leasehold_engine::server::{Server, Setup, SnapshotPolicy, Stopped};
 use leasehold_engine::trace::Memory;
@@ -91,6 +92,7 @@ pub(crate) struct Duel {
 
 pub(crate) struct World<W> {
     pub(crate) plan: Plan,
+    rules: RuleSet,
     pub(crate) layout: Layout,
     pub(crate) workload: W,
     pub(crate) faults: Faults,
@@ -151,7 +153,8 @@ impl<W: Workload> World<W> {
         Self {
             links: Links::new(&plan, faults.kinds, Rng::seeded(rng.next_u64())),
             trace: Trace::default(),
-            votes: Votes::new(all, plan.phase2_quorum.unwrap_or(plan.servers / 2 + 1)),
+            votes: Votes::default(),
+            rules: internal::rule_set(plan.rules),
             silence: Silence::new(&(0..plan.servers.into()).collect::<Vec<_>>()),
             rush_ends: None,
             duel: None,
@@ -175,6 +178,10 @@ impl<W: Workload> World<W> {
             leader: None,
             findings: Findings::default(),
         }
+    }
+
+    pub(crate) fn under(self, rules: RuleSet) -> Self {
+        Self { rules, ..self }
     }
 
     pub(crate) fn run(&mut self) -> Result<Findings, String> {
@@ -210,8 +217,10 @@ impl<W: Workload> World<W> {
         for index in 0..self.servers.len() {
             self.note_counters(index);
         }
-        replay::check(&mut self.servers, self.clocks.were_wrong())
-            .map_err(|complaint| self.report(&complaint))?;
+        replay::check(&mut self.servers, &|both| {
+            self.plan.excuses_clocks && self.clocks.were_wrong_around(&both)
+        })
+        .map_err(|complaint| self.report(&complaint))?;
         for server in &self.servers {
             let hardware = server.hardware.borrow();
             self.findings.faults.add(&hardware.faults);
@@ -282,12 +291,8 @@ impl<W: Workload> World<W> {
     }
 
     fn look_at_votes(&mut self, index: usize) {
-        if self.plan.spares > 0 {
-            return; // Values chosen in slots after a membership change are void.
-        }
-        let Machine { hardware, process, .. } = &self.servers[index];
-        let replica = process.as_ref().and_then(|process| process.replica(GROUP));
-        if let Err(complaint) = self.votes.look_at(index, &hardware.borrow(), replica) {
+        let server = &self.servers[index];
+        if let Err(complaint) = self.votes.look_at(index, &server.hardware.borrow(), server.replicas()) {
             self.judge.complain(|| complaint);
         }
     }
@@ -346,6 +351,7 @@ impl<W: Workload> World<W> {
         // The replay would rightly say that a rolled-back server has lost records, so that start's trace is not kept.
         let record = if server.is_rolled_back { Memory::new(1 << 20) } else { server.record.clone() };
         let mut process = process.with_trace(record);
+        internal::set_rules(&mut process, self.rules);
         let protocol = self.plan.protocol(id, &self.addresses[..self.listed]);
         process.begin_heartbeats();
         for group in GROUP..self.layout.groups {
@@ -354,10 +360,9 @@ impl<W: Workload> World<W> {
             let added = process.add_group(group, protocol.clone(), records, machine);
             added.map_err(|error| error.to_string())?;
         }
-        if let Some(replica) = process.replica(GROUP) {
-            self.votes.started(index, replica);
+        for (group, replica) in machine::replicas(&process) {
             let (base, hardware) = (replica.history().base(), server.hardware.borrow());
-            if base > Slot::NONE && !hardware.dead && !hardware.logs_snapshot(GROUP, base) {
+            if base > Slot::NONE && !hardware.dead && !hardware.logs_snapshot(group, base) {
                 let complaint =
                     || format!("server {index} started from a snapshot whose loss it would not notice");
                 self.judge.complain(complaint);
@@ -424,7 +429,8 @@ impl<W: Workload> World<W> {
             self.fly(at, (self.addresses[index], to, datagram), sender);
         }
         match stepped {
-            Ok(()) | Err(Stopped::Disk(_)) => {}
+            Ok(()) => {}
+            Err(Stopped::Disk(_)) if dead => {}
             Err(Stopped::FencedOff(_)) if self.servers[index].is_rolled_back => {
                 self.judge.reach_if(true, Probe::RolledBackDiskRefused);
                 self.go_down(index, Span::ZERO);
@@ -526,16 +532,19 @@ impl<W: Workload> World<W> {
         self.trace.note(self.now, Event::Healed);
     }
 
-    /// The server that holds the lease now.
+    /// The server that holds the first group's lease now.
     #[cfg(test)]
     pub(crate) fn holder(&self) -> Option<usize> {
-        leases::holders(&self.servers, self.now).first().copied()
+        leases::holders(&self.servers, self.now)
+            .iter()
+            .find(|(group, _)| *group == GROUP)
+            .map(|&(_, holder)| holder)
     }
 
-    /// Checks the leases, and notes who holds one.
+    /// Checks the leases, and notes who holds the first group's.
     fn check_leases(&mut self) {
-        let holders = leases::check(&self.servers, self.now, &self.judge);
-        if let Some(&holder) = holders.first() {
+        let holders = leases::check(&self.servers, self.now, self.clocks.excused_groups(), &self.judge);
+        if let Some(&(GROUP, holder)) = holders.first() {
             self.findings.leases_seen += 1;
             self.findings.leader_changes += u64::from(self.leader.is_some_and(|leader| leader != holder));
             if self.leader != Some(holder) {

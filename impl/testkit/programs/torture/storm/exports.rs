@@ -53,8 +53,11 @@ impl Exports<'_> {
         file.rewind()?;
         for line in BufReader::new(file).lines() {
             let pair: Value = serde_json::from_str(&line?)?;
-            // The background load's keys and values need not be text.
-            let (Some(key), Some(value)) = (pair["key"].as_str(), pair["value"].as_str()) else { continue };
+            // The background load's keys and values need not be text. Any other value that is none fails below.
+            let (Some(key), value) = (pair["key"].as_str(), pair["value"].as_str().unwrap_or_default())
+            else {
+                continue;
+            };
             if previous.replace(key.to_owned()).is_some_and(|previous| *previous >= *key) {
                 return Err(format!("an export has {key} twice, or out of order").into());
             }

@@ -73,7 +73,9 @@ impl Running {
         let entry = format!("$ leasehold {line}\n{said}({end})\n");
         File::options().create(true).append(true).open(self.log)?.write_all(entry.as_bytes())?;
         // A removal whose outcome was unknown may have taken effect since the groups were listed.
-        let is_fine = |status| is_expected(status) || said.contains("was removed already");
+        let comes_late = line.starts_with("groups remove") && said.contains("was removed already");
+        let is_fine =
+            |status| is_expected(status) || (comes_late && status.code() == Some(Exit::Usage as i32));
         if begun.elapsed() > COMMAND_MAX || !status.is_none_or(is_fine) {
             return Err(io::Error::other(format!("after {} s: {entry}", begun.elapsed().as_secs())));
         }

@@ -29,14 +29,7 @@ pub(super) fn run(
         let mut running = program.start("kv", &words, Stdio::piped())?;
         let (output, begun) = (running.process.stdout.take().ok_or("it has an output")?, Instant::now());
         let (ended, read) = scope(|scope| {
-            let mut lines = BufReader::new(output).lines().map_while(Result::ok);
-            let mirror = &mut mirror;
-            // The last line of a watch that is killed may be cut short.
-            let reader = scope.spawn(move || {
-                lines.try_for_each(|line| {
-                    serde_json::from_str(&line).map_or(Ok(()), |line| mirror.apply(&line, money))
-                })
-            });
+            let reader = scope.spawn(|| mirror.follow(BufReader::new(output), money));
             (
                 running.wait(|| !clients.rest(Duration::ZERO) || begun.elapsed() > COMMAND_MAX / 2),
                 reader.join(),
@@ -63,6 +56,19 @@ struct Mirror {
 }
 
 impl Mirror {
+    /// Applies each line of a watch. Only the last may be cut short, as it is when the watch is killed.
+    fn follow(&mut self, mut output: impl BufRead, money: &Money) -> Result<(), String> {
+        loop {
+            let mut line = String::new();
+            output.read_line(&mut line).map_err(|error| error.to_string())?;
+            match serde_json::from_str(&line) {
+                Ok(line) => self.apply(&line, money)?,
+                Err(error) if line.ends_with('\n') => return Err(format!("{line:?} is not JSON: {error}")),
+                Err(_) => return Ok(()),
+            }
+        }
+    }
+
     fn apply(&mut self, line: &Value, money: &Money) -> Result<(), String> {
         if line["moment"].is_array() {
             self.moments += u64::from(money.judge_part(&self.values)?);
@@ -84,6 +90,12 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+
+    #[test]
+    fn only_the_last_line_may_be_cut_short() {
+        let follow = |output: &[u8]| Mirror::default().follow(output, &Money::default());
+        assert!(follow(b"{\"key").is_ok() && follow(b"{\"key\n").is_err());
+    }
 
     #[test]
     fn a_change_that_is_missing_repeated_or_invented_is_found() {

@@ -12,16 +12,9 @@ pub(crate) struct Judge(Rc<RefCell<Verdict>>);
 #[derive(Debug, Default)]
 struct Verdict {
     complaint: Option<String>,
-    excuses: Excuses,
+    excuses_stale_reads: bool,
     excused: u64,
     reached: Vec<Probe>,
-}
-
-/// What may go wrong at present, because a clock exceeds the bound undetected.
-#[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Excuses {
-    pub(crate) stale_reads: bool,
-    pub(crate) overlapping_leases: bool,
 }
 
 impl Judge {
@@ -56,12 +49,14 @@ impl Judge {
         self.0.borrow().reached.contains(&probe)
     }
 
-    pub(crate) fn excuses(&self) -> Excuses {
-        self.0.borrow().excuses
+    /// Complains of a stale read, unless a wrong clock explains it.
+    pub(crate) fn complain_of_stale_read(&self, complaint: impl FnOnce() -> String) {
+        let is_excused = self.0.borrow().excuses_stale_reads;
+        self.complain_unless(is_excused, complaint);
     }
 
-    pub(crate) fn set_excuses(&self, excuses: Excuses) {
-        self.0.borrow_mut().excuses = excuses;
+    pub(crate) fn excuse_stale_reads(&self, excuses: bool) {
+        self.0.borrow_mut().excuses_stale_reads = excuses;
     }
 
     /// How often something was excused.

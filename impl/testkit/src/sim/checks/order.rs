@@ -192,7 +192,7 @@ impl History {
         // A query that was sent again may have several answers. The earliest that fits demands least of later operations.
         match (positions.clone().filter(|&position| position >= told).min(), positions.max()) {
             (Some(position), _) => self.told = self.told.max(position),
-            (None, Some(position)) => self.judge.complain_unless(self.judge.excuses().stale_reads, || {
+            (None, Some(position)) => self.judge.complain_of_stale_read(|| {
                 format!("a read is stale: it reflects {position} updates, but clients had seen {told} before it began")
             }),
             (None, None) => {

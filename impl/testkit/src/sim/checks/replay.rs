@@ -1,12 +1,15 @@
 //! Every server carried out exactly the effects of its handlers: what `leasehold verify` checks.
 
-use leasehold_engine::trace::{Verifier, Violation};
+use std::ops::Range;
+
+use leasehold_engine::internal;
+use leasehold_engine::trace::Verifier;
 
 use crate::sim::hardware::machine::Machine;
 
-/// Ends the servers, and verifies their traces. If `clocks_were_wrong`, leases may overlap until that could be detected;
-/// [`super::leases`] has judged those by the true time.
-pub(crate) fn check(servers: &mut [Machine], clocks_were_wrong: bool) -> Result<(), String> {
+/// Ends the servers, and verifies their traces. Leases `may_overlap` there while a clock is wrong, because a trace has them by that
+/// clock; [`super::leases`] has judged those by the true time.
+pub(crate) fn check(servers: &mut [Machine], may_overlap: &dyn Fn(Range<i64>) -> bool) -> Result<(), String> {
     let mut verifier = Verifier::default();
     for server in servers {
         server.process = None; // Its trace is complete now.
@@ -14,8 +17,7 @@ pub(crate) fn check(servers: &mut [Machine], clocks_were_wrong: bool) -> Result<
             verifier.read(&name, &file).map_err(|error| format!("{name}: {error}"))?;
         }
     }
-    let counts = |violation: &&Violation| !(clocks_were_wrong && violation.is_overlap_of_leases());
-    match verifier.end().violations.iter().find(counts) {
+    match internal::verdict(verifier, may_overlap).violations.first() {
         Some(violation) => Err(format!("the replay of what the servers wrote down: {violation}")),
         None => Ok(()),
     }

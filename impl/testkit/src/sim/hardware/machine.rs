@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use leasehold_engine::generation::Generation;
+use leasehold_engine::handlers::Replica;
 use leasehold_engine::payload::Payload;
 use leasehold_engine::server::Server;
 use leasehold_engine::state_machine::StateMachine;
@@ -64,7 +65,17 @@ pub(crate) enum Order {
     ChangeMembers(u64),
 }
 
+/// A server's replicas, by group.
+pub(crate) fn replicas(process: &SimServer) -> impl Iterator<Item = (u16, &Replica)> {
+    (0..).take(process.groups()).filter_map(|group| Some((group, process.replica(group)?)))
+}
+
 impl Machine {
+    /// Its replicas, by group; none while it is down.
+    pub(crate) fn replicas(&self) -> impl Iterator<Item = (u16, &Replica)> {
+        self.process.iter().flat_map(replicas)
+    }
+
     pub(crate) fn new(hardware: Hardware) -> Self {
         Self {
             hardware: Rc::new(RefCell::new(hardware)),

@@ -164,7 +164,7 @@ impl Script {
         self.apart.clear();
         self.is_lost = |_| false;
         self.write(1);
-        replay::check(&mut self.world.servers, false)
+        replay::check(&mut self.world.servers, &|_| false)
     }
 }
 
@@ -254,7 +254,7 @@ fn a_new_leader_of_an_epoch_that_has_ended_holds_no_lease_beside_the_leader_of_t
         script
             .until("a removed server is granted a lease", |it| it.has_old_grants(1) || it.has_old_grants(2));
         script.pass(500); // Longer than `verify` tolerates an overlap.
-        assert!(leases::holders(&script.world.servers, script.world.now).contains(&0));
+        assert!(leases::holders(&script.world.servers, script.world.now).contains(&(GROUP, 0)));
         script.finish()
     });
 }

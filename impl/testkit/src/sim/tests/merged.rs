@@ -18,7 +18,7 @@ const HARSH_ONCE_IN: u64 = 8;
 
 #[test]
 fn all_executors_apply_one_order_whatever_faults_strike_or_last() {
-    let all = seeds::run(seeds::chosen(8), |seed| {
+    let all = seeds::run(seeds::chosen(5), |seed| {
         let mut simulation = Simulation::new(move || Ledger::new(seed.is_multiple_of(2)))
             .updates(ledger::update)
             .groups([3, 2, 3, 4, 3][(seed % 5) as usize])

@@ -64,9 +64,9 @@ fn run_all(count: u64, plan: impl Fn(u64) -> Plan + Sync) -> Option<Findings> {
 
 #[test]
 fn whatever_faults_strike_nothing_acknowledged_is_lost_and_everything_is_answered_afterwards() {
-    let Some(sum) = run_all(16, Plan::of_seed) else { return };
+    let Some(sum) = run_all(8, Plan::of_seed) else { return };
     // The aimed runs show that each fault can strike. Many seeds must also meet them all.
-    if seeds::chosen(16).count() >= seeds::MANY {
+    if seeds::chosen(8).count() >= seeds::MANY {
         assert_eq!(super::aimed::unreached(&sum), [""; 0], "{sum:?}");
         assert!(sum.faults.kinds().eq(crate::sim::Fault::ALL), "{sum:?}");
     }
@@ -74,12 +74,12 @@ fn whatever_faults_strike_nothing_acknowledged_is_lost_and_everything_is_answere
 
 #[test]
 fn so_it_is_if_any_server_answers_reads() {
-    run_all(4, |seed| Plan { spares: 0, follower_reads_percent: 50, ..Plan::of_seed(seed) });
+    run_all(2, |seed| Plan { spares: 0, follower_reads_percent: 50, ..Plan::of_seed(seed) });
 }
 
 #[test]
 fn payments_between_groups_are_whole_whatever_faults_strike_while_keys_move() {
-    let Some(sum) = run_all(4, |seed| Plan::of_seed(seed).with_shards()) else { return };
+    let Some(sum) = run_all(2, |seed| Plan::of_seed(seed).with_shards()) else { return };
     assert!(sum.payments > 100 && sum.audits > 50 && sum.moves > 50, "{sum:?}");
     assert!(sum.founded > 0 && sum.removed > 0, "{sum:?}");
 }

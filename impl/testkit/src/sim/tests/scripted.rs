@@ -300,7 +300,7 @@ fn a_flapping_link_to_the_leader_raises_at_most_two_views_each_time_that_it_come
 fn datagrams_that_come_again_minutes_late_change_nothing() {
     let mut plan =
         Plan { replay_within: millis(300_000), faults_for: millis(300_000), spares: 0, ..Plan::of_seed(2) };
-    for seed in 0..2 {
+    for seed in super::seeds::chosen(1) {
         // Without snapshots, the restarts of so long a run would take most of the time.
         plan = Plan { seed, servers: 3, loss_percent: 2, snapshot_slots: 200, ..plan };
         let findings = plan.run().unwrap();

@@ -1,19 +1,19 @@
 //! Clock faults that violate the lease assumptions: drift beyond the bound, standstill, and jumps. The world knows the true time,
 //! so it can tell when a server should have detected one.
 //!
-//! A server cannot detect a peer's clock fault instantly, nor may it use what it knew before a restart. While a running server
-//! relies on a clock beyond the bound, two servers may hold the lease, and reads may be stale until [`EXCUSED_FOR`] after it
-//! detects the fault. Nothing else is excused, including false alarms about clocks within the bound.
+//! A server cannot detect a peer's clock fault instantly, nor may it use what it knew before a restart. While a group's leader
+//! relies on a clock beyond the bound, two servers may hold that group's lease, and reads may be stale until [`EXCUSED_FOR`] later.
+//! Nothing else is excused, including alarms about clocks that have always kept the bound.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 
 use leasehold_engine::clock::millis;
-use leasehold_node::node::GROUP;
-use spec::{ServerId, Span};
+use leasehold_engine::handlers::Replica;
+use spec::{Role, ServerId, Span};
 
 use super::World;
 use super::workload::Workload;
-use crate::sim::checks::judge::Excuses;
 use crate::sim::fault::Fault;
 use crate::sim::hardware::computer::{DRIFT_PPM, STAND_STILL_PPM};
 
@@ -36,22 +36,38 @@ pub(crate) struct ClockWatch {
     until: Vec<(i64, usize)>,
     /// Until when stale reads are excused.
     excused_until: i64,
-    /// Until when overlapping leases are excused.
-    leases_excused_until: i64,
+    /// By holder and grantor: until when a lease may outlast its grant, because the grantor's clock has gained too much.
+    unsound: BTreeMap<(usize, usize), i64>,
+    /// The times at which there was such a pair, in order.
+    periods: Vec<Range<i64>>,
+    /// The groups whose leases may overlap now.
+    excused_groups: Vec<u16>,
 }
 
 impl ClockWatch {
-    /// Whether any clock has ever been wrong.
-    pub(crate) fn were_wrong(&self) -> bool {
-        !self.wrong.is_empty()
+    pub(crate) fn excused_groups(&self) -> &[u16] {
+        &self.excused_groups
     }
-}
 
-#[cfg(test)]
-impl ClockWatch {
+    /// Whether a clock was wrong during these times, or so soon afterwards that a trace, which interpolates, may misplace them.
+    pub(crate) fn were_wrong_around(&self, times: &Range<i64>) -> bool {
+        self.periods.iter().any(|period| period.start - JUMP_MAX.0 < times.end && times.start < period.end)
+    }
+
+    fn note_unsound(&mut self, pair: (usize, usize), during: Range<i64>) {
+        let until = self.unsound.entry(pair).or_default();
+        *until = during.end.max(*until);
+        match self.periods.last_mut() {
+            Some(last) if last.end >= during.start => last.end = last.end.max(during.end),
+            _ => self.periods.push(during),
+        }
+    }
+
     /// Cancels all excuses: every fault counts as detected.
+    #[cfg(test)]
     pub(crate) fn excuse_nothing(&mut self) {
-        (self.excused_until, self.leases_excused_until) = (0, 0);
+        self.excused_until = 0;
+        self.unsound.clear();
     }
 }
 
@@ -92,23 +108,16 @@ impl<W: Workload> World<W> {
         hardware.jump(by);
         drop(hardware);
         self.clocks.wrong.insert(index);
-        // Holders of its grants notice at the next heartbeat; the server itself when it next reads its clock.
-        self.excuse(EXCUSED_FOR);
-    }
-
-    /// Starts excusing stale reads, and excuses overlapping leases for the span `leases`.
-    fn excuse(&mut self, leases: Span) {
-        let clocks = &mut self.clocks;
-        clocks.excused_until = clocks.excused_until.max(self.now + EXCUSED_FOR.0);
-        clocks.leases_excused_until = clocks.leases_excused_until.max(self.now + leases.0);
+        // A jump ahead shortens the server's grants, and a jump back lengthens its lease.
+        for other in (0..self.servers.len()).filter(|&other| other != index) {
+            let pair = if by > Span::ZERO { (other, index) } else { (index, other) };
+            self.clocks.note_unsound(pair, self.now..self.now + LEASE_MAX.0 - by.0.min(0));
+        }
     }
 
     /// Ends all clock faults.
     pub(crate) fn set_clocks_right(&mut self) {
         self.clocks.until.clear();
-        if self.relies_on_a_wrong_clock() {
-            self.excuse(LEASE_MAX);
-        }
         for index in 0..self.servers.len() {
             if !self.servers[index].hardware.borrow().keeps_time() {
                 self.set_clock_rate(index, 0);
@@ -118,21 +127,40 @@ impl<W: Workload> World<W> {
 
     /// Ends the clock faults that have expired, and tells the judge which violations are excused.
     pub(crate) fn check_clocks(&mut self) {
+        self.compare_rates();
         while let Some(at) = self.clocks.until.iter().position(|&(until, _)| until <= self.now) {
             let (_, index) = self.clocks.until.swap_remove(at);
-            if self.relies_on_a_wrong_clock() {
-                self.excuse(LEASE_MAX);
-            }
             self.set_clock_rate(index, 0);
         }
-        if self.relies_on_a_wrong_clock() {
-            self.excuse(Span(1));
+        if !self.plan.excuses_clocks || self.plan.lease_ms == 0 {
+            return;
         }
-        let excuses = |until: i64| self.plan.excuses_clocks && self.now < until;
-        self.judge.set_excuses(Excuses {
-            stale_reads: excuses(self.clocks.excused_until),
-            overlapping_leases: excuses(self.clocks.leases_excused_until),
-        });
+        let leaders = self.misled().filter(|(_, replica)| matches!(replica.role(), Role::Leading(_)));
+        self.clocks.excused_groups = leaders.map(|(group, _)| group).collect();
+        if !self.clocks.excused_groups.is_empty() {
+            self.clocks.excused_until = self.now + EXCUSED_FOR.0;
+        }
+        self.judge.excuse_stale_reads(self.now < self.clocks.excused_until);
+    }
+
+    /// Notes each pair of servers whose clocks run apart by more than the bound.
+    fn compare_rates(&mut self) {
+        let Self { clocks, servers, now, .. } = self;
+        if clocks.wrong.is_empty() {
+            return;
+        }
+        let rate = |index: usize| MILLION + servers[index].hardware.borrow().clock_ppm;
+        for (holder, server) in servers.iter().enumerate() {
+            // On a wrong clock, a lease that has already outlasted its grant can take any time to end.
+            let may_linger = !server.hardware.borrow().keeps_time();
+            for grantor in 0..servers.len() {
+                let is_faster = rate(grantor) * MILLION > rate(holder) * (MILLION + i64::from(DRIFT_PPM));
+                if is_faster || (may_linger && clocks.unsound.contains_key(&(holder, grantor))) {
+                    clocks.note_unsound((holder, grantor), *now..*now + LEASE_MAX.0);
+                }
+            }
+        }
+        clocks.unsound.retain(|_, until| *now < *until);
     }
 
     /// Checks, after a step, that the server has raised no alarm about a clock within the bound.
@@ -145,20 +173,20 @@ impl<W: Workload> World<W> {
         }
     }
 
-    /// Whether a running server may hold a lease based on grants from a server whose clock is too fast relative to its own.
-    pub(crate) fn relies_on_a_wrong_clock(&self) -> bool {
-        if !self.clocks.were_wrong() {
-            return false;
-        }
-        let rate = |index: usize| MILLION + self.servers[index].hardware.borrow().clock_ppm;
-        (0..self.servers.len()).any(|holder| {
-            let replica = self.servers[holder].process.as_ref().and_then(|process| process.replica(GROUP));
-            let Some(replica) = replica else { return false };
-            (0..).map(ServerId).take(self.servers.len()).any(|grantor| {
-                let faster =
-                    rate(grantor.0.into()) * MILLION > rate(holder) * (MILLION + i64::from(DRIFT_PPM));
-                faster && !replica.doubted().contains(grantor)
+    /// The replicas that would rely on a grant which may end before their lease.
+    fn misled(&self) -> impl Iterator<Item = (u16, &Replica)> {
+        self.clocks.unsound.keys().flat_map(|&(holder, grantor)| {
+            let grantor = ServerId(u8::try_from(grantor).unwrap_or(u8::MAX));
+            self.servers[holder].replicas().filter(move |(_, replica)| {
+                replica.epoch().membership.voters.contains(grantor) && !replica.doubted().contains(grantor)
             })
         })
+    }
+
+    /// Whether some running server has yet to detect a wrong clock.
+    #[cfg(test)]
+    pub(crate) fn relies_on_a_wrong_clock(&mut self) -> bool {
+        self.compare_rates();
+        self.misled().next().is_some()
     }
 }

@@ -13,7 +13,7 @@ use super::activity::{Activity, Count, Counts};
 use crate::sim::checks::judge::Judge;
 use crate::sim::checks::reference::Reference;
 use crate::sim::checks::topology::Topology;
-use crate::sim::checks::versions::{Key, Version};
+use crate::sim::checks::versions::{Found, Key, Sees, Version};
 use crate::sim::fault::Fault;
 use crate::sim::hardware::links::CONNECTED_LOSS_PERCENT;
 use crate::sim::plan::Plan;
@@ -88,7 +88,7 @@ pub(super) struct Context {
     writes: Cell<u64>,
     thinks: Span,
     rng: RefCell<Rng>,
-    judge: Judge,
+    pub(super) judge: Judge,
 }
 
 impl Context {
@@ -152,10 +152,17 @@ impl Context {
         }
     }
 
-    /// Like [`Self::check`], for a read. It may be stale while a clock is wrong and that cannot be detected yet.
-    pub(super) fn check_read(&self, what: impl Display, checked: Result<(), String>) {
-        if let Err(complaint) = checked {
-            self.judge.complain_unless(self.judge.excuses().stale_reads, || format!("{what}: {complaint}"));
+    /// Checks what a read has found that began at version `since`. A wrong clock can excuse old values, and nothing else.
+    pub(super) fn check_read(&self, what: impl Display, found: Result<Found, String>, since: Version) {
+        let history = &self.reference.borrow().history;
+        let were_written =
+            |found: &Found| found.iter().all(|(key, value)| history.find(key, 0, value).is_some());
+        let may_be_stale = found.as_ref().is_ok_and(were_written);
+        match found.and_then(|found| history.had(&found, since, Sees::Live)) {
+            Err(complaint) if may_be_stale => {
+                self.judge.complain_of_stale_read(|| format!("{what}: {complaint}"));
+            }
+            checked => self.check(what, checked),
         }
     }
 

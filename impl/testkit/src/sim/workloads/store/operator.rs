@@ -34,7 +34,7 @@ pub(super) struct Operator {
     contacts: Contacts,
     /// The servers that have not been started.
     spares: Vec<ServerId>,
-    /// Without any, the first group keeps its members, and the world checks its votes.
+    /// Without any, the first group keeps its members.
     had_spares: bool,
     /// The scripted commands that are left, the next one last.
     script: Vec<Command>,

@@ -11,7 +11,6 @@ use super::activity::Activity;
 use super::context::{Context, Stage};
 use super::{one_of, readers, writers};
 use crate::sim::checks::reference::tag_step;
-use crate::sim::checks::versions::Sees;
 
 const PREFIX: &[u8] = b"account";
 
@@ -66,7 +65,6 @@ async fn scan_frozen(router: &Router<Client>, context: &Context) -> Option<()> {
     let mut pairs: Vec<_> = found.into_iter().map(|(key, entry)| (key, entry.value)).collect();
     pairs.sort();
     let history = &context.reference.borrow().history;
-    let checked = history.whole(PREFIX, pairs).and_then(|found| history.had(&found, since, Sees::Live));
-    context.check_read("an audit of the frozen store", checked);
+    context.check_read("an audit of the frozen store", history.whole(PREFIX, pairs), since);
     Some(())
 }

@@ -44,16 +44,15 @@ pub(super) async fn read_somehow<G: Groups>(router: &Router<G>, context: &Contex
 pub(super) async fn read<G: Groups>(router: &Router<G>, context: &Context, keys: &[Key]) -> bool {
     let since = context.version();
     let steps = keys.iter().map(|key| Step::new(key.clone(), Action::Get)).collect();
-    let checked = match router.ask(Question::Read(steps)).await {
+    let found = match router.ask(Question::Read(steps)).await {
         Err(_) => return context.ended(Activity::Read, false),
         Ok(Reply::Outcomes(outcomes)) if outcomes.len() == keys.len() => {
             let value = |outcome| if let Outcome::Found(entry) = outcome { Some(entry.value) } else { None };
-            let found = keys.iter().cloned().zip(outcomes.into_iter().map(value)).collect();
-            context.reference.borrow().history.had(&found, since, Sees::Live)
+            Ok(keys.iter().cloned().zip(outcomes.into_iter().map(value)).collect())
         }
         Ok(reply) => Err(format!("{reply:?} is not a valid response")),
     };
-    context.check_read("a read", checked);
+    context.check_read("a read", found, since);
     context.ended(Activity::Read, true)
 }
 
@@ -70,15 +69,16 @@ async fn list<G: Groups>(router: &Router<G>, context: &Context, prefix: &[u8]) -
         }
     }
     let history = &context.reference.borrow().history;
-    let checked = history.whole(prefix, pairs).and_then(|found| history.had(&found, since, Sees::Live));
-    context.check_read(format_args!("a list of {}", show(prefix)), checked);
+    context.check_read(format_args!("a list of {}", show(prefix)), history.whole(prefix, pairs), since);
     context.ended(Activity::List, true)
 }
 
 async fn count<G: Groups>(router: &Router<G>, context: &Context) -> bool {
     let since = context.version();
     let Ok(Ok(count)) = router.count().await else { return context.ended(Activity::CountKeys, false) };
-    context.check_read("a count", context.reference.borrow().history.had_count(count, since));
+    if let Err(complaint) = context.reference.borrow().history.had_count(count, since) {
+        context.judge.complain_of_stale_read(|| format!("a count: {complaint}"));
+    }
     context.ended(Activity::CountKeys, true)
 }
 
