@@ -1,23 +1,57 @@
 #!/usr/bin/env bash
-# What the fast tier cannot say about releases. A loaded cluster of the last release is upgraded one server at a time, with one group and
-# with three, and no acknowledged write may be lost. The recorded Python examples run against the result, and those that need
-# the feature `variants` compile. The release is built from git's history, once; OLD=PROGRAM and NEW=PROGRAM name a `leasehold` to use.
+# The checks of releases that need git's history. Without an argument, both of these:
+#
+# ci/releases.sh examples: the examples and programs of every release compile in a package of their own, with and without default features.
+#
+# ci/releases.sh upgrade: a loaded cluster of the last release is upgraded one server at a time, with one group and with three, and no
+# acknowledged write may be lost. The recorded Python examples run against the result. OLD=PROGRAM and NEW=PROGRAM name a `leasehold` to use.
 #
 # ci/releases.sh record [PART...]: records the commit that is checked out as a release, in tests/golden/COMMIT of impl, impl/compat, model and benches.
 # The parts are `programs`, `commands`, `files` and `keys`. PROGRAMS=DIRECTORY has its `leasehold`, `model` and `benches`, if they are built.
 source "$(dirname "$0")/env.sh"
 
-readonly LAST_RELEASE=56a154b REDIS_PY_VERSION=8.2.1
+readonly RELEASES=(4d49e32 06474b6 e29b85a 56a154b)
+readonly LAST_RELEASE=${RELEASES[-1]} REDIS_PY_VERSION=8.2.1
 directory=$(realpath -m "${CARGO_TARGET_DIR:-target}/releases")
 mkdir -p "$directory"
 
 need python3
 need jq
 export PYTHONPATH=$directory/python PYTHONDONTWRITEBYTECODE=1
-if [[ ! -d $PYTHONPATH/redis-$REDIS_PY_VERSION.dist-info ]]; then
+
+need_redis_py() {
+    [[ ! -d $PYTHONPATH/redis-$REDIS_PY_VERSION.dist-info ]] || return 0
     need pip3 python3-pip
     python3 -m pip install --quiet --disable-pip-version-check --upgrade --target "$PYTHONPATH" "redis==$REDIS_PY_VERSION"
-fi
+}
+
+# Puts the examples of a release into a package, and prints their entries for its manifest.
+take_examples() {
+    local release=$1 package=$2 paths file
+    git cat-file -e "$release" || fail "commit $release is not in this clone: git fetch --unshallow"
+    mapfile -t paths < <(git ls-tree --name-only "$release" {impl,impl/compat,model}/examples impl/testkit/programs)
+    git archive --prefix "$release/" "$release" "${paths[@]}" | tar --extract --directory "$package"
+    git grep --files-with-matches '^fn main(' "$release" -- "${paths[@]}" | while IFS=: read -r _ file; do
+        # It builds an `Origin` with the field `incarnation`, where later releases' programs name `generation`. No type serves both.
+        [[ $release/$file != 4d49e32/impl/examples/hostile.rs ]] || continue
+        printf '[[example]]\nname = "of_%s"\npath = "%s"\ntest = true\n' "${release}_${file//[\/.]/_}" "$release/$file"
+        [[ $file != */detection.rs ]] || echo 'required-features = ["variants"]'
+    done
+}
+
+examples() {
+    local package=$directory/examples release features
+    rm -rf "$package" && mkdir "$package"
+    cp Cargo.lock "$package"
+    sed "s,CHECKOUT,$PWD," ci/releases/examples.toml >"$package/Cargo.toml"
+    for release in "${RELEASES[@]}"; do
+        take_examples "$release" "$package" >>"$package/Cargo.toml"
+    done
+    for features in '' leasehold/default leasehold/cli,leasehold/sim,leasehold/testbed variants; do
+        cargo check --quiet --keep-going --all-targets --features "$features" --manifest-path "$package/Cargo.toml" --target-dir "${CARGO_TARGET_DIR:-target}"
+    done
+    echo "$(grep -cF '[[example]]' "$package/Cargo.toml") released examples compile, with and without default features"
+}
 
 upgrade() {
     local old=${OLD:-$directory/$LAST_RELEASE/target/debug/leasehold} new=${NEW:-} groups
@@ -26,14 +60,14 @@ upgrade() {
         git archive --prefix "$LAST_RELEASE/" "$LAST_RELEASE" | tar --extract --directory "$directory"
         (cd "$directory/$LAST_RELEASE" && cargo build --quiet --locked --package leasehold --target-dir target)
     fi
+    need_redis_py
     [[ -n $new ]] || new=$(built leasehold)
     for groups in 1 3; do
         ci/releases/upgrade.py "$old" "$new" "$groups" impl/tests/golden/*/programs/lock.py
     done
 }
 
-# Uses of every public item, and the examples that differ from the last release's. Each becomes a module of a test program,
-# without its own tests.
+# Uses of every public item, as modules of a test program. The earlier releases keep only those that differ.
 record_programs() {
     local json=${CARGO_TARGET_DIR:-target}/doc of_impl=impl/tests/golden/$release/programs of_model=model/tests/golden/$release/programs
     local of_compat=impl/compat/tests/golden/$release/programs
@@ -49,12 +83,14 @@ record_programs() {
     record_paths "$json" "$of_compat" cluster
     rm -r "$json"
 
-    local example name
-    for example in impl/examples/*; do
-        name=$(basename "$example")
-        ! git diff --quiet "$LAST_RELEASE" HEAD -- "$example" || continue
-        sed 's/^fn main(/pub(crate) fn main(/; /^#\[.*test.*\]/,$d' "$example" >"$of_impl/$name"
-        [[ $name != *.rs ]] || echo "pub(crate) mod ${name%.rs};" >>"$of_impl/mod.rs"
+    local package recorded lists
+    shopt -s nullglob
+    for package in impl impl/compat model; do
+        lists=()
+        for recorded in "${RELEASES[@]}" "$release"; do
+            lists+=("$package/tests/golden/$recorded/programs/"*_paths.rs)
+        done
+        ci/releases/prune.py "${lists[@]}"
     done
 }
 
@@ -80,6 +116,7 @@ record_commands() {
 }
 
 record_files() {
+    need_redis_py
     ci/releases/files.py "$(program leasehold)" "$(program model)" {impl,model}"/tests/golden/$release"
 }
 
@@ -91,10 +128,10 @@ record_keys() {
 
 case ${1:-} in
     '')
+        examples
         upgrade
-        cargo check --quiet --locked --package leasehold --features variants --test all
-        echo "the released examples compile with the feature variants"
         ;;
+    examples | upgrade) "$1" ;;
     record)
         git diff --quiet HEAD -- ':(glob)**/src/**' impl/examples || fail "the code differs from the commit's: commit it first"
         release=$(git rev-parse --short=7 HEAD)
@@ -107,5 +144,5 @@ case ${1:-} in
         done
         echo "recorded $release. CONTRIBUTING.md says where to name it, so that the tests hold later commits to it"
         ;;
-    *) fail "usage: ci/releases.sh [record [PART...]]" ;;
+    *) fail "usage: ci/releases.sh [examples | upgrade | record [PART...]]" ;;
 esac

@@ -4,10 +4,5 @@ mod leasehold_transport_paths;
 mod leasehold_paths;
 #[path = "counter.rs"]
 pub(crate) mod counter;
-#[cfg(feature = "variants")]
-#[path = "detection.rs"]
-pub(crate) mod detection;
 #[path = "lock.rs"]
 pub(crate) mod lock;
-#[path = "torture/main.rs"]
-pub(crate) mod torture;

@@ -1,28 +1,18 @@
-// Every public item of `spec` in a release, used once. Written by `ci/releases.sh record`; never edit it.
+// Every public item of `spec` in a release that no later list uses alike. Written by `ci/releases.sh record`; never edit it.
 
-use serde::{Deserialize, Serialize};
 use spec::{Change, Command, Config, ConfigError, Delivery, DiskLoss, Durable, Effect, Effects, Entry, Epoch, Grant, History, Incarnation, Input,
     Leading, Lease, LocalTime, Membership, Message, Outcome, ParkedRead, Paxos, Phase, PreVotes, Preparing, Proposal, ReadId, Record, Recovering,
     RecoveryRound, Refusal, Repairing, Replica, Report, Reported, RequestId, Role, Round, Rules, SERVERS_MAX, ServerId, ServerSet, SessionId,
     Sessions, Slot, Slots, Snapshot, Span, Timer, Update, Value, View, When};
-use spec::merge::{Cuts, Merge, Turns};
 use spec::rules::{Admission, Choice, Departure, Promised, Promises};
 use spec::shard::{DIRECTORY, Denial, GroupId, Move, Part, Partition, Shard, TransactionId};
-use std::borrow::{Borrow};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
-use std::error::{Error};
-use std::fmt::{Debug, Display};
-use std::hash::{Hash};
-use std::ops::{Add, Sub};
 
 fn paths() {
     { use spec::{Change, Command, Config, ConfigError, Delivery, DiskLoss, Durable, Effect, Effects, Entry, Epoch, Grant, History, Incarnation, Input,
         Leading, Lease, LocalTime, Membership, Message, Outcome, ParkedRead, Paxos, Phase, PreVotes, Preparing, Proposal, ReadId, Record, Recovering,
         RecoveryRound, Refusal, Repairing, Replica, Report, Reported, RequestId, Role, Round, Rules, SERVERS_MAX, ServerId, ServerSet, SessionId,
         Sessions, Slot, Slots, Snapshot, Span, Timer, Update, Value, View, When, merge, rules, shard}; }
-    { use spec::merge::{Cuts, Merge, Turns}; }
-    { use spec::rules::{Admission, Choice, Departure, Paxos, Phase, Promised, Promises, RecoveryRound, Rules}; }
-    { use spec::shard::{DIRECTORY, Denial, GroupId, Move, Part, Partition, Shard, TransactionId}; }
 }
 
 fn items() {
@@ -32,8 +22,6 @@ fn items() {
         let _: Membership = a.membership;
         let _: Vec<u8> = a.contacts;
     } }
-    { fn f(a: Change) -> impl Send + Sync + Clone + PartialEq + Eq + Hash + Debug + Serialize { a } }
-    { fn f<'de>(a: Change) -> impl Deserialize<'de> { a } }
     { fn f<V>(a: Command<V>) {
         match a {
             Command::NoOp => {}
@@ -43,17 +31,6 @@ fn items() {
             _ => {}
         }
     } }
-    { fn f<V>(a: &Command<V>) { let _: Option<RequestId> = <Command<V>>::request(a); } }
-    { fn f<V: Value>(a: &Command<V>) { let _: usize = <Command<V>>::size_bytes(a); } }
-    { fn f<V>(a: Command<V>) -> impl Send where V: Send { a } }
-    { fn f<V>(a: Command<V>) -> impl Sync where V: Sync { a } }
-    { fn f<V: Clone>(a: Command<V>) -> impl Clone { a } }
-    { fn f<V: PartialEq>(a: Command<V>) -> impl PartialEq { a } }
-    { fn f<V: Eq>(a: Command<V>) -> impl Eq { a } }
-    { fn f<V: Hash>(a: Command<V>) -> impl Hash { a } }
-    { fn f<V: Debug>(a: Command<V>) -> impl Debug + Display { a } }
-    { fn f<V>(a: Command<V>) -> impl Serialize where V: Serialize { a } }
-    { fn f<'de, V>(a: Command<V>) -> impl Deserialize<'de> where V: Deserialize<'de> { a } }
     { fn f(a: Config) {
         let _: ServerId = a.me;
         let _: u8 = a.servers;
@@ -78,12 +55,6 @@ fn items() {
         let _: usize = a.waiting_max;
         let _: usize = a.sessions_max;
     } }
-    { fn f(a: ServerId, b: u8, c: Span) { let _: Config = <Config>::new(a, b, c); } }
-    { fn f(a: &Config) { let _: Membership = <Config>::founders(a); } }
-    { fn f(a: &Config) { let _: Result<(), ConfigError> = <Config>::validate(a); } }
-    { fn f(a: &Config, b: Span) { let _: bool = <Config>::grant_fits(a, b); } }
-    { fn f(a: Config) -> impl Send + Sync + Clone + PartialEq + Eq + Hash + Debug + Serialize { a } }
-    { fn f<'de>(a: Config) -> impl Deserialize<'de> { a } }
     { fn f(a: ConfigError) {
         match a {
             ConfigError::Servers => {}
@@ -96,7 +67,6 @@ fn items() {
             _ => {}
         }
     } }
-    { fn f(a: ConfigError) -> impl Send + Sync + Clone + Copy + PartialEq + Eq + Debug + Display + Error { a } }
     { fn f<V>(a: Delivery<V>) {
         match a {
             Delivery::Apply { slot, session, sequence, value, .. } => { let _: Slot = slot; let _: SessionId = session; let _: u64 = sequence; let _: V = value; }
@@ -108,13 +78,6 @@ fn items() {
             _ => {}
         }
     } }
-    { fn f<V>(a: Delivery<V>) -> impl Send where V: Send { a } }
-    { fn f<V>(a: Delivery<V>) -> impl Sync where V: Sync { a } }
-    { fn f<V: Clone>(a: Delivery<V>) -> impl Clone { a } }
-    { fn f<V: PartialEq>(a: Delivery<V>) -> impl PartialEq { a } }
-    { fn f<V: Eq>(a: Delivery<V>) -> impl Eq { a } }
-    { fn f<V: Hash>(a: Delivery<V>) -> impl Hash { a } }
-    { fn f<V: Debug>(a: Delivery<V>) -> impl Debug { a } }
     { fn f<V>(a: DiskLoss<V>) {
         match a {
             DiskLoss::Note(v0) => { let _: Incarnation = v0; }
@@ -125,15 +88,6 @@ fn items() {
             _ => {}
         }
     } }
-    { fn f<V>(a: DiskLoss<V>) -> impl Send where V: Send { a } }
-    { fn f<V>(a: DiskLoss<V>) -> impl Sync where V: Sync { a } }
-    { fn f<V: Clone>(a: DiskLoss<V>) -> impl Clone { a } }
-    { fn f<V: PartialEq>(a: DiskLoss<V>) -> impl PartialEq { a } }
-    { fn f<V: Eq>(a: DiskLoss<V>) -> impl Eq { a } }
-    { fn f<V: Hash>(a: DiskLoss<V>) -> impl Hash { a } }
-    { fn f<V: Debug>(a: DiskLoss<V>) -> impl Debug { a } }
-    { fn f<V>(a: DiskLoss<V>) -> impl Serialize where V: Serialize { a } }
-    { fn f<'de, V>(a: DiskLoss<V>) -> impl Deserialize<'de> where V: Deserialize<'de> { a } }
     { fn f<V>(a: Durable<V>) {
         let _: View = a.attempted;
         let _: View = a.promised;
@@ -146,20 +100,6 @@ fn items() {
         let _: Slot = a.lacks;
         let _: BTreeMap<ServerId, Incarnation> = a.noted;
     } }
-    { fn f<V: Value>(a: &mut Durable<V>, b: Record<V>) { let _: () = <Durable<V>>::apply(a, b); } }
-    { fn f<V: Value>(a: &Durable<V>, b: ServerId, c: ServerId) { let _: Incarnation = <Durable<V>>::incarnation_of(a, b, c); } }
-    { fn f<V: Value>(a: &mut Durable<V>, b: &impl Rules, c: Record<V>) { let _: () = <Durable<V>>::apply_by(a, b, c); } }
-    { fn f<V>(a: Durable<V>) -> impl Send where V: Send { a } }
-    { fn f<V>(a: Durable<V>) -> impl Sync where V: Sync { a } }
-    { fn f<V: Clone>(a: Durable<V>) -> impl Clone { a } }
-    { fn f<V: PartialEq>(a: Durable<V>) -> impl PartialEq { a } }
-    { fn f<V: Eq>(a: Durable<V>) -> impl Eq { a } }
-    { fn f<V: Hash>(a: Durable<V>) -> impl Hash { a } }
-    { fn f<V: Debug>(a: Durable<V>) -> impl Debug { a } }
-    { fn f<V>(a: Durable<V>) -> impl Serialize where V: Serialize { a } }
-    { fn f<'de, V>(a: Durable<V>) -> impl Deserialize<'de> where V: Deserialize<'de> { a } }
-    { fn f<V>(a: Durable<V>) -> impl Default { a } }
-    { fn f<V: Value>(a: Durable<V>) -> impl FromIterator<Record<V>> { a } }
     { fn f<V>(a: Effect<V>) {
         match a {
             Effect::Persist(v0) => { let _: Record<V> = v0; }
@@ -170,74 +110,22 @@ fn items() {
             _ => {}
         }
     } }
-    { fn f<V>(a: Effect<V>) -> impl Send where V: Send { a } }
-    { fn f<V>(a: Effect<V>) -> impl Sync where V: Sync { a } }
-    { fn f<V: Clone>(a: Effect<V>) -> impl Clone { a } }
-    { fn f<V: PartialEq>(a: Effect<V>) -> impl PartialEq { a } }
-    { fn f<V: Eq>(a: Effect<V>) -> impl Eq { a } }
-    { fn f<V: Hash>(a: Effect<V>) -> impl Hash { a } }
-    { fn f<V: Debug>(a: Effect<V>) -> impl Debug { a } }
-    { fn f<V>() { let _: Effects<V> = <Effects<V>>::new(); } }
-    { fn f<V>(a: &mut Effects<V>) { let _: _ = <Effects<V>>::drain(a); } }
-    { fn f<V>(a: &Effects<V>) { let _: &[Effect<V>] = <Effects<V>>::as_slice(a); } }
-    { fn f<V>(a: &Effects<V>) { let _: bool = <Effects<V>>::is_empty(a); } }
-    { fn f<V>(a: Effects<V>) -> impl Send where V: Send { a } }
-    { fn f<V>(a: Effects<V>) -> impl Sync where V: Sync { a } }
-    { fn f<V: Clone>(a: Effects<V>) -> impl Clone { a } }
-    { fn f<V: PartialEq>(a: Effects<V>) -> impl PartialEq { a } }
-    { fn f<V: Eq>(a: Effects<V>) -> impl Eq { a } }
-    { fn f<V: Debug>(a: Effects<V>) -> impl Debug { a } }
-    { fn f<V>(a: Effects<V>) -> impl Default { a } }
     { fn f<V>(a: Entry<V>) {
         let _: View = a.view;
         let _: Command<V> = a.command;
         let _: bool = a.committed;
     } }
-    { fn f<V>(a: Entry<V>) -> impl Send where V: Send { a } }
-    { fn f<V>(a: Entry<V>) -> impl Sync where V: Sync { a } }
-    { fn f<V: Clone>(a: Entry<V>) -> impl Clone { a } }
-    { fn f<V: PartialEq>(a: Entry<V>) -> impl PartialEq { a } }
-    { fn f<V: Eq>(a: Entry<V>) -> impl Eq { a } }
-    { fn f<V: Hash>(a: Entry<V>) -> impl Hash { a } }
-    { fn f<V>(a: Entry<V>) -> impl Serialize where V: Serialize { a } }
-    { fn f<'de, V>(a: Entry<V>) -> impl Deserialize<'de> where V: Deserialize<'de> { a } }
-    { fn f<V: Debug>(a: Entry<V>) -> impl Debug { a } }
     { fn f(a: Epoch) {
         let _: Slot = a.name;
         let _: Membership = a.membership;
         let _: Vec<u8> = a.contacts;
         let _: ServerSet = a.removed;
     } }
-    { fn f(a: &Epoch, b: &Membership, c: ServerSet) { let _: Option<Refusal> = <Epoch>::refuses(a, b, c); } }
-    { fn f(a: Epoch) -> impl Send + Sync + Clone + PartialEq + Eq + Hash + Debug + Serialize { a } }
-    { fn f<'de>(a: Epoch) -> impl Deserialize<'de> { a } }
     { fn f(a: Grant) {
         let _: View = a.view;
         let _: u64 = a.round;
         let _: LocalTime = a.until;
     } }
-    { fn f(a: &Grant, b: ServerId, c: LocalTime) { let _: bool = <Grant>::allows(a, b, c); } }
-    { fn f(a: Grant) -> impl Send + Sync + Clone + Copy + PartialEq + Eq + Hash + Debug + Serialize { a } }
-    { fn f<'de>(a: Grant) -> impl Deserialize<'de> { a } }
-    { fn f<V>(a: &History<V>) { let _: Slot = <History<V>>::base(a); } }
-    { fn f<V>(a: &History<V>) { let _: Slot = <History<V>>::committed(a); } }
-    { fn f<V>(a: &History<V>) { let _: Slot = <History<V>>::last(a); } }
-    { fn f<V>(a: &History<V>, b: Slot) { let _: Option<&Entry<V>> = <History<V>>::entry(a, b); } }
-    { fn f<V>(a: &History<V>, b: Slot) { let _: bool = <History<V>>::is_committed(a, b); } }
-    { fn f<V>(a: &History<V>, b: Slot) { let _: Option<&Command<V>> = <History<V>>::committed_command(a, b); } }
-    { fn f<V>(a: &History<V>, b: Slot) { let _: _ = <History<V>>::above(a, b); } }
-    { fn f<V>(a: &History<V>) { let _: usize = <History<V>>::ahead_bytes(a); } }
-    { fn f<V>(a: History<V>) -> impl Send where V: Send { a } }
-    { fn f<V>(a: History<V>) -> impl Sync where V: Sync { a } }
-    { fn f<V: Clone>(a: History<V>) -> impl Clone { a } }
-    { fn f<V: PartialEq>(a: History<V>) -> impl PartialEq { a } }
-    { fn f<V: Eq>(a: History<V>) -> impl Eq { a } }
-    { fn f<V: Hash>(a: History<V>) -> impl Hash { a } }
-    { fn f<V>(a: History<V>) -> impl Serialize where V: Serialize { a } }
-    { fn f<'de, V>(a: History<V>) -> impl Deserialize<'de> where V: Deserialize<'de> { a } }
-    { fn f<V>(a: History<V>) -> impl Default { a } }
-    { fn f<V: Debug>(a: History<V>) -> impl Debug { a } }
-    let _ = |a: &Incarnation| { let _: &u64 = a; };
     { fn f<V>(a: Input<V>) {
         match a {
             Input::Receive { from, incarnation, message, .. } => { let _: ServerId = from; let _: Incarnation = incarnation; let _: Message<V> = message; }
@@ -251,15 +139,6 @@ fn items() {
             _ => {}
         }
     } }
-    { fn f<V>(a: Input<V>) -> impl Send where V: Send { a } }
-    { fn f<V>(a: Input<V>) -> impl Sync where V: Sync { a } }
-    { fn f<V: Clone>(a: Input<V>) -> impl Clone { a } }
-    { fn f<V: PartialEq>(a: Input<V>) -> impl PartialEq { a } }
-    { fn f<V: Eq>(a: Input<V>) -> impl Eq { a } }
-    { fn f<V: Hash>(a: Input<V>) -> impl Hash { a } }
-    { fn f<V: Debug>(a: Input<V>) -> impl Debug { a } }
-    { fn f<V>(a: Input<V>) -> impl Serialize where V: Serialize { a } }
-    { fn f<'de, V>(a: Input<V>) -> impl Deserialize<'de> where V: Deserialize<'de> { a } }
     { fn f<V>(a: Leading<V>) {
         let _: View = a.view;
         let _: Slot = a.reported;
@@ -275,28 +154,15 @@ fn items() {
         let _: u8 = a.idle_renewals;
         let _: bool = a.stalled;
     } }
-    { fn f<V>(a: Leading<V>) -> impl Send where V: Send { a } }
-    { fn f<V>(a: Leading<V>) -> impl Sync where V: Sync { a } }
-    { fn f<V: Clone>(a: Leading<V>) -> impl Clone { a } }
-    { fn f<V: PartialEq>(a: Leading<V>) -> impl PartialEq { a } }
-    { fn f<V: Eq>(a: Leading<V>) -> impl Eq { a } }
-    { fn f<V: Hash>(a: Leading<V>) -> impl Hash { a } }
-    { fn f<V: Debug>(a: Leading<V>) -> impl Debug { a } }
-    { fn f<V>(a: Leading<V>) -> impl Serialize where V: Serialize { a } }
-    { fn f<'de, V>(a: Leading<V>) -> impl Deserialize<'de> where V: Deserialize<'de> { a } }
     { fn f(a: Lease) {
         let _: VecDeque<Round> = a.rounds;
         let _: u64 = a.requested;
         let _: u64 = a.confirmed;
         let _: Option<LocalTime> = a.until;
     } }
-    { fn f(a: Lease) -> impl Send + Sync + Clone + Default + PartialEq + Eq + Hash + Debug + Serialize { a } }
-    { fn f<'de>(a: Lease) -> impl Deserialize<'de> { a } }
     { fn f(a: LocalTime) {
         let _: i64 = a.0;
     } }
-    { fn f(a: LocalTime) -> impl Send + Sync + Clone + Copy + Default + PartialEq + Eq + PartialOrd + Ord + Hash + Serialize + Debug + Add<Span> + Sub<Span> + Sub { a } }
-    { fn f<'de>(a: LocalTime) -> impl Deserialize<'de> { a } }
     { fn f(a: Membership) {
         let _: ServerSet = a.voters;
         let _: ServerSet = a.learners;
@@ -304,12 +170,6 @@ fn items() {
         let _: u8 = a.phase1_quorum;
         let _: u8 = a.phase2_quorum;
     } }
-    { fn f(a: ServerSet) { let _: Membership = <Membership>::of(a); } }
-    { fn f(a: &Membership) { let _: _ = <Membership>::members(a); } }
-    { fn f(a: &Membership, b: ServerId) { let _: Option<Incarnation> = <Membership>::incarnation(a, b); } }
-    { fn f(a: &Membership) { let _: bool = <Membership>::has_quorums(a); } }
-    { fn f(a: Membership) -> impl Send + Sync + Clone + PartialEq + Eq + Hash + Debug + Serialize { a } }
-    { fn f<'de>(a: Membership) -> impl Deserialize<'de> { a } }
     { fn f<V>(a: Message<V>) {
         match a {
             Message::Forward(v0) => { let _: Command<V> = v0; }
@@ -332,15 +192,6 @@ fn items() {
             _ => {}
         }
     } }
-    { fn f<V>(a: Message<V>) -> impl Send where V: Send { a } }
-    { fn f<V>(a: Message<V>) -> impl Sync where V: Sync { a } }
-    { fn f<V: Clone>(a: Message<V>) -> impl Clone { a } }
-    { fn f<V: PartialEq>(a: Message<V>) -> impl PartialEq { a } }
-    { fn f<V: Eq>(a: Message<V>) -> impl Eq { a } }
-    { fn f<V: Hash>(a: Message<V>) -> impl Hash { a } }
-    { fn f<V: Debug>(a: Message<V>) -> impl Debug { a } }
-    { fn f<V>(a: Message<V>) -> impl Serialize where V: Serialize { a } }
-    { fn f<'de, V>(a: Message<V>) -> impl Deserialize<'de> where V: Deserialize<'de> { a } }
     { fn f(a: Outcome) {
         match a {
             Outcome::Opened(v0) => { let _: SessionId = v0; }
@@ -355,16 +206,10 @@ fn items() {
             _ => {}
         }
     } }
-    { fn f(a: Outcome) -> impl Send + Sync + Clone + Copy + PartialEq + Eq + Hash + Debug + Serialize { a } }
-    { fn f<'de>(a: Outcome) -> impl Deserialize<'de> { a } }
     { fn f(a: ParkedRead) {
         let _: ReadId = a.read;
         let _: u64 = a.after_round;
     } }
-    { fn f(a: ParkedRead) -> impl Send + Sync + Clone + PartialEq + Eq + Hash + Debug + Serialize { a } }
-    { fn f<'de>(a: ParkedRead) -> impl Deserialize<'de> { a } }
-    { fn f(a: Paxos) -> impl Send + Sync + Clone + Copy + Default + PartialEq + Eq + Hash + Debug + Serialize + Rules { a } }
-    { fn f<'de>(a: Paxos) -> impl Deserialize<'de> { a } }
     { fn f(a: Phase) {
         match a {
             Phase::One => {}
@@ -372,44 +217,22 @@ fn items() {
             _ => {}
         }
     } }
-    { fn f(a: Phase) -> impl Send + Sync + Clone + Copy + PartialEq + Eq + Hash + Debug { a } }
     { fn f(a: PreVotes) {
         let _: View = a.view;
         let _: ServerSet = a.from;
         let _: bool = a.went_first;
     } }
-    { fn f(a: PreVotes) -> impl Send + Sync + Clone + Copy + PartialEq + Eq + Hash + Debug + Serialize { a } }
-    { fn f<'de>(a: PreVotes) -> impl Deserialize<'de> { a } }
     { fn f<V>(a: Preparing<V>) {
         let _: View = a.view;
         let _: Promises<V> = a.promises;
         let _: BTreeMap<ServerId, Reported<V>> = a.reported;
         let _: bool = a.stalled;
     } }
-    { fn f<V>(a: Preparing<V>) -> impl Send where V: Send { a } }
-    { fn f<V>(a: Preparing<V>) -> impl Sync where V: Sync { a } }
-    { fn f<V: Clone>(a: Preparing<V>) -> impl Clone { a } }
-    { fn f<V: PartialEq>(a: Preparing<V>) -> impl PartialEq { a } }
-    { fn f<V: Eq>(a: Preparing<V>) -> impl Eq { a } }
-    { fn f<V: Hash>(a: Preparing<V>) -> impl Hash { a } }
-    { fn f<V: Debug>(a: Preparing<V>) -> impl Debug { a } }
-    { fn f<V>(a: Preparing<V>) -> impl Serialize where V: Serialize { a } }
-    { fn f<'de, V>(a: Preparing<V>) -> impl Deserialize<'de> where V: Deserialize<'de> { a } }
     { fn f<V>(a: Proposal<V>) {
         let _: Command<V> = a.command;
         let _: ServerSet = a.votes;
         let _: bool = a.chosen;
     } }
-    { fn f<V>(a: Proposal<V>) -> impl Send where V: Send { a } }
-    { fn f<V>(a: Proposal<V>) -> impl Sync where V: Sync { a } }
-    { fn f<V: Clone>(a: Proposal<V>) -> impl Clone { a } }
-    { fn f<V: PartialEq>(a: Proposal<V>) -> impl PartialEq { a } }
-    { fn f<V: Eq>(a: Proposal<V>) -> impl Eq { a } }
-    { fn f<V: Hash>(a: Proposal<V>) -> impl Hash { a } }
-    { fn f<V: Debug>(a: Proposal<V>) -> impl Debug { a } }
-    { fn f<V>(a: Proposal<V>) -> impl Serialize where V: Serialize { a } }
-    { fn f<'de, V>(a: Proposal<V>) -> impl Deserialize<'de> where V: Deserialize<'de> { a } }
-    let _ = |a: &ReadId| { let _: &u64 = a; };
     { fn f<V>(a: Record<V>) {
         match a {
             Record::Attempt(v0) => { let _: View = v0; }
@@ -426,23 +249,6 @@ fn items() {
             _ => {}
         }
     } }
-    { fn f<V>(a: Record<V>) -> impl Send where V: Send { a } }
-    { fn f<V>(a: Record<V>) -> impl Sync where V: Sync { a } }
-    { fn f<V: Clone>(a: Record<V>) -> impl Clone { a } }
-    { fn f<V: PartialEq>(a: Record<V>) -> impl PartialEq { a } }
-    { fn f<V: Eq>(a: Record<V>) -> impl Eq { a } }
-    { fn f<V: Hash>(a: Record<V>) -> impl Hash { a } }
-    { fn f<V: Debug>(a: Record<V>) -> impl Debug { a } }
-    { fn f<V>(a: Record<V>) -> impl Serialize where V: Serialize { a } }
-    { fn f<'de, V>(a: Record<V>) -> impl Deserialize<'de> where V: Deserialize<'de> { a } }
-    { fn f<V: Value>(a: Durable<V>) -> impl FromIterator<Record<V>> { a } }
-    { fn f(a: Recovering) {
-        let _: ServerSet = a.noted;
-        let _: ServerSet = a.told;
-        let _: Option<LocalTime> = a.until;
-    } }
-    { fn f(a: Recovering) -> impl Send + Sync + Clone + Default + PartialEq + Eq + Hash + Debug + Serialize { a } }
-    { fn f<'de>(a: Recovering) -> impl Deserialize<'de> { a } }
     { fn f(a: RecoveryRound) {
         match a {
             RecoveryRound::Note => {}
@@ -450,7 +256,6 @@ fn items() {
             _ => {}
         }
     } }
-    { fn f(a: RecoveryRound) -> impl Send + Sync + Clone + Copy + PartialEq + Eq + Hash + Debug { a } }
     { fn f(a: Refusal) {
         match a {
             Refusal::NoQuorums => {}
@@ -459,78 +264,19 @@ fn items() {
             _ => {}
         }
     } }
-    { fn f(a: Refusal) -> impl Send + Sync + Clone + Copy + PartialEq + Eq + Debug + Serialize { a } }
-    { fn f<'de>(a: Refusal) -> impl Deserialize<'de> { a } }
     { fn f(a: Repairing) {
         let _: ServerId = a.next;
     } }
-    { fn f(a: Repairing) -> impl Send + Sync + Clone + PartialEq + Eq + Hash + Debug + Serialize { a } }
-    { fn f<'de>(a: Repairing) -> impl Deserialize<'de> { a } }
-    { fn f<V: Value, R: Rules>(a: &Replica<V, R>) { let _: Option<ServerId> = <Replica<V, R>>::leader_hint(a); } }
-    { fn f<V: Value, R: Rules>(a: &Replica<V, R>) { let _: Option<&Recovering> = <Replica<V, R>>::recovering(a); } }
-    { fn f<V: Value, R: Rules>(a: &Replica<V, R>) { let _: View = <Replica<V, R>>::next_view(a); } }
-    { fn f<V: Value, R: Rules>(a: &Replica<V, R>, b: LocalTime) { let _: bool = <Replica<V, R>>::holds_lease(a, b); } }
-    { fn f<V: Value, R: Rules>(a: &Replica<V, R>, b: LocalTime) { let _: Option<Span> = <Replica<V, R>>::lease_remaining(a, b); } }
-    { fn f<V: Value, R: Rules>(a: &Replica<V, R>, b: Membership) { let _: Membership = <Replica<V, R>>::with_disks(a, b); } }
-    { fn f<V: Value, R: Rules>(a: &Replica<V, R>) { let _: bool = <Replica<V, R>>::may_be_switched_off(a); } }
-    { fn f<V: Value, R: Rules>(a: &Replica<V, R>) { let _: Option<&Repairing> = <Replica<V, R>>::repairing(a); } }
-    { fn f<V: Value, R: Rules>(a: Config, b: R, c: Durable<V>, d: LocalTime, e: &mut Effects<V>) { let _: Result<Replica<V, R>, ConfigError> = <Replica<V, R>>::start(a, b, c, d, e); } }
-    { fn f<V: Value, R: Rules>(a: &mut Replica<V, R>, b: Input<V>, c: LocalTime, d: &mut Effects<V>) { let _: () = <Replica<V, R>>::step(a, b, c, d); } }
-    { fn f<V: Value, R: Rules>(a: &mut Replica<V, R>, b: LocalTime) { let _: () = <Replica<V, R>>::forget_expired(a, b); } }
-    { fn f<V, R>(a: &Replica<V, R>) { let _: &Config = <Replica<V, R>>::config(a); } }
-    { fn f<V, R>(a: &Replica<V, R>) { let _: &Epoch = <Replica<V, R>>::epoch(a); } }
-    { fn f<V, R>(a: &Replica<V, R>) { let _: &R = <Replica<V, R>>::rules(a); } }
-    { fn f<V, R>(a: &Replica<V, R>) { let _: &Durable<V> = <Replica<V, R>>::durable(a); } }
-    { fn f<V, R>(a: &Replica<V, R>) { let _: &History<V> = <Replica<V, R>>::history(a); } }
-    { fn f<V, R>(a: &Replica<V, R>) { let _: &Role<V> = <Replica<V, R>>::role(a); } }
-    { fn f<V, R>(a: &Replica<V, R>) { let _: Option<Grant> = <Replica<V, R>>::grant(a); } }
-    { fn f<V, R>(a: &Replica<V, R>) { let _: ServerSet = <Replica<V, R>>::doubted(a); } }
-    { fn f<V, R>(a: &Replica<V, R>) { let _: Slot = <Replica<V, R>>::applied(a); } }
-    { fn f<V, R>(a: &Replica<V, R>) { let _: &Sessions = <Replica<V, R>>::sessions(a); } }
-    { fn f<V, R>(a: &Replica<V, R>) { let _: _ = <Replica<V, R>>::waiting(a); } }
-    { fn f<V, R>(a: &Replica<V, R>) { let _: View = <Replica<V, R>>::seen(a); } }
-    { fn f<V, R>(a: &Replica<V, R>) { let _: bool = <Replica<V, R>>::quiet(a); } }
-    { fn f<V, R>(a: &Replica<V, R>) { let _: Option<LocalTime> = <Replica<V, R>>::quiet_until(a); } }
-    { fn f<V, R>(a: &mut Replica<V, R>, b: Span) { let _: () = <Replica<V, R>>::shift_time(a, b); } }
-    { fn f<V: Value, R: Rules>(a: &Replica<V, R>) { let _: Snapshot = <Replica<V, R>>::snapshot(a); } }
-    { fn f<V, R>(a: Replica<V, R>) -> impl Send where R: Send, V: Send { a } }
-    { fn f<V, R>(a: Replica<V, R>) -> impl Sync where R: Sync, V: Sync { a } }
-    { fn f<V: Clone, R: Clone>(a: Replica<V, R>) -> impl Clone { a } }
-    { fn f<V: PartialEq, R: PartialEq>(a: Replica<V, R>) -> impl PartialEq { a } }
-    { fn f<V: Eq, R: Eq>(a: Replica<V, R>) -> impl Eq { a } }
-    { fn f<V: Hash, R: Hash>(a: Replica<V, R>) -> impl Hash { a } }
-    { fn f<V, R>(a: Replica<V, R>) -> impl Serialize where V: Serialize, R: Serialize { a } }
-    { fn f<'de, V, R>(a: Replica<V, R>) -> impl Deserialize<'de> where V: Deserialize<'de>, R: Deserialize<'de> { a } }
-    { fn f<V: Debug, R>(a: Replica<V, R>) -> impl Debug { a } }
     { fn f<V>(a: Report<V>) {
         let _: Slot = a.slot;
         let _: View = a.view;
         let _: Command<V> = a.command;
         let _: bool = a.committed;
     } }
-    { fn f<V>(a: Report<V>) -> impl Send where V: Send { a } }
-    { fn f<V>(a: Report<V>) -> impl Sync where V: Sync { a } }
-    { fn f<V: Clone>(a: Report<V>) -> impl Clone { a } }
-    { fn f<V: PartialEq>(a: Report<V>) -> impl PartialEq { a } }
-    { fn f<V: Eq>(a: Report<V>) -> impl Eq { a } }
-    { fn f<V: Hash>(a: Report<V>) -> impl Hash { a } }
-    { fn f<V: Debug>(a: Report<V>) -> impl Debug { a } }
-    { fn f<V>(a: Report<V>) -> impl Serialize where V: Serialize { a } }
-    { fn f<'de, V>(a: Report<V>) -> impl Deserialize<'de> where V: Deserialize<'de> { a } }
     { fn f<V>(a: Reported<V>) {
         let _: Promised<V> = a.said;
         let _: Vec<Slots> = a.missing;
     } }
-    { fn f<V>(a: Reported<V>) -> impl Send where V: Send { a } }
-    { fn f<V>(a: Reported<V>) -> impl Sync where V: Sync { a } }
-    { fn f<V: Clone>(a: Reported<V>) -> impl Clone { a } }
-    { fn f<V: PartialEq>(a: Reported<V>) -> impl PartialEq { a } }
-    { fn f<V: Eq>(a: Reported<V>) -> impl Eq { a } }
-    { fn f<V: Hash>(a: Reported<V>) -> impl Hash { a } }
-    { fn f<V: Debug>(a: Reported<V>) -> impl Debug { a } }
-    { fn f<V>(a: Reported<V>) -> impl Serialize where V: Serialize { a } }
-    { fn f<'de, V>(a: Reported<V>) -> impl Deserialize<'de> where V: Deserialize<'de> { a } }
-    { fn f<V>(a: Reported<V>) -> impl Default { a } }
     { fn f(a: RequestId) {
         match a {
             RequestId::Open { nonce, .. } => { let _: u64 = nonce; }
@@ -539,8 +285,6 @@ fn items() {
             _ => {}
         }
     } }
-    { fn f(a: RequestId) -> impl Send + Sync + Clone + Copy + PartialEq + Eq + PartialOrd + Ord + Hash + Debug + Serialize { a } }
-    { fn f<'de>(a: RequestId) -> impl Deserialize<'de> { a } }
     { fn f<V>(a: Role<V>) {
         match a {
             Role::Follower => {}
@@ -549,22 +293,11 @@ fn items() {
             _ => {}
         }
     } }
-    { fn f<V>(a: Role<V>) -> impl Send where V: Send { a } }
-    { fn f<V>(a: Role<V>) -> impl Sync where V: Sync { a } }
-    { fn f<V: Clone>(a: Role<V>) -> impl Clone { a } }
-    { fn f<V: PartialEq>(a: Role<V>) -> impl PartialEq { a } }
-    { fn f<V: Eq>(a: Role<V>) -> impl Eq { a } }
-    { fn f<V: Hash>(a: Role<V>) -> impl Hash { a } }
-    { fn f<V: Debug>(a: Role<V>) -> impl Debug { a } }
-    { fn f<V>(a: Role<V>) -> impl Serialize where V: Serialize { a } }
-    { fn f<'de, V>(a: Role<V>) -> impl Deserialize<'de> where V: Deserialize<'de> { a } }
     { fn f(a: Round) {
         let _: u64 = a.number;
         let _: LocalTime = a.sent;
         let _: ServerSet = a.grants;
     } }
-    { fn f(a: Round) -> impl Send + Sync + Clone + PartialEq + Eq + Hash + Debug + Serialize { a } }
-    { fn f<'de>(a: Round) -> impl Deserialize<'de> { a } }
     { struct Own<Inner>(Inner);
       impl<Inner: Rules> Rules for Own<Inner> {
         fn is_quorum(self: &Self, _: &Membership, _: Phase, _: ServerSet) -> bool { loop {} }
@@ -611,63 +344,27 @@ fn items() {
         fn keeps_reported_vote(self: &Self, _: View, _: View) -> bool { loop {} }
         fn recovery_wait_ends(self: &Self, _: LocalTime, _: Span) -> LocalTime { loop {} }
     } }
-    let _: u8 = SERVERS_MAX;
     { fn f(a: ServerId) {
         let _: u8 = a.0;
     } }
-    { fn f(a: ServerId) -> impl Send + Sync + Clone + Copy + Default + PartialEq + Eq + PartialOrd + Ord + Hash + Serialize + Debug + Display { a } }
-    { fn f<'de>(a: ServerId) -> impl Deserialize<'de> { a } }
-    { fn f(a: ServerSet) -> impl FromIterator<ServerId> { a } }
-    { fn f() { let _: ServerSet = <ServerSet>::EMPTY; } }
-    { fn f(a: &mut ServerSet, b: ServerId) { let _: () = <ServerSet>::insert(a, b); } }
-    { fn f(a: &mut ServerSet, b: ServerId) { let _: () = <ServerSet>::remove(a, b); } }
-    { fn f(a: ServerSet, b: ServerId) { let _: bool = <ServerSet>::contains(a, b); } }
-    { fn f(a: ServerSet) { let _: _ = <ServerSet>::iter(a); } }
-    { fn f(a: ServerSet, b: ServerSet) { let _: ServerSet = <ServerSet>::union(a, b); } }
-    { fn f(a: ServerSet, b: ServerSet) { let _: ServerSet = <ServerSet>::intersection(a, b); } }
-    { fn f(a: ServerSet, b: ServerSet) { let _: ServerSet = <ServerSet>::without(a, b); } }
-    { fn f(a: ServerSet) { let _: u8 = <ServerSet>::len(a); } }
-    { fn f(a: ServerSet) { let _: bool = <ServerSet>::is_empty(a); } }
-    { fn f(a: ServerSet) -> impl Send + Sync + Clone + Copy + Default + PartialEq + Eq + PartialOrd + Ord + Hash + Serialize + FromIterator<ServerId> + Debug { a } }
-    { fn f<'de>(a: ServerSet) -> impl Deserialize<'de> { a } }
     { fn f(a: SessionId) {
         let _: Slot = a.0;
     } }
-    { fn f(a: SessionId) -> impl Send + Sync + Clone + Copy + PartialEq + Eq + PartialOrd + Ord + Hash + Debug + Serialize { a } }
-    { fn f<'de>(a: SessionId) -> impl Deserialize<'de> { a } }
-    { fn f(a: &Sessions, b: SessionId) { let _: Option<u64> = <Sessions>::last(a, b); } }
-    { fn f(a: Sessions) -> impl Send + Sync + Clone + Default + PartialEq + Eq + Hash + Debug + Serialize { a } }
-    { fn f<'de>(a: Sessions) -> impl Deserialize<'de> { a } }
     { fn f(a: Slot) {
         let _: u64 = a.0;
     } }
-    { fn f() { let _: Slot = <Slot>::NONE; } }
-    { fn f() { let _: Slot = <Slot>::LAST; } }
-    { fn f(a: Slot) { let _: Slot = <Slot>::next(a); } }
-    { fn f(a: Slot) -> impl Send + Sync + Clone + Copy + Default + PartialEq + Eq + PartialOrd + Ord + Hash + Serialize + Debug + Display { a } }
-    { fn f<'de>(a: Slot) -> impl Deserialize<'de> { a } }
     { fn f(a: Slots) {
         let _: Slot = a.above;
         let _: Slot = a.up_to;
     } }
-    { fn f() { let _: Slots = <Slots>::ALL; } }
-    { fn f(a: Slots) -> impl Send + Sync + Clone + Copy + PartialEq + Eq + Hash + Debug + Serialize { a } }
-    { fn f<'de>(a: Slots) -> impl Deserialize<'de> { a } }
     { fn f(a: Snapshot) {
         let _: Slot = a.slot;
         let _: Sessions = a.sessions;
         let _: Option<Box<Epoch>> = a.epoch;
     } }
-    { fn f(a: Snapshot) -> impl Send + Sync + Clone + Default + PartialEq + Eq + Hash + Debug + Serialize { a } }
-    { fn f<'de>(a: Snapshot) -> impl Deserialize<'de> { a } }
     { fn f(a: Span) {
         let _: i64 = a.0;
     } }
-    { fn f() { let _: Span = <Span>::ZERO; } }
-    { fn f(a: Span, b: i64) { let _: Span = <Span>::times(a, b); } }
-    { fn f(a: Span) -> impl Send + Sync + Clone + Copy + Default + PartialEq + Eq + PartialOrd + Ord + Hash + Serialize + Debug { a } }
-    { fn f<'de>(a: Span) -> impl Deserialize<'de> { a } }
-    { fn f(a: LocalTime) -> impl Add<Span> + Sub<Span> { a } }
     { fn f(a: Timer) {
         match a {
             Timer::Election => {}
@@ -678,35 +375,16 @@ fn items() {
             _ => {}
         }
     } }
-    { fn f(a: Timer) -> impl Send + Sync + Clone + Copy + PartialEq + Eq + PartialOrd + Ord + Hash + Debug + Serialize { a } }
-    { fn f<'de>(a: Timer) -> impl Deserialize<'de> { a } }
     { fn f<V>(a: Update<V>) {
         let _: SessionId = a.session;
         let _: u64 = a.sequence;
         let _: V = a.value;
-    } }
-    { fn f<V>(a: Update<V>) -> impl Send where V: Send { a } }
-    { fn f<V>(a: Update<V>) -> impl Sync where V: Sync { a } }
-    { fn f<V: Clone>(a: Update<V>) -> impl Clone { a } }
-    { fn f<V: PartialEq>(a: Update<V>) -> impl PartialEq { a } }
-    { fn f<V: Eq>(a: Update<V>) -> impl Eq { a } }
-    { fn f<V: Hash>(a: Update<V>) -> impl Hash { a } }
-    { fn f<V: Debug>(a: Update<V>) -> impl Debug { a } }
-    { fn f<V>(a: Update<V>) -> impl Serialize where V: Serialize { a } }
-    { fn f<'de, V>(a: Update<V>) -> impl Deserialize<'de> where V: Deserialize<'de> { a } }
-    { struct Own<Inner>(Inner);
-      impl<Inner: Value> Value for Own<Inner> where Self: Clone + Eq + Debug {
-        fn size_bytes(self: &Self) -> usize { loop {} }
     } }
     { fn f(a: View) {
         let _: Slot = a.epoch;
         let _: u64 = a.number;
         let _: ServerId = a.leader;
     } }
-    { fn f() { let _: View = <View>::NONE; } }
-    { fn f(a: u64, b: ServerId) { let _: View = <View>::new(a, b); } }
-    { fn f(a: View) -> impl Send + Sync + Clone + Copy + Default + PartialEq + Eq + PartialOrd + Ord + Hash + Debug + Display + Serialize { a } }
-    { fn f<'de>(a: View) -> impl Deserialize<'de> { a } }
     { fn f(a: When) {
         match a {
             When::Durable => {}
@@ -715,18 +393,6 @@ fn items() {
             _ => {}
         }
     } }
-    { fn f(a: When) -> impl Send + Sync + Clone + Copy + PartialEq + Eq + Hash + Debug { a } }
-    { fn f(a: BTreeMap<GroupId, u64>) { let _: Cuts = <Cuts>::after(a); } }
-    { fn f(a: &mut Cuts, b: BTreeMap<GroupId, u64>) { let _: () = <Cuts>::cut(a, b); } }
-    { fn f(a: Cuts) -> impl Send + Sync + Clone + Default + PartialEq + Eq + Hash + Debug + Merge { a } }
-    { struct Own<Inner>(Inner);
-      impl<Inner: Merge> Merge for Own<Inner> {
-        fn next(self: &Self) -> Option<GroupId> { loop {} }
-        fn take(self: &mut Self) { loop {} }
-    } }
-    { fn f(a: GroupId) { let _: Turns = <Turns>::new(a); } }
-    { fn f(a: &mut Turns, b: u64) { let _: () = <Turns>::give_up(a, b); } }
-    { fn f(a: Turns) -> impl Send + Sync + Clone + PartialEq + Eq + Hash + Debug + Merge { a } }
     { fn f(a: Admission) {
         match a {
             Admission::Fresh => {}
@@ -736,7 +402,6 @@ fn items() {
             _ => {}
         }
     } }
-    { fn f(a: Admission) -> impl Send + Sync + Clone + Copy + PartialEq + Eq + Debug { a } }
     { fn f<V>(a: Choice<V>) {
         match a {
             Choice::Learn(v0) => { let _: Command<V> = v0; }
@@ -745,12 +410,6 @@ fn items() {
             _ => {}
         }
     } }
-    { fn f<V>(a: Choice<V>) -> impl Send where V: Send { a } }
-    { fn f<V>(a: Choice<V>) -> impl Sync where V: Sync { a } }
-    { fn f<V: Clone>(a: Choice<V>) -> impl Clone { a } }
-    { fn f<V: PartialEq>(a: Choice<V>) -> impl PartialEq { a } }
-    { fn f<V: Eq>(a: Choice<V>) -> impl Eq { a } }
-    { fn f<V: Debug>(a: Choice<V>) -> impl Debug { a } }
     { fn f(a: Departure) {
         match a {
             Departure::StepDown => {}
@@ -759,21 +418,10 @@ fn items() {
             _ => {}
         }
     } }
-    { fn f(a: Departure) -> impl Send + Sync + Clone + Copy + PartialEq + Eq + Debug { a } }
     { fn f<V>(a: Promised<V>) {
         let _: Slot = a.committed;
         let _: Vec<Report<V>> = a.reports;
     } }
-    { fn f<V>(a: Promised<V>) -> impl Send where V: Send { a } }
-    { fn f<V>(a: Promised<V>) -> impl Sync where V: Sync { a } }
-    { fn f<V: Clone>(a: Promised<V>) -> impl Clone { a } }
-    { fn f<V: PartialEq>(a: Promised<V>) -> impl PartialEq { a } }
-    { fn f<V: Eq>(a: Promised<V>) -> impl Eq { a } }
-    { fn f<V: Hash>(a: Promised<V>) -> impl Hash { a } }
-    { fn f<V: Debug>(a: Promised<V>) -> impl Debug { a } }
-    { fn f<V>(a: Promised<V>) -> impl Serialize where V: Serialize { a } }
-    { fn f<'de, V>(a: Promised<V>) -> impl Deserialize<'de> where V: Deserialize<'de> { a } }
-    let _: GroupId = DIRECTORY;
     { fn f(a: Denial) {
         match a {
             Denial::Elsewhere => {}
@@ -782,15 +430,10 @@ fn items() {
             _ => {}
         }
     } }
-    { fn f(a: Denial) -> impl Send + Sync + Clone + Copy + PartialEq + Eq + Hash + Debug + Serialize { a } }
-    { fn f<'de>(a: Denial) -> impl Deserialize<'de> { a } }
-    let _ = |a: &GroupId| { let _: &u16 = a; };
     { fn f(a: Move) {
         let _: GroupId = a.from;
         let _: GroupId = a.to;
     } }
-    { fn f(a: Move) -> impl Send + Sync + Clone + Copy + PartialEq + Eq + Hash + Debug + Serialize { a } }
-    { fn f<'de>(a: Move) -> impl Deserialize<'de> { a } }
     { fn f<K: Ord, W>(a: Part<K, W>) {
         let _: BTreeMap<Partition, BTreeSet<K>> = a.keys;
         let _: BTreeMap<Partition, Move> = a.moves;
@@ -798,48 +441,8 @@ fn items() {
         let _: Vec<W> = a.work;
         let _: BTreeSet<GroupId> = a.others;
     } }
-    { fn f<K: Ord, W>(a: Part<K, W>) -> impl Send where W: Send, K: Send { a } }
-    { fn f<K: Ord, W>(a: Part<K, W>) -> impl Sync where W: Sync, K: Sync { a } }
-    { fn f<K: Clone + Ord, W: Clone>(a: Part<K, W>) -> impl Clone { a } }
-    { fn f<K: PartialEq + Ord, W: PartialEq>(a: Part<K, W>) -> impl PartialEq { a } }
-    { fn f<K: Eq + Ord, W: Eq>(a: Part<K, W>) -> impl Eq { a } }
-    { fn f<K: Hash + Ord, W: Hash>(a: Part<K, W>) -> impl Hash { a } }
-    { fn f<K: Debug + Ord, W: Debug>(a: Part<K, W>) -> impl Debug { a } }
-    { fn f<K, W>(a: Part<K, W>) -> impl Serialize where K: Serialize + Ord, W: Serialize { a } }
-    { fn f<'de, K, W>(a: Part<K, W>) -> impl Deserialize<'de> where K: Deserialize<'de> + Ord, W: Deserialize<'de> { a } }
-    { fn f<K: Ord, W>(a: Part<K, W>) -> impl Default { a } }
-    let _ = |a: &Partition| { let _: &u16 = a; };
-    { fn f<K: Ord, W>(a: GroupId, b: u16) { let _: Shard<K, W> = <Shard<K, W>>::new(a, b); } }
-    { fn f<K: Ord, W>(a: &Shard<K, W>) { let _: bool = <Shard<K, W>>::is_whole(a); } }
-    { fn f<K: Ord, W>(a: &Shard<K, W>, b: Partition) { let _: GroupId = <Shard<K, W>>::owner(a, b); } }
-    { fn f<K: Ord, W>(a: &Shard<K, W>) { let _: &BTreeMap<Partition, GroupId> = <Shard<K, W>>::moved(a); } }
-    { fn f<K: Ord, W>(a: &Shard<K, W>, b: GroupId, c: Partition) { let _: bool = <Shard<K, W>>::uses(a, b, c); } }
-    { fn f<K: Ord, W>(a: &Shard<K, W>) { let _: GroupId = <Shard<K, W>>::group(a); } }
-    { fn f<K: Ord, W>(a: &Shard<K, W>) { let _: u16 = <Shard<K, W>>::initial_groups(a); } }
-    { fn f<K: Ord, W, Q: Ord + ?Sized>(a: &Shard<K, W>, b: Partition, c: &Q) where K: Borrow<Q> { let _: Result<(), Denial> = <Shard<K, W>>::may_read::<Q>(a, b, c); } }
-    { fn f<K: Ord, W, Q: Ord + ?Sized>(a: &Shard<K, W>, b: Partition, c: &Q) where K: Borrow<Q> { let _: Result<(), Denial> = <Shard<K, W>>::may_change::<Q>(a, b, c); } }
-    { fn f<K: Ord, W>(a: &mut Shard<K, W>, b: Slot, c: Part<K, W>) { let _: Result<TransactionId, Denial> = <Shard<K, W>>::begin(a, b, c); } }
-    { fn f<K: Ord, W>(a: &mut Shard<K, W>, b: TransactionId, c: Part<K, W>) { let _: Result<(), Denial> = <Shard<K, W>>::prepare(a, b, c); } }
-    { fn f<K: Ord, W>(a: &mut Shard<K, W>, b: Slot, c: bool) { let _: (bool, Option<Part<K, W>>) = <Shard<K, W>>::decide(a, b, c); } }
-    { fn f<K: Ord, W>(a: &Shard<K, W>, b: Slot) { let _: Option<bool> = <Shard<K, W>>::decision(a, b); } }
-    { fn f<K: Ord, W>(a: &mut Shard<K, W>, b: TransactionId, c: bool) { let _: Option<Part<K, W>> = <Shard<K, W>>::finish(a, b, c); } }
-    { fn f<K: Ord, W>(a: &mut Shard<K, W>, b: TransactionId) { let _: () = <Shard<K, W>>::drop_part(a, b); } }
-    { fn f<K: Ord, W>(a: &mut Shard<K, W>, b: Slot) { let _: () = <Shard<K, W>>::forget(a, b); } }
-    { fn f<K: Ord, W>(a: &Shard<K, W>) { let _: &BTreeMap<TransactionId, Part<K, W>> = <Shard<K, W>>::prepared(a); } }
-    { fn f<K: Ord, W>(a: &Shard<K, W>) { let _: &BTreeMap<Slot, BTreeSet<GroupId>> = <Shard<K, W>>::committed(a); } }
-    { fn f<K: Ord, W>(a: Shard<K, W>) -> impl Send where W: Send, K: Send { a } }
-    { fn f<K: Ord, W>(a: Shard<K, W>) -> impl Sync where W: Sync, K: Sync { a } }
-    { fn f<K: Clone + Ord, W: Clone>(a: Shard<K, W>) -> impl Clone { a } }
-    { fn f<K: PartialEq + Ord, W: PartialEq>(a: Shard<K, W>) -> impl PartialEq { a } }
-    { fn f<K: Eq + Ord, W: Eq>(a: Shard<K, W>) -> impl Eq { a } }
-    { fn f<K: Hash + Ord, W: Hash>(a: Shard<K, W>) -> impl Hash { a } }
-    { fn f<K: Debug + Ord, W: Debug>(a: Shard<K, W>) -> impl Debug { a } }
-    { fn f<K, W>(a: Shard<K, W>) -> impl Serialize where K: Serialize + Ord, W: Serialize { a } }
-    { fn f<'de, K, W>(a: Shard<K, W>) -> impl Deserialize<'de> where K: Deserialize<'de> + Ord, W: Deserialize<'de> { a } }
     { fn f(a: TransactionId) {
         let _: GroupId = a.coordinator;
         let _: Slot = a.slot;
     } }
-    { fn f(a: TransactionId) -> impl Send + Sync + Clone + Copy + PartialEq + Eq + PartialOrd + Ord + Hash + Debug + Serialize { a } }
-    { fn f<'de>(a: TransactionId) -> impl Deserialize<'de> { a } }
 }

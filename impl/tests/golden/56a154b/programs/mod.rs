@@ -9,4 +9,3 @@ mod leasehold_testbed_paths;
 mod leasehold_testkit_paths;
 #[cfg(not(feature = "variants"))]
 mod leasehold_paths;
-pub(crate) mod accounts;

@@ -10,12 +10,7 @@ mod leasehold_testkit_paths;
 mod leasehold_paths;
 #[path = "counter.rs"]
 pub(crate) mod counter;
-#[cfg(feature = "variants")]
-#[path = "detection.rs"]
-pub(crate) mod detection;
 #[path = "lock.rs"]
 pub(crate) mod lock;
 #[path = "seats.rs"]
 pub(crate) mod seats;
-#[path = "torture/main.rs"]
-pub(crate) mod torture;

@@ -1,46 +1,35 @@
-// Every public item of `model_checker` in a release, used once. Written by `ci/releases.sh record`; never edit it.
+// Every public item of `model_checker` in a release that no later list uses alike. Written by `ci/releases.sh record`; never edit it.
 
-use model_checker::machine::{SOURCES};
 use model_checker::machine::ast::{Declared, Definition, Operator, Quantifier, Set, Sort, Statement, Symbol, Term, Variable};
 use model_checker::machine::sexpr::{Content, Form, Position, Unread, Wrong};
 use model_checker::scope::{CLOCKS, Clocks, DEEP_SCOPES, ONE_PACE, OutOfBound, RESTART_CLOCKS, Reductions, SCOPES, SERVERS_MAX, SHORT_CLOCKS, Scope,
     TLC_SCOPES, UPDATES_MAX, VARIANT_SCOPES};
 use model_checker::search::{Counterexample, Outcome, Request};
 use model_checker::search::engine::{End, Found, Limits, Path, Space};
-use model_checker::search::engine::level::{CHUNK, Chunk, Filling, Level, Link, Links};
 use model_checker::search::engine::profile::{Profile};
-use model_checker::search::engine::table::{Table};
 use model_checker::search::onward::{Begun, Onward};
 use model_checker::state::{Broken, Choice, Envelope, Facts, FactsRef, Ghost, GhostRef, Held, Kept, MESSAGES_MAX, MessageRef, MessageSet, NOW, NodeRef,
     State, WORDS};
 use model_checker::state::intern::{Entry, Interned, Interner, Memo};
 use model_checker::step::{Event, Local, Stepper};
 use model_checker::system::{System};
-use model_checker::system::branch_coverage::{Coverage};
 use model_checker::system::liveness::{Amiss, Happened, Liveness, Network, Stuck};
-use model_checker::system::memory::{Memory};
 use model_checker::system::observer::{Judged, Observer};
 use model_checker::system::probes::{PROBES, Probe, Witness};
 use model_checker::system::properties::{PROPERTIES, Property, RECOVERABILITY, REFINEMENT, Seen};
 use model_checker::system::refinement::{Guard, Meaning, Outside, Refused, Whole};
 use model_checker::system::refinement::abstraction::{Step};
 use model_checker::system::refinement::act::{Act, Taken, When};
-use model_checker::system::refinement::exercise::{WALKED};
-use model_checker::system::refinement::history::{Run};
 use model_checker::system::refinement::interpret::{Rigid, Structure, World};
 use model_checker::system::tick::{ClockFault, Tick};
 use model_checker::variants::{Description, Variant};
 use model_checker::variants::boundary::{Cause};
 use model_checker::variants::rules::{Branch, OUTCOMES, Watched};
-use serde::{Deserialize, Serialize};
 use spec::{Command, Config, ConfigError, Durable, Effect, Effects, Epoch, Incarnation, Leading, LocalTime, Membership, Message, Paxos, Record,
     Replica, Rules, ServerId, ServerSet, SessionId, Slot, Snapshot, Span, Timer, View};
-use std::borrow::{Cow};
 use std::collections::{BTreeMap, BTreeSet};
-use std::error::{Error};
 use std::fmt::{Debug, Display};
 use std::hash::{Hash};
-use std::ops::{Deref};
 use std::path::{PathBuf};
 use std::sync::{Arc};
 use std::sync::atomic::{AtomicBool, AtomicUsize};
@@ -48,50 +37,16 @@ use std::time::{Duration, Instant};
 
 fn paths() {
     { use model_checker::{machine, scope, search, state, step, system, variants}; }
-    { use model_checker::machine::{SOURCES, ast, machines, read, sexpr, without}; }
-    { use model_checker::machine::ast::{Action, Declared, Definition, Machine, Node, Operator, Quantifier, Set, Sort, Statement, Symbol, Term, Variable};
-        }
-    { use model_checker::machine::read::{read}; }
-    { use model_checker::machine::sexpr::{Content, Form, Position, Unread, Wrong, read}; }
-    { use model_checker::machine::without::{Part}; }
     { use model_checker::scope::{CLOCKS, Clocks, DEEP_SCOPES, ONE_PACE, OutOfBound, RESTART_CLOCKS, Reductions, SCOPES, SERVERS_MAX, SHORT_CLOCKS, Scope,
         TLC_SCOPES, UPDATES_MAX, VARIANT_SCOPES, Value, named}; }
     { use model_checker::search::{Counterexample, Outcome, Progress, Request, Verdict, engine, explore, onward, run, run_and_tell}; }
-    { use model_checker::search::engine::{End, Found, Limits, Path, Progress, Space, level, profile, search, table}; }
-    { use model_checker::search::engine::level::{CHUNK, Chunk, Filling, Level, Link, Links}; }
-    { use model_checker::search::engine::profile::{Part, Profile, profile}; }
-    { use model_checker::search::engine::table::{Table}; }
-    { use model_checker::search::onward::{Begun, Onward, onward}; }
-    { use model_checker::state::{Broken, Choice, Envelope, Facts, FactsRef, Ghost, GhostRef, Held, Kept, MESSAGES_MAX, MessageRef, MessageSet, NOW, Node,
-        NodeRef, State, WORDS, intern, letter, members, ones}; }
-    { use model_checker::state::intern::{Entry, Interned, Interner, Memo, content_hash}; }
     { use model_checker::step::{Event, Input, Local, Stepper, boundary, covered, timer_bit}; }
     { use model_checker::system::{Action, System, branch_coverage, liveness, memory, observer, probes, properties, reduction, refinement, tick}; }
-    { use model_checker::system::branch_coverage::{Coverage, actions, branches, taken}; }
-    { use model_checker::system::liveness::{Amiss, Happened, Liveness, Network, Stuck}; }
-    { use model_checker::system::memory::{Memory}; }
-    { use model_checker::system::observer::{Judged, Observer, refused, shows}; }
     { use model_checker::system::probes::{PROBES, Probe, Witness, mask}; }
     { use model_checker::system::properties::{PROPERTIES, Property, RECOVERABILITY, REFINEMENT, Seen, place}; }
-    { use model_checker::system::reduction::{Says, dead, receiver_says, sender_says}; }
-    { use model_checker::system::refinement::{Guard, Machine, Meaning, Outside, Refused, Verdict, Whole, abstraction, act, actions, exercise, file,
-        global, guards, history, interpret}; }
-    { use model_checker::system::refinement::abstraction::{Step, floor, leading, view_of}; }
-    { use model_checker::system::refinement::act::{Act, Taken, When}; }
-    { use model_checker::system::refinement::exercise::{WALKED, idle_guards, idle_without, walk}; }
-    { use model_checker::system::refinement::global::{Whole}; }
-    { use model_checker::system::refinement::guards::{Guard, Outside, Refused}; }
-    { use model_checker::system::refinement::history::{History, Run}; }
-    { use model_checker::system::refinement::interpret::{Rigid, Says, Structure, Value, World}; }
-    { use model_checker::system::tick::{ClockFault, Tick, timed}; }
-    { use model_checker::variants::{Description, Variant, all, boundary, named, rules, table}; }
-    { use model_checker::variants::boundary::{Cause}; }
-    { use model_checker::variants::rules::{Branch, OUTCOMES, Watched, take_outcomes}; }
-    { use model_checker::variants::table::{Variant, markdown}; }
 }
 
 fn items() {
-    let _: &[(&str, &str)] = SOURCES;
     { fn f(a: model_checker::machine::ast::Action) {
         let _: String = a.name;
         let _: Vec<Variable> = a.parameters;
@@ -99,12 +54,10 @@ fn items() {
         let _: Vec<Statement> = a.guards;
         let _: Vec<Set> = a.sets;
     } }
-    { fn f(a: model_checker::machine::ast::Action) -> impl Send + Sync + Clone + Debug { a } }
     { fn f(a: Declared) {
         let _: String = a.name;
         let _: String = a.doc;
     } }
-    { fn f(a: Declared) -> impl Send + Sync + Clone + Debug { a } }
     { fn f(a: Definition) {
         let _: String = a.name;
         let _: Vec<Variable> = a.parameters;
@@ -112,7 +65,6 @@ fn items() {
         let _: Term = a.body;
         let _: Vec<usize> = a.mentions;
     } }
-    { fn f(a: Definition) -> impl Send + Sync + Clone + Debug { a } }
     { fn f(a: model_checker::machine::ast::Machine) {
         let _: String = a.file;
         let _: String = a.text;
@@ -128,12 +80,6 @@ fn items() {
         let _: Vec<Statement> = a.properties;
         let _: Vec<Statement> = a.lemmas;
     } }
-    { fn f(a: &model_checker::machine::ast::Machine, b: Sort) { let _: &str = <model_checker::machine::ast::Machine>::sort_name(a, b); } }
-    { fn f(a: &model_checker::machine::ast::Machine, b: &str) { let _: Option<usize> = <model_checker::machine::ast::Machine>::symbol(a, b); } }
-    { fn f(a: &model_checker::machine::ast::Machine, b: &str) { let _: Option<&model_checker::machine::ast::Action> = <model_checker::machine::ast::Machine>::action(a, b); } }
-    { fn f(a: &model_checker::machine::ast::Machine, b: &Term) { let _: Vec<usize> = <model_checker::machine::ast::Machine>::mentions(a, b); } }
-    { fn f(a: &model_checker::machine::ast::Machine, b: model_checker::machine::without::Part) { let _: model_checker::machine::ast::Machine = <model_checker::machine::ast::Machine>::without(a, b); } }
-    { fn f(a: model_checker::machine::ast::Machine) -> impl Send + Sync + Clone + Debug + Default { a } }
     { fn f(a: model_checker::machine::ast::Node) {
         match a {
             model_checker::machine::ast::Node::Truth(v0) => { let _: bool = v0; }
@@ -146,7 +92,6 @@ fn items() {
             _ => {}
         }
     } }
-    { fn f(a: model_checker::machine::ast::Node) -> impl Send + Sync + Clone + Debug { a } }
     { fn f(a: Operator) {
         match a {
             Operator::Not => {}
@@ -167,9 +112,6 @@ fn items() {
             _ => {}
         }
     } }
-    { fn f() { let _: &'static [(&'static str, Operator)] = <Operator>::ALL; } }
-    { fn f(a: Operator) { let _: &'static str = <Operator>::name(a); } }
-    { fn f(a: Operator) -> impl Send + Sync + Clone + Copy + PartialEq + Eq + Hash + Debug { a } }
     { fn f(a: Quantifier) {
         match a {
             Quantifier::All => {}
@@ -177,14 +119,11 @@ fn items() {
             _ => {}
         }
     } }
-    { fn f(a: Quantifier) { let _: &'static str = <Quantifier>::name(a); } }
-    { fn f(a: Quantifier) -> impl Send + Sync + Clone + Copy + PartialEq + Eq + Debug { a } }
     { fn f(a: Set) {
         let _: usize = a.symbol;
         let _: Vec<Variable> = a.variables;
         let _: Term = a.term;
     } }
-    { fn f(a: Set) -> impl Send + Sync + Clone + Debug { a } }
     { fn f(a: Sort) {
         match a {
             Sort::Bool => {}
@@ -194,14 +133,12 @@ fn items() {
             _ => {}
         }
     } }
-    { fn f(a: Sort) -> impl Send + Sync + Clone + Copy + PartialEq + Eq + Hash + Debug { a } }
     { fn f(a: Statement) {
         let _: String = a.name;
         let _: String = a.doc;
         let _: Term = a.term;
         let _: Vec<usize> = a.by;
     } }
-    { fn f(a: Statement) -> impl Send + Sync + Clone + Debug { a } }
     { fn f(a: Symbol) {
         let _: String = a.name;
         let _: Vec<Sort> = a.arguments;
@@ -209,21 +146,15 @@ fn items() {
         let _: String = a.doc;
         let _: bool = a.state;
     } }
-    { fn f(a: Symbol) -> impl Send + Sync + Clone + Debug { a } }
     { fn f(a: Term) {
         let _: model_checker::machine::ast::Node = a.node;
         let _: Sort = a.sort;
         let _: Position = a.at;
     } }
-    { fn f<'a>(a: &'a Term, b: &mut impl FnMut(&'a Term)) { let _: () = <Term>::each(a, b); } }
-    { fn f(a: Term) -> impl Send + Sync + Clone + Debug { a } }
     { fn f(a: Variable) {
         let _: String = a.name;
         let _: Sort = a.sort;
     } }
-    { fn f(a: Variable) -> impl Send + Sync + Clone + Debug { a } }
-    { fn f() { let _: Result<Vec<model_checker::machine::ast::Machine>, Wrong> = model_checker::machine::machines(); } }
-    { fn f(a: &str, b: &str) { let _: Result<model_checker::machine::ast::Machine, Wrong> = model_checker::machine::read::read(a, b); } }
     { fn f(a: Content) {
         match a {
             Content::Atom(v0) => { let _: String = v0; }
@@ -232,28 +163,19 @@ fn items() {
             _ => {}
         }
     } }
-    { fn f(a: Content) -> impl Send + Sync + Clone + PartialEq + Eq + Debug { a } }
     { fn f(a: Form) {
         let _: Position = a.at;
         let _: Content = a.content;
     } }
-    { fn f(a: &Form) { let _: Option<&str> = <Form>::atom(a); } }
-    { fn f(a: &Form) { let _: Option<&str> = <Form>::text(a); } }
-    { fn f(a: &Form) { let _: Option<&[Form]> = <Form>::list(a); } }
-    { fn f(a: Form) -> impl Send + Sync + Clone + PartialEq + Eq + Debug { a } }
     { fn f(a: Position) {
         let _: usize = a.line;
         let _: usize = a.column;
     } }
-    { fn f(a: Position) -> impl Send + Sync + Clone + Copy + PartialEq + Eq + Debug + Default { a } }
-    let _ = |a: &Unread| { let _: &(Position, String) = a; };
     { fn f(a: Wrong) {
         let _: String = a.file;
         let _: Position = a.at;
         let _: String = a.message;
     } }
-    { fn f(a: Wrong) -> impl Send + Sync + Clone + PartialEq + Eq + Debug + Display + Error { a } }
-    { fn f(a: &str) { let _: Result<Vec<Form>, Unread> = model_checker::machine::sexpr::read(a); } }
     { fn f(a: model_checker::machine::without::Part) {
         match a {
             model_checker::machine::without::Part::Guard(v0, v1) => { let _: usize = v0; let _: usize = v1; }
@@ -262,43 +184,21 @@ fn items() {
             _ => {}
         }
     } }
-    { fn f(a: &model_checker::machine::ast::Machine) { let _: Vec<model_checker::machine::without::Part> = <model_checker::machine::without::Part>::guards(a); } }
-    { fn f(a: &model_checker::machine::ast::Machine) { let _: Vec<model_checker::machine::without::Part> = <model_checker::machine::without::Part>::invariants(a); } }
-    { fn f(a: &model_checker::machine::ast::Machine) { let _: Vec<model_checker::machine::without::Part> = <model_checker::machine::without::Part>::axioms(a); } }
-    { fn f(a: &model_checker::machine::ast::Machine) { let _: Vec<model_checker::machine::without::Part> = <model_checker::machine::without::Part>::all(a); } }
-    { fn f(a: model_checker::machine::without::Part, b: &model_checker::machine::ast::Machine) { let _: String = <model_checker::machine::without::Part>::name(a, b); } }
-    { fn f(a: model_checker::machine::without::Part) -> impl Send + Sync + Clone + Copy + PartialEq + Eq + Debug { a } }
-    let _: Clocks = CLOCKS;
     { fn f(a: Clocks) {
         let _: u8 = a.lease_term;
         let _: u8 = a.grant_term;
         let _: u8 = a.slow;
         let _: u8 = a.fast;
     } }
-    { fn f(a: Clocks) -> impl Send + Sync + Clone + Copy + PartialEq + Eq + Debug + Serialize { a } }
-    { fn f<'de>(a: Clocks) -> impl Deserialize<'de> { a } }
-    let _: &[Scope] = DEEP_SCOPES;
-    let _: Clocks = ONE_PACE;
     { fn f(a: OutOfBound) {
         let _: ServerId = a.server;
         let _: u8 = a.doubts;
     } }
-    { fn f(a: &OutOfBound, b: ServerId, c: u8) { let _: ServerSet = <OutOfBound>::doubted_by(a, b, c); } }
-    { fn f(a: OutOfBound) -> impl Send + Sync + Clone + Copy + PartialEq + Eq + Debug + Serialize { a } }
-    { fn f<'de>(a: OutOfBound) -> impl Deserialize<'de> { a } }
-    let _: Clocks = RESTART_CLOCKS;
     { fn f(a: Reductions) {
         let _: bool = a.own_at_once;
         let _: bool = a.drop_dead;
         let _: bool = a.symmetric;
     } }
-    { fn f() { let _: Reductions = <Reductions>::ON; } }
-    { fn f() { let _: Reductions = <Reductions>::OFF; } }
-    { fn f(a: Reductions) -> impl Send + Sync + Clone + Copy + PartialEq + Eq + Debug + Serialize { a } }
-    { fn f<'de>(a: Reductions) -> impl Deserialize<'de> { a } }
-    let _: &[Scope] = SCOPES;
-    let _: usize = SERVERS_MAX;
-    let _: Clocks = SHORT_CLOCKS;
     { fn f(a: Scope) {
         let _: &'static str = a.name;
         let _: &'static str = a.purpose;
@@ -345,36 +245,12 @@ fn items() {
         let _: bool = a.patient;
         let _: &'static [&'static str] = a.probes;
     } }
-    { fn f() { let _: Scope = <Scope>::custom(); } }
-    { fn f(a: &Scope) { let _: Scope = <Scope>::unnamed(a); } }
-    { fn f(a: &Scope, b: ServerId) { let _: Config = <Scope>::config(a, b); } }
-    { fn f(a: &Scope, b: ServerId) { let _: Config = <Scope>::restart_config(a, b); } }
-    { fn f(a: &Scope) { let _: Result<(), String> = <Scope>::validate(a); } }
-    { fn f(a: &Scope) { let _: _ = <Scope>::changes(a); } }
-    { fn f(a: &Scope, b: ServerId, c: ServerId) { let _: bool = <Scope>::cuts(a, b, c); } }
-    { fn f(a: &Scope, b: &Message<model_checker::scope::Value>) { let _: bool = <Scope>::is_too_long(a, b); } }
-    { fn f(a: &Scope, b: model_checker::scope::Value) { let _: (SessionId, u64) = <Scope>::request(a, b); } }
-    { fn f(a: &Scope) { let _: u64 = <Scope>::sessions(a); } }
-    { fn f(a: &Scope) { let _: u64 = <Scope>::highest_slot(a); } }
-    { fn f(a: &Scope) { let _: String = <Scope>::bounds(a); } }
-    { fn f(a: &Scope) { let _: bool = <Scope>::is_refined(a); } }
-    { fn f(a: &Scope) { let _: bool = <Scope>::disks_fail(a); } }
-    { fn f(a: Scope) -> impl Send + Sync + Clone + PartialEq + Eq + Debug + Serialize { a } }
-    { fn f<'de>(a: Scope) -> impl Deserialize<'de> { a } }
-    let _: &[Scope] = TLC_SCOPES;
-    let _: u8 = UPDATES_MAX;
-    let _: &[Scope] = VARIANT_SCOPES;
-    let _ = |a: &model_checker::scope::Value| { let _: &u8 = a; };
-    { fn f(a: &str) { let _: Option<&'static Scope> = model_checker::scope::named(a); } }
     { fn f(a: Counterexample) {
         let _: Arc<System> = a.system;
         let _: &'static str = a.property;
         let _: Vec<(State, Option<model_checker::system::Action>)> = a.path;
         let _: Option<PathBuf> = a.file;
     } }
-    { fn f(a: &Counterexample) { let _: usize = <Counterexample>::steps(a); } }
-    { fn f(a: &Counterexample) { let _: Option<Refused> = <Counterexample>::refused(a); } }
-    { fn f(a: Counterexample) -> impl Send + Sync { a } }
     { fn f(a: Outcome) {
         let _: Scope = a.scope;
         let _: usize = a.transitions;
@@ -387,19 +263,11 @@ fn items() {
         let _: Vec<(&'static str, bool)> = a.probes;
         let _: BTreeSet<Branch> = a.exercised;
     } }
-    { fn f(a: &Outcome) { let _: bool = <Outcome>::holds(a); } }
-    { fn f(a: &Outcome) { let _: bool = <Outcome>::complete(a); } }
-    { fn f(a: &Outcome) { let _: bool = <Outcome>::begun(a); } }
-    { fn f(a: &Outcome) { let _: bool = <Outcome>::all_reached(a); } }
-    { fn f(a: &Outcome) { let _: f64 = <Outcome>::collision_chance(a); } }
-    { fn f(a: Outcome) -> impl Send + Sync { a } }
     { fn f(a: model_checker::search::Progress) {
         let _: Vec<model_checker::search::engine::Progress> = a.searches;
         let _: Vec<AtomicBool> = a.done;
         let _: AtomicBool = a.stop;
     } }
-    { fn f(a: usize) { let _: model_checker::search::Progress = <model_checker::search::Progress>::new(a); } }
-    { fn f(a: model_checker::search::Progress) -> impl Send + Sync + Default { a } }
     { fn f(a: Request) {
         let _: Vec<Scope> = a.scopes;
         let _: Variant = a.variant;
@@ -412,14 +280,10 @@ fn items() {
         let _: Option<&'static str> = a.only;
         let _: Option<Guard> = a.without;
     } }
-    { fn f(a: Vec<Scope>, b: Variant, c: usize) { let _: Request = <Request>::new(a, b, c); } }
-    { fn f(a: Request) -> impl Send + Sync + Clone { a } }
     { fn f(a: model_checker::search::Verdict) {
         let _: &'static str = a.name;
         let _: Option<Counterexample> = a.counterexample;
     } }
-    { fn f(a: &model_checker::search::Verdict) { let _: bool = <model_checker::search::Verdict>::holds(a); } }
-    { fn f(a: model_checker::search::Verdict) -> impl Send + Sync { a } }
     { fn f(a: End) {
         match a {
             End::Exhausted => {}
@@ -439,7 +303,6 @@ fn items() {
         let _: usize = a.peak_bytes;
         let _: Vec<(u32, Path<S>)> = a.broken;
     } }
-    { fn f<S: Space>(a: Found<S>) -> impl Send + Sync { a } }
     { fn f<'a>(a: Limits<'a>) {
         let _: usize = a.threads;
         let _: Option<usize> = a.memory_bytes;
@@ -447,89 +310,30 @@ fn items() {
         let _: &'a AtomicBool = a.stop;
         let _: u64 = a.until_broken;
     } }
-    { fn f<'a>(a: Limits<'a>) -> impl Send + Sync { a } }
     { fn f(a: model_checker::search::engine::Progress) {
         let _: AtomicUsize = a.transitions;
         let _: AtomicUsize = a.distinct;
     } }
-    { fn f(a: model_checker::search::engine::Progress) -> impl Send + Sync + Default { a } }
-    { struct Own<Inner>(Inner);
-      impl<Inner: Space> Space for Own<Inner> where Self: Sync {
-        type State = Inner::State;
-        type Action = Inner::Action;
-        type Worker = Inner::Worker;
-        fn worker(self: &Self) -> Self::Worker { loop {} }
-        fn initial(self: &Self) -> Vec<Self::State> { loop {} }
-        fn expand(self: &Self, _: &mut Self::Worker, _: &Self::State, _: &mut impl FnMut(Self::Action, &Self::State)) { loop {} }
-        fn fingerprint(self: &Self, _: &Self::State) -> u64 { loop {} }
-        fn judge(self: &Self, _: &mut Self::Worker, _: &Self::State) -> u64 { loop {} }
-        fn width(self: &Self, _: &Self::State) -> usize { loop {} }
-        fn pack(self: &Self, _: &Self::State, _: &mut [u64]) { loop {} }
-        fn unpack(self: &Self, _: &mut Self::Worker, _: &[u64]) -> Self::State { loop {} }
-    } }
-    let _: usize = CHUNK;
-    { fn f(a: &Chunk) { let _: usize = <Chunk>::count(a); } }
-    { fn f(a: &Chunk) { let _: _ = <Chunk>::states(a); } }
-    { fn f(a: Chunk) -> impl Send + Sync + Default { a } }
-    { fn f<S: Space>(a: &mut Filling, b: &S, c: &S::State, d: usize, e: usize) { let _: () = <Filling>::push::<S>(a, b, c, d, e); } }
-    { fn f(a: &Filling) { let _: usize = <Filling>::bytes(a); } }
-    { fn f(a: &Filling) { let _: (usize, usize) = <Filling>::last(a); } }
-    { fn f(a: Filling) -> impl Send + Sync + Default { a } }
-    { fn f(a: Level) {
-        let _: Vec<Chunk> = a.chunks;
-        let _: Vec<usize> = a.starts;
-    } }
-    { fn f(a: impl IntoIterator<Item = Filling>) { let _: (Level, Vec<usize>) = <Level>::gather(a); } }
-    { fn f(a: &Level) { let _: usize = <Level>::count(a); } }
-    { fn f(a: &Level) { let _: usize = <Level>::bytes(a); } }
-    { fn f(a: &Level, b: usize) { let _: Link = <Level>::link(a, b); } }
-    { fn f(a: Level) { let _: Links = <Level>::into_links(a); } }
-    { fn f(a: Level) -> impl Send + Sync + Default { a } }
-    { fn f(a: Link) { let _: usize = <Link>::parent(a); } }
-    { fn f(a: Link) { let _: usize = <Link>::ordinal(a); } }
-    { fn f(a: Link) -> impl Send + Sync + Clone + Copy + Default { a } }
-    { fn f(a: &Links, b: usize) { let _: Link = <Links>::get(a, b); } }
-    { fn f(a: &Links) { let _: usize = <Links>::bytes(a); } }
-    { fn f(a: Links) -> impl Send + Sync { a } }
     { fn f(a: model_checker::search::engine::profile::Part) {
         let _: &'static str = a.name;
         let _: Duration = a.elapsed;
     } }
-    { fn f(a: model_checker::search::engine::profile::Part) -> impl Send + Sync + Clone + Copy + Debug { a } }
     { fn f(a: Profile) {
         let _: usize = a.states;
         let _: usize = a.transitions;
         let _: Vec<model_checker::search::engine::profile::Part> = a.parts;
     } }
-    { fn f(a: Profile) -> impl Send + Sync { a } }
-    { fn f<S: Space>(a: &S) { let _: Profile = model_checker::search::engine::profile::profile::<S>(a); } }
-    { fn f<S: Space>(a: &S, b: &Limits<'_>, c: &model_checker::search::engine::Progress) { let _: Found<S> = model_checker::search::engine::search::<S>(a, b, c); } }
-    { fn f(a: usize) { let _: Table = <Table>::new(a); } }
-    { fn f(a: &Table) { let _: usize = <Table>::limit(a); } }
-    { fn f(a: &Table) { let _: usize = <Table>::bytes(a); } }
-    { fn f(a: &Table, b: u64) { let _: u64 = <Table>::first(a, b); } }
-    { fn f(a: &Table, b: u64) { let _: bool = <Table>::insert(a, b); } }
-    { fn f(a: &Table) { let _: Table = <Table>::grown(a); } }
-    { fn f(a: Table) -> impl Send + Sync { a } }
-    { fn f(a: &Request, b: usize, c: &model_checker::search::Progress) { let _: Outcome = model_checker::search::explore(a, b, c); } }
     { fn f<'a, W>(a: Begun<'a, W>) {
         let _: &'a System = a.system;
         let _: State = a.state;
         let _: W = a.watch;
     } }
-    { fn f<'a, W>(a: Begun<'a, W>) -> impl Send where W: Send { a } }
-    { fn f<'a, W>(a: Begun<'a, W>) -> impl Sync where W: Sync { a } }
-    { fn f<W: Fn(&State, Option<(model_checker::system::Action, &State)>) + Sync>(a: Begun<'_, W>) -> impl Space { a } }
     { fn f(a: Onward) {
         let _: Option<Path<System>> = a.path;
         let _: usize = a.distinct;
         let _: usize = a.steps;
         let _: bool = a.complete;
     } }
-    { fn f(a: Onward) -> impl Send + Sync { a } }
-    { fn f(a: &System, b: &State, c: usize) { let _: Onward = model_checker::search::onward::onward(a, b, c); } }
-    { fn f(a: &Request, b: &model_checker::search::Progress) { let _: Vec<Outcome> = model_checker::search::run(a, b); } }
-    { fn f(a: &Request, b: &model_checker::search::Progress, c: &(dyn Fn(&Outcome) + Sync)) { let _: Vec<Outcome> = model_checker::search::run_and_tell(a, b, c); } }
     { fn f(a: Broken) {
         match a {
             Broken::Agreement => {}
@@ -543,7 +347,6 @@ fn items() {
             _ => {}
         }
     } }
-    { fn f(a: Broken) -> impl Send + Sync + Clone + Copy + PartialEq + Eq + Hash + Debug { a } }
     { fn f(a: Choice) {
         match a {
             Choice::NoOp => {}
@@ -573,9 +376,7 @@ fn items() {
         let _: Option<Slot> = a.recovered;
         let _: bool = a.lacks;
     } }
-    { fn f(a: &spec::History<model_checker::scope::Value>, b: &[Kept], c: bool) { let _: Vec<(Slot, Choice)> = <Facts>::values(a, b, c); } }
     { fn f(a: Facts) -> impl Send + Sync + Clone + PartialEq + Eq + Hash + Debug { a } }
-    let _ = |a: &FactsRef| { let _: &Interned<Facts> = a; };
     { fn f(a: Ghost) {
         let _: u16 = a.submitted;
         let _: BTreeMap<u8, Membership> = a.changes;
@@ -589,10 +390,7 @@ fn items() {
         let _: u8 = a.resigns;
         let _: u16 = a.broken;
     } }
-    { fn f(a: &mut Ghost, b: Broken) { let _: () = <Ghost>::break_it(a, b); } }
-    { fn f(a: &Ghost, b: Broken) { let _: bool = <Ghost>::stands(a, b); } }
     { fn f(a: Ghost) -> impl Send + Sync + Clone + Default + PartialEq + Eq + Hash + Debug { a } }
-    let _ = |a: &GhostRef| { let _: &Interned<Ghost> = a; };
     { fn f(a: Held) {
         let _: ServerId = a.to;
         let _: Message<model_checker::scope::Value> = a.message;
@@ -602,19 +400,6 @@ fn items() {
         let _: Snapshot = a.snapshot;
         let _: Vec<(Slot, model_checker::scope::Value)> = a.applied;
     } }
-    { fn f(a: Kept) -> impl Send + Sync + Clone + PartialEq + Eq + Hash + Debug + Serialize { a } }
-    { fn f<'de>(a: Kept) -> impl Deserialize<'de> { a } }
-    let _: usize = MESSAGES_MAX;
-    let _ = |a: &MessageRef| { let _: &Interned<Envelope> = a; };
-    { fn f(a: &mut MessageSet, b: MessageRef) { let _: bool = <MessageSet>::insert(a, b); } }
-    { fn f(a: [u64; 8], b: &[MessageRef]) { let _: MessageSet = <MessageSet>::of(a, b); } }
-    { fn f(a: &MessageSet) { let _: &[u64; 8] = <MessageSet>::bits(a); } }
-    { fn f(a: &MessageSet) { let _: u64 = <MessageSet>::hash(a); } }
-    { fn f(a: &mut MessageSet, b: MessageRef) { let _: () = <MessageSet>::remove(a, b); } }
-    { fn f(a: &MessageSet, b: MessageRef) { let _: bool = <MessageSet>::contains(a, b); } }
-    { fn f(a: &MessageSet) { let _: _ = <MessageSet>::indices(a); } }
-    { fn f(a: MessageSet) -> impl Send + Sync + Clone + Copy + Default + PartialEq + Eq { a } }
-    let _: LocalTime = NOW;
     { fn f(a: model_checker::state::Node) {
         let _: Replica<model_checker::scope::Value, Watched> = a.replica;
         let _: Durable<model_checker::scope::Value> = a.durable;
@@ -634,40 +419,19 @@ fn items() {
         let _: Option<Slot> = a.readable;
         let _: FactsRef = a.facts;
     } }
-    { fn f(a: model_checker::state::Node) -> impl Send + Sync + Clone + PartialEq + Eq + Hash + Debug { a } }
-    let _ = |a: &NodeRef| { let _: &Interned<model_checker::state::Node> = a; };
     { fn f(a: State) {
         let _: [NodeRef; 5] = a.nodes;
         let _: MessageSet = a.messages;
         let _: GhostRef = a.ghost;
     } }
-    { fn f(a: State) -> impl Send + Sync + Clone + Copy + PartialEq + Eq + Hash + Debug { a } }
-    let _: usize = WORDS;
     { fn f<T>(a: Entry<T>) {
         let _: T = a.value;
         let _: u64 = a.hash;
         let _: usize = a.index;
     } }
-    { fn f<T>(a: Entry<T>) -> impl Send where T: Send { a } }
-    { fn f<T>(a: Entry<T>) -> impl Sync where T: Sync { a } }
     { fn f<T: 'static>(a: Interned<T>) {
         let _: &'static Entry<T> = a.0;
     } }
-    { fn f<T: 'static>(a: Interned<T>) -> impl Send + Sync where T: Sync { a } }
-    { fn f<T>(a: Interned<T>) -> impl Clone + Copy + PartialEq + Eq + Hash + Deref { a } }
-    { fn f<T: Debug>(a: Interned<T>) -> impl Debug { a } }
-    { fn f<T: Hash + Eq>(a: &Interner<T>, b: T) { let _: Interned<T> = <Interner<T>>::intern(a, b); } }
-    { fn f<T: Hash + Eq>(a: &Interner<T>, b: impl Iterator<Item = usize>) { let _: Vec<Interned<T>> = <Interner<T>>::select(a, b); } }
-    { fn f<T: Hash + Eq>(a: &Interner<T>, b: &mut Vec<Interned<T>>) { let _: () = <Interner<T>>::update(a, b); } }
-    { fn f<T: 'static>(a: Interner<T>) -> impl Send + Sync where T: Sync { a } }
-    { fn f<T>(a: Interner<T>) -> impl Default { a } }
-    { fn f<R, T>(a: &Memo<R>, b: Interned<T>, c: u64, d: impl FnOnce() -> R) { let _: &'static R = <Memo<R>>::get::<T>(a, b, c, d); } }
-    { fn f<R: 'static>(a: Memo<R>) -> impl Send + Sync where R: Sync { a } }
-    { fn f<R>(a: Memo<R>) -> impl Default { a } }
-    { fn f(a: &impl Hash) { let _: u64 = model_checker::state::intern::content_hash(a); } }
-    { fn f(a: model_checker::scope::Value) { let _: char = model_checker::state::letter(a); } }
-    { fn f(a: ServerSet) { let _: _ = model_checker::state::members(a); } }
-    { fn f(a: u64) { let _: _ = model_checker::state::ones(a); } }
     { fn f(a: Event) {
         match a {
             Event::Submitted(v0) => { let _: model_checker::scope::Value = v0; }
@@ -684,7 +448,6 @@ fn items() {
             _ => {}
         }
     } }
-    { fn f(a: Event) -> impl Send + Sync + Clone + PartialEq + Eq + Debug { a } }
     { fn f(a: model_checker::step::Input) {
         match a {
             model_checker::step::Input::Deliver(v0) => { let _: MessageRef = v0; }
@@ -707,8 +470,6 @@ fn items() {
             _ => {}
         }
     } }
-    { fn f(a: model_checker::step::Input) { let _: u64 = <model_checker::step::Input>::code(a); } }
-    { fn f(a: model_checker::step::Input) -> impl Send + Sync + Clone + Copy + PartialEq + Eq + Hash + Debug { a } }
     { fn f(a: Local) {
         let _: NodeRef = a.node;
         let _: Vec<MessageRef> = a.sent;
@@ -717,16 +478,6 @@ fn items() {
         let _: Vec<Effect<model_checker::scope::Value>> = a.effects;
         let _: Vec<(Timer, Span, Span)> = a.armed;
     } }
-    { fn f(a: Local) -> impl Send + Sync { a } }
-    { fn f(a: Scope, b: Variant, c: bool) { let _: Stepper = <Stepper>::new(a, b, c); } }
-    { fn f(a: &Stepper, b: ServerId) { let _: NodeRef = <Stepper>::first(a, b); } }
-    { fn f(a: &Stepper, b: &mut Vec<NodeRef>, c: &mut Vec<MessageRef>) { let _: () = <Stepper>::update(a, b, c); } }
-    { fn f(a: &Stepper, b: impl Iterator<Item = usize>) { let _: Vec<MessageRef> = <Stepper>::messages(a, b); } }
-    { fn f(a: &Stepper, b: &model_checker::state::Node) { let _: NodeRef = <Stepper>::afresh(a, b); } }
-    { fn f(a: &Stepper, b: NodeRef, c: model_checker::step::Input) { let _: (Local, Vec<Branch>) = <Stepper>::step(a, b, c); } }
-    { fn f(a: Stepper) -> impl Send + Sync { a } }
-    { fn f(a: &Durable<model_checker::scope::Value>, b: &Message<model_checker::scope::Value>) { let _: bool = model_checker::step::covered(a, b); } }
-    { fn f(a: Timer) { let _: u8 = model_checker::step::timer_bit(a); } }
     { fn f(a: model_checker::system::Action) {
         match a {
             model_checker::system::Action::At(v0, v1) => { let _: ServerId = v0; let _: model_checker::step::Input = v1; }
@@ -734,57 +485,16 @@ fn items() {
             _ => {}
         }
     } }
-    { fn f(a: model_checker::system::Action) -> impl Send + Sync + Clone + Copy + PartialEq + Eq + Hash + Debug { a } }
-    { fn f(a: System) {
-        let _: Scope = a.scope;
-        let _: Variant = a.variant;
-        let _: Option<Liveness> = a.liveness;
-    } }
-    { fn f(a: &Scope, b: Variant, c: Reductions) { let _: System = <System>::new(a, b, c); } }
-    { fn f(a: &Scope, b: Variant, c: Reductions, d: Option<Guard>) { let _: System = <System>::without_guard(a, b, c, d); } }
-    { fn f(a: System, b: &'static str) { let _: System = <System>::only(a, b); } }
-    { fn f(a: System, b: &'static str) { let _: System = <System>::until(a, b); } }
-    { fn f(a: &System) { let _: (bool, bool) = <System>::reduces(a); } }
-    { fn f(a: &System) { let _: _ = <System>::servers(a); } }
-    { fn f(a: &System, b: &State) { let _: Vec<MessageRef> = <System>::in_flight(a, b); } }
-    { fn f(a: &System, b: &State, c: ServerId, d: model_checker::step::Input) { let _: &'static Judged = <System>::local(a, b, c, d); } }
-    { fn f(a: &System, b: &State, c: ServerId, d: model_checker::step::Input) { let _: Vec<Branch> = <System>::answers(a, b, c, d); } }
-    { fn f(a: &System, b: usize, c: &State) { let _: bool = <System>::holds(a, b, c); } }
-    { fn f(a: &System) { let _: &Observer = <System>::observer(a); } }
-    { fn f(a: &System, b: &State, c: model_checker::system::Action, d: &State) { let _: Option<Refused> = <System>::refused(a, b, c, d); } }
-    { fn f(a: &System, b: &State) { let _: Option<(Amiss, Vec<Happened>)> = <System>::amiss(a, b); } }
-    { fn f(a: &System) { let _: u64 = <System>::looked_for(a); } }
-    { fn f(a: &System) { let _: u64 = <System>::ends_with(a); } }
-    { fn f(a: &System) { let _: BTreeSet<Branch> = <System>::exercised(a); } }
-    { fn f(a: &System) { let _: Vec<(&'static str, bool)> = <System>::probes(a); } }
-    { fn f(a: &System) { let _: bool = <System>::overflowed(a); } }
-    { fn f(a: &System) { let _: State = <System>::initial_state(a); } }
-    { fn f(a: &System, b: &State) { let _: Vec<model_checker::system::Action> = <System>::actions(a, b); } }
-    { fn f(a: &System, b: &State, c: model_checker::system::Action) { let _: Option<State> = <System>::next_state(a, b, c); } }
-    { fn f(a: &System, b: &mut Memory, c: &State, d: &mut impl FnMut(model_checker::system::Action, &State)) { let _: () = <System>::successors(a, b, c, d); } }
-    { fn f(a: System) -> impl Send + Sync + Space { a } }
-    { fn f(a: &Coverage, b: impl Iterator<Item = Branch>) { let _: () = <Coverage>::add(a, b); } }
-    { fn f(a: &Coverage) { let _: BTreeSet<Branch> = <Coverage>::so_far(a); } }
-    { fn f(a: Coverage) -> impl Send + Sync + Default { a } }
-    { fn f() { let _: _ = model_checker::system::branch_coverage::actions(); } }
-    { fn f() { let _: _ = model_checker::system::branch_coverage::branches(); } }
-    { fn f(a: &model_checker::state::Node, b: model_checker::step::Input, c: &Judged) { let _: _ = model_checker::system::branch_coverage::taken(a, b, c); } }
     { fn f(a: Amiss) {
         let _: Stuck = a.stuck;
         let _: Network = a.network;
     } }
-    { fn f(a: Amiss) -> impl Send + Sync + Clone + Copy + PartialEq + Eq + Debug + Display { a } }
     { fn f(a: Happened) {
         let _: i64 = a.time;
         let _: ServerId = a.server;
         let _: model_checker::step::Input = a.input;
         let _: &'static Local = a.local;
     } }
-    { fn f(a: Happened) -> impl Send + Sync { a } }
-    { fn f(a: &Scope, b: Variant) { let _: Liveness = <Liveness>::new(a, b); } }
-    { fn f(a: &Liveness, b: &[NodeRef], c: &BTreeMap<Slot, Choice>) { let _: Result<(), Amiss> = <Liveness>::attempt(a, b, c); } }
-    { fn f(a: &Liveness, b: &[NodeRef], c: Amiss) { let _: Vec<Happened> = <Liveness>::story(a, b, c); } }
-    { fn f(a: Liveness) -> impl Send + Sync { a } }
     { fn f(a: Network) {
         match a {
             Network::Whole => {}
@@ -795,11 +505,6 @@ fn items() {
             _ => {}
         }
     } }
-    { fn f(a: &Config) { let _: Vec<Network> = <Network>::with_one_fault(a); } }
-    { fn f(a: Network, b: ServerId, c: ServerId) { let _: bool = <Network>::delivers(a, b, c); } }
-    { fn f(a: Network) { let _: _ = <Network>::excused(a); } }
-    { fn f(a: Network, b: ServerId) { let _: bool = <Network>::asks_something_of(a, b); } }
-    { fn f(a: Network) -> impl Send + Sync + Clone + Copy + PartialEq + Eq + Hash + Debug + Display { a } }
     { fn f(a: Stuck) {
         match a {
             Stuck::NoLeader => {}
@@ -811,32 +516,15 @@ fn items() {
             _ => {}
         }
     } }
-    { fn f(a: Stuck) -> impl Send + Sync + Clone + Copy + PartialEq + Eq + Hash + Debug + Display { a } }
-    { fn f(a: Memory) -> impl Send + Sync + Default { a } }
     { fn f(a: Judged) {
         let _: Local = a.local;
         let _: Meaning = a.meaning;
         let _: bool = a.quiet;
     } }
-    { fn f(a: &model_checker::system::refinement::Machine, b: &model_checker::state::Node, c: model_checker::step::Input, d: Local) { let _: Judged = <Judged>::new(a, b, c, d); } }
-    { fn f(a: Judged) -> impl Send + Sync + Deref { a } }
-    { fn f(a: Scope, b: Variant) { let _: Observer = <Observer>::new(a, b); } }
-    { fn f(a: &Observer, b: Ghost) { let _: GhostRef = <Observer>::first(a, b); } }
-    { fn f(a: &Observer, b: &State, c: &State, d: ServerId, e: model_checker::step::Input, g: &'static Judged, h: (&model_checker::system::refinement::Machine, &dyn Fn() -> Vec<MessageRef>)) { let _: GhostRef = <Observer>::observe(a, b, c, d, e, g, h); } }
-    { fn f(a: &Observer, b: GhostRef, c: impl Iterator<Item = &'static Judged>) { let _: GhostRef = <Observer>::after_tick(a, b, c); } }
-    { fn f(a: &Observer, b: &mut Vec<GhostRef>) { let _: () = <Observer>::update(a, b); } }
-    { fn f(a: &Observer, b: &Ghost, c: Slot, d: View, e: ServerSet) { let _: bool = <Observer>::chooses(a, b, c, d, e); } }
-    { fn f(a: &Observer, b: &Ghost) { let _: Cow<'_, Epoch> = <Observer>::last_epoch(a, b); } }
-    { fn f(a: &Observer) { let _: &Variant = <Observer>::rules(a); } }
-    { fn f(a: Observer) -> impl Send + Sync { a } }
-    { fn f(a: &model_checker::system::refinement::Machine, b: &Whole<'_>, c: &Judged) { let _: Option<Refused> = model_checker::system::observer::refused(a, b, c); } }
-    { fn f(a: &State) { let _: bool = model_checker::system::observer::shows(a); } }
-    let _: &[Probe] = PROBES;
     { fn f(a: Probe) {
         let _: &'static str = a.name;
         let _: fn(&Witness<'_>) -> bool = a.witnessed;
     } }
-    { fn f(a: Probe) -> impl Send + Sync { a } }
     { fn f<'a>(a: Witness<'a>) {
         let _: &'a State = a.before;
         let _: &'a State = a.after;
@@ -844,17 +532,11 @@ fn items() {
         let _: model_checker::step::Input = a.input;
         let _: &'a Local = a.local;
     } }
-    { fn f<'a>(a: Witness<'a>) -> impl Send + Sync { a } }
-    { fn f(a: &[&str]) { let _: u64 = model_checker::system::probes::mask(a); } }
-    let _: &[Property] = PROPERTIES;
     { fn f(a: Property) {
         let _: &'static str = a.name;
         let _: &'static str = a.says;
         let _: fn(&Seen<'_>) -> bool = a.holds;
     } }
-    { fn f(a: Property) -> impl Send + Sync { a } }
-    let _: &str = RECOVERABILITY;
-    let _: &str = REFINEMENT;
     { fn f<'a>(a: Seen<'a>) {
         let _: &'a Epoch = a.epoch;
         let _: &'a Variant = a.rules;
@@ -862,29 +544,15 @@ fn items() {
         let _: &'a Ghost = a.ghost;
         let _: Option<(&'a [NodeRef], &'a Liveness)> = a.liveness;
     } }
-    { fn f<'a>(a: Seen<'a>) -> impl Send + Sync { a } }
-    { fn f(a: &str) { let _: Option<usize> = model_checker::system::properties::place(a); } }
-    let _ = |a: &model_checker::system::reduction::Says| { let _: &[bool; 2] = a; };
-    { fn f(a: &State, b: MessageRef, c: bool) { let _: bool = model_checker::system::reduction::dead(a, b, c); } }
-    { fn f(a: &model_checker::state::Node, b: &Envelope) { let _: model_checker::system::reduction::Says = model_checker::system::reduction::receiver_says(a, b); } }
-    { fn f(a: &model_checker::state::Node, b: &Envelope, c: bool) { let _: model_checker::system::reduction::Says = model_checker::system::reduction::sender_says(a, b, c); } }
     { fn f(a: Guard) {
         let _: &'static str = a.0;
         let _: &'static str = a.1;
     } }
-    { fn f() { let _: _ = <Guard>::all(); } }
-    { fn f(a: Guard) -> impl Send + Sync + Clone + Copy + PartialEq + Eq + PartialOrd + Ord + Hash + Debug + Display { a } }
-    { fn f(a: &Scope) { let _: model_checker::system::refinement::Machine = <model_checker::system::refinement::Machine>::new(a); } }
-    { fn f(a: model_checker::system::refinement::Machine, b: Option<Guard>) { let _: model_checker::system::refinement::Machine = <model_checker::system::refinement::Machine>::without(a, b); } }
-    { fn f(a: &model_checker::system::refinement::Machine, b: &model_checker::state::Node, c: model_checker::step::Input, d: &Local) { let _: Meaning = <model_checker::system::refinement::Machine>::local(a, b, c, d); } }
-    { fn f(a: &model_checker::system::refinement::Machine, b: &Whole<'_>, c: &[Act]) { let _: Option<Refused> = <model_checker::system::refinement::Machine>::global(a, b, c); } }
-    { fn f(a: model_checker::system::refinement::Machine) -> impl Send + Sync { a } }
     { fn f(a: Meaning) {
         let _: Vec<Taken> = a.acts;
         let _: Vec<Act> = a.asks;
         let _: Option<Refused> = a.refused;
     } }
-    { fn f(a: Meaning) -> impl Send + Sync { a } }
     { fn f(a: Outside) {
         match a {
             Outside::Disk => {}
@@ -893,7 +561,6 @@ fn items() {
             _ => {}
         }
     } }
-    { fn f(a: Outside) -> impl Send + Sync + Clone + Copy + PartialEq + Eq + Hash + Debug + Display { a } }
     { fn f(a: Refused) {
         match a {
             Refused::Guard(v0) => { let _: Guard = v0; }
@@ -902,8 +569,6 @@ fn items() {
             _ => {}
         }
     } }
-    { fn f(a: Refused) -> impl Send + Sync + Clone + Copy + PartialEq + Eq + Hash + Debug + Display { a } }
-    let _ = |a: &model_checker::system::refinement::Verdict| { let _: &Result<(), Refused> = a; };
     { fn f<'a>(a: Whole<'a>) {
         let _: &'a State = a.before;
         let _: &'a State = a.after;
@@ -919,17 +584,6 @@ fn items() {
         let _: bool = a.flush;
         let _: u64 = a.sessions;
     } }
-    { fn f(a: &Step<'_>) { let _: Vec<Taken> = <Step<'_>>::acts(a); } }
-    { fn f(a: &Step<'_>) { let _: ServerId = <Step<'_>>::me(a); } }
-    { fn f(a: &Step<'_>) { let _: Option<(ServerId, &Message<model_checker::scope::Value>)> = <Step<'_>>::arrived(a); } }
-    { fn f(a: &Step<'_>) { let _: _ = <Step<'_>>::sent(a); } }
-    { fn f(a: &Step<'_>, b: impl Fn(&Record<model_checker::scope::Value>) -> bool) { let _: bool = <Step<'_>>::asks_for(a, b); } }
-    { fn f(a: &Step<'_>, b: ServerId, c: impl Fn(&Message<model_checker::scope::Value>) -> bool) { let _: bool = <Step<'_>>::heard(a, b, c); } }
-    { fn f(a: &Step<'_>, b: ServerSet, c: impl Fn(&Message<model_checker::scope::Value>) -> bool) { let _: ServerSet = <Step<'_>>::heard_of(a, b, c); } }
-    { fn f<'a>(a: Step<'a>) -> impl Send + Sync { a } }
-    { fn f(a: &Durable<model_checker::scope::Value>) { let _: View = model_checker::system::refinement::abstraction::floor(a); } }
-    { fn f(a: &model_checker::state::Node, b: View) { let _: Option<&Leading<model_checker::scope::Value>> = model_checker::system::refinement::abstraction::leading(a, b); } }
-    { fn f(a: &model_checker::state::Node) { let _: Option<View> = model_checker::system::refinement::abstraction::view_of(a); } }
     { fn f(a: Act) {
         match a {
             Act::Attempt { view, .. } => { let _: View = view; }
@@ -956,9 +610,6 @@ fn items() {
             _ => {}
         }
     } }
-    { fn f(a: &Act) { let _: &'static str = <Act>::name(a); } }
-    { fn f(a: Act) -> impl Send + Sync + Clone + PartialEq + Eq + Debug { a } }
-    let _ = |a: &Taken| { let _: &(When, Act) = a; };
     { fn f(a: When) {
         match a {
             When::Now => {}
@@ -968,32 +619,12 @@ fn items() {
             _ => {}
         }
     } }
-    { fn f(a: When) -> impl Send + Sync + Clone + Copy + PartialEq + Eq + Debug { a } }
-    { fn f() { let _: _ = model_checker::system::refinement::actions(); } }
-    let _: &[&str] = WALKED;
-    { fn f() { let _: &'static [Guard] = model_checker::system::refinement::exercise::idle_guards(); } }
-    { fn f(a: Option<Guard>) { let _: Vec<Guard> = model_checker::system::refinement::exercise::idle_without(a); } }
-    { fn f(a: &System, b: u64, c: usize) { let _: Vec<(State, Option<model_checker::system::Action>)> = model_checker::system::refinement::exercise::walk(a, b, c); } }
-    { fn f() { let _: &'static model_checker::machine::ast::Machine = model_checker::system::refinement::file(); } }
-    { fn f(a: &System, b: &Run) { let _: model_checker::system::refinement::history::History = <model_checker::system::refinement::history::History>::new(a, b); } }
-    { fn f(a: &model_checker::system::refinement::history::History, b: &System, c: &State, d: model_checker::system::Action) { let _: Vec<&'static str> = <model_checker::system::refinement::history::History>::names(a, b, c, d); } }
-    { fn f(a: &mut model_checker::system::refinement::history::History, b: &System, c: &State, d: model_checker::system::Action) { let _: Result<(), Refused> = <model_checker::system::refinement::history::History>::step(a, b, c, d); } }
-    { fn f(a: &model_checker::system::refinement::history::History) { let _: Vec<&str> = <model_checker::system::refinement::history::History>::broken_invariants(a); } }
-    { fn f(a: &model_checker::system::refinement::history::History, b: &State) { let _: Option<String> = <model_checker::system::refinement::history::History>::differs(a, b); } }
-    let _ = |a: &Run| { let _: &[(State, Option<model_checker::system::Action>)] = a; };
-    let _ = |a: &model_checker::system::refinement::interpret::Says| { let _: &_ = a; };
     { fn f<'a>(a: Structure<'a>) {
         let _: &'a model_checker::machine::ast::Machine = a.machine;
         let _: Vec<Vec<u64>> = a.domains;
         let _: Box<Rigid<'a>> = a.rigid;
         let _: Vec<model_checker::system::refinement::interpret::Says> = a.state;
     } }
-    { fn f<'a>(a: &'a model_checker::machine::ast::Machine, b: Vec<Vec<u64>>, c: impl Fn(&str, &[model_checker::system::refinement::interpret::Value]) -> model_checker::system::refinement::interpret::Value + 'a) { let _: Structure<'a> = <Structure<'a>>::new(a, b, c); } }
-    { fn f<'a>(a: &Structure<'a>, b: &str, c: &[model_checker::system::refinement::interpret::Value]) { let _: model_checker::system::refinement::interpret::Value = <Structure<'a>>::says(a, b, c); } }
-    { fn f<'a>(a: &Structure<'a>, b: &str) { let _: _ = <Structure<'a>>::all(a, b); } }
-    { fn f<'a>(a: &mut Structure<'a>, b: &str, c: Vec<model_checker::system::refinement::interpret::Value>, d: model_checker::system::refinement::interpret::Value) { let _: () = <Structure<'a>>::set(a, b, c, d); } }
-    { fn f<'a>(a: &Structure<'a>, b: &model_checker::machine::ast::Action, c: &[model_checker::system::refinement::interpret::Value]) { let _: Vec<model_checker::system::refinement::interpret::Says> = <Structure<'a>>::after(a, b, c); } }
-    { fn f(a: Structure<'_>) -> impl World { a } }
     { fn f(a: model_checker::system::refinement::interpret::Value) {
         match a {
             model_checker::system::refinement::interpret::Value::Truth(v0) => { let _: bool = v0; }
@@ -1002,17 +633,6 @@ fn items() {
             _ => {}
         }
     } }
-    { fn f(a: model_checker::system::refinement::interpret::Value) { let _: bool = <model_checker::system::refinement::interpret::Value>::holds(a); } }
-    { fn f(a: model_checker::system::refinement::interpret::Value) { let _: u64 = <model_checker::system::refinement::interpret::Value>::element(a); } }
-    { fn f(a: Sort) { let _: model_checker::system::refinement::interpret::Value = <model_checker::system::refinement::interpret::Value>::none(a); } }
-    { fn f(a: model_checker::system::refinement::interpret::Value) -> impl Send + Sync + Clone + Copy + PartialEq + Eq + Hash + Debug { a } }
-    { struct Own<Inner>(Inner);
-      impl<Inner: World> World for Own<Inner> {
-        fn machine(self: &Self) -> &model_checker::machine::ast::Machine { loop {} }
-        fn says(self: &Self, _: usize, _: &[model_checker::system::refinement::interpret::Value]) -> model_checker::system::refinement::interpret::Value { loop {} }
-        fn elements(self: &Self, _: usize) -> Vec<u64> { loop {} }
-        fn value(self: &Self, _: &Term, _: &mut Vec<model_checker::system::refinement::interpret::Value>) -> model_checker::system::refinement::interpret::Value { loop {} }
-    } }
     { fn f(a: ClockFault) {
         match a {
             ClockFault::Still => {}
@@ -1020,15 +640,10 @@ fn items() {
             _ => {}
         }
     } }
-    { fn f(a: ClockFault) -> impl Send + Sync + Clone + Copy + PartialEq + Eq + Hash + Debug + Serialize { a } }
-    { fn f<'de>(a: ClockFault) -> impl Deserialize<'de> { a } }
     { fn f(a: Tick) {
         let _: u8 = a.fast;
         let _: Option<ClockFault> = a.fault;
     } }
-    { fn f(a: Tick, b: ServerId, c: Clocks, d: Option<OutOfBound>) { let _: u8 = <Tick>::step(a, b, c, d); } }
-    { fn f(a: Tick) -> impl Send + Sync + Clone + Copy + PartialEq + Eq + Hash + Debug { a } }
-    { fn f(a: &NodeRef) { let _: bool = model_checker::system::tick::timed(a); } }
     { fn f(a: Description) {
         let _: Variant = a.variant;
         let _: &'static str = a.name;
@@ -1042,9 +657,6 @@ fn items() {
         let _: &'static str = a.refused;
         let _: Reductions = a.reductions;
     } }
-    { fn f(a: &Description) { let _: Option<&'static str> = <Description>::refused_by(a); } }
-    { fn f(a: &Description, b: &str) { let _: bool = <Description>::is_called(a, b); } }
-    { fn f(a: Description) -> impl Send + Sync { a } }
     { fn f(a: Variant) {
         match a {
             Variant::Correct => {}
@@ -1152,25 +764,6 @@ fn items() {
             _ => {}
         }
     } }
-    { fn f(a: Variant, b: &Scope) { let _: Scope = <Variant>::scope(a, b); } }
-    { fn f(a: Variant, b: &Config) { let _: LocalTime = <Variant>::time_of_reads(a, b); } }
-    { fn f(a: Variant, b: &Scope, c: u8) { let _: Span = <Variant>::clock(a, b, c); } }
-    { fn f(a: Variant, b: model_checker::step::Input, c: &model_checker::state::Node, d: &mut model_checker::state::Node) { let _: () = <Variant>::afterwards(a, b, c, d); } }
-    { fn f<V: spec::Value, R: Rules + Clone>(a: Variant, b: &mut Replica<V, R>, c: spec::Input<V>, d: LocalTime, e: &mut Effects<V>) { let _: () = <Variant>::give::<V, R>(a, b, c, d, e); } }
-    { fn f<V>(a: Variant, b: &Config, c: &spec::Input<V>, d: LocalTime) { let _: LocalTime = <Variant>::time::<V>(a, b, c, d); } }
-    { fn f<V, R>(a: Variant, b: &Replica<V, R>, c: Snapshot) { let _: Snapshot = <Variant>::installed::<V, R>(a, b, c); } }
-    { fn f<V: spec::Value, R>(a: Variant, b: &Replica<V, R>, c: Cause, d: impl Iterator<Item = Effect<V>>) { let _: Vec<Effect<V>> = <Variant>::effects::<V, R>(a, b, c, d); } }
-    { fn f<V>(a: Variant, b: ServerId, c: &Effect<V>) { let _: Option<(&V, Slot)> = <Variant>::told_early::<V>(a, b, c); } }
-    { fn f(a: Variant, b: Config) { let _: Config = <Variant>::config(a, b); } }
-    { fn f<V: spec::Value>(a: Variant, b: Durable<V>, c: impl FnOnce() -> Durable<V>) { let _: Durable<V> = <Variant>::disk_after_crash::<V>(a, b, c); } }
-    { fn f<V: spec::Value>(a: Variant, b: Config, c: Durable<V>, d: LocalTime, e: &mut Effects<V>) { let _: Result<Replica<V, Variant>, ConfigError> = <Variant>::restart::<V>(a, b, c, d, e); } }
-    { fn f(a: Variant) { let _: Option<&'static Description> = <Variant>::description(a); } }
-    { fn f(a: Variant) { let _: Option<&'static str> = <Variant>::falls(a); } }
-    { fn f(a: Variant, b: Reductions) { let _: Reductions = <Variant>::reductions(a, b); } }
-    { fn f(a: Variant) -> impl Send + Sync + Rules + Clone + Copy + Default + PartialEq + Eq + Hash + Debug + Serialize + From<Paxos> { a } }
-    { fn f<'de>(a: Variant) -> impl Deserialize<'de> { a } }
-    { fn f(a: Paxos) -> impl From<Variant> { a } }
-    { fn f() { let _: _ = model_checker::variants::all(); } }
     { fn f(a: Cause) {
         match a {
             Cause::Restart => {}
@@ -1179,15 +772,8 @@ fn items() {
             _ => {}
         }
     } }
-    { fn f<V>(a: &spec::Input<V>) { let _: Cause = <Cause>::of::<V>(a); } }
-    { fn f(a: Cause) -> impl Send + Sync + Clone + Copy + PartialEq + Eq + Debug { a } }
-    { fn f(a: &str) { let _: Option<&'static Description> = model_checker::variants::named(a); } }
-    let _ = |a: &Branch| { let _: &(&'static str, &'static str) = a; };
-    let _: &[Branch] = OUTCOMES;
     { fn f(a: Watched) {
         let _: Variant = a.0;
     } }
     { fn f(a: Watched) -> impl Send + Sync + Clone + Copy + PartialEq + Eq + Hash + Debug + Rules { a } }
-    { fn f() { let _: Vec<Branch> = model_checker::variants::rules::take_outcomes(); } }
-    { fn f() { let _: String = model_checker::variants::table::markdown(); } }
 }

@@ -1,4 +1,4 @@
-// Every public item of `model` in a release, used once. Written by `ci/releases.sh record`; never edit it.
+// Every public item of `model` in a release that no later list uses alike. Written by `ci/releases.sh record`; never edit it.
 
 use model::exit::{Exit, Failure};
 use model::groups::{Found, Told};
@@ -33,7 +33,6 @@ use model::tell::trials::{Trial};
 use model::tell::why::{Steps};
 use model::tlc::{REPLACEMENTS, Replacement, SHARED, Shared};
 use model::tlc::compare::{Difference, Projected};
-use model::tlc::projection::{OBSERVED, Projection};
 use model::variants::{Description};
 use model::variants::rules::{Branch};
 use serde::{Deserialize, Serialize};
@@ -41,100 +40,32 @@ use spec::{Command, Incarnation, Message, Record, ServerId, Span};
 use spec::shard::{GroupId};
 use stateright::{Model};
 use std::collections::{BTreeMap, BTreeSet};
-use std::convert::{TryInto};
 use std::fmt::{Debug, Display};
-use std::hash::{Hash};
-use std::io::{BufRead};
 use std::net::{SocketAddr, TcpListener};
-use std::ops::{Range};
 use std::path::{Path, PathBuf};
-use std::process::{ExitCode};
 use std::sync::{Mutex};
 use std::sync::atomic::{AtomicBool, AtomicUsize};
 use std::time::{Duration, Instant, SystemTime};
 
 fn paths() {
     { use model::{exit, groups, machine, proof, scope, search, simulate, state, step, system, tell, tlc, variants}; }
-    { use model::exit::{Exit, Failure}; }
     { use model::groups::{Found, Told, explore_scopes, merging, shards, shortest_run, variants}; }
-    { use model::groups::merging::{Action, Entry, Executor, SCOPES, Scope, State, System, VARIANTS, Variant}; }
-    { use model::groups::shards::{Action, Group, Journey, SCOPES, Scope, State, System, VARIANTS, Variant, Work}; }
-    { use model::machine::{SOURCES, ast, machines, read, sexpr, without}; }
-    { use model::machine::ast::{Action, Declared, Definition, Machine, Node, Operator, Quantifier, Set, Sort, Statement, Symbol, Term, Variable}; }
-    { use model::machine::read::{read}; }
-    { use model::machine::sexpr::{Content, Form, Position, Unread, Wrong, read}; }
-    { use model::machine::without::{Part}; }
-    { use model::proof::{counterexample, necessity, obligation, prove, query, report, select, smt, solver, words}; }
-    { use model::proof::counterexample::{Counterexample, Value}; }
-    { use model::proof::necessity::{Necessity, Need, needs}; }
-    { use model::proof::obligation::{Goal, Hypotheses, Obligation, obligations}; }
-    { use model::proof::prove::{Finding, INSTANCES, Outcome, Progress, Settings, Verdict, parallel, prove, refute, sizes}; }
-    { use model::proof::query::{Asked, Query, fewer, finite, query, step, together}; }
-    { use model::proof::report::{Proved, list}; }
-    { use model::proof::select::{names, parts, selected, without}; }
-    { use model::proof::smt::{Sizes, Smt, Writer, combinations}; }
-    { use model::proof::solver::{Answer, Budget, Kind, Solver, missing}; }
-    { use model::proof::words::{words}; }
     { use model::scope::{CLOCKS, Clocks, DEEP_SCOPES, ONE_PACE, OutOfBound, RESTART_CLOCKS, Reductions, SCOPES, SERVERS_MAX, SHORT_CLOCKS, Scope,
         TLC_SCOPES, UPDATES_MAX, VARIANT_SCOPES, Value, named}; }
     { use model::search::{Counterexample, Outcome, Progress, Request, Verdict, engine, explore, onward, run, run_and_tell}; }
-    { use model::search::engine::{End, Found, Limits, Path, Progress, Space, level, profile, search, table}; }
-    { use model::search::engine::level::{CHUNK, Chunk, Filling, Level, Link, Links}; }
-    { use model::search::engine::profile::{Part, Profile, profile}; }
-    { use model::search::engine::table::{Table}; }
-    { use model::search::onward::{Begun, Onward, onward}; }
-    { use model::simulate::{Batch, Plan, Walk, minimise, walk, wide}; }
-    { use model::state::{Broken, Choice, Envelope, Facts, FactsRef, Ghost, GhostRef, Held, Kept, MESSAGES_MAX, MessageRef, MessageSet, NOW, Node, NodeRef,
-        State, WORDS, intern, letter, members, ones}; }
-    { use model::state::intern::{Entry, Interned, Interner, Memo, content_hash}; }
     { use model::step::{Event, Input, Local, Stepper, boundary, covered, timer_bit}; }
     { use model::system::{Action, System, branch_coverage, liveness, memory, observer, probes, properties, reduction, refinement, tick}; }
-    { use model::system::branch_coverage::{Coverage, actions, branches, taken}; }
-    { use model::system::liveness::{Amiss, Happened, Liveness, Network, Stuck}; }
-    { use model::system::memory::{Memory}; }
-    { use model::system::observer::{Judged, Observer, refused, shows}; }
     { use model::system::probes::{PROBES, Probe, Witness, mask}; }
     { use model::system::properties::{PROPERTIES, Property, RECOVERABILITY, REFINEMENT, Seen, place}; }
-    { use model::system::reduction::{Says, dead, receiver_says, sender_says}; }
-    { use model::system::refinement::{Guard, Machine, Meaning, Outside, Refused, Verdict, Whole, abstraction, act, actions, exercise, file, global,
-        guards, history, interpret}; }
-    { use model::system::refinement::abstraction::{Step, floor, leading, view_of}; }
-    { use model::system::refinement::act::{Act, Taken, When}; }
-    { use model::system::refinement::exercise::{WALKED, idle_guards, idle_without, walk}; }
-    { use model::system::refinement::global::{Whole}; }
-    { use model::system::refinement::guards::{Guard, Outside, Refused}; }
-    { use model::system::refinement::history::{History, Run}; }
-    { use model::system::refinement::interpret::{Rigid, Says, Structure, Value, World}; }
-    { use model::system::tick::{ClockFault, Tick, timed}; }
     { use model::tell::{act, diagram, difference, explore, html, page, published, replay, report, saved, standing, tour, trials, why, words}; }
-    { use model::tell::act::{Act}; }
-    { use model::tell::diagram::{svg, titled}; }
-    { use model::tell::difference::{Change, NETWORK, between}; }
     { use model::tell::explore::{Behind, Error, Explored, counterexample, listen, meant, page, server}; }
     { use model::tell::explore::meant::{reason}; }
-    { use model::tell::explore::page::{exported, live, menu}; }
-    { use model::tell::explore::server::{Asked, Pages, World}; }
-    { use model::tell::html::{Cell, escaped, markdown, page, scrolling, table, utc}; }
     { use model::tell::page::{Checked, check, counterexample, proof, variants}; }
     { use model::tell::published::{Counts, counts}; }
-    { use model::tell::replay::{Refused, Replay, Run, perform, replay}; }
     { use model::tell::report::{Table, about, again, conclusion, counterexample, exercised, exit, fitted, grouped, json, larger, missed, sentence, text};
         }
-    { use model::tell::saved::{Error, FORMAT, SCHEMA, Saved, SavedScope, SavedStep}; }
     { use model::tell::standing::{granted, sentences}; }
-    { use model::tell::tour::{STOPS, Stop}; }
-    { use model::tell::trials::{Trial, conclusion, details, exit, head, json, row, run, scopes}; }
-    { use model::tell::why::{Steps, reason, why}; }
     { use model::tell::words::{act, action, at_server, command, message, record_words, remaining, servers, step, steps, the_servers}; }
-    { use model::tlc::{REPLACEMENTS, Replacement, SHARED, Shared, compare, configuration, constants, has_property, invariant, projection, replacement,
-        shared, value}; }
-    { use model::tlc::compare::{Difference, Projected, project}; }
-    { use model::tlc::projection::{OBSERVED, Projection}; }
-    { use model::tlc::value::{Value, read_state}; }
-    { use model::variants::{Description, Variant, all, boundary, named, rules, table}; }
-    { use model::variants::boundary::{Cause}; }
-    { use model::variants::rules::{Branch, OUTCOMES, Watched, take_outcomes}; }
-    { use model::variants::table::{Variant, markdown}; }
 }
 
 fn items() {
@@ -152,27 +83,21 @@ fn items() {
             _ => {}
         }
     } }
-    { fn f(a: Exit) -> impl Send + Sync + Clone + Copy + PartialEq + Eq + Debug { a } }
-    { fn f(a: ExitCode) -> impl From<Exit> { a } }
     { fn f(a: Failure) {
         let _: Exit = a.exit;
         let _: String = a.message;
     } }
-    { fn f(a: Exit, b: impl Display) { let _: Failure = <Failure>::new(a, b); } }
     { fn f(a: Failure) -> impl Send + Sync + Debug + From<model::tell::saved::Error> { a } }
     { fn f(a: Found) {
         let _: usize = a.states;
         let _: Vec<(&'static str, Vec<String>)> = a.fallen;
     } }
-    { fn f(a: Found) -> impl Send + Sync + Debug { a } }
     { fn f(a: Told) {
         let _: &'static str = a.name;
         let _: &'static str = a.instead;
         let _: &'static str = a.falls;
         let _: &'static str = a.setting;
     } }
-    { fn f(a: Told) -> impl Send + Sync + Clone + Copy + Debug { a } }
-    { fn f() { let _: Vec<(&'static str, Found)> = model::groups::explore_scopes(); } }
     { fn f(a: model::groups::merging::Action) {
         match a {
             model::groups::merging::Action::Choose(v0) => { let _: u8 = v0; }
@@ -183,7 +108,6 @@ fn items() {
             _ => {}
         }
     } }
-    { fn f(a: model::groups::merging::Action) -> impl Send + Sync + Clone + Copy + PartialEq + Eq + Hash + Debug + Display { a } }
     { fn f(a: Entry) {
         match a {
             Entry::Command(v0) => { let _: u8 = v0; }
@@ -191,20 +115,10 @@ fn items() {
             _ => {}
         }
     } }
-    { fn f(a: Entry) -> impl Send + Sync + Clone + Copy + PartialEq + Eq + Hash + Debug { a } }
-    { fn f(a: Executor) -> impl Send + Sync + Clone + PartialEq + Eq + Hash + Debug { a } }
-    let _: [model::groups::merging::Scope; 2] = model::groups::merging::SCOPES;
-    { fn f(a: model::groups::merging::Scope) {
-        let _: &'static str = a.name;
-    } }
-    { fn f(a: model::groups::merging::Scope) -> impl Send + Sync + Clone + Copy + Debug { a } }
-    { fn f(a: model::groups::merging::State) -> impl Send + Sync + Clone + PartialEq + Eq + Hash + Debug { a } }
     { fn f(a: model::groups::merging::System) {
         let _: model::groups::merging::Scope = a.scope;
         let _: Option<(model::groups::merging::Variant, Told)> = a.variant;
     } }
-    { fn f(a: model::groups::merging::System) -> impl Send + Sync + Clone + Copy + Debug + Model { a } }
-    let _: [(model::groups::merging::Variant, Told); 4] = model::groups::merging::VARIANTS;
     { fn f(a: model::groups::merging::Variant) {
         match a {
             model::groups::merging::Variant::GivesUpForOthers => {}
@@ -214,7 +128,6 @@ fn items() {
             _ => {}
         }
     } }
-    { fn f(a: model::groups::merging::Variant) -> impl Send + Sync + Clone + Copy + PartialEq + Eq + Debug { a } }
     { fn f(a: model::groups::shards::Action) {
         match a {
             model::groups::shards::Action::Begin(v0, v1) => { let _: usize = v0; let _: GroupId = v1; }
@@ -229,21 +142,10 @@ fn items() {
             _ => {}
         }
     } }
-    { fn f(a: model::groups::shards::Action) -> impl Send + Sync + Clone + Copy + PartialEq + Eq + Hash + Debug + Display { a } }
-    { fn f(a: Group) -> impl Send + Sync + Clone + PartialEq + Eq + Hash + Debug { a } }
-    { fn f(a: Journey) -> impl Send + Sync + Clone + Default + PartialEq + Eq + Hash + Debug { a } }
-    let _: [model::groups::shards::Scope; 4] = model::groups::shards::SCOPES;
-    { fn f(a: model::groups::shards::Scope) {
-        let _: &'static str = a.name;
-    } }
-    { fn f(a: model::groups::shards::Scope) -> impl Send + Sync + Clone + Copy + Debug { a } }
-    { fn f(a: model::groups::shards::State) -> impl Send + Sync + Clone + PartialEq + Eq + Hash + Debug { a } }
     { fn f(a: model::groups::shards::System) {
         let _: model::groups::shards::Scope = a.scope;
         let _: Option<(model::groups::shards::Variant, Told)> = a.variant;
     } }
-    { fn f(a: model::groups::shards::System) -> impl Send + Sync + Clone + Copy + Debug + Model { a } }
-    let _: [(model::groups::shards::Variant, Told); 9] = model::groups::shards::VARIANTS;
     { fn f(a: model::groups::shards::Variant) {
         match a {
             model::groups::shards::Variant::CommitsEarly => {}
@@ -258,7 +160,6 @@ fn items() {
             _ => {}
         }
     } }
-    { fn f(a: model::groups::shards::Variant) -> impl Send + Sync + Clone + Copy + PartialEq + Eq + Debug { a } }
     { fn f(a: Work) {
         match a {
             Work::Put(v0, v1) => { let _: u8 = v0; let _: i8 = v1; }
@@ -266,16 +167,10 @@ fn items() {
             _ => {}
         }
     } }
-    { fn f(a: Work) -> impl Send + Sync + Clone + Copy + PartialEq + Eq + Hash + Debug { a } }
-    { fn f(a: &Told) { let _: Option<Vec<String>> = model::groups::shortest_run(a); } }
-    { fn f() { let _: _ = model::groups::variants(); } }
     { fn f(a: model::proof::counterexample::Counterexample) {
         let _: Vec<usize> = a.sizes;
         let _: Vec<(model::proof::query::Asked, model::proof::counterexample::Value)> = a.values;
     } }
-    { fn f(a: &Machine, b: &[usize], c: &Query, d: &[Form]) { let _: Result<model::proof::counterexample::Counterexample, String> = <model::proof::counterexample::Counterexample>::read(a, b, c, d); } }
-    { fn f(a: &model::proof::counterexample::Counterexample, b: &Machine) { let _: usize = <model::proof::counterexample::Counterexample>::facts(a, b); } }
-    { fn f(a: model::proof::counterexample::Counterexample) -> impl Send + Sync + Clone + Debug { a } }
     { fn f(a: model::proof::counterexample::Value) {
         match a {
             model::proof::counterexample::Value::Truth(v0) => { let _: bool = v0; }
@@ -284,27 +179,16 @@ fn items() {
             _ => {}
         }
     } }
-    { fn f(a: Sort, b: &Form) { let _: Option<model::proof::counterexample::Value> = <model::proof::counterexample::Value>::read(a, b); } }
-    { fn f(a: model::proof::counterexample::Value) -> impl Send + Sync + Clone + Copy + PartialEq + Eq + Debug + Display { a } }
     { fn f<'a>(a: Necessity<'a>) {
         let _: Vec<(&'a Machine, Vec<Need>)> = a.machines;
         let _: Vec<(&'a str, &'a str)> = a.idle;
     } }
-    { fn f<'a>(a: &'a [Machine], b: &Solver, c: usize, d: &AtomicBool) { let _: Result<Necessity<'a>, String> = <Necessity<'a>>::of(a, b, c, d); } }
-    { fn f<'a>(a: &Necessity<'a>) { let _: Exit = <Necessity<'a>>::exit(a); } }
-    { fn f<'a>(a: &Necessity<'a>, b: &str, c: fn(Part) -> bool) { let _: String = <Necessity<'a>>::markdown(a, b, c); } }
-    { fn f<'a>(a: &Necessity<'a>) { let _: String = <Necessity<'a>>::text(a); } }
-    { fn f<'a>(a: &Necessity<'a>) { let _: serde_json::Value = <Necessity<'a>>::json(a); } }
-    { fn f<'a>(a: Necessity<'a>) -> impl Send + Sync { a } }
     { fn f(a: Need) {
         let _: Part = a.part;
         let _: String = a.name;
         let _: Vec<String> = a.refuted;
         let _: bool = a.claim;
     } }
-    { fn f(a: &Need) { let _: bool = <Need>::is_needed(a); } }
-    { fn f(a: Need) -> impl Send + Sync + Clone + Debug { a } }
-    { fn f(a: &Machine, b: &[Part], c: &Solver, d: (usize, &AtomicBool)) { let _: Result<Vec<Need>, String> = model::proof::necessity::needs(a, b, c, d); } }
     { fn f(a: Goal) {
         match a {
             Goal::Initially(v0) => { let _: usize = v0; }
@@ -314,7 +198,6 @@ fn items() {
             _ => {}
         }
     } }
-    { fn f(a: Goal) -> impl Send + Sync + Clone + Copy + PartialEq + Eq + Debug { a } }
     { fn f(a: Hypotheses) {
         match a {
             Hypotheses::Named => {}
@@ -322,42 +205,29 @@ fn items() {
             _ => {}
         }
     } }
-    { fn f(a: Hypotheses) -> impl Send + Sync + Clone + Copy + PartialEq + Eq + Debug { a } }
     { fn f<'a>(a: Obligation<'a>) {
         let _: &'a Machine = a.machine;
         let _: Goal = a.goal;
     } }
-    { fn f<'a>(a: &Obligation<'a>) { let _: &'a str = <Obligation<'a>>::action(a); } }
-    { fn f<'a>(a: &Obligation<'a>) { let _: &'a Statement = <Obligation<'a>>::statement(a); } }
-    { fn f<'a>(a: &Obligation<'a>, b: Hypotheses) { let _: Vec<&'a Statement> = <Obligation<'a>>::hypotheses(a, b); } }
-    { fn f<'a>(a: &Obligation<'a>) { let _: String = <Obligation<'a>>::name(a); } }
-    { fn f<'a>(a: Obligation<'a>) -> impl Send + Sync + Clone + Copy + Debug { a } }
-    { fn f(a: &Machine) { let _: Vec<Obligation<'_>> = model::proof::obligation::obligations(a); } }
     { fn f(a: Finding) {
         let _: Kind = a.solver;
         let _: model::proof::prove::Verdict = a.verdict;
         let _: Duration = a.elapsed;
     } }
-    { fn f(a: Finding) -> impl Send + Sync + Clone + Debug { a } }
-    let _: &[[usize; 3]] = INSTANCES;
     { fn f<'a>(a: model::proof::prove::Outcome<'a>) {
         let _: Obligation<'a> = a.obligation;
         let _: Vec<Finding> = a.findings;
     } }
-    { fn f(a: &model::proof::prove::Outcome<'_>) { let _: &model::proof::prove::Verdict = <model::proof::prove::Outcome<'_>>::verdict(a); } }
-    { fn f<'a>(a: model::proof::prove::Outcome<'a>) -> impl Send + Sync + Debug { a } }
     { fn f(a: model::proof::prove::Progress) {
         let _: AtomicBool = a.stop;
         let _: AtomicUsize = a.done;
         let _: Mutex<Vec<String>> = a.running;
     } }
-    { fn f(a: model::proof::prove::Progress) -> impl Send + Sync + Default { a } }
     { fn f(a: Settings) {
         let _: Vec<Solver> = a.solvers;
         let _: usize = a.workers;
         let _: Duration = a.limit;
     } }
-    { fn f(a: Settings) -> impl Send + Sync { a } }
     { fn f(a: model::proof::prove::Verdict) {
         match a {
             model::proof::prove::Verdict::Proved => {}
@@ -366,12 +236,6 @@ fn items() {
             _ => {}
         }
     } }
-    { fn f(a: &model::proof::prove::Verdict) { let _: &'static str = <model::proof::prove::Verdict>::word(a); } }
-    { fn f(a: model::proof::prove::Verdict) -> impl Send + Sync + Clone + Debug { a } }
-    { fn f<T: Sync, R: Send>(a: &[T], b: usize, c: impl Fn(&T) -> R + Sync) { let _: Vec<R> = model::proof::prove::parallel::<T, R>(a, b, c); } }
-    { fn f<'a>(a: &[Obligation<'a>], b: &Settings, c: &model::proof::prove::Progress) { let _: Vec<model::proof::prove::Outcome<'a>> = model::proof::prove::prove(a, b, c); } }
-    { fn f(a: &Obligation<'_>, b: &Solver, c: Budget<'_>) { let _: Result<Option<model::proof::counterexample::Counterexample>, String> = model::proof::prove::refute(a, b, c); } }
-    { fn f(a: &Machine, b: [usize; 3]) { let _: Vec<usize> = model::proof::prove::sizes(a, b); } }
     { fn f(a: model::proof::query::Asked) {
         match a {
             model::proof::query::Asked::Before(v0, v1) => { let _: usize = v0; let _: Vec<usize> = v1; }
@@ -381,37 +245,16 @@ fn items() {
             _ => {}
         }
     } }
-    { fn f(a: &model::proof::query::Asked, b: &Machine) { let _: Sort = <model::proof::query::Asked>::sort(a, b); } }
-    { fn f(a: &model::proof::query::Asked, b: &Machine) { let _: bool = <model::proof::query::Asked>::is_fact(a, b); } }
-    { fn f(a: model::proof::query::Asked) -> impl Send + Sync + Clone + Debug { a } }
     { fn f(a: Query) {
         let _: String = a.text;
         let _: Vec<model::proof::query::Asked> = a.asked;
     } }
-    { fn f(a: Query) -> impl Send + Sync { a } }
-    { fn f(a: &Obligation<'_>, b: &Sizes, c: usize) { let _: Query = model::proof::query::fewer(a, b, c); } }
-    { fn f(a: &Obligation<'_>, b: &Sizes) { let _: Query = model::proof::query::finite(a, b); } }
-    { fn f(a: &Obligation<'_>, b: Hypotheses) { let _: Query = model::proof::query::query(a, b); } }
-    { fn f(a: &Obligation<'_>, b: &Sizes) { let _: String = model::proof::query::step(a, b); } }
-    { fn f(a: &[Obligation<'_>], b: &Sizes) { let _: String = model::proof::query::together(a, b); } }
     { fn f<'a>(a: Proved<'a>) {
         let _: Vec<model::proof::prove::Outcome<'a>> = a.outcomes;
         let _: Vec<Kind> = a.solvers;
         let _: Option<String> = a.dropped;
         let _: Duration = a.elapsed;
     } }
-    { fn f(a: &Proved<'_>) { let _: Exit = <Proved<'_>>::exit(a); } }
-    { fn f(a: &Proved<'_>) { let _: String = <Proved<'_>>::conclusion(a); } }
-    { fn f(a: &Proved<'_>) { let _: _ = <Proved<'_>>::left(a); } }
-    { fn f(a: &Proved<'_>) { let _: serde_json::Value = <Proved<'_>>::json(a); } }
-    { fn f(a: &Proved<'_>, b: bool) { let _: String = <Proved<'_>>::text(a, b); } }
-    { fn f<'a>(a: Proved<'a>) -> impl Send + Sync { a } }
-    { fn f(a: &[Machine]) { let _: String = model::proof::report::list(a); } }
-    { fn f(a: &[Machine]) { let _: Vec<String> = model::proof::select::names(a); } }
-    { fn f(a: &[Machine]) { let _: Vec<String> = model::proof::select::parts(a); } }
-    { fn f<'a>(a: &'a [Machine], b: &[String]) { let _: Result<Vec<Obligation<'a>>, String> = model::proof::select::selected(a, b); } }
-    { fn f(a: &[Machine], b: &str) { let _: Vec<Machine> = model::proof::select::without(a, b); } }
-    let _ = |a: &Sizes| { let _: &[usize] = a; };
     { fn f(a: Smt) {
         match a {
             Smt::Atom(v0) => { let _: String = v0; }
@@ -419,23 +262,11 @@ fn items() {
             _ => {}
         }
     } }
-    { fn f(a: impl Into<String>) { let _: Smt = <Smt>::atom(a); } }
-    { fn f(a: &str, b: Vec<Smt>) { let _: Smt = <Smt>::apply(a, b); } }
-    { fn f(a: &Smt, b: usize) { let _: String = <Smt>::layout(a, b); } }
-    { fn f(a: Smt) -> impl Send + Sync + Clone + PartialEq + Eq + Debug { a } }
     { fn f<'a>(a: Writer<'a>) {
         let _: &'a Machine = a.machine;
         let _: Vec<usize> = a.changed;
         let _: Option<&'a Sizes> = a.sizes;
     } }
-    { fn f(a: &Writer<'_>, b: &Term, c: &mut Vec<Smt>, d: bool) { let _: Smt = <Writer<'_>>::term(a, b, c, d); } }
-    { fn f(a: &Writer<'_>, b: usize, c: bool) { let _: String = <Writer<'_>>::symbol(a, b, c); } }
-    { fn f(a: &Writer<'_>, b: usize, c: bool) { let _: String = <Writer<'_>>::definition(a, b, c); } }
-    { fn f(a: &Writer<'_>, b: usize) { let _: bool = <Writer<'_>>::changes(a, b); } }
-    { fn f(a: &Writer<'_>, b: &[Variable]) { let _: Smt = <Writer<'_>>::variables(a, b); } }
-    { fn f(a: &Writer<'_>, b: usize, c: usize) { let _: Smt = <Writer<'_>>::element(a, b, c); } }
-    { fn f<'a>(a: Writer<'a>) -> impl Send + Sync + Clone { a } }
-    { fn f(a: &Sizes, b: &[Variable]) { let _: Vec<Vec<usize>> = model::proof::smt::combinations(a, b); } }
     { fn f(a: Answer) {
         match a {
             Answer::Unsat => {}
@@ -444,14 +275,10 @@ fn items() {
             _ => {}
         }
     } }
-    { fn f(a: Answer) -> impl Send + Sync + Debug { a } }
     { fn f<'a>(a: Budget<'a>) {
         let _: Instant = a.until;
         let _: &'a AtomicBool = a.stop;
     } }
-    { fn f(a: Budget<'_>, b: Duration) { let _: Budget<'_> = <Budget<'_>>::at_most(a, b); } }
-    { fn f(a: &Budget<'_>) { let _: Option<&'static str> = <Budget<'_>>::over(a); } }
-    { fn f<'a>(a: Budget<'a>) -> impl Send + Sync + Clone + Copy { a } }
     { fn f(a: Kind) {
         match a {
             Kind::Z3 => {}
@@ -459,21 +286,10 @@ fn items() {
             _ => {}
         }
     } }
-    { fn f(a: Kind) { let _: &'static str = <Kind>::name(a); } }
-    { fn f(a: Kind) { let _: &'static str = <Kind>::install(a); } }
-    { fn f(a: Kind) { let _: &'static str = <Kind>::seed(a); } }
-    { fn f(a: Kind) -> impl Send + Sync + Clone + Copy + PartialEq + Eq + Debug { a } }
     { fn f(a: Solver) {
         let _: Kind = a.kind;
         let _: PathBuf = a.program;
     } }
-    { fn f(a: Kind) { let _: Option<Solver> = <Solver>::find(a); } }
-    { fn f(a: &Solver, b: &str, c: bool, d: Budget<'_>) { let _: Answer = <Solver>::ask(a, b, c, d); } }
-    { fn f(a: &Solver, b: &str, c: Budget<'_>) { let _: Result<Vec<bool>, String> = <Solver>::ask_all(a, b, c); } }
-    { fn f(a: &Solver, b: &str) { let _: Answer = <Solver>::understand(a, b); } }
-    { fn f(a: Solver) -> impl Send + Sync + Clone + Debug { a } }
-    { fn f(a: Kind) { let _: String = model::proof::solver::missing(a); } }
-    { fn f(a: &Obligation<'_>, b: &model::proof::counterexample::Counterexample) { let _: Vec<String> = model::proof::words::words(a, b); } }
     { fn f(a: Batch) {
         let _: u64 = a.walks;
         let _: u64 = a.steps;
@@ -482,10 +298,6 @@ fn items() {
         let _: BTreeSet<String> = a.reached;
         let _: Option<u64> = a.failed;
     } }
-    { fn f(a: &Plan, b: Range<u64>) { let _: Batch = <Batch>::run(a, b); } }
-    { fn f(a: &mut Batch, b: Batch) { let _: () = <Batch>::add(a, b); } }
-    { fn f(a: Batch) -> impl Send + Sync + Clone + Default + Debug + Serialize { a } }
-    { fn f<'de>(a: Batch) -> impl Deserialize<'de> { a } }
     { fn f(a: Plan) {
         let _: model::scope::Scope = a.scope;
         let _: model::variants::Variant = a.variant;
@@ -493,7 +305,6 @@ fn items() {
         let _: u64 = a.seed;
         let _: usize = a.steps_max;
     } }
-    { fn f(a: Plan) -> impl Send + Sync + Clone { a } }
     { fn f(a: Walk) {
         let _: model::scope::Scope = a.scope;
         let _: usize = a.steps;
@@ -502,10 +313,7 @@ fn items() {
         let _: Run = a.run;
         let _: Option<&'static str> = a.fell;
     } }
-    { fn f(a: Walk) -> impl Send + Sync { a } }
     { fn f(a: &Plan, b: &model::scope::Scope, c: &str, d: &Run) { let _: (model::system::System, Run) = model::simulate::minimise(a, b, c, d); } }
-    { fn f(a: &Plan, b: u64) { let _: Walk = model::simulate::walk(a, b); } }
-    { fn f(a: u8) { let _: model::scope::Scope = model::simulate::wide(a); } }
     { fn f(a: Act) {
         match a {
             Act::Deliver { from, to, incarnation, message, snapshot, .. } => { let _: ServerId = from; let _: ServerId = to; let _: Incarnation = incarnation; let _: Message<model::scope::Value> = message; let _: Option<Box<Kept>> = snapshot; }
@@ -614,8 +422,6 @@ fn items() {
         let _: usize = a.distinct;
         let _: usize = a.depth;
     } }
-    { fn f(a: Counts) -> impl Send + Sync + Clone + Copy + PartialEq + Eq + Debug { a } }
-    { fn f(a: &str) { let _: Option<Counts> = model::tell::published::counts(a); } }
     { fn f(a: model::tell::replay::Refused) {
         let _: usize = a.step;
         let _: String = a.action;
@@ -691,9 +497,6 @@ fn items() {
     } }
     { fn f(a: SavedStep) -> impl Send + Sync + Clone + PartialEq + Debug + Serialize { a } }
     { fn f<'de>(a: SavedStep) -> impl Deserialize<'de> { a } }
-    { fn f(a: &Node) { let _: Option<ServerId> = model::tell::standing::granted(a); } }
-    { fn f(a: &Node) { let _: Vec<String> = model::tell::standing::sentences(a); } }
-    let _: &[Stop] = STOPS;
     { fn f(a: Stop) {
         let _: &'static str = a.variant;
         let _: &'static str = a.title;
@@ -701,7 +504,6 @@ fn items() {
         let _: &'static str = a.question;
         let _: &'static str = a.answer;
     } }
-    { fn f(a: Stop) -> impl Send + Sync { a } }
     { fn f(a: Trial) {
         let _: &'static Description = a.description;
         let _: model::search::Outcome = a.outcome;
@@ -735,48 +537,25 @@ fn items() {
     { fn f(a: &model::system::System, b: &model::state::State, c: model::system::Action, d: &model::state::State) { let _: Vec<String> = model::tell::words::step(a, b, c, d); } }
     { fn f(a: &model::search::Counterexample) { let _: Vec<String> = model::tell::words::steps(a); } }
     { fn f(a: impl IntoIterator<Item = ServerId>) { let _: String = model::tell::words::the_servers(a); } }
-    let _: &[Replacement] = REPLACEMENTS;
     { fn f(a: Replacement) {
         let _: &'static str = a.variant;
         let _: Option<&'static str> = a.operator;
         let _: &'static str = a.scope;
         let _: bool = a.long;
     } }
-    { fn f(a: Replacement) -> impl Send + Sync { a } }
-    let _: &[Shared] = SHARED;
     { fn f(a: Shared) {
         let _: &'static str = a.scope;
         let _: Reductions = a.reductions;
         let _: &'static str = a.configuration;
         let _: bool = a.long;
     } }
-    { fn f(a: Shared) -> impl Send + Sync { a } }
     { fn f(a: Difference) {
         let _: Vec<String> = a.only_tlc;
         let _: Vec<String> = a.only_model;
     } }
-    { fn f(a: &Difference) { let _: bool = <Difference>::is_empty(a); } }
-    { fn f(a: Difference) -> impl Send + Sync + Default { a } }
-    { fn f(a: Projected) {
-        let _: usize = a.distinct;
-    } }
-    { fn f(a: &Projected) { let _: usize = <Projected>::count(a); } }
-    { fn f(a: &Projected) { let _: String = <Projected>::dump(a); } }
-    { fn f(a: &Projected, b: impl BufRead) { let _: Result<Difference, String> = <Projected>::against(a, b); } }
-    { fn f(a: Projected) -> impl Send + Sync { a } }
-    { fn f(a: &model::system::System) { let _: Projected = model::tlc::compare::project(a); } }
     { fn f(a: &model::scope::Scope, b: model::variants::Variant, c: Reductions) { let _: Result<String, String> = model::tlc::configuration(a, b, c); } }
     { fn f(a: &model::scope::Scope, b: model::variants::Variant, c: Reductions) { let _: Vec<(&'static str, String)> = model::tlc::constants(a, b, c); } }
-    { fn f(a: &str) { let _: bool = model::tlc::has_property(a); } }
-    { fn f(a: &str) { let _: String = model::tlc::invariant(a); } }
-    let _: [&str; 8] = OBSERVED;
-    { fn f(a: &model::scope::Scope) { let _: Projection = <Projection>::new(a); } }
-    { fn f(a: &Projection, b: &Node) { let _: model::tlc::value::Value = <Projection>::node(a, b); } }
-    { fn f(a: &Projection, b: &Envelope) { let _: model::tlc::value::Value = <Projection>::message(a, b); } }
-    { fn f(a: &Projection, b: &Ghost) { let _: [model::tlc::value::Value; 8] = <Projection>::ghost(a, b); } }
-    { fn f(a: Projection) -> impl Send + Sync { a } }
     { fn f(a: model::variants::Variant) { let _: Option<&'static Replacement> = model::tlc::replacement(a); } }
-    { fn f(a: &str) { let _: Option<&'static Shared> = model::tlc::shared(a); } }
     { fn f(a: model::tlc::value::Value) {
         match a {
             model::tlc::value::Value::Truth(v0) => { let _: bool = v0; }
@@ -787,12 +566,4 @@ fn items() {
             _ => {}
         }
     } }
-    { fn f(a: &str) { let _: model::tlc::value::Value = <model::tlc::value::Value>::text(a); } }
-    { fn f(a: impl TryInto<i64>) { let _: model::tlc::value::Value = <model::tlc::value::Value>::number(a); } }
-    { fn f<const N: usize>(a: [(&str, model::tlc::value::Value); N]) { let _: model::tlc::value::Value = <model::tlc::value::Value>::record::<N>(a); } }
-    { fn f(a: impl IntoIterator<Item = model::tlc::value::Value>) { let _: model::tlc::value::Value = <model::tlc::value::Value>::sequence(a); } }
-    { fn f(a: impl IntoIterator<Item = model::tlc::value::Value>) { let _: model::tlc::value::Value = <model::tlc::value::Value>::set(a); } }
-    { fn f(a: impl IntoIterator<Item = (model::tlc::value::Value, model::tlc::value::Value)>) { let _: model::tlc::value::Value = <model::tlc::value::Value>::function(a); } }
-    { fn f(a: model::tlc::value::Value) -> impl Send + Sync + Clone + PartialEq + Eq + PartialOrd + Ord + Debug + From<BTreeMap<model::tlc::value::Value, model::tlc::value::Value>> + Display { a } }
-    { fn f(a: &str) { let _: Result<BTreeMap<String, model::tlc::value::Value>, String> = model::tlc::value::read_state(a); } }
 }
