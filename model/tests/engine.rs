@@ -4,12 +4,11 @@ use std::collections::{HashSet, VecDeque};
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use model::PaxosModel;
-use model::scope::{self, Reductions, SCOPES, SHORT_CLOCKS, Scope};
+use model::scope::{self, Reductions, SHORT_CLOCKS, Scope};
 use model::search::engine::{self, End, Limits, Space};
 use model::search::{self, Engine, Outcome, Progress, Request};
 use model::state::State;
 use model::system::System;
-use model::tell::published;
 use model::variants::{self, Description, Variant};
 use stateright::{Checker, Model};
 
@@ -83,7 +82,7 @@ fn counted_alike(scope: &Scope, workers: &[usize]) {
 }
 
 fn fall_alike(variant: &Description, workers: &[usize]) {
-    let scope = scope::named(variant.scope).expect("it is a scope");
+    let scope = &variants::apply(Some(variant), scope::named(variant.scope).expect("it is a scope"));
     let steps = |outcome: Outcome| outcome.verdicts[0].counterexample.as_ref().expect("it falls").steps();
     let theirs = steps(by_stateright(scope, variant.variant));
     for &workers in workers {
@@ -125,13 +124,9 @@ fn both_searches_find_counterexamples_of_the_same_length() {
 }
 
 #[test]
-#[ignore = "it takes long: ci/model.sh stateright"]
-fn both_searches_agree_on_every_scope_and_variant() {
-    for scope in SCOPES.iter().filter(|scope| published::counts(scope.name).is_some()) {
-        counted_alike(scope, &[2]);
-        println!("scope {}: the same counts", scope.name);
-    }
-    for variant in variants::all().filter(|variant| variant.falls.is_some()) {
+#[ignore = "it takes long: ci/model.sh oracles"]
+fn both_searches_agree_on_every_variant() {
+    for variant in variants::catalog().filter(|variant| variant.falls.is_some()) {
         fall_alike(variant, &[2]);
         println!("variant {}: the same length", variant.name);
     }

@@ -1,6 +1,6 @@
 //! The reduced search against its oracle, the plain one: the properties get the same inputs, and violations are found by both.
 
-use std::collections::{BTreeSet, HashMap, HashSet, VecDeque};
+use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::Mutex;
 use std::sync::atomic::AtomicBool;
 
@@ -9,7 +9,6 @@ use model::search::engine::{self, End, Found, Limits, Progress};
 use model::search::reduced::{self, Options};
 use model::state::intern::content_hash;
 use model::state::{GhostRef, Node, NodeRef, State};
-use model::system::memory::Memory;
 use model::system::properties::PROPERTIES;
 use model::system::refinement::{Machine, Whole};
 use model::system::{Action, System};
@@ -41,14 +40,7 @@ pub(crate) type Servers = (GhostRef, Vec<NodeRef>);
 
 /// Shows every transition of the plain search to `visit`, and returns every state.
 pub(crate) fn plain(system: &System, mut visit: impl FnMut(&State, Action, &State)) -> HashSet<Servers> {
-    let (mut memory, mut queue) = (Memory::default(), VecDeque::from([system.initial_state()]));
-    let mut reached: HashSet<State> = queue.iter().copied().collect();
-    while let Some(state) = queue.pop_front() {
-        system.successors(&mut memory, &state, &mut |action, next| {
-            visit(&state, action, next);
-            queue.extend(reached.insert(*next).then_some(*next));
-        });
-    }
+    let reached = model_checker::internal::reachable(system, &mut visit);
     reached.iter().map(|state| (state.ghost, state.nodes[..system.scope.servers.into()].to_vec())).collect()
 }
 
@@ -114,7 +106,7 @@ fn subsumption_and_postponed_steps_give_the_properties_the_same_inputs() {
 }
 
 #[test]
-#[ignore = "it takes long: ci/model.sh stateright"]
+#[ignore = "it takes long: ci/model.sh oracles"]
 fn so_they_do_in_every_scope_of_up_to_three_million_states() {
     for scope in scope::SCOPES
         .iter()
@@ -197,7 +189,8 @@ fn traced(system: &System) -> Found<System> {
 /// Finds a variant, and checks that the run is one of the handlers. Returns its number of steps.
 fn steps_to_violation(variant: &Description) -> usize {
     let (scope, property) = (scope::named(variant.scope).unwrap(), variant.falls.unwrap());
-    let system = System::new(scope, variant.variant, Reductions::ON).only(property);
+    let system =
+        System::new(&variants::apply(Some(variant), scope), variant.variant, Reductions::ON).only(property);
     let found = traced(&system);
     let [(bit, run)] = &found.broken[..] else { panic!("{}: no run, and {:?}", variant.name, found.end) };
     assert_eq!((PROPERTIES[*bit as usize].name, run[0].0), (property, system.initial_state()));
@@ -235,9 +228,9 @@ fn a_violation_in_a_set_is_traced_to_a_short_run() {
 }
 
 #[test]
-#[ignore = "it takes long: ci/model.sh stateright"]
+#[ignore = "it takes long: ci/model.sh oracles"]
 fn every_variant_is_found_by_the_reduced_search() {
-    for variant in variants::all().filter(|variant| variant.falls.is_some()) {
+    for variant in variants::catalog().filter(|variant| variant.falls.is_some()) {
         println!("variant {}: {} steps", variant.name, steps_to_violation(variant));
     }
 }

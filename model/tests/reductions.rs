@@ -1,12 +1,11 @@
 //! The reductions change no verdict: the same server states are reachable with and without them.
 
-use std::collections::{HashSet, VecDeque};
+use std::collections::HashSet;
 
 use model::scope::{OutOfBound, Reductions, SHORT_CLOCKS, Scope};
 use model::state::intern::content_hash;
 use model::state::{NodeRef, State};
 use model::step::Input;
-use model::system::memory::Memory;
 use model::system::{Action, System};
 use model::variants::Variant;
 use spec::ServerId;
@@ -26,18 +25,9 @@ fn servers<'a>(states: impl Iterator<Item = &'a State>) -> HashSet<Servers> {
 }
 
 /// Every reachable state of a scope.
-fn reachable(scope: &Scope, reductions: Reductions) -> (System, HashSet<State>) {
+fn reachable(scope: &Scope, reductions: Reductions) -> (System, Vec<State>) {
     let system = System::new(scope, Variant::Correct, reductions);
-    let mut memory = Memory::default();
-    let mut queue = VecDeque::from([system.initial_state()]);
-    let mut reached: HashSet<State> = queue.iter().copied().collect();
-    while let Some(state) = queue.pop_front() {
-        system.successors(&mut memory, &state, &mut |_, next| {
-            if reached.insert(*next) {
-                queue.push_back(*next);
-            }
-        });
-    }
+    let reached = model_checker::internal::reachable(&system, &mut |_, _, _| {});
     (system, reached)
 }
 

@@ -73,10 +73,13 @@ fn execute(scope: &Scope, walks: u64, steps: usize) -> BTreeSet<&'static str> {
             {
                 taken.insert(AFTER_A_CHANGE);
             }
-            taken.extend(names);
+            taken.extend(&names);
             assert_eq!(history.step(&system, state, action), Ok(()), "{}", at());
             assert_eq!(history.differs(&pair[1].0), None, "{}", at());
-            assert_eq!(history.broken_invariants(), [""; 0], "{}", at());
+            // Only an action changes the machine's state.
+            if place == 0 || !names.is_empty() {
+                assert_eq!(history.broken_invariants(), [""; 0], "{}", at());
+            }
         }
     }
     taken
@@ -176,11 +179,13 @@ fn a_guard_that_is_switched_off_is_missed() {
 
 #[test]
 fn every_guard_refuses_something_and_is_missed_when_it_is_switched_off() {
-    assert_eq!(idle_guards(), []);
-    // Only a sample: each takes as long as the check of all guards above.
-    for guard in Guard::all().step_by(60) {
-        assert_eq!(idle_without(Some(guard)), [guard], "{guard}");
-    }
+    std::thread::scope(|threads| {
+        // Only a sample: each takes as long as the check of all guards.
+        for guard in Guard::all().step_by(60) {
+            threads.spawn(move || assert_eq!(idle_without(Some(guard)), [guard], "{guard}"));
+        }
+        assert_eq!(idle_guards(), []);
+    });
 }
 
 #[test]

@@ -1,5 +1,6 @@
 //! Commands, arguments, flags and their values. The tests of `model` and `benches` use this file, too.
 
+use std::collections::BTreeSet;
 use std::process::Command;
 
 use super::recorded;
@@ -8,9 +9,10 @@ use super::recorded;
 pub(crate) fn assert_accepted(program: &str) {
     let parse = |line: &str| Command::new(program).args(line.split(' ')).arg("--help").output().unwrap();
     assert!(!parse("--never-released").status.success(), "`--help` hides what is wrong before it");
+    let mut tried = BTreeSet::new();
     for path in recorded::each("commands.txt") {
         let mut refused = String::new();
-        for line in recorded::read(&path).lines() {
+        for line in recorded::read(&path).lines().filter(|&line| tried.insert(line.to_owned())) {
             let output = parse(line);
             if !output.status.success() {
                 let said = String::from_utf8_lossy(&output.stderr);

@@ -12,7 +12,7 @@ use super::processes::{
     status_of, until,
 };
 
-/// The shortest interval. A search then has hundreds of checkpoints however fast the machine is, and spends much of its time on them.
+/// The shortest interval. A search then has a hundred checkpoints however fast the machine is, and spends much of its time on them.
 const ALWAYS: &str = "--checkpoint-every 0.000001";
 
 /// Kills one process at a random moment, in each of three runs with other numbers of processes. `SEED` selects other victims
@@ -54,7 +54,7 @@ fn assert_survives_three_kills(test: &str, scope: &str, every: &str) {
 
 #[test]
 fn a_search_that_is_killed_three_times_ends_as_an_undisturbed_one() {
-    assert_survives_three_kills("killed", "retries", ALWAYS);
+    assert_survives_three_kills("killed", "compaction", ALWAYS);
 }
 
 #[test]

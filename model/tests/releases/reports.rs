@@ -50,7 +50,7 @@ fn the_reports_keep_their_keys() {
         ("variants", "variants evicted-session-applied --json", 0),
         ("groups", "groups --json", 0),
         ("groups, violated", "groups --variant commits-early --json", 10),
-        ("tlc", "tlc quorum --json", 0),
+        ("tlc", "tlc tlc-plain --json", 0),
         ("tlc --list", "tlc --list", 0),
     ] {
         facts.note_json(source, &report(&mut command(&here, line), code));
