@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
 # That no bench rots.
 #
-#   ci/benches.sh                  `criterion` below, the instruction counts are those of benches/instructions.csv, and the papers'
-#                                  figures are drawn from brief runs
+#   ci/benches.sh                  the next two
+#   ci/benches.sh figures          the instruction counts are those of benches/instructions.csv, and the papers' figures are drawn
+#                                  from brief runs
 #   ci/benches.sh criterion        every criterion bench runs once; filters, the report and baselines work; a signal leaves no server
 #   ci/benches.sh peers            installs, builds and tests the systems that Leasehold is compared with, and runs one short round.
 #                                  etcd is left out where it cannot be installed
@@ -16,7 +17,7 @@ bench() {
 
 # The command lines of the servers with data under $1.
 servers_under() {
-    pgrep -af "leasehold node .*--config $1/" || true
+    pgrep -af " node .*--config $1/" || true
 }
 
 # Sends signal $1 to the cluster bench, and not to its servers, which keep their data under $2.
@@ -68,10 +69,8 @@ criterion() (
     echo "every bench runs, criterion reports and compares, and no signal leaves a server behind"
 )
 
-own() {
+figures() {
     need valgrind
-
-    criterion
     cargo run --quiet --release --locked -p benches --bin instructions -- check
 
     into=target/figures-quick
@@ -159,7 +158,10 @@ peers() {
 }
 
 case ${1:-} in
-    '') own ;;
-    criterion | peers) "$@" ;;
-    *) fail "usage: ci/benches.sh [criterion | peers [OPTION...]]" ;;
+    '')
+        criterion
+        figures
+        ;;
+    criterion | figures | peers) "$@" ;;
+    *) fail "usage: ci/benches.sh [criterion | figures | peers [OPTION...]]" ;;
 esac

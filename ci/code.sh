@@ -3,7 +3,7 @@
 # operating system.
 #
 # `spec` may use serde only; `model` and `leasehold` not each other, but for tests that ask for it; the engine no library of a front
-# end, and `model` timely only with its feature; the facade without its default features neither clap nor the simulator;
+# end, and `model` timely only with its feature; `leasehold-node` neither clap nor the simulator;
 # no direct dependency has two versions; nothing needs a later Rust than the workspace says.
 # shellcheck disable=SC2016 # the dollars in quotes are jq's
 source "$(dirname "$0")/env.sh"
@@ -19,6 +19,12 @@ built_files=$(git ls-files -- ':(glob)**/target/**')
 [[ -z $built_files ]] || fail "what a build wrote is kept by git: $(head -1 <<<"$built_files")"
 echo "all code is formatted"
 ci/planted.sh --check
+ci/scripts.sh
+ci/full.sh --evidence check
+# Released programs may use these where they are.
+readonly HIDDEN_MAX=133
+hidden=$(($(git grep 'doc(hidden)' -- '*.rs' | wc -l) - $(git grep '^pub mod internal;' -- '*.rs' | wc -l)))
+((hidden <= HIDDEN_MAX)) || fail "a new hidden item belongs to its crate's module \`internal\`"
 ! git grep -n '#\[test\]' -- model/src model/checker || fail "these tests never run (model/Cargo.toml): they belong to model/tests"
 # Up to its tests, no other file asks which system it is built for.
 asking=$(git ls-files -z -- '*.rs' ':!*system.rs' ':!*tests*' |
@@ -47,10 +53,10 @@ heavy=$(cargo tree --locked --package leasehold-engine --prefix none | grep -E '
 [[ -z $heavy ]] || fail "the engine depends on what only front ends and commands need:"$'\n'"$heavy"
 heavy=$(cargo tree --locked --package model --edges normal,build --prefix none | grep '^timely' || true)
 [[ -z $heavy ]] || fail "model compiles timely without the feature distributed:"$'\n'"$heavy"
-heavy=$(cargo tree --locked --package leasehold --no-default-features --edges normal,build --prefix none | grep -E '^(clap|leasehold-test)' || true)
+heavy=$(cargo tree --locked --package leasehold-node --edges normal,build --prefix none | grep -E '^(clap|leasehold-test)' || true)
 [[ -z $heavy ]] || fail "an embedder compiles the command line or the test kit:"$'\n'"$heavy"
-heavy=$(cargo tree --locked --package leasehold --no-default-features --features cli --edges normal,build --prefix none | grep '^leasehold-testkit' || true)
-[[ -z $heavy ]] || fail "the command needs the simulator"
+heavy=$(cargo tree --locked --package leasehold-cli --package cluster-bench --prefix none | grep -E '^(model|leasehold-testkit)' || true)
+[[ -z $heavy ]] || fail "the command or the cluster's bench needs the simulator or the model"
 # features SELECTION...: each package that is compiled, with its features.
 features() { cargo tree --locked "$@" --prefix none --format '{p} {f}' | sed 's/ (\*)$//' | grep . | sort -u; }
 for whole in --workspace '--package benches'; do
@@ -58,9 +64,12 @@ for whole in --workspace '--package benches'; do
     other=$(comm -23 <(features --package leasehold --edges normal,build) <(features $whole))
     [[ -z $other ]] || fail "with $whole these have other features, so the command is compiled twice. Add them to impl/features:"$'\n'"$other"
 done
+other=$(comm -23 <(features --package model --edges normal,build | grep -v '^model ') <(features --workspace))
+[[ -z $other ]] || fail "in the tests these have other features, so the checker is compiled twice. Add them to model/Cargo.toml:"$'\n'"$other"
+# No code uses the dependencies of `leasehold-features`, or the `syn` of `model`: they only ask for features.
 none "direct dependencies in several versions" \
     '([.packages[] | {name, version}] | group_by(.name) | map(select(length > 1))) as $twice
-     | ('"$MEMBERS"' | map(select(.name != "leasehold-features") | .dependencies[].name) | unique) as $direct
+     | ('"$MEMBERS"' | map(select(.name != "leasehold-features") | [.dependencies[].name] - [select(.name == "model") | "syn"]) | add) as $direct
      | $twice[] | select(.[0].name as $name | $direct | any(. == $name))
      | "\(.[0].name): \(map(.version) | join(", "))"'
 none "packages that need a later Rust than rust-version in Cargo.toml" \
@@ -80,7 +89,6 @@ version=$(sed -n 's/^rust-version = "\(.*\)"/\1/p' Cargo.toml)
 echo "spec depends on serde only, no direct dependency has two versions, and nothing needs more than Rust $version"
 
 cargo clippy --workspace --all-targets --locked -- -D warnings
-cargo clippy --package leasehold --no-default-features --locked -- -D warnings
 cargo clippy --workspace --features leasehold/variants --example detection --locked -- -D warnings
 RUSTDOCFLAGS="-D warnings" cargo doc --workspace --no-deps --locked
 

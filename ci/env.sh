@@ -67,12 +67,22 @@ need_component() {
     cargo "$command" --version >/dev/null 2>&1 || fail "cargo $command is needed: rustup component add $component"
 }
 
-# built PACKAGE: prints the path of the program of PACKAGE. Builds it together with all tests: built alone, it and most that it depends on
-# would have other features, and be compiled a second time for the tests.
+need_python() {
+    need python3
+    python3 -c 'import tomllib' 2>/dev/null || fail "Python 3.11 or newer is needed, as python3"
+}
+
+# built PACKAGE [OPTION...]: builds the program of PACKAGE with the features that its tests give it, and prints its path.
 built() {
-    cargo test --workspace --no-run --quiet --locked --message-format json-render-diagnostics |
-        jq -r --arg name "$1" 'select(.executable != null and .target.name == $name and .target.kind == ["bin"] and
-            (.profile.test | not)) | .executable'
+    local features=()
+    [[ $1 != model ]] || features=(--features distributed)
+    cargo build --quiet --locked --package "$1" --bin "$1" "${features[@]}" "${@:2}" --message-format json-render-diagnostics |
+        jq -r '.executable // empty'
+}
+
+# in_shard: passes on every COUNT-th line of its input, beginning at INDEX, if SHARD=INDEX/COUNT is set. Otherwise all of them.
+in_shard() {
+    awk -v shard="${SHARD:-0/1}" 'BEGIN { split(shard, it, "/") } (NR - 1) % it[2] == it[1]'
 }
 
 # start_early NAME: starts one step now, with the processor time that the others leave idle. `steps` reports it in its turn.

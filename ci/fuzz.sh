@@ -19,7 +19,7 @@ while (($#)); do
     shift
 done
 targets=("$@")
-((${#targets[@]})) || mapfile -t targets < <(sed -n 's/^path = "fuzz_targets\/\(.*\)\.rs"/\1/p' impl/fuzz/Cargo.toml)
+((${#targets[@]})) || mapfile -t targets < <(sed -n 's/^path = "fuzz_targets\/\(.*\)\.rs"/\1/p' impl/fuzz/Cargo.toml | in_shard)
 
 need c++ g++ # libFuzzer is in C++
 directory=$(realpath -m "${CARGO_TARGET_DIR:-target}/fuzz")

@@ -11,10 +11,10 @@ need prlimit util-linux
 
 readonly GAPS=model/checker/src/scope/generated/gaps.txt PATTERN=${2:-.}
 [[ ${1:-} == count || ${1:-} == gaps ]] || fail "usage: ci/generated.sh count|gaps [PATTERN]"
-MODEL=${MODEL:-$(built model)}
+MODEL=${MODEL:-$(built model --release)}
 export MODEL MEMORY_GIB=${MEMORY_GIB:-0.004} CPU_SECONDS=${CPU_SECONDS:-15}
-results=$(mktemp)
-trap 'rm -f "$results"' EXIT
+verdicts=$(mktemp)
+trap 'rm -f "$verdicts"' EXIT
 
 # count NAME and gaps NAME print the name and what came of it.
 count() {
@@ -42,14 +42,14 @@ gaps() {
 export -f count gaps
 
 "$MODEL" check --list --all | sed -n '/^These are planned:/,/^$/s/^  //p' |
-    awk -v task="$1" -v pattern="$PATTERN" '$1 ~ pattern && (task == "gaps" || NF == 1) { print $1 }' |
-    xargs --no-run-if-empty --max-args 1 --max-procs "$(nproc)" bash -c "$1 \"\$0\"" | tee "$results"
-[[ -s $results ]] || fail "no generated scope matches '$PATTERN'"
-! grep ' FAILED$' "$results" || fail "these scopes do not pass: see \`model check NAME\`, also with --engine plain"
+    awk -v task="$1" -v pattern="$PATTERN" '$1 ~ pattern && (task == "gaps" || NF == 1) { print $1 }' | in_shard |
+    xargs --no-run-if-empty --max-args 1 --max-procs "$(nproc)" bash -c "$1 \"\$0\"" | tee "$verdicts"
+[[ -s $verdicts ]] || fail "no generated scope matches '$PATTERN'"
+! grep ' FAILED$' "$verdicts" || fail "these scopes do not pass: see \`model check NAME\`, also with --engine plain"
 
 if [[ $1 == count ]]; then
-    echo "the plain search passes $(grep -c ' states$' "$results") scopes; $(grep -c ' fit$' "$results") do not fit $MEMORY_GIB GiB"
+    echo "the plain search passes $(grep -c ' states$' "$verdicts") scopes; $(grep -c ' fit$' "$verdicts") do not fit $MEMORY_GIB GiB"
 else
-    { awk -v pattern="$PATTERN" '$1 !~ pattern' "$GAPS"; sed '/ holds$/d' "$results"; } | LC_ALL=C sort --output "$GAPS"
+    { awk -v pattern="$PATTERN" '$1 !~ pattern' "$GAPS"; sed '/ holds$/d' "$verdicts"; } | LC_ALL=C sort --output "$GAPS"
     echo "wrote $GAPS; now update the tables (model/README.md)"
 fi

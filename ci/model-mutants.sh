@@ -7,13 +7,15 @@
 #   ci/model-mutants.sh TEXT      the mutants of the sample whose names contain the text
 #   ci/model-mutants.sh --list    every mutant, in the order in which the sample takes them
 source "$(dirname "$0")/env.sh"
+# One build differs from the next by a few lines.
+export CARGO_INCREMENTAL=1 CARGO_PROFILE_DEV_CODEGEN_UNITS=256
 
 readonly VERSION=27.1.0 SEED=${SEED:-1} SAMPLE=60 EXPLAINED=$PWD/ci/model-mutants.txt
 # Several times what the correct handlers need. A handler that never returns is beyond the check's own limits.
 readonly CPU_SECONDS_MAX=600 MEMORY_BYTES_MAX=8000000000
 # What the check never calls, by design: sharding and merging (`model groups` has them), old names, helpers of tests, text, bytes, and
 # two questions that only an operator asks.
-readonly LEFT_OUT='^spec/src/(shard|merge|deprecated|testing)\.rs|Debug for|Display for|Serialize for|Deserialize<|Visitor<|Slot::is_none|for Sessions>::from|Epoch::refuses|may_be_switched_off|forget_expired'
+readonly LEFT_OUT='^spec/src/(shard|merge|deprecated|internal|testing)\.rs|Debug for|Display for|Serialize for|Deserialize<|Visitor<|Slot::is_none|for Sessions>::from|Epoch::refuses|may_be_switched_off|forget_expired'
 
 if [[ $(cargo mutants --version 2>/dev/null) != "cargo-mutants $VERSION" ]]; then
     echo "installing cargo-mutants $VERSION" >&2
@@ -75,13 +77,13 @@ explanation() {
 verdict=$(judge "$work/logs/unchanged.log")
 [[ $verdict == survived ]] || fail "the unchanged handlers do not pass ($verdict): see $work/logs/unchanged.log"
 
-taken=0 verdicts=() wrong=()
+shard=${SHARD:-0/1} taken=0 verdicts=() wrong=()
 for place in "${!names[@]}"; do
     ((taken < SAMPLE)) || break
     name=${names[place]} file=${names[place]%%:*}
     cp "$file" "$work/original.rs"
     jq -r --arg name "$name" '.[$name].diff' "$work/mutants.json" | patch --quiet "$file"
-    if [[ $name == *"${1:-}"* ]]; then
+    if [[ $name == *"${1:-}"* ]] && ((taken % ${shard#*/} == ${shard%/*})); then
         verdict=$(judge "$work/logs/$((place + 1)).log")
         said=$(explanation "$name")
         case $verdict/$said in
@@ -99,6 +101,6 @@ for place in "${!names[@]}"; do
 done
 
 ((${#verdicts[@]})) || fail "no mutant of the sample has '${1:-}' in its name"
-echo "a sample of $SAMPLE among ${#names[@]} mutants, with seed $SEED:"
+echo "a sample of $SAMPLE among ${#names[@]} mutants, with seed $SEED${SHARD:+, shard $SHARD}:"
 printf '%s\n' "${verdicts[@]}" | sort | uniq -c
 ((${#wrong[@]} == 0)) || fail "$(printf '%s\n' "see ci/model-mutants.txt" "${wrong[@]}")"

@@ -1,16 +1,21 @@
 #!/usr/bin/env bash
 # The README's commands of `model`. Their JSON reports are judged, and not their exit codes alone.
 #
-#   ci/model.sh check           every scope holds, both searches have the counts of model/tables/scopes.md, and every variant is found
+#   ci/model.sh scopes          every scope holds, with about the counts of model/tables/scopes.md
+#   ci/model.sh variants        every variant is found, and the correct rules hold in its scope
+#   ci/model.sh plain           the plain search has exactly the counts of that table
+#   ci/model.sh check           those three
 #   ci/model.sh check --fast    without the plain search, the scopes that take long, and those that only variants have
+#   ci/model.sh stateright      stateright's search has the table's counts too
+#   ci/model.sh oracles         all searches find every variant, and the reduced one covers the states of the plain one
 #   ci/model.sh prove           z3 proves every obligation of the machines in spec/proof
-#   ci/model.sh prove --both    cvc5 too, and neither refutes one. Every guard, invariant and axiom is needed, as model/tables/proof.md says
-#   ci/model.sh stateright      stateright's search and the reduced one agree with the plain one, on the table's scopes and every variant
+#   ci/model.sh prove --both    cvc5 too, and neither refutes one
+#   ci/model.sh necessity       every guard, invariant and axiom is needed, as model/tables/proof.md says
 # shellcheck disable=SC2016 # the dollars in quotes are jq's
 source "$(dirname "$0")/env.sh"
 need jq
 
-readonly SCOPES_MIN=5 DISTINCT_MIN=1000000 SETS_TOLERANCE=0.2 KILLED_MIN=45 CONTROLS_MIN=3 OBLIGATIONS_MIN=500
+readonly SCOPES_MIN=5 COUNTED_MIN=42 DISTINCT_MIN=1000000 SETS_TOLERANCE=0.2 KILLED_MIN=45 CONTROLS_MIN=3 OBLIGATIONS_MIN=500
 readonly GENERATED='any(.probes[]; .name == "the features meet in one run")' GENERATED_MIN=300
 # Obligations that one solver may leave to the other.
 readonly LEFT_MAX=10
@@ -28,6 +33,12 @@ demand() {
 }
 
 check() {
+    scopes "$@"
+    [[ ${1:-} == --fast ]] || plain
+    variants "$@"
+}
+
+scopes() {
     all=(--all)
     [[ ${1:-} != --fast ]] || all=()
     code=0
@@ -55,14 +66,26 @@ check() {
     demand "each hand-written scope has about as many state sets as model/tables/scopes.md says" \
         "$(published)"' as $published | all(.scopes[] | select('"$GENERATED"' | not); (.distinct / $published[.name].sets - 1 | fabs) <= '$SETS_TOLERANCE')'
     ((code == 0)) || fail "model check ended with exit code $code"
+}
 
-    if [[ ${1:-} != --fast ]]; then
-        "$model" check --all --engine plain --json >"$report" || fail "model check --engine plain ended with exit code $?"
-        jq -r '.scopes[] | "\(.name): \(.states) transitions, \(.distinct) states, depth \(.depth), \(.seconds) s"' "$report"
-        demand "the plain search has exactly the counts of model/tables/scopes.md" \
-            "$(published)"' as $published | (.scopes | length) >= 42 and all(.scopes[]; [.states, .distinct, .depth] == $published[.name].plain)'
-    fi
+# counts ENGINE: that search passes each scope which has plain counts in the table, with exactly those. The largest go first.
+counts() {
+    local names
+    mapfile -t names < <(published | jq -r 'to_entries | map(select(.value.plain != [])) | sort_by(-.value.plain[0])[].key')
+    ((${#names[@]} >= COUNTED_MIN)) || fail "model/tables/scopes.md has plain counts of only ${#names[@]} scopes"
+    mapfile -t names < <(printf '%s\n' "${names[@]}" | in_shard)
+    code=0
+    "$model" check "${names[@]}" --engine "$1" --json >"$report" || code=$?
+    jq -r '.scopes[] | "\(.name): \(.states) transitions, \(.distinct) states, depth \(.depth), \(.seconds) s"' "$report"
+    ((code == 0)) || fail "model check --engine $1 ended with exit code $code"
+    demand "no scope is missing" "(.scopes | length) == ${#names[@]}"
+    demand "the $1 search has exactly the counts of model/tables/scopes.md" \
+        "$(published)"' as $published | all(.scopes[]; [.states, .distinct, .depth] == $published[.name].plain)'
+}
+plain() { counts plain; }
+stateright() { counts stateright; }
 
+variants() {
     code=0
     "$model" variants --json >"$report" || code=$?
     jq -r '.variants[] | "\(.name): \(.fell // "survives"), \(.steps // "no") steps, \(.distinct) distinct, \(.seconds) s"' "$report"
@@ -79,7 +102,7 @@ check() {
 
     [[ ${1:-} != --fast ]] || return 0
     # A violation in a scope proves something only if the correct rules hold there. The scopes of the table are done.
-    mapfile -t scopes < <(jq -r --argjson done "$(published)" '[.variants[].scope] | unique[] | select($done[.] == null)' "$report")
+    mapfile -t scopes < <(jq -r --argjson checked "$(published)" '[.variants[].scope] | unique[] | select($checked[.] == null)' "$report")
     code=0
     "$model" check "${scopes[@]}" --json >"$report" || code=$?
     jq -r '.scopes[] | select('"$GENERATED"' | not) | "\(.name): \(.distinct) state sets, \(.seconds) s"' "$report"
@@ -109,18 +132,20 @@ prove() {
     demand "a solver leaves at most $LEFT_MAX open" '([.obligations[] | select(.verdict == "unknown")] | length) <= '$LEFT_MAX
     demand "all is well" '.ok == true'
     ((code == 0)) || fail "model prove ended with exit code $code"
-    if [[ $solver == both ]]; then
-        cargo test --quiet --locked -p model --test all proof:: -- --ignored
-    fi
 }
 
 case ${1:-} in
-    check | prove)
+    check | scopes | variants | plain | stateright | prove)
         report=$(mktemp)
         trap 'rm -f "$report"' EXIT
-        model=$(built model)
+        # These two only count again what `scopes` has checked with the assertions of a debug build.
+        if [[ $1 == plain || $1 == stateright ]]; then model=$(built model --release); else model=$(built model); fi
         "$@"
         ;;
-    stateright) cargo test --release --locked -p model --test all -- engine:: reduced:: --ignored --nocapture ;;
-    *) fail "usage: ci/model.sh check [--fast] | prove [--both] | stateright" ;;
+    oracles) cargo test --release --locked -p model --test all -- engine:: reduced:: --ignored --nocapture ;;
+    necessity)
+        need_solver z3
+        cargo test --quiet --locked -p model --test all proof::every_guard -- --ignored
+        ;;
+    *) fail "usage: ci/model.sh scopes | variants | plain | check [--fast] | stateright | oracles | prove [--both] | necessity" ;;
 esac

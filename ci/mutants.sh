@@ -33,6 +33,11 @@ round() {
     ((status == 2 || status == 3)) || exit "$status" # Some were missed, or some took too long.
 }
 
+if [[ -n ${SHARD:-} ]]; then
+    # Chosen by name: with --shard, each later round would divide the mutants that are left anew.
+    mapfile -t chosen < <(cargo mutants --package spec --list | in_shard | sed 's/[][\\.|$(){}?+*^]/\\&/g; s/.*/--re=^&$/')
+    set -- "$@" "${chosen[@]}"
+fi
 round --lib "$@"
 [[ " $* " == *" --iterate "* ]] || set -- "$@" --iterate
 echo "those that are left, with the transcripts"

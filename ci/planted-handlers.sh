@@ -7,11 +7,13 @@
 #
 # ci/planted-handlers.sh NAME...: only these.
 source "$(dirname "$0")/env.sh"
+# One build differs from the next by a few lines.
+export CARGO_INCREMENTAL=1 CARGO_PROFILE_DEV_CODEGEN_UNITS=256
 need patch
 
 readonly VIOLATED=10 STUCK=12
 names=("$@")
-((${#names[@]})) || mapfile -t names < <(basename --suffix .patch ci/planted-handlers/*.patch)
+((${#names[@]})) || mapfile -t names < <(basename --suffix .patch ci/planted-handlers/*.patch | in_shard)
 
 work=$(realpath -m "${CARGO_TARGET_DIR:-target}/planted-handlers")
 rm -rf "$work/sources"

@@ -17,7 +17,7 @@ if [[ ${1:-} == --check ]]; then
 fi
 
 need patch
-patches=(ci/planted/*.patch)
+mapfile -t patches < <(printf '%s\n' ci/planted/*.patch | in_shard)
 if (($#)); then
     patches=()
     for name in "$@"; do

@@ -152,8 +152,7 @@ wanted() {
 names=("$@")
 
 fetch_jar
-cargo build --quiet --release --locked -p model
-model=$(realpath "${CARGO_TARGET_DIR:-target}/release/model")
+model=$(built model --release)
 list=$("$model" tlc --list)
 for name in "${names[@]}"; do
     jq -e --arg name "$name" 'any((.scopes + .variants)[]; .name == $name)' <<<"$list" >/dev/null ||
@@ -166,13 +165,13 @@ while IFS=$'\t' read -r name configuration reduced long; do
     if wanted "$name" "$long"; then
         scope "$name" "$configuration" "$reduced"
     fi
-done < <(jq -r '.scopes[] | [.name, .configuration, .reductions, .long] | @tsv' <<<"$list")
+done < <(jq -r '.scopes[] | [.name, .configuration, .reductions, .long] | @tsv' <<<"$list" | in_shard)
 echo
 while IFS=$'\t' read -r name scope long; do
     if wanted "$name" "$long"; then
         variant "$name" "$scope"
     fi
-done < <(jq -r '.variants[] | [.name, .scope, .long] | @tsv' <<<"$list")
+done < <(jq -r '.variants[] | [.name, .scope, .long] | @tsv' <<<"$list" | in_shard)
 
 awk -F'\t' -v seconds="$TLC_SECONDS_MIN" -v rate="$TLC_RATE_MIN" -v workers="$WORKERS" '
     $6 >= seconds && $10 >= rate {
