@@ -8,6 +8,7 @@
 //! The checksum only detects accidental corruption. [`Secure`](crate::secure::Secure) keeps attackers out: it decrypts a datagram
 //! before this module sees it.
 
+pub(crate) mod control;
 mod counters;
 mod packer;
 mod reassembly;
@@ -30,7 +31,7 @@ pub const MESSAGE_BYTES_MAX: usize = 1 << 20;
 /// A datagram size that, with the IP and UDP headers, fits an MTU of 1,280: the least that IPv6 allows, and that of common tunnels.
 pub const DATAGRAM_BYTES_DEFAULT: usize = 1_200;
 /// The datagram size when no network frame limits it.
-pub const DATAGRAM_BYTES_LOOPBACK: usize = 16 << 10;
+pub const DATAGRAM_BYTES_LOOPBACK: usize = crate::system::LOOPBACK_BYTES;
 /// The lowest allowed datagram size limit: shorter datagrams would be mostly headers.
 pub const DATAGRAM_BYTES_MIN: usize = 512;
 /// Maximum UDP payload over IPv4, in bytes.
@@ -38,11 +39,14 @@ pub const DATAGRAM_BYTES_MAX: usize = 65_507;
 
 const MAGIC: [u8; 2] = *b"LH";
 const VERSION: u8 = 1;
-const HEADER_BYTES: usize = 32;
-const FRAME_HEADER_BYTES: usize = 5;
+pub(crate) const HEADER_BYTES: usize = 32;
+pub(crate) const FRAME_HEADER_BYTES: usize = 5;
 const PIECE_HEADER_BYTES: usize = 16;
 const KIND_WHOLE: u8 = 0;
 const KIND_PIECE: u8 = 1;
+const KIND_CONTROL: u8 = 2;
+const KIND_FRAGMENT: u8 = 3;
+pub(crate) const KIND_PADDING: u8 = 4;
 
 /// The header fields common to all of a sender's datagrams.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -57,7 +61,7 @@ pub struct Origin {
 
 impl Origin {
     /// A datagram's header, without its checksum.
-    fn encode(&self) -> [u8; HEADER_BYTES] {
+    pub(crate) fn encode(&self) -> [u8; HEADER_BYTES] {
         let (kind, id) = match self.sender {
             Sender::Server(id) => (0, id.into()),
             Sender::Client(id) => (1, id),
@@ -100,9 +104,33 @@ impl Origin {
     }
 }
 
+/// How much of a message fits into a datagram beside the headers, in bytes.
+const fn piece_bytes(datagram_bytes: usize) -> usize {
+    datagram_bytes - HEADER_BYTES - FRAME_HEADER_BYTES - PIECE_HEADER_BYTES
+}
+
 /// A datagram's checksum, which covers every byte except the checksum field.
 fn checksum(datagram: &[u8]) -> u32 {
     crc32c::crc32c_append(crc32c::crc32c(&datagram[..4]), &datagram[8..])
+}
+
+/// Writes a datagram's checksum into its header.
+pub(crate) fn seal(datagram: &mut [u8]) {
+    let checksum = checksum(datagram);
+    datagram[4..8].copy_from_slice(&checksum.to_le_bytes());
+}
+
+/// Appends a frame's header. A length beyond any datagram's stands for the rest of a batch.
+#[inline]
+pub(crate) fn begin_frame(frames: &mut Vec<u8>, kind: u8, channel: u16, length: usize) {
+    let (channel, length) = (channel.to_le_bytes(), u16::try_from(length).unwrap_or(u16::MAX).to_le_bytes());
+    frames.extend_from_slice(&[kind, channel[0], channel[1], length[0], length[1]]);
+}
+
+/// Appends a whole message's frame.
+pub(crate) fn push_message(frames: &mut Vec<u8>, channel: u16, body: &[u8]) {
+    begin_frame(frames, KIND_WHOLE, channel, body.len());
+    frames.extend_from_slice(body);
 }
 
 /// A message body could not be decoded as the expected type.

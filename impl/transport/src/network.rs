@@ -13,9 +13,8 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
-use rustix::time::clock_gettime;
 
-use crate::system::{BOOT_CLOCK, Wake};
+use crate::system::{Wake, boot_time};
 use backlog::Backlog;
 use kernel::{Arrival, KernelSocket, Sent};
 
@@ -137,8 +136,7 @@ impl Udp {
 
 impl Network for Udp {
     fn now(&self) -> Duration {
-        let time = clock_gettime(BOOT_CLOCK);
-        Duration::new(time.tv_sec.unsigned_abs(), u32::try_from(time.tv_nsec).unwrap_or(0))
+        boot_time()
     }
 
     fn overflowed(&self) -> u64 {

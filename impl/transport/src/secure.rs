@@ -318,6 +318,11 @@ impl<N: Network> Secure<N> {
         current.is_some_and(|index| self.seal_and_send(index, to, datagram))
     }
 
+    /// Sends a datagram that gets no answer, so the silence after it is no reason for a handshake.
+    pub(crate) fn send_unanswered(&mut self, to: SocketAddr, datagram: &[u8]) -> bool {
+        self.session_to(to, self.network.now()).is_some_and(|index| self.seal_and_send(index, to, datagram))
+    }
+
     /// Replaces a server's keys. Handshakes started with other keys continue.
     pub fn set_keys(&mut self, server: u8, keys: Vec<PublicKey>) {
         let (servers, place) = (&mut self.credentials.servers, usize::from(server));

@@ -7,7 +7,10 @@ use std::time::Duration;
 
 use serde::Serialize;
 
-use crate::datagram::{Counters, NumbersKey, Origin, Packer, Peer, Received, Unpacker};
+use crate::datagram::{
+    Counters, DATAGRAM_BYTES_MAX, DATAGRAM_BYTES_MIN, HEADER_BYTES, NumbersKey, Origin, Packer, Peer,
+    Received, Unpacker, seal,
+};
 use crate::network::{Network, Udp, Waker};
 use crate::secure::{Credentials, Entropy, OVERHEAD, PublicKey, Refusal, RekeyPolicy, Secure};
 
@@ -23,7 +26,7 @@ pub struct Socket<N = Udp> {
     outbox: Outbox,
     unpacker: Unpacker,
     /// Counters for outgoing traffic.
-    counters: Counters,
+    pub(crate) counters: Counters,
 }
 
 /// The network, with or without the secure layer.
@@ -187,6 +190,46 @@ impl<N: Network> Socket<N> {
     }
 }
 
+/// What a paced socket is built on.
+impl<N: Network> Socket<N> {
+    pub(crate) fn header(&self) -> [u8; HEADER_BYTES] {
+        self.outbox.origin.encode()
+    }
+
+    /// The size of the longest plaintext, and what encryption adds to it.
+    pub(crate) fn datagram_bytes(&self) -> (usize, usize) {
+        let overhead = if matches!(self.way, Way::Guarded(_)) { OVERHEAD } else { 0 };
+        (self.outbox.datagram_bytes.clamp(DATAGRAM_BYTES_MIN, DATAGRAM_BYTES_MAX - overhead), overhead)
+    }
+
+    /// An unpredictable number for a path that is opened at that time.
+    pub(crate) fn random(&self, (to, now): (SocketAddr, Duration)) -> u32 {
+        (self.outbox.key.number(format!("{to} {now:?}").as_bytes()) >> 32) as u32
+    }
+
+    /// Sends a datagram that lacks only its checksum.
+    pub(crate) fn send_datagram(&mut self, to: SocketAddr, datagram: &mut [u8], is_answered: bool) {
+        seal(datagram);
+        let is_sent = match &mut self.way {
+            Way::Guarded(secure) if !is_answered => secure.send_unanswered(to, datagram),
+            way => way.send(to, datagram),
+        };
+        count(is_sent, datagram, &mut self.counters);
+    }
+
+    /// Like [`Self::send`], for a message that was encoded, counted and found short enough.
+    pub(crate) fn send_encoded(&mut self, to: SocketAddr, channel: u16, body: &[u8]) {
+        let _ = self
+            .outbox
+            .packer(to)
+            .push_bytes(channel, body, |datagram| send(&mut self.way, to, datagram, &mut self.counters));
+    }
+
+    pub(crate) fn offer_pacing(&mut self, to: SocketAddr) {
+        self.outbox.packer(to).offer_pacing();
+    }
+}
+
 impl<N: Network> Way<N> {
     fn network(&self) -> &N {
         match self {
@@ -271,18 +314,24 @@ impl Outbox {
         way: &mut Way<N>,
         counters: &mut Counters,
     ) {
+        let packer = self.packer(to);
+        packer.note_waiting(way.network().waiting(to));
+        let pushed = packer.push(channel, body, |datagram| send(way, to, datagram, counters));
+        match pushed {
+            Ok(()) => counters.messages_sent += 1,
+            Err(_) => counters.messages_too_long += 1,
+        }
+    }
+
+    /// A destination's packer, which the next flush empties.
+    fn packer(&mut self, to: SocketAddr) -> &mut Packer {
         let place = self.place(to);
         let destination = &mut self.destinations[place];
         if !destination.waits {
             destination.waits = true;
             self.unsent.push(place);
         }
-        destination.packer.note_waiting(way.network().waiting(to));
-        let pushed = destination.packer.push(channel, body, |datagram| send(way, to, datagram, counters));
-        match pushed {
-            Ok(()) => counters.messages_sent += 1,
-            Err(_) => counters.messages_too_long += 1,
-        }
+        &mut destination.packer
     }
 
     fn flush<N: Network>(&mut self, way: &mut Way<N>, counters: &mut Counters) {
@@ -315,7 +364,11 @@ impl Outbox {
 }
 
 fn send<N: Network>(way: &mut Way<N>, to: SocketAddr, datagram: &[u8], counters: &mut Counters) {
-    if way.send(to, datagram) {
+    count(way.send(to, datagram), datagram, counters);
+}
+
+fn count(is_sent: bool, datagram: &[u8], counters: &mut Counters) {
+    if is_sent {
         counters.sent += 1;
         counters.bytes_sent += datagram.len() as u64;
     } else {

@@ -1,5 +1,7 @@
 //! All that the transport does differently on Linux and on macOS. `--cfg leasehold_portable` selects the portable path on Linux too.
 
+use std::time::Duration;
+
 use rustix::time::ClockId;
 
 pub(crate) use path::{Wake, count_drops, drops_in, local_address, open_udp};
@@ -7,9 +9,26 @@ pub(crate) use path::{Wake, count_drops, drops_in, local_address, open_udp};
 /// A monotonic clock that runs while the machine sleeps.
 #[cfg(target_os = "linux")]
 pub const BOOT_CLOCK: ClockId = ClockId::Boottime;
-/// A monotonic clock that runs while the machine sleeps. On macOS this one does, by clock_gettime(3); that of `Instant` does not.
+/// A clock that runs while the machine sleeps. On macOS it can step backwards, so Leasehold does not use it there.
 #[cfg(target_os = "macos")]
 pub const BOOT_CLOCK: ClockId = ClockId::Monotonic;
+
+/// The time on a monotonic clock that runs while the machine sleeps.
+#[cfg(target_os = "linux")]
+#[must_use]
+pub fn boot_time() -> Duration {
+    rustix::time::clock_gettime(BOOT_CLOCK).try_into().unwrap_or_default()
+}
+
+/// The same on macOS, by clock_gettime(3). `CLOCK_MONOTONIC` follows corrections of the wall clock, and `Instant` stops in sleep.
+#[cfg(target_os = "macos")]
+#[must_use]
+pub fn boot_time() -> Duration {
+    nix::time::ClockId::from_raw(nix::libc::CLOCK_MONOTONIC_RAW).now().expect("macOS has this clock").into()
+}
+
+/// The MTU of macOS' loopback interface is 16 KiB, with the headers of IPv6 and UDP. Linux has four times that.
+pub(crate) const LOOPBACK_BYTES: usize = if cfg!(target_os = "linux") { 16 << 10 } else { (16 << 10) - 48 };
 
 /// Linux reports twice the buffer that it has granted, for its own bookkeeping.
 pub(crate) const BUFFER_REPORTED_TIMES: usize = if cfg!(target_os = "linux") { 2 } else { 1 };

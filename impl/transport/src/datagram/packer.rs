@@ -2,12 +2,14 @@
 
 use std::collections::VecDeque;
 use std::hash::{BuildHasher, DefaultHasher, Hasher, RandomState};
+use std::time::Duration;
 
 use serde::Serialize;
 
+use super::control::{CONTROL_BYTES, push_control};
 use super::{
     DATAGRAM_BYTES_MAX, DATAGRAM_BYTES_MIN, FRAME_HEADER_BYTES, HEADER_BYTES, KIND_PIECE, KIND_WHOLE,
-    MESSAGE_BYTES_MAX, Origin, PIECE_HEADER_BYTES, checksum,
+    MESSAGE_BYTES_MAX, Origin, PIECE_HEADER_BYTES, begin_frame, piece_bytes, seal,
 };
 
 /// A message of more pieces than this may overflow a queue on its way, and lose the same tail each time it is sent.
@@ -48,7 +50,7 @@ impl NumbersKey {
         Self(key)
     }
 
-    fn number(self, body: &[u8]) -> u64 {
+    pub(crate) fn number(self, body: &[u8]) -> u64 {
         let mut hasher = DefaultHasher::new();
         self.0.into_iter().for_each(|half| hasher.write_u64(half));
         hasher.write(body);
@@ -152,11 +154,17 @@ impl Packer {
         Ok(())
     }
 
+    /// Adds an empty control frame, if there is room. It tells the receiver that this end paces.
+    pub(crate) fn offer_pacing(&mut self) {
+        if self.datagram.len() + CONTROL_BYTES <= self.datagram_bytes {
+            push_control(&mut self.datagram, true, 0, Duration::ZERO, std::iter::empty());
+        }
+    }
+
     /// Passes the current datagram to `emit`, unless it is empty.
     pub fn flush(&mut self, mut emit: impl FnMut(&[u8])) {
         if self.datagram.len() > HEADER_BYTES {
-            let checksum = checksum(&self.datagram);
-            self.datagram[4..8].copy_from_slice(&checksum.to_le_bytes());
+            seal(&mut self.datagram);
             emit(&self.datagram);
             self.emitted += 1;
             self.datagram.truncate(HEADER_BYTES);
@@ -203,16 +211,9 @@ impl Packer {
         if self.datagram.len() + FRAME_HEADER_BYTES + length > self.datagram_bytes {
             self.flush(emit);
         }
-        self.datagram.push(kind);
-        self.datagram.extend_from_slice(&channel.to_le_bytes());
-        self.datagram.extend_from_slice(&length.to_le_bytes()[..2]); // below 64 KiB, as a datagram is
+        begin_frame(&mut self.datagram, kind, channel, length);
         self.datagram.extend_from_slice(head);
         self.datagram.extend_from_slice(rest);
         debug_assert!(self.datagram.len() <= self.datagram_bytes, "a frame of {length} bytes does not fit");
     }
-}
-
-/// How much of a message fits into a datagram beside the headers, in bytes.
-pub(super) const fn piece_bytes(datagram_bytes: usize) -> usize {
-    datagram_bytes - HEADER_BYTES - FRAME_HEADER_BYTES - PIECE_HEADER_BYTES
 }

@@ -5,8 +5,7 @@
 
 use std::collections::HashMap;
 
-use super::packer::piece_bytes;
-use super::{DATAGRAM_BYTES_MIN, DropReason, MESSAGE_BYTES_MAX, PIECE_HEADER_BYTES, Sender};
+use super::{DATAGRAM_BYTES_MIN, DropReason, MESSAGE_BYTES_MAX, PIECE_HEADER_BYTES, Sender, piece_bytes};
 
 /// Memory limit for unfinished messages. It applies to servers and clients separately, so clients cannot evict a server's
 /// messages.

@@ -17,12 +17,15 @@ pub struct Received {
     /// The sender's generation.
     pub generation: u64,
     /// The first `length` bytes hold the datagram.
-    pub(super) datagram: Vec<u8>,
+    pub(crate) datagram: Vec<u8>,
     pub(crate) length: usize,
     /// The unsplit messages in this datagram.
     pub(super) whole: Vec<(u16, Range<usize>)>,
     /// The split messages that this datagram completed.
-    pub(super) completed: Vec<(u16, Vec<u8>)>,
+    pub(crate) completed: Vec<(u16, Vec<u8>)>,
+    /// The bodies of the frames that only a paced socket reads.
+    pub(crate) control: Option<Range<usize>>,
+    pub(crate) fragments: Vec<(u16, Range<usize>)>,
 }
 
 impl Default for Received {
@@ -37,6 +40,8 @@ impl Default for Received {
             length: 0,
             whole: Vec::new(),
             completed: Vec::new(),
+            control: None,
+            fragments: Vec::new(),
         }
     }
 }

@@ -2,9 +2,13 @@
 
 use std::ops::Range;
 
+use super::control::{Control, Fragment, is_wrapped};
 use super::reassembly::{Piece, Reassembly};
 use super::received::Received;
-use super::{Counters, DropReason, FRAME_HEADER_BYTES, HEADER_BYTES, KIND_PIECE, KIND_WHOLE, Origin};
+use super::{
+    Counters, DropReason, FRAME_HEADER_BYTES, HEADER_BYTES, KIND_CONTROL, KIND_FRAGMENT, KIND_PADDING,
+    KIND_PIECE, KIND_WHOLE, Origin, PIECE_HEADER_BYTES,
+};
 
 /// Unpacks one cluster's datagrams and reassembles split messages. Holds at most 16 MiB of unfinished messages from servers, and
 /// as much from clients; evicts those that have waited longest for a piece.
@@ -61,21 +65,37 @@ impl Unpacker {
     }
 
     fn read(&mut self, received: &mut Received) -> Result<(), DropReason> {
-        let Received { peer, sender, generation, datagram, length, whole, completed, .. } = received;
+        let Received {
+            peer, sender, generation, datagram, length, whole, completed, control, fragments, ..
+        } = received;
         let datagram = &datagram[..*length];
         whole.clear();
         completed.clear();
+        fragments.clear();
+        *control = None;
         let origin = Origin::decode(datagram, self.cluster)?;
         if !peer.may_be(origin.sender, origin.generation) {
             return Err(DropReason::Sender);
         }
         (*sender, *generation) = (origin.sender, origin.generation);
+        let mut has_pieces = false;
         // Validate all frames before adding pieces, so that nothing is kept from a datagram with malformed frames.
         for frame in Frames::of(datagram) {
             let frame = frame?;
-            if frame.kind == KIND_WHOLE {
-                whole.push((frame.channel, frame.body));
+            let body = &datagram[frame.body.clone()];
+            match frame.kind {
+                KIND_WHOLE => whole.push((frame.channel, frame.body)),
+                KIND_CONTROL if Control::decode(body).is_some() => *control = Some(frame.body),
+                KIND_FRAGMENT if Fragment::decode(frame.channel, body).is_some() => {
+                    fragments.push((frame.channel, frame.body));
+                }
+                KIND_PIECE => has_pieces = true,
+                KIND_PADDING => {}
+                _ => return Err(DropReason::Frame),
             }
+        }
+        if !has_pieces {
+            return Ok(());
         }
         for frame in Frames::of(datagram).flatten().filter(|frame| frame.kind == KIND_PIECE) {
             let piece = Piece::decode(frame.channel, &datagram[frame.body]).ok_or(DropReason::Piece)?;
@@ -109,9 +129,15 @@ impl<'a> Frames<'a> {
             self.datagram[self.at..].first_chunk::<FRAME_HEADER_BYTES>()?;
         let start = self.at + FRAME_HEADER_BYTES;
         let body = start..start + usize::from(u16::from_le_bytes([length_low, length_high]));
-        let is_possible = matches!(kind, KIND_WHOLE | KIND_PIECE) && body.end <= self.datagram.len();
+        let (channel, bytes) =
+            (u16::from_le_bytes([channel_low, channel_high]), self.datagram.get(body.clone())?);
         self.at = body.end;
-        is_possible.then_some(Frame { kind, channel: u16::from_le_bytes([channel_low, channel_high]), body })
+        Some(match kind {
+            KIND_PIECE if is_wrapped(bytes) => {
+                Frame { kind: KIND_CONTROL, channel, body: start + PIECE_HEADER_BYTES..body.end }
+            }
+            _ => Frame { kind, channel, body },
+        })
     }
 }
 

@@ -143,14 +143,14 @@ impl KernelSocket {
         };
         let (ipv4, ipv6);
         send(match source {
-            IpAddr::V4(source) if !self.is_ipv6 => {
+            // Also on a socket of both families: macOS hands the datagram to its IPv4 code, which ignores a mapped source.
+            IpAddr::V4(source) => {
                 let ipi_spec_dst = in_addr { s_addr: u32::from_ne_bytes(source.octets()) };
                 ipv4 = in_pktinfo { ipi_ifindex: 0, ipi_spec_dst, ipi_addr: in_addr { s_addr: 0 } };
                 ControlMessage::Ipv4PacketInfo(&ipv4)
             }
-            _ => {
-                ipv6 =
-                    in6_pktinfo { ipi6_addr: in6_addr { s6_addr: mapped(source).octets() }, ipi6_ifindex: 0 };
+            IpAddr::V6(source) => {
+                ipv6 = in6_pktinfo { ipi6_addr: in6_addr { s6_addr: source.octets() }, ipi6_ifindex: 0 };
                 ControlMessage::Ipv6PacketInfo(&ipv6)
             }
         })

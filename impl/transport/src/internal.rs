@@ -1,0 +1,4 @@
+//! What only Leasehold's other crates need. No release promises any of it.
+
+pub use crate::paced::{Key, PacedSocket, Pacing, Priority};
+pub use crate::system::boot_time;

@@ -1,0 +1,338 @@
+//! A socket that measures the path to each peer, and sends no faster than that carries (RFC 8085, RFC 9002).
+//!
+//! Lost bytes are sent again, and a message that is still on its way is not. Delivery is still not promised: a full queue drops
+//! messages, and so does a peer that stays silent. Callers repeat what they need, as often as they like.
+
+mod congestion;
+mod inbox;
+mod key;
+mod mtu;
+mod path;
+mod queue;
+mod recovery;
+mod round_trip;
+#[cfg(test)]
+mod tests;
+
+use std::cell::Cell;
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::SocketAddr;
+use std::time::Duration;
+use std::{io, mem};
+
+use serde::Serialize;
+
+use crate::datagram::control::messages_of;
+use crate::datagram::{MESSAGE_BYTES_MAX, Received, Sender};
+use crate::network::{Network, Udp};
+use crate::socket::Socket;
+pub use key::Key;
+use mtu::Mtu;
+use path::{BULK_BYTES_MAX, Path};
+pub use path::{Pacing, Priority};
+
+/// Clients beyond so many paths are served as if they were plain.
+const PATHS_MAX: usize = 16 * 1024;
+/// The memory for all clients' long messages, in each direction. Servers are few, and have only their paths' limits.
+const CLIENTS_BYTES_MAX: usize = 64 << 20;
+/// The link to a plain peer is congested if more datagrams than this wait for the network card.
+const CONGESTED_DATAGRAMS: usize = 64;
+const WARNINGS_MAX: usize = 16;
+
+/// A [`Socket`] with congestion control. Its owner calls [`Self::flush`] after receiving, and when [`Self::due_in`] has passed.
+#[derive(Debug)]
+pub struct PacedSocket<N = Udp> {
+    socket: Socket<N>,
+    /// The network's latest time, and a time that leaves out its steps backwards.
+    clock: Cell<(Duration, Duration)>,
+    paths: BTreeMap<SocketAddr, Box<Entry>>,
+    /// The paths that the next flush looks at, and when it looks at each of the others.
+    touched: Vec<SocketAddr>,
+    timers: BTreeSet<(Duration, SocketAddr)>,
+    of_clients: Memory,
+    warnings: Vec<String>,
+    /// Buffers. The datagram keeps its header.
+    body: Vec<u8>,
+    datagram: Vec<u8>,
+}
+
+/// A path, and what the socket has noted of it.
+#[derive(Debug)]
+struct Entry {
+    path: Path,
+    is_touched: bool,
+    /// Whether a plain peer was told since the last flush that this socket paces. It may have been upgraded.
+    has_offered: bool,
+    due: Duration,
+    counted: Memory,
+    /// The size of datagrams that it was last said to drop.
+    warned_of: Option<usize>,
+}
+
+#[derive(Clone, Copy, Default, Debug)]
+struct Memory {
+    outgoing: usize,
+    incoming: usize,
+}
+
+impl Entry {
+    fn is_client(&self) -> bool {
+        matches!(self.path.peer, Some((Sender::Client(_), _)))
+    }
+
+    fn touch(&mut self, address: SocketAddr, touched: &mut Vec<SocketAddr>) {
+        if !mem::replace(&mut self.is_touched, true) {
+            touched.push(address);
+        }
+    }
+
+    /// Brings its share of the clients' memory up to date.
+    fn count(&mut self, all: &mut Memory) {
+        let own = Memory { outgoing: self.path.queue.bytes(), incoming: self.path.assembly.bytes() };
+        let own = if self.is_client() { own } else { Memory::default() };
+        let before = mem::replace(&mut self.counted, own);
+        all.outgoing = all.outgoing - before.outgoing + own.outgoing;
+        all.incoming = all.incoming - before.incoming + own.incoming;
+    }
+}
+
+impl<N: Network> PacedSocket<N> {
+    /// Takes over a socket.
+    pub fn new(socket: Socket<N>) -> Self {
+        Self {
+            clock: Cell::new((socket.now(), Duration::ZERO)),
+            datagram: socket.header().to_vec(),
+            socket,
+            paths: BTreeMap::new(),
+            touched: Vec::new(),
+            timers: BTreeSet::new(),
+            of_clients: Memory::default(),
+            warnings: Vec::new(),
+            body: Vec::new(),
+        }
+    }
+
+    /// The socket beneath, for its counters and its clock.
+    pub fn socket(&self) -> &Socket<N> {
+        &self.socket
+    }
+
+    /// The socket beneath, for its keys and for waiting.
+    pub fn socket_mut(&mut self) -> &mut Socket<N> {
+        &mut self.socket
+    }
+
+    fn now(&self) -> Duration {
+        steady(&self.clock, self.socket.now())
+    }
+
+    fn open(&mut self, address: SocketAddr) {
+        let (now, (bytes, overhead)) = (self.now(), self.socket.datagram_bytes());
+        let path = Path::new(self.socket.random((address, now)), Mtu::new(bytes, overhead), now);
+        let entry = Entry {
+            path,
+            is_touched: false,
+            has_offered: false,
+            due: Duration::MAX,
+            counted: Memory::default(),
+            warned_of: None,
+        };
+        self.paths.insert(address, Box::new(entry));
+    }
+
+    /// Queues a message for the next flush, unless one with its key is [on its way](Self::holds), or too much waits.
+    pub fn send(
+        &mut self,
+        to: SocketAddr,
+        channel: u16,
+        priority: Priority,
+        key: Option<Key>,
+        message: &impl Serialize,
+    ) {
+        let Some(entry) = self.paths.get_mut(&to) else {
+            if self.paths.len() >= PATHS_MAX {
+                return self.socket.send(to, channel, message);
+            }
+            self.open(to);
+            return self.send(to, channel, priority, key, message);
+        };
+        entry.touch(to, &mut self.touched);
+        if entry.path.pacing == Pacing::Plain {
+            if self.socket.waiting(to) <= CONGESTED_DATAGRAMS {
+                entry.path.backlog.clear();
+            } else if key.is_some_and(|key| entry.path.backlog.insert(key, ()).is_some()) {
+                return;
+            }
+            if !mem::replace(&mut entry.has_offered, true) {
+                self.socket.offer_pacing(to);
+            }
+            return self.socket.send(to, channel, message);
+        }
+        entry.path.recovery.note_demand();
+        if let Some(until) = key.and_then(|key| entry.path.queue.held_until(key))
+            && steady(&self.clock, self.socket.now()) < until
+            && !entry.path.needs_repetitions()
+        {
+            return;
+        }
+        self.body.clear();
+        self.body = postcard::to_extend(message, mem::take(&mut self.body))
+            .expect("messages are plain data, and writing them to memory cannot fail");
+        let is_memory_short = self.of_clients.outgoing > CLIENTS_BYTES_MAX && entry.is_client();
+        if self.body.len() > MESSAGE_BYTES_MAX {
+            self.socket.counters.messages_too_long += 1;
+        } else if entry.path.push(priority, key, (channel, &self.body), is_memory_short) {
+            self.socket.counters.messages_sent += 1;
+            entry.count(&mut self.of_clients);
+        }
+    }
+
+    /// Sends what may leave now: messages, retransmissions and acknowledgements.
+    pub fn flush(&mut self) {
+        let (now, mut touched) = (self.now(), mem::take(&mut self.touched));
+        touched.drain(..).for_each(|address| self.transmit(address, now));
+        touched.extend(self.timers.iter().take_while(|(due, _)| *due <= now).map(|(_, address)| address));
+        touched.drain(..).for_each(|address| self.transmit(address, now));
+        self.touched = touched;
+        self.socket.flush();
+    }
+
+    fn transmit(&mut self, to: SocketAddr, now: Duration) {
+        let Some(entry) = self.paths.get_mut(&to) else { return };
+        (entry.is_touched, entry.has_offered) = (false, false);
+        entry.path.transmit(&mut self.datagram, now, |datagram, is_answered| {
+            self.socket.send_datagram(to, datagram, is_answered);
+        });
+        let mtu = &entry.path.recovery.mtu;
+        if let Some(dropped) = mtu.dropped()
+            && entry.warned_of.replace(dropped) != Some(dropped)
+            && self.warnings.len() < WARNINGS_MAX
+        {
+            let [dropped, used] = [dropped, mtu.bytes()].map(|bytes| bytes + self.socket.datagram_bytes().1);
+            self.warnings.push(format!(
+                "the path to {to} drops datagrams of {dropped} bytes, so they now have at most {used}. Raise its MTU, or set `datagram_bytes` to that MTU minus 48"
+            ));
+        }
+        if entry.path.is_abandoned(now) {
+            entry.path.peer = None;
+            entry.count(&mut self.of_clients);
+            self.timers.remove(&(entry.due, to));
+            self.paths.remove(&to);
+            return;
+        }
+        entry.count(&mut self.of_clients);
+        // A timer that has moved to later is left to run out: under load they move with every datagram.
+        let due = entry.path.next_due();
+        if due < entry.due || entry.due <= now {
+            self.timers.remove(&(mem::replace(&mut entry.due, due), to));
+            self.timers.insert((due, to));
+        }
+    }
+
+    /// The time until the next flush is due, even if nothing is sent or received.
+    pub fn due_in(&self) -> Option<Duration> {
+        if !self.touched.is_empty() {
+            return Some(Duration::ZERO);
+        }
+        self.timers.first().map(|(due, _)| due.saturating_sub(self.now()))
+    }
+
+    /// As [`Socket::receive`]. A datagram may have no message.
+    ///
+    /// # Errors
+    /// If nothing can be received any more.
+    pub fn receive(&mut self, received: &mut Received) -> io::Result<bool> {
+        if !self.socket.receive(received)? {
+            return Ok(false);
+        }
+        let (from, now) = (received.from, self.now());
+        if !self.paths.contains_key(&from)
+            && (self.paths.len() < PATHS_MAX || matches!(received.sender, Sender::Server(_)))
+        {
+            self.open(from);
+        }
+        let Some(entry) = self.paths.get_mut(&from) else { return Ok(true) };
+        let was_plain = entry.path.pacing == Pacing::Plain;
+        let is_memory_short =
+            self.of_clients.incoming > CLIENTS_BYTES_MAX && matches!(received.sender, Sender::Client(_));
+        entry.path.on_datagram(received, is_memory_short, now);
+        if entry.path.pacing == Pacing::Plain && !was_plain {
+            for batch in entry.path.take_unsent() {
+                messages_of(&batch).for_each(|(channel, body)| self.socket.send_encoded(from, channel, body));
+            }
+        }
+        entry.count(&mut self.of_clients);
+        entry.touch(from, &mut self.touched);
+        if entry.path.receipts.is_full() {
+            self.transmit(from, now);
+        }
+        Ok(true)
+    }
+
+    /// A warning about a path that drops long datagrams, if there is one.
+    pub fn take_warning(&mut self) -> Option<String> {
+        self.warnings.pop()
+    }
+}
+
+/// What is known about a path.
+impl<N: Network> PacedSocket<N> {
+    fn path(&self, to: SocketAddr) -> Option<&Path> {
+        self.paths.get(&to).map(|entry| &entry.path)
+    }
+
+    /// Whether the peer acknowledges datagrams.
+    pub fn pacing(&self, to: SocketAddr) -> Pacing {
+        self.path(to).map_or(Pacing::Unknown, |path| path.pacing)
+    }
+
+    /// The least of the latest round trips.
+    pub fn round_trip(&self, to: SocketAddr) -> Option<Duration> {
+        self.path(to)?.recovery.round_trip.recent()
+    }
+
+    /// Whether a message with this key is on its way: it is queued or in flight, or it is long and has just arrived.
+    pub fn holds(&self, to: SocketAddr, key: Key) -> bool {
+        self.path(to).and_then(|path| path.queue.held_until(key)).is_some_and(|until| self.now() < until)
+    }
+
+    /// Whether it is on its way, and the peer goes on acknowledging.
+    pub fn is_delivering(&self, to: SocketAddr, key: Key) -> bool {
+        self.path(to).is_some_and(|path| match path.queue.held_until(key) {
+            Some(Duration::MAX) => self.is_recent(path, path.recovery.progress_at),
+            until => until.is_some_and(|until| self.now() < until),
+        })
+    }
+
+    /// Whether messages wait for the window, and the peer goes on acknowledging.
+    pub fn is_draining(&self, to: SocketAddr) -> bool {
+        self.path(to)
+            .is_some_and(|path| path.queue.has_waiting() && self.is_recent(path, path.recovery.progress_at))
+    }
+
+    /// Whether parts of long messages go on arriving, on this channel or on any.
+    pub fn is_receiving(&self, from: SocketAddr, channel: Option<u16>) -> bool {
+        self.path(from).is_some_and(|path| self.is_recent(path, path.assembly.latest_arrival(channel)))
+    }
+
+    /// A transfer may stand still until a second probe is answered.
+    fn is_recent(&self, path: &Path, at: Option<Duration>) -> bool {
+        at.is_some_and(|at| self.now() < at + 5 * path.recovery.round_trip.probe_timeout())
+    }
+
+    /// How many bytes of [bulk](Priority::Bulk) would keep the path busy.
+    pub fn room_for_bulk(&self, to: SocketAddr) -> usize {
+        match self.path(to).filter(|path| path.pacing != Pacing::Plain) {
+            Some(path) => path.room_for_bulk(),
+            None if self.socket.waiting(to) > CONGESTED_DATAGRAMS => 0,
+            None => BULK_BYTES_MAX,
+        }
+    }
+}
+
+fn steady(clock: &Cell<(Duration, Duration)>, shown: Duration) -> Duration {
+    let (before, steady) = clock.get();
+    let now = steady + shown.saturating_sub(before);
+    clock.set((shown, now));
+    now
+}

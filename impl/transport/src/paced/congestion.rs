@@ -1,0 +1,196 @@
+//! How much may be in flight, and how fast it leaves: CUBIC (RFC 9438), HyStart++ (RFC 9406) and pacing (RFC 9002, section 7.7).
+#![expect(
+    clippy::cast_precision_loss,
+    clippy::cast_possible_truncation,
+    clippy::cast_sign_loss,
+    reason = "windows are a few megabytes"
+)]
+
+use std::time::Duration;
+
+use super::round_trip::{GRANULARITY, RoundTrip};
+
+/// The window counts in TCP's usual packets if datagrams are shorter, so that both get like shares of a link (as in RFC 4828).
+const SEGMENT_BYTES_MIN: usize = 1_500;
+const INITIAL_SEGMENTS: f64 = 10.0;
+const SEGMENTS_MIN: f64 = 2.0;
+/// What may leave at once, after the initial window.
+const BURST_SEGMENTS: f64 = 4.0;
+const C: f64 = 0.4;
+const BETA: f64 = 0.7;
+const ALPHA: f64 = 3.0 * (1.0 - BETA) / (1.0 + BETA);
+/// The limits of the rise in delay that ends slow start, from RFC 9406.
+const RISE_MIN: Duration = Duration::from_millis(4);
+const RISE_MAX: Duration = Duration::from_millis(16);
+const CONSERVATIVE_ROUNDS: u8 = 5;
+const CONSERVATIVE_DIVISOR: f64 = 4.0;
+/// The window holds at most what this rate needs, within these limits. More would only wait in the socket of a peer that is short
+/// of processor time, ahead of the renewals of its leases.
+const BYTES_PER_SECOND_MAX: f64 = 250e6;
+const CEILING_MIN: f64 = 1e6;
+const CEILING_MAX: f64 = 16e6;
+
+#[derive(Debug)]
+pub(super) struct Congestion {
+    segment: f64,
+    window: f64,
+    phase: Phase,
+    /// The bytes that the pacer allowed at that time.
+    credit: (f64, Duration),
+}
+
+#[derive(Debug)]
+enum Phase {
+    SlowStart(SlowStart),
+    Avoidance(Cubic),
+}
+
+#[derive(Debug, Default)]
+struct SlowStart {
+    /// The round ends when this datagram is acknowledged.
+    round_end: u64,
+    /// The least round trip of this round, and of the one before.
+    least: Option<Duration>,
+    least_before: Option<Duration>,
+    /// Once the delay has risen: to what, and for how many rounds.
+    conservative: Option<(Duration, u8)>,
+}
+
+/// The names are the RFC's. Windows are in segments, and times in seconds.
+#[derive(Debug)]
+struct Cubic {
+    w_max: f64,
+    w_est: f64,
+    cwnd_prior: f64,
+    k: f64,
+    /// It stands still while the window is not used.
+    t: f64,
+    grown_at: Duration,
+}
+
+impl Cubic {
+    fn new(cwnd: f64, cwnd_prior: f64, w_max: f64, now: Duration) -> Self {
+        Self { w_max, w_est: cwnd, cwnd_prior, k: ((w_max - cwnd) / C).cbrt(), t: 0.0, grown_at: now }
+    }
+
+    fn grow(&mut self, cwnd: f64, acked: f64, round_trip: Duration, now: Duration) -> f64 {
+        self.t += now.saturating_sub(self.grown_at).min(round_trip).as_secs_f64();
+        self.grown_at = now;
+        self.w_est += acked / cwnd * if self.w_est < self.cwnd_prior { ALPHA } else { 1.0 };
+        let target = C * (self.t + round_trip.as_secs_f64() - self.k).powi(3) + self.w_max;
+        (cwnd + (target.clamp(cwnd, 1.5 * cwnd) - cwnd) * acked / cwnd).max(self.w_est)
+    }
+}
+
+impl SlowStart {
+    /// Takes the recent round trip when datagram `acked` is acknowledged. Returns whether slow start is over.
+    fn note(&mut self, recent: Duration, acked: u64, next: u64) -> bool {
+        if acked >= self.round_end {
+            (self.round_end, self.least_before) = (next, self.least.take());
+            self.conservative.iter_mut().for_each(|(_, rounds)| *rounds += 1);
+        }
+        self.least = Some(self.least.map_or(recent, |least| least.min(recent)));
+        self.conservative = match (self.conservative, self.least_before) {
+            (Some((risen, _)), _) if recent < risen => None,
+            (None, Some(before)) => Some((before + (before / 8).clamp(RISE_MIN, RISE_MAX), 0))
+                .filter(|&(risen, _)| recent >= risen),
+            (conservative, _) => conservative,
+        };
+        self.conservative.is_some_and(|(_, rounds)| rounds >= CONSERVATIVE_ROUNDS)
+    }
+}
+
+impl Congestion {
+    pub(super) fn new(datagram_bytes: usize) -> Self {
+        let segment = datagram_bytes.max(SEGMENT_BYTES_MIN) as f64;
+        let window = INITIAL_SEGMENTS * segment;
+        Self {
+            segment,
+            window,
+            phase: Phase::SlowStart(SlowStart::default()),
+            credit: (window, Duration::ZERO),
+        }
+    }
+
+    pub(super) fn window(&self) -> usize {
+        self.window as usize
+    }
+
+    pub(super) fn initial_window(&self) -> usize {
+        (INITIAL_SEGMENTS * self.segment) as usize
+    }
+
+    /// Forgets what was learnt, and begins slow start from this window.
+    pub(super) fn restart(&mut self, window: usize) {
+        self.window = (window as f64).max(SEGMENTS_MIN * self.segment);
+        self.phase = Phase::SlowStart(SlowStart::default());
+    }
+
+    /// Grows the window for bytes that were acknowledged, up to datagram `acked`. `next` is the first that is not sent yet.
+    pub(super) fn grow(
+        &mut self,
+        bytes: usize,
+        (acked, next): (u64, u64),
+        round_trip: &RoundTrip,
+        now: Duration,
+    ) {
+        let (cwnd, segments) = (self.window / self.segment, bytes as f64 / self.segment);
+        let grown = match &mut self.phase {
+            Phase::Avoidance(cubic) => cubic.grow(cwnd, segments, round_trip.smoothed(), now),
+            Phase::SlowStart(start) => {
+                if round_trip.recent().is_some_and(|recent| start.note(recent, acked, next)) {
+                    return self.phase = Phase::Avoidance(Cubic::new(cwnd, cwnd, cwnd, now));
+                }
+                cwnd + segments / if start.conservative.is_some() { CONSERVATIVE_DIVISOR } else { 1.0 }
+            }
+        };
+        let ceiling =
+            (BYTES_PER_SECOND_MAX * round_trip.unloaded().as_secs_f64()).clamp(CEILING_MIN, CEILING_MAX);
+        self.window = (grown * self.segment).min(ceiling);
+    }
+
+    /// Answers a loss, at most once in a round trip.
+    pub(super) fn reduce(&mut self, now: Duration) {
+        let cwnd = self.window / self.segment;
+        let (reduced, w_max) = match &self.phase {
+            // The window has doubled since the lost datagram left, so RFC 9002's half is what the path took.
+            Phase::SlowStart(SlowStart { conservative: None, .. }) => (cwnd / 2.0, cwnd * BETA),
+            Phase::Avoidance(cubic) if cwnd < cubic.w_max => (cwnd * BETA, cwnd * (1.0 + BETA) / 2.0),
+            _ => (cwnd * BETA, cwnd),
+        };
+        let reduced = reduced.max(SEGMENTS_MIN);
+        self.window = reduced * self.segment;
+        self.phase = Phase::Avoidance(Cubic::new(reduced, cwnd, w_max, now));
+    }
+
+    /// In bytes a second: somewhat more than a window in each round trip, so that the window is what limits.
+    fn rate(&self, round_trip: &RoundTrip) -> f64 {
+        let doubles = matches!(self.phase, Phase::SlowStart(SlowStart { conservative: None, .. }));
+        self.window / round_trip.smoothed().as_secs_f64() * if doubles { 2.0 } else { 1.25 }
+    }
+
+    /// About how long so many bytes take at one window in each round trip.
+    pub(super) fn time_for(&self, bytes: usize, round_trip: &RoundTrip) -> Duration {
+        round_trip.smoothed().mul_f64(bytes as f64 / self.window)
+    }
+
+    /// When the pacer allows the next datagram; none if it does now.
+    pub(super) fn paced_until(&mut self, round_trip: &RoundTrip, now: Duration) -> Option<Duration> {
+        let (credit, at) = self.credit;
+        if credit > 0.0 {
+            return None;
+        }
+        let rate = self.rate(round_trip);
+        let segments = if self.window() == self.initial_window() { INITIAL_SEGMENTS } else { BURST_SEGMENTS };
+        let burst = (segments * self.segment).max(rate * 2.0 * GRANULARITY.as_secs_f64());
+        let credit = burst.min(credit + rate * now.saturating_sub(at).as_secs_f64());
+        self.credit = (credit, now);
+        (credit <= 0.0).then(|| {
+            now + Duration::from_secs_f64(credit.abs() / rate) + round_trip.smoothed().min(GRANULARITY) / 2
+        })
+    }
+
+    pub(super) fn spend(&mut self, bytes: usize) {
+        self.credit.0 -= bytes as f64;
+    }
+}

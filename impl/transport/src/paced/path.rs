@@ -1,0 +1,287 @@
+//! All that is known about one peer, and the making of each datagram to it.
+
+use std::time::Duration;
+
+use super::inbox::{Assembly, NoRoom, Receipts};
+use super::key::{Key, KeyMap};
+use super::mtu::Mtu;
+use super::queue::{Lane, Parts, Queue};
+use super::recovery::{Cargo, Recovery};
+use crate::datagram::control::{Acknowledge, CONTROL_BYTES, Control, Fragment, messages_of};
+use crate::datagram::{
+    FRAME_HEADER_BYTES, HEADER_BYTES, KIND_PADDING, Received, Sender, begin_frame, push_message,
+};
+
+/// A lane takes another message while less than this waits in it, or less than two windows.
+const LANE_BYTES: usize = 2 << 20;
+/// The same for a peer that was given up, and while memory is short.
+const LITTLE_BYTES: usize = 32 << 10;
+/// The most bulk that is asked for at a time, which bounds the caller's work in one step.
+pub(super) const BULK_BYTES_MAX: usize = 640 << 10;
+/// A path is forgotten after so long without traffic. That only frees memory.
+const IDLE_MAX: Duration = Duration::from_secs(60);
+
+/// How a message is sent.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Priority {
+    /// At once, whatever the window, and only once. For short messages that a timer limits and repeats (RFC 8085, section 3.1.3). One
+    /// that does not fit a datagram counts as normal.
+    Urgent,
+    /// Within the window, and again if it is lost.
+    Normal,
+    /// Likewise, but in a queue of its own, which the caller fills as far as there is room.
+    Bulk,
+}
+
+/// Whether a peer acknowledges datagrams.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Pacing {
+    /// It has not been heard. It gets a window of short messages.
+    Unknown,
+    /// It does.
+    Paced,
+    /// It has a plain socket, as all releases up to 56a154b have. Messages to it leave at once.
+    Plain,
+}
+
+#[derive(Debug)]
+pub(super) struct Path {
+    pub(super) pacing: Pacing,
+    /// The process that was last heard there, and its generation.
+    pub(super) peer: Option<(Sender, u64)>,
+    is_given_up: bool,
+    /// The frames of urgent messages.
+    urgent: Vec<u8>,
+    pub(super) queue: Queue,
+    pub(super) recovery: Recovery,
+    pub(super) receipts: Receipts,
+    pub(super) assembly: Assembly,
+    paced_until: Option<Duration>,
+    active_at: Duration,
+    sweep_at: Duration,
+    /// For a plain peer: the messages that may still wait for the network card.
+    pub(super) backlog: KeyMap<()>,
+}
+
+impl Path {
+    /// Numbers begin at a `random` one, so that those of an earlier path between the same addresses match nothing.
+    pub(super) fn new(random: u32, mtu: Mtu, now: Duration) -> Self {
+        Self {
+            pacing: Pacing::Unknown,
+            peer: None,
+            is_given_up: false,
+            urgent: Vec::new(),
+            queue: Queue::new(random),
+            recovery: Recovery::new(random, mtu, now),
+            receipts: Receipts::default(),
+            assembly: Assembly::default(),
+            paced_until: None,
+            active_at: now,
+            sweep_at: now,
+            backlog: KeyMap::default(),
+        }
+    }
+
+    /// How many bytes of frames surely fit a datagram.
+    fn capacity(&self) -> usize {
+        self.recovery.mtu.bytes() - HEADER_BYTES - CONTROL_BYTES
+    }
+
+    /// Whether a plain socket may be there, also after a downgrade.
+    fn is_in_doubt(&self) -> bool {
+        self.pacing != Pacing::Paced || self.recovery.is_unanswered()
+    }
+
+    /// Whether a repetition should be sent after all: a plain socket would never report the loss of the first.
+    pub(super) fn needs_repetitions(&self) -> bool {
+        self.is_in_doubt() && self.recovery.has_room() && !self.queue.has_waiting()
+    }
+
+    pub(super) fn room_for_bulk(&self) -> usize {
+        (2 * self.recovery.congestion.window())
+            .min(BULK_BYTES_MAX)
+            .saturating_sub(self.queue.waiting_bytes(Lane::Bulk))
+    }
+
+    /// Queues a message. Returns false if too much waits already.
+    pub(super) fn push(
+        &mut self,
+        priority: Priority,
+        key: Option<Key>,
+        (channel, body): (u16, &[u8]),
+        is_memory_short: bool,
+    ) -> bool {
+        let is_short = FRAME_HEADER_BYTES + body.len() <= self.capacity();
+        let lane = match priority {
+            Priority::Urgent if is_short => {
+                push_message(&mut self.urgent, channel, body);
+                return true;
+            }
+            Priority::Bulk => Lane::Bulk,
+            _ if is_short => Lane::Short,
+            _ => Lane::Long,
+        };
+        let waiting = self.queue.waiting_bytes(lane);
+        let has_room = match (is_memory_short, self.is_given_up) {
+            (true, _) => self.queue.bytes() + body.len() < LITTLE_BYTES,
+            (_, true) => waiting < LITTLE_BYTES,
+            _ => waiting < LANE_BYTES || waiting < 2 * self.recovery.congestion.window(),
+        };
+        if has_room {
+            self.queue.push(lane, key, (channel, body), self.capacity());
+        }
+        has_room
+    }
+
+    /// Takes a datagram's control frame and fragments, and adds to it the messages that are now whole.
+    pub(super) fn on_datagram(&mut self, received: &mut Received, is_memory_short: bool, now: Duration) {
+        let control = received.control.clone().and_then(|body| Control::decode(&received.datagram[body]));
+        let peer = (received.sender, received.generation);
+        let former = self.peer.replace(peer);
+        if former != Some(peer) || control.is_some() {
+            self.pacing = if control.is_some() { Pacing::Paced } else { Pacing::Plain };
+        }
+        self.active_at = now;
+        let Some(control) = control else { return };
+        if self.recovery.on_control(&control, &mut self.queue, now) {
+            self.is_given_up = false;
+        }
+        for (channel, body) in &received.fragments {
+            let Some(fragment) = Fragment::decode(*channel, &received.datagram[body.clone()]) else { return };
+            match self.assembly.add(&fragment, !is_memory_short, now) {
+                Ok(Some(batch)) => received
+                    .completed
+                    .extend(messages_of(&batch).map(|(channel, body)| (channel, body.to_vec()))),
+                Ok(None) => {}
+                Err(NoRoom) => return,
+            }
+        }
+        self.receipts.note(control.number, control.acknowledge, now);
+    }
+
+    /// Gives up all that was queued before the peer turned out to be plain, and returns the batches that it still lacks.
+    pub(super) fn take_unsent(&mut self) -> Vec<Vec<u8>> {
+        self.recovery.clear();
+        (self.receipts, self.paced_until, self.is_given_up) = (Receipts::default(), None, false);
+        [std::mem::take(&mut self.urgent)].into_iter().chain(self.queue.take_unsent()).collect()
+    }
+
+    fn run_timers(&mut self, now: Duration) {
+        self.recovery.detect_losses(&mut self.queue, now);
+        self.recovery.validate_window(now);
+        self.queue.forget_keys(now);
+        if self.recovery.is_hopeless(now) {
+            self.recovery.clear();
+            self.queue.clear();
+            self.is_given_up = true;
+        }
+        if self.sweep_at <= now {
+            // By then the sender has given up.
+            self.assembly.forget_before(now.saturating_sub(3 * self.recovery.patience()));
+            self.sweep_at = now + self.recovery.patience();
+        }
+    }
+
+    /// Gives `emit` each datagram that may leave now, and whether it is more than an acknowledgement. `datagram` holds the header.
+    pub(super) fn transmit(
+        &mut self,
+        datagram: &mut Vec<u8>,
+        now: Duration,
+        mut emit: impl FnMut(&mut [u8], bool),
+    ) {
+        self.run_timers(now);
+        let (mut must_probe, mut urgent_sent) = (self.recovery.take_probe(now), 0);
+        loop {
+            let (may_send, must_acknowledge) =
+                (self.may_send(now), self.receipts.due().is_some_and(|at| at <= now));
+            if !(may_send || must_probe || must_acknowledge || urgent_sent < self.urgent.len()) {
+                break;
+            }
+            let place = self.begin(datagram, now);
+            let is_crowded = datagram.len() > HEADER_BYTES + CONTROL_BYTES;
+            let whole_max = if self.pacing == Pacing::Paced { self.capacity() } else { usize::MAX };
+            // A probe is empty, so that it passes a path that drops long datagrams.
+            let urgent = if must_probe || is_crowded && self.urgent.len() > self.capacity() / 2 {
+                0
+            } else {
+                self.fill_urgent(datagram, urgent_sent)
+            };
+            urgent_sent += urgent;
+            let parts = match may_send && !must_probe {
+                true => self.queue.fill(datagram, self.recovery.mtu.bytes(), whole_max),
+                false => Parts::default(),
+            };
+            let cargo = match parts {
+                _ if std::mem::take(&mut must_probe) => Some(Cargo::Probe),
+                [Some(_), ..] => Some(Cargo::Parts(parts)),
+                _ if urgent > 0 => Some(Cargo::Urgent),
+                _ if must_acknowledge || is_crowded => None,
+                // Only long messages wait, for a sign that the peer takes fragments.
+                _ if self.recovery.is_idle() => Some(Cargo::Probe),
+                _ => break,
+            };
+            datagram[place] =
+                cargo.map_or(Acknowledge::Never, |it| self.recovery.on_sent(it, datagram.len(), now)) as u8;
+            self.active_at = now;
+            emit(datagram, cargo.is_some());
+        }
+        self.urgent.clear();
+        if !self.is_in_doubt()
+            && !self.is_abandoned(now)
+            && let Some(bytes) = self.recovery.mtu.take_probe(now)
+        {
+            let place = self.begin(datagram, now);
+            let padding = bytes - datagram.len() - FRAME_HEADER_BYTES;
+            begin_frame(datagram, KIND_PADDING, 0, padding);
+            datagram.resize(bytes, 0);
+            datagram[place] = self.recovery.on_sent(Cargo::SizeProbe, bytes, now) as u8;
+            emit(datagram, true);
+        }
+    }
+
+    /// Whether something waits, and the window and the pacer allow it.
+    fn may_send(&mut self, now: Duration) -> bool {
+        self.paced_until = None;
+        if !self.queue.has_waiting() {
+            return false;
+        }
+        if self.recovery.has_room() {
+            self.paced_until = self.recovery.congestion.paced_until(&self.recovery.round_trip, now);
+            if self.paced_until.is_none() {
+                return true;
+            }
+        }
+        self.recovery.note_limited(now);
+        false
+    }
+
+    fn begin(&mut self, datagram: &mut Vec<u8>, now: Duration) -> usize {
+        datagram.truncate(HEADER_BYTES);
+        self.receipts.tell(datagram, self.is_in_doubt(), self.recovery.next_number(), now)
+    }
+
+    /// Adds the urgent frames from byte `start` on, as many as fit but at least one. Returns their size.
+    fn fill_urgent(&self, datagram: &mut Vec<u8>, start: usize) -> usize {
+        let mut bytes = 0;
+        for (_, body) in messages_of(&self.urgent[start..]) {
+            let more = bytes + FRAME_HEADER_BYTES + body.len();
+            if bytes > 0 && datagram.len() + more > self.recovery.mtu.bytes() {
+                break;
+            }
+            bytes = more;
+        }
+        datagram.extend_from_slice(&self.urgent[start..start + bytes]);
+        bytes
+    }
+
+    /// When [`Self::transmit`] has something to do, or the path is abandoned.
+    pub(super) fn next_due(&self) -> Duration {
+        let sweep = (self.assembly.bytes() > 0).then_some(self.sweep_at);
+        let timers = [self.receipts.due(), self.paced_until, self.recovery.next_due(), sweep];
+        timers.into_iter().flatten().fold(self.active_at + IDLE_MAX, Duration::min)
+    }
+
+    pub(super) fn is_abandoned(&self, now: Duration) -> bool {
+        self.active_at + IDLE_MAX <= now
+    }
+}

@@ -1,0 +1,77 @@
+//! Estimates a path's round trip, and the timeouts that follow from it (RFC 9002, sections 5 and 6).
+
+use std::time::Duration;
+
+/// How long an acknowledgement waits for a datagram to share. Fixed, because both ends must know it.
+pub(super) const ACK_DELAY: Duration = Duration::from_millis(10);
+/// The precision of the system's timers.
+pub(super) const GRANULARITY: Duration = Duration::from_millis(1);
+/// Assumed before the first sample. It is a tenth of the RFC's, since a probe that comes too early is an empty datagram.
+const INITIAL: Duration = Duration::from_millis(33);
+/// The least that a sample counts as, so that rates stay finite.
+const SAMPLE_MIN: Duration = Duration::from_micros(10);
+/// How many samples make a minimum.
+const RECENT: usize = 4;
+
+#[derive(Debug)]
+pub(super) struct RoundTrip {
+    smoothed: Duration,
+    variation: Duration,
+    /// The latest samples, newest first.
+    recent: Option<[Duration; RECENT]>,
+    /// The same for datagrams that met no queue of this sender's making.
+    unloaded: [Duration; RECENT],
+}
+
+impl Default for RoundTrip {
+    fn default() -> Self {
+        Self { smoothed: INITIAL, variation: INITIAL / 2, recent: None, unloaded: [Duration::MAX; RECENT] }
+    }
+}
+
+impl RoundTrip {
+    pub(super) fn note(&mut self, sample: Duration, was_loaded: bool) {
+        let sample = sample.max(SAMPLE_MIN);
+        if let Some(recent) = &mut self.recent {
+            self.variation = (3 * self.variation + self.smoothed.abs_diff(sample)) / 4;
+            self.smoothed = (7 * self.smoothed + sample) / 8;
+            shift_in(recent, sample);
+        } else {
+            (self.smoothed, self.variation, self.recent) = (sample, sample / 2, Some([sample; RECENT]));
+        }
+        if !was_loaded || sample < self.unloaded() {
+            shift_in(&mut self.unloaded, sample);
+        }
+    }
+
+    /// The least of the latest samples. Unlike their mean, it is not raised by one pause of either process.
+    pub(super) fn recent(&self) -> Option<Duration> {
+        self.recent?.into_iter().min()
+    }
+
+    pub(super) fn unloaded(&self) -> Duration {
+        self.unloaded.into_iter().fold(Duration::MAX, Duration::min)
+    }
+
+    /// The mean, without what is left in it of such a pause.
+    pub(super) fn smoothed(&self) -> Duration {
+        self.smoothed.min(2 * self.recent().unwrap_or(INITIAL))
+    }
+
+    /// The age at which a datagram is lost, if a later one has arrived.
+    pub(super) fn loss_delay(&self) -> Duration {
+        let longer = self.smoothed().max(self.recent.map_or(INITIAL, |recent| recent[0]));
+        longer + (longer / 8).max(GRANULARITY)
+    }
+
+    /// The time after which an acknowledgement is overdue.
+    pub(super) fn probe_timeout(&self) -> Duration {
+        let smoothed = self.smoothed();
+        smoothed + (4 * self.variation).min(2 * smoothed).max(GRANULARITY) + ACK_DELAY
+    }
+}
+
+fn shift_in(samples: &mut [Duration; RECENT], sample: Duration) {
+    samples.copy_within(..RECENT - 1, 1);
+    samples[0] = sample;
+}

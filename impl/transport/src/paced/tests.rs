@@ -1,0 +1,315 @@
+//! Two sockets, and a router with a drop-tail queue between them.
+
+use std::cell::RefCell;
+use std::collections::VecDeque;
+use std::rc::Rc;
+
+use proptest::prelude::*;
+
+use super::*;
+use crate::datagram::{HEADER_BYTES, begin_frame, decode, seal};
+use crate::{Entropy, Origin};
+
+const fn ms(millis: u64) -> Duration {
+    Duration::from_millis(millis)
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Shape {
+    round_trip_ms: u64,
+    mbit: u64,
+    queue_ms: u64,
+    lost_per_mille: u64,
+    mtu: usize,
+}
+
+const SLOW: Shape = Shape { round_trip_ms: 80, mbit: 10, queue_ms: 100, lost_per_mille: 0, mtu: 1_500 };
+
+struct Router {
+    shape: Shape,
+    now: Duration,
+    /// By sender.
+    free_at: [Duration; 2],
+    flying: [VecDeque<(Duration, Vec<u8>)>; 2],
+    offered: [usize; 2],
+}
+
+struct Port(usize, Rc<RefCell<Router>>);
+
+fn at(side: usize) -> SocketAddr {
+    ([10, 0, 0, u8::try_from(side).unwrap()], 1).into()
+}
+
+impl Network for Port {
+    fn now(&self) -> Duration {
+        self.1.borrow().now
+    }
+
+    fn wait(&mut self, _: Option<Duration>) -> io::Result<()> {
+        Ok(())
+    }
+
+    fn receive(&mut self, buffer: &mut [u8]) -> io::Result<Option<(usize, SocketAddr)>> {
+        let (now, flying) = (self.now(), &mut self.1.borrow_mut().flying[1 - self.0]);
+        if flying.front().is_none_or(|(due, _)| *due > now) {
+            return Ok(None);
+        }
+        let (_, datagram) = flying.pop_front().unwrap();
+        buffer[..datagram.len()].copy_from_slice(&datagram);
+        Ok(Some((datagram.len(), at(1 - self.0))))
+    }
+
+    fn send(&mut self, _: SocketAddr, datagram: &[u8]) -> bool {
+        let Router { shape, now, free_at, flying, offered } = &mut *self.1.borrow_mut();
+        offered[self.0] += datagram.len();
+        let is_lost = u64::from(crc32c::crc32c(format!("{now:?}{offered:?}").as_bytes())) % 1_000
+            < shape.lost_per_mille;
+        if !is_lost && datagram.len() <= shape.mtu && free_at[self.0] <= *now + ms(shape.queue_ms) {
+            free_at[self.0] =
+                free_at[self.0].max(*now) + Duration::from_nanos(8_000 * datagram.len() as u64 / shape.mbit);
+            flying[self.0].push_back((free_at[self.0] + ms(shape.round_trip_ms) / 2, datagram.to_vec()));
+        }
+        true
+    }
+}
+
+struct Pair {
+    router: Rc<RefCell<Router>>,
+    ends: [PacedSocket<Port>; 2],
+    /// The messages that the second has received.
+    arrived: Vec<(u16, String)>,
+    received: Received,
+}
+
+fn plain(side: u8, generation: u64, router: &Rc<RefCell<Router>>) -> Socket<Port> {
+    let origin = Origin { cluster: 1, sender: Sender::Server(side), generation };
+    Socket::over(Port(side.into(), Rc::clone(router)), origin, 1_400, None, Entropy::seeded(generation))
+}
+
+fn text(bytes: usize) -> String {
+    "abcdefghijklmnopqrstuvw".repeat(bytes / 23 + 1)[..bytes].into()
+}
+
+impl Pair {
+    fn new(shape: Shape) -> Self {
+        let (now, free_at, flying, offered) = Default::default();
+        let router = Rc::new(RefCell::new(Router { shape, now, free_at, flying, offered }));
+        let ends = [0, 1].map(|side| PacedSocket::new(plain(side, 1, &router)));
+        Self { router, ends, arrived: Vec::new(), received: Received::default() }
+    }
+
+    /// The channel is also the key.
+    fn send(&mut self, channel: u16, priority: Priority, message: &str) {
+        self.ends[0].send(at(1), channel, priority, Some(Key::of(channel)), &message);
+    }
+
+    fn now(&self) -> Duration {
+        self.router.borrow().now
+    }
+
+    fn offered(&self) -> usize {
+        self.router.borrow().offered[0]
+    }
+
+    /// A socket runs only when it says that it is due.
+    fn run(&mut self, length: Duration) {
+        let end = self.now() + length;
+        while self.now() < end {
+            for socket in &mut self.ends {
+                while socket.receive(&mut self.received).unwrap() {
+                    self.arrived.extend(
+                        self.received.messages().map(|(channel, body)| (channel, decode(body).unwrap())),
+                    );
+                }
+                if socket.due_in() == Some(Duration::ZERO) {
+                    socket.flush();
+                }
+            }
+            let timers = self
+                .ends
+                .iter()
+                .filter_map(PacedSocket::due_in)
+                .map(|due| self.now() + due)
+                .fold(end, Duration::min);
+            assert!(timers > self.now(), "a timer spins");
+            let router = &mut *self.router.borrow_mut();
+            router.now =
+                router.flying.iter().filter_map(|it| Some(it.front()?.0)).fold(timers, Duration::min);
+        }
+    }
+
+    /// Sends bulk. Returns its rate in kbit/s, and the bytes sent for each hundred.
+    fn transfer(&mut self, megabytes: u16) -> (u128, usize) {
+        let (piece, pieces, begun, before) = (text(20_000), 50 * megabytes, self.now(), self.offered());
+        let (mut unsent, bytes) = (0..pieces, usize::from(pieces) * piece.len());
+        self.arrived.clear();
+        while self.arrived.len() < pieces.into() {
+            while self.ends[0].room_for_bulk(at(1)) > 0
+                && let Some(next) = unsent.next()
+            {
+                self.send(next, Priority::Bulk, &piece);
+            }
+            self.run(ms(1));
+            assert!(self.now() < begun + ms(200_000), "it is stuck");
+        }
+        (
+            8 * bytes as u128 / self.now().saturating_sub(begun).as_millis(),
+            100 * (self.offered() - before) / bytes,
+        )
+    }
+}
+
+#[test]
+fn bulk_fills_a_link_without_flooding_it() {
+    for (shape, megabytes, kbit_min) in [
+        (SLOW, 10, 8_500),
+        (Shape { queue_ms: 20, ..SLOW }, 10, 7_000),
+        (Shape { round_trip_ms: 200, mbit: 100, ..SLOW }, 25, 45_000),
+        (Shape { round_trip_ms: 20, mbit: 100, lost_per_mille: 10, ..SLOW }, 10, 5_000),
+        (Shape { round_trip_ms: 1, mbit: 1_000, queue_ms: 1, ..SLOW }, 25, 800_000),
+    ] {
+        let (kbit, sent) = Pair::new(shape).transfer(megabytes);
+        println!("{shape:?}: {kbit} kbit/s, {sent} %");
+        assert!(kbit >= kbit_min && sent <= 115, "{shape:?}: {kbit} kbit/s, {sent} %");
+    }
+}
+
+#[test]
+fn losses_of_long_ago_do_not_slow_a_transfer() {
+    let far = Shape { round_trip_ms: 200, mbit: 100, ..SLOW };
+    let mut pair = Pair::new(Shape { lost_per_mille: 30, ..far });
+    pair.transfer(1);
+    pair.router.borrow_mut().shape = far;
+    pair.run(ms(10_000));
+    assert!(pair.transfer(25).0 > 45_000);
+}
+
+#[test]
+fn a_long_message_is_sent_once_however_often_it_is_repeated_and_short_ones_pass_it() {
+    let (mut pair, long) = (Pair::new(SLOW), text(1_000_000));
+    for round in 0..60 {
+        pair.send(0, Priority::Normal, &long);
+        if round == 20 {
+            pair.send(1, Priority::Normal, "short");
+            pair.send(2, Priority::Urgent, "urgent");
+        }
+        pair.run(ms(25));
+    }
+    assert_eq!(pair.arrived.iter().map(|it| it.0).collect::<Vec<_>>(), [2, 1, 0]);
+    assert!(pair.offered() < 1_200_000, "{}", pair.offered());
+    pair.run(ms(5_000));
+    assert!(!pair.ends[0].holds(at(1), Key::of(0_u16)), "its answer may have been lost");
+}
+
+#[test]
+fn a_silent_peer_costs_little_and_is_served_soon_after_it_is_back() {
+    let mut pair = Pair::new(SLOW);
+    pair.transfer(1);
+    pair.router.borrow_mut().shape.lost_per_mille = 1_000;
+    let before = pair.offered();
+    for channel in 100..3_000 {
+        pair.send(channel, Priority::Normal, &text(30_000));
+        pair.run(ms(10));
+        assert!(pair.ends[0].path(at(1)).unwrap().queue.bytes() < 3 << 20);
+    }
+    assert!(pair.offered() - before < 600_000, "{}", pair.offered() - before);
+    pair.router.borrow_mut().shape = SLOW;
+    for _ in 0..20 {
+        pair.send(0, Priority::Normal, "back");
+        pair.run(ms(100));
+    }
+    assert!(pair.arrived.contains(&(0, "back".into())));
+    pair.run(ms(70_000));
+    assert!(pair.ends.iter().all(|end| end.paths.is_empty() && end.due_in().is_none()));
+}
+
+#[test]
+fn a_path_that_drops_long_datagrams_gets_shorter_ones_until_it_is_mended() {
+    for (mtu, dropped, used) in [(1_300, 1_400, 1_200), (600, 1_200, 512)] {
+        let mut pair = Pair::new(Shape { mtu, ..SLOW });
+        pair.transfer(2);
+        let warning = pair.ends[0].take_warning().unwrap();
+        assert!(
+            warning.contains(&format!("of {dropped} bytes, so they now have at most {used}.")),
+            "{warning}"
+        );
+        pair.router.borrow_mut().shape = SLOW;
+        for _ in 0..70 {
+            pair.send(0, Priority::Normal, "on");
+            pair.run(ms(1_000));
+        }
+        assert_eq!(pair.ends[0].path(at(1)).unwrap().recovery.mtu.bytes(), 1_400);
+    }
+}
+
+#[test]
+fn a_peer_may_be_plain_then_upgraded_and_then_plain_again() {
+    let (mut pair, long) = (Pair::new(SLOW), text(50_000));
+    for generation in [2, 4] {
+        let mut old = plain(1, generation, &pair.router);
+        old.send(at(0), 0, &"hello");
+        old.flush();
+        pair.send(7, Priority::Normal, &long);
+        let mut arrived = Vec::new();
+        for _ in 0..3 {
+            pair.router.borrow_mut().now += ms(100);
+            while pair.ends[0].receive(&mut pair.received).unwrap() {}
+            pair.ends[0].flush();
+            while old.receive(&mut pair.received).unwrap() {
+                arrived.extend(pair.received.messages().map(|(_, body)| decode::<String>(body).unwrap()));
+            }
+        }
+        assert_eq!((arrived, pair.ends[0].pacing(at(1))), (vec![long.clone()], Pacing::Plain));
+
+        pair.ends[1] = PacedSocket::new(plain(1, generation + 1, &pair.router));
+        pair.send(8, Priority::Normal, "ask");
+        pair.run(ms(100));
+        pair.ends[1].send(at(0), 8, Priority::Normal, None, &"answer");
+        pair.run(ms(200));
+        assert_eq!([pair.ends[0].pacing(at(1)), pair.ends[1].pacing(at(0))], [Pacing::Paced; 2]);
+    }
+}
+
+proptest! {
+    #[test]
+    fn every_message_arrives_whole_on_any_path(
+        (round_trip_ms, mbit, queue_ms) in (0..300_u64, 10..1_000_u64, 2..200_u64),
+        (lost_per_mille, mtu) in (0..30_u64, 512..3_000_usize),
+        messages in prop::collection::vec((prop_oneof![0..1_500_usize, 65_520..65_540_usize], any::<bool>()), 1..20),
+    ) {
+        let mut pair = Pair::new(Shape { round_trip_ms, mbit, queue_ms, lost_per_mille, mtu });
+        for round in 0.. {
+            let is_missing = |(channel, _): &(u16, _)| pair.arrived.iter().all(|it| it.0 != *channel);
+            let missing: Vec<_> = (0..).zip(&messages).filter(is_missing).collect();
+            if missing.is_empty() {
+                break;
+            }
+            for (channel, &(bytes, is_bulk)) in missing {
+                pair.send(channel, if is_bulk { Priority::Bulk } else { Priority::Normal }, &text(bytes));
+            }
+            pair.run(ms(1_000));
+            prop_assert!(round < 300);
+        }
+        prop_assert!(pair.arrived.iter().all(|(channel, it)| *it == text(messages[usize::from(*channel)].0)));
+    }
+
+    #[test]
+    fn frames_of_any_content_harm_no_transfer(
+        frames in prop::collection::vec((0..6_u8, prop::collection::vec(prop_oneof![5 => Just(0), 2 => 0..9_u8, 1 => any::<u8>()], 0..22)), 0..50),
+    ) {
+        let mut pair = Pair::new(SLOW);
+        pair.send(0, Priority::Normal, &text(50_000));
+        pair.run(ms(150));
+        for (kind, body) in frames {
+            let mut datagram = pair.ends[0].datagram[..HEADER_BYTES].to_vec();
+            crate::datagram::control::push_control(&mut datagram, false, 0, Duration::ZERO, [].into_iter());
+            begin_frame(&mut datagram, kind, 9, body.len());
+            datagram.extend(body);
+            seal(&mut datagram);
+            pair.router.borrow_mut().flying[0].push_front((Duration::ZERO, datagram));
+            pair.ends[1].receive(&mut pair.received).unwrap();
+        }
+        pair.run(ms(2_000));
+        prop_assert_eq!(pair.arrived, [(0, text(50_000))]);
+    }
+}
