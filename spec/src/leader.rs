@@ -213,6 +213,9 @@ impl<V: Value, R: Rules> Replica<V, R> {
         if !self.rules.counts_vote(leading.view, view) {
             return;
         }
+        if slot.is_none() {
+            leading.idle_renewals = 0; // A long value on a slow link is no stall.
+        }
         let Some(proposal) = leading.proposals.get_mut(&slot).filter(|proposal| !proposal.chosen) else {
             return;
         };

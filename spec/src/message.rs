@@ -97,7 +97,7 @@ pub enum Message<V> {
     Accept {
         /// The view of the vote.
         view: View,
-        /// `updateSeq`.
+        /// `updateSeq`. With [`Slot::NONE`] this is no vote, and only says that the bytes of a proposal are arriving.
         slot: Slot,
     },
     /// Chosen values of consecutive slots (Commit), also the reply to [`Message::CatchUp`].

@@ -165,3 +165,16 @@ fn a_commit_notice_may_wait_unless_a_forwarded_request_depends_on_it() {
     [5, 4].into_iter().for_each(|slot| assert_eq!(notice(choose(&mut replica, slot)), None));
     assert_eq!(notice(choose(&mut replica, 3)), Some(When::AtOnce));
 }
+
+#[test]
+fn a_leader_does_not_stall_while_its_proposal_is_arriving_and_counts_that_as_no_vote() {
+    let mut replica = leader(three());
+    submit(&mut replica, [5]);
+    for _ in 0..2 * STALLED_RENEWALS {
+        renew(&mut replica);
+        choose(&mut replica, 0);
+    }
+    assert_eq!(proposed(&replica), [1]);
+    (0..STALLED_RENEWALS).for_each(|_| renew(&mut replica));
+    assert!(matches!(replica.role(), Role::Preparing(_)));
+}
