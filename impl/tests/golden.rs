@@ -263,6 +263,9 @@ fn between() -> Vec<PeerMessage<Message<Payload>>> {
         PeerMessage::Response(Response { number: 300, answer: Answer::Busy }),
         PeerMessage::Announcement("b:80".into()),
         PeerMessage::Lineage(Some(300)),
+PeerMessage::Paths(serde_json::from_str(
+r#"{"incoming": [{"from": 1, "to": 2, "is_heard": true, "round_trip": 300, "loss_percent": 3}],
+                    "transfers": [{"group": 4, "from": 2, "to": 1, "is_snapshot": true, "bytes": 5, "total_bytes": 6, "bytes_per_second": 7}]}"#).unwrap()),
     ];
     messages().into_iter().map(PeerMessage::Protocol).chain(others).collect()
 }
@@ -286,6 +289,7 @@ fn name_of_between(between: &PeerMessage<Message<Payload>>) -> &'static str {
         PeerMessage::Response(_) => "response",
         PeerMessage::Announcement(_) => "announcement",
         PeerMessage::Lineage(_) => "lineage",
+        PeerMessage::Paths(_) => "paths",
     }
 }
 

@@ -5,7 +5,7 @@ mod steady;
 
 use std::time::Duration;
 
-use leasehold_transport::BOOT_CLOCK;
+use leasehold_transport::internal::boot_time;
 use rustix::time::{ClockId, Timespec, clock_gettime};
 use spec::{LocalTime, Span};
 
@@ -16,6 +16,11 @@ pub(crate) use steady::Steady;
 /// Nanoseconds in a millisecond.
 pub const NANOS_PER_MILLI: i64 = 1_000_000;
 const NANOS_PER_SECOND: i64 = 1_000_000_000;
+
+/// The inverse of [`to_duration`].
+pub(crate) fn to_span(duration: Duration) -> Span {
+    Span(i64::try_from(duration.as_nanos()).unwrap_or(i64::MAX))
+}
 
 /// A server's clock. Only its rate matters, never its absolute value.
 pub trait Clock {
@@ -52,7 +57,7 @@ pub struct BootClock;
 
 impl Clock for BootClock {
     fn now(&self) -> LocalTime {
-        LocalTime(nanos(clock_gettime(BOOT_CLOCK)))
+        LocalTime(to_span(boot_time()).0)
     }
 }
 

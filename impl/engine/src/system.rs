@@ -42,3 +42,18 @@ pub(crate) fn reserve(file: &File, from: u64, to: u64) -> bool {
 pub(crate) fn reserve(_: &File, _: u64, _: u64) -> bool {
     false
 }
+
+/// The bytes that this user may still write to a file system, and its size.
+#[cfg(target_os = "linux")]
+pub(crate) fn disk_bytes(dir: &Path) -> Option<(u64, u64)> {
+    let disk = rustix::fs::statvfs(dir).ok()?;
+    Some((disk.f_bavail.saturating_mul(disk.f_frsize), disk.f_blocks.saturating_mul(disk.f_frsize)))
+}
+
+/// On macOS `statvfs` counts blocks in 32 bits, which wrap on large volumes.
+#[cfg(not(target_os = "linux"))]
+pub(crate) fn disk_bytes(dir: &Path) -> Option<(u64, u64)> {
+    let disk = rustix::fs::statfs(dir).ok()?;
+    let block = u64::from(disk.f_bsize);
+    Some((disk.f_bavail.saturating_mul(block), disk.f_blocks.saturating_mul(block)))
+}

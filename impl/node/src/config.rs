@@ -73,7 +73,8 @@ pub struct NodeConfig {
     /// about one term, which must be longer than a round trip.
     #[serde(default = "default_lease_ms")]
     pub lease_ms: u32,
-    /// The lease renewal interval, in milliseconds; a third of the lease by default.
+    /// The lease renewal interval, in milliseconds; a third of the lease by default. Without leases it can only be raised, and
+    /// the other timers follow it as they would a lease of three times its length.
     pub renew_ms: Option<u32>,
     /// How much faster one server's clock may run than another's, in parts per million.
     #[serde(default = "default_drift_ppm")]
@@ -437,7 +438,11 @@ impl NodeConfig {
         if servers == 0 || usize::from(servers) > in_file {
             return Err(ConfigError::Servers);
         }
-        let base_ms = if self.lease_ms == 0 { LEASE_MS_DEFAULT } else { self.lease_ms };
+        let base_ms = if self.lease_ms == 0 {
+            self.renew_ms.unwrap_or(0).saturating_mul(3).max(LEASE_MS_DEFAULT)
+        } else {
+            self.lease_ms
+        };
         let mut config = Config::new(ServerId(self.server), servers, millis(i64::from(base_ms)));
         let Span(term) = config.lease_term;
         // Twice the bound: the grantor's term must cover the holder's, and rounding.

@@ -163,7 +163,11 @@ impl Groups for Handle {
     }
 
     fn timeout(&self) -> Duration {
-        TIMEOUT
+        TIMEOUT + self.extra_wait()
+    }
+
+    fn extra_wait(&self) -> Duration {
+        leasehold_engine::internal::extra_wait(&self.latest)
     }
 
     fn late(&self) -> NodeError {

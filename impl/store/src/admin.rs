@@ -74,7 +74,8 @@ pub struct Options {
     pub group: Option<GroupId>,
     /// The addresses and keys of servers that may join.
     pub contacts: Contacts,
-    /// How long to wait for the next step to become possible, as for a server to catch up. A minute by default.
+    /// How long to wait for the next step to become possible, as for a server to catch up. A minute by default. It begins
+    /// anew while a transfer to that server gains ground.
     pub patience: Duration,
     /// Sets the phase 2 quorum along with the members.
     pub phase2_quorum: Option<u8>,

@@ -8,18 +8,19 @@ pub mod feed;
 mod link;
 pub(crate) mod membership;
 mod multiplexer;
-mod poll;
+pub(crate) mod poll;
 mod store;
 mod watch;
 
 use std::io;
 use std::net::SocketAddr;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc::{self, Sender};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
+use leasehold_engine::clock::to_duration;
 use leasehold_engine::members::{self, Members};
 use leasehold_engine::names::{Address, Resolver};
 use leasehold_engine::payload::Payload;
@@ -38,7 +39,7 @@ use crate::kv::router::{Groups, Router};
 pub use link::Link;
 #[doc(hidden)]
 pub use multiplexer::Multiplexer;
-use multiplexer::{Order, Ordered, Whom};
+use multiplexer::{Measured, Order, Ordered, Whom};
 pub use poll::{groups, poll_group, poll_status, settings, successor};
 pub use store::StoreClient;
 pub use watch::Watch;
@@ -203,6 +204,9 @@ pub const REQUEST_BYTES_MAX: usize = MESSAGE_BYTES_MAX - 1024;
 /// The default timeout of an operation.
 pub const TIMEOUT: Duration = Duration::from_secs(5);
 
+/// About how many requests a transaction across groups makes, one after the other.
+const TRANSACTION_STAGES: u32 = 8;
+
 /// An answer from one server's state, which may be old: updates that were acknowledged may be missing.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Stale {
@@ -222,6 +226,7 @@ pub struct Client {
     router: Router<()>,
     group: u16,
     timeout: Duration,
+    is_patient: bool,
     /// Whether it serves a router with the directory of `router`. Any other would not learn why a request is withdrawn.
     is_routed: bool,
 }
@@ -233,6 +238,7 @@ struct Thread {
     bell: Bell,
     /// Counts up from a random number.
     nonces: AtomicU64,
+    measured: Arc<Mutex<Measured>>,
 }
 
 #[derive(Debug)]
@@ -277,11 +283,18 @@ impl Client {
     ) -> (Self, Multiplexer<N>) {
         let (orders, inbox) = mpsc::channel();
         let nonces = Rng::seeded(!rng.clone().next_u64()).next_u64().into();
-        let thread = Arc::new(Thread { orders, bell: Bell(waker), nonces });
-        let client =
-            Self { thread, router: Router::new((), groups), group: 0, timeout: TIMEOUT, is_routed: false };
-        let multiplexer = Multiplexer::new(link, inbox, client.router.clone(), rng);
-        (client, multiplexer)
+        let router = Router::new((), groups);
+        let multiplexer = Multiplexer::new(link, inbox, router.clone(), rng);
+        let thread = Arc::new(Thread {
+            orders,
+            bell: Bell(waker),
+            nonces,
+            measured: Arc::clone(&multiplexer.measured),
+        });
+        (
+            Self { thread, router, group: 0, timeout: TIMEOUT, is_patient: false, is_routed: false },
+            multiplexer,
+        )
     }
 
     /// A clone with the given timeout.
@@ -413,6 +426,15 @@ impl Client {
         self.thread.nonces.fetch_add(1, Ordering::Relaxed)
     }
 
+    /// A clone whose timeout is a wait for progress, for readers that cannot know how long the answers are.
+    fn patient(&self) -> Self {
+        Self { is_patient: true, ..self.clone() }
+    }
+
+    pub(crate) fn measured(&self) -> MutexGuard<'_, Measured> {
+        self.thread.measured.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
     fn owner(&self) -> Whom {
         if self.is_routed { Whom::Owner } else { Whom::Any }
     }
@@ -435,7 +457,14 @@ impl Client {
         if let Some(error) = too_long(&operation) {
             let _ = done.send(Err(error));
         } else {
-            let order = Order { group: self.group, operation, whom, timeout: self.timeout, done };
+            let order = Order {
+                group: self.group,
+                operation,
+                whom,
+                timeout: self.timeout,
+                is_patient: self.is_patient,
+                done,
+            };
             self.order(Ordered::Operation(order));
         }
         Pending::begin(async move { answer.await.unwrap_or(Err(ClientError::Closed)).and_then(read) })
@@ -470,6 +499,11 @@ impl Groups for Client {
 
     fn timeout(&self) -> Duration {
         self.timeout
+    }
+
+    fn extra_wait(&self) -> Duration {
+        let measured = self.measured();
+        TRANSACTION_STAGES * (measured.round_trip + to_duration(measured.paths.longest_round_trip()))
     }
 
     fn late(&self) -> ClientError {

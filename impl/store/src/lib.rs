@@ -9,5 +9,7 @@
 pub mod admin;
 mod byte_string;
 pub mod client;
+#[doc(hidden)]
+pub mod internal;
 pub mod kv;
 pub mod pending;

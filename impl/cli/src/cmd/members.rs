@@ -6,6 +6,7 @@ use std::time::Duration;
 use clap::{Args, Subcommand};
 use comfy_table::Table;
 use comfy_table::presets::NOTHING;
+use indicatif::{ProgressBar, ProgressStyle};
 use leasehold_engine::members::{Contact, Contacts, Members, name};
 use leasehold_node::exit::{Exit, Failure, print};
 use leasehold_store::admin::{self, Command, Event, Outcome, Plan};
@@ -45,7 +46,7 @@ pub(crate) struct Arguments {
     /// Only this group (default: all groups)
     #[arg(long, global = true, value_name = "N")]
     group: Option<u16>,
-    /// How long to wait for a new server to catch up, in milliseconds (default: 60000). If given, also for each answer, in
+    /// How long to wait for a new server that gets no closer to catching up, in milliseconds (default: 60000). If given, also for each answer, in
     /// place of 5000, if it is longer
     #[arg(long, value_name = "MS")]
     timeout_ms: Option<u64>,
@@ -144,7 +145,9 @@ pub(crate) fn run(arguments: Arguments) -> Result<Exit, Failure> {
     if arguments.dry_run {
         return dry_run(&plan::check(&client, &command, &options)?, all_groups, arguments.json);
     }
-    let Outcome { done, members, may_switch_off, .. } = plan::carry_out(&client, &command, &options, tell)?;
+    let mut bar = None;
+    let Outcome { done, members, may_switch_off, .. } =
+        plan::carry_out(&client, &command, &options, move |event| tell(event, &mut bar))?;
     warn_of_ids(&members);
     if let Some(first) = members.get(&DIRECTORY).filter(|_| !may_switch_off.is_empty()) {
         warn_of_silent(first);
@@ -188,11 +191,20 @@ fn contacts(found: &Found) -> Contacts {
     (0..SERVERS_MAX).zip(servers).filter(|_| found.is_in_order).map(contact).collect()
 }
 
-fn tell(event: Event) {
+/// The bar is drawn only on a terminal, and goes when it is dropped.
+fn tell(event: Event, bar: &mut Option<ProgressBar>) {
+    bar.take_if(|_| !matches!(event, Event::Transferring(_)));
     match event {
         Event::Done(step) => eprintln!("{}", step.in_the_past()),
         Event::CatchingUp { group, servers } => {
             eprintln!("waiting for {} to catch up in group {group}", name(servers));
+        }
+        Event::Transferring(transfer) => {
+            let style = ProgressStyle::with_template("{bar:24} {msg}").expect("it is a template");
+            let bar = bar.get_or_insert_with(|| ProgressBar::new(transfer.total_bytes).with_style(style));
+            bar.set_message(format!("{transfer:#}"));
+            bar.set_length(transfer.total_bytes);
+            bar.set_position(transfer.bytes);
         }
         _ => {}
     }

@@ -1,6 +1,7 @@
 //! `leasehold status`: the health of the cluster and the status of each server and each group.
 
 mod group;
+mod paths;
 
 use std::io::{self, ErrorKind, IsTerminal, Write};
 use std::sync::mpsc::RecvTimeoutError;
@@ -9,13 +10,14 @@ use std::time::Duration;
 use clap::Args;
 use comfy_table::Table;
 use comfy_table::presets::NOTHING;
+use leasehold_engine::internal::Paths;
 use leasehold_engine::names::Address;
 use leasehold_engine::status::{Health, Status, Verdict};
 use leasehold_engine::wire::GROUP;
 use leasehold_node::exit::{Exit, Failure, print};
-use leasehold_store::client::poll_status;
+use leasehold_store::internal::poll_paths;
 use serde_json::{Value, json};
-use spec::ServerId;
+use spec::{Membership, ServerId};
 
 use super::{Found, JSON_SCHEMA, Servers, supply};
 use group::{Group, Poll};
@@ -27,7 +29,8 @@ Examples:
   leasehold status --config 0.toml --watch
 
 The first line says whether the cluster works, in all its groups. It is based on the servers that you list, so list all of them.
-`all well` means that every voter of every group is up and has caught up: of three or more, any one may be stopped now.
+`all well` means that every voter of every group is up, has caught up and hears all others: of three or more, any one may be
+stopped now.
 
 Exit codes: 0 writes are answered, too few servers were named to tell, or --watch was stopped · 1 writes wait in some group, or no
 server answered";
@@ -89,6 +92,8 @@ struct Look {
     servers: Vec<Server>,
     groups: Vec<Group>,
     verdict: Verdict,
+    /// Between the members that answer.
+    paths: Paths,
     /// What the verdict has no room for.
     warnings: Vec<String>,
 }
@@ -108,8 +113,8 @@ impl Look {
         let Found { destination, is_in_order, .. } = found;
         let mut destination = destination.clone();
         let in_file = is_in_order.then_some(destination.servers.len());
-        let (heard, statuses, blocked, groups) = loop {
-            let heard = poll_status(&destination, timeout).map_err(Failure::runtime)?;
+        let (heard, statuses, blocked, groups, paths) = loop {
+            let (heard, mut paths) = poll_paths(&destination, GROUP, timeout).map_err(Failure::runtime)?;
             let statuses: Vec<_> = heard.iter().filter_map(|(_, status)| status.clone()).collect();
             // Further polls need not wait again for those that are down. Host names must keep their places, beside their keys.
             let mut up = destination.clone();
@@ -117,14 +122,31 @@ impl Look {
                 let answered = heard.iter().filter(|(_, status)| status.is_some());
                 up.servers = answered.map(|(address, _)| address.clone()).collect();
             }
-            let groups =
-                Poll { destination: &up, asked: heard.len(), first: &statuses, in_file, timeout }.groups()?;
+            let members = group::latest(&statuses).into_iter().flat_map(Membership::members).collect();
+            let answered = group::servers(statuses.iter());
+            // A server that has left the first group may still vote in another.
+            let among = if statuses.iter().any(|it| it.groups > 1) {
+                answered
+            } else {
+                answered.intersection(members)
+            };
+            paths.incoming.retain(|path| among.contains(path.from) && among.contains(path.to));
+            let paths = paths::confirmed(paths, among, &up, timeout)?;
+            let groups = Poll {
+                paths: &paths,
+                destination: &up,
+                asked: heard.len(),
+                first: &statuses,
+                in_file,
+                timeout,
+            }
+            .groups()?;
             // Others may have joined since the file was written.
             for members in groups.iter().filter_map(|group| group.members.as_ref()).filter(|_| *is_in_order) {
                 members.add_to(&mut destination.servers, &mut destination.credentials);
             }
             if destination.servers.len() == heard.len() {
-                break (heard, statuses, group::blocked(&groups, &up, timeout)?, groups);
+                break (heard, statuses, group::blocked(&groups, &up, timeout)?, groups, paths);
             }
         };
         let verdict = Verdict::of_groups(groups.iter().map(|group| (group.id, group.verdict)));
@@ -153,7 +175,7 @@ impl Look {
                 status,
             }
         });
-        Ok(Self { servers: servers.collect(), groups, verdict, warnings })
+        Ok(Self { servers: servers.collect(), groups, verdict, paths, warnings })
     }
 
     fn text(&self) -> String {
@@ -162,25 +184,33 @@ impl Look {
         if self.groups.len() > 1 {
             text += &format!("\n\n{}", table(Group::HEADER, self.groups.iter().map(Group::row)));
         }
+        if !self.paths.incoming.is_empty() {
+            text += &format!("\n\n{}", table(paths::HEADER, self.paths.incoming.iter().map(paths::row)));
+        }
         let notes = self.servers.iter().filter_map(|server| server.status.as_ref()).flat_map(notes);
-        notes.chain(self.warnings.iter().cloned()).fold(text, |text, note| text + "\n" + &note)
+        notes
+            .chain(self.paths.transfers.iter().map(ToString::to_string))
+            .chain(self.warnings.iter().cloned())
+            .fold(text, |text, note| text + "\n" + &note)
     }
 
     fn object(&self) -> Value {
         let servers: Vec<_> = self.servers.iter().map(Server::object).collect();
         let groups: Vec<_> = self.groups.iter().map(Group::object).collect();
-        json!({
+        let mut object = json!({
             "schema": JSON_SCHEMA,
             "command": "status",
             "verdict": self.verdict,
             "servers": servers,
             "groups": groups,
             "warnings": self.warnings,
-        })
+        });
+        self.paths.add_to(&mut object);
+        object
     }
 }
 
-fn table(header: [&str; 6], rows: impl Iterator<Item = [String; 6]>) -> String {
+fn table<const N: usize>(header: [&str; N], rows: impl Iterator<Item = [String; N]>) -> String {
     let mut table = Table::new();
     table.load_style(NOTHING);
     table.set_header(header).add_rows(rows).trim_fmt()

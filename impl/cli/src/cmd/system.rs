@@ -52,3 +52,14 @@ pub(super) fn copy_acl(old: &Path, new: &File) -> io::Result<()> {
 pub(super) fn copy_acl(_: &Path, _: &File) -> io::Result<()> {
     Ok(())
 }
+
+/// Syncs a file that may be on a network share. Those refuse `F_FULLFSYNC`, which the standard library uses on macOS.
+#[expect(clippy::disallowed_methods, reason = "it is all that such a file system offers")]
+pub(super) fn sync_output(file: &File) -> io::Result<()> {
+    use rustix::io::Errno;
+
+    file.sync_all().or_else(|error| match Errno::from_io_error(&error) {
+        Some(Errno::NOTSUP | Errno::NOTTY | Errno::INVAL) => Ok(rustix::fs::fsync(file)?),
+        _ => Err(error),
+    })
+}

@@ -13,23 +13,20 @@ use crate::payload::Payload;
 pub(super) fn may_ask_for_values(message: &Message<Payload>) -> bool {
     matches!(
         message,
-        Message::CatchUp { .. }
-            | Message::PreVoteRequest { .. }
-            | Message::Prepare { .. }
-            | Message::DiskLoss(DiskLoss::Lack { .. })
+        Message::PreVoteRequest { .. } | Message::Prepare { .. } | Message::DiskLoss(DiskLoss::Lack { .. })
     )
 }
 
-/// The bytes of values in this step's answers, by group and receiver.
+/// The bytes of values in this step's answers, by receiver. All groups share them.
 #[derive(Debug, Default)]
-pub(super) struct AnswerBudget(BTreeMap<(u16, ServerId), usize>);
+pub(super) struct AnswerBudget(BTreeMap<ServerId, usize>);
 
 impl AnswerBudget {
     pub(super) fn begin_step(&mut self) {
         self.0.clear();
     }
 
-    pub(super) fn count(&mut self, group: u16, to: ServerId, message: &Message<Payload>) {
+    pub(super) fn count(&mut self, to: ServerId, message: &Message<Payload>) {
         let bytes: usize = match message {
             Message::Commit { commands, .. } => commands.iter().map(Command::size_bytes).sum(),
             Message::Promise { reports, .. } => {
@@ -37,11 +34,11 @@ impl AnswerBudget {
             }
             _ => return,
         };
-        *self.0.entry((group, to)).or_default() += bytes;
+        *self.0.entry(to).or_default() += bytes;
     }
 
     /// Half the limit of a list counts as a long answer, because a list ends with the last value that fits.
-    pub(super) fn is_spent(&self, group: u16, server: ServerId, config: &Config) -> bool {
-        self.0.get(&(group, server)).is_some_and(|&bytes| bytes >= config.list_bytes / 2)
+    pub(super) fn is_spent(&self, server: ServerId, config: &Config) -> bool {
+        self.0.get(&server).is_some_and(|&bytes| bytes >= config.list_bytes / 2)
     }
 }

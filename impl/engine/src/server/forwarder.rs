@@ -4,6 +4,8 @@
 use std::collections::VecDeque;
 use std::net::SocketAddr;
 
+use leasehold_transport::Network;
+use leasehold_transport::internal::PacedSocket;
 use spec::{LocalTime, SessionId};
 
 use crate::host::{Applied, Done, NodeError};
@@ -152,6 +154,11 @@ impl Forwarder {
             (is_free && !self.waiting.is_empty() || !self.adopted.is_empty()) && !self.servers.is_empty();
         let sends = self.lanes.iter().filter_map(|lane| lane.session.next_send());
         sends.chain(begins.then_some(LocalTime(i64::MIN))).min()
+    }
+
+    /// Lets requests wait for as long as their paths need.
+    pub(super) fn follow_paths(&mut self, group: u16, socket: &PacedSocket<impl Network>, now: LocalTime) {
+        self.lanes.iter_mut().for_each(|lane| lane.session.follow_path(group, socket, now));
     }
 
     /// The requests to send at `now`, with their destinations.

@@ -1,8 +1,11 @@
 //! One Paxos group at a server: its replica, its timers, its state machine, and its snapshots.
 
-use spec::{Durable, LocalTime, Record, Role, Slot, Snapshot, Span};
+use litemap::LiteMap;
+use spec::{Durable, LocalTime, Record, Role, ServerId, Slot, Snapshot, Span};
 
+use super::catch_up::CatchUp;
 use super::journal::Journal;
+use super::patience::Patience;
 use super::snapshots::fetch::Fetch;
 use super::snapshots::receive::Receiving;
 use super::snapshots::schedule::{Origin, Progress, SnapshotPolicy, log_bytes};
@@ -30,6 +33,9 @@ pub(super) struct Group<S> {
     /// The latest time that its handlers were given.
     pub(super) now: LocalTime,
     pub(super) timers: Timers,
+    pub(super) patience: Patience,
+    /// The servers that get chosen values from here.
+    pub(super) lagging: LiteMap<ServerId, CatchUp>,
     pub(super) host: Host<S>,
     pub(super) snapshots: Progress,
     /// The snapshot that others are fetching from here.
@@ -59,6 +65,8 @@ impl<S: StateMachine> Group<S> {
             replica,
             now,
             timers,
+            patience: Patience::default(),
+            lagging: LiteMap::new(),
             host,
             snapshots,
             sending,

@@ -5,12 +5,14 @@ use spec::{Epoch, LocalTime, ServerId, Slot, Span};
 
 use super::execute::Io;
 use super::group_table::GroupTable;
+use super::mesh::Mesh;
 use super::peers::Peers;
 use super::setup::Setup;
 use super::survey::Survey;
 use crate::state_machine::StateMachine;
 use crate::status::{Counters, RecoveryProgress, Standing, Status, Verdict};
 use crate::storage::Storage;
+use crate::telemetry::paths::Paths;
 use crate::telemetry::{GroupReport, Histogram, Report, STALLED_AFTER, Telemetry};
 
 /// A server's parts, at one moment.
@@ -20,6 +22,7 @@ pub(super) struct Reporter<'a, D, N, S> {
     pub(super) peers: &'a Peers,
     pub(super) groups: &'a GroupTable<S>,
     pub(super) survey: &'a Survey,
+    pub(super) mesh: &'a Mesh,
     pub(super) is_disk_full: bool,
     pub(super) is_log_gone: bool,
     pub(super) now: LocalTime,
@@ -65,6 +68,22 @@ impl<D: Storage, N: Network, S: StateMachine> Reporter<'_, D, N, S> {
         })
     }
 
+    /// The paths to this server, and the transfers from it.
+    pub(super) fn paths(&self) -> Paths {
+        let (me, mut transfers) = (self.setup.server, Vec::new());
+        for group in self.groups.hosted() {
+            transfers
+                .extend(group.sending.progress(self.now).map(|(to, it)| it.of(group.id, (me, to), true)));
+            transfers.extend(
+                group
+                    .lagging
+                    .iter()
+                    .filter_map(|(&to, it)| Some(it.progress(self.now)?.of(group.id, (me, to), false))),
+            );
+        }
+        Paths { incoming: self.peers.paths(&self.io.endpoint, self.now), transfers }
+    }
+
     /// For how long a sync has been running in the background, if that is too long.
     pub(super) fn stalled(&self) -> Option<Span> {
         self.io.journal.syncing_since().map(|since| self.now - since).filter(|&took| took >= STALLED_AFTER)
@@ -92,7 +111,8 @@ impl<D: Storage, N: Network, S: StateMachine> Reporter<'_, D, N, S> {
             membership: epoch.membership.clone(),
             is_member,
             leader: survey.leader(group, groups, now),
-            verdict: verdict.with_unready(catching_up, catching_up),
+            lacks_leader: survey.lacks_leader(group, groups, now),
+            verdict: verdict.with_broken(self.mesh.broken()).with_unready(catching_up, catching_up),
             status,
         }
     }

@@ -8,10 +8,10 @@ use super::disk_budget;
 use super::execute::Io;
 use super::group::Group;
 use super::group_table::GroupTable;
+use super::peers::Peers;
 use super::snapshots::fetch::Received;
 use super::snapshots::receive::Failure;
 use super::snapshots::schedule::Origin;
-use super::snapshots::send::Served;
 use crate::clock::{Clock, Steady};
 use crate::peer_message::PeerMessage;
 use crate::state_machine::{NotASnapshot, StateMachine};
@@ -80,9 +80,13 @@ pub(super) fn on_written<D: Storage, N: Network, S: StateMachine>(
 pub(super) fn request_pieces<D: Storage, N: Network, S: StateMachine>(
     groups: &mut GroupTable<S>,
     io: &mut Io<D, N>,
+    peers: &Peers,
     now: LocalTime,
 ) {
     for Group { id, replica, fetching, receiving, .. } in groups.hosted_mut() {
+        fetching.note_path(|from| {
+            (peers.round_trip(from, &io.endpoint).unwrap_or_default(), io.endpoint.is_paced(from))
+        });
         if let Some((to, ask)) = fetching.ask_if_due(replica.history().committed(), now) {
             io.endpoint.send(to, *id, &PeerMessage::SnapshotAsk(ask));
         } else if !fetching.is_active() {
@@ -91,30 +95,19 @@ pub(super) fn request_pieces<D: Storage, N: Network, S: StateMachine>(
     }
 }
 
-/// Takes each transfer as far as the work in the background allows.
+/// Takes each fetch as far as the work in the background allows.
 ///
 /// # Errors
 /// If the state machine rejects an intact snapshot.
 pub(super) fn advance_transfers<D: Storage, N: Network, S: StateMachine>(
     groups: &mut GroupTable<S>,
     io: &mut Io<D, N>,
-    datagram_bytes: usize,
     alarms: &mut Vec<String>,
     now: LocalTime,
 ) -> Result<(), NotASnapshot> {
     alarms.extend(disk_budget::admit_fetches(groups, io.journal.storage(), now));
     for group in groups.hosted_mut() {
         group.sending.forget_unused(io.journal.storage(), now);
-        for served in group.sending.serve(group.id, io.journal.storage(), datagram_bytes) {
-            match served {
-                Served::Pieces(to, pieces) => {
-                    for piece in pieces {
-                        io.endpoint.send(to, group.id, &PeerMessage::SnapshotPiece(piece));
-                    }
-                }
-                Served::Missing(least) => group.snapshots.ask(least, group.replica.applied(), now),
-            }
-        }
         // What has arrived so far may be what fills the disk.
         let has_no_room = io.journal.full_until().is_some() && group.fetching.is_active();
         let storage = io.journal.storage();

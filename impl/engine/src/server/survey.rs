@@ -5,7 +5,7 @@
 
 use leasehold_transport::Network;
 use litemap::LiteMap;
-use spec::{Epoch, LocalTime, ServerId, ServerSet, Slot};
+use spec::{Epoch, LocalTime, ServerId, ServerSet, Slot, Span};
 
 use super::directory::members;
 use super::endpoint::Endpoint;
@@ -22,6 +22,8 @@ use crate::wire::{Ask, GROUP, Request};
 const ROUNDS_MAX: u64 = 8;
 /// A group without a leader is searched for in one of so many rounds.
 const SEARCH_EVERY: u64 = 2;
+/// An election takes fewer of its timeouts than this.
+const LEADERLESS_TIMEOUTS: i64 = 4;
 
 #[derive(Debug, Default)]
 pub(super) struct Survey {
@@ -29,6 +31,8 @@ pub(super) struct Survey {
     round: u64,
     groups: LiteMap<u16, Answers>,
     need: Need,
+    /// The longest between any servers. A healthy follower is behind by that much, and its status is as old.
+    pub(super) round_trip: Span,
 }
 
 #[derive(Debug, Default)]
@@ -37,6 +41,8 @@ struct Answers {
     chosen: Chosen,
     /// What was chosen when this server last began to hear a quorum; none while it hears none.
     chosen_at_contact: Option<Slot>,
+    /// Since when it has heard a quorum, but no leader.
+    leaderless_since: Option<LocalTime>,
 }
 
 #[derive(Debug)]
@@ -73,6 +79,10 @@ impl Survey {
             let replica = groups.get(id).map(|group| &group.replica);
             self.note_chosen(id, replica.map_or(Slot::NONE, |it| it.history().committed()), now);
             self.note_contact(id, epoch, me, now);
+            let has_leader = self.leader(id, groups, now).is_some();
+            let Answers { leaderless_since: since, chosen_at_contact, .. } =
+                self.groups.entry(id).or_default();
+            *since = (!has_leader && chosen_at_contact.is_some()).then(|| since.unwrap_or(now));
             let others = members(epoch).without(me);
             let has_heartbeats = id == GROUP && others != members(epoch);
             let (polled, searched) =
@@ -80,9 +90,7 @@ impl Survey {
             let ahead = self.statuses(id, now).find(|status| status.epoch > epoch.name);
             let searched = match ahead {
                 Some(status) => [ServerId(status.server)].into_iter().collect(),
-                None if self.round.is_multiple_of(SEARCH_EVERY) && self.leader(id, groups, now).is_none() => {
-                    searched
-                }
+                None if self.round.is_multiple_of(SEARCH_EVERY) && !has_leader => searched,
                 None => ServerSet::EMPTY,
             };
             for (servers, ask) in [(polled, Ask::Status), (searched.without(me), Ask::Members)] {
@@ -152,7 +160,7 @@ impl Survey {
             || self
                 .groups
                 .get(&group)
-                .is_some_and(|it| it.chosen.is_ahead_of(applied, now - CATCHING_UP_AFTER))
+                .is_some_and(|it| it.chosen.is_ahead_of(applied, now - CATCHING_UP_AFTER - self.round_trip))
     }
 
     /// Takes a server's answer to the question of a round.
@@ -202,6 +210,20 @@ impl Survey {
         own.map(|group| group.replica.config().me).or_else(other)
     }
 
+    /// Whether this server has reached no leader of a group for longer than an election takes.
+    pub(super) fn lacks_leader<S: StateMachine>(
+        &self,
+        group: u16,
+        groups: &GroupTable<S>,
+        now: LocalTime,
+    ) -> bool {
+        let since = self.groups.get(&group).and_then(|it| it.leaderless_since);
+        let is_long = since.zip(groups.first()).is_some_and(|(since, first)| {
+            now - since >= first.replica.config().election_timeout.times(LEADERLESS_TIMEOUTS)
+        });
+        is_long && self.leader(group, groups, now).is_none()
+    }
+
     /// The members that are catching up. `own` is this server's status in the group.
     pub(super) fn catching_up(
         &self,
@@ -213,7 +235,7 @@ impl Survey {
         let Some(Answers { chosen, .. }) = self.groups.get(&group) else { return ServerSet::EMPTY };
         let others = self.heard_lately(group, now).map(|heard| (&heard.status, heard.at));
         let all = others.chain(own.map(|status| (status, now)));
-        let behind = all.filter(|&(status, at)| chosen.is_ahead_of(status.applied, at));
+        let behind = all.filter(|&(status, at)| chosen.is_ahead_of(status.applied, at - self.round_trip));
         behind.map(|(status, _)| ServerId(status.server)).collect::<ServerSet>().intersection(members(epoch))
     }
 
@@ -221,7 +243,10 @@ impl Survey {
     pub(super) fn lags(&self, group: u16, server: ServerId, now: LocalTime) -> bool {
         let Some(Answers { heard, chosen, .. }) = self.groups.get(&group) else { return false };
         heard.get(&server).is_some_and(|Heard { status, at, .. }| {
-            chosen.is_ahead_of(status.applied, if now - *at < SILENT_AFTER { *at } else { now })
+            chosen.is_ahead_of(
+                status.applied,
+                if now - *at < SILENT_AFTER { *at - self.round_trip } else { now },
+            )
         })
     }
 
@@ -285,8 +310,12 @@ mod tests {
     fn only_a_leader_and_its_quorum_in_a_later_round_confirm_an_epoch() {
         let Status { membership, .. } = status();
         let epoch = Epoch { name: Slot::NONE, membership, contacts: Vec::new(), removed: ServerSet::EMPTY };
-        let mut survey =
-            Survey { round: 5, groups: [(1, Answers::default())].into_iter().collect(), need: Need::Needed };
+        let mut survey = Survey {
+            round_trip: Span::ZERO,
+            round: 5,
+            groups: [(1, Answers::default())].into_iter().collect(),
+            need: Need::Needed,
+        };
         let follower = Status { server: 1, role: Standing::Follower, ..status() };
         let mut confirms_after = |round, status| {
             survey.on_answer(1, round, status, LocalTime(0));

@@ -4,7 +4,7 @@
 use std::net::SocketAddr;
 
 use leasehold_transport::Network;
-use spec::{ServerId, ServerSet};
+use spec::{LocalTime, ServerId, ServerSet};
 use tokio::sync::oneshot::{self, error::TryRecvError};
 
 use super::core::Core;
@@ -127,10 +127,31 @@ pub(super) fn send_heartbeat(
     if stalled.is_none() {
         core.peers.send_heartbeat(id, &status, now, &mut core.io.endpoint);
     }
+    share_paths(core, now);
     core.survey.poll(&core.groups, &mut core.io.endpoint, now);
     core.telemetry.note_verdict(verdict(&status, &core.reporter().groups(), stalled), now);
     core.telemetry.note_work(status.counters.applied, report::update_latency(&core.groups), now);
     true
+}
+
+/// Tells the peers what this server knows of its paths, and raises the alarms about them.
+fn share_paths(core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>, now: LocalTime) {
+    let own = core.reporter().paths();
+    core.mesh.on_heartbeat(core.setup.server, &own, now);
+    core.survey.round_trip = core.mesh.all().longest_round_trip();
+    let peers: ServerSet =
+        own.incoming.iter().map(|path| path.from).filter(|&it| core.io.endpoint.is_paced(it)).collect();
+    let message = PeerMessage::Paths(own);
+    peers.iter().for_each(|to| core.io.endpoint.tell(to, &message));
+    let voters = core
+        .groups
+        .hosted()
+        .map(|it| it.replica.epoch().membership.voters)
+        .filter(|it| it.contains(core.setup.server));
+    let voters = voters.fold(ServerSet::EMPTY, ServerSet::union);
+    core.alarms
+        .extend(core.groups.first().and_then(|it| core.mesh.check_timers(it.replica.config(), voters)));
+    core.alarms.extend(core.io.endpoint.take_alarm());
 }
 
 /// Records this step's changes in the telemetry.

@@ -22,6 +22,8 @@ pub struct Verdict {
     catching_up: ServerSet,
     /// Voters whose data directory is gone.
     without_directory: ServerSet,
+    /// Voters that are up, and that another voter does not hear.
+    unheard: ServerSet,
     /// Servers that see clocks out of step.
     apart: u8,
     /// If the finding is true of some groups only: the first of them, and how many more.
@@ -46,7 +48,7 @@ enum Finding {
 /// How well a cluster works.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Health {
-    /// All is well: in every group, every voter is up and votes, and every member that is up has caught up.
+    /// All is well: in every group, every voter is up, votes and hears all others, and every member that is up has caught up.
     Well,
     /// It works, but needs attention.
     Impaired,
@@ -78,6 +80,7 @@ impl Verdict {
         idle: ServerSet::EMPTY,
         catching_up: ServerSet::EMPTY,
         without_directory: ServerSet::EMPTY,
+        unheard: ServerSet::EMPTY,
         apart: 0,
         groups: None,
     };
@@ -124,6 +127,7 @@ impl Verdict {
             idle: answered.without(voting),
             catching_up: ServerSet::EMPTY,
             without_directory: those(Status::is_directory_gone),
+            unheard: ServerSet::EMPTY,
             apart: those(|status| !status.clocks_apart.is_empty()).len(),
             groups: None,
         }
@@ -148,7 +152,16 @@ impl Verdict {
         let idle = all(|it| it.idle);
         let catching_up = all(|it| it.catching_up.union(it.down)).without(down).without(idle);
         let without_directory = all(|it| it.without_directory);
-        Self { servers: all(|it| it.servers), down, idle, catching_up, without_directory, apart, ..worst }
+        Self {
+            servers: all(|it| it.servers),
+            down,
+            idle,
+            catching_up,
+            without_directory,
+            unheard: all(|it| it.unheard),
+            apart,
+            ..worst
+        }
     }
 
     /// Withdraws the finding that writes wait if fewer servers were `asked` than the cluster has: the others may be this group's.
@@ -172,6 +185,18 @@ impl Verdict {
         let down = self.down.union(unready.without(answered));
         let catching_up = self.catching_up.union(unready).without(down).without(self.idle);
         Self { servers: self.servers.union(unready), down, catching_up, ..self }
+    }
+
+    /// Adds the paths on which nothing arrives. Those between voters that are up count: any of them may be needed once a server stops.
+    pub(crate) fn with_broken(self, paths: impl Iterator<Item = (ServerId, ServerId)>) -> Self {
+        let up = self.servers.without(self.down);
+        Self {
+            unheard: paths
+                .filter(|&(from, to)| up.contains(from) && up.contains(to))
+                .map(|(from, _)| from)
+                .collect(),
+            ..self
+        }
     }
 
     /// The verdict's severity.
@@ -198,6 +223,7 @@ impl Verdict {
             (self.idle.len(), "not voting"),
             (self.catching_up.len(), "catching up"),
             (self.without_directory.len(), "without a data directory"),
+            (self.unheard.without(self.down).len(), "not heard by all others"),
             (self.apart, "seeing clocks out of step"),
         ];
         for (number, are) in all.into_iter().filter(|(number, _)| *number > 0) {

@@ -129,6 +129,15 @@ impl Reachability {
         self.status.as_ref().zip(self.heard).filter(|_| self.hears || self.has_stopped())
     }
 
+    pub(crate) fn round_trip(&self) -> Option<Span> {
+        self.round_trip
+    }
+
+    #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "it is from 0 to 100")]
+    pub(crate) fn loss_percent(&self, now: LocalTime) -> u8 {
+        self.heard.map_or(100, |heard| (100.0 * loss(self.came, now - heard)).round() as u8)
+    }
+
     /// A report on the peer, without its address and clock.
     pub(crate) fn report(&self, server: ServerId, now: LocalTime) -> PeerReport {
         let heard = self.heard.map(|heard| now - heard);

@@ -8,7 +8,15 @@ use std::time::{Duration, Instant};
 use spec::{ServerId, Span};
 
 use super::events::{EVENTS_MAX, Events, LoggedEvent};
+use super::paths::Paths;
 use super::report::{Report, STALLED_AFTER};
+use crate::clock::millis;
+
+/// The front ends' timeouts allow for a fail-over with this election timeout, which may take so many of them.
+const USUAL_ELECTION_TIMEOUT: Span = millis(250);
+const FAIL_OVER_TIMEOUTS: i64 = 4;
+/// A transaction across groups has several stages, and each goes to a leader and from there to a quorum.
+const TRANSACTION_ROUND_TRIPS: i64 = 16;
 
 #[derive(Debug, Default)]
 struct Shown {
@@ -18,6 +26,7 @@ struct Shown {
     edition: u64,
     events: VecDeque<LoggedEvent>,
     announced: BTreeMap<ServerId, String>,
+    paths: Paths,
     is_over: bool,
 }
 
@@ -39,6 +48,7 @@ pub struct LatestReport {
     shown: Mutex<Shown>,
     changed: Condvar,
     disk_lacking: AtomicU64,
+    extra_wait_ns: AtomicU64,
 }
 
 impl LatestReport {
@@ -79,6 +89,24 @@ impl LatestReport {
     #[doc(hidden)]
     pub fn announced(&self, server: ServerId) -> Option<String> {
         self.lock().announced.get(&server).cloned()
+    }
+
+    pub(crate) fn set_paths(&self, paths: &Paths, election_timeout: Span) {
+        let fail_over =
+            Span((election_timeout.0 - USUAL_ELECTION_TIMEOUT.0).max(0)).times(FAIL_OVER_TIMEOUTS);
+        let extra = fail_over.0.saturating_add(paths.longest_round_trip().times(TRANSACTION_ROUND_TRIPS).0);
+        self.extra_wait_ns.store(extra.unsigned_abs(), Ordering::Relaxed);
+        if let Ok(mut shown) = self.shown.try_lock() {
+            shown.paths.clone_from(paths);
+        }
+    }
+
+    pub(crate) fn paths(&self) -> Paths {
+        self.lock().paths.clone()
+    }
+
+    pub(crate) fn extra_wait(&self) -> Duration {
+        Duration::from_nanos(self.extra_wait_ns.load(Ordering::Relaxed))
     }
 
     /// Ends publishing, and wakes all waiting readers.

@@ -62,6 +62,8 @@ pub struct GroupReport {
     pub working_peers: ServerSet,
     /// Its leader, if one is heard.
     pub leader: Option<ServerId>,
+    /// Whether none has been heard for several election timeouts.
+    pub lacks_leader: bool,
     /// Whether it works.
     pub verdict: Verdict,
     /// The server's own status in it; none without a replica.
@@ -75,7 +77,7 @@ impl Report {
         verdict(&self.status, &self.groups, self.stalled)
     }
 
-    /// Whether this server takes part, and hears a quorum of each group of which it is a member. Where groups have different
+    /// Whether this server takes part, and hears a quorum and a leader of each group of which it is a member. Where groups have different
     /// members, [`Self::why_not_ready`] is the better guide for clients.
     #[must_use]
     pub fn is_serving(&self) -> bool {
@@ -83,7 +85,7 @@ impl Report {
         self.stalled.is_none()
             && self.status.hindrance().is_none()
             && own.peek().is_some()
-            && own.all(|group| group.verdict.has_quorum())
+            && own.all(|group| group.verdict.has_quorum() && !group.lacks_leader)
     }
 
     /// Why clients should use another server, as words that follow "this server"; none if they should use this one. Only the groups
@@ -96,6 +98,7 @@ impl Report {
             self.status.hindrance(),
             self.groups.iter().all(|it| !it.is_member).then_some("is no member of the cluster"),
             working().next().is_none().then_some("does not reach a majority of the servers"),
+            working().any(|it| it.lacks_leader).then_some("does not reach a leader"),
             working().any(|it| it.is_behind).then_some("is catching up"),
         ];
         reasons.into_iter().flatten().next()

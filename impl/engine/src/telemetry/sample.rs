@@ -46,6 +46,7 @@ pub fn report() -> Report {
     };
     let peers = vec![peer(1, Some(millis(20))), peer(2, None)];
     let group = GroupReport {
+        lacks_leader: false,
         group: 0,
         epoch: Slot::NONE,
         membership: status().membership,

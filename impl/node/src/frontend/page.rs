@@ -247,7 +247,10 @@ impl Site {
                 Err(_) => say_again("this page has too many viewers"),
             },
             "/status.json" => self.report(|report| {
-                http::answer("application/json", json::report(report, &self.servers).to_string())
+                http::answer(
+                    "application/json",
+                    json::report(report, &self.latest, &self.servers).to_string(),
+                )
             }),
             "/history.json" => {
                 self.report(|report| http::answer("application/json", json::history(report).to_string()))

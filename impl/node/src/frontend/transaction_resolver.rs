@@ -16,7 +16,7 @@ use tokio::runtime;
 
 use crate::handle::Handle;
 
-/// An operation seen twice counts as abandoned: a transaction takes three round trips, and links may be slow.
+/// An operation seen twice counts as abandoned. [`Groups::extra_wait`] is added for slow links.
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
 /// How often in that time the routes are taken from this server's replica of the directory.
 const GUESSES: u32 = 8;
@@ -54,7 +54,8 @@ pub async fn resolve_abandoned<G: Groups>(store: Router<G>, led: impl Fn() -> Op
 /// Takes one [`POLL_INTERVAL`].
 async fn follow_directory<G: Groups>(store: &Router<G>) {
     for _ in 0..GUESSES {
-        alongside(store.reach().pause(POLL_INTERVAL / GUESSES), store.guess()).await;
+        alongside(store.reach().pause((POLL_INTERVAL + store.reach().extra_wait()) / GUESSES), store.guess())
+            .await;
     }
 }
 

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::sync::mpsc::{Receiver, TryRecvError};
 
 use leasehold_engine::clock::millis;
+use leasehold_engine::internal::publish_paths;
 use leasehold_engine::names::Names;
 use leasehold_engine::payload::Payload;
 use leasehold_engine::server::{GroupError, Stopped};
@@ -128,6 +129,7 @@ impl ServerThread {
             {
                 self.latest.set_disk_lacking(self.server.disk_lacking());
                 self.latest.set_announced(self.server.announced());
+                publish_paths(&self.server, self.groups.protocol.election_timeout, &self.latest);
                 publish_at = now + PUBLISH_INTERVAL;
                 if let Some(warning) = self.certificate.as_mut().and_then(ExpiryWatch::look) {
                     (self.notify)(&Notice::Alarm(warning));

@@ -47,6 +47,9 @@ pub(super) async fn run(
             leaving = goal.gone(command, leaving, options);
         }
         if let Some(cause) = obstacle(progress, &goal, stage, leaving) {
+            if let Cause::NotCaughtUp { servers, .. } = cause {
+                progress.follow_transfers(servers).await;
+            }
             // Little patience with a new server must not cut short the cluster's own work.
             let is_due =
                 matches!(cause, Cause::NotCaughtUp { .. }) || progress.has_waited(client.timeout()).await;

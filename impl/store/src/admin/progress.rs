@@ -1,9 +1,10 @@
 //! The record of a running command: what it has done, and how long it has waited for the next step.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
-use spec::LocalTime;
 use spec::shard::GroupId;
+use spec::{LocalTime, ServerId, ServerSet};
 
 use super::error::{Cause, Error};
 use super::step::{Event, Step};
@@ -18,14 +19,25 @@ pub(super) struct Progress<'a, R> {
     report: R,
     last_event: Option<Event>,
     uncertain: Option<Step>,
-    /// When the command began, or the latest step took effect.
+    /// When the command began, the latest step took effect, or a transfer gained ground.
     stepped_at: LocalTime,
+    /// The fewest bytes that each transfer has had left, by its receiver, its group and its kind.
+    left: BTreeMap<(ServerId, GroupId, bool), u64>,
 }
 
 impl<'a, R: FnMut(Event)> Progress<'a, R> {
     pub(super) async fn new(client: &'a Client, options: &'a Options, report: R) -> Self {
         let (outcome, stepped_at) = (Outcome::default(), client.now().await);
-        Self { client, options, outcome, report, last_event: None, uncertain: None, stepped_at }
+        Self {
+            client,
+            options,
+            outcome,
+            report,
+            last_event: None,
+            uncertain: None,
+            stepped_at,
+            left: BTreeMap::new(),
+        }
     }
 
     /// Records a step that has taken effect.
@@ -49,6 +61,28 @@ impl<'a, R: FnMut(Event)> Progress<'a, R> {
         if self.last_event.replace(event) != Some(event) {
             (self.report)(event);
         }
+    }
+
+    /// Reports the longest transfer to these servers, and goes on waiting if any gains ground.
+    pub(super) async fn follow_transfers(&mut self, servers: ServerSet) {
+        let mut transfers = self.client.measured().paths.transfers.clone();
+        transfers.retain(|it| servers.contains(it.to));
+        for it in &transfers {
+            let (least, left) = (
+                self.left.entry((it.to, it.group, it.is_snapshot)).or_insert(u64::MAX),
+                it.total_bytes.saturating_sub(it.bytes),
+            );
+            if left < *least {
+                *least = left;
+                self.stepped_at = self.client.now().await;
+            }
+        }
+        transfers
+            .into_iter()
+            .max_by_key(|it| it.total_bytes)
+            .map(Event::Transferring)
+            .into_iter()
+            .for_each(&mut self.report);
     }
 
     /// Records a step that failed in a way that leaves its outcome open.

@@ -3,6 +3,7 @@
 use std::fmt::{self, Display, Formatter};
 
 use leasehold_engine::members::name;
+use leasehold_engine::telemetry::Transfer;
 use spec::ServerSet;
 use spec::shard::GroupId;
 
@@ -74,6 +75,8 @@ pub enum Event {
         /// The servers.
         servers: ServerSet,
     },
+    /// How far one of those servers is.
+    Transferring(Transfer),
 }
 
 impl Step {

@@ -119,7 +119,8 @@ impl Liveness {
             return Ok(true);
         }
         let now = client.now().await;
-        let doubted = since(client, *self.doubts_since.get_or_insert(now)).await;
+        let doubted =
+            since(client, *self.doubts_since.get_or_insert(now)).await.saturating_sub(client.extra_wait());
         let everybody = (0..spec::SERVERS_MAX).map(ServerId).collect();
         match check(everybody) {
             Err(cause) if doubted >= HEARD_WITHIN => return Err(cause),

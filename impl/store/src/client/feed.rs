@@ -9,6 +9,7 @@ mod error;
 mod export;
 mod group;
 mod merge;
+mod pages;
 mod requests;
 mod spill;
 mod start;

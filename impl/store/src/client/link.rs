@@ -1,28 +1,36 @@
 //! A client's socket and its servers' addresses.
 
+use std::collections::BTreeMap;
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::time::Duration;
 
 use leasehold_engine::clock::{BootClock, Clock, to_duration};
+use leasehold_engine::internal::{Paths, follow_path, request_key};
 use leasehold_engine::members::{Contact, Members, contacts};
 use leasehold_engine::names::{Address, Names, Resolver};
 use leasehold_engine::rng::Rng;
-use leasehold_engine::wire::{Answer, Request, Response};
+use leasehold_engine::wire::{Answer, Ask, GROUP, Request, Response};
+use leasehold_transport::internal::{PacedSocket, Pacing, Priority};
 use leasehold_transport::{Network, Origin, Received, Refusal, Sender, Socket, Udp, Waker, decode};
 use spec::{LocalTime, ServerId, Slot, Span};
 
-use super::Destination;
+use super::{Destination, Session, span};
 
 /// Timeout for name resolution at start-up.
 const LOOK_UP_TIMEOUT: Duration = Duration::from_secs(3);
 /// Timeout for the remaining names, if one server is enough and its address is known.
 const LOOK_UP_TIMEOUT_FOR_MORE: Duration = Duration::from_millis(300);
 
+/// The number of a request whose answer is of no interest. No session uses it.
+const GREETING: u64 = u64::MAX >> 1;
+
 /// A client's socket.
 #[derive(Debug)]
 pub struct Link<N = Udp> {
-    socket: Socket<N>,
+    pub(super) socket: PacedSocket<N>,
+    /// What each server last said of its paths, until that is taken.
+    pub(super) paths: BTreeMap<SocketAddr, Paths>,
     received: Received,
     /// The servers, and their IP addresses as far as they are known.
     servers: Vec<(Address, Option<SocketAddr>)>,
@@ -80,7 +88,7 @@ impl Link {
     }
 
     pub(super) fn waker(&self) -> Waker {
-        self.socket.waker()
+        self.socket.socket().waker()
     }
 }
 
@@ -90,7 +98,14 @@ impl<N: Network> Link<N> {
     pub fn over(socket: Socket<N>, servers: &[SocketAddr]) -> Self {
         let servers = servers.iter().map(|&server| (server.into(), Some(server))).collect();
         let names = Names::of([], &Resolver::default(), None);
-        Self { socket, received: Received::default(), servers, members: (Slot::NONE, Vec::new()), names }
+        Self {
+            socket: PacedSocket::new(socket),
+            paths: BTreeMap::new(),
+            received: Received::default(),
+            servers,
+            members: (Slot::NONE, Vec::new()),
+            names,
+        }
     }
 
     /// The known addresses in server order, excluding removed servers.
@@ -118,7 +133,7 @@ impl<N: Network> Link<N> {
         let found: Vec<_> = news.into_iter().flatten().collect();
         for &(server, address) in &found {
             self.servers[usize::from(server.0)].1 = Some(address);
-            self.socket.set_address(server.0, address);
+            self.socket.socket_mut().set_address(server.0, address);
         }
         !found.is_empty()
     }
@@ -138,8 +153,8 @@ impl<N: Network> Link<N> {
                 continue;
             }
             if let Some(Contact { keys, .. }) = contacts.remove(server) {
-                self.socket.set_keys(server.0, keys);
-                self.socket.set_address(server.0, address);
+                self.socket.socket_mut().set_keys(server.0, keys);
+                self.socket.socket_mut().set_address(server.0, address);
                 self.servers.push((address.into(), Some(address)));
             }
         }
@@ -154,18 +169,34 @@ impl<N: Network> Link<N> {
 
     #[doc(hidden)]
     pub fn now(&self) -> LocalTime {
-        LocalTime(i64::try_from(self.socket.now().as_nanos()).unwrap_or(i64::MAX))
+        LocalTime(i64::try_from(self.socket.socket().now().as_nanos()).unwrap_or(i64::MAX))
     }
 
     /// The reason this client is rejected, if no server has ever admitted it.
     pub(super) fn refusal(&self) -> Option<Refusal> {
-        self.socket.refusal()
+        self.socket.socket().refusal()
+    }
+
+    pub(crate) fn ask_if_due(&mut self, session: &mut Session, group: u16, now: LocalTime) {
+        follow_path(session, group, &self.socket, now);
+        while let Some((to, request)) = session.poll(now) {
+            self.push(to, group, &request);
+        }
     }
 
     /// Queues a request to a group for [`Link::flush`].
     #[doc(hidden)]
     pub fn push(&mut self, to: SocketAddr, group: u16, request: &Request) {
-        self.socket.send(to, group, request);
+        // A long request waits until the server's release is known, and an earlier one speaks only when it is asked.
+        if !matches!(request.ask, Ask::Status | Ask::Settings | Ask::Members | Ask::Open { .. })
+            && self.socket.pacing(to) == Pacing::Unknown
+        {
+            self.push(to, GROUP, &Request { number: GREETING, ask: Ask::Settings });
+        }
+        // A hand-over must not arrive long after another server has made it.
+        let priority =
+            if matches!(request.ask, Ask::Transfer(_)) { Priority::Urgent } else { Priority::Normal };
+        self.socket.send(to, group, priority, Some(request_key(group, request.number)), request);
     }
 
     #[doc(hidden)]
@@ -173,11 +204,23 @@ impl<N: Network> Link<N> {
         self.socket.flush();
     }
 
-    /// Waits for a datagram, a wake-up or the deadline.
+    /// Waits for a datagram, a wake-up, the deadline or one of the transport's own.
     #[doc(hidden)]
     pub fn wait(&mut self, until: Option<LocalTime>) -> io::Result<()> {
-        let wait = until.map(|until| to_duration((until - self.now()).max(Span::ZERO)));
-        self.socket.wait(wait)
+        if self.socket.due_in() == Some(Duration::ZERO) {
+            self.flush();
+        }
+        let wait = until
+            .map(|until| to_duration((until - self.now()).max(Span::ZERO)))
+            .into_iter()
+            .chain(self.socket.due_in())
+            .min();
+        self.socket.socket_mut().wait(wait)
+    }
+
+    /// When the transport has something to send by itself.
+    pub(super) fn next_due(&self) -> Option<LocalTime> {
+        self.socket.due_in().map(|wait| self.now() + span(wait))
     }
 
     /// Returns the sender and responses of one datagram, or `None` if there was none.
@@ -189,7 +232,15 @@ impl<N: Network> Link<N> {
         // Ignore responses from other clients.
         let is_server = matches!(self.received.sender, Sender::Server(_));
         let messages = self.received.messages().filter(|_| is_server);
-        let responses = messages.filter_map(|(_, body)| decode(body).ok()).collect();
+        let responses = messages
+            .filter_map(|(_, body)| {
+                let (response, rest): (Response, _) = postcard::take_from_bytes(body).ok()?;
+                if !rest.is_empty() {
+                    self.paths.insert(self.received.from, decode(rest).ok()?);
+                }
+                (response.number != GREETING).then_some(response)
+            })
+            .collect();
         Ok(Some((self.received.from, responses)))
     }
 }
@@ -245,7 +296,7 @@ mod tests {
     fn only_a_server_can_answer_a_client() {
         let nowhere = SocketAddr::from(([127, 0, 0, 1], 9)).into();
         let mut client = Link::to_any(&destination(vec![nowhere], Resolver::default())).unwrap();
-        let to = client.socket.address().unwrap();
+        let to = client.socket.socket().address().unwrap();
         for (sender, answers) in [(Sender::Client(5), 0), (Sender::Server(0), 1)] {
             let origin = Origin { cluster: 1, sender, generation: 1 };
             let mut other = Socket::bind(([127, 0, 0, 1], 0).into(), origin, 1_200, None).unwrap();

@@ -4,9 +4,11 @@ use std::collections::{BTreeSet, VecDeque};
 use std::io;
 use std::net::SocketAddr;
 use std::sync::mpsc::{Receiver, TryRecvError};
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use leasehold_engine::clock::millis;
+use leasehold_engine::internal::Paths;
 use leasehold_engine::names::Address;
 use leasehold_engine::rng::Rng;
 use leasehold_engine::wire::{Answer, Ask, GROUP, Request, Response};
@@ -41,6 +43,8 @@ pub(super) struct Order {
     pub(super) operation: Operation,
     pub(super) whom: Whom,
     pub(super) timeout: Duration,
+    /// Whether the timeout begins anew while long answers arrive.
+    pub(super) is_patient: bool,
     pub(super) done: Done,
 }
 
@@ -66,6 +70,14 @@ pub(super) enum Whom {
     Aside(Option<SocketAddr>),
 }
 
+/// What the thread has learnt of the network, as of the latest answer about the members.
+#[derive(Debug, Default)]
+pub(crate) struct Measured {
+    /// The round trip to the server that gave it.
+    pub(crate) round_trip: Duration,
+    pub(crate) paths: Paths,
+}
+
 /// All operations of a client.
 #[derive(Debug)]
 pub struct Multiplexer<N = Udp> {
@@ -74,6 +86,7 @@ pub struct Multiplexer<N = Udp> {
     orders: Receiver<Ordered>,
     /// Shares its directory with the client's routers.
     routes: Router<()>,
+    pub(super) measured: Arc<Mutex<Measured>>,
     /// Pending pauses: the deadline, and the channel to signal.
     pauses: Vec<(LocalTime, oneshot::Sender<LocalTime>)>,
     /// A session's index here is encoded in its request numbers.
@@ -100,12 +113,15 @@ struct Current {
     returns_to: Option<SocketAddr>,
     done: Done,
     timeout: Duration,
+    is_patient: bool,
     deadline: LocalTime,
 }
 
 #[derive(Debug, Default)]
 struct Group {
     lanes: usize,
+    /// Where the latest operation ended, and so where a new lane begins.
+    server: Option<SocketAddr>,
     /// A stack of idle lanes' indices. The most recently used session is the likeliest to be known to the servers.
     free: Vec<usize>,
     /// Operations that wait for a lane, with their deadlines.
@@ -121,6 +137,7 @@ impl<N: Network> Multiplexer<N> {
             rng,
             orders,
             routes,
+            measured: Arc::default(),
             pauses,
             lanes,
             groups,
@@ -169,9 +186,7 @@ impl<N: Network> Multiplexer<N> {
     pub fn turn(&mut self) -> io::Result<()> {
         let now = self.link.now();
         for Lane { group, session, .. } in &mut self.lanes {
-            while let Some((to, request)) = session.poll(now) {
-                self.link.push(to, *group, &request);
-            }
+            self.link.ask_if_due(session, *group, now);
         }
         if self.search_at <= now && self.lanes.iter().any(|lane| lane.session.is_searching()) {
             self.search_at = now + SEARCH_EVERY;
@@ -182,6 +197,11 @@ impl<N: Network> Multiplexer<N> {
         let mut is_news = false;
         while let Some((server, responses)) = self.link.receive()? {
             let now = self.link.now();
+            if let Some(paths) = self.link.paths.remove(&server) {
+                let round_trip = self.link.socket.round_trip(server).unwrap_or_default();
+                *self.measured.lock().unwrap_or_else(PoisonError::into_inner) =
+                    Measured { round_trip, paths };
+            }
             for response in responses {
                 if let Response { number: DIRECTORY, answer: Answer::Value { value, .. } } = &response {
                     self.on_directory(&value.0);
@@ -289,7 +309,7 @@ impl<N: Network> Multiplexer<N> {
         });
         let waits = self.groups.values().any(|group| !group.waiting.is_empty());
         let pauses = self.pauses.iter().map(|(until, _)| *until);
-        lanes.chain(pauses).chain(waits.then_some(self.sweep_at)).min()
+        lanes.chain(pauses).chain(waits.then_some(self.sweep_at)).chain(self.link.next_due()).min()
     }
 
     fn group(&mut self, group: u16) -> &mut Group {
@@ -308,13 +328,14 @@ impl<N: Network> Multiplexer<N> {
         }
         group.lanes += 1;
         let rng = Rng::seeded(self.rng.next_u64());
-        let session = Session::new(self.link.addresses(), rng).at_place(place);
+        let mut session = Session::new(self.link.addresses(), rng).at_place(place);
+        self.group(id).server.into_iter().for_each(|server| session.prefer(server));
         self.lanes.push(Lane { group: id, session, current: None });
         Some(place)
     }
 
     fn begin(&mut self, place: usize, order: Order, deadline: LocalTime) {
-        let Order { operation, whom, timeout, done, .. } = order;
+        let Order { operation, whom, timeout, is_patient, done, .. } = order;
         let now = self.link.now();
         let Lane { session, current, .. } = &mut self.lanes[place];
         let routed = matches!(whom, Whom::Owner).then(|| operation.clone());
@@ -328,7 +349,7 @@ impl<N: Network> Multiplexer<N> {
             Whom::Next | Whom::Aside(None) => session.rotate(now),
         }
         session.begin(operation, now);
-        *current = Some(Current { routed, returns_to, done, timeout, deadline });
+        *current = Some(Current { routed, returns_to, done, timeout, is_patient, deadline });
     }
 
     /// Reports an operation's result, and starts the next one in its lane.
@@ -339,6 +360,7 @@ impl<N: Network> Multiplexer<N> {
             returns_to.into_iter().for_each(|server| session.prefer(server));
             let _ = done.send(ended); // The caller may have stopped waiting.
         }
+        self.group(id).server = Some(self.lanes[place].session.target());
         match self.group(id).waiting.pop_front() {
             Some((order, deadline)) => self.begin(place, order, deadline),
             None => self.group(id).free.push(place),
@@ -353,6 +375,11 @@ impl<N: Network> Multiplexer<N> {
         }
         for place in 0..self.lanes.len() {
             let Lane { session, current, .. } = &mut self.lanes[place];
+            if let Some(it) = current.as_mut().filter(|it| it.is_patient)
+                && self.link.socket.is_receiving(session.target(), None)
+            {
+                it.deadline = now + span(it.timeout);
+            }
             let Some(timeout) = current.as_ref().filter(|it| it.deadline <= now).map(|it| it.timeout) else {
                 continue;
             };

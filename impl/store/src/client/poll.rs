@@ -6,6 +6,7 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use leasehold_engine::clock::millis;
+use leasehold_engine::internal::Paths;
 use leasehold_engine::names::Address;
 use leasehold_engine::status::{Standing, Status};
 use leasehold_engine::wire::{Answer, Ask, GROUP, Request, Settings};
@@ -13,7 +14,7 @@ use spec::{ServerId, Span};
 
 use super::{Destination, Link, span};
 
-/// Retransmission interval.
+/// How often a request is repeated. The transport drops the copies of one that is still on its way.
 const REPEAT_AFTER: Span = millis(100);
 
 /// Requests every server's status concurrently. Results are in server order, with `None` for servers that do not respond
@@ -37,6 +38,17 @@ pub fn poll_group(
     group: u16,
     timeout: Duration,
 ) -> io::Result<Vec<(Address, Option<Status>)>> {
+    poll_paths(destination, group, timeout).map(|(heard, _)| heard)
+}
+
+/// Each server's answer, and the paths between all of them.
+type Heard<T> = (Vec<(Address, Option<T>)>, Paths);
+
+/// Like `poll_group`, with the paths of those that tell them.
+///
+/// # Errors
+/// If the socket cannot be created, or fails.
+pub fn poll_paths(destination: &Destination, group: u16, timeout: Duration) -> io::Result<Heard<Status>> {
     ask_all(
         destination,
         group,
@@ -65,7 +77,7 @@ pub fn successor<'a>(heard: impl IntoIterator<Item = &'a Status>) -> Option<Serv
 /// # Errors
 /// If the socket cannot be created, or fails.
 pub fn settings(destination: &Destination, timeout: Duration) -> io::Result<Option<Settings>> {
-    let heard = ask_all(
+    let (heard, _) = ask_all(
         destination,
         GROUP,
         timeout,
@@ -86,7 +98,7 @@ pub fn settings(destination: &Destination, timeout: Duration) -> io::Result<Opti
 /// If the socket cannot be created, or fails.
 pub fn groups(destination: &Destination, timeout: Duration) -> io::Result<Option<Vec<u16>>> {
     let leads = |&(_, role): &(u16, Standing)| role == Standing::Leading;
-    let heard = ask_all(destination, GROUP, timeout, leads, &Ask::Status, |answer| match answer {
+    let (heard, _) = ask_all(destination, GROUP, timeout, leads, &Ask::Status, |answer| match answer {
         Answer::Status(status) => Some((status.groups, status.role)),
         _ => None,
     })?;
@@ -94,7 +106,7 @@ pub fn groups(destination: &Destination, timeout: Duration) -> io::Result<Option
     let mut groups = vec![GROUP];
     for group in GROUP + 1..ever {
         let is_removed = |answer| Some(matches!(answer, Answer::Removed(_)));
-        let heard = ask_all(destination, group, timeout, |_| true, &Ask::Status, is_removed)?;
+        let (heard, _) = ask_all(destination, group, timeout, |_| true, &Ask::Status, is_removed)?;
         if heard.iter().all(|(_, is_removed)| *is_removed != Some(true)) {
             groups.push(group);
         }
@@ -110,7 +122,7 @@ fn ask_all<T>(
     is_enough: impl Fn(&T) -> bool,
     ask: &Ask,
     told: impl Fn(Answer) -> Option<T>,
-) -> io::Result<Vec<(Address, Option<T>)>> {
+) -> io::Result<Heard<T>> {
     let mut link = Link::to_all(destination)?;
     let (servers, deadline) = (link.addresses(), link.now() + span(timeout));
     // `None` for servers that do not host the group.
@@ -135,5 +147,8 @@ fn ask_all<T>(
         }
     }
     let mut told = |server: &Address| link.address_of(server).and_then(|address| heard.remove(&address)?);
-    Ok(destination.servers.iter().map(|server| (server.clone(), told(server))).collect())
+    Ok((
+        destination.servers.iter().map(|server| (server.clone(), told(server))).collect(),
+        Paths::of_all(link.paths.values()),
+    ))
 }

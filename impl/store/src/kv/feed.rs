@@ -14,6 +14,9 @@ use crate::byte_string;
 const TAG: u8 = 0x7E;
 /// About the most bytes in an answer. A client's socket must hold them.
 pub(super) const ANSWER_BYTES: usize = 256 * 1024;
+pub(super) const PAGE_BYTES: usize = ANSWER_BYTES / 2;
+/// The most pages that one answer passes over.
+pub(super) const BOUNDS_MAX: usize = 32;
 /// The most slots that one answer passes over.
 const ANSWER_SLOTS: usize = 8192;
 /// About what a piece takes beside its bytes.
@@ -25,6 +28,10 @@ pub(crate) enum Query<'a> {
     Effects { first: Slot, offset: usize },
     /// Asks for the next records with a prefix.
     Page { prefix: &'a [u8], after: Option<&'a [u8]> },
+    /// Asks for the keys with which the next pages would end now. Releases up to 56a154b lack this and the next.
+    Bounds { prefix: &'a [u8], after: Option<&'a [u8]> },
+    /// Like `Page`, up to one of those keys.
+    Range { prefix: &'a [u8], after: Option<&'a [u8]>, last: Option<&'a [u8]> },
 }
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -35,6 +42,8 @@ pub(crate) enum Answer {
     Trimmed(Slot),
     /// `revision` is that of the slot which the page reflects.
     Page { entries: Vec<(Key, Entry)>, more: bool, revision: Slot },
+    /// Unless there are `more`, the page after the last key is the last.
+    Bounds { keys: Vec<Key>, more: bool },
 }
 
 /// All or part of a slot's update, followed by its notes.

@@ -31,7 +31,7 @@ pub use listing::{Census, Listing};
 pub use reads::{Moment, Unsteady};
 pub use scan::Scan;
 
-/// How long to wait before aborting a blocking transaction, whose initiator may be on a slow link.
+/// How long to wait before aborting a blocking transaction, beyond [`Groups::extra_wait`].
 const TIMEOUT: Duration = Duration::from_secs(1);
 /// Initial and maximum polling backoff.
 const PAUSE: Duration = Duration::from_millis(1);
@@ -50,6 +50,11 @@ pub trait Groups: Clone + Send + Sync + 'static {
     fn pause(&self, length: Duration) -> impl Future<Output = ()> + Send;
     /// The caller's timeout.
     fn timeout(&self) -> Duration;
+    /// How much longer a transaction may take than on a local network.
+    fn extra_wait(&self) -> Duration {
+        Duration::ZERO
+    }
+
     /// The error for a timeout that changed nothing.
     fn late(&self) -> Self::Error;
     /// The error for a reply that does not match the request.

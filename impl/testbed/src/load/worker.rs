@@ -256,9 +256,8 @@ impl Worker {
 
     /// Sends the due requests of client `index`.
     fn ask(&mut self, index: usize, now: LocalTime) {
-        while let Some((to, request)) = self.clients[index].session.poll(now) {
-            self.link.push(to, self.clients[index].group, &request);
-        }
+        let Client { session, group, .. } = &mut self.clients[index];
+        leasehold_store::internal::ask_if_due(&mut self.link, session, *group, now);
     }
 
     /// Waits for responses, at most until `until`, and appends completed operations to `ended`.

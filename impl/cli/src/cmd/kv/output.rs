@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use leasehold_node::exit::Failure;
 use tempfile::NamedTempFile;
 
-use crate::cmd::system::copy_acl;
+use crate::cmd::system::{copy_acl, sync_output};
 
 /// How many bytes are collected before a write.
 const BUFFER_BYTES: usize = 64 * 1024;
@@ -109,13 +109,13 @@ impl Replacement {
 
     /// Puts the new file in the old one's place, once it is on the disk.
     pub(super) fn commit(&self, new: NamedTempFile) -> io::Result<()> {
-        new.as_file().sync_all()?;
+        sync_output(new.as_file())?;
         new.persist(&self.path).map(drop).map_err(|error| error.error)
     }
 
     /// Makes the replacement survive a power cut.
     pub(super) fn sync_directory(&self) -> io::Result<()> {
-        File::open(&self.directory)?.sync_all()
+        sync_output(&File::open(&self.directory)?)
     }
 }
 

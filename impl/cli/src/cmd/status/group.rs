@@ -4,6 +4,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use leasehold_engine::clock::to_duration;
+use leasehold_engine::internal::{Paths, with_broken};
 use leasehold_engine::members::Members;
 use leasehold_engine::status::{CATCHING_UP_AFTER, Health, Standing, Status, Verdict};
 use leasehold_engine::wire::GROUP;
@@ -14,7 +15,7 @@ use serde_json::{Value, json};
 use spec::{Membership, ServerId, ServerSet, Slot};
 
 /// The pause between two polls of a group in which a member is behind.
-const POLL_EVERY: Duration = Duration::from_millis(20);
+pub(super) const POLL_EVERY: Duration = Duration::from_millis(20);
 
 /// One group, by its servers' answers.
 pub(super) struct Group {
@@ -38,6 +39,7 @@ pub(super) struct Poll<'a> {
     /// If the servers come from a file: how many it lists. Those with higher ids can be looked up.
     pub(super) in_file: Option<usize>,
     pub(super) timeout: Duration,
+    pub(super) paths: &'a Paths,
 }
 
 impl Poll<'_> {
@@ -64,7 +66,10 @@ impl Poll<'_> {
         let answered = servers(self.first.iter());
         let mut group = Group {
             id,
-            verdict: Verdict::of(self.asked, &statuses),
+            verdict: with_broken(
+                Verdict::of(self.asked, &statuses),
+                self.paths.broken(answered).map(|it| (it.from, it.to)),
+            ),
             members: None,
             cut_off: ServerSet::EMPTY,
             statuses,
@@ -83,7 +88,8 @@ impl Poll<'_> {
             group.verdict = group.verdict.of_some(self.asked, group.servers().union(known));
         }
         if group.verdict.health() != Health::Waiting {
-            let unready = behind(&group.statuses, answered, to_duration(CATCHING_UP_AFTER), poll)?;
+            let patience = to_duration(CATCHING_UP_AFTER) + to_duration(self.paths.longest_round_trip());
+            let unready = behind(&group.statuses, answered, patience, poll)?;
             group.cut_off = unready.intersection(without_known_peer(self.first));
             group.verdict = group.verdict.with_unready(unready, answered.without(group.cut_off));
         }
@@ -176,11 +182,11 @@ fn without_known_peer(statuses: &[Status]) -> ServerSet {
     }))
 }
 
-fn latest(statuses: &[Status]) -> Option<&Membership> {
+pub(super) fn latest(statuses: &[Status]) -> Option<&Membership> {
     statuses.iter().max_by_key(|status| status.epoch).map(|status| &status.membership)
 }
 
-fn servers<'a>(statuses: impl Iterator<Item = &'a Status>) -> ServerSet {
+pub(super) fn servers<'a>(statuses: impl Iterator<Item = &'a Status>) -> ServerSet {
     statuses.map(|status| ServerId(status.server)).collect()
 }
 

@@ -1,5 +1,5 @@
-//! The receiver's side of a snapshot transfer. The lagging server requests one window of bytes at a time, and the next once that is complete. So the
-//! transfer never outruns either side or the network, and lost, late or duplicate pieces are harmless. Received bytes are kept if
+//! The receiver's side of a snapshot transfer. It keeps telling the source how many bytes it has, and the source sends a limited
+//! distance beyond them, as fast as the path allows. Lost, late or duplicate pieces are harmless. Received bytes are kept if
 //! either side stalls, the source restarts, or another source with the same snapshot takes over.
 
 use std::collections::BTreeMap;
@@ -10,13 +10,16 @@ use crate::clock::millis;
 use crate::payload::Payload;
 use crate::wire::{Edition, SnapshotAsk, SnapshotPiece};
 
-/// Bytes per request.
+/// How far ahead of the receiver a source sends: the largest congestion window.
+pub(in crate::server) const AHEAD_BYTES_MAX: u64 = 16 << 20;
+/// The receiver reports after so many bytes. Releases up to 56a154b send and accept only so many for each request.
 pub(in crate::server) const WINDOW_BYTES: u64 = 64 << 10;
 /// No more is requested while this many bytes wait for the disk.
 const WAITING_BYTES_MAX: u64 = 64 * WINDOW_BYTES;
-/// Retransmission timeout.
+/// It also reports after this time, which costs a source that paces nothing. Any other gets two round trips more.
 const ASK_AGAIN_AFTER: Span = millis(50);
-/// Limits of the timeout after which a silent source is replaced.
+/// Limits of the timeout after which a silent source is replaced, and the round trips that a piece may take beyond it.
+const SILENT_ROUND_TRIPS: i64 = 8;
 const SILENT_MIN: Span = millis(250);
 const SILENT_MAX: Span = millis(1_000);
 
@@ -46,6 +49,11 @@ impl Fetch {
             }
             Some(_) => {}
         }
+    }
+
+    /// Takes the round trip to the source, and whether that paces.
+    pub(in crate::server) fn note_path(&mut self, path_to: impl Fn(ServerId) -> (Span, bool)) {
+        self.0.iter_mut().for_each(|it| (it.round_trip, it.is_paced) = path_to(it.from));
     }
 
     /// When the next request is due.
@@ -133,6 +141,8 @@ struct Fetching {
     begun_at: LocalTime,
     /// The end of the last requested window.
     window_end: u64,
+    round_trip: Span,
+    is_paced: bool,
 }
 
 impl Fetching {
@@ -149,12 +159,14 @@ impl Fetching {
             heard_at: now,
             begun_at: now,
             window_end: 0,
+            round_trip: Span::ZERO,
+            is_paced: false,
         }
     }
 
     fn ask(&mut self, now: LocalTime) -> SnapshotAsk {
         let offset = self.offset();
-        self.ask_at = now + ASK_AGAIN_AFTER;
+        self.ask_at = now + ASK_AGAIN_AFTER + self.round_trip.times(if self.is_paced { 0 } else { 2 });
         self.window_end = offset + WINDOW_BYTES;
         SnapshotAsk { least: self.least, edition: self.edition, offset }
     }
@@ -176,7 +188,8 @@ impl Fetching {
     /// age of the fetch, because more bytes may be lost by a change of source, and because all sources may be slow to answer.
     fn is_silent(&self, now: LocalTime) -> bool {
         let Span(age) = self.heard_at - self.begun_at;
-        now - self.heard_at > Span(age / 2).clamp(SILENT_MIN, SILENT_MAX)
+        now - self.round_trip.times(SILENT_ROUND_TRIPS) - self.heard_at
+            > Span(age / 2).clamp(SILENT_MIN, SILENT_MAX)
     }
 
     fn take(&mut self, from: ServerId, piece: SnapshotPiece, now: LocalTime) {
@@ -195,7 +208,7 @@ impl Fetching {
         (self.heard_at, self.has_answered) = (now, true);
         let have = self.offset();
         let end = offset.saturating_add(bytes.0.len() as u64);
-        if offset < have || end > (have + WINDOW_BYTES * 2).min(edition.bytes) {
+        if offset < have || end > (have + AHEAD_BYTES_MAX).min(edition.bytes) {
             return;
         }
         self.early.insert(offset, bytes);
@@ -203,7 +216,7 @@ impl Fetching {
             self.received.extend_from_slice(&next.0);
         }
         let have = self.offset();
-        self.early.retain(|&offset, _| offset > have);
+        self.early = self.early.split_off(&have);
         if have >= self.window_end {
             self.ask_at = now;
         }

@@ -1,27 +1,33 @@
-//! The source's side of a snapshot transfer. The file is checked and read in the background; the server's thread only cuts a window
+//! The source's side of a snapshot transfer. The file is checked and read in the background; the server's thread only cuts pieces
 //! out of a block in memory. A request that has to wait for either is answered when it is done.
 //!
 //! The source goes on taking snapshots and trimming its log. A transfer costs it the open file, and the values after that snapshot,
 //! which it keeps in memory for the receiver. It gives up both when its disk or its memory runs short.
 
 use std::io;
+use std::ops::Range;
 
+use leasehold_transport::Network;
 use litemap::LiteMap;
 use spec::{LocalTime, ServerId, Slot, Span};
 
-use super::fetch::WINDOW_BYTES;
+use super::fetch::{AHEAD_BYTES_MAX, WINDOW_BYTES};
 use crate::clock::millis;
 use crate::payload::Payload;
+use crate::peer_message::PeerMessage;
+use crate::server::delivery::{PIECE_BYTES, piece_key};
+use crate::server::endpoint::Endpoint;
 use crate::storage::Storage;
 use crate::storage::snapshot::Body;
 use crate::storage::task::{Task, discard};
-use crate::wire::{SnapshotAsk, SnapshotPiece};
+use crate::telemetry::HEARTBEAT_INTERVAL;
+use crate::telemetry::paths::Progress;
+use crate::wire::{Edition, SnapshotAsk, SnapshotPiece};
 
 /// Bytes read from the file at a time.
 const BLOCK_BYTES: u64 = 16 * WINDOW_BYTES;
 /// Space reserved in a piece's datagram for everything but its data.
 const OVERHEAD_BYTES: usize = 160;
-const PIECE_BYTES_MAX: usize = 16 << 10;
 /// After a request, a snapshot and the values after it are kept for this long plus twice the transfer time so far: the
 /// receiver has to load it, write it and learn those values.
 const KEPT_FOR_MIN: Span = millis(500);
@@ -41,13 +47,17 @@ pub(in crate::server) struct Sending {
 /// A server that fetches the snapshot.
 #[derive(Debug)]
 struct Receiver {
-    /// The time of its first request, and until when it is waited for.
+    /// The time of its first request and of its latest, and until when it is waited for.
     since: LocalTime,
+    asked_at: LocalTime,
     until: LocalTime,
     /// Whether it has said that it got a piece.
     has_begun: bool,
     /// Its latest request, until that is answered.
     waiting: Option<SnapshotAsk>,
+    /// The bytes that it has got from here, and those that it may be sent next.
+    arrived: Option<Range<u64>>,
+    unsent: Range<u64>,
     block: Block,
     reading: Option<Task<io::Result<Block>>>,
 }
@@ -64,14 +74,6 @@ impl Block {
         let index = |offset: u64| usize::try_from(offset.checked_sub(self.offset)?).ok();
         self.bytes.get(index(from)?..index(to)?)
     }
-}
-
-/// The answer to a request.
-#[derive(Debug)]
-pub(in crate::server) enum Served {
-    Pieces(ServerId, Vec<SnapshotPiece>),
-    /// There is no intact snapshot up to this slot or later.
-    Missing(Slot),
 }
 
 impl Sending {
@@ -95,6 +97,7 @@ impl Sending {
             return;
         }
         (receiver.waiting, receiver.has_begun) = (Some(ask), ask.edition.is_some());
+        receiver.asked_at = now;
         let kept_for = KEPT_FOR_MIN.0.saturating_add((now - receiver.since).times(2).0);
         receiver.until = now + Span(kept_for).min(KEPT_FOR_MAX);
     }
@@ -117,31 +120,47 @@ impl Sending {
         discard(storage, std::mem::take(self));
     }
 
-    /// Answers the requests that can be answered now, in pieces that fit `datagram_bytes`, and starts the work for the others.
+    /// Sends what the paths have room for, and starts the work for the rest. Returns the slots that receivers need a snapshot of, and
+    /// that no intact one covers.
     pub(in crate::server) fn serve(
         &mut self,
         group: u16,
         storage: &mut impl Storage,
+        endpoint: &mut Endpoint<impl Network>,
         datagram_bytes: usize,
-    ) -> Vec<Served> {
-        let mut served = self.open_if_needed(group, storage);
-        let Some(body) = &self.current else { return served };
-        let piece_bytes = datagram_bytes.saturating_sub(OVERHEAD_BYTES).clamp(64, PIECE_BYTES_MAX);
-        for (&to, receiver) in &mut self.receivers {
-            match receiver.serve(body, storage, piece_bytes) {
-                Ok(pieces) => served.extend(pieces.map(|pieces| Served::Pieces(to, pieces))),
-                Err(_) => {
-                    // The next request has the file checked again, which decides whether another one is needed.
-                    self.replace(None, storage);
-                    break;
-                }
-            }
+    ) -> Vec<Slot> {
+        let missing = self.open_if_needed(group, storage);
+        let Some(body) = &self.current else { return missing };
+        if self
+            .receivers
+            .iter_mut()
+            .try_for_each(|(&to, it)| it.serve((group, to), body, storage, endpoint, datagram_bytes))
+            .is_err()
+        {
+            // The next request has the file checked again, which decides whether another one is needed.
+            self.replace(None, storage);
         }
-        served
+        missing
+    }
+
+    /// How far each receiver is that still asks for bytes.
+    pub(in crate::server) fn progress(&self, now: LocalTime) -> impl Iterator<Item = (ServerId, Progress)> {
+        self.receivers.iter().filter(move |(_, it)| now - it.asked_at < HEARTBEAT_INTERVAL).filter_map(
+            move |(&to, it)| {
+                Some((
+                    to,
+                    Progress::new(
+                        it.arrived.clone()?,
+                        self.current.as_ref()?.edition().bytes,
+                        it.asked_at - it.since,
+                    ),
+                ))
+            },
+        )
     }
 
     /// Looks for an intact snapshot if a request needs a later one than the current.
-    fn open_if_needed(&mut self, group: u16, storage: &mut impl Storage) -> Vec<Served> {
+    fn open_if_needed(&mut self, group: u16, storage: &mut impl Storage) -> Vec<Slot> {
         let current = self.slot();
         let is_unmet = |ask: &SnapshotAsk| current.is_none_or(|slot| slot < ask.least);
         let unmet = self.receivers.values().filter_map(|receiver| receiver.waiting).filter(is_unmet);
@@ -160,7 +179,7 @@ impl Sending {
             Some(None) => {
                 let unmet =
                     self.receivers.iter_mut().filter_map(|(_, it)| it.waiting.take_if(|ask| is_unmet(ask)));
-                unmet.map(|ask| Served::Missing(ask.least)).collect()
+                unmet.map(|ask| ask.least).collect()
             }
         }
     }
@@ -168,6 +187,7 @@ impl Sending {
     fn replace(&mut self, body: Option<Body>, storage: &mut impl Storage) {
         for (_, receiver) in &mut self.receivers {
             (receiver.block, receiver.reading) = (Block::default(), None);
+            (receiver.arrived, receiver.unsent) = (None, 0..0);
         }
         if let Some(former) = std::mem::replace(&mut self.current, body) {
             discard(storage, former);
@@ -179,6 +199,9 @@ impl Receiver {
     fn new(now: LocalTime) -> Self {
         Self {
             since: now,
+            asked_at: now,
+            arrived: None,
+            unsent: 0..0,
             until: now,
             has_begun: false,
             waiting: None,
@@ -187,41 +210,67 @@ impl Receiver {
         }
     }
 
-    /// The pieces for its request, if it has one and their bytes have been read.
+    /// Takes its latest request, if this snapshot will do.
+    fn take_request(&mut self, edition: Edition, is_paced: bool, is_on_its_way: impl Fn(u64) -> bool) {
+        let Some(ask) = self.waiting.take_if(|ask| ask.least <= edition.slot) else { return };
+        let offset = if ask.edition == Some(edition) { ask.offset.min(edition.bytes) } else { 0 };
+        let before = self.arrived.clone().unwrap_or(offset..offset);
+        // One request may just be late. The second shows that a piece was dropped, by the transport or by the receiver.
+        let goes_back = !is_paced || before.end == offset && !is_on_its_way(offset);
+        let end = if is_paced {
+            (offset + AHEAD_BYTES_MAX) / PIECE_BYTES * PIECE_BYTES
+        } else {
+            offset + WINDOW_BYTES
+        };
+        self.unsent = if goes_back { offset } else { offset.max(self.unsent.start) }..end.min(edition.bytes);
+        self.arrived = Some(before.start..offset);
+    }
+
     fn serve(
         &mut self,
+        (group, to): (u16, ServerId),
         body: &Body,
         storage: &mut impl Storage,
-        piece_bytes: usize,
-    ) -> io::Result<Option<Vec<SnapshotPiece>>> {
-        let edition = body.edition();
-        let Some(ask) = self.waiting.filter(|ask| ask.least <= edition.slot) else { return Ok(None) };
-        let offset = if ask.edition == Some(edition) { ask.offset.min(edition.bytes) } else { 0 };
-        let end = (offset + WINDOW_BYTES).min(edition.bytes);
-        loop {
-            if let Some(read) = Task::take_ended(&mut self.reading) {
+        endpoint: &mut Endpoint<impl Network>,
+        datagram_bytes: usize,
+    ) -> io::Result<()> {
+        let (edition, is_paced) = (body.edition(), endpoint.is_paced(to));
+        self.take_request(edition, is_paced, |offset| endpoint.holds(to)(piece_key(group, edition, offset)));
+        // Nothing sends the rest of a piece again to a plain peer, so each fits a datagram.
+        let piece_bytes =
+            if is_paced { PIECE_BYTES } else { datagram_bytes.saturating_sub(OVERHEAD_BYTES).max(64) as u64 };
+        while !self.unsent.is_empty() && endpoint.room_for_bulk(to) > 0 {
+            let offset = self.unsent.start;
+            let end = (offset + 1).next_multiple_of(piece_bytes).min(self.unsent.end);
+            if let Some(bytes) = self.block.get(offset, end) {
+                endpoint.send(
+                    to,
+                    group,
+                    &PeerMessage::SnapshotPiece(SnapshotPiece {
+                        edition,
+                        offset,
+                        bytes: Payload::from(bytes),
+                    }),
+                );
+                self.unsent.start = end;
+            } else if let Some(read) = Task::take_ended(&mut self.reading) {
                 self.block = read?;
+            } else if self.reading.is_some() {
+                break;
+            } else {
+                let body = body.clone();
+                self.reading = Some(Task::spawn(storage, move || {
+                    Ok(Block { offset, bytes: body.read(offset, BLOCK_BYTES)? })
+                }));
             }
-            if let Some(window) = self.block.get(offset, end) {
-                self.waiting = None;
-                let pieces = (offset..).step_by(piece_bytes).zip(window.chunks(piece_bytes));
-                let piece = |(offset, bytes)| SnapshotPiece { edition, offset, bytes: Payload::from(bytes) };
-                return Ok(Some(pieces.map(piece).collect()));
-            }
-            if self.reading.is_some() {
-                return Ok(None);
-            }
-            let body = body.clone();
-            let read = move || Ok(Block { offset, bytes: body.read(offset, BLOCK_BYTES)? });
-            self.reading = Some(Task::spawn(storage, read));
         }
+        Ok(())
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::wire::Edition;
 
     #[test]
     fn the_attempts_of_a_receiver_that_starts_over_do_not_add_up() {

@@ -175,3 +175,25 @@ fn zeros_are_written_for_short_writes_and_reserved_for_long_ones() {
         assert_eq!(log.segment.successor_zeros(), zeros);
     }
 }
+
+#[test]
+fn a_segment_that_is_made_in_the_background_takes_what_was_appended_meanwhile() {
+    let dir = tempfile::tempdir().unwrap();
+    let (mut log, _) = open(dir.path(), FILLED).unwrap();
+    let woken = overlapping(&mut log);
+    let bytes = usize::try_from(FILLED.segment_bytes).unwrap();
+    let records: Records = (1..=12).map(|number| vote(number, bytes * 2 / 3)).collect();
+    for (segment, pair) in (2..).zip(records.chunks(2)) {
+        log.append(pair[0].0, &pair[0].1);
+        while !log.roll_over_ahead() {
+            woken.recv_timeout(TIMEOUT).unwrap();
+        }
+        assert!(path_of(dir.path(), segment).exists() && log.segment.number == segment - 1);
+        log.append(pair[1].0, &pair[1].1);
+        log.sync().unwrap();
+        assert_eq!(log.segment.number, segment);
+    }
+    log.roll_over_ahead();
+    drop(log);
+    assert_eq!(open(dir.path(), FILLED).unwrap().1.records, records);
+}

@@ -4,6 +4,7 @@
 //! appends to the file that it has open.
 
 use std::path::Path;
+use std::sync::mpsc::{self, Receiver};
 use std::{io, mem};
 
 use super::Log;
@@ -26,6 +27,16 @@ fn has_vanished(error: &LogError) -> bool {
     matches!(error, LogError::Disk { source, .. } if source.kind() == io::ErrorKind::NotFound)
 }
 
+/// More than a write's padding and summary usually take.
+const SUMMARY_ROOM_BYTES: usize = 16 << 10;
+
+/// A segment that another thread makes, since that takes up to three syncs.
+#[derive(Debug)]
+pub(super) struct NextSegment {
+    made: Receiver<Result<Segment, LogError>>,
+    ended: Option<Result<Segment, LogError>>,
+}
+
 impl Log {
     /// Writes a file beside the segments. A second attempt follows if it vanishes: `rm -r` may take it before the open segment.
     pub(super) fn write_unless_gone(
@@ -40,11 +51,11 @@ impl Log {
     }
 
     pub(super) fn look_at_space(&self) -> Option<Space> {
-        let disk = rustix::fs::statvfs(&self.dir).ok().filter(|disk| disk.f_blocks > 0)?;
+        let (available, total) = crate::system::disk_bytes(&self.dir).filter(|&(_, total)| total > 0)?;
         // A user's quota shows only in a refusal.
-        let free = if self.is_refused { 0 } else { disk.f_bavail.saturating_mul(disk.f_frsize) };
+        let free = if self.is_refused { 0 } else { available };
         let is_trimming = self.trims || self.snapshot_writer.is_trimming();
-        Some(Space { free, total: disk.f_blocks.saturating_mul(disk.f_frsize), is_trimming })
+        Some(Space { free, total, is_trimming })
     }
 
     pub(super) fn set_saving(&mut self, saves: bool) -> Result<(), LogError> {
@@ -86,18 +97,52 @@ impl Log {
         };
     }
 
-    /// Rolls over to the next segment if that is due, and ensures that the write will not extend the file.
-    pub(super) fn make_room(&mut self) -> Result<(), LogError> {
-        let (bytes, mut options) = (self.frame.len(), self.options);
+    /// Notes whether a write of so many bytes must go to a new segment.
+    fn note_rolling_over(&mut self, bytes: usize) {
         // It stays due after a failure, which may have left the next segment's file.
-        self.rolls_over |= self.segment.is_full(bytes, &options);
+        self.rolls_over |= self.segment.is_full(bytes, &self.options);
         let has_frames = self.segment.offset > SEGMENT_HEADER_BYTES as u64;
         // Writing zeros here would hold up the server's thread, and with it every client.
         self.rolls_over |= has_frames && self.segment.must_grow(bytes) && self.preallocated.is_there();
+        // Only whole segments are trimmed, so a snapshot's record begins one.
+        self.rolls_over |= self.saves_space && has_frames && !self.buffered_snapshots.is_empty();
+    }
+
+    /// Has the background writer make the next segment, if the buffered records need one. Returns false until it has.
+    pub(super) fn roll_over_ahead(&mut self) -> bool {
+        if self.next_segment.is_none() && self.writer.is_some() && !self.is_writing && !self.is_poisoned {
+            self.note_rolling_over(self.frame.len() + SUMMARY_ROOM_BYTES);
+            if self.rolls_over && !self.is_gone() {
+                let (make, (tell, made)) = (self.rolling_over(), mpsc::channel());
+                self.writer.as_ref().expect("it was there").spawn(Box::new(move || _ = tell.send(make())));
+                self.next_segment = Some(NextSegment { made, ended: None });
+            }
+        }
+        self.next_segment.as_mut().is_none_or(|NextSegment { made, ended }| {
+            *ended = ended.take().or_else(|| made.try_recv().ok());
+            ended.is_some()
+        })
+    }
+
+    /// Waits for the segment that the background writer makes, if it does, and goes on in that.
+    pub(super) fn end_rolling_over(&mut self) -> Result<(), LogError> {
+        let Some(NextSegment { made, ended }) = self.next_segment.take() else { return Ok(()) };
+        match ended.unwrap_or_else(|| made.recv().expect("the log's thread does not panic")) {
+            Ok(next) => self.go_on_in(next),
+            Err(error) if has_vanished(&error) => return Ok(()), // The caller's own attempt finds out why.
+            Err(error) => return Err(error),
+        }
+        // More was buffered meanwhile.
+        if self.fits_a_segment() { Ok(()) } else { self.segment.cut_off_remains() }
+    }
+
+    /// Rolls over to the next segment if that is due, and ensures that the write will not extend the file.
+    pub(super) fn make_room(&mut self) -> Result<(), LogError> {
+        let (bytes, mut options) = (self.frame.len(), self.options);
+        self.end_rolling_over()?;
+        self.note_rolling_over(bytes);
         if self.saves_space {
             options.zero_fill_bytes = options.zero_fill_bytes.min(SAVING_FILL_BYTES);
-            // Only whole segments are trimmed, so a snapshot's record begins one.
-            self.rolls_over |= has_frames && !self.buffered_snapshots.is_empty();
         }
         if (self.rolls_over || self.segment.must_grow(bytes)) && self.is_gone() {
             return self.segment.cut_off_remains();
@@ -116,25 +161,37 @@ impl Log {
         self.segment.fill_ahead(bytes, &options)
     }
 
+    /// A longer write would run into a reused file's trailer.
+    fn fits_a_segment(&self) -> bool {
+        (SEGMENT_HEADER_BYTES + self.frame.len()) as u64 <= self.options.segment_bytes
+    }
+
     fn roll_over(&mut self) -> Result<(), LogError> {
+        self.segment.cut_off_remains()?;
+        self.rolling_over()().map(|next| self.go_on_in(next))
+    }
+
+    /// The work that closes this segment and makes the next.
+    fn rolling_over(&mut self) -> impl FnOnce() -> Result<Segment, LogError> + use<> {
         let header = SegmentHeader {
             identity: self.identity,
             incarnation: self.incarnation,
             segment: self.segment.number + 1,
             start: self.position,
         };
-        self.segment.cut_off_remains()?;
-        // A longer write would run into a reused file's trailer.
-        let fits = (SEGMENT_HEADER_BYTES + self.frame.len()) as u64 <= self.options.segment_bytes;
-        let next = match fits.then(|| self.preallocated.take()).flatten() {
-            Some(file) => Segment::adopt(&self.dir, &header, file)?,
-            None => Segment::create(&self.dir, &header)?,
-        };
+        let (close, dir) = (self.segment.closing(), self.dir.clone());
+        let file = self.fits_a_segment().then(|| self.preallocated.take()).flatten();
+        move || {
+            close()?;
+            file.map_or_else(|| Segment::create(&dir, &header), |file| Segment::adopt(&dir, &header, file))
+        }
+    }
+
+    fn go_on_in(&mut self, next: Segment) {
         let closed = mem::replace(&mut self.segment, next);
         if let Some(sums) = closed.into_sums().filter(|_| self.reuses_segments && !self.saves_space) {
-            self.spares.note_closed(header.segment - 1, sums);
+            self.spares.note_closed(self.segment.number - 1, sums);
         }
         self.rolls_over = false;
-        Ok(())
     }
 }

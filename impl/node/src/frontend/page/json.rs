@@ -4,7 +4,7 @@ use leasehold_engine::clock::to_millis;
 use leasehold_engine::names::Address;
 use leasehold_engine::status::Status;
 use leasehold_engine::telemetry::{
-    BOUNDS_S, Drops, GroupReport, Histogram, LoggedEvent, PeerReport, Report, reason_name,
+    BOUNDS_S, Drops, GroupReport, Histogram, LatestReport, LoggedEvent, PeerReport, Report, reason_name,
 };
 use serde_json::{Value, json};
 use spec::Span;
@@ -12,12 +12,12 @@ use spec::Span;
 /// The version of the JSON schema.
 const SCHEMA: u32 = 1;
 
-pub(super) fn report(report: &Report, servers: &[Address]) -> Value {
+pub(super) fn report(report: &Report, latest: &LatestReport, servers: &[Address]) -> Value {
     // From the configuration, which lacks servers that joined later.
     let address = |server: u8| servers.get(usize::from(server)).map(Address::to_string);
     let peers: Vec<_> =
         report.peers.iter().map(|known| peer(known, report, address(known.server.0))).collect();
-    json!({
+    let mut object = json!({
         "schema": SCHEMA,
         "cluster": report.cluster,
         "server": report.status.server,
@@ -35,7 +35,9 @@ pub(super) fn report(report: &Report, servers: &[Address]) -> Value {
         "syncs": histogram(&report.syncs),
         "updates": histogram(&report.updates),
         "work": report.history.last(),
-    })
+    });
+    leasehold_engine::internal::paths(latest).add_to(&mut object);
+    object
 }
 
 /// The server's load over the last minutes.

@@ -150,6 +150,12 @@ const show = (report) => {
   const rows = [[report.server, row(report, status, null)], ...report.peers.map((peer) => [peer.server, row(peer, peer.status, peer, isRemoved)])];
   rows.sort((one, other) => one[0] - other[0]);
   element("servers").tBodies[0].replaceChildren(...rows.map(([, made]) => made));
+  const isUp = (server) => server === report.server || report.peers.some((peer) => peer.server === server && peer.up);
+  const broken = report.paths.filter((path) => !path.heard && isUp(path.from));
+  element("paths").replaceChildren(
+    ...broken.map((path) => node("p", `server ${path.to} does not hear server ${path.from}`, "bad")),
+    ...report.transfers.map((transfer) => node("p", transfer.text)),
+  );
   element("several").hidden = report.groups.length < 2;
   element("groups").tBodies[0].replaceChildren(...report.groups.map(groupRow));
   list("tally", Object.entries(report.tally).map(([name, count]) => [name.replaceAll("_", " "), count]));

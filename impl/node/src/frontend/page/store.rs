@@ -14,7 +14,7 @@ use hyper::{Method, Request, StatusCode};
 use leasehold_engine::clock::millis;
 use leasehold_engine::host::NodeError;
 use leasehold_store::client::{ClientError, REQUEST_BYTES_MAX};
-use leasehold_store::kv::router::{OVER_QUOTA, Router};
+use leasehold_store::kv::router::{Groups, OVER_QUOTA, Router};
 use leasehold_store::kv::{Action, Change, Condition, Entry, Lifetime, Outcome, Question, Reply, Step};
 use leasehold_transport::Role;
 use percent_encoding::percent_decode_str;
@@ -29,8 +29,6 @@ use crate::handle::Handle;
 
 /// Timeout for reading a request body.
 const BODY_TIMEOUT: Duration = Duration::from_secs(10);
-/// Timeout for the cluster's response.
-const ANSWER_TIMEOUT: Duration = Duration::from_secs(5);
 /// How often a waiting request checks whether its group has lost its majority.
 const LOOK_EVERY: Duration = Duration::from_millis(100);
 /// For so long after its start, a server may have yet to hear from a group.
@@ -60,8 +58,10 @@ impl Store {
 
     async fn get(&self, key: &[u8], request: &Request<Incoming>) -> Result<Answer, Answer> {
         let conditions = Preconditions::of(request.headers())?;
-        let entry =
-            self.read(key, Action::Get, Instant::now() + ANSWER_TIMEOUT).await?.ok_or_else(no_such_key)?;
+        let entry = self
+            .read(key, Action::Get, Instant::now() + self.groups.reach().timeout())
+            .await?
+            .ok_or_else(no_such_key)?;
         let (tag, value) = (revision(entry.revision), Bytes::from(entry.value));
         let part = || range::answer(request.headers(), MEDIA_TYPE, &value, &tag);
         let mut answer = conditions
@@ -81,7 +81,7 @@ impl Store {
             Method::PUT => Action::Put { value: value_of(request).await?, lifetime: Lifetime::Endless },
             _ => Action::Delete,
         };
-        let deadline = Instant::now() + ANSWER_TIMEOUT;
+        let deadline = Instant::now() + self.groups.reach().timeout();
         let direct = match (&conditions.if_match, &conditions.if_none_match) {
             (None, None) => Some(Condition::Always),
             (Some(Tags::Any), None) => Some(Condition::Exists),
@@ -157,7 +157,11 @@ impl Store {
             match timeout_at(deadline.min(Instant::now() + LOOK_EVERY), &mut request).await {
                 Ok(result) => return result.map_err(|error| failed(&error)),
                 Err(_) if Instant::now() >= deadline => {
-                    return Err(late(why_locked(&self.groups, vec![key.into()]).await, so));
+                    return Err(late(
+                        self.groups.reach().timeout().as_secs(),
+                        why_locked(&self.groups, vec![key.into()]).await,
+                        so,
+                    ));
                 }
                 Err(_) => so_far = so,
             }
@@ -216,8 +220,7 @@ fn no_such_key() -> Answer {
     http::say(StatusCode::NOT_FOUND, "there is no such key")
 }
 
-fn late(why: Option<String>, so: &str) -> Answer {
-    let seconds = ANSWER_TIMEOUT.as_secs();
+fn late(seconds: u64, why: Option<String>, so: &str) -> Answer {
     let why = why.map_or("is a majority of the servers up?".into(), |why| why + ";");
     let sentence = format!("no answer within {seconds} s; {why} {so}");
     http::say(StatusCode::SERVICE_UNAVAILABLE, &sentence)

@@ -46,7 +46,7 @@ async fn run(site: &Site, seen: Option<(u64, u64)>, mut to: Sender<Bytes>) -> Re
             text += &format!("id: {boots}-{}\nevent: happened\ndata: {data}\n\n", event.number);
         }
         last = last.max(events.last().map(|event| event.number));
-        text += &format!("event: report\ndata: {}\n\n", json::report(&report, &site.servers));
+        text += &format!("event: report\ndata: {}\n\n", json::report(&report, &site.latest, &site.servers));
         to.send_data(text.into()).await?;
     }
     Ok(())

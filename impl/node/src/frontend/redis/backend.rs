@@ -3,9 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
 
 use leasehold_engine::host::NodeError;
-use leasehold_store::kv::router::{Moment, Router};
+use leasehold_store::kv::router::{Groups, Moment, Router};
 use leasehold_store::kv::{Action, Change, Dialect, Question, Reply, Step};
 use spec::shard::GroupId;
 use spec::{Membership, ServerId, ServerSet};
@@ -84,7 +85,8 @@ impl Backend {
         // Only where a lock may last, because the copies would slow every request.
         let keys = self.has_failed_group().then(|| keys_of(&request).cloned().collect());
         let asked = self.batches.ask(request, groups.clone(), on_conflict);
-        let Ok(answer) = timeout(ANSWER_TIMEOUT, asked).await else {
+        let limit = ANSWER_TIMEOUT + self.store.reach().extra_wait();
+        let Ok(answer) = timeout(limit, asked).await else {
             self.silent().extend(&groups);
             let why = match groups.into_iter().find(|&group| self.is_down_alone(group)) {
                 Some(group) => {
@@ -92,13 +94,13 @@ impl Backend {
                 }
                 None => why_locked(&self.store, keys.unwrap_or_default()).await,
             };
-            return Err(late(if_late, ANSWER_TIMEOUT.as_secs(), why));
+            return Err(late(if_late, limit.as_secs(), why));
         };
         let mut reply = answer.map_err(|error| with_code(&error))?;
         self.silent().retain(|group| !groups.contains(group));
         if let (Some(steps), Reply::Outcomes(outcomes)) = (looks, &mut reply) {
             // The update is done, so its reply is due even if this read fails.
-            let _ = timeout(ANSWER_TIMEOUT, self.store.refresh_lifetimes(&steps, outcomes)).await;
+            let _ = timeout(limit, self.store.refresh_lifetimes(&steps, outcomes)).await;
         }
         Ok(reply)
     }
@@ -106,6 +108,9 @@ impl Backend {
     /// The reply as of one moment; none while a server runs a release that cannot tell.
     pub(super) async fn survey(&self, survey: &Survey) -> Option<Frame> {
         let is_whole = self.store.owners().into_iter().all(|group| self.reaches_majority(group));
+        // Reading a whole store takes time, but not while some group is known to have no majority.
+        let extra = self.store.reach().extra_wait();
+        let limit = extra + if is_whole { SURVEY_TIMEOUT } else { ANSWER_TIMEOUT };
         match survey {
             Survey::Keys(pattern) => {
                 let matches = |key: &[u8]| pattern::matches(pattern, key);
@@ -114,12 +119,13 @@ impl Backend {
                     self.store.keys(pattern::prefix(pattern), matches, KEYS_MAX, KEYS_BYTES_MAX).await
                 };
                 let list = |keys: Vec<Vec<u8>>| array(keys.into_iter().map(bulk).collect());
-                of_moment(keys, is_whole, |keys| keys.map_or_else(|| error(TOO_MANY_KEYS), list)).await
+                of_moment(keys, limit, |keys| keys.map_or_else(|| error(TOO_MANY_KEYS), list)).await
             }
-            Survey::Size => of_moment(self.store.count(), is_whole, count).await,
+            Survey::Size => of_moment(self.store.count(), limit, count).await,
             Survey::Info(sections) if !is_whole => Some(sections.reply(None)),
             Survey::Info(sections) => {
-                let census = timeout(ANSWER_TIMEOUT, self.store.census()).await.ok().and_then(Result::ok);
+                let census =
+                    timeout(ANSWER_TIMEOUT + extra, self.store.census()).await.ok().and_then(Result::ok);
                 Some(sections.reply(census.map(|census| (census.keys, Some(census.expiring)))))
             }
         }
@@ -203,13 +209,11 @@ fn keys_of(request: &Request) -> impl Iterator<Item = &Vec<u8>> {
     guards.iter().map(|guard| &guard.key).chain(steps.iter().map(|step| &step.key))
 }
 
-/// Reading a whole store takes time, but not while some group is known to have no majority.
 async fn of_moment<T>(
     read: impl Future<Output = Result<Moment<T>, NodeError>>,
-    is_whole: bool,
+    limit: Duration,
     reply: impl FnOnce(T) -> Frame,
 ) -> Option<Frame> {
-    let limit = if is_whole { SURVEY_TIMEOUT } else { ANSWER_TIMEOUT };
     Some(match timeout(limit, read).await {
         Ok(Ok(Ok(found))) => reply(found),
         Ok(Ok(Err(unsteady))) if unsteady.is_unsupported() => return None,

@@ -105,7 +105,11 @@ impl Batches {
             let batches = Arc::clone(self);
             tokio::spawn(async move {
                 while let Some(batch) = batches.take(&route) {
-                    let _ = timeout(UPDATE_TIMEOUT, batches.send_together(batch, &route)).await;
+                    let _ = timeout(
+                        UPDATE_TIMEOUT + batches.store.reach().extra_wait(),
+                        batches.send_together(batch, &route),
+                    )
+                    .await;
                 }
             });
         }
@@ -198,7 +202,9 @@ impl Batches {
             if done.is_closed() {
                 return;
             }
-            if let Ok(answer) = timeout(UPDATE_TIMEOUT, send(&store, request)).await {
+            if let Ok(answer) =
+                timeout(UPDATE_TIMEOUT + store.reach().extra_wait(), send(&store, request)).await
+            {
                 let _ = done.send(answer.map(|reply| if reply == MOVED { Reply::TooMuch } else { reply }));
             }
         });
@@ -213,9 +219,9 @@ async fn send(store: &Router<impl Groups<Error = NodeError>>, request: Request) 
     match request {
         Request::Update(change) => store.change(change).await.map(|(_, reply)| reply),
         // The node retries until it gets a response, but no client waits that long.
-        Request::Query(question) => {
-            timeout(ANSWER_TIMEOUT, store.ask(question)).await.unwrap_or(Err(NodeError::Busy))
-        }
+        Request::Query(question) => timeout(ANSWER_TIMEOUT + store.reach().extra_wait(), store.ask(question))
+            .await
+            .unwrap_or(Err(NodeError::Busy)),
     }
 }
 

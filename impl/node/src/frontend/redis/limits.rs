@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-/// Timeout for the store's response. Most clients have a longer one, so they get to see the error.
+/// Timeout for the store's response, beyond `Groups::extra_wait`. Most clients have a longer one, so they get to see the error.
 pub(super) const ANSWER_TIMEOUT: Duration = Duration::from_secs(2);
 /// The same for KEYS and DBSIZE, which read all groups, and perhaps every key.
 pub(super) const SURVEY_TIMEOUT: Duration = Duration::from_secs(30);

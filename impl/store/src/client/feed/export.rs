@@ -17,16 +17,19 @@ use spec::shard::GroupId;
 use super::cut::{Cutter, follow_to, prepared};
 use super::error::FeedError;
 use super::merge::{Merge, Purpose};
+use super::pages::{Asked, Pages};
 use super::spill::{Edit, Pair, Scratch, Spill};
 use super::start::{Slots, Start, ask};
-use crate::client::{Client, ClientError};
+use crate::client::{Client, ClientError, span};
 use crate::kv::effect::{Applied, Effect, Kind};
 use crate::kv::feed::{Answer, Query};
 use crate::kv::router::Groups;
 use crate::kv::{Action, Entry, Key, Outcome, Question, Reply, STEPS_MAX, Step};
 
-/// How many pages of each group are read before the feed is followed again.
+/// How many pages of each group are read before the feed is followed again, at least.
 const PAGES_AT_ONCE: usize = 4;
+/// Pages are also read for so many round trips, because the path is idle for a few while the feed is followed.
+const ROUND_TRIPS_AT_ONCE: i64 = 40;
 /// Rounds of reading keys again before the groups are frozen for it, and rounds in all.
 const ROUNDS_UNFROZEN: u32 = 4;
 const ROUNDS_MAX: u32 = 200;
@@ -66,6 +69,7 @@ impl<S: Scratch> Export<S> {
 /// # Errors
 /// If a group that has partitions does not answer, or is written faster than this client can read.
 pub async fn export<S: Scratch>(client: &Client, prefix: &[u8], scratch: S) -> Result<Export<S>, FeedError> {
+    let client = &client.patient();
     let mut merge = Merge::begin(client, prefix, &Start::Now, Purpose::Export).await?;
     let left_out = merge.silent().clone();
     // Only its coordinator knows whether such a transaction has committed, and its keys may have been moved since.
@@ -76,7 +80,8 @@ pub async fn export<S: Scratch>(client: &Client, prefix: &[u8], scratch: S) -> R
     }
     let groups = merge.slots().into_keys().map(|group| (group, GroupCopy::default())).collect();
     let mut copy = StoreCopy { client, prefix, groups, spill: Spill::new(scratch), revision: Slot::NONE };
-    while copy.read_pages().await? {
+    let mut pages = Pages::new(client, prefix, merge.slots().into_keys());
+    while copy.read_pages(&mut pages).await? {
         copy.keep_up(&mut merge).await?;
     }
     let mut cutter = Cutter::default();
@@ -154,7 +159,7 @@ impl GroupCopy {
     /// Forgets the differences between slots that the feed has passed.
     fn pass(&mut self, slot: Slot) {
         self.reread.retain(|_, as_of| *as_of > slot);
-        while self.pages.get(1).is_some_and(|&(_, as_of)| as_of <= slot) {
+        while self.pages.get(1).is_some_and(|&(_, as_of)| as_of.max(self.pages[0].1) <= slot) {
             self.pages.pop_front();
         }
     }
@@ -166,8 +171,23 @@ impl<S: Scratch> StoreCopy<'_, S> {
     }
 
     /// Reads some pages of each group. Returns whether more follow.
-    async fn read_pages(&mut self) -> Result<bool, FeedError> {
-        for group in self.groups.keys().copied().collect::<Vec<_>>() {
+    /// None is in flight afterwards, so that all later ones reflect what the feed passes meanwhile.
+    async fn read_pages(&mut self, pages: &mut Pages<'_>) -> Result<bool, FeedError> {
+        let (begun, mut read) = (self.client.now().await, 0);
+        pages.ask(begun).await?;
+        while let Some(asked) = pages.asked.pop_front() {
+            let asked_at = asked.at;
+            self.read_range(asked, pages).await?;
+            let now = self.client.now().await;
+            let round_trip = span(self.client.measured().round_trip);
+            pages.note_answer(now - asked_at, round_trip);
+            read += 1;
+            if read < PAGES_AT_ONCE * self.groups.len() || now - begun < round_trip.times(ROUND_TRIPS_AT_ONCE)
+            {
+                pages.ask(now).await?;
+            }
+        }
+        for group in self.groups.keys().copied().filter(|&it| !pages.has_more_of(it)).collect::<Vec<_>>() {
             for _ in 0..PAGES_AT_ONCE {
                 if self.group(group).has_all_pages() {
                     break;
@@ -181,6 +201,28 @@ impl<S: Scratch> StoreCopy<'_, S> {
             }
         }
         Ok(!self.groups.values().all(GroupCopy::has_all_pages))
+    }
+
+    async fn read_range(
+        &mut self,
+        Asked { group, last, answer, at }: Asked,
+        pages: &mut Pages<'_>,
+    ) -> Result<(), FeedError> {
+        match answer.await.map(|(as_of, answer)| (as_of, Answer::decode(&answer))) {
+            Ok((as_of, Some(Answer::Page { entries, more, revision }))) => {
+                let end = if more { entries.last().map(|(Key(key), _)| key.clone()) } else { last.clone() };
+                if more {
+                    pages.ask_rest(group, end.as_deref(), last, at);
+                }
+                let copy = self.group(group);
+                copy.ahead = copy.ahead.max(Some(revision.0.saturating_sub(as_of.0)));
+                copy.pages.push_back((end, as_of));
+                return entries.into_iter().try_for_each(|(Key(key), entry)| self.put(group, key, entry));
+            }
+            Ok(_) | Err(ClientError::Removed(_) | ClientError::TooLong { .. }) => pages.give_up(group),
+            Err(error) => return Err(error.into()),
+        }
+        Ok(())
     }
 
     async fn read_page(&mut self, group: GroupId) -> Result<(), FeedError> {

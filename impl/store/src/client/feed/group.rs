@@ -61,7 +61,7 @@ impl GroupFeed {
     ) -> Self {
         Self {
             group,
-            client: client.in_group(group),
+            client: client.in_group(group).patient(),
             prefix: prefix.to_vec(),
             taken: slot,
             fetched: slot,
@@ -191,7 +191,9 @@ impl GroupFeed {
                 match Answer::decode(&asked.await?.value) {
                     Some(Answer::Effects { pieces, last }) => return self.add_pieces(pieces, last),
                     Some(Answer::Trimmed(first)) => first_kept = first_kept.min(first),
-                    Some(Answer::Page { .. }) => return Err(ClientError::Unexpected.into()),
+                    Some(Answer::Page { .. } | Answer::Bounds { .. }) => {
+                        return Err(ClientError::Unexpected.into());
+                    }
                     None => is_any_earlier_release = true,
                 }
                 whom = Whom::Next;

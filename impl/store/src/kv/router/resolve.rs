@@ -16,6 +16,7 @@ use crate::pending::join_all;
 
 /// Most transactions end sooner, and nobody needs to ask how far they are.
 const FIRST_LOOK: Duration = Duration::from_millis(50);
+const LOOKS_IN_EXTRA_WAIT: u32 = 16;
 
 /// The fields of [`Reply::Unfinished`].
 pub(super) type Unfinished = (Vec<(TransactionId, Slot)>, Vec<(Slot, Vec<GroupId>)>);
@@ -34,9 +35,11 @@ impl<G: Groups> Router<G> {
         since: Slot,
         waited: &mut Duration,
     ) -> Result<(), G::Error> {
+        let extra = self.groups.extra_wait().min(self.groups.timeout() / 2);
         let (mut look_at, mut latest_part, mut pause) = (*waited + FIRST_LOOK, None, PAUSE);
         loop {
-            self.rest(pause, waited).await?;
+            // Only pauses count as waiting, so they must not be much shorter than the questions between them.
+            self.rest(pause + extra / LOOKS_IN_EXTRA_WAIT, waited).await?;
             pause = (2 * pause).min(PAUSE_MAX);
             let decided = self.question(id.coordinator, Question::Decision(id.slot).encode()).await?;
             match if decided == REMOVED { Reply::Decided(Some(false)) } else { decided } {
@@ -51,7 +54,7 @@ impl<G: Groups> Router<G> {
                     if latest_part.replace(part) == Some(part) {
                         let _ = self.end(id.coordinator, id, false, Slot::NONE).await;
                     } else {
-                        look_at = *waited + TIMEOUT - FIRST_LOOK;
+                        look_at = *waited + extra + TIMEOUT - FIRST_LOOK;
                     }
                 }
                 Reply::Decided(None) => {}

@@ -6,7 +6,7 @@ use leasehold_engine::state_machine::AppliedLog;
 use spec::Slot;
 
 use super::{ENTRY_BYTES, Store};
-use crate::kv::feed::{ANSWER_BYTES, Answer, Query, Shape, effects_from};
+use crate::kv::feed::{ANSWER_BYTES, Answer, BOUNDS_MAX, PAGE_BYTES, Query, Shape, effects_from};
 use crate::kv::journal::{Note, Origin, Regroup};
 use crate::kv::record::Record;
 use crate::kv::request::{Action, Change, Key, Lifetime, Step};
@@ -108,18 +108,41 @@ impl Store {
     pub(super) fn answer_feed(&self, query: &[u8], log: &dyn AppliedLog) -> Option<Vec<u8>> {
         let answer = match Query::decode(query)? {
             Query::Effects { first, offset } => effects_from(log, first, offset),
-            Query::Page { prefix, after } => self.records_after(prefix, after, log.last()),
+            Query::Page { prefix, after } => self.records_after(prefix, after, None, log.last()),
+            Query::Range { prefix, after, last } => self.records_after(prefix, after, last, log.last()),
+            Query::Bounds { prefix, after } => self.bounds(prefix, after),
         };
         Some(answer.encode())
     }
 
+    /// The keys that end the next pages. No value is copied.
+    fn bounds(&self, prefix: &[u8], after: Option<&[u8]>) -> Answer {
+        let (mut keys, mut keys_bytes, mut bytes, mut previous) = (Vec::new(), 0, 0, None::<&[u8]>);
+        for record in
+            self.records.from(start(prefix, after)).take_while(|record| record.key().starts_with(prefix))
+        {
+            let own = record.key().len() + record.value().len() + ENTRY_BYTES;
+            if let Some(key) = previous.replace(record.key()).filter(|_| bytes + own > PAGE_BYTES) {
+                (keys_bytes, bytes) = (keys_bytes + key.len(), 0);
+                if keys_bytes > PAGE_BYTES && !keys.is_empty() || keys.len() == BOUNDS_MAX {
+                    return Answer::Bounds { keys, more: true };
+                }
+                keys.push(Key(key.to_vec()));
+            }
+            bytes += own;
+        }
+        Answer::Bounds { keys, more: false }
+    }
+
     /// A page of the records as they are, locked or not: a reader that follows the notes learns what becomes of them.
-    fn records_after(&self, prefix: &[u8], after: Option<&[u8]>, slot: Slot) -> Answer {
-        let from = after.filter(|after| *after >= prefix).map_or(Bound::Included(prefix), Bound::Excluded);
+    fn records_after(&self, prefix: &[u8], after: Option<&[u8]>, last: Option<&[u8]>, slot: Slot) -> Answer {
+        // A range may have grown since its bounds were found.
+        let bytes_max = if last.is_some() { ANSWER_BYTES } else { PAGE_BYTES };
+        let is_within = |key: &[u8]| key.starts_with(prefix) && last.is_none_or(|last| key <= last);
         let (mut entries, mut bytes, mut more) = (Vec::new(), 0, false);
-        for record in self.records.from(from).take_while(|record| record.key().starts_with(prefix)) {
+        for record in self.records.from(start(prefix, after)).take_while(|record| is_within(record.key())) {
             bytes += record.key().len() + record.value().len() + ENTRY_BYTES;
-            more = bytes > ANSWER_BYTES / 2 && !entries.is_empty();
+            more = bytes > bytes_max && !entries.is_empty();
             if more {
                 break;
             }
@@ -128,6 +151,10 @@ impl Store {
         }
         Answer::Page { entries, more, revision: self.sharing.revision(slot) }
     }
+}
+
+fn start<'a>(prefix: &'a [u8], after: Option<&'a [u8]>) -> Bound<&'a [u8]> {
+    after.filter(|after| *after >= prefix).map_or(Bound::Included(prefix), Bound::Excluded)
 }
 
 fn is_done(result: &[u8]) -> bool {
