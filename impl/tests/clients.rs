@@ -9,7 +9,7 @@ use leasehold::config::DEFAULT_CLUSTER;
 use leasehold::kv::{Change, Question, Reply};
 use leasehold::spec::{self, ServerId, Slot};
 use leasehold::wire::{Answer, Response};
-use leasehold_transport::datagram::Unpacker;
+use leasehold_transport::datagram::{DATAGRAM_BYTES_LOOPBACK, Origin, Packer, Unpacker};
 use leasehold_transport::decode;
 
 /// Runs a command as a client of these servers.
@@ -17,7 +17,8 @@ fn command(servers: &[SocketAddr], arguments: &[&str], input: &str) -> Ran {
     leasehold(arguments).env("LEASEHOLD_SERVERS", joined(servers)).run_with_input(input)
 }
 
-/// Starts a relay for each server and returns their addresses. Relays drop the responses that match `is_lost`.
+/// Starts a relay for each server and returns their addresses. Relays drop the responses that match `is_lost`. They pass on
+/// only messages, so each end takes the other for an earlier release, and no transport makes up for the loss.
 fn relays(servers: &[SocketAddr], is_lost: fn(&Answer) -> bool) -> Vec<SocketAddr> {
     let relay = |&server: &SocketAddr| {
         let socket = crate::support::relay_socket();
@@ -26,17 +27,22 @@ fn relays(servers: &[SocketAddr], is_lost: fn(&Answer) -> bool) -> Vec<SocketAdd
             let (mut client, mut buffer) = (server, vec![0; 65_536]);
             let mut unpacker = Unpacker::new(DEFAULT_CLUSTER);
             while let Ok((length, from)) = socket.recv_from(&mut buffer) {
-                let datagram = &buffer[..length];
-                if from != server {
-                    client = from;
-                    socket.send_to(datagram, server).unwrap();
-                    continue;
+                let to = if from == server { client } else { server };
+                client = if from == server { client } else { from };
+                let received = unpacker.receive(&buffer[..length]).unwrap();
+                let origin = Origin {
+                    cluster: DEFAULT_CLUSTER,
+                    sender: received.sender,
+                    generation: received.generation,
+                };
+                let mut packer = Packer::new(origin, DATAGRAM_BYTES_LOOPBACK);
+                let send = |datagram: &[u8]| _ = socket.send_to(datagram, to).unwrap();
+                for (group, body) in received.messages() {
+                    if from != server || !is_lost(&decode::<Response>(body).unwrap().answer) {
+                        packer.push_bytes(group, body, send).unwrap();
+                    }
                 }
-                let received = unpacker.receive(datagram).unwrap();
-                let mut answers = received.messages().filter_map(|(_, body)| decode::<Response>(body).ok());
-                if !answers.any(|response| is_lost(&response.answer)) {
-                    socket.send_to(datagram, client).unwrap();
-                }
+                packer.flush(send);
             }
         });
         address

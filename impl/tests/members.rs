@@ -186,7 +186,10 @@ fn a_removed_server_says_when_it_may_go_and_clients_get_to_know_who_has_joined()
     cluster.tell_client_of(&cluster.addresses()[..3]);
     let said = leasehold(["status", "--config"]).arg(cluster.client_config_path()).run().stdout;
     assert!(
-        said.starts_with("all well\n") && said.contains("removed") && said.lines().count() == 7,
+        said.starts_with("all well\n")
+            && said.contains("removed")
+            && said.matches("127.0.0.1").count() == 4
+            && said.matches(" to ").count() == 6,
         "{said}"
     );
 

@@ -22,7 +22,15 @@ const CLUSTER: &[&str] =
 const TRANSPORT: Package = Package {
     source: concat!(env!("CARGO_MANIFEST_DIR"), "/../impl/transport/src"),
     roots: &["crate"],
-    layers: &[&["system"], &["datagram", "network"], &["secure"], &["socket"], &["paced"], &["internal"], &["lib"]],
+    layers: &[
+        &["system"],
+        &["datagram", "network"],
+        &["secure"],
+        &["socket"],
+        &["paced"],
+        &["internal"],
+        &["lib"],
+    ],
 };
 
 const BENCHES: Package = Package {

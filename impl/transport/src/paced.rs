@@ -80,6 +80,7 @@ impl Entry {
         matches!(self.path.peer, Some((Sender::Client(_), _)))
     }
 
+    #[inline]
     fn touch(&mut self, address: SocketAddr, touched: &mut Vec<SocketAddr>) {
         if !mem::replace(&mut self.is_touched, true) {
             touched.push(address);
@@ -87,6 +88,7 @@ impl Entry {
     }
 
     /// Brings its share of the clients' memory up to date.
+    #[inline]
     fn count(&mut self, all: &mut Memory) {
         let own = Memory { outgoing: self.path.queue.bytes(), incoming: self.path.assembly.bytes() };
         let own = if self.is_client() { own } else { Memory::default() };
@@ -140,7 +142,8 @@ impl<N: Network> PacedSocket<N> {
         self.paths.insert(address, Box::new(entry));
     }
 
-    /// Queues a message for the next flush, unless one with its key is [on its way](Self::holds), or too much waits.
+    /// Queues a message until its datagram is full or the next flush, unless one with its key is [on its way](Self::holds), or too much waits.
+    /// A short message that is repeated within 10 ms may be sent twice.
     pub fn send(
         &mut self,
         to: SocketAddr,
@@ -156,6 +159,9 @@ impl<N: Network> PacedSocket<N> {
             self.open(to);
             return self.send(to, channel, priority, key, message);
         };
+        if !entry.is_touched {
+            entry.path.queue.advance(steady(&self.clock, self.socket.now()));
+        }
         entry.touch(to, &mut self.touched);
         if entry.path.pacing == Pacing::Plain {
             if self.socket.waiting(to) <= CONGESTED_DATAGRAMS {
@@ -168,22 +174,35 @@ impl<N: Network> PacedSocket<N> {
             }
             return self.socket.send(to, channel, message);
         }
-        entry.path.recovery.note_demand();
-        if let Some(until) = key.and_then(|key| entry.path.queue.held_until(key))
+        if !entry.path.recovery.has_room() {
+            entry.path.recovery.note_demand();
+        }
+        if let Some(until) = key.and_then(|key| entry.path.queue.repeats_until(key))
             && steady(&self.clock, self.socket.now()) < until
             && !entry.path.needs_repetitions()
         {
-            return;
+            return entry.path.recovery.note_demand();
         }
         self.body.clear();
         self.body = postcard::to_extend(message, mem::take(&mut self.body))
             .expect("messages are plain data, and writing them to memory cannot fail");
+        // A full datagram leaves at once, so that its receiver works while the next is filled.
+        if priority == Priority::Normal
+            && entry.path.queue.is_full_for(self.body.len(), entry.path.capacity())
+        {
+            let now = steady(&self.clock, self.socket.now());
+            entry.path.transmit(&mut self.datagram, now, |datagram, is_answered| {
+                self.socket.send_datagram(to, datagram, is_answered);
+            });
+        }
         let is_memory_short = self.of_clients.outgoing > CLIENTS_BYTES_MAX && entry.is_client();
         if self.body.len() > MESSAGE_BYTES_MAX {
             self.socket.counters.messages_too_long += 1;
         } else if entry.path.push(priority, key, (channel, &self.body), is_memory_short) {
             self.socket.counters.messages_sent += 1;
-            entry.count(&mut self.of_clients);
+            if entry.is_client() {
+                entry.count(&mut self.of_clients);
+            }
         }
     }
 
@@ -252,6 +271,10 @@ impl<N: Network> PacedSocket<N> {
             self.open(from);
         }
         let Some(entry) = self.paths.get_mut(&from) else { return Ok(true) };
+        // A client's request is for whichever process serves there.
+        if self.socket.is_server() {
+            entry.path.drop_if_new(received);
+        }
         let was_plain = entry.path.pacing == Pacing::Plain;
         let is_memory_short =
             self.of_clients.incoming > CLIENTS_BYTES_MAX && matches!(received.sender, Sender::Client(_));
@@ -310,9 +333,9 @@ impl<N: Network> PacedSocket<N> {
             .is_some_and(|path| path.queue.has_waiting() && self.is_recent(path, path.recovery.progress_at))
     }
 
-    /// Whether parts of long messages go on arriving, on this channel or on any.
-    pub fn is_receiving(&self, from: SocketAddr, channel: Option<u16>) -> bool {
-        self.path(from).is_some_and(|path| self.is_recent(path, path.assembly.latest_arrival(channel)))
+    /// Whether parts of long messages go on arriving.
+    pub fn is_receiving(&self, from: SocketAddr) -> bool {
+        self.path(from).is_some_and(|path| self.is_recent(path, path.assembly.latest_at))
     }
 
     /// A transfer may stand still until a second probe is answered.

@@ -9,7 +9,7 @@ use serde::Serialize;
 
 use crate::datagram::{
     Counters, DATAGRAM_BYTES_MAX, DATAGRAM_BYTES_MIN, HEADER_BYTES, NumbersKey, Origin, Packer, Peer,
-    Received, Unpacker, seal,
+    Received, Sender, Unpacker, seal,
 };
 use crate::network::{Network, Udp, Waker};
 use crate::secure::{Credentials, Entropy, OVERHEAD, PublicKey, Refusal, RekeyPolicy, Secure};
@@ -192,6 +192,10 @@ impl<N: Network> Socket<N> {
 
 /// What a paced socket is built on.
 impl<N: Network> Socket<N> {
+    pub(crate) fn is_server(&self) -> bool {
+        matches!(self.outbox.origin.sender, Sender::Server(_))
+    }
+
     pub(crate) fn header(&self) -> [u8; HEADER_BYTES] {
         self.outbox.origin.encode()
     }

@@ -22,7 +22,8 @@ pub(super) fn keeps_question(
     (first, last): (Slot, Slot),
     now: LocalTime,
 ) -> bool {
-    let has_values = |it: &&mut Group<_>| it.replica.history().committed_command(first).is_some();
+    let has_values =
+        |it: &&mut Group<_>| it.replica.history().base() < first && first <= it.replica.history().committed();
     let Some(Group { replica, lagging, .. }) = core.groups.get_mut(id).filter(has_values) else {
         return false;
     };

@@ -53,6 +53,9 @@ impl CatchUp {
         now: LocalTime,
     ) {
         self.asked_at = now;
+        if last == Slot::LAST {
+            self.wanted = self.wanted.split_off(&first); // It has all before, perhaps from elsewhere.
+        }
         if !self.is_on_its_way(first, replica, &holds) {
             self.want(first, last.min(replica.history().committed()).max(first));
         }

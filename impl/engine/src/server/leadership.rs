@@ -2,7 +2,7 @@
 
 use leasehold_transport::Network;
 use litemap::LiteMap;
-use spec::{Input, LocalTime, ServerId, Span};
+use spec::{Input, LocalTime, ServerId, ServerSet, Span};
 
 use super::core::Core;
 use crate::clock::{Clock, millis};
@@ -32,8 +32,11 @@ impl Leadership {
             return;
         }
         let (now, before) = (core.clock.now(), std::mem::take(&mut self.leads_for_another));
+        // A window of long values can take many seconds on a slow path, and a new leader serves nobody until it has them.
+        let receiving: ServerSet = core.mesh.all().transfers.iter().map(|it| it.to).collect();
         for id in core.groups.hosted_ids() {
-            let Some(home) = core.roster(id).and_then(|roster| roster.waiting_home()) else { continue };
+            let home = core.roster(id).and_then(|roster| roster.waiting_home());
+            let Some(home) = home.filter(|&home| !receiving.contains(home)) else { continue };
             let since = before.get(&id).copied().unwrap_or(now);
             if now < since + HOME_AFTER {
                 self.leads_for_another.insert(id, since);

@@ -39,22 +39,9 @@ impl Patience {
         self.promise = Some((to, parts));
     }
 
-    /// Whether a promise from this server or to it is still travelling.
-    pub(super) fn is_electing(
-        &self,
-        group: u16,
-        replica: &Replica,
-        endpoint: &Endpoint<impl Network>,
-    ) -> bool {
-        match replica.role() {
-            Role::Preparing(_) => {
-                replica.epoch().membership.voters.iter().any(|it| endpoint.is_receiving(it, group))
-            }
-            Role::Follower => {
-                self.promise.iter().any(|(to, parts)| parts.iter().any(|&it| endpoint.is_delivering(*to, it)))
-            }
-            Role::Leading(_) => false,
-        }
+    /// Whether this server's promise is still travelling.
+    pub(super) fn is_promising(&self, endpoint: &Endpoint<impl Network>) -> bool {
+        self.promise.iter().any(|(to, parts)| parts.iter().any(|&it| endpoint.is_delivering(*to, it)))
     }
 
     /// Tells a leader that its oldest proposal is on its way to a voter, if it is. Later copies do not count, or a voter that

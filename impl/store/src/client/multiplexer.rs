@@ -376,7 +376,7 @@ impl<N: Network> Multiplexer<N> {
         for place in 0..self.lanes.len() {
             let Lane { session, current, .. } = &mut self.lanes[place];
             if let Some(it) = current.as_mut().filter(|it| it.is_patient)
-                && self.link.socket.is_receiving(session.target(), None)
+                && self.link.socket.is_receiving(session.target())
             {
                 it.deadline = now + span(it.timeout);
             }

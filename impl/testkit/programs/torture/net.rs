@@ -66,6 +66,8 @@ pub(crate) enum Rule {
     Table(Place, String),
     /// A queue on a server's network interface.
     Queue(u8),
+    /// A queue on the bridge's port to a server, where no sender sees it.
+    Router(u8),
     /// A second address of a server's host.
     Address(u8),
 }
@@ -103,6 +105,17 @@ impl Rule {
         Ok(Self::Queue(server))
     }
 
+    /// Limits all traffic to a server, and drops what would wait for longer than `queue_ms`.
+    pub(crate) fn bottleneck_before(
+        server: u8,
+        megabits: u64,
+        queue_ms: u64,
+    ) -> Result<Self, Box<dyn Error>> {
+        let queue = format!("rate {megabits}mbit burst 16kb latency {queue_ms}ms");
+        run("tc", &["-batch", "-"], &format!("qdisc add dev {} root tbf {queue}\n", namespace(server)))?;
+        Ok(Self::Router(server))
+    }
+
     /// Gives a server's host a second address, which its route prefers as the source.
     pub(crate) fn second_address(server: u8) -> Result<Self, Box<dyn Error>> {
         let second = second_ip(server);
@@ -137,6 +150,13 @@ impl Rule {
                     serde_json::from_str(&run("tc", &tc(server, "-s -j qdisc show dev eth0"), "")?)?;
                 run("tc", &tc(server, "qdisc del dev eth0 root"), "")?;
                 Ok(listed[0]["overlimits"].as_u64().unwrap_or(0))
+            }
+            Self::Router(server) => {
+                let port = namespace(server);
+                let listed: Value =
+                    serde_json::from_str(&run("tc", &["-s", "-j", "qdisc", "show", "dev", &port], "")?)?;
+                run("tc", &["qdisc", "del", "dev", &port, "root"], "")?;
+                Ok(listed[0]["packets"].as_u64().unwrap_or(0))
             }
             Self::Address(server) => {
                 let (first, second) = (address(server).ip(), second_ip(server));

@@ -8,6 +8,7 @@ pub(crate) mod keys;
 pub(crate) mod links;
 pub(crate) mod machine;
 pub(crate) mod network;
+pub(crate) mod routers;
 pub(crate) mod snapshot_store;
 pub(crate) mod space;
 pub(crate) mod state_cost;

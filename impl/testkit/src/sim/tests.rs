@@ -17,3 +17,4 @@ pub(crate) mod scripted;
 mod seeds;
 mod snapshots;
 mod traces;
+mod wide;

@@ -577,6 +577,7 @@ impl Plan {
         config.cluster = CLUSTER;
         config.founders = Some(self.servers);
         config.lease_ms = self.lease_ms;
+        config.renew_ms = (self.lease_ms == 0).then_some(self.election_ms / 3);
         config.drift_ppm = DRIFT_PPM;
         config.sessions = self.sessions;
         config.window = 24;

@@ -116,8 +116,6 @@ pub(super) fn is_wrapped(piece: &[u8]) -> bool {
 /// Any part of a batch of frames. Unlike a piece it can be split again, when the path turns out to need shorter datagrams.
 #[derive(Debug)]
 pub(crate) struct Fragment<'a> {
-    /// That of the batch's first message.
-    pub(crate) channel: u16,
     pub(crate) batch: u32,
     pub(crate) batch_bytes: usize,
     pub(crate) offset: usize,
@@ -125,23 +123,18 @@ pub(crate) struct Fragment<'a> {
 }
 
 impl<'a> Fragment<'a> {
-    pub(crate) fn decode(channel: u16, body: &'a [u8]) -> Option<Self> {
+    pub(crate) fn decode(body: &'a [u8]) -> Option<Self> {
         let (&batch, body) = body.split_first_chunk()?;
         let (&batch_bytes, body) = body.split_first_chunk()?;
         let (&offset, bytes) = body.split_first_chunk()?;
         let [batch_bytes, offset] = [batch_bytes, offset].map(|it| u32::from_le_bytes(it) as usize);
         let is_possible = batch_bytes <= FRAME_HEADER_BYTES + MESSAGE_BYTES_MAX
             && (1..=batch_bytes.saturating_sub(offset)).contains(&bytes.len());
-        is_possible.then_some(Self { channel, batch: u32::from_le_bytes(batch), batch_bytes, offset, bytes })
+        is_possible.then_some(Self { batch: u32::from_le_bytes(batch), batch_bytes, offset, bytes })
     }
 
     pub(crate) fn push(&self, datagram: &mut Vec<u8>) {
-        begin_frame(
-            datagram,
-            KIND_FRAGMENT,
-            self.channel,
-            FRAGMENT_OVERHEAD - FRAME_HEADER_BYTES + self.bytes.len(),
-        );
+        begin_frame(datagram, KIND_FRAGMENT, 0, FRAGMENT_OVERHEAD - FRAME_HEADER_BYTES + self.bytes.len());
         datagram.extend_from_slice(&self.batch.to_le_bytes());
         datagram.extend_from_slice(&self.batch_bytes.to_le_bytes()[..4]);
         datagram.extend_from_slice(&self.offset.to_le_bytes()[..4]);

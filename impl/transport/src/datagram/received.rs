@@ -25,7 +25,7 @@ pub struct Received {
     pub(crate) completed: Vec<(u16, Vec<u8>)>,
     /// The bodies of the frames that only a paced socket reads.
     pub(crate) control: Option<Range<usize>>,
-    pub(crate) fragments: Vec<(u16, Range<usize>)>,
+    pub(crate) fragments: Vec<Range<usize>>,
 }
 
 impl Default for Received {

@@ -86,8 +86,8 @@ impl Unpacker {
             match frame.kind {
                 KIND_WHOLE => whole.push((frame.channel, frame.body)),
                 KIND_CONTROL if Control::decode(body).is_some() => *control = Some(frame.body),
-                KIND_FRAGMENT if Fragment::decode(frame.channel, body).is_some() => {
-                    fragments.push((frame.channel, frame.body));
+                KIND_FRAGMENT if Fragment::decode(body).is_some() => {
+                    fragments.push(frame.body);
                 }
                 KIND_PIECE => has_pieces = true,
                 KIND_PADDING => {}

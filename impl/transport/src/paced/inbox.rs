@@ -90,8 +90,8 @@ pub(super) struct Assembly {
     unfinished: BTreeMap<u32, Unfinished>,
     bytes: usize,
     finished: VecDeque<u32>,
-    /// When a fragment last arrived on each channel.
-    arrivals: BTreeMap<u16, Duration>,
+    /// When a fragment last arrived.
+    pub(super) latest_at: Option<Duration>,
 }
 
 #[derive(Debug)]
@@ -107,10 +107,6 @@ impl Assembly {
         self.bytes
     }
 
-    pub(super) fn latest_arrival(&self, channel: Option<u16>) -> Option<Duration> {
-        channel.map_or_else(|| self.arrivals.values().max(), |channel| self.arrivals.get(&channel)).copied()
-    }
-
     /// Returns the fragment's batch if that is now whole.
     pub(super) fn add(
         &mut self,
@@ -118,7 +114,7 @@ impl Assembly {
         may_begin: bool,
         now: Duration,
     ) -> Result<Option<Vec<u8>>, NoRoom> {
-        let &Fragment { channel, batch, batch_bytes, offset, bytes } = fragment;
+        let &Fragment { batch, batch_bytes, offset, bytes } = fragment;
         if !self.unfinished.contains_key(&batch) {
             if self.finished.contains(&batch) {
                 return Ok(None);
@@ -141,7 +137,7 @@ impl Assembly {
             arrived[touched.clone()].iter().fold(new, |all, it| all.start.min(it.start)..all.end.max(it.end));
         arrived.splice(touched, [merged]);
         *latest_at = now;
-        self.arrivals.insert(channel, now);
+        self.latest_at = Some(now);
         if arrived[0].len() < batch_bytes {
             return Ok(None);
         }
@@ -154,7 +150,6 @@ impl Assembly {
     /// Drops the batches of which nothing has arrived since that time.
     pub(super) fn forget_before(&mut self, time: Duration) {
         self.unfinished.retain(|_, batch| batch.latest_at >= time);
-        self.arrivals.retain(|_, at| *at >= time);
         self.bytes = self.unfinished.values().map(|batch| batch.frames.len() + BATCH_OVERHEAD).sum();
     }
 }

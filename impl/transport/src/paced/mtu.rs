@@ -81,7 +81,7 @@ impl Mtu {
 
     /// Notes the loss of datagram `number`. `next` is the first that is not sent yet.
     pub(super) fn on_lost(&mut self, bytes: usize, number: u64, next: u64) {
-        if bytes > self.bytes() || self.sizes.get(self.chosen + 1).is_none_or(|&shorter| bytes <= shorter) {
+        if bytes > self.bytes() || bytes <= DATAGRAM_BYTES_MIN {
             return;
         }
         let suspicion = self.suspicion.get_or_insert(Suspicion { bytes, losses: 0, next: number });
@@ -89,7 +89,8 @@ impl Mtu {
             *suspicion = Suspicion { bytes: bytes.min(suspicion.bytes), losses: suspicion.losses + 1, next };
         }
         if suspicion.losses == LOSSES_MAX {
-            self.choose(self.chosen + 1);
+            let shorter = self.sizes.partition_point(|&size| size >= suspicion.bytes);
+            self.choose(shorter);
         }
     }
 

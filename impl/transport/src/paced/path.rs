@@ -49,6 +49,7 @@ pub(super) struct Path {
     pub(super) pacing: Pacing,
     /// The process that was last heard there, and its generation.
     pub(super) peer: Option<(Sender, u64)>,
+    newest_generation: u64,
     is_given_up: bool,
     /// The frames of urgent messages.
     urgent: Vec<u8>,
@@ -69,6 +70,7 @@ impl Path {
         Self {
             pacing: Pacing::Unknown,
             peer: None,
+            newest_generation: 0,
             is_given_up: false,
             urgent: Vec::new(),
             queue: Queue::new(random),
@@ -83,7 +85,7 @@ impl Path {
     }
 
     /// How many bytes of frames surely fit a datagram.
-    fn capacity(&self) -> usize {
+    pub(super) fn capacity(&self) -> usize {
         self.recovery.mtu.bytes() - HEADER_BYTES - CONTROL_BYTES
     }
 
@@ -133,6 +135,17 @@ impl Path {
         has_room
     }
 
+    /// Drops what was meant for another process, or for none, if this datagram is from a new one.
+    pub(super) fn drop_if_new(&mut self, received: &Received) {
+        if self.peer.is_none_or(|(sender, _)| sender != received.sender)
+            || received.generation > self.newest_generation
+        {
+            self.newest_generation = received.generation;
+            self.recovery.clear();
+            self.queue.clear();
+        }
+    }
+
     /// Takes a datagram's control frame and fragments, and adds to it the messages that are now whole.
     pub(super) fn on_datagram(&mut self, received: &mut Received, is_memory_short: bool, now: Duration) {
         let control = received.control.clone().and_then(|body| Control::decode(&received.datagram[body]));
@@ -142,12 +155,13 @@ impl Path {
             self.pacing = if control.is_some() { Pacing::Paced } else { Pacing::Plain };
         }
         self.active_at = now;
+        self.queue.advance(now);
         let Some(control) = control else { return };
         if self.recovery.on_control(&control, &mut self.queue, now) {
             self.is_given_up = false;
         }
-        for (channel, body) in &received.fragments {
-            let Some(fragment) = Fragment::decode(*channel, &received.datagram[body.clone()]) else { return };
+        for body in &received.fragments {
+            let Some(fragment) = Fragment::decode(&received.datagram[body.clone()]) else { return };
             match self.assembly.add(&fragment, !is_memory_short, now) {
                 Ok(Some(batch)) => received
                     .completed
@@ -169,7 +183,7 @@ impl Path {
     fn run_timers(&mut self, now: Duration) {
         self.recovery.detect_losses(&mut self.queue, now);
         self.recovery.validate_window(now);
-        self.queue.forget_keys(now);
+        self.queue.advance(now);
         if self.recovery.is_hopeless(now) {
             self.recovery.clear();
             self.queue.clear();

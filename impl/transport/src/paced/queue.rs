@@ -8,12 +8,14 @@ use std::mem;
 use std::time::Duration;
 
 use super::key::{Key, KeyMap};
-use crate::datagram::control::{FRAGMENT_OVERHEAD, Fragment, messages_of};
+use super::round_trip::ACK_DELAY;
+use crate::datagram::control::{FRAGMENT_OVERHEAD, Fragment};
 use crate::datagram::{FRAME_HEADER_BYTES, push_message};
 
 /// No shorter fragment is cut to fill a datagram.
 const FRAGMENT_BYTES_MIN: usize = 64;
 const LANES: usize = 3;
+const SPARES_MAX: usize = 8;
 
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
 pub(super) enum Lane {
@@ -51,9 +53,9 @@ struct Waiting {
 
 #[derive(Debug, Default)]
 pub(super) struct Queue {
-    /// The batch that short messages are added to, and an empty one that is kept for its allocations.
+    /// The batch that short messages are added to, and empty ones that are kept for their allocations.
     open: Batch,
-    spare: Batch,
+    spares: Vec<Batch>,
     batches: BTreeMap<u32, Batch>,
     batches_bytes: usize,
     next_batch: u32,
@@ -61,6 +63,11 @@ pub(super) struct Queue {
     turn: usize,
     /// Until when each key is held; `MAX` until its message has arrived.
     keys: KeyMap<Duration>,
+    /// The batches of short messages whose keys are not in `keys` yet, each with when it was opened. Under load on a local network
+    /// most arrive before any timer repeats them, and a map for them would take a twentieth of a leader's time.
+    young: VecDeque<(u32, Duration)>,
+    opened_at: Duration,
+    now: Duration,
     lingering: VecDeque<(Key, Duration)>,
 }
 
@@ -70,7 +77,7 @@ impl Queue {
     }
 
     pub(super) fn clear(&mut self) {
-        *self = Self::new(self.next_batch);
+        *self = Self { now: self.now, ..Self::new(self.next_batch) };
     }
 
     /// The size of all that is kept.
@@ -86,8 +93,24 @@ impl Queue {
         !self.open.frames.is_empty() || self.lanes.iter().any(|lane| lane.bytes > 0)
     }
 
-    pub(super) fn held_until(&self, key: Key) -> Option<Duration> {
+    /// Until when a message with this key is a repetition. Young ones do not count.
+    #[inline]
+    pub(super) fn repeats_until(&self, key: Key) -> Option<Duration> {
         self.keys.get(&key).copied()
+    }
+
+    /// The same for messages of any age.
+    pub(super) fn held_until(&self, key: Key) -> Option<Duration> {
+        let mut young =
+            self.young.iter().filter_map(|(batch, _)| self.batches.get(batch)).chain([&self.open]);
+        self.repeats_until(key)
+            .or_else(|| young.any(|batch| batch.keys.contains(&key)).then_some(Duration::MAX))
+    }
+
+    /// Whether a message of this size would not fit beside the latest short ones.
+    #[inline]
+    pub(super) fn is_full_for(&self, bytes: usize, capacity: usize) -> bool {
+        !self.open.frames.is_empty() && self.open.frames.len() + FRAME_HEADER_BYTES + bytes > capacity
     }
 
     /// Adds a message. A batch of short ones has at most `capacity` bytes.
@@ -98,16 +121,17 @@ impl Queue {
         (channel, body): (u16, &[u8]),
         capacity: usize,
     ) {
-        if let Some(key) = key {
-            self.keys.insert(key, Duration::MAX);
-        }
         if lane == Lane::Short {
-            if self.open.frames.len() + FRAME_HEADER_BYTES + body.len() > capacity {
+            if self.is_full_for(body.len(), capacity) {
                 self.close();
+            }
+            if self.open.frames.is_empty() {
+                self.opened_at = self.now;
             }
             push_message(&mut self.open.frames, channel, body);
             self.open.keys.extend(key);
         } else {
+            self.keys.extend(key.map(|key| (key, Duration::MAX)));
             let mut frames = Vec::with_capacity(FRAME_HEADER_BYTES + body.len());
             push_message(&mut frames, channel, body);
             self.add(Batch { lane, frames, keys: key.into_iter().collect(), arrived_bytes: 0 });
@@ -116,7 +140,8 @@ impl Queue {
 
     fn close(&mut self) {
         if !self.open.frames.is_empty() {
-            let batch = mem::replace(&mut self.open, mem::take(&mut self.spare));
+            let batch = mem::replace(&mut self.open, self.spares.pop().unwrap_or_default());
+            self.young.push_back((self.next_batch, self.opened_at));
             self.add(batch);
         }
     }
@@ -162,8 +187,7 @@ impl Queue {
             return None;
         } else {
             end = end.min(start + room - FRAGMENT_OVERHEAD);
-            let (channel, _) = messages_of(frames).next()?;
-            Fragment { channel, batch, batch_bytes: frames.len(), offset: start, bytes: &frames[start..end] }
+            Fragment { batch, batch_bytes: frames.len(), offset: start, bytes: &frames[start..end] }
                 .push(datagram);
         }
         *bytes -= end - start;
@@ -194,9 +218,15 @@ impl Queue {
         let Batch { lane, mut frames, mut keys, .. } = self.batches.remove(&part.batch).unwrap_or_default();
         self.batches_bytes -= frames.len();
         if lane == Lane::Short {
-            keys.drain(..).for_each(|key| _ = self.keys.remove(&key));
+            if !self.keys.is_empty() {
+                for key in &keys {
+                    self.keys.remove(key);
+                }
+            }
+            keys.clear();
             frames.clear();
-            self.spare = Batch { lane, frames, keys, arrived_bytes: 0 };
+            self.spares.truncate(SPARES_MAX - 1);
+            self.spares.push(Batch { lane, frames, keys, arrived_bytes: 0 });
         } else if let Some(key) = keys.pop() {
             let until = until(frames.len());
             self.keys.insert(key, until);
@@ -204,10 +234,23 @@ impl Queue {
         }
     }
 
-    pub(super) fn forget_keys(&mut self, now: Duration) {
+    /// Brings the keys up to this time.
+    pub(super) fn advance(&mut self, now: Duration) {
+        self.now = now;
+        if self.opened_at + ACK_DELAY <= now {
+            self.close();
+        }
+        while let Some(&(batch, opened_at)) = self.young.front() {
+            match self.batches.get(&batch) {
+                Some(_) if now < opened_at + ACK_DELAY => break,
+                Some(batch) => self.keys.extend(batch.keys.iter().map(|&key| (key, Duration::MAX))),
+                None => {}
+            }
+            self.young.pop_front();
+        }
         while let Some(&(key, until)) = self.lingering.front().filter(|(_, until)| *until <= now) {
             self.lingering.pop_front();
-            if self.held_until(key) == Some(until) {
+            if self.repeats_until(key) == Some(until) {
                 self.keys.remove(&key);
             }
         }

@@ -16,6 +16,9 @@ const PERSISTENT_PROBES: u32 = 3;
 /// A peer is given up after so many probe timeouts, but not within the time for which a process may just be held up.
 const PATIENCE_TIMEOUTS: u32 = 8;
 const PATIENCE_MIN: Duration = Duration::from_secs(2);
+/// A caller that is held back gets a probe after this time at the latest. The probe timeout may be far too long, after a back-off or
+/// if the only round trip was measured while a process stood still.
+const DEMANDED_PROBE_AFTER: Duration = Duration::from_millis(100);
 
 /// What a datagram carries.
 #[derive(Clone, Copy, Debug)]
@@ -54,11 +57,14 @@ pub(super) struct Recovery {
     /// Since when the window has held nothing back, and the most that was in flight.
     unused_since: Duration,
     peak_bytes: usize,
-    /// Since when an acknowledgement is awaited, and when one was last asked for.
+    /// Since when an acknowledgement is awaited, and since when the probe timeout runs.
     awaited_since: Duration,
     asked_at: Duration,
     /// Probes since the last acknowledgement.
     probes: u32,
+    /// Whether the caller was held back since the last look for a probe, and when a datagram last entered the flight.
+    is_demanded: bool,
+    sent_at: Duration,
     /// When some of the queue last arrived.
     pub(super) progress_at: Option<Duration>,
 }
@@ -81,6 +87,8 @@ impl Recovery {
             awaited_since: now,
             asked_at: now,
             probes: 0,
+            is_demanded: false,
+            sent_at: now,
             progress_at: None,
         }
     }
@@ -117,9 +125,9 @@ impl Recovery {
         (self.limited_before, self.unused_since) = (self.next(), now);
     }
 
-    /// Limits the back-off, because there is something new to send.
+    /// Notes that a message of the caller is held back, by the window or as a repetition.
     pub(super) fn note_demand(&mut self) {
-        self.probes = self.probes.min(PERSISTENT_PROBES);
+        self.is_demanded = true;
     }
 
     /// A window that is not used says nothing about the path any more (RFC 7661). The next transfer finds it anew, as a new
@@ -148,7 +156,10 @@ impl Recovery {
             if self.is_idle() {
                 self.awaited_since = now;
             }
-            self.asked_at = now;
+            if self.is_idle() || !matches!(cargo, Cargo::Probe) {
+                self.asked_at = now;
+            }
+            self.sent_at = now;
             self.flight_bytes += bytes;
             self.unasked_bytes += bytes;
             self.peak_bytes = self.peak_bytes.max(self.flight_bytes);
@@ -257,8 +268,11 @@ impl Recovery {
     /// Whether a probe is due. The caller must send it.
     pub(super) fn take_probe(&mut self, now: Duration) -> bool {
         let is_due = self.probe_time().is_some_and(|at| at <= now);
-        self.probes += u32::from(is_due);
-        is_due
+        if is_due {
+            (self.probes, self.asked_at) = (self.probes + 1, now);
+        }
+        std::mem::take(&mut self.is_demanded) && !self.is_idle() && now >= self.sent_at + DEMANDED_PROBE_AFTER
+            || is_due
     }
 
     pub(super) fn next_due(&self) -> Option<Duration> {
@@ -276,5 +290,6 @@ impl Recovery {
         (self.first, self.sent, self.flight_bytes) = (self.next(), VecDeque::new(), 0);
         self.congestion.restart(self.congestion.initial_window());
         self.mtu.forget_probe();
+        self.probes = self.probes.min(PERSISTENT_PROBES);
     }
 }

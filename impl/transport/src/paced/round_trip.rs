@@ -10,6 +10,8 @@ pub(super) const GRANULARITY: Duration = Duration::from_millis(1);
 const INITIAL: Duration = Duration::from_millis(33);
 /// The least that a sample counts as, so that rates stay finite.
 const SAMPLE_MIN: Duration = Duration::from_micros(10);
+/// The most: a longer one was measured while a process stood still.
+const SAMPLE_MAX: Duration = Duration::from_secs(1);
 /// How many samples make a minimum.
 const RECENT: usize = 4;
 
@@ -31,7 +33,7 @@ impl Default for RoundTrip {
 
 impl RoundTrip {
     pub(super) fn note(&mut self, sample: Duration, was_loaded: bool) {
-        let sample = sample.max(SAMPLE_MIN);
+        let sample = sample.clamp(SAMPLE_MIN, SAMPLE_MAX);
         if let Some(recent) = &mut self.recent {
             self.variation = (3 * self.variation + self.smoothed.abs_diff(sample)) / 4;
             self.smoothed = (7 * self.smoothed + sample) / 8;

@@ -7,6 +7,7 @@ use std::rc::Rc;
 use proptest::prelude::*;
 
 use super::*;
+use crate::datagram::control::{Fragment, Run, push_control};
 use crate::datagram::{HEADER_BYTES, begin_frame, decode, seal};
 use crate::{Entropy, Origin};
 
@@ -76,13 +77,17 @@ impl Network for Port {
 struct Pair {
     router: Rc<RefCell<Router>>,
     ends: [PacedSocket<Port>; 2],
-    /// The messages that the second has received.
+    /// The messages that either has received.
     arrived: Vec<(u16, String)>,
     received: Received,
 }
 
 fn plain(side: u8, generation: u64, router: &Rc<RefCell<Router>>) -> Socket<Port> {
-    let origin = Origin { cluster: 1, sender: Sender::Server(side), generation };
+    let origin = Origin {
+        cluster: 1,
+        sender: if side == 0 { Sender::Client(generation) } else { Sender::Server(side) },
+        generation,
+    };
     Socket::over(Port(side.into(), Rc::clone(router)), origin, 1_400, None, Entropy::seeded(generation))
 }
 
@@ -202,6 +207,34 @@ fn a_long_message_is_sent_once_however_often_it_is_repeated_and_short_ones_pass_
 }
 
 #[test]
+fn a_short_message_is_not_sent_again_while_it_is_in_flight() {
+    let mut pair = Pair::new(SLOW);
+    pair.transfer(1);
+    pair.run(ms(1_000));
+    pair.arrived.clear();
+    for _ in 0..4 {
+        pair.send(0, Priority::Normal, "once");
+        assert!(pair.ends[0].holds(at(1), Key::of(0_u16)));
+        pair.run(ms(20));
+    }
+    pair.run(ms(100));
+    assert!(pair.arrived.len() == 1 && !pair.ends[0].holds(at(1), Key::of(0_u16)));
+}
+
+#[test]
+fn frames_have_the_bytes_that_the_readme_gives() {
+    let mut frames = Vec::new();
+    push_control(&mut frames, true, 7, Duration::ZERO, [].into_iter());
+    push_control(&mut frames, false, 7, Duration::from_micros(6), [Run { last: 5, count: 4 }].into_iter());
+    Fragment { batch: 9, batch_bytes: 8, offset: 2, bytes: b"x" }.push(&mut frames);
+    let wrapped =
+        [&[1, 0, 0, 21, 0][..], b"LHpaced", &[5, 208, 1, 0, 0, 203, 1, 1, 0, 0, 7, 0, 0, 0]].concat();
+    let control = [2, 0, 0, 15, 0, 0, 7, 0, 0, 0, 6, 0, 0, 0, 5, 0, 0, 0, 4, 0];
+    let fragment = [3, 0, 0, 13, 0, 9, 0, 0, 0, 8, 0, 0, 0, 2, 0, 0, 0, b'x'];
+    assert_eq!(frames, [&wrapped[..], &control, &fragment].concat());
+}
+
+#[test]
 fn a_silent_peer_costs_little_and_is_served_soon_after_it_is_back() {
     let mut pair = Pair::new(SLOW);
     pair.transfer(1);
@@ -243,6 +276,32 @@ fn a_path_that_drops_long_datagrams_gets_shorter_ones_until_it_is_mended() {
 }
 
 #[test]
+fn one_message_of_any_size_passes_any_mtu() {
+    for (mtu, bytes) in
+        (512..1_500).step_by(97).flat_map(|mtu| (400..1_600).step_by(53).map(move |bytes| (mtu, bytes)))
+    {
+        let mut pair = Pair::new(Shape { mtu, ..SLOW });
+        pair.send(0, Priority::Normal, &text(bytes));
+        pair.run(ms(5_000));
+        assert_eq!(pair.arrived, [(0, text(bytes))], "{bytes} bytes, MTU {mtu}");
+    }
+}
+
+#[test]
+fn an_answer_does_not_go_to_the_next_client_at_the_same_address() {
+    let mut pair = Pair::new(SLOW);
+    pair.send(0, Priority::Normal, "first");
+    pair.run(ms(200));
+    pair.router.borrow_mut().shape.lost_per_mille = 1_000;
+    pair.ends[1].send(at(0), 1, Priority::Normal, None, &"answer");
+    pair.run(ms(10));
+    (pair.router.borrow_mut().shape, pair.ends[0]) = (SLOW, PacedSocket::new(plain(0, 2, &pair.router)));
+    pair.send(0, Priority::Normal, "second");
+    pair.run(ms(2_000));
+    assert_eq!(pair.arrived, [(0, "first".into()), (0, "second".into())]);
+}
+
+#[test]
 fn a_peer_may_be_plain_then_upgraded_and_then_plain_again() {
     let (mut pair, long) = (Pair::new(SLOW), text(50_000));
     for generation in [2, 4] {
@@ -268,6 +327,25 @@ fn a_peer_may_be_plain_then_upgraded_and_then_plain_again() {
         pair.run(ms(200));
         assert_eq!([pair.ends[0].pacing(at(1)), pair.ends[1].pacing(at(0))], [Pacing::Paced; 2]);
     }
+}
+
+#[test]
+fn a_round_trip_that_was_measured_during_a_pause_holds_up_no_repetition() {
+    let mut pair = Pair::new(Shape { round_trip_ms: 1, ..SLOW });
+    pair.send(0, Priority::Normal, "first");
+    pair.ends[0].flush();
+    pair.router.borrow_mut().now += ms(1_900);
+    pair.ends[1].receive(&mut pair.received).unwrap();
+    pair.ends[1].send(at(0), 0, Priority::Urgent, None, &"answer");
+    pair.ends[1].flush();
+    pair.router.borrow_mut().now += ms(1);
+    pair.run(ms(50));
+    for lost_per_mille in [1_000, 0] {
+        pair.router.borrow_mut().shape.lost_per_mille = lost_per_mille;
+        pair.send(1, Priority::Normal, "second");
+        pair.run(ms(150));
+    }
+    assert_eq!(pair.arrived.len(), 2);
 }
 
 proptest! {
@@ -302,7 +380,7 @@ proptest! {
         pair.run(ms(150));
         for (kind, body) in frames {
             let mut datagram = pair.ends[0].datagram[..HEADER_BYTES].to_vec();
-            crate::datagram::control::push_control(&mut datagram, false, 0, Duration::ZERO, [].into_iter());
+            push_control(&mut datagram, false, 0, Duration::ZERO, [].into_iter());
             begin_frame(&mut datagram, kind, 9, body.len());
             datagram.extend(body);
             seal(&mut datagram);

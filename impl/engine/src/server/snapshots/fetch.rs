@@ -18,10 +18,11 @@ pub(in crate::server) const WINDOW_BYTES: u64 = 64 << 10;
 const WAITING_BYTES_MAX: u64 = 64 * WINDOW_BYTES;
 /// It also reports after this time, which costs a source that paces nothing. Any other gets two round trips more.
 const ASK_AGAIN_AFTER: Span = millis(50);
-/// Limits of the timeout after which a silent source is replaced, and the round trips that a piece may take beyond it.
-const SILENT_ROUND_TRIPS: i64 = 8;
+/// Limits of the timeout after which a silent source is replaced.
 const SILENT_MIN: Span = millis(250);
 const SILENT_MAX: Span = millis(1_000);
+/// The round trips that a piece may take beyond that.
+const SILENT_ROUND_TRIPS: i64 = 8;
 
 /// What has arrived of a snapshot.
 #[derive(PartialEq, Eq, Debug)]
@@ -400,8 +401,8 @@ mod tests {
         let mut fetching = Fetching::new(SOURCE, Slot(5), NOW);
         fetching.take(ServerId(2), piece(6, 0, 1_000), NOW);
         fetching.take(SOURCE, piece(4, 0, 1_000), NOW);
-        fetching.take(SOURCE, piece(6, WINDOW_BYTES * 3, WINDOW_BYTES * 4), NOW);
-        fetching.take(SOURCE, piece(6, u64::MAX, WINDOW_BYTES * 4), NOW);
+        fetching.take(SOURCE, piece(6, AHEAD_BYTES_MAX, AHEAD_BYTES_MAX * 2), NOW);
+        fetching.take(SOURCE, piece(6, u64::MAX, AHEAD_BYTES_MAX * 2), NOW);
         assert!(fetching.received.is_empty() && fetching.early.is_empty());
     }
 }

@@ -182,8 +182,10 @@ fn a_segment_that_is_made_in_the_background_takes_what_was_appended_meanwhile() 
     let (mut log, _) = open(dir.path(), FILLED).unwrap();
     let woken = overlapping(&mut log);
     let bytes = usize::try_from(FILLED.segment_bytes).unwrap();
-    let records: Records = (1..=12).map(|number| vote(number, bytes * 2 / 3)).collect();
-    for (segment, pair) in (2..).zip(records.chunks(2)) {
+    let records: Records = (1..=13).map(|number| vote(number, bytes * 2 / 3)).collect();
+    log.append(records[0].0, &records[0].1);
+    log.sync().unwrap();
+    for (segment, pair) in (2..).zip(records[1..].chunks(2)) {
         log.append(pair[0].0, &pair[0].1);
         while !log.roll_over_ahead() {
             woken.recv_timeout(TIMEOUT).unwrap();

@@ -71,6 +71,8 @@ pub(crate) enum Kind {
     SmallMtu,
     /// Give a server a slow link, and the socket buffers of a stock kernel
     SlowLink,
+    /// Put a router of 10 to 100 Mbit/s before a server, with a drop-tail queue of 5 to 100 ms
+    Bottleneck,
     /// Give a server's host a second address, from which it sends by default
     TwoAddresses,
     /// Transfer leadership to a server
@@ -121,7 +123,7 @@ impl Kind {
     /// The server or link that it impairs, if any.
     pub(super) fn harm(self, server: u8, other: u8) -> Option<Harm> {
         match self {
-            Self::Loss | Self::Twice | Self::Transfer => None,
+            Self::Loss | Self::Twice | Self::Bottleneck | Self::Transfer => None,
             Self::SmallMtu | Self::SlowLink | Self::TwoAddresses => None,
             Self::OneWay | Self::Bridge => Some(Harm::Link(server, other)),
             _ => Some(Harm::Server(server)),
@@ -215,6 +217,9 @@ impl Fault {
             Kind::SlowLink => {
                 fault.rules.push(Rule::slow_from(server, SLOW_MEGABITS * u32::from(servers.size() - 1))?);
                 fault.buffers = Some(Buffers::shrink(servers.pid(server)?)?);
+            }
+            Kind::Bottleneck => {
+                fault.rules.push(Rule::bottleneck_before(server, 10 + amount % 91, 5 + amount % 96)?);
             }
             Kind::TwoAddresses => fault.rules.push(Rule::second_address(server)?),
             Kind::Transfer => {

@@ -48,12 +48,21 @@ pub(crate) struct Silence {
     answers: u64,
     /// The last time that a client was answered or none was waiting.
     since: i64,
+    /// What slow links add to the budget.
+    allowed: Span,
 }
 
 impl Silence {
     pub(crate) fn new(voters: &[usize]) -> Self {
-        let mut silence =
-            Self { next_look: 0, epoch: 0, majorities: Vec::new(), former: Vec::new(), answers: 0, since: 0 };
+        let mut silence = Self {
+            next_look: 0,
+            epoch: 0,
+            majorities: Vec::new(),
+            former: Vec::new(),
+            answers: 0,
+            since: 0,
+            allowed: Span::ZERO,
+        };
         silence.set_voters(voters);
         silence
     }
@@ -64,6 +73,11 @@ impl Silence {
             (0..1_u32 << voters.len()).map(|set| chosen(set).map(|(_, &voter)| voter).collect::<Vec<_>>());
         let majorities = sets.filter(|set| set.len() == voters.len() / 2 + 1);
         self.majorities = majorities.map(|set| (set, None)).collect();
+    }
+
+    #[cfg(test)]
+    pub(crate) fn allow(&mut self, more: Span) {
+        self.allowed.0 += more.0;
     }
 
     /// Whether it is time for the next check.
@@ -93,9 +107,9 @@ impl Silence {
         let waited = Span(now - since.max(first_wait.unwrap_or(now)));
         findings.silent_ms = findings.silent_ms.max(silent.0 / NANOS_PER_MILLI);
         findings.waited_ms = findings.waited_ms.max(waited.0 / NANOS_PER_MILLI);
-        let complaint = if silent > SILENCE_MAX {
+        let complaint = if silent.0 > SILENCE_MAX.0 + self.allowed.0 {
             format!("no client got a response for {} ms", to_millis(silent))
-        } else if waited > Span(WAIT_MAX.0 + SPARE_WAIT.0 * i64::from(spares)) {
+        } else if waited > Span(WAIT_MAX.0 + 3 * self.allowed.0 + SPARE_WAIT.0 * i64::from(spares)) {
             format!("a client waited for {} ms", to_millis(waited))
         } else {
             return;

@@ -7,6 +7,7 @@ use leasehold_engine::generation::Generation;
 use leasehold_engine::rng::Rng;
 use spec::{ServerId, Span};
 
+use super::routers::Routers;
 use crate::sim::fault::{Fault, FaultCounts, FaultSet};
 use crate::sim::plan::{Plan, Rates};
 
@@ -61,6 +62,8 @@ pub(crate) struct Links {
     recent: Option<BTreeMap<Link, VecDeque<(i64, Traced)>>>,
     /// The links whose faults outlast the others: by how much each delays datagrams, or none if it loses them.
     pub(crate) lasting: BTreeMap<Link, Option<Span>>,
+    /// None on a local network.
+    pub(crate) routers: Option<Routers>,
     pub(crate) faults: FaultCounts,
 }
 
@@ -83,6 +86,7 @@ impl Links {
             recent: (kinds.contains(Fault::Replay) && plan.strikes.contains(&Fault::Duel))
                 .then(BTreeMap::new),
             lasting: BTreeMap::new(),
+            routers: None,
             faults: FaultCounts::default(),
         }
     }
@@ -161,7 +165,12 @@ impl Links {
 
     /// Sends a datagram at time `at`.
     pub(crate) fn send(&mut self, at: i64, flight: Traced) {
-        let ((from, to, _), _) = flight;
+        let ((from, to, ref datagram), _) = flight;
+        let Some(at) =
+            self.routers.as_mut().map_or(Some(at), |it| it.pass((from.ip(), to.ip()), datagram.len(), at))
+        else {
+            return;
+        };
         if !self.troubled {
             if let Some(delay) = self.lasting.get(&(from, to)).copied().unwrap_or(Some(Span::ZERO)) {
                 self.arrive(at + delay.0, DELAY_MAX, flight);

@@ -25,6 +25,16 @@ fn answer_bytes(world: &mut World, askers: &[u8], requests: &[Message<Payload>])
         let (card, generation) = (Card::default(), world.servers[usize::from(asker)].generation());
         let origin =
             Origin { cluster: CLUSTER, sender: Sender::Server(asker), generation: generation.number() };
+        // After another process at its address, it is taken for what it is: a plain socket, for which no window limits the answers.
+        let mut other = Socket::over(
+            card.clone(),
+            Origin { sender: Sender::Client(0), ..origin },
+            0,
+            None,
+            Entropy::seeded(1),
+        );
+        other.send(world.addresses[0], GROUP, &());
+        other.flush();
         let mut socket =
             Socket::over(card.clone(), origin, world.plan.datagram_bytes, None, Entropy::seeded(1));
         for request in requests {

@@ -78,8 +78,12 @@ fn with_open_votes(seed: u64, servers: u8, value_bytes: usize) -> (World, usize)
     world.servers.iter().for_each(|server| server.hardware.borrow_mut().troubled = false);
     run_clients(&mut world, millis(1_500));
     let leader = world.holder().expect("somebody leads");
-    deafen(&mut world, leader);
+    // No vote becomes durable while it lives. A deaf leader would send only one congestion window.
+    let hangs = millis(40);
+    world.servers.iter().for_each(|server| server.hardware.borrow_mut().hangs_until = world.now + hangs.0);
     world.workload.set_pace(Pace::Rush(value_bytes), world.now);
+    run_clients(&mut world, millis(35));
+    deafen(&mut world, leader);
     run_clients(&mut world, millis(10));
     world.workload.set_pace(Pace::Usual, world.now);
     world.end(leader, Fault::BusyDeath, Span::ZERO);

@@ -49,8 +49,11 @@ fn deaf_with_an_update_in_flight() -> World {
         run_for(&mut world, 200);
         let links = world.addresses.iter().map(|&other| ((other, world.addresses[server]), None));
         world.links.lasting.extend(links);
-        run_for(&mut world, 200);
+        run_for(&mut world, 2_200); // Until then the transport would send it all again.
         world.links.lasting.clear();
+        if world.judge.has_reached(Probe::EvictedDuringRestore) {
+            break;
+        }
     }
     world
 }

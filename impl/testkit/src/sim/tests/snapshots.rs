@@ -105,6 +105,7 @@ fn the_log_in_memory_is_dropped_in_steps_before_a_fetched_snapshot_is_installed(
     while !has_long_log(&world.servers[follower]) {
         world.advance(true, true).unwrap();
     }
+    world.links.heal(); // Or its log might rot as it goes down.
     world.go_down(follower, Span(1));
     world.servers[follower].starts_at = millis(40_000).0;
     run_until(&mut world, 39_000);

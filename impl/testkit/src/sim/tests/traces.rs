@@ -87,17 +87,23 @@ fn servers_that_did_what_their_handlers_said_are_verified_from_any_file_on() {
 
 #[test]
 fn a_promise_that_left_before_its_record_was_durable_is_found() {
+    let mut latest = String::from("none");
     let violation = found(|file| {
         let prepare = file.after(0, |entry| {
             let Entry::Input { input, .. } = entry else { return false };
             matches!(&**input, Input::Receive { from, message: Message::Prepare { .. }, .. } if from.0 != 1)
         });
         let synced = file.after(prepare, |entry| matches!(entry, Entry::Synced { .. }));
+        for entry in &file.entries[prepare..synced] {
+            if let Entry::Input { input, .. } = entry {
+                latest = format!("{input:?}");
+            }
+        }
         let sent = file.after(synced, |entry| matches!(entry, Entry::Did(_)));
         let sent = file.entries.remove(sent);
         file.entries.insert(synced, sent);
     });
-    assert!(violation.input.contains("Prepare") && violation.expected.contains("Promise"), "{violation}");
+    assert!(violation.input.contains(&latest) && violation.expected.contains("Promise"), "{violation}");
     assert!(violation.happened.contains("sent earlier"), "{violation}");
 }
 

@@ -43,6 +43,12 @@ impl<A: Application> Requests<A> {
         }
     }
 
+    /// No client is of an earlier release.
+    #[cfg(test)]
+    pub(crate) fn pace_all_clients(&mut self) {
+        self.clients.iter_mut().for_each(|client| client.is_plain = false);
+    }
+
     /// Makes a server's program begin an operation whenever it may.
     #[cfg(test)]
     pub(crate) fn keep_program_busy(&mut self, server: usize) {
@@ -70,13 +76,15 @@ impl<A: Application> Workload for Requests<A> {
     }
 
     fn next(&self, begins: bool) -> Option<i64> {
-        self.clients.iter().filter_map(|client| client.next(begins)).min()
+        self.clients.iter().flat_map(|client| [client.next(begins), client.flush_at]).flatten().min()
     }
 
     fn act(&mut self, scene: &mut Scene<'_>, begins: bool, faults: bool) {
         for client in &mut self.clients {
             if client.next(begins).is_some_and(|at| at <= scene.now) {
                 client.act(scene, &mut self.application, faults);
+            } else if client.flush_at.is_some_and(|at| at <= scene.now) {
+                client.flush(scene);
             }
         }
     }

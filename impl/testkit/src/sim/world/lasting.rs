@@ -27,8 +27,8 @@ const SNAPSHOTS_WITHIN: Span = millis(300);
 const SLOW_MAX: Span = millis(200);
 /// The longest time for which a restarting server is up, or down.
 const RESTARTS_MAX: Span = millis(800);
-/// In this time the load leaves a server behind all logs.
-const CUT_OFF_FOR: Span = millis(2_000);
+/// In this time the load leaves a server behind all logs, and the transport gives up what it had for it.
+const CUT_OFF_FOR: Span = millis(2_600);
 /// The age of the copy that a disk is rolled back to. By then its peers have been told of later records.
 const COPY_AGE: Span = millis(3_500);
 
@@ -191,7 +191,7 @@ impl<W: Workload> World<W> {
     }
 
     /// Sets the delay of what a server receives, and of what it sends. None loses it.
-    fn spoil_links(&mut self, index: usize, inward: Option<Span>, outward: Option<Span>) {
+    pub(crate) fn spoil_links(&mut self, index: usize, inward: Option<Span>, outward: Option<Span>) {
         let one = self.addresses[index];
         for other in self.addresses.iter().copied().chain(self.workload.clients()).filter(|&it| it != one) {
             self.links.lasting.extend([((other, one), inward), ((one, other), outward)]);

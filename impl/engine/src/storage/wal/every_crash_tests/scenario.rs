@@ -8,6 +8,7 @@ use super::machine::update;
 use super::network::World;
 use super::owed::Owed;
 use super::server::{STEPS_MAX, Started, identity, start};
+use crate::clock::millis;
 use crate::storage::wal::faults::{self, Call};
 use crate::storage::wal::{Log, LogOptions};
 
@@ -91,6 +92,11 @@ impl Scenario {
                 };
                 (0..).zip(servers).all(|(id, it)| phase.cut_off == Some(id) || has_all(it)).then_some(())
             });
+            // What the server has missed is lost only once the transport has given it up.
+            for _ in 0..phase.cut_off.map_or(0, |_| 50) {
+                let end = run.servers[1].server.now() + millis(100);
+                run.until("time passes", |servers| (servers[1].server.now() >= end).then_some(()));
+            }
         }
         drop(run.servers.remove(0)); // A stop makes system calls too.
         run.take_calls_of(0);

@@ -37,6 +37,10 @@ impl SteppedLog {
 
 #[deny(clippy::missing_trait_methods, reason = "a provided method would replace the log's own")]
 impl Storage for SteppedLog {
+    fn prepare_sync(&mut self) -> bool {
+        true // Another thread would make the same calls in the same order, but they would not be recorded.
+    }
+
     fn begin_sync(&mut self, overlaps: bool) -> Result<(), StorageError> {
         let Log { preallocated, dir, spares, segment, options, saves_space, .. } = &mut self.log;
         if segment.needs_successor(options) && !preallocated.is_there() && !*saves_space {

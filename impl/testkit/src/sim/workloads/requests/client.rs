@@ -3,11 +3,13 @@
 use std::net::SocketAddr;
 
 use leasehold_engine::clock::{millis, to_millis};
+use leasehold_engine::internal::{follow_path, request_key};
 use leasehold_engine::rng::Rng;
 use leasehold_engine::wire::Response;
 use leasehold_node::node::GROUP;
 use leasehold_store::client::{Operation, Outcome, Session};
-use leasehold_transport::{Origin, Received, Sender, Socket, decode};
+use leasehold_transport::internal::{PacedSocket, Priority};
+use leasehold_transport::{Origin, Received, Sender, decode};
 use spec::{LocalTime, Span};
 
 use super::application::{Answer, Application, Caller};
@@ -26,7 +28,10 @@ pub(super) struct Client<T> {
     pub(super) address: SocketAddr,
     judge: Judge,
     card: Card,
-    socket: Socket<Card>,
+    socket: PacedSocket<Card>,
+    /// Whether it uses the socket beneath, as releases up to 56a154b do.
+    pub(super) is_plain: bool,
+    pub(super) flush_at: Option<i64>,
     received: Received,
     session: Session,
     rng: Rng,
@@ -58,7 +63,9 @@ impl<T> Client<T> {
             caller: Caller::Client(index),
             judge: wiring.judge.clone(),
             card,
-            socket,
+            socket: PacedSocket::new(socket),
+            is_plain: index % 4 == 1,
+            flush_at: None,
             received: Received::default(),
             address: ([10, 0, 1, 1], 2000 + u16::from(index)).into(),
             session: Session::new(wiring.servers.to_vec(), Rng::seeded(rng.next_u64())),
@@ -121,10 +128,28 @@ impl<T> Client<T> {
             self.rest_until = now + 1 + self.rng.up_to(self.thinks).0;
         }
         self.card.set_time(now);
+        follow_path(&mut self.session, GROUP, &self.socket, LocalTime(now));
         while let Some((to, request)) = self.session.poll(LocalTime(now)) {
-            self.socket.send(to, GROUP, &request);
-            self.socket.flush();
+            if self.is_plain {
+                self.socket.socket_mut().send(to, GROUP, &request);
+            } else {
+                self.socket.send(
+                    to,
+                    GROUP,
+                    Priority::Normal,
+                    Some(request_key(GROUP, request.number)),
+                    &request,
+                );
+            }
         }
+        self.flush(scene);
+    }
+
+    pub(super) fn flush(&mut self, scene: &mut Scene<'_>) {
+        self.card.set_time(scene.now);
+        self.socket.flush();
+        self.flush_at =
+            self.socket.due_in().and_then(|wait| Some(scene.now + i64::try_from(wait.as_nanos()).ok()?));
         scene.sent.extend(self.card.take_sent(self.address));
     }
 
@@ -158,10 +183,13 @@ impl<T> Client<T> {
     ) {
         let now = scene.now;
         self.card.deliver(now, mail);
-        let is_whole =
-            self.socket.receive(&mut self.received).expect("the simulated network returns no errors");
-        scene.sent.extend(self.card.take_sent(self.address));
-        if !is_whole {
+        let received = if self.is_plain {
+            self.socket.socket_mut().receive(&mut self.received)
+        } else {
+            self.socket.receive(&mut self.received)
+        };
+        self.flush(scene);
+        if !received.expect("the simulated network returns no errors") {
             return;
         }
         let responses = self.received.messages().filter_map(|(_, body)| decode(body).ok());

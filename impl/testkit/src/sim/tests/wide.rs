@@ -1,0 +1,166 @@
+//! Clusters on long-distance links that are drawn from [seeds](super::seeds). Runs have the usual checks, and also fail on waste.
+
+use std::collections::BTreeMap;
+use std::rc::Rc;
+
+use leasehold_engine::clock::millis;
+use leasehold_engine::rng::Rng;
+use leasehold_engine::state_machine::{NotASnapshot, StateMachine};
+use leasehold_node::node::GROUP;
+use spec::Slot;
+
+use super::scripted::{World, calm, calmed};
+use super::seeds;
+use crate::sim::Plan;
+use crate::sim::hardware::routers::{Route, Routers, one_of};
+use crate::sim::workloads::ledger::{self, Ledger};
+use crate::sim::workloads::machine::subject::Subject;
+use crate::sim::workloads::machine::traffic::Traffic;
+use crate::sim::world::Faults;
+use crate::sim::world::workload::{Pace, Workload};
+
+/// What the fault budget grows by.
+const BUDGET_ROUND_TRIPS: u32 = 24;
+/// What the server misses, as a log or as a snapshot.
+const MISSED_BYTES: usize = 2_000_000;
+/// What one server sends another in a second without any load: renewals, heartbeats and the clients' short updates.
+const IDLE_BYTES_PER_SECOND: u64 = 15_000;
+
+/// A ledger with a long snapshot.
+struct Ballast(Ledger);
+
+impl StateMachine for Ballast {
+    fn apply(&mut self, slot: Slot, update: &[u8]) -> Vec<u8> {
+        self.0.apply(slot, update)
+    }
+
+    fn query(&self, query: &[u8]) -> Vec<u8> {
+        self.0.query(query)
+    }
+
+    fn snapshot(&self) -> Option<Vec<u8>> {
+        Some([self.0.snapshot()?, vec![0; MISSED_BYTES]].concat())
+    }
+
+    fn restore(&mut self, snapshot: &[u8]) -> Result<(), NotASnapshot> {
+        self.0.restore(&snapshot[..8])
+    }
+}
+
+/// The plan gets the lease that the manual advises, for the longest round trip with a full queue.
+fn widened(plan: Plan, world: impl FnOnce(&Plan) -> World) -> World {
+    let mut rng = Rng::seeded(plan.seed.rotate_left(8) ^ 0x77);
+    let round_trip_ms = one_of(&mut rng, &[2, 20, 80, 200, 300]);
+    let (lease_ms, datagram_bytes) = (4 * (round_trip_ms + 100), one_of(&mut rng, &[1_200, 1_452]));
+    let mut world = world(&Plan {
+        lease_ms: plan.lease_ms.min(1) * lease_ms,
+        election_ms: lease_ms,
+        datagram_bytes,
+        ..plan
+    });
+    world.links.routers =
+        Some(Routers { rng, round_trip_max: millis(round_trip_ms.into()), routes: BTreeMap::new() });
+    world.silence.allow(millis((BUDGET_ROUND_TRIPS * (round_trip_ms + 100)).into()));
+    world.workload.pace_all_clients();
+    world
+}
+
+fn routes_to(world: &World, server: usize) -> impl Iterator<Item = &Route> {
+    let routes = world.links.routers.iter().flat_map(|it| &it.routes);
+    routes.filter(move |((_, to), _)| *to == world.addresses[server].ip()).map(|(_, route)| route)
+}
+
+fn check_overflow(world: &World) -> Result<(), String> {
+    let mut routes = world.links.routers.iter().flat_map(|it| &it.routes);
+    let flooded = routes.find(|(_, it)| it.overflowed_bytes > it.offered_bytes / 4 + 100_000);
+    flooded.map_or(Ok(()), |it| Err(world.report(&format!("waste: a link was flooded: {it:?}"))))
+}
+
+fn run_until(
+    world: &mut World,
+    begins: bool,
+    what: &str,
+    holds: impl Fn(&World) -> bool,
+) -> Result<(), String> {
+    let deadline = world.now + millis(200_000).0;
+    while !holds(world) {
+        world.advance(begins, false)?;
+        check_overflow(world)?;
+        if world.now > deadline {
+            return Err(world.report(&format!("never: {what}")));
+        }
+    }
+    Ok(())
+}
+
+fn under_faults(seed: u64) -> Result<(), String> {
+    let plan = Plan::of_seed(seed);
+    // The fault budget leaves out the time that long values take.
+    let plan = Plan { rush_bytes: plan.rush_bytes.min(1_000), faults_for: millis(30_000), ..plan };
+    let mut world = widened(plan, |plan| ledger::world(plan, Faults::default()));
+    world.run()?;
+    check_overflow(&world)
+}
+
+fn transfer(seed: u64) -> Result<(), String> {
+    let mut rng = Rng::seeded(!seed);
+    let (is_snapshot, keys) = (rng.percent(50), rng.percent(25));
+    let value_bytes = if is_snapshot { 60_000 } else { one_of(&mut rng, &[8_000, 60_000, 1_000_000]) };
+    let plan = Plan {
+        seed,
+        clients: 2,
+        keys,
+        snapshot_slots: if is_snapshot { 10 } else { 100_000 },
+        ..calm(0).plan
+    };
+    let subject = match is_snapshot {
+        true => Subject::new(|| Ballast(Ledger::new(false))),
+        false => Subject::new(|| Ledger::new(false)),
+    };
+    let subject = Rc::new(Subject { updates: Some(Box::new(|_| Vec::new())), ..subject });
+    let world = &mut widened(plan, |plan| calmed(Traffic::world(plan, Faults::default(), &subject, None)));
+    world.heal();
+    world.silence.allow(millis(i64::try_from(value_bytes).unwrap() / 20));
+    run_until(world, true, "a leader", |it| it.holder().is_some() && it.findings.acknowledged > 3)?;
+    let status =
+        |world: &World, server: usize| world.servers[server].process.as_ref().unwrap().status(GROUP).unwrap();
+    let leader = world.holder().unwrap();
+    let (view, far) = (status(world, leader).view, (leader + 1) % world.servers.len());
+
+    world.spoil_links(far, None, None);
+    world.workload.set_pace(Pace::Steady(value_bytes, millis(5)), world.now);
+    let goal = world.findings.acknowledged + (MISSED_BYTES / value_bytes) as u64;
+    run_until(world, true, "the writes", |it| it.findings.acknowledged >= goal)?;
+    let rested = world.now + millis(3_000).0;
+    run_until(world, false, "rest", |it| it.now > rested && it.workload.waits_since().is_none())?;
+
+    let replica = world.servers[leader].process.as_ref().unwrap().replica(GROUP).unwrap();
+    let (has, chosen) = (status(world, far).committed, replica.history().committed());
+    let log: usize = replica.history().above(has).map(|(_, it)| it.command.size_bytes()).sum();
+    let needed = (log + if replica.history().base() > has { MISSED_BYTES } else { 0 }) as u64;
+    let offered = |world: &World| routes_to(world, far).map(|it| it.offered_bytes).sum::<u64>();
+    let (begun, before) = (world.now, offered(world));
+    world.heal();
+    run_until(world, false, "the transfer", |it| status(it, far).applied >= chosen)?;
+    let sent = (offered(world) - before)
+        .saturating_sub((world.now - begun).unsigned_abs() * IDLE_BYTES_PER_SECOND / 1_000_000_000);
+    // Headers take a quarter of the shortest datagrams. In so short a transfer, the losses that end slow start weigh more.
+    let percent_max = if routes_to(world, far).any(|it| it.mtu < 1_280) { 160 } else { 140 };
+    if 100 * sent > percent_max * needed {
+        return Err(world.report(&format!("waste: {sent} bytes were sent for {needed}")));
+    }
+    if status(world, leader).view != view {
+        return Err(world.report(&format!("there was an election after view {view}")));
+    }
+    Ok(())
+}
+
+#[test]
+fn faults_on_long_distance_links_do_no_more_harm() {
+    seeds::run(seeds::chosen(6), under_faults);
+}
+
+#[test]
+fn long_values_and_transfers_waste_little_and_cause_no_election() {
+    seeds::run(seeds::chosen(6), transfer);
+}
