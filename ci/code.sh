@@ -20,6 +20,7 @@ built_files=$(git ls-files -- ':(glob)**/target/**')
 echo "all code is formatted"
 ci/planted.sh --check
 ci/scripts.sh
+ci/timeouts.sh
 ci/full.sh --evidence check
 # Released programs may use these where they are.
 readonly HIDDEN_MAX=133

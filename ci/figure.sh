@@ -147,6 +147,12 @@ elections() {
     simulate 100 elections_under_loss | sed '1a| ---: | ---: | ---: | ---: | ---: | ---: | ---: |'
 }
 
+long-distance() {
+    echo '| link | MB | TCP in Mbit/s: CUBIC; BBR | snapshot | catch-up | export | share of TCP |'
+    echo '| --- | ---: | ---: | ---: | ---: | ---: | ---: |'
+    ci/wide.sh
+}
+
 crash-states() {
     cargo test --quiet --locked --workspace --lib every_crash -- --show-output | tee "$raw/crash-states" |
         tables crash_states --raw-input --slurp

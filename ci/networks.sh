@@ -6,7 +6,7 @@
 # shellcheck disable=SC2317 # functions are called by name
 source "$(dirname "$0")/env.sh"
 [[ $EUID -eq 0 ]] || fail "only root may have network namespaces: sudo ci/networks.sh"
-readonly ALL=(second_address second_ipv6_address own_name_on_loopback dual_stack small_mtu slow_link slow_catch_up shallow_queue haproxy)
+readonly ALL=(second_address second_ipv6_address own_name_on_loopback dual_stack small_mtu datagrams_too_long slow_link slow_catch_up shallow_queue haproxy)
 
 if [[ ${1:-} != inside ]]; then
     need ip iproute2
@@ -159,7 +159,16 @@ case_small_mtu() {
     write_and_read 3 100000
     await "every follower has the value" is_well 3
     echo 'datagram_bytes = 1400' >>client.toml
-    ! client 3 kv --timeout-ms 1000 put k "$(<value)" 2>/dev/null || fail "the tunnel drops nothing"
+    write_and_read 3 100000
+}
+
+case_datagrams_too_long() {
+    for machine in 0 1 2 3; do
+        on "$machine" nft 'table inet tunnel { chain in { type filter hook input priority 0; meta length > 1280 drop; }; }'
+    done
+    start 10.0.0.1 'datagram_bytes = 1452'
+    write_and_read 3 100000
+    await "a log names the cause" grep -q 'drops datagrams of 1452 bytes' {0,1,2}.log
 }
 
 # The link is slower than the sender, whose buffer fills.
@@ -189,7 +198,7 @@ case_slow_catch_up() {
     await "server 2 has caught up" grep -q 'caught up to slot' 2.log
     await "writes are answered" client 3 kv put k v 2>/dev/null
     sent=$(tc -netns m0 -json -statistics qdisc show dev eth | jq '.[0].bytes')
-    ((sent < 50000000)) || fail "the leader sent $sent bytes for 16 MB of values"
+    ((sent < 21000000)) || fail "the leader sent $sent bytes for 16 MB of values"
 }
 
 # A switch before the client holds a quarter of a long answer, and drops the rest.

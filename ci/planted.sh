@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Puts bugs into the commands, the store and the merged order, one at a time, and has the simulation find each within SEEDS=200 seeds.
+# Puts bugs into the transport, the commands, the store and the merged order, one at a time, and has the simulation find each within SEEDS=200 seeds.
 # Prints the first seed that finds each. It works on a copy of the sources, in target/planted.
 #
 # A bug is a patch in ci/planted/. Its first line says what is wrong, and the one that begins with `Complaint:` has a regular

@@ -3,7 +3,7 @@
 #
 #   ci/random.sh schedules    schedules of the handlers (PROPERTY_SEEDS="1 2 3 4 5")
 #   ci/random.sh walks        walks of the model (WALKS=5000 from SEED=1), of which those with broken rules must fail
-#   ci/random.sh seeds TEST   whole clusters under faults (SEEDS=1000): random, router, operations, merged or scripted
+#   ci/random.sh seeds TEST   whole clusters under faults (SEEDS=1000): random, wide, router, operations, merged or scripted
 #   ci/random.sh kit          correct state machines pass the test kit (KIT_SEEDS=200), and so does the manual's
 #   ci/random.sh found        whole clusters whose servers have one thing wrong, which so many seeds must find
 source "$(dirname "$0")/env.sh"

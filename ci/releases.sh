@@ -65,6 +65,7 @@ upgrade() {
     for groups in 1 3; do
         ci/releases/upgrade.py "$old" "$new" "$groups" impl/tests/golden/*/programs/lock.py
     done
+    if [[ $EUID -eq 0 ]]; then LEASEHOLD=$new ci/wide.sh upgrade "$old"; else echo "not on a slow link: that needs root"; fi
 }
 
 # Uses of every public item, as modules of a test program. The earlier releases keep only those that differ.
