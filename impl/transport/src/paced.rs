@@ -143,7 +143,6 @@ impl<N: Network> PacedSocket<N> {
     }
 
     /// Queues a message until its datagram is full or the next flush, unless one with its key is [on its way](Self::holds), or too much waits.
-    /// A short message that is repeated within 10 ms may be sent twice.
     pub fn send(
         &mut self,
         to: SocketAddr,
@@ -159,9 +158,6 @@ impl<N: Network> PacedSocket<N> {
             self.open(to);
             return self.send(to, channel, priority, key, message);
         };
-        if !entry.is_touched {
-            entry.path.queue.advance(steady(&self.clock, self.socket.now()));
-        }
         entry.touch(to, &mut self.touched);
         if entry.path.pacing == Pacing::Plain {
             if self.socket.waiting(to) <= CONGESTED_DATAGRAMS {
@@ -177,7 +173,7 @@ impl<N: Network> PacedSocket<N> {
         if !entry.path.recovery.has_room() {
             entry.path.recovery.note_demand();
         }
-        if let Some(until) = key.and_then(|key| entry.path.queue.repeats_until(key))
+        if let Some(until) = key.and_then(|key| entry.path.queue.held_until(key))
             && steady(&self.clock, self.socket.now()) < until
             && !entry.path.needs_repetitions()
         {
@@ -200,9 +196,7 @@ impl<N: Network> PacedSocket<N> {
             self.socket.counters.messages_too_long += 1;
         } else if entry.path.push(priority, key, (channel, &self.body), is_memory_short) {
             self.socket.counters.messages_sent += 1;
-            if entry.is_client() {
-                entry.count(&mut self.of_clients);
-            }
+            entry.count(&mut self.of_clients);
         }
     }
 

@@ -155,7 +155,6 @@ impl Path {
             self.pacing = if control.is_some() { Pacing::Paced } else { Pacing::Plain };
         }
         self.active_at = now;
-        self.queue.advance(now);
         let Some(control) = control else { return };
         if self.recovery.on_control(&control, &mut self.queue, now) {
             self.is_given_up = false;
@@ -183,7 +182,7 @@ impl Path {
     fn run_timers(&mut self, now: Duration) {
         self.recovery.detect_losses(&mut self.queue, now);
         self.recovery.validate_window(now);
-        self.queue.advance(now);
+        self.queue.forget_keys(now);
         if self.recovery.is_hopeless(now) {
             self.recovery.clear();
             self.queue.clear();

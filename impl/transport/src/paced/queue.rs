@@ -8,7 +8,6 @@ use std::mem;
 use std::time::Duration;
 
 use super::key::{Key, KeyMap};
-use super::round_trip::ACK_DELAY;
 use crate::datagram::control::{FRAGMENT_OVERHEAD, Fragment};
 use crate::datagram::{FRAME_HEADER_BYTES, push_message};
 
@@ -63,11 +62,6 @@ pub(super) struct Queue {
     turn: usize,
     /// Until when each key is held; `MAX` until its message has arrived.
     keys: KeyMap<Duration>,
-    /// The batches of short messages whose keys are not in `keys` yet, each with when it was opened. Under load on a local network
-    /// most arrive before any timer repeats them, and a map for them would take a twentieth of a leader's time.
-    young: VecDeque<(u32, Duration)>,
-    opened_at: Duration,
-    now: Duration,
     lingering: VecDeque<(Key, Duration)>,
 }
 
@@ -77,7 +71,7 @@ impl Queue {
     }
 
     pub(super) fn clear(&mut self) {
-        *self = Self { now: self.now, ..Self::new(self.next_batch) };
+        *self = Self::new(self.next_batch);
     }
 
     /// The size of all that is kept.
@@ -93,18 +87,9 @@ impl Queue {
         !self.open.frames.is_empty() || self.lanes.iter().any(|lane| lane.bytes > 0)
     }
 
-    /// Until when a message with this key is a repetition. Young ones do not count.
     #[inline]
-    pub(super) fn repeats_until(&self, key: Key) -> Option<Duration> {
-        self.keys.get(&key).copied()
-    }
-
-    /// The same for messages of any age.
     pub(super) fn held_until(&self, key: Key) -> Option<Duration> {
-        let mut young =
-            self.young.iter().filter_map(|(batch, _)| self.batches.get(batch)).chain([&self.open]);
-        self.repeats_until(key)
-            .or_else(|| young.any(|batch| batch.keys.contains(&key)).then_some(Duration::MAX))
+        self.keys.get(&key).copied()
     }
 
     /// Whether a message of this size would not fit beside the latest short ones.
@@ -121,17 +106,16 @@ impl Queue {
         (channel, body): (u16, &[u8]),
         capacity: usize,
     ) {
+        if let Some(key) = key {
+            self.keys.insert(key, Duration::MAX);
+        }
         if lane == Lane::Short {
             if self.is_full_for(body.len(), capacity) {
                 self.close();
             }
-            if self.open.frames.is_empty() {
-                self.opened_at = self.now;
-            }
             push_message(&mut self.open.frames, channel, body);
             self.open.keys.extend(key);
         } else {
-            self.keys.extend(key.map(|key| (key, Duration::MAX)));
             let mut frames = Vec::with_capacity(FRAME_HEADER_BYTES + body.len());
             push_message(&mut frames, channel, body);
             self.add(Batch { lane, frames, keys: key.into_iter().collect(), arrived_bytes: 0 });
@@ -141,7 +125,6 @@ impl Queue {
     fn close(&mut self) {
         if !self.open.frames.is_empty() {
             let batch = mem::replace(&mut self.open, self.spares.pop().unwrap_or_default());
-            self.young.push_back((self.next_batch, self.opened_at));
             self.add(batch);
         }
     }
@@ -218,12 +201,7 @@ impl Queue {
         let Batch { lane, mut frames, mut keys, .. } = self.batches.remove(&part.batch).unwrap_or_default();
         self.batches_bytes -= frames.len();
         if lane == Lane::Short {
-            if !self.keys.is_empty() {
-                for key in &keys {
-                    self.keys.remove(key);
-                }
-            }
-            keys.clear();
+            keys.drain(..).for_each(|key| _ = self.keys.remove(&key));
             frames.clear();
             self.spares.truncate(SPARES_MAX - 1);
             self.spares.push(Batch { lane, frames, keys, arrived_bytes: 0 });
@@ -234,23 +212,10 @@ impl Queue {
         }
     }
 
-    /// Brings the keys up to this time.
-    pub(super) fn advance(&mut self, now: Duration) {
-        self.now = now;
-        if self.opened_at + ACK_DELAY <= now {
-            self.close();
-        }
-        while let Some(&(batch, opened_at)) = self.young.front() {
-            match self.batches.get(&batch) {
-                Some(_) if now < opened_at + ACK_DELAY => break,
-                Some(batch) => self.keys.extend(batch.keys.iter().map(|&key| (key, Duration::MAX))),
-                None => {}
-            }
-            self.young.pop_front();
-        }
+    pub(super) fn forget_keys(&mut self, now: Duration) {
         while let Some(&(key, until)) = self.lingering.front().filter(|(_, until)| *until <= now) {
             self.lingering.pop_front();
-            if self.repeats_until(key) == Some(until) {
+            if self.held_until(key) == Some(until) {
                 self.keys.remove(&key);
             }
         }
