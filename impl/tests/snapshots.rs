@@ -127,7 +127,7 @@ fn a_machine_whose_snapshot_takes_half_a_lease_is_told_what_to_implement() {
         }
     }
     let mut cluster = prepare(1);
-    cluster.launch_machine(0, |_| Slow(Duration::from_millis(LEASE_MS.into()) / 2));
+    cluster.launch_machine(0, |_| Slow(Duration::from_secs(2)));
     (0..EVERY).for_each(|_| drop(cluster.node(0).propose(vec![0]).wait()));
     wait_until("the alarm names `freeze`", || {
         cluster

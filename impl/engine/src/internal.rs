@@ -7,14 +7,25 @@ use leasehold_transport::Network;
 use leasehold_transport::internal::{Key, PacedSocket};
 use spec::{LocalTime, ServerId, Span};
 
+use crate::clock::Clock;
+pub use crate::failure::Failure;
+pub use crate::host::executor::Taken;
+use crate::host::{Done, chain};
+use crate::payload::Payload;
 pub use crate::peer_message::PeerMessage;
+use crate::reason::Reason;
 pub use crate::rule_set::{RuleSet, rule_set, rules_of_process};
-use crate::server::Server;
+pub use crate::server::admission::{Admission, Asker};
+pub use crate::server::machines::{Loan, Work};
+use crate::server::{Server, Stopped};
 use crate::session::Session;
+use crate::state_machine::StateMachine;
 use crate::status;
+use crate::storage::Storage;
 use crate::telemetry::LatestReport;
 pub use crate::telemetry::paths::{Path, Paths};
 use crate::trace::{Verdict, Verifier};
+use crate::wire::Ask;
 
 /// Has a server that has no groups yet follow these rules, in place of its setup's.
 pub fn set_rules<C, D, N, S>(server: &mut Server<C, D, N, S>, rules: RuleSet) {
@@ -63,4 +74,87 @@ pub fn paths(latest: &LatestReport) -> Paths {
 #[must_use]
 pub fn extra_wait(latest: &LatestReport) -> Duration {
     latest.extra_wait()
+}
+
+/// The half of [`Server::step`] before the state machines are called. The halves alternate, also while the machines are lent.
+pub fn begin_step(
+    server: &mut Server<impl Clock, impl Storage, impl Network, impl StateMachine>,
+) -> Result<(), Stopped> {
+    server.begin_step()
+}
+
+/// The other half.
+pub fn end_step(
+    server: &mut Server<impl Clock, impl Storage, impl Network, impl StateMachine>,
+) -> Result<(), Stopped> {
+    server.end_step()
+}
+
+/// Gives away the state machines that have something to do, until [`take_back`].
+pub fn lend<S: StateMachine>(
+    server: &mut Server<impl Clock, impl Storage, impl Network, S>,
+) -> Option<Loan<S>> {
+    server.lend(None)
+}
+
+/// Takes them back, and answers their clients.
+pub fn take_back<S: StateMachine>(
+    server: &mut Server<impl Clock, impl Storage, impl Network, S>,
+    loan: Loan<S>,
+) -> Result<(), Stopped> {
+    Ok(server.take_back(loan)?)
+}
+
+/// Like [`Server::query`], but of this server's own copy if it has one, however stale.
+pub fn query_stale(
+    server: &mut Server<impl Clock, impl Storage, impl Network, impl StateMachine>,
+    group: u16,
+    query: Payload,
+    done: Done<Vec<u8>>,
+) {
+    server.query_stale(group, query, done);
+}
+
+/// Takes a snapshot with every update that was acknowledged before. Fails with `Removed` if this server is no member of the group.
+pub fn freeze(
+    server: &mut Server<impl Clock, impl Storage, impl Network, impl StateMachine>,
+    group: u16,
+    done: Done<Taken>,
+) {
+    server.freeze(group, done);
+}
+
+/// Has `gate` judge every request from the network.
+pub fn set_gate(
+    server: &mut Server<impl Clock, impl Storage, impl Network, impl StateMachine>,
+    gate: fn(&Ask) -> Admission,
+) {
+    server.intake().gate = Some(gate);
+}
+
+/// The queries that the gate has diverted since the last call.
+pub fn take_diverted(
+    server: &mut Server<impl Clock, impl Storage, impl Network, impl StateMachine>,
+) -> Vec<(Asker, Payload)> {
+    std::mem::take(&mut server.intake().diverted)
+}
+
+/// Answers one of them. That leaves with the next step, which is due at once.
+pub fn answer_diverted(
+    server: &mut Server<impl Clock, impl Storage, impl Network, impl StateMachine>,
+    asker: Asker,
+    value: Result<Vec<u8>, Failure>,
+) {
+    server.answer_diverted(asker, value);
+}
+
+/// Whether an update in a log is the servers' own, which no state machine is given.
+#[must_use]
+pub fn is_marker(update: &[u8]) -> bool {
+    chain::marked_version(update).is_some()
+}
+
+/// Ends a session's operation, if `number` is its request. Returns what its caller is told.
+pub fn fail(session: &mut Session, number: u64, failure: Failure) -> Option<Reason> {
+    session.fail(number).map(|is_update| failure.reason(is_update))
 }

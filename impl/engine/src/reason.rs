@@ -2,10 +2,11 @@
 
 use std::io;
 
-use spec::ServerSet;
+use spec::{ServerSet, Slot};
 use thiserror::Error;
 
 use crate::members::name;
+use crate::state_machine::ANSWER_BYTES_MAX;
 
 /// A failure that no variant of a released error enum describes. `Stopped`, `StartError` and `ClientError` each take one with
 /// `from`, show its message, and return it from `reason()`. A program that only matches their variants finds it in one that holds
@@ -25,6 +26,26 @@ pub enum Reason {
     /// The configuration has no group, or too many.
     #[error("the configuration has groups = {0}: configure 1 to 64")]
     Groups(u16),
+    /// A plain client has asked a cluster that merges its groups.
+    #[error("this cluster merges its groups: use `merged::Client`. Nothing was changed")]
+    Merged,
+    /// The state machine panicked in `query`.
+    #[error("the state machine panicked on this query: see the server's standard error. Nothing was changed")]
+    QueryPanicked,
+    /// The answer to a query has so many bytes.
+    #[error("answer too long: {0} bytes, and the limit is {ANSWER_BYTES_MAX}. Ask for it in parts")]
+    AnswerTooLong(usize),
+    /// The update **was applied**, and its result has so many bytes.
+    #[error(
+        "the update was applied, but its result is too long: {0} bytes, and the limit is {ANSWER_BYTES_MAX}. Do not send it again"
+    )]
+    ResultTooLong(usize),
+    /// A state machine on its own disk says that it has applied this slot, which the cluster has not reached.
+    #[error(
+        "the state machine says that it has applied slot {0}, which this cluster has not reached, so its data is of another cluster. \
+         Move that data away, and start with an empty machine"
+    )]
+    MachineAhead(Slot),
 }
 
 impl Reason {

@@ -10,6 +10,9 @@ use thiserror::Error;
 
 pub use extension::{AppliedLog, Extension};
 
+/// The longest result or answer that travels to a client or another server. A longer one fails its request with an error that says so.
+pub const ANSWER_BYTES_MAX: usize = 16 << 20;
+
 /// A deterministic state machine, one copy at each server.
 ///
 /// Every copy is given the same updates in the same order, each of them once. So `apply` must depend on nothing
@@ -19,9 +22,9 @@ pub use extension::{AppliedLog, Extension};
 ///
 /// The front page of the package `leasehold` has a complete example, with snapshots.
 ///
-/// Every method runs on the thread that renews the lease. [`Self::snapshot`] and [`Self::restore`] are enough while they take a small
-/// part of a lease, and the server raises an alarm if they take half. A larger state also implements [`Self::freeze`],
-/// [`Self::loader`] and [`Self::install`], which move that work to other threads.
+/// In a node, [`Self::apply`], [`Self::query`], [`Self::snapshot`] and [`Self::restore`] may take as long as they need: only this
+/// server's clients wait, while it goes on voting and renewing its lease. A large state spares them the last two by
+/// [`Self::freeze`], [`Self::loader`] and [`Self::install`].
 pub trait StateMachine {
     /// Applies one update and returns its result, which the server keeps as the latest of the client's
     /// session. An update that cannot be understood must still give the same result everywhere.
@@ -30,6 +33,7 @@ pub trait StateMachine {
     fn apply(&mut self, slot: Slot, update: &[u8]) -> Vec<u8>;
 
     /// Answers a query from the current state. The leader receives an empty query for each read that another server answers.
+    /// A panic fails only that read.
     fn query(&self, query: &[u8]) -> Vec<u8>;
 
     /// Serialises the whole state for [`Self::restore`]. Equal states should give equal bytes, so that a snapshot transfer can
@@ -82,6 +86,26 @@ pub trait StateMachine {
     fn install(&mut self, loaded: &mut (dyn Any + Send)) -> Result<(), NotASnapshot> {
         let _ = loaded;
         Err(NotASnapshot("this program implements `loader`, and must implement `install` too".into()))
+    }
+
+    /// Raise this when an update gets another result than before, if only in its wording. Servers compare results, and halt a copy
+    /// that differs, only within one version. Old updates must still lead to the same state, since a start replays them.
+    fn version(&self) -> u32 {
+        0
+    }
+
+    /// For a machine that keeps its state on its own disk: the slot of its last update, or [`Slot::NONE`] before the first. Store it
+    /// in one transaction with the update, and in snapshots. A start then gives the machine only what it lacks.
+    fn applied(&self) -> Option<Slot> {
+        None
+    }
+
+    /// For such a machine: the result of an update that it has [applied](Self::applied), if it has kept it. A start asks for those
+    /// since the server's latest snapshot. Without one, a client that still waits for it here is told that the outcome is unknown,
+    /// and the comparison of copies begins anew.
+    fn recall(&self, slot: Slot) -> Option<Vec<u8>> {
+        let _ = slot;
+        None
     }
 
     /// For machines that depend on time: called a few times a second at the leader, with its local clock, which is not comparable
@@ -168,6 +192,18 @@ impl<S: StateMachine + ?Sized> StateMachine for Box<S> {
 
     fn query(&self, query: &[u8]) -> Vec<u8> {
         (**self).query(query)
+    }
+
+    fn version(&self) -> u32 {
+        (**self).version()
+    }
+
+    fn applied(&self) -> Option<Slot> {
+        (**self).applied()
+    }
+
+    fn recall(&self, slot: Slot) -> Option<Vec<u8>> {
+        (**self).recall(slot)
     }
 
     fn extension(&self) -> Option<&dyn Extension> {

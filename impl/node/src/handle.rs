@@ -1,10 +1,15 @@
 //! An application's interface to its embedded server, usable from any thread or task.
 
-use std::sync::Arc;
+use std::future::poll_fn;
+use std::pin::Pin;
 use std::sync::mpsc::{self, Sender};
+use std::sync::{Arc, OnceLock};
+use std::task::Poll;
+use std::thread::{self, ThreadId};
 use std::time::Duration;
 
 use leasehold_engine::host::{Applied, Done, NodeError};
+use leasehold_engine::internal::Taken;
 use leasehold_engine::payload::Payload;
 use leasehold_engine::status::Status;
 use leasehold_engine::telemetry::{LatestReport, Report};
@@ -16,12 +21,12 @@ use spec::{Command, ServerId, Slot};
 use tokio::sync::oneshot;
 
 /// A request to the server's thread, addressed to one of its groups.
-#[derive(Debug)]
 pub(crate) enum LocalRequest {
     Propose(u16, Payload, Done<Applied>),
     Read(u16, Payload, Done<Vec<u8>>),
     /// A query of this server's own replica, however stale.
     ReadStale(u16, Payload, Done<Vec<u8>>),
+    Freeze(u16, Done<Taken>),
     Status(u16, Sender<Status>),
     Learnt(u16, Slot, Sender<Option<Command<Payload>>>),
     Transfer(u16, Option<ServerId>, Sender<bool>),
@@ -34,17 +39,29 @@ pub type Pending<T> = leasehold_store::pending::Pending<T, NodeError>;
 
 /// A handle to a running server, usable from any thread. Clones refer to the same server, which only its
 /// [`Node`](crate::node::Node) can stop.
+///
+/// The state machine may use one too. But if it waits for an update or a read, it would wait for itself, so that fails at once.
 #[derive(Clone, Debug)]
 pub struct Handle {
     group: u16,
     requests: Sender<LocalRequest>,
     waker: Waker,
     latest: Arc<LatestReport>,
+    machine_thread: Arc<OnceLock<ThreadId>>,
 }
 
 impl Handle {
     pub(crate) fn new(group: u16, requests: Sender<LocalRequest>, waker: Waker) -> Self {
-        Self { group, requests, waker, latest: Arc::default() }
+        Self { group, requests, waker, latest: Arc::default(), machine_thread: Arc::default() }
+    }
+
+    pub(crate) fn waker(&self) -> Waker {
+        self.waker.clone()
+    }
+
+    /// Where the thread that calls the state machines names itself.
+    pub(crate) fn machine_thread(&self) -> Arc<OnceLock<ThreadId>> {
+        Arc::clone(&self.machine_thread)
     }
 
     /// Where the server's thread publishes its reports.
@@ -86,7 +103,29 @@ impl Handle {
         } else {
             self.send(request(self.group, bytes.into(), done));
         }
-        Pending::begin(async move { answer.await.unwrap_or_else(|_| Err(if_stopped())) })
+        self.pending(answer, if_stopped)
+    }
+
+    /// A snapshot with every update that was acknowledged before. Fails with `Removed` if this server is no member of the group.
+    pub(crate) fn freeze(&self) -> Pending<Taken> {
+        let (done, answer) = oneshot::channel();
+        self.send(LocalRequest::Freeze(self.group, done));
+        self.pending(answer, || NodeError::Stopped)
+    }
+
+    fn pending<T: Send + 'static>(
+        &self,
+        mut answer: oneshot::Receiver<Result<T, NodeError>>,
+        if_stopped: fn() -> NodeError,
+    ) -> Pending<T> {
+        // `Pending::begin` polls once, and does not wait.
+        let (machine_thread, mut is_awaited) = (self.machine_thread(), false);
+        Pending::begin(poll_fn(move |context| match Pin::new(&mut answer).poll(context) {
+            Poll::Pending if std::mem::replace(&mut is_awaited, true) && is_current(&machine_thread) => {
+                Poll::Ready(Err(if_stopped()))
+            }
+            polled => polled.map(|answer| answer.unwrap_or_else(|_| Err(if_stopped()))),
+        }))
     }
 
     /// The server's status; none if it has stopped.
@@ -130,13 +169,25 @@ impl Handle {
     fn ask<T>(&self, request: impl FnOnce(Sender<T>) -> LocalRequest) -> Option<T> {
         let (done, answer) = mpsc::channel();
         self.send(request(done));
-        answer.recv().ok()
+        // The standby answers for that thread, except in the few short methods that are called within a step.
+        if is_current(&self.machine_thread) {
+            answer.recv_timeout(OWN_THREAD_WAITS).ok()
+        } else {
+            answer.recv().ok()
+        }
     }
 
     pub(crate) fn send(&self, request: LocalRequest) {
         let _ = self.requests.send(request); // A stopped node drops the request, which the waiting caller notices.
         self.waker.wake();
     }
+}
+
+/// How long the state machine waits for the server before it gets no answer.
+const OWN_THREAD_WAITS: Duration = Duration::from_secs(1);
+
+fn is_current(thread: &OnceLock<ThreadId>) -> bool {
+    thread.get() == Some(&thread::current().id())
 }
 
 /// Timeout for cross-group requests.

@@ -7,11 +7,12 @@ mod notice;
 mod quota_keeper;
 mod server_thread;
 mod server_type;
+mod standby;
+mod threads;
 
 use std::net::SocketAddr;
 use std::ops::Deref;
 use std::sync::{Arc, mpsc};
-use std::thread::{self, JoinHandle};
 
 use leasehold_engine::clock::BootClock;
 use leasehold_engine::generation::Generation;
@@ -44,8 +45,9 @@ use merging::Merging;
 pub use notice::Notice;
 #[doc(hidden)]
 pub use quota_keeper::QuotaKeeper;
-use server_thread::{GroupStarter, Machines, Notify, ServerThread};
+use server_thread::{GroupStarter, Machines, Notify, ServerThread, Told};
 use server_type::Machine;
+use threads::Threads;
 
 /// The validated configuration, computed before the log or a socket is opened.
 struct Plan {
@@ -70,7 +72,7 @@ pub struct Node {
     handle: Handle,
     address: SocketAddr,
     frontends: Frontends,
-    thread: Option<JoinHandle<Result<(), Stopped>>>,
+    thread: Option<Threads>,
 }
 
 impl Node {
@@ -94,7 +96,8 @@ impl Node {
         Self::start_with(config, machine, |_| {})
     }
 
-    /// Like [`Node::start`], but passes notices to `notify`, which runs on the node's thread and blocks it.
+    /// Like [`Node::start`], but passes notices to `notify`, in order. After the start it runs on a thread of its own, so it may
+    /// take its time, and call the node.
     ///
     /// # Errors
     /// As [`Node::start`]; and if the configuration has more than one group, each of which needs a machine.
@@ -241,10 +244,19 @@ impl Node {
         alarm.into_iter().chain(frontends.notices()).chain(expiry).for_each(|notice| notify(&notice));
 
         let names = Names::of_server(ServerId(config.server), &config.servers, &config.resolver, bind);
-        let server =
-            ServerThread { server, groups, names, keeper, merging, certificate, requests, latest, notify };
-        let thread = thread::Builder::new().name(format!("server {}", config.server));
-        let thread = thread.spawn(move || server.run()).map_err(StartError::Thread)?;
+        let server = ServerThread {
+            server,
+            groups,
+            names,
+            keeper,
+            merging,
+            certificate,
+            requests,
+            latest,
+            notify,
+            told: Told::default(),
+        };
+        let thread = Threads::start(config.server, server, &handle).map_err(StartError::Thread)?;
         Ok(Self { handle, address, frontends, thread: Some(thread) })
     }
 
@@ -283,7 +295,7 @@ impl Node {
     /// Whether it has stopped by itself; [`Node::stop`] says why.
     #[must_use]
     pub fn is_finished(&self) -> bool {
-        self.thread.as_ref().is_none_or(JoinHandle::is_finished)
+        self.thread.as_ref().is_none_or(Threads::is_finished)
     }
 
     /// Stops the node. It gives up leadership first, so that another server can take over at once.
@@ -298,7 +310,7 @@ impl Node {
         thread.map_or(Ok(()), |thread| thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
     }
 
-    fn end(&mut self) -> Option<JoinHandle<Result<(), Stopped>>> {
+    fn end(&mut self) -> Option<Threads> {
         self.handle.send(LocalRequest::Stop);
         self.thread.take()
     }

@@ -22,7 +22,7 @@ use std::{io, mem};
 
 use serde::Serialize;
 
-use crate::datagram::control::messages_of;
+use crate::datagram::control::{SERVER_MESSAGE_BYTES_MAX, messages_of};
 use crate::datagram::{MESSAGE_BYTES_MAX, Received, Sender};
 use crate::network::{Network, Udp};
 use crate::socket::Socket;
@@ -192,7 +192,9 @@ impl<N: Network> PacedSocket<N> {
             });
         }
         let is_memory_short = self.of_clients.outgoing > CLIENTS_BYTES_MAX && entry.is_client();
-        if self.body.len() > MESSAGE_BYTES_MAX {
+        if self.body.len()
+            > if self.socket.is_server() { SERVER_MESSAGE_BYTES_MAX } else { MESSAGE_BYTES_MAX }
+        {
             self.socket.counters.messages_too_long += 1;
         } else if entry.path.push(priority, key, (channel, &self.body), is_memory_short) {
             self.socket.counters.messages_sent += 1;

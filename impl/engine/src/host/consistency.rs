@@ -1,29 +1,32 @@
-//! Detects and halts diverged replicas. Every update and its result go into a running hash, which snapshots preserve, and servers
-//! exchange their hashes at fixed slot intervals.
+//! Detects and halts diverged replicas. Servers exchange their [hashes](super::chain) at fixed slots.
 //!
 //! A server halts when too many others differ for it to be one of a majority that agrees. So of three, the one
 //! that differs from the other two halts; if all differ, nobody knows who is right, and all halt.
 
 use std::collections::BTreeMap;
 
-use spec::{ServerId, Slot};
+use spec::{LocalTime, ServerId, Slot, Span};
 use thiserror::Error;
 
+use super::chain::EVERY;
+use crate::clock::millis;
 use crate::wire::StateHash;
 
-/// Slots from one comparison to the next.
-const EVERY: u64 = 64;
-/// How many recent hashes are kept. All are resent each time, to tolerate loss.
-const REMEMBERED: usize = 8;
-/// An odd constant that spreads bits (2⁶⁴ over the golden ratio).
-const SPREAD: u64 = 0x9E37_79B9_7F4A_7C15;
+/// How many of the latest hashes are kept. All are resent each time, to tolerate loss.
+const RECENT: usize = 8;
+/// They are sent no more often than this, so a busy group skips most.
+const SEND_EVERY: Span = millis(50);
+/// The hash at a multiple of this is never skipped, and is kept long enough for a machine with a full backlog.
+const LONG_INTERVAL: u64 = 64 * EVERY;
+const KEPT_MAX: usize = RECENT + 128;
 
 /// This server's state differs from its peers'.
 #[derive(Clone, PartialEq, Eq, Debug, Error)]
 #[error(
     "group {group}: after slot {slot} this server's results hash to {own:016x}, and {others}: the replicas have \
      diverged. This server stops, so that nobody reads a wrong answer from it. Do all servers run the same program, is \
-     its state machine deterministic, and is `sessions` the same at each? Keep the data directory for investigation"
+     its state machine deterministic, and is `sessions` the same at each? A machine whose results have changed must raise its \
+     `version`, and one on its own disk must implement `applied`. Keep the data directory for investigation"
 )]
 pub struct Diverged {
     /// The group.
@@ -36,60 +39,53 @@ pub struct Diverged {
     pub others: String,
 }
 
-/// A group's running hash, and the hashes reported by peers.
+/// This server's hashes in a group, and those reported by peers.
 #[derive(Debug, Default)]
 pub(crate) struct Digest {
-    /// Covers every update so far and its result.
-    chain: u64,
-    /// The last slot that is covered.
-    covered: Slot,
     own: BTreeMap<Slot, u64>,
     reports: BTreeMap<Slot, BTreeMap<ServerId, u64>>,
-    /// Whether there is a new hash to send.
-    is_news: bool,
+    /// The latest slot whose hash was sent, and when the next may be.
+    sent: Slot,
+    send_at: Option<LocalTime>,
+    is_checked: bool,
 }
 
 impl Digest {
-    /// The hash of every update so far and its result.
-    pub(crate) fn chain(&self) -> u64 {
-        self.chain
+    pub(super) fn note_own(&mut self, StateHash { slot, hash }: StateHash) {
+        self.own.insert(slot, hash);
+        forget_oldest(&mut self.own);
+        self.send_at.take_if(|_| slot.0.is_multiple_of(LONG_INTERVAL));
+        self.is_checked &= !self.reports.contains_key(&slot);
     }
 
-    /// Resumes from a snapshot's hash.
-    pub(crate) fn restore(&mut self, chain: u64, slot: Slot) {
-        *self = Self { chain, covered: slot, ..Self::default() };
-    }
-
-    /// Adds the next applied update to the hash.
-    pub(crate) fn applied(&mut self, slot: Slot, update: &[u8], result: &[u8]) {
-        let mark = Slot((slot.0 - 1) / EVERY * EVERY);
-        if mark > Slot::NONE && mark >= self.covered {
-            self.own.insert(mark, self.chain);
-            forget_oldest(&mut self.own);
-            self.is_news = true;
+    /// The hashes to send now.
+    pub(crate) fn take_news(&mut self, now: LocalTime) -> Vec<StateHash> {
+        let latest = self.own.last_key_value().map_or(Slot::NONE, |(&slot, _)| slot);
+        if latest <= self.sent || self.send_at > Some(now) {
+            return Vec::new();
         }
-        self.covered = slot;
-        let sums = u64::from(crc32c::crc32c(update)) << 32 | u64::from(crc32c::crc32c(result));
-        self.chain = (self.chain.rotate_left(29) ^ sums ^ slot.0.wrapping_mul(SPREAD)).wrapping_mul(SPREAD);
-    }
-
-    /// The hashes to send, if there is a new one. Recent ones are repeated, to tolerate loss.
-    pub(crate) fn take_news(&mut self) -> impl Iterator<Item = StateHash> {
-        let is_news = std::mem::take(&mut self.is_news);
-        self.own.iter().filter(move |_| is_news).map(|(&slot, &hash)| StateHash { slot, hash })
+        let before = std::mem::replace(&mut self.sent, latest);
+        self.send_at = Some(now + SEND_EVERY);
+        let news =
+            self.own.iter().rev().enumerate().take_while(|&(age, (&slot, _))| age < RECENT || slot > before);
+        news.map(|(_, (&slot, &hash))| StateHash { slot, hash }).collect()
     }
 
     /// Stores a peer's hash.
     pub(crate) fn report(&mut self, from: ServerId, report: StateHash) {
         self.reports.entry(report.slot).or_default().insert(from, report.hash);
         forget_oldest(&mut self.reports);
+        self.is_checked = false;
     }
 
     /// Checks that this server can still be in an agreeing majority, given the reports so far.
     ///
     /// # Errors
     /// If too many peers differ.
-    pub(crate) fn check(&self, group: u16, servers: usize) -> Result<(), Diverged> {
+    pub(crate) fn check(&mut self, group: u16, servers: usize) -> Result<(), Diverged> {
+        if self.is_checked {
+            return Ok(());
+        }
         let minority_max = servers - (servers / 2 + 1);
         for (&slot, &own) in &self.own {
             let Some(reports) = self.reports.get(&slot) else { continue };
@@ -100,12 +96,17 @@ impl Digest {
                 return Err(Diverged { group, slot, own, others });
             }
         }
+        self.is_checked = true;
         Ok(())
     }
 }
 
 fn forget_oldest<T>(map: &mut BTreeMap<Slot, T>) {
-    while map.len() > REMEMBERED {
+    let long = |slot: &Slot| slot.0.is_multiple_of(LONG_INTERVAL);
+    if let Some(&old) = map.keys().rev().skip(RECENT).find(|slot| !long(slot)) {
+        map.remove(&old);
+    }
+    if map.len() > KEPT_MAX {
         map.pop_first();
     }
 }
@@ -117,7 +118,7 @@ mod tests {
     /// A server whose results are all `result`, up to the first comparison.
     fn digest(result: &[u8]) -> Digest {
         let mut digest = Digest::default();
-        (1..=EVERY + 1).for_each(|slot| digest.applied(Slot(slot), b"update", result));
+        digest.note_own(StateHash { slot: Slot(EVERY), hash: result[0].into() });
         digest
     }
 
@@ -157,13 +158,16 @@ mod tests {
     }
 
     #[test]
-    fn a_snapshot_carries_the_hash_on() {
-        let whole = digest(b"1");
-        let mut first = Digest::default();
-        (1..=9).for_each(|slot| first.applied(Slot(slot), b"update", b"1"));
-        let mut second = Digest::default();
-        second.restore(first.chain, Slot(9));
-        (10..=EVERY + 1).for_each(|slot| second.applied(Slot(slot), b"update", b"1"));
-        assert_eq!(told(&whole), told(&second));
+    fn a_busy_group_sends_few_hashes_and_still_finds_a_copy_that_lags_far() {
+        let (mut right, mut wrong, mut sendings) = (Digest::default(), Digest::default(), 0);
+        let marks = |last, hash| (1..=last / EVERY).map(move |it| StateHash { slot: Slot(it * EVERY), hash });
+        for mark in marks(50 * LONG_INTERVAL, 1) {
+            right.note_own(mark);
+            let news = right.take_news(LocalTime(0));
+            sendings += u32::from(!news.is_empty());
+            news.into_iter().for_each(|hash| wrong.report(ServerId(0), hash));
+        }
+        marks(LONG_INTERVAL, 2).for_each(|mark| wrong.note_own(mark));
+        assert_eq!((sendings, wrong.check(0, 2).unwrap_err().slot), (51, Slot(LONG_INTERVAL)));
     }
 }

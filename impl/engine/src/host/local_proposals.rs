@@ -6,6 +6,7 @@ use std::collections::{HashMap, VecDeque};
 use spec::{Command, Config, LocalTime, Outcome, RequestId, SessionId, Slot, Span, Update};
 
 use super::Done;
+use super::backlog::WAITING_BYTES_MAX;
 use super::error::NodeError;
 use crate::payload::Payload;
 use crate::rng::Rng;
@@ -27,6 +28,8 @@ pub(crate) struct LocalProposals {
     waiting_max: usize,
     /// Updates not yet assigned to a session.
     queue: VecDeque<Proposal>,
+    /// Their size.
+    queue_bytes: usize,
     sessions: Vec<Session>,
     /// Idle sessions. The most recently used is reused first, so that those opened at peak load are evicted afterwards.
     idle: Vec<usize>,
@@ -64,6 +67,7 @@ impl LocalProposals {
             sessions_max: (config.sessions_max / SHARE).clamp(1, SESSIONS_MAX),
             waiting_max: config.waiting_max,
             queue: VecDeque::new(),
+            queue_bytes: 0,
             sessions: Vec::new(),
             idle: Vec::new(),
             due: VecDeque::new(),
@@ -72,7 +76,8 @@ impl LocalProposals {
     }
 
     pub(crate) fn push(&mut self, value: Payload, done: Done<Applied>) {
-        if self.queue.len() < self.waiting_max {
+        if self.queue.len() < self.waiting_max && self.queue_bytes < WAITING_BYTES_MAX {
+            self.queue_bytes += value.0.len();
             self.queue.push_back(Proposal { value, done });
         } else {
             let _ = done.send(Err(NodeError::Busy)); // The caller may have stopped waiting, here and below.
@@ -113,7 +118,7 @@ impl LocalProposals {
     fn begin(&mut self) -> Option<usize> {
         // Drop abandoned updates that were never sent.
         while self.queue.front().is_some_and(|proposal| proposal.done.is_closed()) {
-            self.queue.pop_front();
+            self.dequeue();
         }
         if self.queue.is_empty() {
             return None;
@@ -133,14 +138,17 @@ impl LocalProposals {
             }
             None => return None,
         };
-        let session = &mut self.sessions[at];
-        (session.proposal, session.is_obscured) = (self.queue.pop_front(), false);
+        (self.sessions[at].proposal, self.sessions[at].is_obscured) = (self.dequeue(), false);
         Some(at)
+    }
+
+    fn dequeue(&mut self) -> Option<Proposal> {
+        self.queue.pop_front().inspect(|proposal| self.queue_bytes -= proposal.value.0.len())
     }
 
     /// Gives up all updates and sessions. An update that may have been sent comes with its session and sequence number.
     pub(crate) fn drain(&mut self, mut take: impl FnMut(Option<(SessionId, u64)>, Payload, Done<Applied>)) {
-        (self.idle, self.due, self.asked) = Default::default();
+        (self.idle, self.due, self.asked, self.queue_bytes) = Default::default();
         let begun =
             self.sessions.drain(..).filter_map(|it| Some((it.id.map(|id| (id, it.sequence)), it.proposal?)));
         for (place, Proposal { value, done }) in begun.chain(self.queue.drain(..).map(|it| (None, it))) {

@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use spec::{Config, LocalTime, Span};
 
 use super::Done;
+use super::backlog::WAITING_BYTES_MAX;
 use super::error::NodeError;
 use crate::payload::Payload;
 
@@ -20,6 +21,7 @@ pub(crate) struct LocalReads {
     /// The latest read's number. Starts at a random value, so that responses from before a restart do not match new reads.
     number: u64,
     waiting: BTreeMap<u64, Waiting>,
+    bytes: usize,
     /// When each read is due to be sent.
     due: BTreeSet<(LocalTime, u64)>,
 }
@@ -51,23 +53,33 @@ impl LocalReads {
             waiting_max: config.waiting_max,
             number: random >> 1,
             waiting: BTreeMap::new(),
+            bytes: 0,
             due: BTreeSet::new(),
         }
     }
 
     pub(crate) fn push(&mut self, query: Payload, done: Done<Vec<u8>>) {
-        if self.waiting.len() >= self.waiting_max {
+        if let Some(number) = self.register(query, done) {
+            self.ask_at(number, LocalTime(i64::MIN));
+        }
+    }
+
+    /// Numbers a read without asking anybody. Returns none if it is refused.
+    pub(crate) fn register(&mut self, query: Payload, done: Done<Vec<u8>>) -> Option<u64> {
+        if self.waiting.len() >= self.waiting_max || self.bytes >= WAITING_BYTES_MAX {
             let _ = done.send(Err(NodeError::Busy)); // The caller may have stopped waiting, here and below.
-            return;
+            return None;
         }
         self.number += 1;
+        self.bytes += query.0.len();
         self.waiting.insert(self.number, Waiting { query, done, ask_at: None });
-        self.ask_at(self.number, LocalTime(i64::MIN));
+        Some(self.number)
     }
 
     /// Gives up all reads.
     pub(crate) fn drain(&mut self) -> impl Iterator<Item = (Payload, Done<Vec<u8>>)> {
         self.due.clear();
+        self.bytes = 0;
         std::mem::take(&mut self.waiting).into_values().map(|waiting| (waiting.query, waiting.done))
     }
 
@@ -83,6 +95,7 @@ impl LocalReads {
             let Some(waiting) = self.waiting.get_mut(&number) else { continue };
             waiting.ask_at = None;
             if waiting.done.is_closed() {
+                self.bytes -= waiting.query.0.len();
                 self.waiting.remove(&number);
                 continue;
             }
@@ -102,9 +115,14 @@ impl LocalReads {
     /// Handles a response. `value` is none if the responder does not lead.
     pub(crate) fn on_answer(&mut self, number: u64, value: Option<Vec<u8>>, now: LocalTime) {
         let Some(value) = value else { return self.ask_at(number, now + self.pause) };
-        let Some(Waiting { done, ask_at, .. }) = self.waiting.remove(&number) else { return };
+        self.end(number, Ok(value));
+    }
+
+    pub(crate) fn end(&mut self, number: u64, ended: Result<Vec<u8>, NodeError>) {
+        let Some(Waiting { done, ask_at, query }) = self.waiting.remove(&number) else { return };
+        self.bytes -= query.0.len();
         ask_at.map(|at| self.due.remove(&(at, number)));
-        let _ = done.send(Ok(value));
+        let _ = done.send(ended);
     }
 
     fn ask_at(&mut self, number: u64, at: LocalTime) {

@@ -8,6 +8,8 @@ use leasehold_transport::Network;
 use leasehold_transport::internal::PacedSocket;
 use spec::{LocalTime, SessionId};
 
+use crate::failure::Failure;
+use crate::host::backlog::WAITING_BYTES_MAX;
 use crate::host::{Applied, Done, NodeError};
 use crate::payload::Payload;
 use crate::rng::Rng;
@@ -28,6 +30,7 @@ pub(super) struct Forwarder {
     rng: Rng,
     lanes: Vec<Lane>,
     waiting: VecDeque<LocalRequest>,
+    waiting_bytes: usize,
     /// Updates that the local replica had in flight, each with its session and sequence number.
     adopted: Vec<((SessionId, u64), LocalRequest)>,
 }
@@ -42,6 +45,12 @@ struct Lane {
 /// A request from the embedding program.
 #[derive(Debug)]
 struct LocalRequest(Operation, Responder);
+
+impl LocalRequest {
+    fn bytes(&self) -> usize {
+        if let Operation::Propose(bytes) | Operation::Read(bytes) = &self.0 { bytes.0.len() } else { 0 }
+    }
+}
 
 /// The channel for a request's response.
 #[derive(Debug)]
@@ -81,7 +90,7 @@ impl Responder {
 impl Forwarder {
     pub(super) fn new(rng: Rng) -> Self {
         let (servers, lanes, waiting, adopted) = Default::default();
-        Self { servers, leader: None, rng, lanes, waiting, adopted }
+        Self { servers, leader: None, rng, lanes, waiting, waiting_bytes: 0, adopted }
     }
 
     /// Whether it holds any request.
@@ -132,17 +141,22 @@ impl Forwarder {
 
     fn enqueue(&mut self, request: LocalRequest) {
         self.drop_abandoned();
-        if self.waiting.len() < WAITING_MAX {
+        if self.waiting.len() < WAITING_MAX && self.waiting_bytes < WAITING_BYTES_MAX {
+            self.waiting_bytes += request.bytes();
             self.waiting.push_back(request);
         } else {
             request.1.end(Err(NodeError::Busy));
         }
     }
 
+    fn dequeue(&mut self) -> Option<LocalRequest> {
+        self.waiting.pop_front().inspect(|request| self.waiting_bytes -= request.bytes())
+    }
+
     /// Drops the oldest requests if they were never sent, and nobody waits for them.
     fn drop_abandoned(&mut self) {
         while self.waiting.front().is_some_and(|request| request.1.is_closed()) {
-            self.waiting.pop_front();
+            self.dequeue();
         }
     }
 
@@ -185,7 +199,7 @@ impl Forwarder {
         self.drop_abandoned();
         while !self.waiting.is_empty()
             && let Some(place) = self.free_lane()
-            && let Some(LocalRequest(operation, responder)) = self.waiting.pop_front()
+            && let Some(LocalRequest(operation, responder)) = self.dequeue()
         {
             let lane = &mut self.lanes[place];
             lane.session.begin(operation, now);
@@ -205,6 +219,16 @@ impl Forwarder {
         self.leader.into_iter().for_each(|leader| session.prefer(leader));
         self.lanes.push(Lane { session, responder: None });
         place
+    }
+
+    pub(super) fn on_failure(&mut self, number: u64, failure: Failure) {
+        let Some(lane) = self.lanes.get_mut(Session::place_of(number)) else { return };
+        if let Some(is_update) = lane.session.fail(number)
+            && let Some(responder) = lane.responder.take()
+        {
+            // No `NodeError` can say that an update was applied.
+            responder.end(Err(if is_update { NodeError::OutcomeUnknown } else { failure.of_read() }));
+        }
     }
 
     /// Handles a response from one of the group's servers.

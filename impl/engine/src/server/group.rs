@@ -1,7 +1,7 @@
 //! One Paxos group at a server: its replica, its timers, its state machine, and its snapshots.
 
 use litemap::LiteMap;
-use spec::{Durable, LocalTime, Record, Role, ServerId, Slot, Snapshot, Span};
+use spec::{Durable, LocalTime, Message, Record, Role, ServerId, Slot, Snapshot, Span};
 
 use super::catch_up::CatchUp;
 use super::journal::Journal;
@@ -10,10 +10,10 @@ use super::snapshots::fetch::Fetch;
 use super::snapshots::receive::Receiving;
 use super::snapshots::schedule::{Origin, Progress, SnapshotPolicy, log_bytes};
 use super::snapshots::send::Sending;
-use crate::clock::to_millis;
 use crate::handlers::Replica;
 use crate::host::Host;
-use crate::state_machine::{Frozen, StateMachine};
+use crate::payload::Payload;
+use crate::state_machine::StateMachine;
 use crate::storage::Storage;
 use crate::storage::checkpoint::checkpoint;
 use crate::storage::snapshot::{Content, State};
@@ -55,6 +55,8 @@ pub(super) struct Group<S> {
     counted: (Slot, u64),
     /// The epoch for which this server has asked for a slot.
     asked_slot: Option<Slot>,
+    /// When it last left an election to the others.
+    stood_back_at: Option<LocalTime>,
 }
 
 impl<S: StateMachine> Group<S> {
@@ -78,6 +80,7 @@ impl<S: StateMachine> Group<S> {
             installing: None,
             counted: (Slot::NONE, 0),
             asked_slot: None,
+            stood_back_at: None,
         }
     }
 
@@ -100,34 +103,45 @@ impl<S: StateMachine> Group<S> {
         is_new && self.asked_slot.replace(name) != Some(name)
     }
 
-    /// The head and state of a snapshot, if one is due. All effects must have been executed.
-    pub(super) fn snapshot_if_due(&mut self, policy: SnapshotPolicy) -> Option<(Content, Frozen)> {
+    /// Asks the machine for a snapshot if one is due, and says so. All effects must have been executed.
+    pub(super) fn freeze_if_due(&mut self, policy: SnapshotPolicy) -> bool {
         let Self { replica, host, snapshots, .. } = self;
         let (applied, applied_bytes) = (replica.applied(), host.work().applied_bytes);
         snapshots.release_if_due(applied, applied_bytes, policy);
         let policy = snapshots.in_turn(policy, replica.config().me, &replica.epoch().membership);
-        host.machine().snapshot_bytes_max().into_iter().for_each(|bytes| snapshots.note_size_max(bytes));
+        host.seen().snapshot_bytes_max.into_iter().for_each(|bytes| snapshots.note_size_max(bytes));
         snapshots.note_repair(replica.repairing().is_some());
-        if !snapshots.is_due(applied, applied_bytes, policy) {
-            return None;
+        // A machine that is ahead of the log has no state for this slot.
+        if !snapshots.is_due(applied, applied_bytes, policy) || applied < host.seen().on_disk {
+            return false;
         }
         snapshots.begin_try(applied, applied_bytes);
-        host.snapshot(replica)
+        snapshots.begin_freezing();
+        host.freeze(replica);
+        true
     }
 
-    /// An alarm, if a method of the state machine has held up the server for half a lease. `instead` names what avoids that.
-    pub(super) fn alarm_if_slow(&self, method: &str, instead: &str, took: Span) -> Option<String> {
+    /// Whether a message would add to a backlog that is full.
+    pub(super) fn has_no_room_for(&self, message: &Message<Payload>) -> bool {
+        match message {
+            Message::SnapshotOffer { .. } => self.host.is_full() || self.host.is_restoring(),
+            Message::Propose { .. } | Message::Commit { .. } | Message::Forward(_) => self.host.is_full(),
+            _ => false,
+        }
+    }
+
+    /// Whether to leave an election to the others for now: clients would wait for this machine's backlog. All may have one, so it
+    /// stands back only for one timeout.
+    pub(super) fn stands_back(&mut self, now: LocalTime) -> bool {
         let config = self.replica.config();
-        let lease = if config.lease_term > Span::ZERO { config.lease_term } else { config.election_timeout };
-        (took.times(2) >= lease).then(|| {
-            format!(
-                "this server stood still for {:.0} ms in the `{method}` of group {}; from about {:.0} ms on, that unseats a leader. \
-                 If the machine was not overloaded, let the state machine implement {instead}, or raise `lease_ms`",
-                to_millis(took),
-                self.id,
-                to_millis(lease)
-            )
-        })
+        let round = Span(config.election_timeout.0 + config.election_spread.0);
+        let stands_back = self.host.delay(now) > round
+            && !self.leads()
+            && self.stood_back_at.is_none_or(|at| now - at > round.times(4));
+        if stands_back {
+            self.stood_back_at = Some(now);
+        }
+        stands_back
     }
 
     /// What to install so that the handlers drop the next values that a snapshot covers. Its slot may be below that snapshot's, which
@@ -188,10 +202,10 @@ impl<S: StateMachine> Group<S> {
     /// The room on disk that its next snapshot needs, or the rest of the one that is being written.
     pub(super) fn room_for_snapshot(&self) -> u64 {
         let Self { replica, host, snapshots, .. } = self;
-        let size_max = host.machine().snapshot_bytes_max();
+        let size_max = host.seen().snapshot_bytes_max;
         snapshots
             .room_needed(size_max, replica.applied(), host.work().applied_bytes)
-            .saturating_add(host.results_bytes())
+            .saturating_add(host.seen().results_bytes)
     }
 
     /// The room that a peer's snapshot needs, if this server still lacks what it covers. It is collected in one file and

@@ -11,6 +11,8 @@ use super::setup::Setup;
 use super::snapshots::schedule::Progress;
 use crate::handlers;
 use crate::host::Host;
+use crate::host::barriers::Purpose;
+use crate::host::chain::has_all_of;
 use crate::host::follower_reads::FollowerReads;
 use crate::host::local_proposals::LocalProposals;
 use crate::host::local_reads::LocalReads;
@@ -66,7 +68,11 @@ impl<S: StateMachine> GroupStart<'_, S> {
             .with_size(snapshot.as_ref().map_or(0, |snapshot| snapshot.body.edition().bytes))
             .with_unwritten(checkpoint::is_logged(durable.history.base().next(), &records));
         drop(records); // Before the state is loaded, to lower the peak of memory.
-        let load = |snapshot: Verified| snapshot.load(machine.loader()).map(|state| (snapshot.head, state));
+        let on_disk = machine.applied().unwrap_or_default();
+        let load = |snapshot: Verified| {
+            let state = (!has_all_of(&snapshot.head, on_disk)).then(|| snapshot.load(machine.loader()));
+            state.transpose().map(|state| (snapshot.head, state))
+        };
         let incoming = snapshot.map(load).transpose()?;
         let incarnation = setup.generation.incarnation();
         if incarnation > durable.incarnation {
@@ -103,6 +109,9 @@ impl<S: StateMachine> GroupStart<'_, S> {
             group.snapshots.ask_now();
         }
         io.execute(listed, &mut group, now);
+        if on_disk > group.replica.applied() {
+            group.host.barriers().push(io.rng().next_u64(), Purpose::CheckDisk);
+        }
         if let Some(snapshot) = unlogged {
             // A crash may come between a snapshot's file and its record. If the file is damaged later, only the record tells this
             // server that it has lost state and must not vote.

@@ -12,6 +12,8 @@ use super::forwarder::Forwarder;
 use super::group::Group;
 use super::remote_group::RemoteGroup;
 use super::snapshots::schedule::{SnapshotPolicy, log_bytes};
+use crate::host::NodeError;
+use crate::host::barriers::Purpose;
 use crate::members::Foundation;
 use crate::payload::Payload;
 use crate::settings::Settings;
@@ -170,6 +172,11 @@ impl<S: StateMachine> GroupTable<S> {
         self.snapshot_policy.progress(work.applied, work.applied_bytes)
     }
 
+    /// Whether no state machine is lent.
+    pub(super) fn has_all_machines(&self) -> bool {
+        self.hosted().all(|group| group.host.machine().is_some())
+    }
+
     /// Hosts a started group.
     pub(super) fn host(&mut self, group: Group<S>) {
         self.remote.remove(&group.id);
@@ -192,7 +199,7 @@ impl<S: StateMachine> GroupTable<S> {
 
     /// The foundations of the groups that a state machine has created.
     fn founded(hosted: &LiteMap<u16, Group<S>>) -> &[Vec<u8>] {
-        let mut all = hosted.values().map(|group| group.host.machine().founded());
+        let mut all = hosted.values().filter_map(|group| group.host.machine()).map(S::founded);
         all.find(|founded| !founded.is_empty()).unwrap_or_default()
     }
 
@@ -218,7 +225,7 @@ impl<S: StateMachine> GroupTable<S> {
     pub(super) fn follow_members<D: Storage, N: Network>(&mut self, io: &mut Io<D, N>) -> Vec<u16> {
         for (&id, Group { replica, host, .. }) in &self.hosted {
             self.directory.learn(id, replica.epoch(), replica.history().committed());
-            for (group, epoch) in host.machine().recorded_members() {
+            for (group, epoch) in host.machine().into_iter().flat_map(S::recorded_members) {
                 if self.directory.epoch(id + group).is_some() {
                     self.directory.learn_settled(id + group, epoch);
                 }
@@ -244,6 +251,11 @@ impl<S: StateMachine> GroupTable<S> {
             None => forwarder.propose(update, done),
         });
         host.local_reads().drain().for_each(|(query, done)| forwarder.query(query, done));
+        for purpose in host.barriers().drain() {
+            if let Purpose::Backup(done) = purpose {
+                let _ = done.send(Err(NodeError::Removed)); // The caller may have stopped waiting.
+            }
+        }
     }
 
     /// A settled epoch that the machine of a group led here has yet to record: that group, and the update.
@@ -252,7 +264,7 @@ impl<S: StateMachine> GroupTable<S> {
         let changed = self.directory.iter().filter(|&(id, epoch)| epoch.name > first_epoch(id));
         changed.filter(|&(id, _)| self.directory.is_settled(id)).find_map(|(id, epoch)| {
             self.hosted().filter(|group| group.id < id && group.leads()).find_map(|group| {
-                let (machine, number) = (group.host.machine(), id - group.id);
+                let (machine, number) = (group.host.machine()?, id - group.id);
                 let mut recorded = machine.recorded_members().iter();
                 if recorded.any(|(of, it)| *of == number && it.name >= epoch.name) {
                     return None;
@@ -271,7 +283,9 @@ impl<S: StateMachine> GroupTable<S> {
         };
         // The log before its removal from the first group may have founded a group with it.
         let has_read_all = |first: &Group<S>| {
-            !self.directory.has_released(first.id, self.me) || first.replica.may_be_switched_off()
+            !self.directory.has_released(first.id, self.me)
+                || first.replica.may_be_switched_off()
+                    && first.host.applied(&first.replica) >= first.replica.epoch().name
         };
         self.directory.iter().all(is_free)
             && self.directory.iter().any(|(_, epoch)| was_removed(epoch))
@@ -283,7 +297,7 @@ impl<S: StateMachine> GroupTable<S> {
     /// be the only one that can tell them, until their log has its new members.
     fn is_found_without_me(&self, id: u16, epoch: &Epoch) -> bool {
         let Some(first) = self.first() else { return false };
-        let (machine, number) = (first.host.machine(), id - first.id);
+        let (Some(machine), number) = (first.host.machine(), id - first.id) else { return false };
         members(epoch).iter().any(|server| self.directory.is_member(first.id, server))
             || machine.recorded_members().iter().any(|(of, it)| *of == number && it.removed.contains(self.me))
             || machine.record_members(number, epoch).is_none()
@@ -294,7 +308,9 @@ impl<S: StateMachine> GroupTable<S> {
     pub(super) fn leave_removed<D: Storage, N: Network>(&mut self, io: &mut Io<D, N>) {
         let (mut removed, mut left) = (Vec::new(), Vec::new());
         for (&id, Group { host, .. }) in &self.hosted {
-            removed.extend(host.machine().removed().iter().map(|&(group, last)| (id + group, last)));
+            removed.extend(
+                host.machine().into_iter().flat_map(S::removed).map(|&(group, last)| (id + group, last)),
+            );
             if id != GROUP && self.directory.has_released(id, self.me) {
                 left.push(id);
             }
@@ -325,7 +341,7 @@ impl<S: StateMachine> GroupTable<S> {
         self.remote.insert(id, RemoteGroup::left(tombstone));
         // A frozen view shares the machine's state and outlives it, so that the state is freed in the background too.
         let Group { replica, host, sending, receiving, fetched, .. } = group;
-        let state = host.machine().freeze();
+        let state = host.machine().and_then(S::freeze);
         drop(host);
         discard(io.journal.storage(), (replica, state, sending, receiving, fetched));
     }

@@ -10,6 +10,7 @@ use spec::{Change, LocalTime, Refusal, RequestId, ServerId, ServerSet, Slot};
 use super::directory::{Directory, members};
 use super::group::Group;
 use super::peers::Peers;
+use super::survey::Survey;
 use crate::members::{Contacts, Members, contacts};
 use crate::rule_set::RuleSet;
 use crate::state_machine::StateMachine;
@@ -19,6 +20,7 @@ use crate::wire::GROUP;
 pub(super) struct Roster<'a, S> {
     pub(super) group: &'a Group<S>,
     pub(super) peers: &'a Peers,
+    pub(super) survey: &'a Survey,
     pub(super) addresses: &'a BTreeMap<ServerId, SocketAddr>,
     pub(super) rules: RuleSet,
     pub(super) now: LocalTime,
@@ -51,7 +53,13 @@ impl<S: StateMachine> Roster<'_, S> {
 
     /// The best successor as leader: the most up-to-date voter that was heard from recently, if any.
     pub(super) fn successor(&self) -> Option<ServerId> {
-        self.peers.furthest(self.voters(), self.group.id, self.alive_since())
+        let furthest = |of| self.peers.furthest(of, self.group.id, self.alive_since());
+        furthest(self.voters().without(self.catching_up())).or_else(|| furthest(self.voters()))
+    }
+
+    /// Those that lag in time. A few slots may take long, on a slow link or in a slow machine.
+    fn catching_up(&self) -> ServerSet {
+        self.survey.catching_up(self.group.id, self.group.replica.epoch(), None, self.now)
     }
 
     pub(super) fn is_live_voter(&self, server: ServerId) -> bool {
@@ -64,7 +72,8 @@ impl<S: StateMachine> Roster<'_, S> {
         let voters = self.voters();
         let home = voters.iter().nth(usize::from(self.group.id) % usize::from(voters.len().max(1)))?;
         let is_another = home != self.group.replica.config().me;
-        (is_another && self.group.leads() && self.ready().contains(home)).then_some(home)
+        (is_another && self.group.leads() && self.ready().without(self.catching_up()).contains(home))
+            .then_some(home)
     }
 
     /// This server, and those that are alive and at most a window behind it.

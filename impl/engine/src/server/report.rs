@@ -4,6 +4,7 @@ use leasehold_transport::Network;
 use spec::{Epoch, LocalTime, ServerId, Slot, Span};
 
 use super::execute::Io;
+use super::group::Group;
 use super::group_table::GroupTable;
 use super::mesh::Mesh;
 use super::peers::Peers;
@@ -30,7 +31,7 @@ pub(super) struct Reporter<'a, D, N, S> {
 
 impl<D: Storage, N: Network, S: StateMachine> Reporter<'_, D, N, S> {
     pub(super) fn status(&self, group: u16) -> Option<Status> {
-        let replica = &self.groups.get(group)?.replica;
+        let Group { replica, host, .. } = self.groups.get(group)?;
         let groups = u16::try_from(self.groups.count()).unwrap_or(u16::MAX);
         let status = Status::of(replica, self.now, self.setup.generation, self.counters(), groups);
         let membership = &replica.epoch().membership;
@@ -39,6 +40,7 @@ impl<D: Storage, N: Network, S: StateMachine> Reporter<'_, D, N, S> {
             && self.peers.hears_fewer_than(membership.phase2_quorum, membership.voters, self.now);
         Some(Status {
             role: if is_isolated { Standing::Isolated } else { status.role },
+            applied: host.applied(replica),
             disk_full: self.is_disk_full,
             clocks_apart: self.peers.clocks_apart(),
             recovery: match self.is_log_gone {

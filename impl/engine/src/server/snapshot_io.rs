@@ -12,7 +12,6 @@ use super::peers::Peers;
 use super::snapshots::fetch::Received;
 use super::snapshots::receive::Failure;
 use super::snapshots::schedule::Origin;
-use crate::clock::{Clock, Steady};
 use crate::peer_message::PeerMessage;
 use crate::state_machine::{NotASnapshot, StateMachine};
 use crate::storage::task::discard;
@@ -21,12 +20,10 @@ use crate::storage::{Storage, WrittenSnapshot};
 /// Values are kept for the receivers of snapshots while the log in memory is below twice all states and this many intervals.
 const KEPT_INTERVALS_MAX: u64 = 3;
 
-/// Starts a snapshot of each group that is due for one. All effects must have been executed.
-pub(super) fn begin_due<C: Clock, D: Storage, N: Network, S: StateMachine>(
+/// Asks for a snapshot of each group that is due for one. All effects must have been executed.
+pub(super) fn freeze_due<D: Storage, N: Network, S: StateMachine>(
     groups: &mut GroupTable<S>,
     io: &mut Io<D, N>,
-    clock: &Steady<C>,
-    alarms: &mut Vec<String>,
 ) {
     let shared_log = groups.note_logged(io.journal.storage().logged_bytes());
     let (policy, all, hosted) =
@@ -35,29 +32,46 @@ pub(super) fn begin_due<C: Clock, D: Storage, N: Network, S: StateMachine>(
     let in_memory: u64 = groups.hosted_mut().map(Group::log_in_memory).sum();
     let is_memory_short =
         in_memory > policy.bytes.saturating_mul(KEPT_INTERVALS_MAX).saturating_add(2 * states);
-    let (share, mut now) = (policy.shared_by(hosted), clock.now());
+    let share = policy.shared_by(hosted);
     for group in groups.hosted_mut() {
         if is_memory_short && group.keeps_values_for_peers() {
             group.sending.close(io.journal.storage());
         }
         group.snapshots.limit_shared_log(shared_log, states, policy);
-        if let Some((head, state)) = group.snapshot_if_due(share) {
+        if group.freeze_if_due(share) {
             group.snapshots.note_shared_log(shared_log);
-            let begun = std::mem::replace(&mut now, clock.now());
-            alarms.extend(group.alarm_if_slow("snapshot", "`freeze`", now - begun));
-            let (snapshot, state) = (head.protocol.clone(), group.snapshots.measure(state));
-            match io.journal.storage().begin_frozen_snapshot(group.id, head, state) {
-                Ok(()) => group.on_snapshot_begun(snapshot, all, &mut io.journal),
-                Err(error) => {
-                    alarms.push(group.snapshots.fail(Origin::Own, snapshot.slot, &error.to_string(), now));
-                }
-            }
         } else if hosted > 1 {
             group.unblock_trimming(policy, (all, hosted), &mut io.journal);
         }
     }
     for (id, group) in groups.all_remote_mut() {
         group.log_again(all).iter().for_each(|record| io.journal.append(id, record));
+    }
+}
+
+/// Starts to write the snapshots that the machines have given.
+pub(super) fn write_frozen<D: Storage, N: Network, S: StateMachine>(
+    groups: &mut GroupTable<S>,
+    io: &mut Io<D, N>,
+    alarms: &mut Vec<String>,
+    now: LocalTime,
+) {
+    let all = groups.total_progress();
+    for group in groups.hosted_mut() {
+        let Some(taken) = group.host.take_frozen() else { continue };
+        let is_of_use = group.snapshots.end_freezing(taken.as_ref().map(|(head, _)| head.slot()));
+        let Some((head, state)) = taken else { continue };
+        if !is_of_use {
+            discard(io.journal.storage(), state);
+            continue;
+        }
+        let (snapshot, state) = (head.protocol.clone(), group.snapshots.measure(state));
+        match io.journal.storage().begin_frozen_snapshot(group.id, head, state) {
+            Ok(()) => group.on_snapshot_begun(snapshot, all, &mut io.journal),
+            Err(error) => {
+                alarms.push(group.snapshots.fail(Origin::Own, snapshot.slot, &error.to_string(), now))
+            }
+        }
     }
 }
 
@@ -142,9 +156,12 @@ fn receive<S: StateMachine>(
             Received::Bytes { offset, bytes } => group.receiving.write(storage, offset, bytes)?,
             Received::End { from, edition } => {
                 group.snapshots.set_loading(true);
-                group.receiving.load(storage, from, edition, group.host.machine().loader());
+                group.receiving.end(from, edition);
             }
         }
+    }
+    if let Some(machine) = group.host.machine() {
+        group.receiving.load(storage, || machine.loader());
     }
     let Some(loaded) = group.receiving.take_loaded() else { return Ok(()) };
     group.snapshots.set_loading(false);

@@ -8,10 +8,11 @@ use spec::{LocalTime, ServerId, ServerSet};
 use tokio::sync::oneshot::{self, error::TryRecvError};
 
 use super::core::Core;
+use super::error::Stopped;
 use super::group::Group;
 use super::{local, membership, report};
 use crate::clock::Clock;
-use crate::host::{Applied, Diverged, NodeError};
+use crate::host::{Applied, NodeError};
 use crate::members::Contact;
 use crate::names::Address;
 use crate::peer_message::PeerMessage;
@@ -30,6 +31,8 @@ pub(super) struct Upkeep {
     unresolved: Vec<(ServerId, Address)>,
     /// The result of the update that records a group's members, while it is in flight.
     recording: Option<oneshot::Receiver<Result<Applied, NodeError>>>,
+    /// Whether to look for members to record, once the machines are here.
+    pub(super) is_recording_due: bool,
 }
 
 impl Upkeep {
@@ -66,6 +69,10 @@ impl Upkeep {
         &mut self,
         core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
     ) {
+        if !self.is_recording_due || !core.groups.has_all_machines() {
+            return;
+        }
+        self.is_recording_due = false;
         if self.recording.as_mut().is_some_and(|result| result.try_recv() == Err(TryRecvError::Empty)) {
             return;
         }
@@ -160,7 +167,9 @@ pub(super) fn observe(core: &mut Core<impl Clock, impl Storage, impl Network, im
     let (now, recovery) = (core.clock.now(), report::recovery(&core.groups));
     core.telemetry.note_recovery(recovery, now);
     core.telemetry.note_replica(&group.replica, now);
-    core.survey.review_need(core.setup.server, &core.groups);
+    if core.groups.has_all_machines() {
+        core.survey.review_need(core.setup.server, &core.groups);
+    }
     core.telemetry.note_need(core.survey.is_unneeded(), now);
     if core.peers.has_heartbeats() {
         let committed = group.replica.history().committed();
@@ -190,11 +199,17 @@ pub(super) fn tend_lineage(
 /// Sends any new state hash to the peers, and checks the hashes that they sent.
 pub(super) fn compare_states(
     core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
-) -> Result<(), Diverged> {
+) -> Result<(), Stopped> {
+    let now = core.clock.now();
     for &mut Group { id, ref mut host, ref replica, .. } in core.groups.hosted_mut() {
-        let (digest, membership) = (host.digest(), &replica.epoch().membership);
+        let membership = &replica.epoch().membership;
+        host.check_disk()?;
+        if membership.members().any(|it| it == core.setup.server) {
+            core.alarms.extend(host.renew_hash());
+        }
+        let digest = host.digest();
         digest.check(id, membership.members().count())?;
-        for hash in digest.take_news() {
+        for hash in digest.take_news(now) {
             for to in membership.members().filter(|&to| to != core.setup.server) {
                 core.io.endpoint.send(to, id, &PeerMessage::StateHash(hash));
             }

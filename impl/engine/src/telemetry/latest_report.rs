@@ -11,6 +11,7 @@ use super::events::{EVENTS_MAX, Events, LoggedEvent};
 use super::paths::Paths;
 use super::report::{Report, STALLED_AFTER};
 use crate::clock::millis;
+use crate::status::Standing;
 
 /// The front ends' timeouts allow for a fail-over with this election timeout, which may take so many of them.
 const USUAL_ELECTION_TIMEOUT: Span = millis(250);
@@ -112,7 +113,16 @@ impl LatestReport {
     /// Ends publishing, and wakes all waiting readers.
     #[doc(hidden)]
     pub fn close(&self) {
-        self.lock().is_over = true;
+        let mut shown = self.lock();
+        shown.is_over = true;
+        // The front ends may outlive the server, and must not say that it leads.
+        if let Some(Report { status, groups, .. }) = shown.report.as_mut().map(Arc::make_mut) {
+            let me = ServerId(status.server);
+            groups.iter_mut().for_each(|group| _ = group.leader.take_if(|it| *it == me));
+            for status in groups.iter_mut().filter_map(|group| group.status.as_mut()).chain([status]) {
+                (status.role, status.lease_remaining_ms) = (Standing::Stopped, None);
+            }
+        }
         self.changed.notify_all();
     }
 

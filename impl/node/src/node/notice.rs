@@ -27,7 +27,7 @@ pub enum Notice {
     Page(SocketAddr),
     /// It speaks Redis' protocol here.
     Redis(SocketAddr),
-    /// A telemetry event.
+    /// A telemetry event. However a node ends, its last notice is the role `Stopped`; `Node::stop` then says why.
     Event(LoggedEvent),
 }
 

@@ -1,17 +1,21 @@
-//! The thread that owns a node's server. Between two steps it takes the handles' requests, resolves host names, starts new groups,
+//! What a node does around its server. Between two steps it takes the handles' requests, resolves host names, starts new groups,
 //! tends the store's quota or the merged order, and tells the program and the front ends what happened.
 
+use std::any::Any;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, TryRecvError};
+use std::time::Duration;
 
-use leasehold_engine::clock::millis;
-use leasehold_engine::internal::publish_paths;
+use leasehold_engine::clock::{millis, to_duration};
+use leasehold_engine::internal::{self, Loan, publish_paths};
 use leasehold_engine::names::Names;
 use leasehold_engine::payload::Payload;
 use leasehold_engine::server::{GroupError, Stopped};
-use leasehold_engine::telemetry::LatestReport;
-use spec::{Config, Record, Span};
+use leasehold_engine::status::Standing;
+use leasehold_engine::telemetry::{Event, LatestReport, LoggedEvent};
+use leasehold_engine::wire::GROUP;
+use spec::{Config, LocalTime, Record, Span, View};
 
 use super::error::StartError;
 use super::frontends::PendingResolver;
@@ -79,7 +83,28 @@ impl GroupStarter {
     }
 }
 
-/// What the thread owns.
+/// Why a server ends.
+pub(super) enum End {
+    Asked,
+    Failed(Stopped),
+    Panicked(Box<dyn Any + Send>),
+}
+
+impl<E: Into<Stopped>> From<E> for End {
+    fn from(error: E) -> Self {
+        Self::Failed(error.into())
+    }
+}
+
+/// What the program and the front ends have been told.
+#[derive(Default)]
+pub(super) struct Told {
+    last_event: u64,
+    lease: Option<View>,
+    publish_at: Option<LocalTime>,
+}
+
+/// What the thread owns that takes the server's steps.
 pub(super) struct ServerThread {
     pub(super) server: NodeServer,
     pub(super) groups: GroupStarter,
@@ -92,52 +117,89 @@ pub(super) struct ServerThread {
     pub(super) requests: Receiver<LocalRequest>,
     pub(super) latest: Arc<LatestReport>,
     pub(super) notify: Notify,
+    pub(super) told: Told,
 }
 
 impl ServerThread {
-    /// Runs the server until it is asked to stop, or fails.
-    pub(super) fn run(mut self) -> Result<(), Stopped> {
-        let ended = self.step_until_stopped();
-        self.latest.close();
-        ended
+    pub(super) fn election_timeout(&self) -> Duration {
+        to_duration(self.groups.protocol.election_timeout)
     }
 
-    fn step_until_stopped(&mut self) -> Result<(), Stopped> {
-        let (mut last_event, mut publish_at) = (0, self.server.now());
-        while self.take_requests() {
-            self.resolve_names();
-            self.groups.start_created(&mut self.server)?.iter().for_each(&mut self.notify);
-            if let Some(keeper) = &mut self.keeper {
-                keeper
-                    .tend(&mut self.server)
-                    .into_iter()
-                    .for_each(|alarm| (self.notify)(&Notice::Alarm(alarm)));
-            }
-            if let Some(merging) = &mut self.merging {
-                merging
-                    .tend(&mut self.server)?
-                    .into_iter()
-                    .for_each(|alarm| (self.notify)(&Notice::Alarm(alarm)));
-            }
-            self.server.step()?;
-            self.server.take_named().iter().for_each(|(id, address)| self.names.add(*id, address));
-            self.send_notices(&mut last_event);
-            let now = self.server.now();
-            if now >= publish_at
-                && let Some(report) = self.server.report()
-                && self.latest.publish(report, self.server.events())
-            {
-                self.latest.set_disk_lacking(self.server.disk_lacking());
-                self.latest.set_announced(self.server.announced());
-                publish_paths(&self.server, self.groups.protocol.election_timeout, &self.latest);
-                publish_at = now + PUBLISH_INTERVAL;
-                if let Some(warning) = self.certificate.as_mut().and_then(ExpiryWatch::look) {
-                    (self.notify)(&Notice::Alarm(warning));
-                }
-            }
+    /// The half of a step before the user's machines are called.
+    pub(super) fn begin_step(&mut self, has_machines: bool) -> Result<(), End> {
+        if !self.take_requests() {
+            return Err(End::Asked);
         }
-        self.server.say_farewell();
+        self.resolve_names();
+        if has_machines {
+            self.groups.start_created(&mut self.server)?.iter().for_each(&mut self.notify);
+            let alarms = self.keeper.as_mut().map(|keeper| keeper.tend(&mut self.server));
+            self.raise(alarms.unwrap_or_default());
+        }
+        let Some(merging) = &mut self.merging else { return Ok(internal::begin_step(&mut self.server)?) };
+        // The groups' machines are then our own, and the user's is behind them.
+        let alarms = merging.tend(&mut self.server)?;
+        self.raise(alarms);
+        Ok(self.server.step()?)
+    }
+
+    /// The calls that wait for the user's machines, if any.
+    pub(super) fn lend(&mut self) -> Result<Option<Loan<Machine>>, End> {
+        Ok(self.merging.is_none().then(|| internal::lend(&mut self.server)).flatten())
+    }
+
+    pub(super) fn take_back(&mut self, loan: Loan<Machine>) -> Result<(), End> {
+        Ok(internal::take_back(&mut self.server, loan)?)
+    }
+
+    pub(super) fn end_step(&mut self) -> Result<(), End> {
+        if self.merging.is_none() {
+            internal::end_step(&mut self.server)?;
+        }
+        self.server.take_named().iter().for_each(|(id, address)| self.names.add(*id, address));
+        self.send_notices();
+        let now = self.server.now();
+        if Some(now) >= self.told.publish_at
+            && let Some(report) = self.server.report()
+            && self.latest.publish(report, self.server.events())
+        {
+            self.latest.set_disk_lacking(self.server.disk_lacking());
+            self.latest.set_announced(self.server.announced());
+            publish_paths(&self.server, self.groups.protocol.election_timeout, &self.latest);
+            self.told.publish_at = Some(now + PUBLISH_INTERVAL);
+            let warning = self.certificate.as_mut().and_then(ExpiryWatch::look);
+            self.raise(warning);
+        }
         Ok(())
+    }
+
+    /// Tells the front ends and the program that the server has ended, and the peers too if it was asked to.
+    pub(super) fn close(&mut self, end: &End) {
+        self.latest.close();
+        let lease_ended = if let End::Asked = end { Event::LeaseReleased } else { Event::LeaseLost };
+        let view = self.server.replica(GROUP).map_or(View::NONE, |replica| replica.durable().promised);
+        if let End::Panicked(panic) = end {
+            let message =
+                panic.downcast_ref::<String>().map(String::as_str).or(panic.downcast_ref().copied());
+            self.raise([format!("this server stops after a panic: {}", message.unwrap_or("no message"))]);
+        }
+        let last = self
+            .told
+            .lease
+            .map(lease_ended)
+            .into_iter()
+            .chain([Event::Role { standing: Standing::Stopped, view }]);
+        let at = self.server.report().map_or(Span::ZERO, |report| report.uptime);
+        for (number, what) in (self.told.last_event + 1..).zip(last) {
+            (self.notify)(&Notice::Event(LoggedEvent { number, at, what }));
+        }
+        if let End::Asked = end {
+            self.server.say_farewell();
+        }
+    }
+
+    fn raise(&mut self, alarms: impl IntoIterator<Item = String>) {
+        alarms.into_iter().for_each(|alarm| (self.notify)(&Notice::Alarm(alarm)));
     }
 
     /// Passes all waiting requests to the server. Returns false if it is to stop.
@@ -153,10 +215,10 @@ impl ServerThread {
             match request {
                 Ok(LocalRequest::Propose(group, value, done)) => server.propose(group, value, done),
                 Ok(LocalRequest::Read(group, query, done)) => server.query(group, query, done),
-                Ok(LocalRequest::ReadStale(group, query, done)) => match server.machine(group) {
-                    Some(machine) => _ = done.send(Ok(machine.query(&query.0))),
-                    None => server.query(group, query, done),
-                },
+                Ok(LocalRequest::ReadStale(group, query, done)) => {
+                    internal::query_stale(server, group, query, done)
+                }
+                Ok(LocalRequest::Freeze(group, done)) => internal::freeze(server, group, done),
                 Ok(LocalRequest::Status(group, done)) => {
                     if let Some(status) = server.status(group) {
                         let _ = done.send(status);
@@ -184,16 +246,21 @@ impl ServerThread {
         }
     }
 
-    /// Tells the program of alarms, refused peers, and the events after number `last_event`.
-    fn send_notices(&mut self, last_event: &mut u64) {
-        let Self { server, notify, .. } = self;
+    /// Tells the program of alarms, refused peers, and new events.
+    fn send_notices(&mut self) {
+        let Self { server, notify, told, .. } = self;
         server.take_alarms().into_iter().for_each(|alarm| notify(&Notice::Alarm(alarm)));
         while let Some(line) = server.take_warning() {
             notify(&Notice::Refused(line));
         }
-        for event in server.events().after(*last_event) {
+        for event in server.events().after(told.last_event) {
             notify(&Notice::Event(*event));
-            *last_event = event.number;
+            told.last_event = event.number;
+            match event.what {
+                Event::LeaseGained(view) => told.lease = Some(view),
+                Event::LeaseLost(_) | Event::LeaseReleased(_) => told.lease = None,
+                _ => {}
+            }
         }
     }
 }

@@ -6,7 +6,7 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::time::Duration;
 
 use leasehold_engine::clock::{BootClock, Clock, to_duration};
-use leasehold_engine::internal::{Paths, follow_path, request_key};
+use leasehold_engine::internal::{Failure, Paths, follow_path, request_key};
 use leasehold_engine::members::{Contact, Members, contacts};
 use leasehold_engine::names::{Address, Names, Resolver};
 use leasehold_engine::rng::Rng;
@@ -31,6 +31,8 @@ pub struct Link<N = Udp> {
     pub(super) socket: PacedSocket<N>,
     /// What each server last said of its paths, until that is taken.
     pub(super) paths: BTreeMap<SocketAddr, Paths>,
+    /// The numbers of the requests in the latest datagram that have failed for good, and why.
+    pub(super) failures: Vec<(u64, Failure)>,
     received: Received,
     /// The servers, and their IP addresses as far as they are known.
     servers: Vec<(Address, Option<SocketAddr>)>,
@@ -101,6 +103,7 @@ impl<N: Network> Link<N> {
         Self {
             socket: PacedSocket::new(socket),
             paths: BTreeMap::new(),
+            failures: Vec::new(),
             received: Received::default(),
             servers,
             members: (Slot::NONE, Vec::new()),
@@ -229,14 +232,19 @@ impl<N: Network> Link<N> {
         if !self.socket.receive(&mut self.received)? {
             return Ok(None);
         }
+        self.failures.clear();
         // Ignore responses from other clients.
         let is_server = matches!(self.received.sender, Sender::Server(_));
         let messages = self.received.messages().filter(|_| is_server);
         let responses = messages
             .filter_map(|(_, body)| {
                 let (response, rest): (Response, _) = postcard::take_from_bytes(body).ok()?;
-                if !rest.is_empty() {
-                    self.paths.insert(self.received.from, decode(rest).ok()?);
+                match response.answer {
+                    _ if rest.is_empty() => {}
+                    Answer::Stale | Answer::Forbidden => {
+                        self.failures.push((response.number, decode(rest).ok()?))
+                    }
+                    _ => _ = self.paths.insert(self.received.from, decode(rest).ok()?),
                 }
                 (response.number != GREETING).then_some(response)
             })

@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use leasehold_engine::clock::millis;
-use leasehold_engine::internal::Paths;
+use leasehold_engine::internal::{self, Paths};
 use leasehold_engine::names::Address;
 use leasehold_engine::rng::Rng;
 use leasehold_engine::wire::{Answer, Ask, GROUP, Request, Response};
@@ -201,6 +201,14 @@ impl<N: Network> Multiplexer<N> {
                 let round_trip = self.link.socket.round_trip(server).unwrap_or_default();
                 *self.measured.lock().unwrap_or_else(PoisonError::into_inner) =
                     Measured { round_trip, paths };
+            }
+            while let Some((number, failure)) = self.link.failures.pop() {
+                let place = Session::place_of(number);
+                if let Some(lane) = self.lanes.get_mut(place)
+                    && let Some(reason) = internal::fail(&mut lane.session, number, failure)
+                {
+                    self.end(place, Err(reason.into()));
+                }
             }
             for response in responses {
                 if let Response { number: DIRECTORY, answer: Answer::Value { value, .. } } = &response {

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use super::{
-    DATAGRAM_BYTES_MIN, FRAME_HEADER_BYTES, KIND_CONTROL, KIND_FRAGMENT, KIND_PIECE, MESSAGE_BYTES_MAX,
-    PIECE_HEADER_BYTES, begin_frame, piece_bytes,
+    DATAGRAM_BYTES_MIN, FRAME_HEADER_BYTES, KIND_CONTROL, KIND_FRAGMENT, KIND_PIECE, PIECE_HEADER_BYTES,
+    begin_frame, piece_bytes,
 };
 
 /// A control frame's body without acknowledgements; their delay; and one run of them.
@@ -18,6 +18,8 @@ pub(crate) const CONTROL_BYTES: usize =
     FRAME_HEADER_BYTES + PIECE_HEADER_BYTES + NUMBER_BYTES + DELAY_BYTES + RUN_BYTES;
 /// What a fragment's frame takes beside its bytes.
 pub(crate) const FRAGMENT_OVERHEAD: usize = FRAME_HEADER_BYTES + 12;
+/// The longest message from a server on a paced path: an answer of 16 MiB, and its envelope.
+pub(crate) const SERVER_MESSAGE_BYTES_MAX: usize = (16 << 20) + 4096;
 /// How the message number of a wrapped control frame begins.
 const WRAPPED: &[u8; 7] = b"LHpaced";
 
@@ -128,7 +130,7 @@ impl<'a> Fragment<'a> {
         let (&batch_bytes, body) = body.split_first_chunk()?;
         let (&offset, bytes) = body.split_first_chunk()?;
         let [batch_bytes, offset] = [batch_bytes, offset].map(|it| u32::from_le_bytes(it) as usize);
-        let is_possible = batch_bytes <= FRAME_HEADER_BYTES + MESSAGE_BYTES_MAX
+        let is_possible = batch_bytes <= FRAME_HEADER_BYTES + SERVER_MESSAGE_BYTES_MAX
             && (1..=batch_bytes.saturating_sub(offset)).contains(&bytes.len());
         is_possible.then_some(Self { batch: u32::from_le_bytes(batch), batch_bytes, offset, bytes })
     }

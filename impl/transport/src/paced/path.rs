@@ -9,7 +9,8 @@ use super::queue::{Lane, Parts, Queue};
 use super::recovery::{Cargo, Recovery};
 use crate::datagram::control::{Acknowledge, CONTROL_BYTES, Control, Fragment, messages_of};
 use crate::datagram::{
-    FRAME_HEADER_BYTES, HEADER_BYTES, KIND_PADDING, Received, Sender, begin_frame, push_message,
+    FRAME_HEADER_BYTES, HEADER_BYTES, KIND_PADDING, MESSAGE_BYTES_MAX, Received, Sender, begin_frame,
+    push_message,
 };
 
 /// A lane takes another message while less than this waits in it, or less than two windows.
@@ -161,7 +162,9 @@ impl Path {
         }
         for body in &received.fragments {
             let Some(fragment) = Fragment::decode(&received.datagram[body.clone()]) else { return };
-            match self.assembly.add(&fragment, !is_memory_short, now) {
+            let is_allowed = fragment.batch_bytes <= FRAME_HEADER_BYTES + MESSAGE_BYTES_MAX
+                || matches!(received.sender, Sender::Server(_));
+            match self.assembly.add(&fragment, is_allowed && !is_memory_short, now) {
                 Ok(Some(batch)) => received
                     .completed
                     .extend(messages_of(&batch).map(|(channel, body)| (channel, body.to_vec()))),

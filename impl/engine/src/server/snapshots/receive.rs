@@ -33,11 +33,12 @@ impl From<io::Error> for Failure {
 pub(in crate::server) struct Receiving {
     scratch: Option<Blob>,
     writing: Option<Task<io::Result<()>>>,
+    whole: Option<(ServerId, Body)>,
     loading: Option<Task<Result<(Verified, State), Failure>>>,
 }
 
 impl Receiving {
-    /// Whether the latest write has ended, so that [`Self::write`] or [`Self::load`] may be called.
+    /// Whether the latest write has ended, so that [`Self::write`] or [`Self::end`] may be called.
     pub(in crate::server) fn is_ready(&mut self) -> io::Result<bool> {
         Task::take_ended(&mut self.writing).transpose()?;
         Ok(self.writing.is_none())
@@ -55,16 +56,20 @@ impl Receiving {
         Ok(())
     }
 
-    /// Starts to check and load what was written, which should be `edition` as server `from` has it.
+    /// Notes that what was written should be `edition`, as server `from` has it.
+    pub(in crate::server) fn end(&mut self, from: ServerId, edition: Edition) {
+        let scratch = self.scratch.take().unwrap_or_else(|| Blob::in_memory(Vec::new()));
+        self.whole = Some((from, Body::new(scratch, edition, format!("the copy from server {from}"))));
+    }
+
+    /// Starts to check and load it, if it has ended.
     pub(in crate::server) fn load(
         &mut self,
         storage: &mut impl Storage,
-        from: ServerId,
-        edition: Edition,
-        loader: Option<Loader>,
+        loader: impl FnOnce() -> Option<Loader>,
     ) {
-        let scratch = self.scratch.take().unwrap_or_else(|| Blob::in_memory(Vec::new()));
-        let body = Body::new(scratch, edition, format!("the copy from server {from}"));
+        let Some((from, body)) = self.whole.take() else { return };
+        let loader = loader();
         self.loading = Some(Task::spawn(storage, move || {
             let verified = body.verify().map_err(|_| Failure::Corrupt(from))?;
             let state = verified.load(loader).map_err(Failure::Rejected)?;

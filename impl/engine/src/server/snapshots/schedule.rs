@@ -115,6 +115,8 @@ pub(in crate::server) struct Progress {
     released: Option<Snapshot>,
     /// Whether a fetched snapshot is being checked and loaded.
     is_loading: bool,
+    /// Whether the machine has yet to give the state that it was asked for.
+    is_freezing: bool,
     /// The snapshots being written, oldest first.
     writing: VecDeque<Origin>,
     /// Whether the record of the snapshot that is being written waits for its file.
@@ -226,7 +228,7 @@ impl Progress {
     /// Notes that a peer needs a snapshot up to `least` or later, and none exists. Schedules an early one if this server has
     /// applied that far, unless a suitable one is being written, or the last one has just failed.
     pub(in crate::server) fn ask(&mut self, least: Slot, applied: Slot, now: LocalTime) {
-        let is_coming = !self.writing.is_empty() && self.tried >= least;
+        let is_coming = !self.is_idle() && self.tried >= least;
         self.is_asked_for |= applied >= least && !is_coming && self.own_backoff.is_over(now);
     }
 
@@ -255,7 +257,7 @@ impl Progress {
 
     /// Whether a snapshot may be taken out of turn: not while one is being written, nor just after that failed.
     pub(in crate::server) fn may_take(&self, now: LocalTime) -> bool {
-        self.writing.is_empty() && self.own_backoff.is_over(now)
+        self.is_idle() && self.own_backoff.is_over(now)
     }
 
     /// Whether the latest snapshot of this server's own has failed.
@@ -293,7 +295,7 @@ impl Progress {
         applied_bytes: u64,
         policy: SnapshotPolicy,
     ) -> bool {
-        if !self.writing.is_empty() {
+        if !self.is_idle() {
             return false;
         }
         let (slots, bytes) = self.since_try(applied, applied_bytes);
@@ -354,7 +356,7 @@ impl Progress {
     ) -> bool {
         let own = policy.progress(applied.0.saturating_sub(self.tried.0), applied_bytes - self.tried_bytes);
         let all = all.saturating_sub(self.logged_at);
-        self.writing.is_empty() && all >= 1000 && own.saturating_mul(REPEATED_PART * groups) <= all
+        self.is_idle() && all >= 1000 && own.saturating_mul(REPEATED_PART * groups) <= all
     }
 
     /// Notes that a checkpoint of the group is appended to the log.
@@ -373,6 +375,20 @@ impl Progress {
         (self.has_tried, self.is_asked_for) = (true, false);
         self.is_record_deferred = self.is_unwritten;
         self.released = self.held_back.take().or(self.released.take());
+    }
+
+    fn is_idle(&self) -> bool {
+        self.writing.is_empty() && !self.is_freezing
+    }
+
+    pub(in crate::server) fn begin_freezing(&mut self) {
+        self.is_freezing = true;
+    }
+
+    /// Returns whether the state at this slot is still of use. A fetched snapshot may have overtaken it.
+    pub(in crate::server) fn end_freezing(&mut self, slot: Option<Slot>) -> bool {
+        self.is_freezing = false;
+        self.writing.is_empty() && slot >= Some(self.logged)
     }
 
     /// Notes that a snapshot write has started.

@@ -1,0 +1,135 @@
+//! What waits for a state machine: how much, and since when.
+
+use std::collections::hash_map::Entry;
+use std::collections::{HashMap, VecDeque};
+
+use spec::{History, LocalTime, Slot, Span};
+
+use super::ReplyTo;
+use super::executor::{Executor, LatestCall, Method, OVERHEAD_BYTES, Task};
+use crate::clock::{millis, to_millis};
+use crate::payload::Payload;
+use crate::state_machine::StateMachine;
+
+/// The limit of each queue of requests: those that wait for the machine, and those of the embedding program.
+pub(crate) const WAITING_BYTES_MAX: usize = 64 << 20;
+/// A wait of half the fault budget is worth an alarm.
+const ALARM_AFTER: Span = millis(1_000);
+const ALARM_EVERY: Span = millis(60_000);
+
+#[derive(Default)]
+pub(super) struct Backlog {
+    /// Those that the executor does not have yet, and the size of all that are not done.
+    tasks: VecDeque<Task>,
+    task_bytes: usize,
+    /// The slot up to which tasks were queued.
+    reached: Slot,
+    /// Each with the slot that its answer must reflect, the lowest first.
+    reads: VecDeque<(Slot, ReplyTo, Payload)>,
+    /// The size of each read that is not answered, and their sum.
+    readers: HashMap<ReplyTo, usize, foldhash::fast::RandomState>,
+    read_bytes: usize,
+    since: Option<LocalTime>,
+    latest_call: LatestCall,
+    alarm_at: Option<LocalTime>,
+}
+
+impl Backlog {
+    pub(super) fn new(latest_call: LatestCall) -> Self {
+        Self { latest_call, ..Self::default() }
+    }
+
+    #[inline]
+    pub(super) fn push(&mut self, task: Task) {
+        self.task_bytes += task.bytes();
+        self.tasks.push_back(task);
+    }
+
+    /// Notes that the tasks up to a slot are queued.
+    pub(super) fn reach(&mut self, slot: Slot, now: LocalTime) {
+        if std::mem::replace(&mut self.reached, slot) != slot {
+            self.push(Task::Reach(slot, now));
+        }
+    }
+
+    /// Queues a read, unless it waits already: a slow query must not run once for each repetition. Returns false if too many wait.
+    pub(super) fn push_read(&mut self, after: Slot, reply_to: ReplyTo, query: Payload) -> bool {
+        let Entry::Vacant(new) = self.readers.entry(reply_to) else { return true };
+        if self.read_bytes >= WAITING_BYTES_MAX {
+            return false;
+        }
+        self.read_bytes += *new.insert(OVERHEAD_BYTES + query.0.len());
+        self.reads.insert(self.reads.partition_point(|(slot, ..)| *slot <= after), (after, reply_to, query));
+        true
+    }
+
+    pub(super) fn end_read(&mut self, reply_to: ReplyTo) {
+        self.read_bytes -= self.readers.remove(&reply_to).unwrap_or(0);
+    }
+
+    pub(super) fn has_tasks(&self) -> bool {
+        self.task_bytes > 0
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.task_bytes + self.read_bytes == 0
+    }
+
+    pub(super) fn is_full(&self) -> bool {
+        self.task_bytes >= WAITING_BYTES_MAX
+    }
+
+    /// Gives the executor what it can do now.
+    pub(super) fn fill(
+        &mut self,
+        executor: &mut Executor<impl StateMachine>,
+        history: &History<Payload>,
+        now: LocalTime,
+    ) {
+        executor.now = now;
+        self.since.get_or_insert(now);
+        match executor.tasks.is_empty() {
+            true => std::mem::swap(&mut executor.tasks, &mut self.tasks),
+            false => executor.tasks.append(&mut self.tasks),
+        }
+        let ready = self.reads.partition_point(|(slot, ..)| *slot <= executor.applied);
+        self.reads.drain(..ready).for_each(|(_, reply_to, query)| executor.ask(reply_to, query, history));
+    }
+
+    /// Takes off what the executor has done.
+    pub(super) fn settle<S>(&mut self, executor: &mut Executor<S>) {
+        self.task_bytes -= std::mem::take(&mut executor.done_bytes);
+        self.since = match (self.has_tasks(), executor.queries.is_empty()) {
+            (false, true) => None,
+            (true, true) if executor.tasks.is_empty() => Some(executor.now),
+            (true, true) => self.since.max(Some(executor.queued_at)),
+            (_, false) => self.since,
+        };
+    }
+
+    /// About how long the oldest call has waited.
+    pub(super) fn delay(&self, now: LocalTime) -> Span {
+        self.since.map_or(Span::ZERO, |since| now - since)
+    }
+
+    pub(super) fn take_alarm(&mut self, group: u16, now: LocalTime) -> Option<String> {
+        if self.delay(now) < ALARM_AFTER || self.alarm_at > Some(now) {
+            return None;
+        }
+        self.alarm_at = Some(now + ALARM_EVERY);
+        let (method, remedy) = match self.latest_call.get() {
+            Method::Apply => ("apply", "make that faster, or send fewer updates"),
+            Method::Query => ("query", "make that faster, or send fewer reads"),
+            Method::Snapshot => ("snapshot", "implement `freeze`"),
+            Method::Restore => ("restore", "implement `loader` and `install`"),
+            Method::PassTime => ("pass_time", "make that faster"),
+        };
+        Some(format!(
+            "the state machine is slow: requests have waited {:.0} ms for it, lately in the `{method}` of group {group}. Its backlog has {} \
+             KiB; at {} MiB this server says that it is busy. Unless the computer is overloaded, {remedy}",
+            to_millis(self.delay(now)),
+            self.task_bytes.max(self.read_bytes).div_ceil(1024),
+            WAITING_BYTES_MAX >> 20
+        ))
+    }
+}

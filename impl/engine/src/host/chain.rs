@@ -1,0 +1,164 @@
+//! The running hash of every update and its result, which snapshots preserve.
+//!
+//! A copy's hash is *void* once it covers a result that the others may rightly lack: of another version of the machine, or one that
+//! a machine on its own disk cannot recall. Its server then proposes a *marker*, an update that no machine is given. There the hash
+//! begins anew, for all copies of the version that the marker names.
+
+use serde::{Deserialize, Serialize};
+use spec::{SessionId, Slot};
+
+use crate::payload::Payload;
+use crate::storage::snapshot::Content;
+use crate::wire::StateHash;
+
+/// Slots from one comparison to the next.
+pub(super) const EVERY: u64 = 64;
+/// An odd constant that spreads bits (2⁶⁴ over the golden ratio).
+const SPREAD: u64 = 0x9E37_79B9_7F4A_7C15;
+/// A marker is these bytes, and a version in little endian.
+const MARKER: &[u8; 24] = b"\xffleasehold hash\x00\x9b\x1e\xc4\x57\xd2\x68\xa3\x0f";
+/// A snapshot has its [`Basis`] as the result of this session, which no client has.
+const RESERVED: SessionId = SessionId(Slot::NONE);
+
+pub(super) fn marker(version: u32) -> Payload {
+    [&MARKER[..], &version.to_le_bytes()].concat().into()
+}
+
+/// The version that an update names, if it is a marker.
+#[inline]
+pub(crate) fn marked_version(update: &[u8]) -> Option<u32> {
+    Some(u32::from_le_bytes(update.strip_prefix(MARKER)?.try_into().ok()?))
+}
+
+/// What a hash rests on. A snapshot leaves out the default.
+#[derive(Clone, Copy, Default, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub(super) struct Basis {
+    /// The version in the latest marker.
+    pub(super) version: u32,
+    pub(super) is_void: bool,
+    /// Only for a machine on its own disk.
+    last_update: Option<Slot>,
+}
+
+impl Basis {
+    fn of(head: &Content) -> Self {
+        // An earlier release copies the entry into later snapshots, where it does not hold.
+        let entry = head.results.get(&RESERVED).filter(|(slot, _)| *slot == head.slot());
+        entry.and_then(|(_, bytes)| postcard::from_bytes(&bytes.0).ok()).unwrap_or_default()
+    }
+}
+
+/// Whether a machine that has `applied` this slot has every update of a snapshot.
+pub(crate) fn has_all_of(head: &Content, applied: Slot) -> bool {
+    applied > Slot::NONE && applied >= Basis::of(head).last_update.unwrap_or(head.slot())
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Chain {
+    hash: u64,
+    /// The last slot that is covered.
+    covered: Slot,
+    /// The version of this copy.
+    pub(super) version: u32,
+    pub(super) basis: Basis,
+    /// The hashes to compare, until they are taken.
+    pub(super) marks: Vec<StateHash>,
+}
+
+impl Chain {
+    pub(super) fn new(version: u32) -> Self {
+        Self { version, basis: Basis { is_void: version != 0, ..Basis::default() }, ..Self::default() }
+    }
+
+    pub(super) fn save(&self, head: &mut Content, last_update: Option<Slot>) {
+        head.chain = self.hash;
+        let basis = Basis { last_update, ..self.basis };
+        if basis != Basis::default() {
+            let bytes = postcard::to_allocvec(&basis).expect("writing plain data to memory cannot fail");
+            head.results.insert(RESERVED, (head.slot(), bytes.into()));
+        }
+    }
+
+    /// Resumes from a snapshot, and takes its own part out of the results.
+    pub(super) fn restore(&mut self, head: &mut Content) {
+        (self.hash, self.covered, self.basis) = (head.chain, head.slot(), Basis::of(head));
+        self.basis.is_void |= self.basis.version != self.version;
+        head.results.remove(&RESERVED);
+    }
+
+    pub(super) fn add(&mut self, slot: Slot, update: &[u8], result: &[u8]) {
+        self.mark(Slot((slot.0 - 1) / EVERY * EVERY));
+        self.covered = slot;
+        let sums = u64::from(crc32c::crc32c(update)) << 32 | u64::from(crc32c::crc32c(result));
+        self.hash = (self.hash.rotate_left(29) ^ sums ^ slot.0.wrapping_mul(SPREAD)).wrapping_mul(SPREAD);
+    }
+
+    /// Begins anew at a marker. If the results after it `are_recalled`, they may be those of the version that ran before.
+    pub(super) fn begin_anew(&mut self, slot: Slot, version: u32, are_recalled: bool) {
+        self.mark(Slot(slot.0 - 1));
+        let is_void = version != self.version || self.basis.is_void && are_recalled;
+        (self.hash, self.covered, self.basis) = (0, slot, Basis { version, is_void, last_update: None });
+    }
+
+    fn mark(&mut self, slot: Slot) {
+        if slot > Slot::NONE && slot >= self.covered && !self.basis.is_void {
+            self.marks.push(StateHash { slot, hash: self.hash });
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::ops::Range;
+
+    use super::*;
+
+    fn run(mut chain: Chain, slots: Range<u64>, result: &[u8]) -> Chain {
+        slots.for_each(|slot| chain.add(Slot(slot), b"update", result));
+        chain
+    }
+
+    fn saved(chain: &Chain, last_update: Option<Slot>) -> Content {
+        let mut head = Content::default();
+        head.protocol.slot = chain.covered;
+        chain.save(&mut head, last_update);
+        head
+    }
+
+    fn restarted(chain: &Chain, version: u32) -> Chain {
+        let (mut head, mut again) = (saved(chain, None), Chain::new(version));
+        again.restore(&mut head);
+        assert!(head.results.is_empty());
+        again
+    }
+
+    #[test]
+    fn a_snapshot_carries_the_hash_on() {
+        let (whole, first) = (run(Chain::new(0), 1..70, b"1"), run(Chain::new(0), 1..10, b"1"));
+        assert_eq!(whole.marks.len(), 1);
+        assert_eq!(whole.marks, run(restarted(&first, 0), 10..70, b"1").marks);
+        assert!(saved(&first, None).results.is_empty());
+    }
+
+    #[test]
+    fn another_version_is_compared_from_its_marker_on() {
+        let marks = |upgraded_at, version, result| {
+            let old = run(Chain::new(0), 1..upgraded_at, b"old");
+            let mut chain = restarted(&run(restarted(&old, version), upgraded_at..60, b"new"), version);
+            chain = run(chain, 60..100, b"new");
+            chain.begin_anew(Slot(100), 2, false);
+            run(chain, 101..130, result).marks
+        };
+        assert_eq!(marks(10, 2, b"new"), marks(20, 2, b"new"));
+        assert_ne!(marks(10, 2, b"new"), marks(10, 2, b"bad"));
+        assert_eq!(marks(10, 1, b"new"), []);
+    }
+
+    #[test]
+    fn markers_and_bases_are_stored_as_they_always_were() {
+        assert_eq!(&*marker(2).0, b"\xffleasehold hash\0\x9b\x1e\xc4W\xd2h\xa3\x0f\x02\0\0\0");
+        let head = saved(&run(Chain::new(2), 1..10, b""), Some(Slot(7)));
+        assert_eq!(head.results[&RESERVED], (Slot(9), vec![0, 1, 1, 7].into()));
+        assert_eq!([6, 7].map(|slot| has_all_of(&head, Slot(slot))), [false, true]);
+    }
+}

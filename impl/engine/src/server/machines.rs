@@ -1,0 +1,118 @@
+//! The calls of the state machines. [`Server::step`] makes them itself. A node instead borrows the machines between the two halves of
+//! a step, and has another thread take further steps if they are slow.
+
+use leasehold_transport::Network;
+use spec::Slot;
+
+use super::Server;
+use super::admission::{Asker, Intake};
+use crate::clock::Clock;
+use crate::failure::Failure;
+use crate::host::barriers::Purpose;
+use crate::host::executor::{Executor, Taken};
+use crate::host::{Done, NodeError, Reply, ReplyTo};
+use crate::payload::Payload;
+use crate::state_machine::{NotASnapshot, StateMachine};
+use crate::storage::{Storage, task};
+use crate::wire::{Answer, Response};
+
+/// Calls of a user's code, which need nothing of the server.
+pub trait Work {
+    /// Makes some of the calls. `should_pause` is true once at the end of each slice of time.
+    fn run(&mut self, should_pause: &dyn Fn() -> bool);
+}
+
+/// The state machines that have something to do, each with its group.
+#[derive(Debug)]
+pub struct Loan<S>(Vec<(u16, Box<Executor<S>>)>);
+
+impl<S: StateMachine> Work for Loan<S> {
+    fn run(&mut self, should_pause: &dyn Fn() -> bool) {
+        self.0.iter_mut().for_each(|(_, executor)| executor.run(should_pause));
+    }
+}
+
+impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
+    /// Takes the handlers' deliveries, and sends the replies that need no machine.
+    pub(super) fn deliver(&mut self) {
+        self.upkeep.follow_members(&mut self.core);
+        let now = self.core.clock.now();
+        for group in self.core.groups.hosted_mut() {
+            group.host.deliver_queued(&group.replica, now, self.dispatch.replies(), self.core.io.recorder());
+            self.core.alarms.extend(group.host.take_alarm(now));
+            while let Some(state) = group.host.take_obsolete() {
+                task::discard(self.core.io.journal.storage(), state);
+            }
+        }
+        self.dispatch.send_replies(&mut self.core, now);
+    }
+
+    pub(super) fn has_work(&self) -> bool {
+        self.core.groups.hosted().any(|group| group.host.has_work())
+    }
+
+    /// Works off the backlog of one group, or of all.
+    pub(super) fn run_machines(&mut self, only: Option<u16>) -> Result<(), NotASnapshot> {
+        while let Some(mut loan) = self.lend(only) {
+            loan.run(&|| false);
+            self.take_back(loan)?;
+        }
+        Ok(())
+    }
+
+    pub(crate) fn lend(&mut self, only: Option<u16>) -> Option<Loan<S>> {
+        let now = self.has_work().then(|| self.core.clock.now())?;
+        let groups = self.core.groups.hosted_mut().filter(|group| only.is_none_or(|id| id == group.id));
+        let lent: Vec<_> = groups.filter_map(|it| Some((it.id, it.host.lend(&it.replica, now)?))).collect();
+        (!lent.is_empty()).then_some(Loan(lent))
+    }
+
+    pub(crate) fn take_back(&mut self, loan: Loan<S>) -> Result<(), NotASnapshot> {
+        let now = self.core.clock.now();
+        for (id, executor) in loan.0 {
+            // This server may have left the group meanwhile.
+            if let Some(group) = self.core.groups.get_mut(id) {
+                group.host.take_back(executor, &group.replica, now, self.dispatch.replies())?;
+            }
+        }
+        self.dispatch.send_replies(&mut self.core, now);
+        Ok(())
+    }
+
+    pub(crate) fn query_stale(&mut self, id: u16, query: Payload, done: Done<Vec<u8>>) {
+        let Some(group) = self.core.groups.get_mut(id) else { return self.query(id, query, done) };
+        if let Some(number) = group.host.local_reads().register(query.clone(), done) {
+            group.host.read(Slot::NONE, ReplyTo::Local(number), query, self.dispatch.replies());
+        }
+    }
+
+    pub(crate) fn freeze(&mut self, id: u16, done: Done<Taken>) {
+        let serves = self.core.groups.serves(id);
+        match self.core.groups.get_mut(id).filter(|_| serves) {
+            Some(group) => group.host.barriers().push(self.core.io.rng().next_u64(), Purpose::Backup(done)),
+            None => _ = done.send(Err(NodeError::Removed)),
+        }
+    }
+
+    pub(crate) fn intake(&mut self) -> &mut Intake {
+        &mut self.dispatch.intake
+    }
+
+    pub(crate) fn answer_diverted(
+        &mut self,
+        Asker { address, group, number }: Asker,
+        value: Result<Vec<u8>, Failure>,
+    ) {
+        let as_of = self.replica(group).map_or(Slot::NONE, crate::handlers::Replica::applied);
+        self.dispatch.replies().push(match value {
+            Ok(value) => Reply::Client(
+                address,
+                group,
+                Response { number, answer: Answer::Value { value: value.into(), as_of } },
+            ),
+            Err(failure) => Reply::Failed(address, group, number, failure),
+        });
+        let now = self.core.clock.now();
+        self.dispatch.send_replies(&mut self.core, now);
+    }
+}
