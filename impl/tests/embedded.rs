@@ -1,5 +1,7 @@
 //! A program uses its embedded nodes from many threads or tasks.
 
+mod machines;
+
 use crate::support::Cluster;
 use leasehold::node::{Node, NodeError};
 use leasehold::spec::Slot;

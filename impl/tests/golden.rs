@@ -266,6 +266,7 @@ fn between() -> Vec<PeerMessage<Message<Payload>>> {
 PeerMessage::Paths(serde_json::from_str(
 r#"{"incoming": [{"from": 1, "to": 2, "is_heard": true, "round_trip": 300, "loss_percent": 3}],
                     "transfers": [{"group": 4, "from": 2, "to": 1, "is_snapshot": true, "bytes": 5, "total_bytes": 6, "bytes_per_second": 7}]}"#).unwrap()),
+        PeerMessage::Failed(300, leasehold_engine::internal::Failure::TooLong { bytes: 9 }),
     ];
     messages().into_iter().map(PeerMessage::Protocol).chain(others).collect()
 }
@@ -290,6 +291,7 @@ fn name_of_between(between: &PeerMessage<Message<Payload>>) -> &'static str {
         PeerMessage::Announcement(_) => "announcement",
         PeerMessage::Lineage(_) => "lineage",
         PeerMessage::Paths(_) => "paths",
+        PeerMessage::Failed(..) => "failed",
     }
 }
 

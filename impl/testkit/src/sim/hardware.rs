@@ -7,6 +7,7 @@ pub(crate) mod disk;
 pub(crate) mod keys;
 pub(crate) mod links;
 pub(crate) mod machine;
+pub(crate) mod machine_thread;
 pub(crate) mod network;
 pub(crate) mod routers;
 pub(crate) mod snapshot_store;

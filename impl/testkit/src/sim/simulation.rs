@@ -63,6 +63,8 @@ use trial::{Step, Transcript};
 /// - every answer that a client got fits one order of the updates;
 /// - and the [invariants](Self::invariant) hold.
 ///
+/// With the default plans, every second seed makes `apply` slow, and every third pads some results and answers beyond 1 MiB.
+///
 /// The machine runs in one group, or [behind several](Self::groups). Groups that it [founds](StateMachine::founded) are not started. The first run adds a panic hook,
 /// which keeps quiet about the panics that the simulation catches and passes all others on. `docs/embed.md` in the repository
 /// has a whole example.
@@ -93,8 +95,24 @@ impl<M: StateMachine + 'static> Simulation<M> {
 
     /// Adds a condition that must hold for the empty machine, and after every update and restore. It may also panic to fail.
     pub fn invariant(mut self, name: &str, holds: impl Fn(&M) -> bool + 'static) -> Self {
-        let holds = Box::new(move |machine: &dyn std::any::Any| machine.downcast_ref().is_some_and(&holds));
+        let holds = Box::new(move |machine: &dyn std::any::Any| machine.downcast_ref().is_none_or(&holds));
         self.subject.invariants.push(Invariant { name: name.into(), holds });
+        self
+    }
+
+    /// Tests an upgrade, one server at a time: from one of its restarts on, each runs the empty machines that `make` returns.
+    /// Results and snapshots are compared within each [version](StateMachine::version). Test the new version alone too: only the
+    /// first gets the trials that explain a failure, and the invariants if the types differ.
+    pub fn upgrade_to<N: StateMachine + 'static>(mut self, make: impl Fn() -> N + 'static) -> Self {
+        self.subject.upgrade = Some(Box::new(move || Box::new(make())));
+        self
+    }
+
+    /// For a machine [on its own disk](StateMachine::applied). `reopen` gets it as its server crashed, between two calls, and returns
+    /// the machine that would start from what is durable. Now and then that disk is lost, and an empty machine starts.
+    pub fn reopen(mut self, reopen: impl Fn(M) -> M + 'static) -> Self {
+        self.subject.reopen =
+            Some(Box::new(move |crashed| Some(Box::new(reopen(*crashed.downcast().ok()?)))));
         self
     }
 
@@ -162,7 +180,9 @@ impl<M: StateMachine + 'static> Simulation<M> {
     ///
     /// # Errors
     /// The first failure.
-    pub fn run(self) -> Result<Findings, Failure> {
+    pub fn run(mut self) -> Result<Findings, Failure> {
+        // Other plans and lasting faults leave no room for it in the fault budget, or in the bounds on disks.
+        self.subject.is_burdened = self.settings.plans.is_none() && self.settings.lasting.is_zero();
         run(&Rc::new(self.subject), &self.settings)
     }
 

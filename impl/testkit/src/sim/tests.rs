@@ -7,6 +7,7 @@ mod dead_groups;
 mod elections;
 mod epochs;
 mod lasting;
+mod machines;
 mod merged;
 mod operations;
 mod planted;

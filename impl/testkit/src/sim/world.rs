@@ -100,6 +100,8 @@ pub(crate) struct World<W> {
     pub(crate) lasting_for: Span,
     /// The snapshot interval of a server that starts now, in bytes.
     pub(crate) snapshot_bytes: u64,
+    /// Whether the machines run beside their servers, as in a node. Otherwise their time holds the server up.
+    pub(crate) lends: bool,
     senders: Senders,
     /// The strikes so far.
     pub(crate) struck: Vec<Strike>,
@@ -169,6 +171,7 @@ impl<W: Workload> World<W> {
             faults,
             lasting_for: Span::ZERO,
             snapshot_bytes: SnapshotPolicy::default().bytes,
+            lends: false,
             senders: Senders::default(),
             struck: Vec::new(),
             keys,
@@ -407,7 +410,8 @@ impl<W: Workload> World<W> {
             }
             Some(Order::ChangeMembers(_)) | None => {}
         }
-        let stepped = process.step();
+        let cost = server.hardware.borrow().cost.clone();
+        let stepped = if self.lends { server.thread.step(process, &cost, self.now) } else { process.step() };
         self.workload.end_step(index, process);
         server.deadline = process.next_deadline();
         self.senders.check(index, &server.hardware.borrow().received, process.take_heard(), &self.judge);
@@ -469,7 +473,7 @@ impl<W: Workload> World<W> {
             hardware.damage_log();
             self.votes.lost(index, hardware.position);
         }
-        (server.process, server.order, server.wakes) = (None, None, None);
+        (server.process, server.thread, server.order, server.wakes) = Default::default();
         self.workload.on_down(index);
         server.starts_at = self.now + self.rng.up_to(down).0;
     }
@@ -562,7 +566,9 @@ impl<W: Workload> World<W> {
     /// Whether the first group's voters have all their state, and the workload is at rest.
     fn is_at_rest(&self) -> bool {
         let Some((_, voters)) = self.voters() else { return false };
-        self.workload.is_at_rest(&self.servers) && voters.iter().all(|&index| self.servers[index].is_whole())
+        self.workload.is_at_rest(&self.servers)
+            && self.servers.iter().all(|server| server.thread.busy_until().is_none())
+            && voters.iter().all(|&index| self.servers[index].is_whole())
     }
 }
 

@@ -30,9 +30,12 @@ struct Entry {
     slot: Slot,
     id: Id,
     update: Rc<[u8]>,
-    /// The first server to return a result, and that result.
-    result: Option<(usize, Vec<u8>)>,
+    /// The first result of each version.
+    results: Outputs,
 }
+
+/// For each version of the machine, the first server to return something, and what that was.
+type Outputs = BTreeMap<u32, (usize, Vec<u8>)>;
 
 /// A position is the number of updates that a state reflects.
 #[derive(Default)]
@@ -43,8 +46,10 @@ pub(crate) struct History {
     log: Vec<Entry>,
     /// The position after each update.
     positions: BTreeMap<Id, usize>,
-    /// The first snapshot at each position, and its server.
-    snapshots: BTreeMap<usize, (usize, Vec<u8>)>,
+    /// The first snapshots at each position.
+    snapshots: BTreeMap<usize, Outputs>,
+    /// The version that each server runs.
+    versions: BTreeMap<usize, u32>,
     asked: BTreeMap<usize, BTreeSet<Rc<[u8]>>>,
     /// What machines answered to each query, and at which position.
     answers: BTreeMap<Id, Vec<(usize, Vec<u8>)>>,
@@ -93,6 +98,25 @@ impl History {
         self.proposed.insert(id, update.into());
     }
 
+    /// A server starts a machine whose own disk has `applied` this slot. Returns its position.
+    pub(crate) fn started(&mut self, server: usize, version: u32, applied: Slot) -> usize {
+        self.versions.insert(server, version);
+        self.log.partition_point(|entry| entry.slot <= applied)
+    }
+
+    fn version(&self, server: usize) -> u32 {
+        self.versions.get(&server).copied().unwrap_or(0)
+    }
+
+    /// A machine has recalled the result of a slot. Returns the id of its update.
+    pub(crate) fn recalled(&mut self, server: usize, slot: Slot, result: &[u8]) -> Option<Id> {
+        let index = self.log.binary_search_by_key(&slot, |entry| entry.slot).ok()?;
+        if self.log[index].results.values().all(|(_, it)| it != result) {
+            self.returned(server, index + 1, result);
+        }
+        Some(self.log[index].id)
+    }
+
     /// A server gives an update to its machine, which is at `position`.
     pub(crate) fn given(&mut self, server: usize, position: usize, slot: Slot, id: Id, update: &[u8]) {
         let proposed = self.proposed.get(&id).filter(|proposed| ***proposed == *update);
@@ -108,7 +132,7 @@ impl History {
                 "an update after a later one".into()
             }
             (Some(update), None) => {
-                self.log.push(Entry { slot, id, update: Rc::clone(update), result: None });
+                self.log.push(Entry { slot, id, update: Rc::clone(update), results: Outputs::new() });
                 self.positions.insert(id, self.log.len());
                 return;
             }
@@ -119,15 +143,22 @@ impl History {
     /// The result of the update that has brought a machine to `position`.
     pub(crate) fn returned(&mut self, server: usize, position: usize, result: &[u8]) {
         self.check_length("apply", result);
+        let version = self.version(server);
         let Some(entry) = self.log.get_mut(position - 1) else { return };
-        let (first, expected) = entry.result.get_or_insert_with(|| (server, result.into()));
+        let (first, expected) = entry.results.entry(version).or_insert_with(|| (server, result.into()));
         if let (first, Err(symptom)) = (*first, Symptom::unless_equal(Output::Result, expected, result)) {
             self.blame_machine(position, [first, server], &symptom);
         }
     }
 
     pub(crate) fn snapshot_taken(&mut self, server: usize, position: usize, snapshot: &[u8]) {
-        let (first, expected) = self.snapshots.entry(position).or_insert_with(|| (server, snapshot.into()));
+        let version = self.version(server);
+        let (first, expected) = self
+            .snapshots
+            .entry(position)
+            .or_default()
+            .entry(version)
+            .or_insert_with(|| (server, snapshot.into()));
         if let (first, Err(symptom)) = (*first, Symptom::unless_equal(Output::Snapshot, expected, snapshot)) {
             self.blame_machine(position, [first, server], &symptom);
         }
@@ -135,11 +166,11 @@ impl History {
 
     /// The size of the latest snapshot, if the machine takes any.
     pub(crate) fn snapshot_bytes(&self) -> Option<u64> {
-        self.snapshots.last_key_value().map(|(_, (_, snapshot))| snapshot.len() as u64)
+        self.snapshots.last_key_value()?.1.values().map(|(_, snapshot)| snapshot.len() as u64).max()
     }
 
     pub(crate) fn snapshot_given(&mut self, server: usize, position: usize, snapshot: &[u8]) {
-        if self.snapshots.get(&position).is_none_or(|(_, taken)| taken != snapshot) {
+        if self.snapshots.get(&position).is_none_or(|all| all.values().all(|(_, taken)| taken != snapshot)) {
             self.complain(
                 Blame::Leasehold,
                 format!("server {server} restores a snapshot that no machine took"),
@@ -161,7 +192,7 @@ impl History {
             let bytes = output.len();
             self.complain(
                 Blame::Setup,
-                format!("`{method}` returned {bytes} bytes: a client can get at most {BYTES_MAX}"),
+                format!("`{method}` returned {bytes} bytes: the simulation takes at most {BYTES_MAX}"),
             );
         }
     }
@@ -171,7 +202,7 @@ impl History {
         let position = self.positions.get(&id).copied().unwrap_or(0);
         let problem = match position.checked_sub(1).map(|index| &self.log[index]) {
             Some(entry) if entry.slot != slot => "is in another slot",
-            Some(entry) if entry.result.as_ref().is_none_or(|(_, it)| it != result) => "had another result",
+            Some(entry) if entry.results.values().all(|(_, it)| it != result) => "had another result",
             Some(_) if position <= told => {
                 "is ordered before an update that a client had seen before this one was sent"
             }

@@ -16,6 +16,7 @@ use spec::{LocalTime, Record, ServerId, Slot};
 use super::clock::SimClock;
 use super::computer::Hardware;
 use super::disk::SimDisk;
+use super::machine_thread::MachineThread;
 use super::network::SimNetwork;
 
 /// The start time of a server that is switched off permanently.
@@ -29,6 +30,7 @@ pub(crate) struct Machine {
     pub(crate) hardware: Rc<RefCell<Hardware>>,
     /// None while it is down.
     pub(crate) process: Option<SimServer>,
+    pub(crate) thread: MachineThread,
     /// The process's next deadline, cached at its last step: querying it at every event took much of the run time.
     pub(crate) deadline: Option<LocalTime>,
     /// When its program next needs a step.
@@ -80,6 +82,7 @@ impl Machine {
         Self {
             hardware: Rc::new(RefCell::new(hardware)),
             process: None,
+            thread: MachineThread::default(),
             deadline: None,
             wakes: None,
             record: Memory::new(TRACE_FILE_BYTES),
@@ -120,7 +123,12 @@ impl Machine {
         let is_asked = !hardware.arrived.is_empty() || self.order.is_some();
         let waiting = is_asked.then_some(self.busy_until);
         let timer = self.deadline.map(|at| hardware.world_time(at).max(self.busy_until));
-        let others = hardware.disk_ends().into_iter().chain(self.wakes).map(|at| at.max(self.busy_until));
+        let others = hardware
+            .disk_ends()
+            .into_iter()
+            .chain(self.wakes)
+            .chain(self.thread.busy_until())
+            .map(|at| at.max(self.busy_until));
         waiting.into_iter().chain(timer).chain(others).min()
     }
 }

@@ -27,7 +27,15 @@ impl StateCost {
     }
 
     pub(crate) fn charge_pass(&self) {
-        self.unpaid.fetch_add(self.pass.0, Ordering::Relaxed);
+        self.charge(self.pass);
+    }
+
+    pub(crate) fn charge(&self, time: Span) {
+        self.unpaid.fetch_add(time.0, Ordering::Relaxed);
+    }
+
+    pub(crate) fn unpaid(&self) -> Span {
+        Span(self.unpaid.load(Ordering::Relaxed))
     }
 
     /// What was charged since the last call, outside the background.

@@ -102,8 +102,13 @@ impl Scenario {
         shrinks: bool,
     ) -> Option<Explanation> {
         let (seen, signature) = (run.outcome.clone().err()?, run.signature());
-        let cause = if run.history.blame == Blame::Machine { Cause::Unexplained } else { Cause::Leasehold };
-        if cause == Cause::Unexplained && self.run(subject).outcome != run.outcome {
+        let cause = match run.history.blame {
+            Blame::Machine if subject.upgrade.is_some() => Cause::Upgrade,
+            Blame::Machine if subject.reopen.is_some() => Cause::OwnDisk,
+            Blame::Machine => Cause::Unexplained,
+            _ => Cause::Leasehold,
+        };
+        if cause != Cause::Leasehold && self.run(subject).outcome != run.outcome {
             return None;
         }
         if shrinks {

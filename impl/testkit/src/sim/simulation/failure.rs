@@ -35,6 +35,10 @@ pub enum Cause {
     Setup,
     /// Leasehold or its simulation is at fault, and not the machine.
     Leasehold,
+    /// Two versions of the machine cannot run together.
+    Upgrade,
+    /// What the machine has on its own disk after a crash is not what it says.
+    OwnDisk,
 }
 
 impl fmt::Display for Cause {
@@ -71,13 +75,21 @@ impl fmt::Display for Cause {
                  so make that change an update"
             }
             Self::Panic => {
-                "a panic in the machine, which stops every server that makes the same call. Return an error as the result: \
+                "a panic in the machine, which in `apply` stops every server. Return an error as the result: \
                  clients can send any bytes, and the leader also gets empty queries"
             }
             Self::Invariant => "these updates lead to a state that the invariant forbids",
             Self::Unexplained => {
                 "the machine depends on more than its updates, but no trial shows on what. \
                  Look for state that copies share, and for a `snapshot` that changes something"
+            }
+            Self::Upgrade => {
+                "the two versions do not fit together. Raise `version` if a result or the snapshot's format has changed; every \
+                 update must lead both to the same state, and each must restore the other's snapshots"
+            }
+            Self::OwnDisk => {
+                "after a crash, the machine's disk does not hold just the updates up to `applied`, or `recall` gives another result. \
+                 Store state, slot and result in one transaction, and put the slot into snapshots"
             }
             Self::Setup => "the test's settings or generators, and not the machine",
             Self::Leasehold => {

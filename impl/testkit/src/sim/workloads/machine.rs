@@ -1,5 +1,6 @@
 //! Any state machine as an [application](super::requests::application): a user's, or the [ledger](super::ledger).
 
+mod burden;
 pub(crate) mod panics;
 pub(crate) mod replica;
 pub(crate) mod subject;

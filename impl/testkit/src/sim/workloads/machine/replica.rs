@@ -10,8 +10,9 @@ use std::rc::Rc;
 use leasehold_engine::state_machine::{AppliedLog, Frozen, Loader, NotASnapshot, StateMachine};
 use spec::{LocalTime, ServerId, Slot};
 
-use super::subject::{Instance, Subject};
-use crate::sim::checks::order::{History, Id};
+use super::burden::Burden;
+use super::subject::Instance;
+use crate::sim::checks::order::{BYTES_MAX, Blame, History, Id};
 use crate::sim::checks::symptom::Symptom;
 use crate::sim::hardware::state_cost::StateCost;
 
@@ -31,6 +32,9 @@ fn unwrap(wrapped: &[u8]) -> Option<(u64, &[u8])> {
     Some((u64::from_le_bytes(*number), rest.get(..usize::try_from(u64::from_le_bytes(*length)).ok()?)?))
 }
 
+/// Where a machine is left when its server goes down.
+pub(super) type Remains = Rc<RefCell<Option<Instance>>>;
+
 pub(crate) struct Replica {
     server: usize,
     /// None if the constructor panicked. The run then ends with the current event.
@@ -39,17 +43,31 @@ pub(crate) struct Replica {
     history: Rc<RefCell<History>>,
     /// Snapshots take simulated time, as if the state were large.
     cost: StateCost,
+    burden: Burden,
+    remains: Remains,
+}
+
+impl Drop for Replica {
+    fn drop(&mut self) {
+        self.remains.replace(self.instance.take());
+    }
 }
 
 impl Replica {
-    pub(crate) fn new(
+    pub(super) fn new(
         server: usize,
-        subject: &Rc<Subject>,
+        (instance, remains): (Result<Instance, Symptom>, Remains),
         history: Rc<RefCell<History>>,
         cost: StateCost,
+        burden: Burden,
     ) -> Self {
-        let mut replica = Self { server, instance: None, position: 0, history, cost };
-        replica.instance = replica.checked(Instance::new(subject));
+        let mut replica = Self { server, instance: None, position: 0, history, cost, burden, remains };
+        replica.instance = replica.checked(instance);
+        let (version, applied) = (replica.version(), replica.applied().unwrap_or_default());
+        replica.position = replica.history.borrow_mut().started(server, version, applied);
+        if replica.applied().is_some() {
+            replica.take_snapshot(); // Its disk must hold just the updates that it names.
+        }
         replica
     }
 
@@ -76,6 +94,11 @@ impl Replica {
 
     fn replace_state(&mut self, wrapped: &[u8]) -> Result<(), NotASnapshot> {
         let (position, snapshot) = unwrap(wrapped).ok_or_else(not_wrapped)?;
+        if self.applied() > Some(Slot::NONE) && position < self.position as u64 {
+            let complaint =
+                format!("server {} restores a snapshot that is older than its machine's disk", self.server);
+            self.history.borrow_mut().complain(Blame::Leasehold, complaint);
+        }
         self.position = usize::try_from(position).map_err(|_| not_wrapped())?;
         self.history.borrow_mut().snapshot_given(self.server, self.position, snapshot);
         self.write(|instance| instance.restore(snapshot));
@@ -93,10 +116,9 @@ impl Replica {
         let (id, query) = unwrap(wrapped).map_or((None, wrapped), |(id, query)| (Some(id), query));
         self.history.borrow_mut().asked(self.position, query);
         let answer = self.read(|instance| ask(instance, query))??;
-        if let Some(id) = id {
-            self.history.borrow_mut().answered(self.position, id, &answer);
-        }
-        Some(answer)
+        let Some(id) = id else { return Some(answer) };
+        self.history.borrow_mut().answered(self.position, id, &answer);
+        Some(self.burden.pad(id, answer))
     }
 }
 
@@ -115,7 +137,22 @@ impl StateMachine for Replica {
         if self.position.is_multiple_of(COMPARE_EVERY) {
             self.take_snapshot();
         }
-        result
+        self.cost.charge(self.burden.time(self.server, id));
+        self.burden.pad(id, result)
+    }
+
+    fn version(&self) -> u32 {
+        self.read(|it| it.read("version", |machine| machine.version())).unwrap_or(0)
+    }
+
+    fn applied(&self) -> Option<Slot> {
+        self.read(|it| it.read("applied", |machine| machine.applied()))?
+    }
+
+    fn recall(&self, slot: Slot) -> Option<Vec<u8>> {
+        let result = self.read(|it| it.read("recall", |machine| machine.recall(slot)))??;
+        let id = self.history.borrow_mut().recalled(self.server, slot, &result)?;
+        Some(self.burden.pad(id, result))
     }
 
     fn query(&self, wrapped: &[u8]) -> Vec<u8> {
@@ -129,7 +166,9 @@ impl StateMachine for Replica {
     }
 
     fn was_refused(&self, result: &[u8]) -> bool {
-        self.read(|it| it.read("was_refused", |machine| machine.was_refused(result))).unwrap_or(false)
+        // Without its id, padding cannot be told from the result.
+        result.len() <= BYTES_MAX
+            && self.read(|it| it.read("was_refused", |machine| machine.was_refused(result))).unwrap_or(false)
     }
 
     fn needs_operator(&self, wrapped: &[u8]) -> bool {

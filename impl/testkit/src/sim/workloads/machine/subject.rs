@@ -16,6 +16,9 @@ pub(crate) trait AnyMachine: StateMachine + Any {}
 impl<M: StateMachine + Any> AnyMachine for M {}
 
 pub(crate) type Generator = Box<dyn Fn(&mut Rng) -> Vec<u8>>;
+type Make = Box<dyn Fn() -> Box<dyn AnyMachine>>;
+/// Makes a machine from the disk of one that has crashed; none if that has another type.
+type Reopen = Box<dyn Fn(Box<dyn Any>) -> Option<Box<dyn AnyMachine>>>;
 type Condition = Box<dyn Fn(&dyn Any) -> bool>;
 
 pub(crate) struct Invariant {
@@ -25,7 +28,12 @@ pub(crate) struct Invariant {
 
 /// What is tested.
 pub(crate) struct Subject {
-    pub(crate) make: Box<dyn Fn() -> Box<dyn AnyMachine>>,
+    pub(crate) make: Make,
+    /// The next version.
+    pub(crate) upgrade: Option<Make>,
+    pub(crate) reopen: Option<Reopen>,
+    /// Whether seeds make the machine slow, and its answers long.
+    pub(crate) is_burdened: bool,
     pub(crate) updates: Option<Generator>,
     pub(crate) queries: Generator,
     pub(crate) invariants: Vec<Invariant>,
@@ -37,6 +45,9 @@ impl Subject {
     pub(crate) fn new<M: StateMachine + 'static>(make: impl Fn() -> M + 'static) -> Self {
         Self {
             make: Box::new(move || Box::new(make())),
+            upgrade: None,
+            reopen: None,
+            is_burdened: false,
             updates: None,
             queries: Box::new(|_| Vec::new()),
             invariants: Vec::new(),
@@ -71,6 +82,19 @@ pub(crate) struct Instance {
 impl Instance {
     pub(crate) fn new(subject: &Rc<Subject>) -> Result<Self, Symptom> {
         Ok(Self { machine: call("the constructor", || (subject.make)())?, subject: Rc::clone(subject) })
+    }
+
+    /// An empty machine of the next version, if there is one.
+    pub(crate) fn upgraded(subject: &Rc<Subject>) -> Result<Self, Symptom> {
+        let make = subject.upgrade.as_ref().unwrap_or(&subject.make);
+        Ok(Self { machine: call("the constructor", make)?, subject: Rc::clone(subject) })
+    }
+
+    /// What starts after a crash of this machine, if it has a disk of its own.
+    pub(crate) fn reopened(self) -> Option<Result<Self, Symptom>> {
+        let Self { machine, subject } = self;
+        let machine = call("reopen", || subject.reopen.as_ref()?(machine)).transpose()?;
+        Some(machine.map(|machine| Self { machine, subject }))
     }
 
     pub(crate) fn read<T>(

@@ -9,8 +9,9 @@ use leasehold_engine::state_machine::StateMachine;
 use leasehold_node::node::GROUP;
 use spec::Slot;
 
-use super::replica::{Replica, wrap};
-use super::subject::Subject;
+use super::burden::Burden;
+use super::replica::{Remains, Replica, wrap};
+use super::subject::{Instance, Subject};
 use crate::sim::checks::order::{Blame, History, Id};
 use crate::sim::hardware::machine::{Machine, there};
 use crate::sim::hardware::state_cost::StateCost;
@@ -20,6 +21,10 @@ use crate::sim::workloads::requests::application::{Answer, Application, Caller};
 use crate::sim::world::workload::Wiring;
 use crate::sim::world::{Faults, World};
 
+/// The chance at each restart that a server is upgraded, and that a machine's own disk is lost.
+const UPGRADED_PERCENT: u64 = 60;
+const DISK_LOST_PERCENT: u64 = 15;
+
 pub(crate) struct Traffic {
     subject: Rc<Subject>,
     pub(crate) history: Rc<RefCell<History>>,
@@ -28,6 +33,11 @@ pub(crate) struct Traffic {
     only: Option<BTreeSet<Id>>,
     /// How many operations each caller has begun.
     begun: BTreeMap<Caller, u64>,
+    burden: Burden,
+    /// Decides what happens at restarts.
+    rng: Rng,
+    remains: BTreeMap<usize, Remains>,
+    upgraded: BTreeSet<usize>,
 }
 
 pub(crate) struct Ticket {
@@ -38,7 +48,10 @@ pub(crate) struct Ticket {
 impl Traffic {
     pub(crate) fn new(wiring: &Wiring<'_>, subject: &Rc<Subject>, only: Option<BTreeSet<Id>>) -> Self {
         let history = Rc::new(RefCell::new(History::new(wiring.judge.clone())));
-        Self { subject: Rc::clone(subject), history, seed: wiring.plan.seed, only, begun: BTreeMap::new() }
+        let (seed, (begun, remains, upgraded)) = (wiring.plan.seed, Default::default());
+        let burden = if subject.is_burdened { Burden::of_seed(seed) } else { Burden::default() };
+        let rng = Rng::seeded(seed.rotate_left(24));
+        Self { subject: Rc::clone(subject), history, seed, only, begun, burden, rng, remains, upgraded }
     }
 
     /// A world whose servers run the subject's machines.
@@ -48,10 +61,12 @@ impl Traffic {
         subject: &Rc<Subject>,
         only: Option<BTreeSet<Id>>,
     ) -> World<Requests<Self>> {
-        World::new(plan.clone(), Requests::<Self>::layout(plan), faults, |wiring| {
+        let mut world = World::new(plan.clone(), Requests::<Self>::layout(plan), faults, |wiring| {
             let traffic = Self::new(wiring, subject, only);
             Requests::new(wiring, traffic)
-        })
+        });
+        world.lends = true;
+        world
     }
 
     /// Each operation has a generator of its own, so that it stays the same when others are left out.
@@ -78,7 +93,22 @@ impl Application for Traffic {
     type Ticket = Ticket;
 
     fn machine(&mut self, server: usize, cost: &StateCost) -> Box<dyn StateMachine> {
-        Box::new(Replica::new(server, &self.subject, Rc::clone(&self.history), cost.clone()))
+        let remains = Rc::clone(self.remains.entry(server).or_default());
+        let kept = remains.take().filter(|_| {
+            let upgrades = self.subject.upgrade.is_some()
+                && self.rng.percent(UPGRADED_PERCENT)
+                && self.upgraded.insert(server);
+            !upgrades && !self.rng.percent(DISK_LOST_PERCENT)
+        });
+        let empty = if self.upgraded.contains(&server) { Instance::upgraded } else { Instance::new };
+        let instance = kept.and_then(Instance::reopened).unwrap_or_else(|| empty(&self.subject));
+        Box::new(Replica::new(
+            server,
+            (instance, remains),
+            Rc::clone(&self.history),
+            cost.clone(),
+            self.burden,
+        ))
     }
 
     fn update(&mut self, caller: Caller, _: &mut Rng, bytes: Option<usize>) -> Option<(Vec<u8>, Ticket)> {
@@ -98,12 +128,12 @@ impl Application for Traffic {
     }
 
     fn ended(&mut self, Ticket { id, told }: Ticket, answer: Answer<'_>) {
-        match answer {
-            Answer::Applied { slot, result } => {
-                self.history.borrow_mut().acknowledged(id, told, slot, result);
-            }
-            Answer::Value(answer) => self.history.borrow_mut().read(id, told, answer),
-            Answer::Unknown => {}
+        let (Answer::Applied { result: output, .. } | Answer::Value(output)) = answer else { return };
+        let mut history = self.history.borrow_mut();
+        match (answer, self.burden.strip(id, output)) {
+            (_, None) => history.complain(Blame::Leasehold, "a long answer has not arrived whole".into()),
+            (Answer::Applied { slot, .. }, Some(result)) => history.acknowledged(id, told, slot, result),
+            (_, Some(answer)) => history.read(id, told, answer),
         }
     }
 

@@ -1,0 +1,49 @@
+//! The thread of a node that calls the state machines. While simulated time passes in them, the server's steps go on.
+
+use leasehold_engine::clock::millis;
+use leasehold_engine::internal::{self, Loan, Work};
+use leasehold_engine::server::{Server, Stopped};
+use leasehold_engine::state_machine::StateMachine;
+use spec::Span;
+
+use super::clock::SimClock;
+use super::disk::SimDisk;
+use super::network::SimNetwork;
+use super::state_cost::StateCost;
+
+/// As in a node.
+const SLICE: Span = millis(10);
+
+type Boxed = Box<dyn StateMachine>;
+
+/// The machines that are lent, and when they come back. Their calls are made at once, so a crash finds them ahead of the server.
+#[derive(Default)]
+pub(crate) struct MachineThread(Option<(Loan<Boxed>, i64)>);
+
+impl MachineThread {
+    pub(crate) fn busy_until(&self) -> Option<i64> {
+        self.0.as_ref().map(|(_, until)| *until)
+    }
+
+    pub(crate) fn step(
+        &mut self,
+        server: &mut Server<SimClock, SimDisk, SimNetwork, Boxed>,
+        cost: &StateCost,
+        now: i64,
+    ) -> Result<(), Stopped> {
+        if let Some((loan, _)) = self.0.take_if(|(_, until)| *until <= now) {
+            internal::take_back(server, loan)?;
+            internal::end_step(server)?;
+        }
+        internal::begin_step(server)?;
+        while self.0.is_none()
+            && let Some(mut loan) = internal::lend(server)
+        {
+            match cost.in_background(|| loan.run(&|| cost.unpaid() >= SLICE)) {
+                ((), Span::ZERO) => internal::take_back(server, loan)?,
+                ((), took) => self.0 = Some((loan, now + took.0)),
+            }
+        }
+        internal::end_step(server)
+    }
+}

@@ -1,0 +1,122 @@
+//! Users' machines that are slow, give long answers, are upgraded or have their own disk: with one group, and behind three.
+
+use std::collections::BTreeMap;
+
+use leasehold_engine::state_machine::{NotASnapshot, StateMachine};
+use spec::Slot;
+
+use super::seeds;
+use crate::sim::{Cause, Simulation};
+
+/// The slot of the last update, and the sum of all.
+type State = [u64; 2];
+
+#[derive(Default)]
+struct Sum {
+    state: State,
+    version: u32,
+    wording: &'static str,
+    /// Added to each update.
+    bonus: u64,
+    /// None if it has no disk. It is synced after some updates only.
+    synced: Option<State>,
+    results: BTreeMap<Slot, Vec<u8>>,
+}
+
+impl StateMachine for Sum {
+    fn apply(&mut self, slot: Slot, update: &[u8]) -> Vec<u8> {
+        self.state = [slot.0, self.state[1] + update.len() as u64 + self.bonus];
+        self.synced = self.synced.map(|before| if update.len() > 1 { self.state } else { before });
+        self.results.insert(slot, self.query(&[]));
+        self.query(&[])
+    }
+
+    fn query(&self, _: &[u8]) -> Vec<u8> {
+        format!("{}{}", self.wording, self.state[1]).into()
+    }
+
+    fn snapshot(&self) -> Option<Vec<u8>> {
+        Some(self.state.map(u64::to_le_bytes).concat())
+    }
+
+    fn restore(&mut self, snapshot: &[u8]) -> Result<(), NotASnapshot> {
+        self.state = [0, 1].map(|at| u64::from_le_bytes(snapshot.as_chunks().0[at]));
+        Ok(())
+    }
+
+    fn version(&self) -> u32 {
+        self.version
+    }
+
+    fn applied(&self) -> Option<Slot> {
+        self.synced.map(|_| Slot(self.state[0]))
+    }
+
+    fn recall(&self, slot: Slot) -> Option<Vec<u8>> {
+        self.results.get(&slot).cloned()
+    }
+}
+
+fn simulation(synced: Option<State>) -> Simulation<Sum> {
+    let simulation = Simulation::new(move || Sum { synced, ..Sum::default() }).shrink_runs(false);
+    simulation.updates(|rng| (0..rng.below(5)).map(|_| 1).collect::<Vec<u8>>())
+}
+
+fn upgraded(version: u32, bonus: u64) -> Simulation<Sum> {
+    simulation(None).upgrade_to(move || Sum { version, bonus, wording: "sum: ", ..Sum::default() })
+}
+
+/// `recover` changes what a crash has left.
+fn on_disk(recover: fn(&mut Sum)) -> Simulation<Sum> {
+    simulation(Some([0; 2])).reopen(move |mut crashed| {
+        recover(&mut crashed);
+        crashed
+    })
+}
+
+fn pass(groups: u16) {
+    let findings = seeds::run(seeds::chosen(10), |seed| {
+        // Five kinds, so that each meets every burden.
+        let simulation = match seed % 5 {
+            0 => simulation(None),
+            1 => upgraded(2, 0),
+            2 => on_disk(|it| it.state = it.synced.unwrap()),
+            3 => on_disk(|it| it.results.clear()),
+            _ => on_disk(|_| {}).upgrade_to(|| Sum {
+                version: 1,
+                wording: "=",
+                synced: Some([0; 2]),
+                ..Sum::default()
+            }),
+        };
+        simulation.groups(groups).seeds(seed..seed + 1).run().map_err(|failure| failure.to_string())
+    });
+    assert!(findings.iter().all(|it| it.acknowledged > 0 && it.reads > 0));
+}
+
+#[test]
+fn sound_machines_pass_with_one_group() {
+    pass(1);
+}
+
+#[test]
+fn sound_machines_pass_with_three_groups() {
+    pass(3);
+}
+
+#[test]
+fn an_upgrade_fails_if_it_keeps_its_version_or_changes_what_an_update_does() {
+    for simulation in [upgraded(0, 0), upgraded(2, 1)] {
+        let failure = simulation.run().unwrap_err();
+        assert_eq!(failure.cause, Cause::Upgrade, "{failure}");
+    }
+}
+
+#[test]
+fn a_disk_fails_if_it_names_another_slot_than_its_state_has_or_recalls_another_result() {
+    let loses_its_slot = on_disk(|it| it.state[0] = it.synced.unwrap()[0]);
+    for simulation in [loses_its_slot, on_disk(|it| it.results.values_mut().for_each(Vec::clear))] {
+        let failure = simulation.run().unwrap_err();
+        assert_eq!(failure.cause, Cause::OwnDisk, "{failure}");
+    }
+}
