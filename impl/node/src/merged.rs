@@ -7,6 +7,7 @@
 //! [`Orderer::start`](crate::node::Orderer::start). Other programs use this module's [`Client`].
 
 mod background;
+mod backup;
 mod client;
 mod entry;
 mod error;
@@ -22,6 +23,7 @@ mod tests;
 
 #[doc(hidden)]
 pub use background::{Job, Spawn};
+pub(crate) use backup::{initial_states, salvage};
 pub use client::{Client, Pending};
 pub use entry::Execution;
 pub(crate) use entry::is_foreign;

@@ -17,11 +17,10 @@ use super::background::{self, Spawn};
 use super::entry::{Entry, Position, Reply, UploadId, encode};
 use super::executor::Executor;
 use super::request::{Groups, Request};
-use super::stream::{Checkpoint, Stream};
+use super::stream::{Checkpoint, PART_BYTES_MAX, Stream};
 
 const RENEW_AFTER: Span = millis(1_000);
 const TAKE_OVER_AFTER: Span = millis(2_500);
-const PART_BYTES_MAX: usize = 256 << 10;
 /// A checkpoint waits for updates of so many times its size, which bounds its share of the network.
 const UPDATES_PER_STATE: u64 = 2;
 /// Checkpoints come so many times as often as a group's snapshots, which hold all that no checkpoint covers.

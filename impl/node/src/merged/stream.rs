@@ -18,6 +18,7 @@ use super::entry::{Entry, Position, Reply, Turn, UploadId, decode, encode};
 pub(super) const BACKLOG_BYTES_MAX: u64 = 16 << 20;
 /// Records are kept in shared blocks of about this size, so that a long stream is cloned and trimmed quickly.
 const BLOCK_BYTES: usize = 256 << 10;
+pub(super) const PART_BYTES_MAX: usize = 256 << 10;
 const LENGTH_BYTES: usize = size_of::<u32>();
 /// More than a snapshot's head takes, with two positions of 64 groups.
 const HEAD_BYTES_MAX: u64 = 4 << 10;
@@ -73,6 +74,17 @@ pub(super) struct Stream {
 }
 
 impl Stream {
+    /// A stream without entries that is trimmed up to `offset`.
+    pub(super) fn beginning_at(offset: u64, checkpoint: Option<(Position, &[u8])>) -> Self {
+        let checkpoint = checkpoint.map(|(position, snapshot)| Checkpoint {
+            id: UploadId { server: ServerId(0), claim: 0, position },
+            bytes: snapshot.len() as u64,
+            parts: snapshot.chunks(PART_BYTES_MAX).map(Payload::from).collect(),
+            read: 0,
+        });
+        Self { first: offset, end: offset, executed: offset, checkpoint, ..Self::default() }
+    }
+
     /// Applies an entry of `group`'s log; none if the bytes are no entry.
     pub(super) fn apply(&mut self, group: u16, encoded: &[u8]) -> Option<Reply> {
         Some(match decode(encoded)? {
