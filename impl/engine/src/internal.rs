@@ -132,6 +132,22 @@ pub fn set_gate(
     server.intake().gate = Some(gate);
 }
 
+/// Has steps wait no longer than until this time, in place of the last one given.
+pub fn wake_at(
+    server: &mut Server<impl Clock, impl Storage, impl Network, impl StateMachine>,
+    at: LocalTime,
+) {
+    server.intake().wake_at = Some(at);
+}
+
+/// Whether a peer and this server hear each other's heartbeats, and that peer's disk has room.
+pub fn is_able(
+    server: &Server<impl Clock, impl Storage, impl Network, impl StateMachine>,
+    peer: ServerId,
+) -> bool {
+    server.is_able(peer)
+}
+
 /// The queries that the gate has diverted since the last call.
 pub fn take_diverted(
     server: &mut Server<impl Clock, impl Storage, impl Network, impl StateMachine>,

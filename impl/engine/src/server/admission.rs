@@ -4,6 +4,7 @@
 use std::net::SocketAddr;
 
 use leasehold_transport::Peer;
+use spec::LocalTime;
 
 use crate::host::backlog::WAITING_BYTES_MAX;
 use crate::payload::Payload;
@@ -35,6 +36,8 @@ type Arrived = (u16, (SocketAddr, Peer), Request);
 pub(crate) struct Intake {
     pub(crate) gate: Option<fn(&Ask) -> Admission>,
     pub(crate) diverted: Vec<(Asker, Payload)>,
+    /// When the layer needs the next step.
+    pub(crate) wake_at: Option<LocalTime>,
     parked: Vec<Arrived>,
     parked_bytes: usize,
 }
