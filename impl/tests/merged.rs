@@ -1,5 +1,7 @@
 //! One state machine behind three groups: the example `accounts`, as processes.
 
+mod executors;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::io::{BufRead, BufReader, Write};
@@ -211,10 +213,11 @@ fn while_a_group_has_no_majority_all_wait_and_say_for_which() {
 }
 
 #[test]
-fn another_number_of_groups_is_refused_by_name() {
+fn a_plain_client_and_another_number_of_groups_are_refused_by_name() {
     let mut accounts = Accounts::start("execute", 0);
-    let answer = accounts.cluster.client().propose("deposit ann 5").wait().unwrap().1;
-    assert!(String::from_utf8(answer).unwrap().contains("use `merged::Client`"));
+    let plain = accounts.cluster.client();
+    assert_eq!(plain.propose("deposit ann 5").wait().unwrap_err().reason(), Some(Reason::Merged));
+    assert_eq!(plain.read("").wait().unwrap_err().reason(), Some(Reason::Merged));
     assert_eq!(accounts.ask(0, "deposit ann 1"), 1);
     let leader = accounts.leader(0);
     accounts.processes.get_mut(&leader).unwrap().0.wait().unwrap();

@@ -6,17 +6,32 @@
 //! Start executors with [`Node::start_merged`](crate::node::Node::start_merged), and servers that only order with
 //! [`Orderer::start`](crate::node::Orderer::start). Other programs use this module's [`Client`].
 
+mod alarms;
 mod background;
 mod backup;
+mod call;
+mod checkpoints;
 mod client;
+mod comparison;
 mod entry;
 mod error;
 mod executor;
+mod executors;
 mod group_machine;
+mod hashes;
+mod held;
+#[doc(hidden)]
+pub mod internal;
 mod layer;
+mod loan;
 mod local;
 mod primary;
+mod progress;
+mod queue;
+mod reads;
+mod relay;
 mod request;
+mod results;
 mod stream;
 #[cfg(test)]
 mod tests;

@@ -1,12 +1,13 @@
 //! The way from a state to the groups of a new cluster, and from what is left of a cluster's groups to a state.
 
-use leasehold_engine::server::SnapshotPolicy;
-use leasehold_engine::state_machine::{NotASnapshot, StateMachine};
-use spec::ServerId;
+use std::sync::{Arc, Mutex};
 
+use leasehold_engine::state_machine::{NotASnapshot, StateMachine};
+
+use super::comparison::Inbox;
 use super::entry::{Entry, Position, encode};
+use super::executor::Executor;
 use super::group_machine::{GroupMachine, Shared, lock};
-use super::layer::Layer;
 use super::stream::Stream;
 
 /// Each group's state in a new cluster whose machine begins with `snapshot`, taken after `applied` updates.
@@ -22,28 +23,33 @@ pub(crate) fn initial_states(groups: u16, applied: u64, snapshot: &[u8]) -> Vec<
     (0..groups).map(state).collect()
 }
 
-/// Brings an empty machine up to date, and returns it with the number of its updates. `fill` gives each group what is left of it.
+/// Brings a machine up to date, and returns it with the number of its updates. `fill` gives each group what is left of it.
 pub(crate) fn salvage<M: StateMachine, E: From<NotASnapshot>>(
     groups: u16,
-    machine: M,
+    mut machine: M,
     mut fill: impl FnMut(u16, GroupMachine<M>) -> Result<(), E>,
 ) -> Result<(M, u64), E> {
-    let layer = Layer::new(ServerId(0), groups, Some(machine), SnapshotPolicy::default(), 0);
+    let streams = vec![Stream::default(); groups.into()];
+    let shared = Arc::new(Mutex::new(Shared { streams, inbox: Inbox::default(), executor: None }));
     for group in 0..groups {
-        fill(group, layer.machine(group))?;
+        fill(group, GroupMachine::new(group, Arc::clone(&shared)))?;
     }
-    let shared = layer.machine(0).shared;
-    let Shared { streams, executor } = &mut *lock(&shared);
+    let streams = &mut lock(&shared).streams;
+    // No more batches will come, so every group gives up its turns.
     let turns = streams.iter().map(|stream| stream.turns).max().unwrap_or(0);
     for (group, stream) in (0..).zip(&mut *streams) {
         stream.apply(group, &encode(&Entry::Progress { turns, executed: 0, covered: 0 }));
     }
-    let mut executor = executor.take().expect("it was given a machine");
-    (0..2).try_for_each(|_| executor.catch_up(streams, &mut |job| job()))?;
-    while executor.execute_next(streams) {}
+    let resumed = machine.applied().map_or(0, |slot| slot.0);
+    let mut executor = Executor::new(groups, resumed);
+    while let Some((call, now)) = executor.next_call(streams) {
+        executor.finish(call.make(&mut machine, now));
+        executor.follow_up(&mut |job| job())?;
+        executor.drop_results();
+    }
+    executor.follow_up(&mut |job| job())?;
     if executor.next_turn().round < turns {
         return Err(NotASnapshot("no checkpoint that is left fits the groups' updates".into()).into());
     }
-    let applied = executor.position().applied;
-    Ok((executor.machine, applied))
+    Ok((machine, executor.applied().max(resumed)))
 }

@@ -1,7 +1,6 @@
 //! What the layer writes into its groups' logs, what it asks them, and what they answer. Entries are stored, so their encoding must not
 //! change: add variants at the end.
 
-use std::collections::VecDeque;
 use std::time::Duration;
 
 use leasehold_engine::payload::Payload;
@@ -11,9 +10,6 @@ use spec::{Command, Record, ServerId, Slot};
 
 /// Begins every entry, question, reply and snapshot. Its last byte is the format's version.
 const MAGIC: &[u8] = b"\xFFLM\x01";
-/// A batch ends after so many updates, or before it would pass so many bytes.
-const BATCH_UPDATES_MAX: usize = 256;
-const BATCH_BYTES_MAX: usize = 64 << 10;
 
 /// An update of a group.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -33,6 +29,33 @@ pub(super) enum Entry {
     Claim { server: ServerId, claims: u64 },
     /// A part of a checkpoint, from the primary.
     Part { upload: UploadId, offset: u64, bytes: Payload, is_last: bool },
+    /// Changes no group's state, and has the result of bytes that are no entry: release 56a154b takes it for that.
+    Note(Note),
+}
+
+/// What a server tells the executors, for their comparison.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub(super) struct Note {
+    pub(super) server: ServerId,
+    /// None if it only orders.
+    pub(super) version: Option<Version>,
+    /// Whether it has started, or has missed notes.
+    pub(super) greets: bool,
+    pub(super) hash: Option<(Range, u64)>,
+}
+
+/// A machine's version, and after how many updates its results are known to be of that version.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub(super) struct Version {
+    pub(super) number: u32,
+    pub(super) since: u64,
+}
+
+/// The updates after slot `from`, up to slot `to`. These sort by their end.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+pub(super) struct Range {
+    pub(super) to: u64,
+    pub(super) from: u64,
 }
 
 /// Keeps the parts of different checkpoints apart.
@@ -62,10 +85,21 @@ impl Position {
 }
 
 /// The turn that a batch has taken. These sort in the merged order.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Turn {
     pub(super) round: u64,
     pub(super) group: u16,
+}
+
+impl Turn {
+    pub(super) fn first_of(round: u64) -> Self {
+        Self { round, group: 0 }
+    }
+
+    /// How many turns of a group come before this one.
+    pub(super) fn turns_before(self, group: u16) -> u64 {
+        self.round + u64::from(group < self.group)
+    }
 }
 
 /// A query of a group. All but the first are answered by the executor of the server that is asked.
@@ -83,6 +117,12 @@ pub(super) enum Question {
         query: Payload,
     },
     Execution,
+    /// Like `Read`. An answer may depend on the time, and the nonce keeps it from going to a later read.
+    ReadOnce {
+        round: u64,
+        query: Payload,
+        nonce: u64,
+    },
 }
 
 /// The result of an entry, or the answer to a question.
@@ -107,6 +147,9 @@ pub(super) enum Reply {
     Forgotten,
     /// This server only orders.
     NoExecutor,
+    /// The next result, or the answer, has so many bytes, which no message holds.
+    TooLong(usize),
+    Panicked,
 }
 
 /// How far an executor is.
@@ -133,16 +176,9 @@ pub(super) fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Option<T> {
     leasehold_transport::decode(bytes.strip_prefix(MAGIC)?).ok()
 }
 
-/// Takes the next batch from a client's queue, and returns its entry and its callers.
-pub(super) fn take_batch<T>(queue: &mut VecDeque<(Payload, T)>) -> (Payload, Vec<T>) {
-    let mut bytes = 0;
-    let fitting = queue.iter().take(BATCH_UPDATES_MAX).take_while(|(update, _)| {
-        bytes += update.0.len();
-        bytes <= BATCH_BYTES_MAX
-    });
-    let count = fitting.count().max(1).min(queue.len());
-    let (updates, callers) = queue.drain(..count).unzip();
-    (encode(&Entry::Batch(updates)).into(), callers)
+/// Whether the sender of these bytes knows of the layer.
+pub(super) fn is_ours(bytes: &[u8]) -> bool {
+    bytes.starts_with(MAGIC)
 }
 
 /// Whether a log was written without this layer, which would ignore its updates. If it has a snapshot, restoring that tells.

@@ -2,7 +2,10 @@
 
 use std::sync::Arc;
 
+use leasehold_engine::reason::Reason;
 use leasehold_store::client::ClientError;
+
+use super::queue::QUEUE_BYTES_MAX;
 
 /// Why an update or a read has failed. [`Self::may_be_applied`] says whether it is safe to send the update again.
 #[derive(Clone, Debug, thiserror::Error)]
@@ -37,6 +40,12 @@ pub enum Error {
     /// The servers run without the layer.
     #[error("these servers do not merge their groups: use `leasehold::Client`. Nothing was changed")]
     NotMerged,
+    /// Too many of this client's updates wait to be sent.
+    #[error("busy: {} MiB of updates are queued at this client. This one was not sent; try again", QUEUE_BYTES_MAX >> 20)]
+    Busy,
+    /// The result or the answer is too long, or the query has panicked.
+    #[error(transparent)]
+    Failed(Reason),
 }
 
 /// The longest update or query. It leaves room for what the layer adds.
@@ -50,13 +59,19 @@ impl Error {
             Self::Group(_, error) => {
                 matches!(**error, ClientError::OutcomeUnknown(_) | ClientError::SessionLost)
             }
-            other => matches!(other, Self::ResultLate(_) | Self::ResultLost),
+            other => matches!(
+                other,
+                Self::ResultLate(_) | Self::ResultLost | Self::Failed(Reason::ResultTooLong(_))
+            ),
         }
     }
 }
 
 fn waits(group: Option<u16>) -> String {
-    let cause =
-        group.map_or("no executor has answered".into(), |group| format!("execution waits for group {group}"));
-    cause + ". See `leasehold status`"
+    match group {
+        Some(group) => format!(
+            "execution waits for group {group}, or for a slow state machine. See `leasehold status` and the servers' alarms"
+        ),
+        None => "no executor has answered. Is a member up that was started with `Node::start_merged`?".into(),
+    }
 }

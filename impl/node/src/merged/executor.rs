@@ -1,42 +1,23 @@
-//! Applies the groups' streams to the program's state machine, in the merged order.
+//! Walks the groups' streams in the merged order, says which call of the program's state machine is next, and takes its outcome.
 
-use std::any::Any;
 use std::collections::VecDeque;
-use std::io::{BufReader, Read};
+use std::sync::Arc;
 use std::time::Duration;
 
 use leasehold_engine::payload::Payload;
-use leasehold_engine::state_machine::{NotASnapshot, StateMachine};
+use leasehold_engine::state_machine::{Frozen, NotASnapshot};
 use spec::merge::{Merge, Turns};
-use spec::{LocalTime, Slot};
-use tokio::sync::oneshot::Receiver;
+use spec::{LocalTime, ServerId, Slot};
 use tokio::sync::oneshot::error::TryRecvError;
+use tokio::sync::oneshot::{self, Receiver, Sender};
 
-use super::background::{self, Spawn};
+use super::background::{self, Job, Spawn};
+use super::call::{Call, Outcome, OwnRead, State};
 use super::entry::{Entry, Execution, Position, Reply, Turn};
-use super::stream::Stream;
-
-/// Clients fetch their results, so the latest are kept, up to about this size.
-const KEPT_BYTES_MAX: usize = 64 << 20;
-/// About what a kept result takes beside its bytes.
-const RESULT_BYTES: usize = 96;
-/// A reply has one result, and more as far as they fit in this size.
-const REPLY_BYTES_MAX: usize = 64 << 10;
-
-type Loaded = Result<Box<dyn Any + Send>, NotASnapshot>;
-
-/// The results of a batch.
-struct Kept {
-    turn: Turn,
-    first: Slot,
-    results: Vec<Payload>,
-}
-
-impl Kept {
-    fn bytes(&self) -> usize {
-        self.results.iter().map(|result| RESULT_BYTES + result.0.len()).sum::<usize>().max(RESULT_BYTES)
-    }
-}
+use super::hashes::Hashes;
+use super::reads::{Read, Reads};
+use super::results::Results;
+use super::stream::{Checkpoint, Stream};
 
 /// The mean wait follows by Little's law from the backlog's integral over time, and the bytes that have left it.
 #[derive(Default)]
@@ -46,33 +27,331 @@ struct Waits {
     executed: u128,
 }
 
-pub(super) struct Executor<M> {
-    pub(super) machine: M,
+pub(super) struct Executor {
     turns: Turns,
     /// Where each group's stream goes on.
     offsets: Vec<u64>,
     applied: u64,
-    /// In the merged order.
-    kept: VecDeque<Kept>,
-    kept_bytes: usize,
-    loading: Option<(Position, Receiver<Loaded>)>,
+    /// The updates that the machine had on its own disk at the start.
+    resumed: u64,
+    /// What is left of the batch whose turn it is, and the offset behind it.
+    batch: Option<(std::vec::IntoIter<Payload>, u64)>,
+    /// The latest turn that a request here has waited for.
+    wanted: Turn,
+    next: Option<Call>,
+    hashes: Hashes,
+    results: Results,
+    reads: Reads,
+    own_reads: VecDeque<OwnRead>,
+    snapshot: Option<Sender<(Position, Frozen)>>,
+    time: Option<(ServerId, Sender<Vec<u8>>)>,
+    loading: Option<(Position, Receiver<Result<State, NotASnapshot>>)>,
+    jobs: Vec<Job>,
+    failure: Option<NotASnapshot>,
+    state_bytes: Option<u64>,
+    /// Since when the machine has had calls without a break, and the latest.
+    busy: Option<(LocalTime, &'static str)>,
+    changes: u64,
+    now: LocalTime,
     waits: Waits,
 }
 
-impl<M: StateMachine> Executor<M> {
-    pub(super) fn new(machine: M, groups: u16) -> Self {
+/// The calls.
+impl Executor {
+    pub(super) fn new(groups: u16, resumed: u64) -> Self {
         Self {
-            machine,
             turns: Turns::new(groups),
             offsets: vec![0; groups.into()],
             applied: 0,
-            kept: VecDeque::new(),
-            kept_bytes: 0,
+            resumed,
+            batch: None,
+            next: None,
+            wanted: Turn::default(),
+            hashes: Hashes::beginning_at(0),
+            results: Results::default(),
+            reads: Reads::default(),
+            own_reads: VecDeque::new(),
+            snapshot: None,
+            time: None,
             loading: None,
+            jobs: Vec::new(),
+            failure: None,
+            state_bytes: None,
+            busy: None,
+            changes: 0,
+            now: LocalTime(0),
             waits: Waits::default(),
         }
     }
 
+    pub(super) fn set_time(&mut self, now: LocalTime) {
+        self.now = now;
+        self.results.evict(now);
+    }
+
+    /// Starts the work that the calls have left for other threads.
+    ///
+    /// # Errors
+    /// If the machine has rejected a checkpoint.
+    pub(super) fn follow_up(&mut self, spawn: Spawn<'_>) -> Result<(), NotASnapshot> {
+        self.jobs.drain(..).for_each(spawn);
+        self.failure.clone().map_or(Ok(()), Err)
+    }
+
+    /// The next call, and the time. It must be [finished](Self::finish) before another is taken.
+    pub(super) fn next_call(&mut self, streams: &[Stream]) -> Option<(Call, LocalTime)> {
+        self.prepare_call(streams);
+        Some((self.next.take()?, self.now))
+    }
+
+    /// Whether there is a next call. Only while none is being made.
+    pub(super) fn prepare_call(&mut self, streams: &[Stream]) -> bool {
+        if self.next.is_none() {
+            self.next = self.find_call(streams);
+            let since = self.busy.map_or(self.now, |(since, _)| since);
+            self.busy = self.next.as_ref().map(|call| (since, call.method()));
+        }
+        self.next.is_some()
+    }
+
+    fn find_call(&mut self, streams: &[Stream]) -> Option<Call> {
+        while self.failure.is_none() {
+            if let Some(call) = self.call_between_updates(streams) {
+                return Some(call);
+            }
+            if let Some((updates, _)) = &mut self.batch {
+                let update = if self.results.is_full() { None } else { updates.next() };
+                let call = if self.applied < self.resumed { Call::Recall } else { Call::Apply };
+                return Some(call(Slot(self.applied + 1), update?));
+            }
+            if self.loading.is_some() {
+                return self.install();
+            }
+            match self.needed_checkpoint(streams) {
+                // A new cluster's first checkpoint may count no update, and still hold a state.
+                Some(it) if (1..=self.resumed).contains(&it.position().applied) => {
+                    self.go_to(it.position().clone())
+                }
+                Some(checkpoint) => return Some(Call::Restore(checkpoint.clone())),
+                None => self.enter_next(streams)?,
+            }
+        }
+        None
+    }
+
+    /// These come first, and starve no update: a new read waits for all that are ordered.
+    fn call_between_updates(&mut self, streams: &[Stream]) -> Option<Call> {
+        // The machine is not at this position while it is ahead on its own disk, or lacks the state that its cluster began with.
+        if self.applied < self.resumed || self.applied == 0 && !is_retained(streams, &self.offsets) {
+            return None;
+        }
+        if let Some(read) = self.own_reads.pop_front() {
+            Some(Call::Own(read, Slot(self.applied)))
+        } else if let Some(read) = self.reads.take_ready(self.next_turn().round) {
+            Some(Call::Query(read))
+        } else if self.batch.is_some() {
+            None
+        } else if self.snapshot.is_some() {
+            Some(Call::Snapshot)
+        } else {
+            self.time.as_ref().map(|&(server, _)| Call::PassTime(server))
+        }
+    }
+
+    /// None if this server does not have the next entry.
+    fn enter_next(&mut self, streams: &[Stream]) -> Option<()> {
+        let turn = self.next_turn();
+        let group = usize::from(turn.group);
+        let (entry, next) = streams[group].entry_at(self.offsets[group])?;
+        self.waits.executed += u128::from(next - self.offsets[group]);
+        match entry {
+            Entry::Batch(updates) if !updates.is_empty() => {
+                self.results.begin_batch(turn, Slot(self.applied + 1), updates.len(), self.now);
+                self.batch = Some((updates.into_iter(), next));
+                return Some(());
+            }
+            Entry::Batch(_) => self.turns.take(),
+            Entry::Progress { turns, .. } => self.turns.give_up(turns),
+            Entry::Claim { .. } | Entry::Part { .. } | Entry::Note(_) => {} // No stream retains these.
+        }
+        self.offsets[group] = next;
+        Some(())
+    }
+
+    /// The checkpoint, if entries that this executor needs are trimmed: after a start, or because it has lagged.
+    fn needed_checkpoint<'a>(&self, streams: &'a [Stream]) -> Option<&'a Checkpoint> {
+        // If the checkpoint is too old as well, this server has yet to learn of the next.
+        let helps = |at: &Position| is_retained(streams, &at.offsets) && at.turns.len() == streams.len();
+        streams[0]
+            .checkpoint
+            .as_ref()
+            .filter(|it| !is_retained(streams, &self.offsets) && helps(it.position()))
+    }
+
+    fn install(&mut self) -> Option<Call> {
+        match self.loading.as_mut()?.1.try_recv() {
+            Ok(Ok(state)) => return Some(Call::Install(self.loading.take()?.0, state)),
+            Ok(Err(error)) => self.failure = Some(error),
+            Err(TryRecvError::Closed) => {
+                self.failure =
+                    Some(NotASnapshot("its loader panicked, or no thread could be started for it".into()));
+            }
+            Err(TryRecvError::Empty) => {}
+        }
+        None
+    }
+
+    pub(super) fn finish(&mut self, outcome: Result<Outcome, NotASnapshot>) {
+        self.changes += 1;
+        match outcome {
+            Ok(Outcome::Result(result)) => self.add_result(result),
+            Ok(Outcome::Answer(read, reply)) => self.reads.answer(&read, reply),
+            Ok(Outcome::Told) => {}
+            Ok(Outcome::Frozen(frozen)) => {
+                if let Some((done, frozen)) = self.snapshot.take().zip(frozen) {
+                    drop(done.send((self.position(), frozen)));
+                }
+            }
+            Ok(Outcome::Load(position, load)) => {
+                self.loading = Some((position, background::run(&mut |job| self.jobs.push(job), load)));
+            }
+            Ok(Outcome::Restored(position, former)) => {
+                if let Some(state) = former {
+                    background::discard(&mut |job| self.jobs.push(job), state);
+                }
+                self.go_to(position);
+            }
+            Ok(Outcome::Time(update)) => {
+                if let Some(((_, done), update)) = self.time.take().zip(update) {
+                    drop(done.send(update));
+                }
+            }
+            Err(error) => self.failure = Some(error),
+        }
+    }
+
+    fn add_result(&mut self, result: Option<(Payload, u64)>) {
+        let (result, hash) = result.unzip();
+        self.applied += 1;
+        self.hashes.add(hash);
+        self.results.push(result, self.now);
+        if let Some((_, next)) = self.batch.take_if(|(updates, _)| updates.len() == 0) {
+            let group = usize::from(self.next_turn().group);
+            self.offsets[group] = next;
+            self.turns.take();
+            self.hashes.end_batch(self.applied);
+        }
+    }
+
+    fn go_to(&mut self, Position { applied, turns, offsets }: Position) {
+        (self.applied, self.turns, self.offsets) = (applied, Turns::after(turns), offsets);
+        self.hashes = Hashes::beginning_at(applied);
+    }
+
+    pub(super) fn note_state_bytes(&mut self, bytes: Option<u64>) {
+        self.state_bytes = bytes;
+    }
+}
+
+fn is_retained(streams: &[Stream], offsets: &[u64]) -> bool {
+    offsets.len() == streams.len() && streams.iter().zip(offsets).all(|(it, &offset)| it.first <= offset)
+}
+
+/// The requests.
+impl Executor {
+    /// As [`Results::fetch`], for any turn.
+    pub(super) fn results(&mut self, turn: Turn, skip: usize, travel: bool) -> Reply {
+        let next = self.next_turn();
+        self.wanted = self.wanted.max(turn);
+        let has_begun = turn < next || turn == next && self.batch.is_some();
+        let reply = has_begun.then(|| self.results.fetch(turn, skip, travel, self.now));
+        reply.flatten().unwrap_or(Reply::Awaits(next.group))
+    }
+
+    /// Whether all rounds below `round` are executed. If not, the groups will be asked to end them.
+    ///
+    /// A read after that is linearizable if `round` is the first group's next turn, by a linearizable read. No executor can have passed
+    /// that turn, and the first group begins each round. So whatever was answered before is in an earlier round.
+    pub(super) fn reach(&mut self, round: u64) -> bool {
+        self.wanted = self.wanted.max(Turn::first_of(round));
+        self.next_turn().round >= round
+    }
+
+    pub(super) fn read(&mut self, round: u64, query: &Payload, nonce: Option<u64>) -> Reply {
+        self.reach(round);
+        let answer = self.reads.ask(Read { round, nonce, query: Arc::clone(&query.0) }, self.now);
+        answer.unwrap_or(Reply::Awaits(self.next_turn().group))
+    }
+
+    /// For an executor without clients.
+    pub(super) fn drop_results(&mut self) {
+        self.results.evict(LocalTime(i64::MAX));
+    }
+
+    pub(super) fn drop_abandoned_reads(&mut self) {
+        self.reads.drop_abandoned(self.now);
+    }
+
+    /// Queues reads whose round is reached.
+    pub(super) fn read_own(&mut self, reads: impl Iterator<Item = OwnRead>) {
+        self.own_reads.extend(reads);
+    }
+
+    pub(super) fn has_own_reads(&self) -> bool {
+        !self.own_reads.is_empty()
+    }
+
+    /// The channel closes if the machine takes no snapshots.
+    pub(super) fn take_snapshot(&mut self) -> Receiver<(Position, Frozen)> {
+        let (done, taken) = oneshot::channel();
+        self.snapshot = Some(done);
+        taken
+    }
+
+    /// The channel closes if the machine has no update.
+    pub(super) fn pass_time(&mut self, server: ServerId) -> Receiver<Vec<u8>> {
+        let (done, update) = oneshot::channel();
+        self.time = Some((server, done));
+        update
+    }
+}
+
+/// How far it is.
+impl Executor {
+    pub(super) fn applied(&self) -> u64 {
+        self.applied
+    }
+
+    pub(super) fn wanted(&self) -> Turn {
+        self.wanted
+    }
+
+    pub(super) fn hashes(&mut self) -> &mut Hashes {
+        &mut self.hashes
+    }
+
+    pub(super) fn state_bytes(&self) -> Option<u64> {
+        self.state_bytes
+    }
+
+    pub(super) fn busy(&self) -> Option<(LocalTime, &'static str)> {
+        self.busy
+    }
+
+    /// Rises whenever there may be a new result or answer.
+    pub(super) fn changes(&self) -> u64 {
+        self.changes
+    }
+
+    /// Whether a backlog waits, and not for the machine.
+    pub(super) fn lacks_entry(&self, streams: &[Stream]) -> bool {
+        self.busy.is_none()
+            && self.batch.is_none()
+            && self.loading.is_none()
+            && self.backlog_bytes(streams) > 0
+    }
+
+    /// Exact between batches.
     pub(super) fn position(&self) -> Position {
         Position { applied: self.applied, turns: self.turns.over().into(), offsets: self.offsets.clone() }
     }
@@ -85,113 +364,6 @@ impl<M: StateMachine> Executor<M> {
     pub(super) fn next_turn(&self) -> Turn {
         let group = self.turns.next().unwrap_or_default();
         Turn { round: self.turns.over()[usize::from(group)], group }
-    }
-
-    /// Executes the next entry. Returns false if this server does not have it.
-    pub(super) fn execute_next(&mut self, streams: &[Stream]) -> bool {
-        let turn = self.next_turn();
-        let (stream, offset) =
-            (&streams[usize::from(turn.group)], &mut self.offsets[usize::from(turn.group)]);
-        let Some((entry, next)) = stream.entry_at(*offset) else { return false };
-        self.waits.executed += u128::from(next - std::mem::replace(offset, next));
-        match entry {
-            Entry::Batch(updates) => self.execute(turn, &updates),
-            Entry::Progress { turns, .. } => self.turns.give_up(turns),
-            Entry::Claim { .. } | Entry::Part { .. } => {} // No stream retains these.
-        }
-        true
-    }
-
-    fn execute(&mut self, turn: Turn, updates: &[Payload]) {
-        let first = Slot(self.applied + 1);
-        let apply = |(slot, update): (u64, &Payload)| self.machine.apply(Slot(slot), &update.0).into();
-        let kept = Kept { turn, first, results: (first.0..).zip(updates).map(apply).collect() };
-        self.applied += updates.len() as u64;
-        self.turns.take();
-        self.kept_bytes += kept.bytes();
-        while self.kept_bytes > KEPT_BYTES_MAX
-            && let Some(oldest) = self.kept.pop_front()
-        {
-            self.kept_bytes -= oldest.bytes();
-        }
-        self.kept.push_back(kept);
-    }
-
-    /// Goes on from the checkpoint if entries that it needs are trimmed: after a start, or because it has lagged.
-    pub(super) fn catch_up(&mut self, streams: &[Stream], spawn: Spawn<'_>) -> Result<(), NotASnapshot> {
-        if let Some((position, mut loading)) = self.loading.take() {
-            match loading.try_recv() {
-                Err(TryRecvError::Empty) => {
-                    self.loading = Some((position, loading));
-                    return Ok(());
-                }
-                Err(TryRecvError::Closed) => {
-                    return Err(NotASnapshot(
-                        "its loader panicked, or no thread could be started for it".into(),
-                    ));
-                }
-                Ok(loaded) => {
-                    let mut state = loaded?;
-                    self.machine.install(&mut *state)?;
-                    background::discard(spawn, state);
-                    self.go_to(position);
-                }
-            }
-        }
-        let is_retained = |offsets: &[u64]| {
-            offsets.len() == streams.len()
-                && streams.iter().zip(offsets).all(|(it, &offset)| it.first <= offset)
-        };
-        // If the checkpoint is too old as well, this server has yet to learn of the next.
-        let helps = |at: &Position| is_retained(&at.offsets) && at.turns.len() == streams.len();
-        let checkpoint =
-            streams[0].checkpoint.as_ref().filter(|it| !is_retained(&self.offsets) && helps(it.position()));
-        let Some(mut checkpoint) = checkpoint.cloned() else { return Ok(()) };
-        let position = checkpoint.position().clone();
-        if let Some(loader) = self.machine.loader() {
-            self.loading =
-                Some((position, background::run(spawn, || loader(&mut BufReader::new(checkpoint)))));
-            return Ok(());
-        }
-        let mut snapshot = Vec::new();
-        checkpoint.read_to_end(&mut snapshot).map_err(|error| NotASnapshot(error.to_string()))?;
-        self.machine.restore(&snapshot)?;
-        self.go_to(position);
-        Ok(())
-    }
-
-    fn go_to(&mut self, Position { applied, turns, offsets }: Position) {
-        (self.applied, self.turns, self.offsets) = (applied, Turns::after(turns), offsets);
-    }
-
-    /// The slot of a batch's first update and all its results, if they are kept.
-    pub(super) fn results(&self, turn: Turn) -> Option<(Slot, &[Payload])> {
-        let kept = &self.kept[self.kept.binary_search_by_key(&turn, |kept| kept.turn).ok()?];
-        Some((kept.first, &kept.results))
-    }
-
-    /// Like [`Self::results`], for a client on the network.
-    pub(super) fn reply_with_results(&self, turn: Turn, skip: usize) -> Reply {
-        if turn >= self.next_turn() {
-            return Reply::Awaits(self.next_turn().group);
-        }
-        let Some((first, results)) = self.results(turn).filter(|(_, results)| skip < results.len()) else {
-            return Reply::Forgotten;
-        };
-        let mut bytes = 0;
-        let fitting = results[skip..].iter().take_while(|result| {
-            bytes += result.0.len();
-            bytes <= REPLY_BYTES_MAX
-        });
-        Reply::Results(Slot(first.0 + skip as u64), results[skip..][..fitting.count().max(1)].into())
-    }
-
-    /// Answers a query if all rounds below `round` are executed.
-    ///
-    /// That is linearizable if `round` is the first group's next turn, by a linearizable read. No executor can have passed that turn,
-    /// and the first group begins each round. So whatever was answered before is in an earlier round.
-    pub(super) fn read(&self, round: u64, query: &[u8]) -> Option<Vec<u8>> {
-        (self.next_turn().round >= round).then(|| self.machine.query(query))
     }
 
     fn backlog_bytes(&self, streams: &[Stream]) -> u64 {

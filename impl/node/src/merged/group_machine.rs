@@ -2,76 +2,88 @@
 
 use std::any::Any;
 use std::io::BufRead;
+use std::marker::PhantomData;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use leasehold_engine::state_machine::{Frozen, Loader, NotASnapshot, StateMachine};
-use spec::{LocalTime, Slot};
+use leasehold_engine::wire::GROUP;
+use spec::Slot;
 
+use super::comparison::Inbox;
 use super::entry::{Entry, Question, Reply, decode, encode};
 use super::executor::Executor;
 use super::stream::Stream;
 
-/// The answer to a client that does not know of the layer.
+/// The result of a note, and of bytes that the layer does not know. Servers compare it, so it must not change.
 const USE_MERGED_CLIENT: &str = "this cluster merges its groups: use `merged::Client`. Nothing was changed";
 
-/// What one server's groups and its layer share. Only the server's thread uses it, so nobody waits for the lock.
-pub(super) struct Shared<M> {
+/// What one server's groups, its layer and its lent machine share. Nobody holds the lock during a call of that machine.
+pub(super) struct Shared {
     pub(super) streams: Vec<Stream>,
+    pub(super) inbox: Inbox,
     /// None if this server only orders.
-    pub(super) executor: Option<Executor<M>>,
+    pub(super) executor: Option<Executor>,
 }
 
-pub(super) fn lock<M>(shared: &Mutex<Shared<M>>) -> MutexGuard<'_, Shared<M>> {
-    shared.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
-/// One group's part of the layer.
-pub struct GroupMachine<M> {
-    pub(super) group: u16,
-    pub(super) groups: u16,
-    pub(super) shared: Arc<Mutex<Shared<M>>>,
-}
-
-impl<M: StateMachine> GroupMachine<M> {
-    fn with_stream<T>(&self, work: impl FnOnce(&mut Stream) -> T) -> T {
-        work(&mut lock(&self.shared).streams[usize::from(self.group)])
-    }
-
-    fn answer(&self, question: Question) -> Reply {
-        let Shared { streams, executor } = &*lock(&self.shared);
+impl Shared {
+    /// Never waits: after `Awaits` the question is to be asked again.
+    pub(super) fn answer(&mut self, group: u16, question: &Question) -> Reply {
+        let Self { streams, executor, .. } = self;
         match (question, executor) {
             (Question::Turns, _) => {
-                Reply::Turns { turns: streams[usize::from(self.group)].turns, groups: self.groups }
+                let groups = u16::try_from(streams.len()).unwrap_or(u16::MAX);
+                Reply::Turns { turns: streams[usize::from(group)].turns, groups }
             }
             (_, None) => Reply::NoExecutor,
-            (Question::Results { turn, skip }, Some(executor)) => executor.reply_with_results(turn, skip),
-            (Question::Read { round, query }, Some(executor)) => match executor.read(round, &query.0) {
-                Some(value) => Reply::Value(value.into()),
-                None => Reply::Awaits(executor.next_turn().group),
-            },
+            (Question::Results { turn, skip }, Some(executor)) => executor.results(*turn, *skip, true),
+            (Question::Read { round, query }, Some(executor)) => executor.read(*round, query, None),
+            (Question::ReadOnce { round, query, nonce }, Some(executor)) => {
+                executor.read(*round, query, Some(*nonce))
+            }
             (Question::Execution, Some(executor)) => Reply::Execution(executor.execution(streams)),
         }
     }
 }
 
+pub(super) fn lock(shared: &Mutex<Shared>) -> MutexGuard<'_, Shared> {
+    shared.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+/// One group's part of the layer.
+pub struct GroupMachine<M> {
+    group: u16,
+    shared: Arc<Mutex<Shared>>,
+    machine: PhantomData<fn() -> M>,
+}
+
+impl<M> GroupMachine<M> {
+    pub(super) fn new(group: u16, shared: Arc<Mutex<Shared>>) -> Self {
+        Self { group, shared, machine: PhantomData }
+    }
+
+    fn with_stream<T>(&self, work: impl FnOnce(&mut Stream) -> T) -> T {
+        work(&mut lock(&self.shared).streams[usize::from(self.group)])
+    }
+}
+
 impl<M: StateMachine> StateMachine for GroupMachine<M> {
-    fn apply(&mut self, _: Slot, update: &[u8]) -> Vec<u8> {
-        let reply = self.with_stream(|stream| stream.apply(self.group, update));
-        reply.map_or_else(|| USE_MERGED_CLIENT.into(), |reply| encode(&reply))
+    fn apply(&mut self, slot: Slot, update: &[u8]) -> Vec<u8> {
+        if let Some(reply) = self.with_stream(|stream| stream.apply(self.group, update)) {
+            return encode(&reply);
+        }
+        if let (GROUP, Some(Entry::Note(note))) = (self.group, decode(update)) {
+            lock(&self.shared).inbox.push(slot, note);
+        }
+        USE_MERGED_CLIENT.into()
     }
 
     fn query(&self, query: &[u8]) -> Vec<u8> {
-        decode(query).map_or_else(|| USE_MERGED_CLIENT.into(), |question| encode(&self.answer(question)))
+        let reply = decode(query).map(|question| lock(&self.shared).answer(self.group, &question));
+        reply.map_or_else(|| USE_MERGED_CLIENT.into(), |reply| encode(&reply))
     }
 
     fn needs_operator(&self, update: &[u8]) -> bool {
         !matches!(decode(update), None | Some(Entry::Batch(_)))
-    }
-
-    fn note_time(&mut self, now: LocalTime) {
-        if let Some(executor) = &mut lock(&self.shared).executor {
-            executor.machine.note_time(now);
-        }
     }
 
     fn snapshot_bytes_max(&self) -> Option<u64> {
@@ -92,6 +104,9 @@ impl<M: StateMachine> StateMachine for GroupMachine<M> {
     fn install(&mut self, loaded: &mut (dyn Any + Send)) -> Result<(), NotASnapshot> {
         let loaded = loaded.downcast_mut().ok_or_else(not_merged)?;
         self.with_stream(|stream| std::mem::swap(stream, loaded));
+        if self.group == GROUP {
+            lock(&self.shared).inbox.note_gap();
+        }
         Ok(())
     }
 }

@@ -3,61 +3,54 @@
 use std::sync::{Arc, Mutex};
 
 use leasehold_engine::clock::millis;
-use leasehold_engine::host::{Applied, Done, NodeError};
+use leasehold_engine::host::{Applied, Done};
+use leasehold_engine::internal::{Asker, Taken, Work};
 use leasehold_engine::payload::Payload;
-use leasehold_engine::server::SnapshotPolicy;
+use leasehold_engine::server::{SnapshotPolicy, Stopped};
 use leasehold_engine::state_machine::{NotASnapshot, StateMachine};
-use spec::{LocalTime, ServerId, Span};
-use tokio::sync::oneshot::error::TryRecvError;
-use tokio::sync::oneshot::{self, Receiver};
+use leasehold_engine::wire::GROUP;
+use spec::{LocalTime, ServerId, ServerSet, Span};
 
+use super::alarms::Watch;
 use super::background::Spawn;
-use super::entry::{Entry, Execution, Turn, encode};
+use super::checkpoints::Checkpoints;
+use super::comparison::{Comparison, Inbox, Moment};
+use super::entry::{Execution, Reply, Version};
 use super::executor::Executor;
 use super::group_machine::{GroupMachine, Shared, lock};
+use super::held::Held;
+use super::loan::Loan;
 use super::local::Local;
-use super::primary::{Checkpoints, Election};
-use super::request::{Groups, Request};
-use super::stream::{BACKLOG_BYTES_MAX, Stream};
+use super::primary::{Election, Timekeeper};
+use super::progress::Progress;
+use super::request::Groups;
+use super::stream::Stream;
 
-/// Execution pauses after this long, so that the server renews its leases while it works off a backlog.
+/// [`Layer::tend`] pauses after this long, so that the server renews its leases while it works off a backlog.
 const SLICE: Span = millis(5);
-/// The interval of the work that no request waits for. The server's heartbeats wake it about that often.
+/// The interval of the work that no request waits for.
 const TICK: Span = millis(250);
-/// An executor reports its progress at the latest after so many bytes of a stream.
-const REPORT_BYTES: u64 = BACKLOG_BYTES_MAX / 16;
-/// After a `pass_time` update of this size, the next call follows at once.
-const TIME_UPDATE_LONG: usize = 32 << 10;
-const ALARM_AFTER: Span = millis(5_000);
-
-/// An executor's dealings with one group.
-#[derive(Default)]
-struct Reporting {
-    request: Request,
-    /// What it last reported. A server that was removed from the group never sees the effect, and must not repeat it for ever.
-    sent: Option<Entry>,
-    /// The checkpoint's offset at the last tick, and at the one before. The stream is trimmed to the older, so that an executor which
-    /// lags a little need not restore the whole state.
-    covered: [u64; 2],
-    /// How far the fastest executor was at the last tick.
-    fastest: u64,
-}
 
 /// One server's part in the merged order.
 pub struct Layer<M> {
     me: ServerId,
     groups: u16,
-    shared: Arc<Mutex<Shared<M>>>,
+    shared: Arc<Mutex<Shared>>,
+    /// None while it is lent, or if the server only orders.
+    machine: Option<M>,
+    has_work: bool,
     local: Local,
-    reporting: Vec<Reporting>,
+    held: Held,
+    progress: Progress,
+    comparison: Comparison,
     election: Election,
     checkpoints: Checkpoints,
+    time: Timekeeper,
+    watch: Watch,
     tick_at: LocalTime,
-    keeps_up: bool,
-    /// When `pass_time` is next due, and the result of its last update.
-    time: (LocalTime, Option<Receiver<Result<Applied, NodeError>>>),
-    /// The turn that a backlog waits for, and when that is worth an alarm.
-    stalled: Option<(Turn, Option<LocalTime>)>,
+    /// As of the last tick: whether this server is in every group, and whether the primary is known to run.
+    is_member: bool,
+    has_primary: bool,
     alarms: Vec<String>,
 }
 
@@ -70,29 +63,37 @@ impl<M: StateMachine> Layer<M> {
         policy: SnapshotPolicy,
         waiting_max: usize,
     ) -> Self {
-        let executor = machine.map(|machine| Executor::new(machine, groups));
+        let version = machine
+            .as_ref()
+            .map(|it| Version { number: it.version(), since: it.applied().map_or(0, |slot| slot.0) });
         Self {
             me,
             groups,
             shared: Arc::new(Mutex::new(Shared {
                 streams: vec![Stream::default(); groups.into()],
-                executor,
+                inbox: Inbox::default(),
+                executor: version.map(|it| Executor::new(groups, it.since)),
             })),
-            local: Local::new(groups, waiting_max),
-            reporting: (0..groups).map(|_| Reporting::default()).collect(),
+            machine,
+            has_work: false,
+            local: Local::new(me, groups, waiting_max),
+            held: Held::default(),
+            progress: Progress::new(me, groups),
+            comparison: Comparison::new(me, version),
             election: Election::new(me),
             checkpoints: Checkpoints::new(policy),
+            time: Timekeeper::default(),
+            watch: Watch::default(),
             tick_at: LocalTime(i64::MIN),
-            keeps_up: false,
-            time: (LocalTime(i64::MIN), None),
-            stalled: None,
+            is_member: true,
+            has_primary: false,
             alarms: Vec::new(),
         }
     }
 
     /// The state machine with which the server is to start a group.
     pub fn machine(&self, group: u16) -> GroupMachine<M> {
-        GroupMachine { group, groups: self.groups, shared: Arc::clone(&self.shared) }
+        GroupMachine::new(group, Arc::clone(&self.shared))
     }
 
     /// Queues an update of the program that embeds an executor.
@@ -105,9 +106,14 @@ impl<M: StateMachine> Layer<M> {
         self.local.query(query, done);
     }
 
+    /// Queues its request for a snapshot, which is as fresh as a read.
+    pub(crate) fn freeze(&mut self, done: Done<Taken>) {
+        self.local.freeze(done);
+    }
+
     /// None if the server only orders.
     pub fn execution(&self) -> Option<Execution> {
-        let Shared { streams, executor } = &*lock(&self.shared);
+        let Shared { streams, executor, .. } = &*lock(&self.shared);
         Some(executor.as_ref()?.execution(streams))
     }
 
@@ -119,87 +125,130 @@ impl<M: StateMachine> Layer<M> {
     /// Executes what the last step has learnt, and makes requests for the next. Returns whether there is more to execute at once.
     ///
     /// # Errors
-    /// If the state machine rejects a checkpoint.
+    /// If the state machine rejects a checkpoint, or its results differ from the other executors'.
     pub fn tend(&mut self, server: &mut dyn Groups, spawn: Spawn<'_>) -> Result<bool, NotASnapshot> {
-        let shared = Arc::clone(&self.shared);
-        let Shared { streams, executor: Some(executor) } = &mut *lock(&shared) else { return Ok(false) };
-        let (now, mut is_paused) = (server.now(), false);
-        executor.catch_up(streams, spawn)?;
-        executor.machine.note_time(now);
-        while !is_paused && executor.execute_next(streams) {
-            is_paused = server.now() >= now + SLICE;
+        let pause_at = server.now() + SLICE;
+        loop {
+            lock(&self.shared).executor.iter_mut().for_each(|it| it.set_time(server.now()));
+            if let Some(mut loan) = self.lend() {
+                loan.run(&|| server.now() >= pause_at);
+                self.take_back(loan);
+            }
+            self.coordinate(server, spawn).map_err(|stopped| match stopped {
+                Stopped::State(error) => error,
+                other => NotASnapshot(other.to_string()),
+            })?;
+            if !self.has_work || server.now() >= pause_at {
+                return Ok(self.has_work);
+            }
         }
+    }
+
+    pub(super) fn lend(&mut self) -> Option<Loan<M>> {
+        self.machine.as_ref()?;
+        let Shared { streams, executor, .. } = &mut *lock(&self.shared);
+        let call = executor.as_mut()?.next_call(streams)?;
+        self.has_work = false;
+        Some(Loan::new(self.machine.take()?, call, Arc::downgrade(&self.shared)))
+    }
+
+    pub(super) fn take_back(&mut self, loan: Loan<M>) {
+        self.machine = Some(loan.into_machine());
+    }
+
+    /// When the layer needs the server's next step, even if nothing arrives.
+    pub(super) fn due(&self) -> LocalTime {
+        let work = self.has_work.then_some(LocalTime(i64::MIN));
+        [work, self.held.due(), self.local.due()].into_iter().flatten().fold(self.tick_at, LocalTime::min)
+    }
+
+    /// As [`Held::tend`].
+    pub(super) fn answer(&mut self, new: Vec<(Asker, Payload)>, now: LocalTime) -> Vec<(Asker, Reply)> {
+        let shared = &mut *lock(&self.shared);
+        shared.executor.iter_mut().for_each(|it| it.set_time(now));
+        self.held.tend(new, shared, now)
+    }
+
+    /// All that needs no machine.
+    pub(super) fn coordinate(&mut self, server: &mut dyn Groups, spawn: Spawn<'_>) -> Result<(), Stopped> {
+        let (shared, now) = (Arc::clone(&self.shared), server.now());
+        let Shared { streams, inbox, executor } = &mut *lock(&shared);
+        let is_tick = now >= self.tick_at;
+        if is_tick {
+            self.tick(server, streams, executor.as_mut(), now);
+        }
+        let moment = Moment {
+            hashes: executor.as_mut().map(Executor::hashes),
+            checkpoint: streams[0].checkpoint.as_ref().map_or(0, |it| it.position().applied),
+            wanted: self.checkpoints.unconfirmed(),
+            is_tick,
+        };
+        self.comparison.tend(server, inbox, moment, &mut self.alarms)?;
+        let Some(executor) = executor else { return Ok(()) };
+        executor.follow_up(spawn)?;
+        self.alarms.extend(self.watch.of_machine(executor, now));
+        // Twice: turns that are given up may end a read's wait, and that read is then the next call.
+        let is_here = self.machine.is_some();
+        self.has_work = is_here && executor.prepare_call(streams);
+        self.act_as_primary(server, &streams[0], executor, spawn, now);
+        self.local.tend(server, executor, self.is_member, now);
+        self.has_work = is_here && executor.prepare_call(streams);
+        self.progress.report(server, streams, executor);
         executor.note_backlog(streams, now);
-        if now >= self.tick_at {
-            self.tick(streams, executor, now);
+        Ok(())
+    }
+
+    fn tick(
+        &mut self,
+        server: &mut dyn Groups,
+        streams: &[Stream],
+        executor: Option<&mut Executor>,
+        now: LocalTime,
+    ) {
+        self.tick_at = now + TICK;
+        let everywhere =
+            (0..self.groups).filter_map(|group| server.servers_of(group)).reduce(ServerSet::intersection);
+        self.is_member = everywhere.is_none_or(|servers| servers.contains(self.me));
+        self.comparison.set_members(server.servers_of(GROUP).unwrap_or(ServerSet::EMPTY));
+        self.has_primary = streams[0].primary.zip(everywhere).is_some_and(|(it, servers)| {
+            servers.contains(it) && self.comparison.executes(it) && (it == self.me || server.is_able(it))
+        });
+        let alarm = if let Some(executor) = executor {
+            executor.drop_abandoned_reads();
+            self.progress.tick(streams, executor, self.comparison.furthest());
             // In a partial partition every group may keep its leader, though no executor hears all of them.
             (0..self.groups).for_each(|group| server.catch_up_from_followers(group));
-        }
-        self.report(server, streams, executor);
-        if let Some(claim) = self.election.tend(server, &streams[0], self.keeps_up, now) {
-            self.checkpoints.begin_if_due((self.me, claim), executor, &streams[0], spawn);
-            self.pass_time(&mut executor.machine, now);
-        }
-        if let Err(error) = self.checkpoints.advance(server, spawn) {
+            self.watch.of_executor(streams, executor, now)
+        } else {
+            self.watch.of_orderer(streams, self.has_primary, now).filter(|_| self.is_member)
+        };
+        self.alarms.extend(alarm);
+    }
+
+    fn act_as_primary(
+        &mut self,
+        server: &mut dyn Groups,
+        first: &Stream,
+        executor: &mut Executor,
+        spawn: Spawn<'_>,
+        now: LocalTime,
+    ) {
+        // A slow snapshot makes the primary lag. It goes on renewing, or its work would be for nothing.
+        let is_at_work = self.checkpoints.is_at_work() && first.primary == Some(self.me);
+        let is_fit = self.is_member && (self.progress.keeps_up() || is_at_work);
+        let claim = self.election.tend(server, first, is_fit, is_at_work || !self.has_primary, now);
+        if let Err(error) = self.checkpoints.advance(server, spawn, now) {
             self.alarms
                 .push(format!("no checkpoint was taken, so the groups keep their updates and grow: {error}"));
         }
-        self.local.tend(server, executor, now);
-        Ok(is_paused)
-    }
-
-    /// Asks each group that is behind another to give up its turns, and tells it what it may forget.
-    fn report(&mut self, server: &mut dyn Groups, streams: &[Stream], executor: &Executor<M>) {
-        let turns = streams.iter().map(|stream| stream.turns).max().unwrap_or(0);
-        for ((group, reporting), (stream, &executed)) in
-            (0..).zip(&mut self.reporting).zip(streams.iter().zip(executor.offsets()))
-        {
-            let Reporting { request, sent, covered: [_, covered], .. } = reporting;
-            if let Some(Err(_)) = request.take_reply() {
-                *sent = None;
-            }
-            let is_news =
-                turns > stream.turns || executed >= stream.executed + REPORT_BYTES || *covered > stream.first;
-            let entry = Entry::Progress { turns, executed, covered: *covered };
-            if is_news && request.is_idle() && sent.as_ref() != Some(&entry) {
-                *request = Request::propose(server, group, encode(sent.insert(entry)));
-            }
+        if first.primary == Some(self.me) {
+            self.alarms.extend(self.checkpoints.release(server, executor, &self.comparison, now));
+        } else {
+            self.checkpoints.abandon(spawn);
         }
-    }
-
-    fn tick(&mut self, streams: &[Stream], executor: &Executor<M>, now: LocalTime) {
-        self.tick_at = now + TICK;
-        self.keeps_up =
-            self.reporting.iter().zip(executor.offsets()).all(|(it, &offset)| offset >= it.fastest);
-        let covered = streams[0].checkpoint.as_ref().map_or(&[][..], |it| &it.position().offsets);
-        for (group, (reporting, stream)) in self.reporting.iter_mut().zip(streams).enumerate() {
-            reporting.covered = [covered.get(group).copied().unwrap_or(0), reporting.covered[0]];
-            reporting.fastest = stream.executed;
+        if let Some(claim) = claim.filter(|_| self.progress.keeps_up()) {
+            self.checkpoints.begin_if_due((self.me, claim), executor, first);
         }
-        let (next, backlog) = (executor.next_turn(), executor.execution(streams).backlog_bytes);
-        self.stalled.take_if(|(turn, _)| *turn != next || backlog == 0);
-        let (_, alarm_at) = self.stalled.get_or_insert((next, Some(now + ALARM_AFTER)));
-        if alarm_at.take_if(|at| *at <= now).is_some() {
-            self.alarms.push(format!(
-                "this server executes nothing, because it lacks the next entry of group {}. Does that group have a majority, and is \
-                 this server an up-to-date member of it? See `leasehold status`",
-                next.group
-            ));
-        }
-    }
-
-    fn pass_time(&mut self, machine: &mut M, now: LocalTime) {
-        let (at, proposed) = &mut self.time;
-        if now < *at || proposed.as_mut().is_some_and(|result| result.try_recv() == Err(TryRecvError::Empty))
-        {
-            return;
-        }
-        let update = machine.pass_time(self.me, now);
-        *at = if update.as_ref().is_some_and(|it| it.len() >= TIME_UPDATE_LONG) { now } else { now + TICK };
-        *proposed = update.map(|update| {
-            let (done, result) = oneshot::channel();
-            self.local.propose(update.into(), done);
-            result
-        });
+        self.time.tend(claim.map(|_| self.me), executor, &mut self.local, now);
     }
 }

@@ -7,135 +7,232 @@ use std::collections::VecDeque;
 
 use leasehold_engine::clock::millis;
 use leasehold_engine::host::{Applied, Done, NodeError};
+use leasehold_engine::internal::{Failure, Taken};
 use leasehold_engine::payload::Payload;
-use leasehold_engine::state_machine::StateMachine;
 use leasehold_engine::wire::GROUP;
-use spec::{LocalTime, Slot, Span};
+use spec::{LocalTime, ServerId, Slot, Span};
 
-use super::entry::{Question, Reply, Turn, take_batch};
+use super::call::OwnRead;
+use super::entry::{Question, Reply, Turn};
 use super::executor::Executor;
+use super::queue::Queue;
+use super::relay::Relay;
 use super::request::{Groups, Request};
 
 /// The pause after a group has refused a batch because of its backlog.
 const RETRY_AFTER: Span = millis(100);
+/// A longer batch is not worth forwarding to save a round of consensus.
+const SHORT_BYTES_MAX: usize = 4 << 10;
+/// So many reads are relayed at a time.
+const RELAYED_MAX: usize = 32;
 
 struct Batch {
     entry: Payload,
-    callers: Vec<Done<Applied>>,
+    /// Those who wait, and how many have their result.
+    callers: VecDeque<Done<Applied>>,
+    answered: usize,
     request: Request,
     send_at: LocalTime,
     turn: Option<Turn>,
+    relay: Relay,
+}
+
+struct BegunRead {
+    read: OwnRead,
+    nonce: u64,
+    relay: Relay,
 }
 
 pub(super) struct Local {
+    me: ServerId,
     groups: u16,
-    waiting_max: usize,
-    /// The group that was given the last batch.
+    /// Whether this server is in every group. Otherwise it may never execute what it waits for.
+    is_member: bool,
+    /// The group that was given the last batch, the slot of the last result, and whether the one before was this node's too.
     group: u16,
-    updates: VecDeque<(Payload, Done<Applied>)>,
+    last: u64,
+    is_alone: bool,
+    updates: Queue<Result<Applied, NodeError>>,
     batch: Option<Batch>,
-    reads: Vec<(Payload, Done<Vec<u8>>)>,
+    reads: Queue<Result<Vec<u8>, NodeError>>,
+    backups: Queue<Result<Taken, NodeError>>,
     /// The reads that had arrived when the first group was last asked for its turns, and its answer.
-    begun_reads: Vec<(Payload, Done<Vec<u8>>)>,
+    begun_reads: VecDeque<BegunRead>,
     asking: Request,
     round: u64,
 }
 
 impl Local {
-    pub(super) fn new(groups: u16, waiting_max: usize) -> Self {
+    pub(super) fn new(me: ServerId, groups: u16, waiting_max: usize) -> Self {
         Self {
+            me,
             groups,
-            waiting_max,
+            is_member: true,
             group: GROUP,
-            updates: VecDeque::new(),
+            last: 0,
+            is_alone: false,
+            updates: Queue::new(waiting_max),
             batch: None,
-            reads: Vec::new(),
-            begun_reads: Vec::new(),
+            reads: Queue::new(waiting_max),
+            backups: Queue::new(waiting_max),
+            begun_reads: VecDeque::new(),
             asking: Request::Idle,
             round: 0,
         }
     }
 
     pub(super) fn propose(&mut self, update: Payload, done: Done<Applied>) {
-        if self.updates.len() < self.waiting_max {
-            self.updates.push_back((update, done));
-        } else {
-            let _ = done.send(Err(NodeError::Busy)); // The caller may have stopped waiting, here and below.
-        }
+        self.updates.push(update, done, Err(NodeError::Busy));
     }
 
     pub(super) fn query(&mut self, query: Payload, done: Done<Vec<u8>>) {
-        if self.reads.len() < self.waiting_max {
-            self.reads.push((query, done));
-        } else {
-            let _ = done.send(Err(NodeError::Busy));
+        self.reads.push(query, done, Err(NodeError::Busy));
+    }
+
+    pub(super) fn freeze(&mut self, done: Done<Taken>) {
+        self.backups.push(Payload::default(), done, Err(NodeError::Busy));
+    }
+
+    /// When a relayed question is next due.
+    pub(super) fn due(&self) -> Option<LocalTime> {
+        if self.is_member {
+            return None;
         }
+        let reads = self.begun_reads.iter().take(RELAYED_MAX).map(|it| &it.relay);
+        reads.chain(self.batch.as_ref().map(|it| &it.relay)).filter_map(Relay::due).min()
     }
 
     pub(super) fn tend(
         &mut self,
         server: &mut dyn Groups,
-        executor: &Executor<impl StateMachine>,
+        executor: &mut Executor,
+        is_member: bool,
         now: LocalTime,
     ) {
-        self.finish_batch(executor, now);
-        self.send_batch(server, now);
-        self.serve_reads(server, executor);
+        self.is_member = is_member;
+        self.finish_batch(server, executor, now);
+        self.send_batch(server, executor, now);
+        self.finish_reads(server, executor, now);
+        if self.begun_reads.is_empty() && !executor.has_own_reads() {
+            self.begin_reads(server, now);
+        }
     }
 
-    fn finish_batch(&mut self, executor: &Executor<impl StateMachine>, now: LocalTime) {
-        let Some(mut batch) = self.batch.take() else { return };
+    fn finish_batch(&mut self, server: &mut dyn Groups, executor: &mut Executor, now: LocalTime) {
+        let Some(batch) = &mut self.batch else { return };
         match batch.request.take_reply() {
             None => {}
             Some(Ok(Reply::Ordered(turn))) => batch.turn = Some(turn),
+            Some(Ok(_)) if batch.callers.iter().all(Done::is_closed) => batch.callers.clear(),
             Some(Ok(_)) => batch.send_at = now + RETRY_AFTER,
-            Some(Err(error)) => return fail(batch.callers, error),
+            Some(Err(error)) => fail(batch.callers.drain(..), error),
         }
-        match batch.turn.filter(|&turn| turn < executor.next_turn()).map(|turn| executor.results(turn)) {
-            None => self.batch = Some(batch),
-            Some(None) => fail(batch.callers, NodeError::OutcomeUnknown),
-            Some(Some((first, results))) => {
-                for ((slot, result), done) in (first.0..).zip(results).zip(batch.callers) {
-                    let _ = done.send(Ok((Slot(slot), result.0.to_vec())));
+        while let Some(turn) = batch.turn.filter(|_| !batch.callers.is_empty()) {
+            let (skip, waiting) = (batch.answered, batch.callers.len());
+            let reply = match executor.results(turn, skip, false) {
+                Reply::Awaits(_) if self.is_member => None,
+                Reply::Awaits(_) => {
+                    batch.relay.ask(server, self.groups, &Question::Results { turn, skip }, now)
                 }
+                reply => Some(reply),
+            };
+            match reply {
+                None => break,
+                Some(Reply::Results(first, results)) => {
+                    self.is_alone = first.0 == self.last + 1;
+                    let callers = std::iter::from_fn(|| batch.callers.pop_front());
+                    for ((slot, result), done) in (first.0..).zip(results).zip(callers) {
+                        self.last = slot;
+                        let _ = done.send(Ok((Slot(slot), result.0.to_vec()))); // The caller may have stopped waiting.
+                    }
+                }
+                Some(Reply::NoExecutor) => fail(batch.callers.drain(..), NodeError::OutcomeUnknown),
+                Some(_) => fail(batch.callers.pop_front(), NodeError::OutcomeUnknown),
             }
+            batch.answered += waiting - batch.callers.len();
+            batch.relay = Relay::default();
         }
+        self.batch.take_if(|batch| batch.callers.is_empty());
     }
 
-    fn send_batch(&mut self, server: &mut dyn Groups, now: LocalTime) {
+    fn send_batch(&mut self, server: &mut dyn Groups, executor: &Executor, now: LocalTime) {
         if self.batch.is_none() {
-            self.updates.retain(|(_, done)| !done.is_closed());
-            self.batch = (!self.updates.is_empty()).then(|| {
-                let (entry, callers) = take_batch(&mut self.updates);
-                Batch { entry, callers, request: Request::Idle, send_at: now, turn: None }
+            self.batch = self.updates.take_batch().map(|(entry, callers)| {
+                let (request, relay) = Default::default();
+                Batch { entry, callers, answered: 0, request, send_at: now, turn: None, relay }
             });
         }
         let is_due =
             |batch: &&mut Batch| batch.turn.is_none() && batch.request.is_idle() && batch.send_at <= now;
         let Some(batch) = self.batch.as_mut().filter(is_due) else { return };
-        // A group that this server leads needs no forwarding.
-        let mut in_turn = (1..=self.groups).map(|ahead| (self.group + ahead) % self.groups);
-        self.group = in_turn.find(|&group| server.leads(group)).unwrap_or((self.group + 1) % self.groups);
+        // The group whose turn it is makes no other give one up. A group that this server leads needs no forwarding.
+        self.group =
+            if self.is_alone && self.last == executor.applied() && batch.entry.0.len() <= SHORT_BYTES_MAX {
+                executor.next_turn().group
+            } else {
+                let mut in_turn = (1..=self.groups).map(|ahead| (self.group + ahead) % self.groups);
+                in_turn.find(|&group| server.leads(group)).unwrap_or((self.group + 1) % self.groups)
+            };
         batch.request = Request::propose(server, self.group, batch.entry.clone());
     }
 
-    fn serve_reads(&mut self, server: &mut dyn Groups, executor: &Executor<impl StateMachine>) {
-        match self.asking.take_reply() {
-            None => {}
-            Some(Ok(Reply::Turns { turns, .. })) => self.round = turns,
-            Some(_) => fail(self.begun_reads.drain(..).map(|(_, done)| done), NodeError::Busy),
-        }
-        while self.asking.is_idle()
-            && let Some(value) =
-                self.begun_reads.last().and_then(|(query, _)| executor.read(self.round, &query.0))
-            && let Some((_, done)) = self.begun_reads.pop()
-        {
-            let _ = done.send(Ok(value));
-        }
-        if self.begun_reads.is_empty() && !self.reads.is_empty() {
-            std::mem::swap(&mut self.begun_reads, &mut self.reads);
+    fn begin_reads(&mut self, server: &mut dyn Groups, now: LocalTime) {
+        let queries =
+            std::iter::from_fn(|| self.reads.pop()).map(|(query, done)| OwnRead::Query(query, done));
+        let backups = std::iter::from_fn(|| self.backups.pop()).map(|(_, done)| OwnRead::Backup(done));
+        let nonces = (now.0.unsigned_abs()..).map(|count| count << u8::BITS | u64::from(self.me.0));
+        let begin = |(read, nonce)| BegunRead { read, nonce, relay: Relay::default() };
+        self.begun_reads.extend(queries.chain(backups).zip(nonces).map(begin));
+        if !self.begun_reads.is_empty() {
             self.asking = Request::ask(server, GROUP, &Question::Turns);
         }
+    }
+
+    fn finish_reads(&mut self, server: &mut dyn Groups, executor: &mut Executor, now: LocalTime) {
+        match self.asking.take_reply() {
+            None if self.begun_reads.is_empty() || !self.asking.is_idle() => return,
+            None => {}
+            Some(Ok(Reply::Turns { turns, .. })) => self.round = turns,
+            Some(_) => return self.begun_reads.drain(..).for_each(|it| end(it.read, Err(NodeError::Busy))),
+        }
+        if executor.reach(self.round) {
+            executor.read_own(self.begun_reads.drain(..).map(|it| it.read));
+        } else if !self.is_member {
+            self.relay_reads(server, now);
+        }
+    }
+
+    fn relay_reads(&mut self, server: &mut dyn Groups, now: LocalTime) {
+        let mut index = 0;
+        while let Some(BegunRead { read, nonce, relay }) =
+            self.begun_reads.get_mut(index).filter(|_| index < RELAYED_MAX)
+        {
+            let ended = match read {
+                OwnRead::Backup(_) => Some(Err(NodeError::Removed)),
+                OwnRead::Query(query, _) => {
+                    let question =
+                        Question::ReadOnce { round: self.round, query: query.clone(), nonce: *nonce };
+                    relay.ask(server, self.groups, &question, now).map(|reply| match reply {
+                        Reply::Value(value) => Ok(value.0.to_vec()),
+                        Reply::TooLong(bytes) => Err(Failure::TooLong { bytes }.of_read()),
+                        Reply::Panicked => Err(Failure::Panicked.of_read()),
+                        _ => Err(NodeError::Busy),
+                    })
+                }
+            };
+            match ended.and_then(|ended| Some((self.begun_reads.remove(index)?, ended))) {
+                Some((begun, ended)) => end(begun.read, ended),
+                None => index += 1,
+            }
+        }
+    }
+}
+
+/// Ends a read without this server's machine.
+fn end(read: OwnRead, ended: Result<Vec<u8>, NodeError>) {
+    match read {
+        OwnRead::Query(_, done) => drop(done.send(ended)),
+        OwnRead::Backup(done) => drop(done.send(ended.map(|_| None))),
     }
 }
 

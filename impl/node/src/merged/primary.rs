@@ -1,35 +1,32 @@
 //! The primary is the executor that does what only one should: it writes checkpoints into the first group's log, and passes the time
 //! to its state machine. No leader can have that job, because a leader need not execute.
 //!
-//! It renews a claim in that log, and another executor takes over when the renewals stop. No result depends on there being only one.
-
-use std::io;
+//! It renews a claim in that log while updates come. Another executor takes over when the renewals stop, or in an idle cluster when its
+//! server's heartbeats do. No result depends on there being only one.
 
 use leasehold_engine::clock::millis;
-use leasehold_engine::server::SnapshotPolicy;
-use leasehold_engine::state_machine::{Frozen, StateMachine};
+use leasehold_engine::host::{Applied, NodeError};
 use leasehold_engine::wire::GROUP;
 use spec::{LocalTime, ServerId, Span};
-use tokio::sync::oneshot::Receiver;
 use tokio::sync::oneshot::error::TryRecvError;
+use tokio::sync::oneshot::{self, Receiver};
 
-use super::background::{self, Spawn};
-use super::entry::{Entry, Position, Reply, UploadId, encode};
+use super::entry::{Entry, Reply, encode};
 use super::executor::Executor;
+use super::local::Local;
 use super::request::{Groups, Request};
-use super::stream::{Checkpoint, PART_BYTES_MAX, Stream};
+use super::stream::Stream;
 
 const RENEW_AFTER: Span = millis(1_000);
 const TAKE_OVER_AFTER: Span = millis(2_500);
-/// A checkpoint waits for updates of so many times its size, which bounds its share of the network.
-const UPDATES_PER_STATE: u64 = 2;
-/// Checkpoints come so many times as often as a group's snapshots, which hold all that no checkpoint covers.
-const PER_SNAPSHOT: u64 = 4;
+const TIME_INTERVAL: Span = millis(250);
+/// After a `pass_time` update of this size, the next call follows at once.
+const TIME_UPDATE_LONG: usize = 32 << 10;
 
 /// This executor's view of who the primary is.
 pub(super) struct Election {
     me: ServerId,
-    /// The number of claims that it saw last, and since when.
+    /// The number of claims that it saw last, and since when another is owed.
     seen: Option<(u64, LocalTime)>,
     /// Its latest claim, and the latest that was accepted.
     claiming: (u64, Request),
@@ -41,12 +38,14 @@ impl Election {
         Self { me, seen: None, claiming: (0, Request::Idle), accepted: None }
     }
 
-    /// Returns this executor's claim, if it is the primary. One that does not keep up with the others makes none.
+    /// Returns this executor's claim, if it is the primary. It makes one only if it `is_fit`, and without updates only if
+    /// the primary `is_in_doubt`.
     pub(super) fn tend(
         &mut self,
         server: &mut dyn Groups,
         first: &Stream,
-        keeps_up: bool,
+        is_fit: bool,
+        is_in_doubt: bool,
         now: LocalTime,
     ) -> Option<u64> {
         let (claim, request) = &mut self.claiming;
@@ -54,11 +53,14 @@ impl Election {
             self.accepted = (reply == Ok(Reply::Accepted)).then_some(*claim);
             self.seen = None;
         }
-        self.seen.take_if(|(claims, _)| *claims != first.claims);
-        let (claims, since) = *self.seen.get_or_insert((first.claims, now));
         let is_primary = first.primary == Some(self.me);
+        let is_owed =
+            is_in_doubt || first.turns > first.turns_at_claim || is_primary && self.accepted.is_none();
+        self.seen.take_if(|(claims, _)| *claims != first.claims);
+        self.seen = is_owed.then(|| self.seen.unwrap_or((first.claims, now)));
+        let (claims, since) = self.seen.unwrap_or((first.claims, now));
         let patience = if is_primary || first.primary.is_none() { RENEW_AFTER } else { TAKE_OVER_AFTER };
-        if keeps_up && request.is_idle() && now >= since + patience {
+        if is_fit && request.is_idle() && now >= since + patience {
             let entry = encode(&Entry::Claim { server: self.me, claims });
             self.claiming = (claims, Request::propose(server, GROUP, entry));
         }
@@ -66,93 +68,36 @@ impl Election {
     }
 }
 
-enum Upload {
-    Serialising(UploadId, Receiver<io::Result<Vec<u8>>>),
-    /// `sent` includes the part in flight.
-    Sending {
-        id: UploadId,
-        snapshot: Vec<u8>,
-        sent: usize,
-        request: Request,
-    },
+/// Passes the time to the primary's machine, and proposes what that returns.
+#[derive(Default)]
+pub(super) struct Timekeeper {
+    at: Option<LocalTime>,
+    called: Option<Receiver<Vec<u8>>>,
+    proposed: Option<Receiver<Result<Applied, NodeError>>>,
 }
 
-/// Writes checkpoints, a part at a time.
-pub(super) struct Checkpoints {
-    policy: SnapshotPolicy,
-    /// Where the last was begun here. After a failure, the next waits as long as after a success.
-    tried: Position,
-    upload: Option<Upload>,
-}
-
-impl Checkpoints {
-    pub(super) fn new(policy: SnapshotPolicy) -> Self {
-        Self { policy, tried: Position::default(), upload: None }
-    }
-
-    pub(super) fn begin_if_due(
+impl Timekeeper {
+    /// `primary` is this server, if it is that.
+    pub(super) fn tend(
         &mut self,
-        (server, claim): (ServerId, u64),
-        executor: &Executor<impl StateMachine>,
-        first: &Stream,
-        spawn: Spawn<'_>,
+        primary: Option<ServerId>,
+        executor: &mut Executor,
+        local: &mut Local,
+        now: LocalTime,
     ) {
-        let (position, machine) = (executor.position(), &executor.machine);
-        let latest = first.checkpoint.as_ref();
-        let last = latest
-            .map(Checkpoint::position)
-            .filter(|it| it.bytes() > self.tried.bytes())
-            .unwrap_or(&self.tried);
-        let (updates, bytes) =
-            (position.applied.saturating_sub(last.applied), position.bytes().saturating_sub(last.bytes()));
-        let state = latest.map_or(0, |it| it.bytes).min(machine.snapshot_bytes_max().unwrap_or(u64::MAX));
-        let is_far = updates >= self.policy.slots || bytes > self.policy.bytes / PER_SNAPSHOT;
-        if self.upload.is_some() || !is_far || bytes < UPDATES_PER_STATE * state {
-            return;
+        match self.called.as_mut().map(Receiver::try_recv) {
+            Some(Err(TryRecvError::Empty)) => return,
+            Some(Ok(update)) => {
+                let (done, result) = oneshot::channel();
+                self.at = Some(if update.len() >= TIME_UPDATE_LONG { now } else { now + TIME_INTERVAL });
+                self.proposed = Some(result);
+                local.propose(update.into(), done);
+            }
+            Some(Err(TryRecvError::Closed)) => self.at = Some(now + TIME_INTERVAL),
+            None => {}
         }
-        self.tried = position.clone();
-        let serialised =
-            || machine.snapshot().map::<Frozen, _>(|bytes| Box::new(move |out| out.write_all(&bytes)));
-        let Some(frozen) = machine.freeze().or_else(serialised) else { return };
-        let snapshot = background::run(spawn, || {
-            let mut bytes = Vec::new();
-            frozen(&mut bytes).map(|()| bytes)
-        });
-        self.upload = Some(Upload::Serialising(UploadId { server, claim, position }, snapshot));
+        self.proposed.take_if(|result| result.try_recv() != Err(TryRecvError::Empty));
+        let is_due = self.at <= Some(now) && self.proposed.is_none();
+        self.called = primary.filter(|_| is_due).map(|server| executor.pass_time(server));
     }
-
-    /// Sends the next part, if that is due. A part that is refused ends the upload: another executor is the primary.
-    pub(super) fn advance(&mut self, server: &mut dyn Groups, spawn: Spawn<'_>) -> io::Result<()> {
-        self.upload = match self.upload.take() {
-            None => None,
-            Some(Upload::Serialising(id, mut snapshot)) => match snapshot.try_recv() {
-                Ok(snapshot) => Some(send_part(server, id, snapshot?, 0)),
-                Err(TryRecvError::Empty) => Some(Upload::Serialising(id, snapshot)),
-                Err(TryRecvError::Closed) => {
-                    return Err(io::Error::other(
-                        "the frozen state panicked, or no thread could be started for it",
-                    ));
-                }
-            },
-            Some(Upload::Sending { id, snapshot, sent, mut request }) => match request.take_reply() {
-                None => Some(Upload::Sending { id, snapshot, sent, request }),
-                Some(Ok(Reply::Accepted)) if sent < snapshot.len() => {
-                    Some(send_part(server, id, snapshot, sent))
-                }
-                Some(_) => {
-                    background::discard(spawn, snapshot);
-                    None
-                }
-            },
-        };
-        Ok(())
-    }
-}
-
-fn send_part(server: &mut dyn Groups, id: UploadId, snapshot: Vec<u8>, offset: usize) -> Upload {
-    // A small state is divided too, so that tests take the path that a large one takes.
-    let sent = (offset + snapshot.len().div_ceil(2).min(PART_BYTES_MAX)).min(snapshot.len());
-    let (bytes, is_last) = (snapshot[offset..sent].into(), sent == snapshot.len());
-    let part = Entry::Part { upload: id.clone(), offset: offset as u64, bytes, is_last };
-    Upload::Sending { id, snapshot, sent, request: Request::propose(server, GROUP, encode(&part)) }
 }

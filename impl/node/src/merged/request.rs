@@ -2,12 +2,13 @@
 
 use leasehold_engine::clock::Clock;
 use leasehold_engine::host::{Applied, Done, NodeError};
+use leasehold_engine::internal;
 use leasehold_engine::payload::Payload;
 use leasehold_engine::server::Server;
 use leasehold_engine::state_machine::StateMachine;
 use leasehold_engine::storage::Storage;
 use leasehold_transport::Network;
-use spec::{LocalTime, Role};
+use spec::{LocalTime, Role, ServerId, ServerSet, Slot};
 use tokio::sync::oneshot::error::TryRecvError;
 use tokio::sync::oneshot::{self, Receiver};
 
@@ -25,6 +26,14 @@ pub trait Groups {
     fn leads(&self, group: u16) -> bool;
     /// The local time.
     fn now(&self) -> LocalTime;
+    /// A group's voters and learners. If they are unknown, executors are not compared, and the primary renews its claim every second.
+    fn servers_of(&self, _group: u16) -> Option<ServerSet> {
+        None
+    }
+    /// Whether a peer and this server hear each other, and that peer can write.
+    fn is_able(&self, _peer: ServerId) -> bool {
+        false
+    }
 }
 
 impl<C: Clock, D: Storage, N: Network, S: StateMachine> Groups for Server<C, D, N, S> {
@@ -46,6 +55,14 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Groups for Server<C, D, 
 
     fn now(&self) -> LocalTime {
         self.now()
+    }
+
+    fn servers_of(&self, group: u16) -> Option<ServerSet> {
+        Some(self.members_of(group)?.membership.members().collect())
+    }
+
+    fn is_able(&self, peer: ServerId) -> bool {
+        internal::is_able(self, peer)
     }
 }
 
@@ -77,16 +94,20 @@ impl Request {
 
     /// The reply, if the request has ended. It is idle from then on.
     pub(super) fn take_reply(&mut self) -> Option<Result<Reply, NodeError>> {
+        Some(self.take_result()?.and_then(|(_, reply)| decode(&reply).ok_or(NodeError::OutcomeUnknown)))
+    }
+
+    /// Likewise, undecoded and with an entry's slot.
+    pub(super) fn take_result(&mut self) -> Option<Result<Applied, NodeError>> {
         let received = match self {
             Self::Idle => return None,
-            Self::Proposed(result) => result.try_recv().map(|it| it.map(|(_, reply)| reply)),
-            Self::Asked(answer) => answer.try_recv(),
+            Self::Proposed(result) => result.try_recv(),
+            Self::Asked(answer) => answer.try_recv().map(|it| it.map(|reply| (Slot::NONE, reply))),
         };
         if received == Err(TryRecvError::Empty) {
             return None;
         }
         *self = Self::Idle;
-        let reply = received.unwrap_or(Err(NodeError::OutcomeUnknown));
-        Some(reply.and_then(|reply| decode(&reply).ok_or(NodeError::OutcomeUnknown)))
+        Some(received.unwrap_or(Err(NodeError::OutcomeUnknown)))
     }
 }

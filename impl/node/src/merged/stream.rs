@@ -66,6 +66,9 @@ pub(super) struct Stream {
     pub(super) executed: u64,
     pub(super) primary: Option<ServerId>,
     pub(super) claims: u64,
+    /// Its turns at the last claim, or in a later snapshot. Only timers depend on it.
+    #[serde(skip)]
+    pub(super) turns_at_claim: u64,
     pub(super) checkpoint: Option<Checkpoint>,
     unfinished: Option<Checkpoint>,
     /// Each with its offset. A record is an entry, behind its length.
@@ -85,7 +88,7 @@ impl Stream {
         Self { first: offset, end: offset, executed: offset, checkpoint, ..Self::default() }
     }
 
-    /// Applies an entry of `group`'s log; none if the bytes are no entry.
+    /// Applies an entry of `group`'s log; none if the bytes are no entry, or a note.
     pub(super) fn apply(&mut self, group: u16, encoded: &[u8]) -> Option<Reply> {
         Some(match decode(encoded)? {
             Entry::Batch(_) if self.end - self.executed >= BACKLOG_BYTES_MAX => Reply::Refused,
@@ -107,12 +110,14 @@ impl Stream {
             }
             Entry::Claim { server, claims } if claims == self.claims => {
                 (self.primary, self.claims) = (Some(server), claims + 1);
+                self.turns_at_claim = self.turns;
                 Reply::Accepted
             }
             Entry::Part { upload, offset, bytes, is_last } if self.primary == Some(upload.server) => {
                 self.add_part(&upload, offset, bytes, is_last)
             }
             Entry::Claim { .. } | Entry::Part { .. } => Reply::Refused,
+            Entry::Note(_) => return None,
         })
     }
 
@@ -188,6 +193,7 @@ impl Stream {
                 checkpoint.parts.push_back(part.into());
             }
         }
+        stream.turns_at_claim = stream.turns;
         let end = std::mem::replace(&mut stream.end, stream.first);
         while !snapshot.fill_buf().ok()?.is_empty() {
             stream.push(&read_record(snapshot)?);

@@ -1,3 +1,7 @@
+mod cluster;
+mod copies;
+mod requests;
+
 use leasehold_engine::host::{Applied, Done};
 use leasehold_engine::payload::Payload;
 use leasehold_engine::server::SnapshotPolicy;

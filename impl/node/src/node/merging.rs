@@ -7,6 +7,7 @@ use leasehold_transport::Waker;
 
 use super::server_type::{Machine, NodeServer};
 use crate::handle::LocalRequest;
+use crate::merged::internal::{self, Loan};
 use crate::merged::{Job, Layer};
 
 pub(super) struct Merging {
@@ -22,6 +23,7 @@ impl Merging {
             LocalRequest::Read(_, query, done) | LocalRequest::ReadStale(_, query, done) => {
                 self.layer.query(query, done);
             }
+            LocalRequest::Freeze(_, done) => self.layer.freeze(done),
             other => return Some(other),
         }
         None
@@ -37,9 +39,15 @@ impl Merging {
                 waker.wake();
             });
         };
-        if self.layer.tend(server, &mut spawn)? {
-            self.waker.wake();
-        }
+        internal::tend(&mut self.layer, server, &mut spawn)?;
         Ok(self.layer.take_alarms())
+    }
+
+    pub(super) fn lend(&mut self) -> Option<Loan<Machine>> {
+        internal::lend(&mut self.layer)
+    }
+
+    pub(super) fn take_back(&mut self, loan: Loan<Machine>) {
+        internal::take_back(&mut self.layer, loan);
     }
 }

@@ -8,7 +8,7 @@ use std::sync::mpsc::{Receiver, TryRecvError};
 use std::time::Duration;
 
 use leasehold_engine::clock::{millis, to_duration};
-use leasehold_engine::internal::{self, Loan, publish_paths};
+use leasehold_engine::internal::{self, Work, publish_paths};
 use leasehold_engine::names::Names;
 use leasehold_engine::payload::Payload;
 use leasehold_engine::server::{GroupError, Stopped};
@@ -25,6 +25,7 @@ use super::quota_keeper::QuotaKeeper;
 use super::server_type::{Machine, NodeServer};
 use crate::frontend::redis::ExpiryWatch;
 use crate::handle::LocalRequest;
+use crate::merged;
 
 /// Minimum interval between published reports. Heartbeats keep the actual interval close to it.
 const PUBLISH_INTERVAL: Span = millis(100);
@@ -83,6 +84,21 @@ impl GroupStarter {
     }
 }
 
+/// The user's machines, with their calls.
+pub(super) enum Loan {
+    Groups(internal::Loan<Machine>),
+    Merged(Box<merged::internal::Loan<Machine>>),
+}
+
+impl Work for Loan {
+    fn run(&mut self, should_pause: &dyn Fn() -> bool) {
+        match self {
+            Self::Groups(loan) => loan.run(should_pause),
+            Self::Merged(loan) => loan.run(should_pause),
+        }
+    }
+}
+
 /// Why a server ends.
 pub(super) enum End {
     Asked,
@@ -136,20 +152,35 @@ impl ServerThread {
             let alarms = self.keeper.as_mut().map(|keeper| keeper.tend(&mut self.server));
             self.raise(alarms.unwrap_or_default());
         }
-        let Some(merging) = &mut self.merging else { return Ok(internal::begin_step(&mut self.server)?) };
+        if self.merging.is_none() {
+            return Ok(internal::begin_step(&mut self.server)?);
+        }
         // The groups' machines are then our own, and the user's is behind them.
-        let alarms = merging.tend(&mut self.server)?;
-        self.raise(alarms);
-        Ok(self.server.step()?)
+        self.tend_merging()?;
+        self.server.step()?;
+        self.tend_merging()
+    }
+
+    fn tend_merging(&mut self) -> Result<(), End> {
+        let alarms = self.merging.as_mut().map(|merging| merging.tend(&mut self.server)).transpose()?;
+        self.raise(alarms.unwrap_or_default());
+        Ok(())
     }
 
     /// The calls that wait for the user's machines, if any.
-    pub(super) fn lend(&mut self) -> Result<Option<Loan<Machine>>, End> {
-        Ok(self.merging.is_none().then(|| internal::lend(&mut self.server)).flatten())
+    pub(super) fn lend(&mut self) -> Option<Loan> {
+        match &mut self.merging {
+            None => internal::lend(&mut self.server).map(Loan::Groups),
+            Some(merging) => merging.lend().map(|loan| Loan::Merged(loan.into())),
+        }
     }
 
-    pub(super) fn take_back(&mut self, loan: Loan<Machine>) -> Result<(), End> {
-        Ok(internal::take_back(&mut self.server, loan)?)
+    pub(super) fn take_back(&mut self, loan: Loan) -> Result<(), End> {
+        match loan {
+            Loan::Groups(loan) => internal::take_back(&mut self.server, loan)?,
+            Loan::Merged(loan) => self.merging.as_mut().expect("it has lent that").take_back(*loan),
+        }
+        Ok(())
     }
 
     pub(super) fn end_step(&mut self) -> Result<(), End> {

@@ -95,7 +95,7 @@ impl Shared {
             loop {
                 self.with(|server| server.begin_step(true))?;
                 for _ in 0..ROUNDS_PER_STEP {
-                    let Some(mut loan) = self.with(ServerThread::lend)? else { break };
+                    let Some(mut loan) = self.with(|server| Ok(server.lend()))? else { break };
                     self.standby.run(&mut loan);
                     self.with(|server| server.take_back(loan))?;
                 }

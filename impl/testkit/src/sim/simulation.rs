@@ -129,7 +129,7 @@ impl<M: StateMachine + 'static> Simulation<M> {
     }
 
     /// The number of groups, from 1 to 8: one by default. With more, the machine runs behind all of them in a
-    /// [merged order](leasehold_node::merged), and each client's updates must also keep their order. The members then do not change.
+    /// [merged order](leasehold_node::merged), and each client's updates must also keep their order.
     pub fn groups(mut self, groups: u16) -> Self {
         self.settings.groups = groups;
         self

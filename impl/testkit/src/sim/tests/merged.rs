@@ -29,16 +29,53 @@ fn all_executors_apply_one_order_whatever_faults_strike_or_last() {
         if seed / 2 % HARSH_ONCE_IN == 2 {
             simulation = simulation.plans(|seed| Plan { faults_for: millis(20_000), ..Plan::of_seed(seed) });
         }
+        if seed % 3 == 1 && seed / 2 % HARSH_ONCE_IN != 2 {
+            let harsh = [Fault::RateBeyond, Fault::StandStill, Fault::Jump, Fault::BusyDeath];
+            simulation = simulation.faults(Fault::ALL.into_iter().filter(|it| !harsh.contains(it)));
+        }
         simulation.run().map_err(|failure| failure.to_string())
     });
     let mut sum = Findings::default();
     all.iter().for_each(|findings| sum.add(findings));
     let Findings { acknowledged, reads, by_programs, snapshots, snapshots_fetched, silent_ms, .. } = sum;
     println!(
-        "{} runs: {acknowledged} updates, {reads} reads, {snapshots_fetched} snapshots fetched, silent for {silent_ms} ms at most",
-        all.len()
+        "{} runs: {acknowledged} updates, {reads} reads, {snapshots_fetched} snapshots fetched, {} changes of members, silent for {silent_ms} ms at most",
+        all.len(),
+        sum.faults.of(Fault::OtherMembers)
     );
     assert!([acknowledged, reads, by_programs, snapshots].iter().all(|&count| count > 0), "{sum:?}");
+}
+
+#[test]
+fn a_miscounting_executor_halts_and_nobody_restores_its_state() {
+    seeds::run(seeds::chosen(2), |seed| {
+        let subject = Rc::new(Subject {
+            updates: Some(Box::new(ledger::update)),
+            ..Subject::new(|| Ledger::new(false))
+        });
+        let plan = Plan {
+            servers: if seed % 4 == 3 { 5 } else { 3 },
+            spares: 0,
+            phase2_quorum: None,
+            clients: 3,
+            clients_think: millis(200),
+            reads_percent: 20,
+            snapshot_slots: 7,
+            keys: false,
+            loss_percent: 5,
+            faults_for: millis(1_000),
+            ..Plan::of_seed(seed)
+        };
+        let mut world = calmed(Merged::world(&plan, 3, Faults::default(), &subject, None));
+        let bug = world.workload.plant_bug();
+        while !bug.is_found.get() {
+            assert!(world.now < millis(20_000).0, "nobody has halted");
+            world.advance(true, true)?;
+        }
+        // All start from the latest checkpoint, the wrong one too.
+        (0..plan.servers.into()).for_each(|server| world.go_down(server, millis(100)));
+        world.run()
+    });
 }
 
 #[test]
@@ -48,6 +85,7 @@ fn executors_go_on_when_two_leaders_are_connected_only_through_a_server_that_ord
     let mut worlds = (0..).map(|seed| {
         let plan = Plan {
             servers: 3,
+            spares: 0,
             phase2_quorum: None,
             clients: 3,
             loss_percent: 0,

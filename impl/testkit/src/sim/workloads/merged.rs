@@ -1,8 +1,11 @@
 //! A user's machine behind several groups in a merged order: the real layer at each server, and its real clients. In every other run a
-//! minority of the servers only orders.
+//! minority of the servers only orders. In most runs the machines take time, and in some one of them cannot keep up.
 
 mod client;
 mod fifo;
+mod members;
+mod miscount;
+mod process;
 
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
@@ -10,9 +13,9 @@ use std::rc::Rc;
 
 use leasehold_engine::clock::millis;
 use leasehold_engine::rng::Rng;
-use leasehold_engine::server::SnapshotPolicy;
+use leasehold_engine::server::{SnapshotPolicy, Stopped};
 use leasehold_engine::state_machine::StateMachine;
-use leasehold_node::merged::{Execution, Job, Layer};
+use leasehold_node::merged::{Execution, Layer};
 use leasehold_node::node::GROUP;
 use spec::{ServerId, Span};
 
@@ -32,29 +35,22 @@ use crate::sim::world::workload::{Layout, Pace, Scene, Workload};
 use crate::sim::world::{Faults, World};
 use client::Client;
 use fifo::{Fifo, Ticket};
+use members::Members;
+use process::{Process, Speed};
 
-/// The longest time that work on another thread takes.
-const JOB_MAX: Span = millis(50);
 /// Clients and executors have sessions in every group. With room for fewer they would do little but evict each other.
 const SESSIONS_MIN: usize = 200;
 /// Under a steady load, a checkpoint that is due must have trimmed the streams within this time. It may need a new primary.
 const TRIMMED_WITHIN: Span = millis(7_000);
-
-/// What runs beside a server, in its process.
-struct Process {
-    layer: Layer<Box<dyn StateMachine>>,
-    cost: StateCost,
-    /// Each with the time at which it ends.
-    jobs: Vec<(i64, Job)>,
-    has_more: bool,
-    retained_bytes: u64,
-}
 
 pub(crate) struct Merged {
     application: Fifo,
     groups: u16,
     /// The servers from this one on execute.
     pub(crate) first_executor: usize,
+    speed: Speed,
+    slow: Option<usize>,
+    members: Members,
     policy: SnapshotPolicy,
     processes: Vec<Option<Process>>,
     programs: Vec<Program<Ticket>>,
@@ -74,19 +70,27 @@ impl Merged {
         subject: &Rc<Subject>,
         only: Option<BTreeSet<Id>>,
     ) -> World<Self> {
-        // The world changes the members of the first group only, and an executor must be in all.
-        let plan = Plan { spares: 0, sessions: plan.sessions.max(SESSIONS_MIN), ..plan.clone() };
+        let plan = Plan { sessions: plan.sessions.max(SESSIONS_MIN), ..plan.clone() };
         let layout = Layout { groups, founds: false, clients: plan.clients, is_operated: false };
         let mut world = World::new(plan, layout, faults, |wiring| {
             let (plan, judge) = (wiring.plan, wiring.judge);
             let mut rng = Rng::seeded(plan.seed.rotate_left(32));
+            let all = plan.servers + plan.spares;
+            // Every majority must have an executor that keeps up, and changes may leave three voters.
+            let minority =
+                usize::from(if plan.spares > 0 { plan.servers.min(3) } else { plan.servers } - 1) / 2;
+            let first_executor = if rng.percent(50) { minority } else { 0 };
+            let slow = usize::try_from(rng.below(plan.servers.into())).ok();
             Self {
                 application: Fifo::new(Traffic::new(wiring, subject, only), judge.clone()),
                 groups,
-                first_executor: if rng.percent(50) { usize::from(plan.servers - 1) / 2 } else { 0 },
+                first_executor,
+                speed: if rng.percent(50) { Speed::Moderate } else { Speed::Instant },
+                slow: slow.filter(|_| first_executor < minority && rng.percent(60)),
+                members: Members::default(),
                 policy: SnapshotPolicy { slots: plan.snapshot_slots, bytes: INTERVAL_BYTES },
-                processes: (0..plan.servers).map(|_| None).collect(),
-                programs: (0..plan.servers)
+                processes: (0..all).map(|_| None).collect(),
+                programs: (0..all)
                     .map(|id| Program::new(id, judge.clone(), Rng::seeded(rng.next_u64())))
                     .collect(),
                 clients: (0..plan.clients).map(|index| Client::new(index, wiring)).collect(),
@@ -104,10 +108,19 @@ impl Merged {
         self.application.traffic.history.take()
     }
 
+    /// Call it before the first event.
+    #[cfg(test)]
+    pub(crate) fn plant_bug(&mut self) -> Rc<miscount::Bug> {
+        (self.first_executor, self.slow) = (0, None);
+        Rc::clone(self.application.bug.insert(Rc::default()))
+    }
+
+    /// Those of the members.
     fn executions(&self) -> impl Iterator<Item = (usize, Execution)> {
         self.processes
             .iter()
             .enumerate()
+            .filter(|&(server, _)| self.members.contains(server))
             .filter_map(|(server, it)| Some((server, it.as_ref()?.layer.execution()?)))
     }
 
@@ -134,7 +147,7 @@ impl Workload for Merged {
             let machine = (server >= self.first_executor).then(|| self.application.machine(server, cost));
             let id = ServerId(u8::try_from(server).unwrap_or(u8::MAX));
             let layer = Layer::new(id, self.groups, machine, self.policy, usize::MAX);
-            Process { layer, cost: cost.clone(), jobs: Vec::new(), has_more: false, retained_bytes: 0 }
+            Process::new(layer, cost.clone())
         });
         Box::new(process.layer.machine(group))
     }
@@ -144,8 +157,7 @@ impl Workload for Merged {
     }
 
     fn before_step(&mut self, server: usize, _: &mut SimServer, begins: bool) {
-        let Some(Process { layer, cost, jobs, .. }) = &mut self.processes[server] else { return };
-        jobs.extract_if(.., |(at, _)| *at <= self.now).for_each(|(_, job)| _ = cost.in_background(job));
+        let Some(Process { layer, .. }) = &mut self.processes[server] else { return };
         if begins && server >= self.first_executor {
             match self.programs[server].draw(&mut self.application) {
                 Some(Operation::Update(update, done)) => layer.propose(update, done),
@@ -156,12 +168,13 @@ impl Workload for Merged {
     }
 
     fn end_step(&mut self, server: usize, process: &mut SimServer) {
-        let Some(Process { layer, jobs, has_more, .. }) = &mut self.processes[server] else { return };
-        match layer.tend(process, &mut |job| jobs.push((self.now + self.rng.up_to(JOB_MAX).0, job))) {
-            Ok(is_paused) => *has_more = is_paused,
-            Err(error) => {
-                self.judge.complain(|| format!("server {server} cannot restore a checkpoint: {error}"));
-            }
+        self.members.follow(server, process, &mut self.rng, self.now);
+        let Some(beside) = &mut self.processes[server] else { return };
+        let speed = if self.slow == Some(server) { Speed::Slow } else { self.speed };
+        match (beside.tend(process, speed, &mut self.rng, self.now), &self.application.bug) {
+            (Ok(()), _) => {}
+            (Err(Stopped::Diverged(_)), Some(bug)) if bug.at.get() == Some(server) => bug.is_found.set(true),
+            (Err(error), _) => self.judge.complain(|| format!("server {server} stopped: {error}")),
         }
         self.check_trimming(server);
     }
@@ -171,8 +184,11 @@ impl Workload for Merged {
     }
 
     fn wakes(&self, server: usize) -> Option<i64> {
-        let process = self.processes[server].as_ref()?;
-        process.jobs.iter().map(|&(at, _)| at).chain(process.has_more.then_some(self.now)).min()
+        self.processes[server].as_ref()?.wakes()
+    }
+
+    fn is_changing_members(&self) -> bool {
+        self.members.alike_since().is_none()
     }
 
     fn on_down(&mut self, server: usize) {
@@ -211,16 +227,27 @@ impl Workload for Merged {
     fn set_servers(&mut self, _: &[SocketAddr], _: i64) {}
 
     fn waits_since(&self) -> Option<i64> {
-        self.clients.iter().filter_map(Client::waits_since).min()
+        // The fault budget knows only the first group's voters, and an answer needs a majority of each group.
+        Some(self.clients.iter().filter_map(Client::waits_since).min()?.max(self.members.alike_since()?))
+    }
+
+    fn end(&mut self) {
+        self.slow = None;
     }
 
     fn is_at_rest(&self, servers: &[Machine]) -> bool {
         let furthest = self.executions().map(|(_, it)| it.applied).max();
-        (GROUP..self.groups).all(|group| machine::have_applied_alike(servers, group))
+        let members = || machine::there(servers).filter(|&(index, _)| self.members.contains(index));
+        let are_alike = |group| {
+            let furthest = members().filter_map(|(_, it)| it.applied(group)).max();
+            furthest.is_some() && members().all(|(_, it)| it.applied(group) == furthest)
+        };
+        !self.is_changing_members()
+            && (GROUP..self.groups).all(are_alike)
             && self.clients.iter().all(Client::is_idle)
             && !self.programs.iter().any(Program::waits)
             && self.executions().all(|(_, it)| it.backlog_bytes == 0 && Some(it.applied) == furthest)
-            && self.processes.iter().flatten().all(|process| process.jobs.is_empty())
+            && self.processes.iter().flatten().all(|process| process.wakes().is_none())
     }
 
     fn finish(&mut self, _: &[Machine], _: &mut Findings) {

@@ -23,7 +23,9 @@ impl<W: Workload> World<W> {
                 self.switch_off(index);
             }
         }
-        if let Some(leader) = self.leading().filter(|_| self.plan.spares > 0) {
+        if let Some(leader) =
+            self.leading().filter(|_| self.plan.spares > 0 && !self.workload.is_changing_members())
+        {
             self.servers[leader].order = Some(Order::ChangeMembers(self.rng.next_u64()));
         }
     }
@@ -75,6 +77,7 @@ impl<W: Workload> World<W> {
     /// Removed servers that may be switched off and have not been yet.
     fn removed(&self) -> Vec<usize> {
         let latest = self.latest().filter(|latest| latest.history().committed() > latest.epoch().name);
+        let latest = latest.filter(|_| !self.workload.is_changing_members());
         let removed = latest.map_or(ServerSet::EMPTY, |latest| latest.epoch().removed);
         self.there().filter(|&index| removed.iter().any(|server| usize::from(server.0) == index)).collect()
     }

@@ -117,6 +117,11 @@ pub(crate) trait Workload {
         None
     }
 
+    /// Whether other groups have yet to follow the first group's last change of members.
+    fn is_changing_members(&self) -> bool {
+        false
+    }
+
     /// A server's process has ended, and its program with it.
     fn on_down(&mut self, server: usize);
 

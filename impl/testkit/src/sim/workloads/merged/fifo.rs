@@ -1,11 +1,13 @@
 //! Adds a check to the [`Traffic`]: a caller's acknowledged updates were applied in the order in which it proposed them.
 
 use std::collections::BTreeMap;
+use std::rc::Rc;
 
 use leasehold_engine::rng::Rng;
 use leasehold_engine::state_machine::StateMachine;
 use spec::Slot;
 
+use super::miscount::Bug;
 use crate::sim::checks::judge::Judge;
 use crate::sim::hardware::machine::Machine;
 use crate::sim::hardware::state_cost::StateCost;
@@ -17,6 +19,7 @@ pub(super) type Ticket = (traffic::Ticket, Caller, u64);
 
 pub(super) struct Fifo {
     pub(super) traffic: Traffic,
+    pub(super) bug: Option<Rc<Bug>>,
     judge: Judge,
     begun: u64,
     /// The number and the slot of the update that each caller was answered last.
@@ -25,7 +28,7 @@ pub(super) struct Fifo {
 
 impl Fifo {
     pub(super) fn new(traffic: Traffic, judge: Judge) -> Self {
-        Self { traffic, judge, begun: 0, last: BTreeMap::new() }
+        Self { traffic, bug: None, judge, begun: 0, last: BTreeMap::new() }
     }
 }
 
@@ -33,7 +36,11 @@ impl Application for Fifo {
     type Ticket = Ticket;
 
     fn machine(&mut self, server: usize, cost: &StateCost) -> Box<dyn StateMachine> {
-        self.traffic.machine(server, cost)
+        let machine = self.traffic.machine(server, cost);
+        match &self.bug {
+            Some(bug) => bug.infect(server, machine),
+            None => machine,
+        }
     }
 
     fn update(&mut self, caller: Caller, rng: &mut Rng, bytes: Option<usize>) -> Option<(Vec<u8>, Ticket)> {
@@ -46,6 +53,12 @@ impl Application for Fifo {
     }
 
     fn ended(&mut self, (ticket, caller, number): Ticket, answer: Answer<'_>) {
+        let answer = match answer {
+            Answer::Applied { slot, result } if self.bug.is_some() => {
+                Answer::Applied { slot, result: Bug::corrected(result) }
+            }
+            other => other,
+        };
         self.traffic.ended(ticket, answer);
         if let Answer::Applied { slot, .. } = answer
             && let Some((other_number, other)) = self.last.insert(caller, (number, slot))

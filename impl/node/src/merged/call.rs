@@ -1,0 +1,130 @@
+//! The calls of the program's state machine. They may take any time, so they need nothing but the machine.
+
+use std::any::Any;
+use std::io::{BufReader, Read as _};
+use std::panic::{AssertUnwindSafe, catch_unwind};
+
+use leasehold_engine::host::Done;
+use leasehold_engine::internal::{Failure, Taken};
+use leasehold_engine::payload::Payload;
+use leasehold_engine::state_machine::{ANSWER_BYTES_MAX, Frozen, NotASnapshot, StateMachine};
+use leasehold_engine::storage::snapshot::Content;
+use spec::{LocalTime, ServerId, Slot};
+
+use super::entry::{Position, Reply};
+use super::hashes;
+use super::reads::Read;
+use super::stream::Checkpoint;
+
+/// What a machine's loader has made, or what is left of it.
+pub(super) type State = Box<dyn Any + Send>;
+
+/// A read of the program that embeds the executor.
+pub(super) enum OwnRead {
+    Query(Payload, Done<Vec<u8>>),
+    Backup(Done<Taken>),
+}
+
+pub(super) enum Call {
+    Apply(Slot, Payload),
+    /// For an update that the machine has on its own disk.
+    Recall(Slot, Payload),
+    Query(Read),
+    /// With the slot of the last update.
+    Own(OwnRead, Slot),
+    Snapshot,
+    Restore(Checkpoint),
+    Install(Position, State),
+    PassTime(ServerId),
+}
+
+pub(super) enum Outcome {
+    /// With its hash.
+    Result(Option<(Payload, u64)>),
+    Answer(Read, Reply),
+    /// The program has its answer.
+    Told,
+    Frozen(Option<Frozen>),
+    /// Another thread is to load the state.
+    Load(Position, Box<dyn FnOnce() -> Result<State, NotASnapshot> + Send>),
+    Restored(Position, Option<State>),
+    Time(Option<Vec<u8>>),
+}
+
+impl Call {
+    pub(super) fn method(&self) -> &'static str {
+        match self {
+            Self::Apply(..) => "apply",
+            Self::Recall(..) => "recall",
+            Self::Query(_) | Self::Own(OwnRead::Query(..), _) => "query",
+            Self::Snapshot | Self::Own(OwnRead::Backup(_), _) => "snapshot",
+            Self::Restore(_) => "restore",
+            Self::Install(..) => "install",
+            Self::PassTime(_) => "pass_time",
+        }
+    }
+
+    pub(super) fn make(
+        self,
+        machine: &mut impl StateMachine,
+        now: LocalTime,
+    ) -> Result<Outcome, NotASnapshot> {
+        Ok(match self {
+            Self::Apply(slot, update) => hashed(slot, &update, Some(machine.apply(slot, &update.0))),
+            Self::Recall(slot, update) => hashed(slot, &update, machine.recall(slot)),
+            Self::Query(read) => {
+                let reply = match query(machine, &read.query) {
+                    None => Reply::Panicked,
+                    Some(value) if value.len() > ANSWER_BYTES_MAX => Reply::TooLong(value.len()),
+                    Some(value) => Reply::Value(value.into()),
+                };
+                Outcome::Answer(read, reply)
+            }
+            Self::Own(OwnRead::Query(asked, done), _) => {
+                if !done.is_closed() {
+                    drop(done.send(query(machine, &asked.0).ok_or(Failure::Panicked.of_read())));
+                }
+                Outcome::Told
+            }
+            Self::Own(OwnRead::Backup(done), slot) => {
+                let mut head = Content::default();
+                head.protocol.slot = slot;
+                drop(done.send(Ok(freeze(machine).map(|state| (head, state)))));
+                Outcome::Told
+            }
+            Self::Snapshot => Outcome::Frozen(freeze(machine)),
+            Self::Restore(checkpoint) => restore(machine, checkpoint)?,
+            Self::Install(position, mut state) => {
+                machine.install(&mut *state)?;
+                Outcome::Restored(position, Some(state))
+            }
+            Self::PassTime(server) => Outcome::Time(machine.pass_time(server, now)),
+        })
+    }
+}
+
+fn hashed(slot: Slot, update: &Payload, result: Option<Vec<u8>>) -> Outcome {
+    Outcome::Result(result.map(|result| (result[..].into(), hashes::of_update(slot, &update.0, &result))))
+}
+
+/// None after a panic. A query changes nothing, so the machine is still of use.
+fn query(machine: &impl StateMachine, query: &[u8]) -> Option<Vec<u8>> {
+    catch_unwind(AssertUnwindSafe(|| machine.query(query))).ok()
+}
+
+fn freeze(machine: &impl StateMachine) -> Option<Frozen> {
+    let serialised =
+        || machine.snapshot().map::<Frozen, _>(|bytes| Box::new(move |out| out.write_all(&bytes)));
+    machine.freeze().or_else(serialised)
+}
+
+fn restore(machine: &mut impl StateMachine, mut checkpoint: Checkpoint) -> Result<Outcome, NotASnapshot> {
+    let position = checkpoint.position().clone();
+    if let Some(loader) = machine.loader() {
+        return Ok(Outcome::Load(position, Box::new(|| loader(&mut BufReader::new(checkpoint)))));
+    }
+    let mut snapshot = Vec::new();
+    checkpoint.read_to_end(&mut snapshot).map_err(|error| NotASnapshot(error.to_string()))?;
+    machine.restore(&snapshot)?;
+    Ok(Outcome::Restored(position, None))
+}

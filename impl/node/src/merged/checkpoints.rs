@@ -1,0 +1,173 @@
+//! The primary's checkpoints. One replaces everybody's updates once its last part is in the first group's log, so none is sent before
+//! the other executors have confirmed the results that led to it.
+
+use std::io;
+
+use leasehold_engine::clock::millis;
+use leasehold_engine::server::SnapshotPolicy;
+use leasehold_engine::state_machine::Frozen;
+use leasehold_engine::wire::GROUP;
+use spec::{LocalTime, ServerId, Span};
+use tokio::sync::oneshot::Receiver;
+use tokio::sync::oneshot::error::TryRecvError;
+
+use super::background::{self, Spawn};
+use super::comparison::{Comparison, Verdict};
+use super::entry::{Entry, Position, Reply, UploadId, encode};
+use super::executor::Executor;
+use super::request::{Groups, Request};
+use super::stream::{Checkpoint, PART_BYTES_MAX, Stream};
+
+/// The least time that the others have to answer, however fast updates come.
+const CONFIRM_WITHIN: Span = millis(1_000);
+/// A checkpoint waits for updates of so many times its size, which bounds its share of the network.
+const UPDATES_PER_STATE: u64 = 2;
+/// Checkpoints come so many times as often as a group's snapshots, which hold all that no checkpoint covers.
+const PER_SNAPSHOT: u64 = 4;
+
+enum Upload {
+    /// With the claim under which it began.
+    Taking((ServerId, u64), Receiver<(Position, Frozen)>),
+    Serialising(UploadId, Receiver<io::Result<Vec<u8>>>),
+    Confirming {
+        id: UploadId,
+        snapshot: Vec<u8>,
+        since: LocalTime,
+    },
+    /// `sent` includes the part in flight.
+    Sending {
+        id: UploadId,
+        snapshot: Vec<u8>,
+        sent: usize,
+        request: Request,
+    },
+}
+
+/// Writes checkpoints, a part at a time.
+pub(super) struct Checkpoints {
+    policy: SnapshotPolicy,
+    /// Where the last was begun here. After a failure, the next waits as long as after a success.
+    tried: Position,
+    upload: Option<Upload>,
+}
+
+impl Checkpoints {
+    pub(super) fn new(policy: SnapshotPolicy) -> Self {
+        Self { policy, tried: Position::default(), upload: None }
+    }
+
+    /// Whether one is being made or sent.
+    pub(super) fn is_at_work(&self) -> bool {
+        !matches!(self.upload, None | Some(Upload::Confirming { .. }))
+    }
+
+    /// The position of one that is yet to be confirmed.
+    pub(super) fn unconfirmed(&self) -> Option<u64> {
+        match self.upload.as_ref()? {
+            Upload::Serialising(id, _) | Upload::Confirming { id, .. } => Some(id.position.applied),
+            Upload::Taking(..) | Upload::Sending { .. } => None,
+        }
+    }
+
+    pub(super) fn begin_if_due(&mut self, claim: (ServerId, u64), executor: &mut Executor, first: &Stream) {
+        let position = executor.position();
+        let latest = first.checkpoint.as_ref();
+        let last = latest
+            .map(Checkpoint::position)
+            .filter(|it| it.bytes() > self.tried.bytes())
+            .unwrap_or(&self.tried);
+        let (updates, bytes) =
+            (position.applied.saturating_sub(last.applied), position.bytes().saturating_sub(last.bytes()));
+        let state = latest.map_or(0, |it| it.bytes).min(executor.state_bytes().unwrap_or(u64::MAX));
+        let is_far = updates >= self.policy.slots || bytes > self.policy.bytes / PER_SNAPSHOT;
+        if self.upload.is_some() || !is_far || bytes < UPDATES_PER_STATE * state {
+            return;
+        }
+        self.tried = position;
+        self.upload = Some(Upload::Taking(claim, executor.take_snapshot()));
+    }
+
+    /// Begins to send a checkpoint that is confirmed. Returns an alarm if it does so without that.
+    ///
+    /// Executors that are gone for good must not fill the others' disks. So one that is not disputed waits only until a group's whole
+    /// snapshot interval has piled up behind it.
+    pub(super) fn release(
+        &mut self,
+        server: &mut dyn Groups,
+        executor: &Executor,
+        comparison: &Comparison,
+        now: LocalTime,
+    ) -> Option<String> {
+        let Some(Upload::Confirming { id, snapshot, since }) = &mut self.upload else { return None };
+        let behind = executor.position().bytes().saturating_sub(id.position.bytes());
+        let alarm = match comparison.verdict(id.position.applied) {
+            Verdict::Confirmed => None,
+            Verdict::Open if behind > self.policy.bytes && now >= *since + CONFIRM_WITHIN => Some(format!(
+                "no majority of the executors has confirmed the checkpoint of slot {}. It is used all the same, because {behind} bytes \
+                 of updates have followed it. Are the others down, far behind, or of another version? Remove those that are gone",
+                id.position.applied
+            )),
+            Verdict::Open | Verdict::Disputed => return None,
+        };
+        self.upload = Some(send_part(server, id.clone(), std::mem::take(snapshot), 0));
+        alarm
+    }
+
+    /// Frees a checkpoint that waits, because another executor is the primary.
+    pub(super) fn abandon(&mut self, spawn: Spawn<'_>) {
+        if let Some(upload) = self.upload.take_if(|it| matches!(it, Upload::Confirming { .. })) {
+            background::discard(spawn, upload);
+        }
+    }
+
+    /// Takes the next step, if that is due. A part that is refused ends the upload: another executor is the primary.
+    pub(super) fn advance(
+        &mut self,
+        server: &mut dyn Groups,
+        spawn: Spawn<'_>,
+        now: LocalTime,
+    ) -> io::Result<()> {
+        self.upload = match self.upload.take() {
+            waiting @ (None | Some(Upload::Confirming { .. })) => waiting,
+            Some(Upload::Taking((server, claim), mut taken)) => match taken.try_recv() {
+                Ok((position, frozen)) => {
+                    let snapshot = background::run(spawn, || {
+                        let mut bytes = Vec::new();
+                        frozen(&mut bytes).map(|()| bytes)
+                    });
+                    Some(Upload::Serialising(UploadId { server, claim, position }, snapshot))
+                }
+                Err(TryRecvError::Empty) => Some(Upload::Taking((server, claim), taken)),
+                Err(TryRecvError::Closed) => None,
+            },
+            Some(Upload::Serialising(id, mut snapshot)) => match snapshot.try_recv() {
+                Ok(snapshot) => Some(Upload::Confirming { id, snapshot: snapshot?, since: now }),
+                Err(TryRecvError::Empty) => Some(Upload::Serialising(id, snapshot)),
+                Err(TryRecvError::Closed) => {
+                    return Err(io::Error::other(
+                        "the frozen state panicked, or no thread could be started for it",
+                    ));
+                }
+            },
+            Some(Upload::Sending { id, snapshot, sent, mut request }) => match request.take_reply() {
+                None => Some(Upload::Sending { id, snapshot, sent, request }),
+                Some(Ok(Reply::Accepted)) if sent < snapshot.len() => {
+                    Some(send_part(server, id, snapshot, sent))
+                }
+                Some(_) => {
+                    background::discard(spawn, snapshot);
+                    None
+                }
+            },
+        };
+        Ok(())
+    }
+}
+
+fn send_part(server: &mut dyn Groups, id: UploadId, snapshot: Vec<u8>, offset: usize) -> Upload {
+    // A small state is divided too, so that tests take the path that a large one takes.
+    let sent = (offset + snapshot.len().div_ceil(2).min(PART_BYTES_MAX)).min(snapshot.len());
+    let (bytes, is_last) = (snapshot[offset..sent].into(), sent == snapshot.len());
+    let part = Entry::Part { upload: id.clone(), offset: offset as u64, bytes, is_last };
+    Upload::Sending { id, snapshot, sent, request: Request::propose(server, GROUP, encode(&part)) }
+}

@@ -1,0 +1,139 @@
+//! How a client finds an executor that answers soon.
+
+use std::collections::BTreeMap;
+use std::future::poll_fn;
+use std::net::SocketAddr;
+use std::pin::Pin;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::task::Poll;
+use std::time::Duration;
+
+use leasehold_engine::reason::Reason;
+use leasehold_store::client::{Client, ClientError, Pending, Stale};
+
+use super::entry::{Question, Reply, decode, encode};
+
+/// A server that holds no questions is asked at intervals of half the time waited, within these limits.
+const PAUSE_MIN: Duration = Duration::from_micros(200);
+const PAUSE_MAX: Duration = Duration::from_millis(50);
+/// So long after the first answer it asks the servers in turn, since the first may be the one that lags.
+const PATIENCE: Duration = Duration::from_millis(50);
+/// A result is given up after so many answers that it is forgotten.
+const FORGOTTEN_MAX: u8 = 3;
+/// For one batch in so many, two servers are asked. That finds a slow executor without any measure of what is slow.
+const RACE_EVERY: u64 = 8;
+
+#[derive(Clone, Copy, PartialEq, Debug, Default)]
+enum Whom {
+    /// It knows soonest what its group has chosen.
+    #[default]
+    Leader,
+    Server(SocketAddr),
+    Next,
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct Executors {
+    client: Client,
+    /// For each group: who has answered last, and how many batches it has ordered.
+    choices: Arc<Mutex<BTreeMap<u16, (Whom, u64)>>>,
+}
+
+impl Executors {
+    pub(super) fn new(client: Client) -> Self {
+        Self { client, choices: Arc::default() }
+    }
+
+    /// Asks until an executor has got far enough.
+    ///
+    /// # Errors
+    /// After the timeout: the group that an executor waits for.
+    pub(super) async fn ask(&self, group: u16, mut question: Question) -> Result<Reply, Option<u16>> {
+        let mut client = self.client.in_group(group);
+        let (mut whom, mut rival) = self.choose(group, &question);
+        let (mut begun, mut waited, mut awaited, mut forgotten) = (None, Duration::ZERO, None, 0);
+        loop {
+            let (asked, server, reply) = match race(&client, &encode(&question), whom, rival.take()).await {
+                Ok(answer) => answer,
+                Err(error) => {
+                    let Some(Reason::AnswerTooLong(bytes)) = error.reason() else { return Err(awaited) };
+                    return Ok(Reply::TooLong(bytes));
+                }
+            };
+            let same = if asked == Whom::Leader { asked } else { Whom::Server(server) };
+            whom = Whom::Next;
+            match (reply, &question) {
+                (Some(Reply::Awaits(group)), _) => (awaited, whom) = (Some(group), same),
+                (Some(Reply::Forgotten), _) if forgotten < FORGOTTEN_MAX => forgotten += 1,
+                // That server is of the release before this question.
+                (None, Question::ReadOnce { round, query, .. }) => {
+                    (question, whom) = (Question::Read { round: *round, query: query.clone() }, same);
+                }
+                (Some(Reply::NoExecutor) | None, _) => {}
+                (Some(reply), _) => {
+                    self.choices().entry(group).or_default().0 = same;
+                    return Ok(reply);
+                }
+            }
+            let now = client.now().await;
+            let earliest = waited + (waited / 2).clamp(PAUSE_MIN, PAUSE_MAX);
+            waited = Duration::from_nanos((now - *begun.get_or_insert(now)).0.unsigned_abs());
+            if let Some(pause) = earliest.checked_sub(waited) {
+                client.time_after(pause).await;
+                waited = earliest;
+            }
+            whom = if waited < PATIENCE { whom } else { Whom::Next };
+            client = client.with_timeout(self.client.timeout().checked_sub(waited).ok_or(awaited)?);
+        }
+    }
+
+    /// Whom to ask first, and whom beside it.
+    fn choose(&self, group: u16, question: &Question) -> (Whom, Option<Whom>) {
+        let mut choices = self.choices();
+        let (whom, batches) = choices.entry(group).or_default();
+        if !matches!(question, Question::Results { skip: 0, .. }) {
+            return (*whom, None);
+        }
+        *batches += 1;
+        let rival = match *batches % RACE_EVERY {
+            0 => Some(Whom::Next),
+            1 if *whom != Whom::Leader => Some(Whom::Leader),
+            _ => None,
+        };
+        (*whom, rival)
+    }
+
+    fn choices(&self) -> MutexGuard<'_, BTreeMap<u16, (Whom, u64)>> {
+        self.choices.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// The reply of `whom`, unless the rival has the results first.
+async fn race(
+    client: &Client,
+    question: &[u8],
+    whom: Whom,
+    rival: Option<Whom>,
+) -> Result<(Whom, SocketAddr, Option<Reply>), ClientError> {
+    let send = |whom| match whom {
+        Whom::Leader => (whom, client.read_stale(question, None)),
+        Whom::Server(server) => (whom, client.read_stale_aside(question, Some(server))),
+        Whom::Next => (whom, client.read_stale_aside(question, None)),
+    };
+    let (mut first, mut second) = (send(whom), rival.map(send));
+    poll_fn(|context| {
+        let mut poll = |(whom, asked): &mut (Whom, Pending<Stale>)| {
+            Pin::new(asked).poll(context).map_ok(|answer| (*whom, answer.server, decode(&answer.value)))
+        };
+        if let ended @ Poll::Ready(_) = poll(&mut first) {
+            return ended;
+        }
+        match second.as_mut().map(poll) {
+            Some(won @ Poll::Ready(Ok((.., Some(Reply::Results(..)))))) => return won,
+            Some(Poll::Ready(_)) => second = None,
+            Some(Poll::Pending) | None => {}
+        }
+        Poll::Pending
+    })
+    .await
+}

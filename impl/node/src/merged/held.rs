@@ -1,0 +1,86 @@
+//! Holds clients' questions until the executor can answer them, so that nobody polls.
+
+use std::collections::BTreeMap;
+
+use leasehold_engine::clock::millis;
+use leasehold_engine::internal::{Admission, Asker};
+use leasehold_engine::payload::Payload;
+use leasehold_engine::wire::{Ask, GROUP};
+use spec::{LocalTime, Span};
+
+use super::entry::{Question, Reply, decode, is_ours};
+use super::group_machine::Shared;
+
+/// After this long a client hears what execution waits for. A little later it would take this server for dead.
+const HOLD_FOR: Span = millis(100);
+const HELD_BYTES_MAX: usize = 16 << 20;
+/// About what a question takes beside its bytes.
+const QUESTION_BYTES: usize = 512;
+
+/// Refuses the requests of a client that does not know of the layer, and diverts those that may have to wait.
+pub(super) fn gate(ask: &Ask) -> Admission {
+    match ask {
+        Ask::Update(update) if !is_ours(&update.value.0) => Admission::Refuse,
+        Ask::Read(query) | Ask::ReadHere(query) if !is_ours(&query.0) => Admission::Refuse,
+        Ask::ReadStale(query) if !is_ours(&query.0) => Admission::Refuse,
+        Ask::ReadStale(query) if decode(&query.0).is_some_and(|it: Question| it != Question::Turns) => {
+            Admission::Divert
+        }
+        _ => Admission::Pass,
+    }
+}
+
+#[derive(Default)]
+pub(super) struct Held {
+    /// Each with its size and the end of its time.
+    questions: BTreeMap<Asker, (Question, usize, LocalTime)>,
+    bytes: usize,
+    due: Option<LocalTime>,
+    /// The executor's [changes](super::executor::Executor::changes) when all were last asked.
+    seen: u64,
+}
+
+impl Held {
+    pub(super) fn due(&self) -> Option<LocalTime> {
+        self.due
+    }
+
+    /// Takes new questions, and returns the replies that are ready or due.
+    pub(super) fn tend(
+        &mut self,
+        new: Vec<(Asker, Payload)>,
+        shared: &mut Shared,
+        now: LocalTime,
+    ) -> Vec<(Asker, Reply)> {
+        let mut replies = Vec::new();
+        for (asker, query) in new {
+            let Some(question) = decode(&query.0).filter(|_| !self.questions.contains_key(&asker)) else {
+                continue;
+            };
+            match shared.answer(GROUP, &question) {
+                Reply::Awaits(_) if self.bytes < HELD_BYTES_MAX => {
+                    let bytes = QUESTION_BYTES + query.0.len();
+                    self.bytes += bytes;
+                    self.due.get_or_insert(now + HOLD_FOR);
+                    self.questions.insert(asker, (question, bytes, now + HOLD_FOR));
+                }
+                reply => replies.push((asker, reply)),
+            }
+        }
+        let Some(executor) = &shared.executor else { return replies };
+        if std::mem::replace(&mut self.seen, executor.changes()) != self.seen
+            || self.due.is_some_and(|at| at <= now)
+        {
+            self.questions.retain(|&asker, (question, bytes, until)| match shared.answer(GROUP, question) {
+                Reply::Awaits(_) if now < *until => true,
+                reply => {
+                    self.bytes -= *bytes;
+                    replies.push((asker, reply));
+                    false
+                }
+            });
+            self.due = self.questions.values().map(|&(.., until)| until).min();
+        }
+        replies
+    }
+}

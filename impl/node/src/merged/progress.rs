@@ -1,0 +1,99 @@
+//! What an executor tells each group: which turns to give up, how far it has executed, and what a checkpoint covers.
+//!
+//! A turn is given up only when something waits behind it, or the cluster is idle. So a lone client that takes the groups in turn needs
+//! one round of consensus for each batch, as with one group.
+
+use spec::ServerId;
+
+use super::entry::{Entry, Turn, encode};
+use super::executor::Executor;
+use super::request::{Groups, Request};
+use super::stream::{BACKLOG_BYTES_MAX, Stream};
+
+/// An executor reports its progress at the latest after so many bytes of a stream.
+const REPORT_BYTES: u64 = BACKLOG_BYTES_MAX / 16;
+
+/// An executor's dealings with one group.
+#[derive(Default)]
+struct Reporting {
+    request: Request,
+    /// What it last reported. A server that lags does not see the effect, and must not repeat it for ever.
+    sent: Option<Entry>,
+    /// The checkpoint's offset at the last tick, and at the one before. The stream is trimmed to the older, so that an executor which
+    /// lags a little need not restore the whole state.
+    covered: [u64; 2],
+    /// How far the fastest executor was at the last tick.
+    fastest: u64,
+}
+
+pub(super) struct Progress {
+    me: ServerId,
+    groups: Vec<Reporting>,
+    /// The last turn that was taken at the last tick, and the turn before which all are to be over even if nobody asks here.
+    seen: Option<Turn>,
+    overdue: Option<Turn>,
+    /// How many updates the fastest executor had applied at the last tick.
+    fastest: u64,
+    keeps_up: bool,
+}
+
+/// Each group's last turn.
+fn last_turns(streams: &[Stream]) -> impl Iterator<Item = Turn> {
+    (0..).zip(streams).filter_map(|(group, stream)| Some(Turn { round: stream.turns.checked_sub(1)?, group }))
+}
+
+impl Progress {
+    pub(super) fn new(me: ServerId, groups: u16) -> Self {
+        let groups = (0..groups).map(|_| Reporting::default()).collect();
+        Self { me, groups, seen: None, overdue: None, fastest: 0, keeps_up: false }
+    }
+
+    /// Whether this executor is at most a tick behind the fastest.
+    pub(super) fn keeps_up(&self) -> bool {
+        self.keeps_up
+    }
+
+    pub(super) fn tick(&mut self, streams: &[Stream], executor: &Executor, fastest: u64) {
+        self.keeps_up = executor.applied() >= std::mem::replace(&mut self.fastest, fastest)
+            && self.groups.iter().zip(executor.offsets()).all(|(it, &offset)| offset >= it.fastest);
+        let covered = streams[0].checkpoint.as_ref().map_or(&[][..], |it| &it.position().offsets);
+        for (group, (reporting, stream)) in self.groups.iter_mut().zip(streams).enumerate() {
+            reporting.covered = [covered.get(group).copied().unwrap_or(0), reporting.covered[0]];
+            reporting.fastest = stream.executed;
+        }
+        let last = last_turns(streams).max();
+        // An idle cluster ends its round, so that reads need no other group than the first.
+        let is_idle = std::mem::replace(&mut self.seen, last) == last;
+        self.overdue = last.map(|turn| if is_idle { Turn::first_of(turn.round + 1) } else { turn });
+    }
+
+    pub(super) fn report(&mut self, server: &mut dyn Groups, streams: &[Stream], executor: &Executor) {
+        let Some(last) = last_turns(streams).max() else { return };
+        // A leader knows of a batch first. Other executors would only repeat it, unless a client waits there.
+        let led = last_turns(streams).filter(|turn| server.leads(turn.group)).max();
+        let goal = led
+            .max(self.overdue)
+            .unwrap_or_default()
+            .max(executor.wanted().min(Turn::first_of(last.round + 1)));
+        for ((group, reporting), (stream, &executed)) in
+            (0..).zip(&mut self.groups).zip(streams.iter().zip(executor.offsets()))
+        {
+            let Reporting { request, sent, covered: [_, covered], .. } = reporting;
+            if let Some(Err(_)) = request.take_reply() {
+                *sent = None;
+            }
+            // A server that has left a group never sees its stream move again.
+            if server.servers_of(group).is_some_and(|servers| !servers.contains(self.me)) {
+                continue;
+            }
+            let is_news = goal.turns_before(group) > stream.turns
+                || executed >= stream.executed + REPORT_BYTES
+                || *covered > stream.first;
+            let entry =
+                Entry::Progress { turns: goal.max(last).turns_before(group), executed, covered: *covered };
+            if is_news && request.is_idle() && sent.as_ref() != Some(&entry) {
+                *request = Request::propose(server, group, encode(sent.insert(entry)));
+            }
+        }
+    }
+}
