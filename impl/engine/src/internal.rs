@@ -27,6 +27,10 @@ pub use crate::telemetry::paths::{Path, Paths};
 use crate::trace::{Verdict, Verifier};
 use crate::wire::Ask;
 
+/// What a group of a merged cluster answers to bytes that it does not know. Servers compare it, so it must not change.
+pub const USE_MERGED_CLIENT: &str =
+    "this cluster merges its groups: use `merged::Client`. Nothing was changed";
+
 /// Has a server that has no groups yet follow these rules, in place of its setup's.
 pub fn set_rules<C, D, N, S>(server: &mut Server<C, D, N, S>, rules: RuleSet) {
     server.set_rules(rules);

@@ -21,6 +21,7 @@ use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
 use leasehold_engine::clock::to_duration;
+use leasehold_engine::internal::USE_MERGED_CLIENT;
 use leasehold_engine::members::{self, Members};
 use leasehold_engine::names::{Address, Resolver};
 use leasehold_engine::payload::Payload;
@@ -339,6 +340,13 @@ impl Client {
 
     /// Queries the state machine. The response reflects every update that was acknowledged before the call.
     pub fn read(&self, query: impl AsRef<[u8]>) -> Pending<Vec<u8>> {
+        // A merged cluster cannot refuse the empty query itself, since the commands of all releases read a group's slot with it.
+        if query.as_ref().is_empty() {
+            return self.begin(Operation::Read(Payload::default()), |ended| match value(ended)?.value {
+                answer if answer == USE_MERGED_CLIENT.as_bytes() => Err(Reason::Merged.into()),
+                answer => Ok(answer),
+            });
+        }
         self.begin(Operation::Read(query.as_ref().into()), |ended| Ok(value(ended)?.value))
     }
 

@@ -34,7 +34,7 @@ pub(crate) async fn members_since(client: &Client, as_of: Slot) -> Result<Member
             return Err(client.late());
         }
         client.pause(LOOK_EVERY).await;
-        client.read([]).await?; // That leader was deposed. A read leads the session to its successor.
+        client.read_as_of([]).await?; // That leader was deposed. A read leads the session to its successor.
     }
 }
 
