@@ -217,7 +217,9 @@ fn a_plain_client_and_another_number_of_groups_are_refused_by_name() {
     let mut accounts = Accounts::start("execute", 0);
     let plain = accounts.cluster.client();
     assert_eq!(plain.propose("deposit ann 5").wait().unwrap_err().reason(), Some(Reason::Merged));
-    assert_eq!(plain.read("").wait().unwrap_err().reason(), Some(Reason::Merged));
+    for query in ["", "ann"] {
+        assert_eq!(plain.read(query).wait().unwrap_err().reason(), Some(Reason::Merged));
+    }
     assert_eq!(accounts.ask(0, "deposit ann 1"), 1);
     let leader = accounts.leader(0);
     accounts.processes.get_mut(&leader).unwrap().0.wait().unwrap();

@@ -43,7 +43,7 @@ impl Watch {
             _ => "",
         };
         Some(format!(
-            "the state machine is slow: it has been busy for {} ms, now with `{method}`. This executor's requests wait for it, and \
+            "the state machine is slow: it has been busy for {:.0} ms, now with `{method}`. This executor's requests wait for it, and \
              consensus goes on{remedy}",
             to_millis(now - since)
         ))

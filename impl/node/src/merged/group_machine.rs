@@ -5,6 +5,7 @@ use std::io::BufRead;
 use std::marker::PhantomData;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use leasehold_engine::internal::USE_MERGED_CLIENT;
 use leasehold_engine::state_machine::{Frozen, Loader, NotASnapshot, StateMachine};
 use leasehold_engine::wire::GROUP;
 use spec::Slot;
@@ -13,9 +14,6 @@ use super::comparison::Inbox;
 use super::entry::{Entry, Question, Reply, decode, encode};
 use super::executor::Executor;
 use super::stream::Stream;
-
-/// The result of a note, and of bytes that the layer does not know. Servers compare it, so it must not change.
-const USE_MERGED_CLIENT: &str = "this cluster merges its groups: use `merged::Client`. Nothing was changed";
 
 /// What one server's groups, its layer and its lent machine share. Nobody holds the lock during a call of that machine.
 pub(super) struct Shared {

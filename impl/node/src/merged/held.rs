@@ -6,6 +6,7 @@ use leasehold_engine::clock::millis;
 use leasehold_engine::internal::{Admission, Asker};
 use leasehold_engine::payload::Payload;
 use leasehold_engine::wire::{Ask, GROUP};
+use leasehold_store::kv;
 use spec::{LocalTime, Span};
 
 use super::entry::{Question, Reply, decode, is_ours};
@@ -21,6 +22,10 @@ const QUESTION_BYTES: usize = 512;
 pub(super) fn gate(ask: &Ask) -> Admission {
     match ask {
         Ask::Update(update) if !is_ours(&update.value.0) => Admission::Refuse,
+        // With these two, `leasehold members` reads a group's slot, and finds that the machine is not the store.
+        Ask::Read(query) if query.0.is_empty() || *query.0 == kv::Question::Directory.encode() => {
+            Admission::Pass
+        }
         Ask::Read(query) | Ask::ReadHere(query) if !is_ours(&query.0) => Admission::Refuse,
         Ask::ReadStale(query) if !is_ours(&query.0) => Admission::Refuse,
         Ask::ReadStale(query) if decode(&query.0).is_some_and(|it: Question| it != Question::Turns) => {
