@@ -210,6 +210,8 @@ fn while_a_group_has_no_majority_all_wait_and_say_for_which() {
 
     accounts.launch(3, "order");
     assert_eq!(accounts.ask(0, "deposit ann 1"), 2);
+    let is_refused = |server| accounts.cluster.said(server).contains("`merged::Client`");
+    assert!(!(0..3).any(is_refused), "the commands are not taken for plain clients");
 }
 
 #[test]

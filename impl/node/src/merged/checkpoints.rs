@@ -56,9 +56,13 @@ impl Checkpoints {
         Self { policy, tried: Position::default(), upload: None }
     }
 
-    /// Whether one is being made or sent.
-    pub(super) fn is_at_work(&self) -> bool {
-        !matches!(self.upload, None | Some(Upload::Confirming { .. }))
+    /// Whether one is being made or sent, and does not just wait.
+    pub(super) fn is_at_work(&self, executor: &Executor) -> bool {
+        match self.upload {
+            Some(Upload::Taking(..)) => executor.is_between_batches(),
+            Some(Upload::Serialising(..) | Upload::Sending { .. }) => true,
+            Some(Upload::Confirming { .. }) | None => false,
+        }
     }
 
     /// The position of one that is yet to be confirmed.

@@ -271,9 +271,10 @@ impl Comparison {
                     ));
                 }
             }
-            // In a tie, the other side must learn of this hash first. Otherwise it would go on, right or wrong.
+            // Unless a majority agrees, the others must learn of this hash first. Otherwise they would go on, right or wrong.
             let (against, all) = (2 * differing.len(), 1 + usize::from(others.len()));
-            if against > all || against == all && check.is_logged {
+            let is_outvoted = against > all && check.theirs.values().min() == check.theirs.values().max();
+            if is_outvoted || against >= all && check.is_logged {
                 return Err(Diverged {
                     group: GROUP,
                     slot: Slot(range.to),

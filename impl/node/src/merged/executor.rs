@@ -351,6 +351,10 @@ impl Executor {
             && self.backlog_bytes(streams) > 0
     }
 
+    pub(super) fn is_between_batches(&self) -> bool {
+        self.batch.is_none()
+    }
+
     /// Exact between batches.
     pub(super) fn position(&self) -> Position {
         Position { applied: self.applied, turns: self.turns.over().into(), offsets: self.offsets.clone() }

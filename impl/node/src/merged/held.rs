@@ -22,17 +22,21 @@ const QUESTION_BYTES: usize = 512;
 pub(super) fn gate(ask: &Ask) -> Admission {
     match ask {
         Ask::Update(update) if !is_ours(&update.value.0) => Admission::Refuse,
-        // With these two, `leasehold members` reads a group's slot, and finds that the machine is not the store.
-        Ask::Read(query) if query.0.is_empty() || *query.0 == kv::Question::Directory.encode() => {
-            Admission::Pass
+        Ask::Read(query) | Ask::ReadStale(query) if !is_ours(&query.0) && !is_probe(&query.0) => {
+            Admission::Refuse
         }
-        Ask::Read(query) | Ask::ReadHere(query) if !is_ours(&query.0) => Admission::Refuse,
-        Ask::ReadStale(query) if !is_ours(&query.0) => Admission::Refuse,
+        Ask::ReadHere(query) if !is_ours(&query.0) => Admission::Refuse,
         Ask::ReadStale(query) if decode(&query.0).is_some_and(|it: Question| it != Question::Turns) => {
             Admission::Divert
         }
         _ => Admission::Pass,
     }
+}
+
+/// With these queries the commands of all releases read a group's slot, and find that the machine is not the store.
+fn is_probe(query: &[u8]) -> bool {
+    query.is_empty()
+        || [kv::Question::Directory, kv::Question::Unfinished].iter().any(|it| it.encode() == query)
 }
 
 #[derive(Default)]

@@ -234,7 +234,7 @@ impl<M: StateMachine> Layer<M> {
         now: LocalTime,
     ) {
         // A slow snapshot makes the primary lag. It goes on renewing, or its work would be for nothing.
-        let is_at_work = self.checkpoints.is_at_work() && first.primary == Some(self.me);
+        let is_at_work = self.checkpoints.is_at_work(executor) && first.primary == Some(self.me);
         let is_fit = self.is_member && (self.progress.keeps_up() || is_at_work);
         let claim = self.election.tend(server, first, is_fit, is_at_work || !self.has_primary, now);
         if let Err(error) = self.checkpoints.advance(server, spawn, now) {

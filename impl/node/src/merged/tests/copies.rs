@@ -19,6 +19,14 @@ fn the_wrong_one_of_three_halts_and_is_right_again_after_a_start() {
 }
 
 #[test]
+fn all_halt_if_all_differ() {
+    let mut cluster = Cluster::of(3);
+    (0..).zip(&cluster.machines).for_each(|(count, machine)| machine.count.set(count));
+    cluster.add(20);
+    assert_eq!((cluster.halted.len(), cluster.checkpoints()), (3, 0));
+}
+
+#[test]
 fn a_disputed_checkpoint_waits_for_the_third_executor_however_long() {
     let mut cluster = Cluster::of(3);
     cluster.layers[2] = None;

@@ -29,7 +29,7 @@ fn all_executors_apply_one_order_whatever_faults_strike_or_last() {
         if seed / 2 % HARSH_ONCE_IN == 2 {
             simulation = simulation.plans(|seed| Plan { faults_for: millis(20_000), ..Plan::of_seed(seed) });
         }
-        if seed % 3 == 1 && seed / 2 % HARSH_ONCE_IN != 2 {
+        if seed % 7 % 3 == 2 && seed / 2 % HARSH_ONCE_IN != 2 {
             let harsh = [Fault::RateBeyond, Fault::StandStill, Fault::Jump, Fault::BusyDeath];
             simulation = simulation.faults(Fault::ALL.into_iter().filter(|it| !harsh.contains(it)));
         }

@@ -1,5 +1,5 @@
 //! A user's machine behind several groups in a merged order: the real layer at each server, and its real clients. In every other run a
-//! minority of the servers only orders. In most runs the machines take time, and in some one of them cannot keep up.
+//! minority of the servers only orders. In some of the others, one executor cannot keep up.
 
 mod client;
 mod fifo;
@@ -36,7 +36,7 @@ use crate::sim::world::{Faults, World};
 use client::Client;
 use fifo::{Fifo, Ticket};
 use members::Members;
-use process::{Process, Speed};
+use process::Process;
 
 /// Clients and executors have sessions in every group. With room for fewer they would do little but evict each other.
 const SESSIONS_MIN: usize = 200;
@@ -48,7 +48,7 @@ pub(crate) struct Merged {
     groups: u16,
     /// The servers from this one on execute.
     pub(crate) first_executor: usize,
-    speed: Speed,
+    /// The executor that cannot keep up.
     slow: Option<usize>,
     members: Members,
     policy: SnapshotPolicy,
@@ -85,7 +85,6 @@ impl Merged {
                 application: Fifo::new(Traffic::new(wiring, subject, only), judge.clone()),
                 groups,
                 first_executor,
-                speed: if rng.percent(50) { Speed::Moderate } else { Speed::Instant },
                 slow: slow.filter(|_| first_executor < minority && rng.percent(60)),
                 members: Members::default(),
                 policy: SnapshotPolicy { slots: plan.snapshot_slots, bytes: INTERVAL_BYTES },
@@ -170,8 +169,10 @@ impl Workload for Merged {
     fn end_step(&mut self, server: usize, process: &mut SimServer) {
         self.members.follow(server, process, &mut self.rng, self.now);
         let Some(beside) = &mut self.processes[server] else { return };
-        let speed = if self.slow == Some(server) { Speed::Slow } else { self.speed };
-        match (beside.tend(process, speed, &mut self.rng, self.now), &self.application.bug) {
+        match (
+            beside.tend(process, self.slow == Some(server), &mut self.rng, self.now),
+            &self.application.bug,
+        ) {
             (Ok(()), _) => {}
             (Err(Stopped::Diverged(_)), Some(bug)) if bug.at.get() == Some(server) => bug.is_found.set(true),
             (Err(error), _) => self.judge.complain(|| format!("server {server} stopped: {error}")),

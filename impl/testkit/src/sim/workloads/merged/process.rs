@@ -1,5 +1,7 @@
 //! What runs beside a server, in its process: the layer, the thread that calls its machine, and those that work in the background.
 
+use std::cell::Cell;
+
 use leasehold_engine::clock::millis;
 use leasehold_engine::internal::Work;
 use leasehold_engine::rng::Rng;
@@ -15,26 +17,9 @@ use crate::sim::hardware::state_cost::StateCost;
 /// The longest time that work in the background takes.
 const JOB_MAX: Span = millis(50);
 
-/// How long the calls of a machine take.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) enum Speed {
-    Instant,
-    /// It keeps up with the clients.
-    Moderate,
-    /// It does not, and some calls outlast a lease.
-    Slow,
-}
-
-impl Speed {
-    fn draw(self, rng: &mut Rng) -> Span {
-        match self {
-            Self::Instant => Span::ZERO,
-            Self::Moderate => rng.up_to(millis(1)),
-            Self::Slow if rng.percent(1) => rng.up_to(millis(3_000)),
-            Self::Slow => rng.up_to(millis(30)),
-        }
-    }
-}
+/// How long most calls take at an executor that cannot keep up, and how long one in a hundred does.
+const SLOW_MAX: Span = millis(30);
+const VERY_SLOW_MAX: Span = millis(3_000);
 
 pub(super) struct Process {
     pub(super) layer: Layer<Box<dyn StateMachine>>,
@@ -43,7 +28,7 @@ pub(super) struct Process {
     /// Each with the time at which it ends.
     jobs: Vec<(i64, Job)>,
     loan: Option<(i64, Loan<Box<dyn StateMachine>>)>,
-    /// Until then the machine pays for a pass over its state.
+    /// Until then the machine pays for its last call.
     busy_until: i64,
 }
 
@@ -59,7 +44,7 @@ impl Process {
     pub(super) fn tend(
         &mut self,
         server: &mut SimServer,
-        speed: Speed,
+        is_slow: bool,
         rng: &mut Rng,
         now: i64,
     ) -> Result<(), Stopped> {
@@ -68,11 +53,19 @@ impl Process {
         loop {
             internal::tend(layer, server, &mut |job| jobs.push((now + rng.up_to(JOB_MAX).0, job)))?;
             if let Some(lent) = internal::lend(layer) {
-                *loan = Some((now.max(*busy_until) + speed.draw(rng).0, lent));
+                let longest = if rng.percent(1) { VERY_SLOW_MAX } else { SLOW_MAX };
+                let delay = if is_slow { rng.up_to(longest) } else { Span::ZERO };
+                *loan = Some((now.max(*busy_until) + delay.0, lent));
             }
             let Some((_, mut due)) = loan.take_if(|(at, _)| *at <= now) else { return Ok(()) };
-            let ((), took) = cost.in_background(|| due.run(&|| speed != Speed::Instant));
-            *busy_until = now + took.0;
+            let took = Cell::new(Span::ZERO);
+            cost.in_background(|| {
+                due.run(&|| {
+                    took.set(cost.take());
+                    is_slow || took.get() > Span::ZERO
+                })
+            });
+            *busy_until = now + took.get().0;
             internal::take_back(layer, due);
         }
     }
