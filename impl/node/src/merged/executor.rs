@@ -130,7 +130,7 @@ impl Executor {
             match self.needed_checkpoint(streams) {
                 // A new cluster's first checkpoint may count no update, and still hold a state.
                 Some(it) if (1..=self.resumed).contains(&it.position().applied) => {
-                    self.go_to(it.position().clone())
+                    self.go_to(it.position().clone());
                 }
                 Some(checkpoint) => return Some(Call::Restore(checkpoint.clone())),
                 None => self.enter_next(streams)?,

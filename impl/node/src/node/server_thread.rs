@@ -247,7 +247,7 @@ impl ServerThread {
                 Ok(LocalRequest::Propose(group, value, done)) => server.propose(group, value, done),
                 Ok(LocalRequest::Read(group, query, done)) => server.query(group, query, done),
                 Ok(LocalRequest::ReadStale(group, query, done)) => {
-                    internal::query_stale(server, group, query, done)
+                    internal::query_stale(server, group, query, done);
                 }
                 Ok(LocalRequest::Freeze(group, done)) => internal::freeze(server, group, done),
                 Ok(LocalRequest::Status(group, done)) => {

@@ -47,6 +47,22 @@ fn all_executors_apply_one_order_whatever_faults_strike_or_last() {
 }
 
 #[test]
+fn executors_join_and_leave_while_servers_are_killed() {
+    let all = seeds::run(seeds::chosen(2), |seed| {
+        let simulation = Simulation::new(move || Ledger::new(seed.is_multiple_of(2)))
+            .updates(ledger::update)
+            .groups(3)
+            .faults([Fault::OtherMembers, Fault::Kill])
+            .length(Duration::from_secs(6))
+            .seeds(seed..seed + 1);
+        simulation.shrink_runs(false).run().map_err(|failure| failure.to_string())
+    });
+    let changes: u64 = all.iter().map(|it| it.faults.of(Fault::OtherMembers)).sum();
+    println!("{} runs: {changes} changes of members", all.len());
+    assert!(changes > 0 || all.len() == 1);
+}
+
+#[test]
 fn a_miscounting_executor_halts_and_nobody_restores_its_state() {
     seeds::run(seeds::chosen(2), |seed| {
         let subject = Rc::new(Subject {

@@ -63,7 +63,7 @@ impl Process {
                 due.run(&|| {
                     took.set(cost.take());
                     is_slow || took.get() > Span::ZERO
-                })
+                });
             });
             *busy_until = now + took.get().0;
             internal::take_back(layer, due);
