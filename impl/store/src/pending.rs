@@ -40,7 +40,8 @@ impl<T, E> Pending<T, E> {
 /// Runs a future of this crate on the calling thread, which it blocks. Do not call this from asynchronous code.
 pub fn wait<T>(future: impl Future<Output = T>) -> T {
     let waker = Arc::new(Waiting(thread::current())).into();
-    let (mut context, mut future) = (Context::from_waker(&waker), pin!(future));
+    // In a task of tokio's, a channel stops answering once the task's turn is used up, and this turn would never end.
+    let (mut context, mut future) = (Context::from_waker(&waker), pin!(tokio::task::unconstrained(future)));
     loop {
         match future.as_mut().poll(&mut context) {
             Poll::Ready(answer) => return answer,
