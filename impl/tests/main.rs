@@ -41,6 +41,7 @@ mod redis_clients;
 mod releases;
 mod removed_directory;
 mod repair;
+mod runtimes;
 mod scripts;
 mod settings;
 mod snapshots;

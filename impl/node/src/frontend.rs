@@ -5,5 +5,6 @@ mod availability;
 mod listener;
 pub mod page;
 pub mod redis;
+mod runtime;
 pub(crate) mod transaction_resolver;
 pub(crate) mod usage;

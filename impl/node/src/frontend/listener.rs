@@ -4,14 +4,14 @@ use std::convert::Infallible;
 use std::io::{self, Write};
 use std::net::SocketAddr;
 use std::sync::Arc;
-use std::thread::{self, JoinHandle};
+use std::thread::JoinHandle;
 use std::time::Duration;
 
 use rustix::net::sockopt::{set_socket_keepalive, set_tcp_keepidle, set_tcp_keepintvl};
 use tokio::net::{TcpListener, TcpStream};
-use tokio::runtime;
 use tokio::sync::{Semaphore, oneshot};
 
+use super::runtime;
 use crate::system;
 
 /// Delay after a failed accept, to avoid spinning when file descriptors run out.
@@ -51,21 +51,16 @@ impl Listener {
     where
         F: Future<Output = ()> + Send + 'static,
     {
-        let runtime = runtime::Builder::new_current_thread().enable_all().build()?;
-        let listener = runtime.block_on(TcpListener::bind(config.address))?;
-        let address = listener.local_addr()?;
         let (end, ended) = oneshot::channel();
-        let name = config.name.into();
-        let run = move || {
-            runtime.block_on(async {
+        let (address, thread) = runtime::spawn(config.name, async move {
+            let listener = TcpListener::bind(config.address).await?;
+            Ok((listener.local_addr()?, async move {
                 tokio::select! {
                     _ = ended => {}
                     () = accept_all(&listener, &config, serve) => {}
                 }
-            });
-            runtime.shutdown_background(); // Dropping the runtime would wait for blocking tasks.
-        };
-        let thread = thread::Builder::new().name(name).spawn(run)?;
+            }))
+        })?;
         Ok(Self { address, end: Some(end), thread: Some(thread) })
     }
 

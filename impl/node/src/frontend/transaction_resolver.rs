@@ -5,14 +5,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::future::{Future, pending};
 use std::io;
-use std::thread;
 use std::time::Duration;
 
 use leasehold_engine::status::Standing;
 use leasehold_store::kv::router::{Groups, Router};
 use leasehold_store::pending::join_all;
 use spec::shard::GroupId;
-use tokio::runtime;
 
 use crate::handle::Handle;
 
@@ -26,10 +24,9 @@ const GUESSES: u32 = 8;
 /// # Errors
 /// If the thread cannot be spawned.
 pub(crate) fn start(store: Router<Handle>) -> io::Result<()> {
-    let runtime = runtime::Builder::new_current_thread().enable_time().build()?;
     let handle = store.reach().clone();
-    let resolve = move || runtime.block_on(resolve_abandoned(store, || groups_led(&handle)));
-    thread::Builder::new().name("resolver".into()).spawn(resolve).map(drop)
+    let prepare = async { Ok(((), resolve_abandoned(store, move || groups_led(&handle)))) };
+    super::runtime::spawn("resolver", prepare).map(drop)
 }
 
 /// None once the server has stopped.
