@@ -17,10 +17,14 @@ pub enum Reason {
     /// This server's data is of another cluster.
     #[error(transparent)]
     OtherCluster(OtherCluster),
+    /// The data belongs to another kind of state machine than the program's. The text says which, and what to do.
+    #[error("{0}")]
+    OtherMachine(String),
     /// The program merges its groups, and the data was written without that.
     #[error(
         "this data was written by a program that does not merge its groups, and its updates would be ignored. Start that program \
-         with it, or set up a new cluster"
+         with it, or set up a new cluster. If that program ran here only by mistake, move the data directory away \
+         and run `leasehold recover`"
     )]
     NotMerged,
     /// The configuration has no group, or too many.

@@ -204,6 +204,11 @@ impl Verified {
         loaded.map(State::Loaded)
     }
 
+    /// Up to `length` bytes of the state.
+    pub(crate) fn first_state_bytes(&self, length: u64) -> io::Result<Vec<u8>> {
+        self.body.read(self.state_at.bytes, length)
+    }
+
     /// Writes the state once more.
     pub(crate) fn state(&self) -> Frozen {
         let mut reader = self.body.reader(self.state_at);
