@@ -15,8 +15,13 @@ use super::snapshots::snapshots_in;
 use super::{file, lineage, lock, replay};
 use crate::storage::identity::Identity;
 
-/// Implements [`Log::create`](super::Log::create).
-pub(super) fn create(dir: &Path, identity: Identity, incarnation: u64) -> Result<(), LogError> {
+/// Implements [`Log::create`](super::Log::create). `prepare` writes what must be there before a server can start.
+pub(super) fn create(
+    dir: &Path,
+    identity: Identity,
+    incarnation: u64,
+    prepare: impl FnOnce() -> Result<(), LogError>,
+) -> Result<(), LogError> {
     segment::create_directory(dir)?;
     let _lock = lock::take(dir)?;
     if let Some(found) = first_file(dir)? {
@@ -27,6 +32,7 @@ pub(super) fn create(dir: &Path, identity: Identity, incarnation: u64) -> Result
         }
     }
     lineage::forget(dir)?;
+    prepare()?;
     let header = SegmentHeader { identity, incarnation, segment: 1, start: Position::default() };
     Segment::create(dir, &header).map(drop)
 }

@@ -100,7 +100,10 @@ pub(super) fn note(dir: &Path, settings: Settings) -> Result<(), LogError> {
 }
 
 /// Durably writes a small file. Uses a temporary one, so that a crash leaves all or nothing.
-pub(super) fn write(dir: &Path, name: &str, text: &str) -> Result<(), LogError> {
+///
+/// # Errors
+/// If the disk fails or is full.
+pub fn write(dir: &Path, name: &str, text: &str) -> Result<(), LogError> {
     let (path, beside) = (dir.join(name), dir.join(name).with_extension("new"));
     if fs::read(&path).is_ok_and(|there| there == text.as_bytes()) {
         return sync_directory(dir); // Its writer may have died before syncing the directory.
