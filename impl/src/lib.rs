@@ -43,7 +43,7 @@
 //! [`Node::handle`] gives what can be cloned and moved to other threads and tasks. Many updates can be under way at
 //! once, and every server answers reads. `examples/counter.rs` is a whole program with three servers and a client.
 //!
-//! If one leader is the bottleneck, [`merged`] puts the same machine behind several.
+//! If one leader is the bottleneck, [`merged`] puts the same machine behind several. [`backup`] gets its data back after a disaster.
 //!
 //! [`sim::Simulation`] tests your machine in simulated clusters under faults, from an ordinary `#[test]`.
 //!
@@ -81,7 +81,7 @@
 #[doc(inline)]
 pub use leasehold_engine::{reason::Reason, state_machine, state_machine::StateMachine, status};
 #[doc(inline)]
-pub use leasehold_node::{config, config::NodeConfig, data, merged, node, node::Node};
+pub use leasehold_node::{backup, config, config::NodeConfig, data, merged, node, node::Node};
 #[doc(inline)]
 pub use leasehold_store::{admin, client, client::Client, kv, kv::Store};
 #[doc(inline)]

@@ -7,6 +7,7 @@ mod environment;
 mod facts;
 mod first_data;
 mod installation;
+mod kinds;
 mod merged;
 mod page;
 mod programs;

@@ -12,7 +12,7 @@ use leasehold::{Node, StateMachine, Store};
 use crate::support::{Cluster, wait_until};
 
 /// Forwards the extension, if `WHOLE`.
-struct Wrapper<const WHOLE: bool>(Store);
+pub(crate) struct Wrapper<const WHOLE: bool>(pub(crate) Store);
 
 impl<const WHOLE: bool> StateMachine for Wrapper<WHOLE> {
     fn apply(&mut self, slot: Slot, update: &[u8]) -> Vec<u8> {

@@ -17,6 +17,7 @@ use thiserror::Error;
 
 use crate::config::NodeConfig;
 use crate::exit::Exit;
+use crate::kind::Kind;
 
 /// Why a directory was not initialised. Nothing was changed.
 #[derive(Debug, Error)]
@@ -105,7 +106,9 @@ pub fn recover(config: &NodeConfig, recover: Recover) -> Result<Recovered, Begin
     if incarnation > Generation::INCARNATION_MAX {
         return Err(BeginError::TooHigh(incarnation));
     }
+    let kind = Kind::noted(&config.data);
     let set_aside = wal::set_aside(&config.data)?;
+    kind.map(|kind| kind.note(&config.data)).transpose()?;
     Log::create(&config.data, identity(config), incarnation)?;
     Ok(Recovered { incarnation, set_aside })
 }
@@ -128,7 +131,7 @@ fn former_incarnation(config: &NodeConfig, force: bool) -> Result<Incarnation, B
     Ok(found.incarnation)
 }
 
-fn identity(config: &NodeConfig) -> wal::Identity {
+pub(crate) fn identity(config: &NodeConfig) -> wal::Identity {
     wal::Identity { cluster: config.cluster, server: config.server }
 }
 

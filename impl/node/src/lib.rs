@@ -5,12 +5,14 @@
 
 #![warn(missing_docs)]
 
+pub mod backup;
 pub mod config;
 pub mod data;
 mod descriptors;
 pub mod exit;
 pub mod frontend;
 mod handle;
+mod kind;
 mod memory;
 #[doc(hidden)]
 pub mod memory_log;

@@ -10,8 +10,10 @@ mod server_type;
 mod standby;
 mod threads;
 
+use std::any::TypeId;
 use std::net::SocketAddr;
 use std::ops::Deref;
+use std::path::PathBuf;
 use std::sync::{Arc, mpsc};
 
 use leasehold_engine::clock::BootClock;
@@ -24,7 +26,7 @@ use leasehold_engine::reason::Reason;
 use leasehold_engine::rng::Rng;
 use leasehold_engine::server::{Server, Setup, Stopped};
 use leasehold_engine::state_machine::StateMachine;
-use leasehold_engine::storage::wal::{self, Log, Opened};
+use leasehold_engine::storage::wal::{self, Log, LogError, Opened};
 use leasehold_engine::telemetry::Report;
 use leasehold_engine::trace::Directory;
 pub use leasehold_engine::wire::GROUP;
@@ -32,13 +34,15 @@ use leasehold_store::kv::GROUPS_MAX;
 use leasehold_transport::{Credentials, Socket};
 use spec::{Config, ConfigError, ServerId};
 
+use crate::backup;
 use crate::config::{Configuration, NodeConfig};
 use crate::frontend::redis::{ExpiryWatch, RedisError};
 #[doc(hidden)]
 pub use crate::frontend::transaction_resolver::resolve_abandoned;
 use crate::handle::LocalRequest;
 pub use crate::handle::{Handle, Pending};
-use crate::merged::{self, Layer};
+use crate::kind::Program;
+use crate::merged::Layer;
 pub use error::StartError;
 use frontends::{FrontendPlan, Frontends};
 use merging::Merging;
@@ -70,6 +74,7 @@ impl Plan {
 #[derive(Debug)]
 pub struct Node {
     handle: Handle,
+    source: backup::Source,
     address: SocketAddr,
     frontends: Frontends,
     thread: Option<Threads>,
@@ -88,7 +93,7 @@ impl Node {
     /// Starts a server with an empty state machine, to which its log is applied.
     ///
     /// # Errors
-    /// If the configuration, the log or the address cannot be used.
+    /// If the configuration, the log or the address cannot be used, or the data belongs to another kind of state machine.
     pub fn start<S>(config: &NodeConfig, machine: S) -> Result<Self, StartError>
     where
         S: StateMachine + Send + 'static,
@@ -116,6 +121,7 @@ impl Node {
         Self::start_with_machines(
             &config.clone().into(),
             Box::new(move |_| machine.take()),
+            TypeId::of::<S>(),
             None,
             Box::new(notify),
         )
@@ -150,7 +156,7 @@ impl Node {
         S: StateMachine + Send + 'static,
     {
         let machines: Machines = Box::new(move |group| Some(Box::new(machine(group))));
-        Self::start_with_machines(configuration, machines, None, Box::new(notify))
+        Self::start_with_machines(configuration, machines, TypeId::of::<S>(), None, Box::new(notify))
     }
 
     /// Starts an executor of one state machine behind all of the configuration's groups; see [`merged`]. It must be a voter or a
@@ -186,13 +192,20 @@ impl Node {
         let mut machines: Vec<_> = (0..config.groups).map(|group| Some(layer.machine(group))).collect();
         let machines: Machines =
             Box::new(move |group| Some(Box::new(machines.get_mut(usize::from(group))?.take()?)));
-        Self::start_with_machines(configuration, machines, Some(layer), notify)
+        Self::start_with_machines(
+            configuration,
+            machines,
+            TypeId::of::<Layer<Machine>>(),
+            Some(layer),
+            notify,
+        )
     }
 
     /// `machines` must yield a state machine for every configured group.
     fn start_with_machines(
         configuration: &Configuration,
         mut machines: Machines,
+        machine_type: TypeId,
         layer: Option<Layer<Machine>>,
         mut notify: Notify,
     ) -> Result<Self, StartError> {
@@ -204,11 +217,11 @@ impl Node {
             notify(&Notice::Insecure);
         }
         let identity = wal::Identity { cluster: config.cluster, server: config.server };
+        let program = if layer.is_some() { Program::Merged } else { Program::of(&*first, machine_type) };
+        let refusal = |found| program.reason(&config.data, found);
+        let (kind, notes_kind) = (program.kind(), program.check(&config.data, identity).map_err(refusal)?);
         let (mut log, opened) = Log::open(&config.data, identity)?;
         wal::check_settings(&config.data, config.settings(), &opened.records)?;
-        if layer.is_some() && merged::is_foreign(&opened.records) {
-            return Err(Reason::NotMerged.into());
-        }
         let setup = setup(config, &opened);
         let unbound = |source| StartError::Bind { address: bind, source };
         let socket =
@@ -232,6 +245,11 @@ impl Node {
         }
         let mut groups = GroupStarter::new(protocol, opened.records, machines, resolver);
         groups.start_configured(&mut server, first, config.groups)?;
+        // Only now, when the machine has accepted its snapshots. A full server has to start before it can free any room.
+        match notes_kind.then(|| kind.note(&config.data)) {
+            None | Some(Ok(()) | Err(LogError::NoRoom { .. })) => {}
+            Some(Err(error)) => return Err(error.into()),
+        }
         server.begin_heartbeats();
         if config.founders.is_some_and(|founders| config.server >= founders)
             && let Some(address) = config.redis.and(config.redis_servers.get(usize::from(config.server)))
@@ -257,7 +275,8 @@ impl Node {
             told: Told::default(),
         };
         let thread = Threads::start(config.server, server, &handle).map_err(StartError::Thread)?;
-        Ok(Self { handle, address, frontends, thread: Some(thread) })
+        let source = backup::Source { cluster: config.cluster, kind, groups: config.groups };
+        Ok(Self { handle, source, address, frontends, thread: Some(thread) })
     }
 
     /// The address that it is bound to.
@@ -284,6 +303,17 @@ impl Node {
     /// If they are of no use, or the certificate has expired. The one before then stays in use.
     pub fn reload_certificate(&self) -> Result<bool, RedisError> {
         self.frontends.reload_certificate()
+    }
+
+    /// Writes a [backup] with every update that any server acknowledged before the call. Like a read, it waits for as long as no
+    /// quorum is reachable. Groups that are not merged are each taken at a moment of their own.
+    ///
+    /// Another thread writes the file, as a stream if the machine can [freeze](StateMachine::freeze). An existing file is replaced
+    /// only once the new one is whole and on disk. If the process dies, `backup-*.unfinished` may be left beside it.
+    ///
+    /// It fails if the machine takes no snapshots, is the store with several groups, or has a group of which this server is no member.
+    pub fn back_up(&self, to: impl Into<PathBuf>) -> backup::Pending {
+        self.source.back_up(self.handle(), to.into())
     }
 
     /// A cloneable handle for other threads. The node itself also dereferences to its handle.

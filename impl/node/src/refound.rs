@@ -10,6 +10,7 @@ mod store;
 use std::fs;
 use std::path::PathBuf;
 
+use leasehold_engine::internal::is_marker;
 use leasehold_engine::members::Foundation;
 use leasehold_engine::payload::Payload;
 use leasehold_engine::settings::Settings;
@@ -23,6 +24,8 @@ use spec::{
 };
 pub use store::{GroupSalvage, Salvage};
 use thiserror::Error;
+
+use crate::kind::{Kind, Program};
 
 /// Why the disks cannot be used. Nothing was changed.
 #[derive(Debug, Error)]
@@ -60,7 +63,7 @@ pub enum RefoundError {
         "group {0}: no server has an intact snapshot and the log that follows it. `leasehold doctor` says what is damaged"
     )]
     NoStart(u16),
-    /// The state machine rejects a snapshot.
+    /// The state machine rejects a snapshot, or the data belongs to another kind of state machine.
     #[error(transparent)]
     State(#[from] NotASnapshot),
 }
@@ -70,6 +73,8 @@ pub enum RefoundError {
 pub struct Survivors {
     disks: Vec<Disk>,
     settings: Settings,
+    /// Where the disks were read from, if from files.
+    directories: Vec<(PathBuf, Identity)>,
 }
 
 /// What one server's disk holds.
@@ -192,14 +197,39 @@ impl Survivors {
             settings = settings.or(wal::noted_settings(directory)?);
             disks.push((identity, found));
         }
+        let directories =
+            directories.iter().cloned().zip(disks.iter().map(|(identity, _)| *identity)).collect();
         let disks = disks.into_iter().map(|(identity, found)| Disk::examined(identity, found));
-        Ok(Self::of(settings.ok_or(RefoundError::Empty)?, disks.collect()))
+        Ok(Self { disks: disks.collect(), settings: settings.ok_or(RefoundError::Empty)?, directories })
     }
 
     /// The disks of different servers in one cluster, which was founded with these settings.
     #[must_use]
     pub fn of(settings: Settings, disks: Vec<Disk>) -> Self {
-        Self { disks, settings }
+        Self { disks, settings, directories: Vec::new() }
+    }
+
+    pub(crate) fn cluster(&self) -> Option<u64> {
+        self.directories.first().map(|(_, identity)| identity.cluster)
+    }
+
+    /// What the directories seem to belong to.
+    pub(crate) fn kinds(&self) -> impl Iterator<Item = Kind> {
+        self.directories.iter().filter_map(|(directory, identity)| Kind::likeliest(directory, *identity))
+    }
+
+    /// Fails if a directory belongs to another kind of program, whose updates this one would skip or misread.
+    pub(crate) fn check_kind(&self, program: Program<'_>) -> Result<(), RefoundError> {
+        for (directory, identity) in &self.directories {
+            program.check(directory, *identity).map_err(|found| {
+                let advice = match found {
+                    Kind::Store => "Salvage it with `leasehold refound`",
+                    _ => "Have the program that wrote it call `backup::salvage`",
+                };
+                NotASnapshot(program.refusal(directory, found, advice))
+            })?;
+        }
+        Ok(())
     }
 
     /// How many groups the cluster had.
@@ -231,7 +261,7 @@ impl Survivors {
     }
 
     /// Like [`Self::group`]. Also returns whether the disks include one of every quorum that can have acknowledged an update.
-    fn rebuild<S: StateMachine>(
+    pub(crate) fn rebuild<S: StateMachine>(
         &self,
         group: u16,
         foundation: Option<&Foundation>,
@@ -256,8 +286,13 @@ impl Survivors {
         let (deliveries, epoch) = replay(durable, &self.settings);
         for delivery in deliveries {
             match (delivery, content) {
-                (Delivery::Restore(_), Some(content)) => machine.restore(&content.state.0)?,
-                (Delivery::Apply { slot, value, .. }, _) => _ = machine.apply(slot, &value.0),
+                (Delivery::Restore(_), Some(content)) => match machine.loader() {
+                    Some(load) => machine.install(&mut *load(&mut &content.state.0[..])?)?,
+                    None => machine.restore(&content.state.0)?,
+                },
+                (Delivery::Apply { slot, value, .. }, _) if !is_marker(&value.0) => {
+                    _ = machine.apply(slot, &value.0);
+                }
                 _ => {}
             }
         }

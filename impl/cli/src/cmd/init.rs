@@ -12,7 +12,7 @@ use super::JSON_SCHEMA;
 
 const EXAMPLES: &str = "\
 Examples:
-  leasehold init --config 0.toml && leasehold node --config 0.toml    a new server's first start
+  leasehold init --config 0.toml && leasehold node --config 0.toml    a new server of the key-value store
 
 Run it once for each new server. A directory that already has a log is left unchanged (exit code 1).
 Never use it on a server that lost its data, which would forget its promises: use `leasehold recover`.";
@@ -45,7 +45,8 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
             false => String::new(),
         };
         eprintln!(
-            "server {server}: initialised {data}; start the server with `leasehold node --config {}`{then}",
+            "server {server}: initialised {data}; start the server (the key-value store with `leasehold node --config {}`, \
+             any other state machine with its own program){then}",
             path.display()
         );
     }

@@ -65,8 +65,9 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
         None => eprintln!("server {server}: nothing was left in {directory}"),
     }
     eprintln!(
-        "server {server}: reinitialised {directory} as incarnation {incarnation}. Start the server with `leasehold node \
-         --config {}`: it votes again once it has recovered from every other server",
+        "server {server}: reinitialised {directory} as incarnation {incarnation}. Start the server with the program that \
+         it ran before (for the key-value store, `leasehold node --config {}`): it votes again once it has recovered from \
+         every other server",
         path.display()
     );
     Ok(Exit::Done)

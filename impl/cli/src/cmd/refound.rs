@@ -16,6 +16,7 @@ Examples:
 Use this only if too many disks are permanently lost to ever form a majority; servers that still have their disks only
 need a restart. Stop ALL surviving servers and pass all their directories: omitting one may lose data. They are not
 modified. Import the output into a new cluster with a different `cluster` id. Never start the old servers again.
+This is for the key-value store. A program with a state machine of its own calls `backup::salvage`.
 
 Exit codes: 0 done · 1 a directory cannot be used · 2 the command line is wrong";
 

@@ -89,7 +89,12 @@ impl StartError {
             | Self::OneMachine(_)
             | Self::Settings(SettingsError::Changed { .. })
             | Self::Page(PageError::Public(_) | PageError::OpenStore(_)) => Exit::Usage,
-            Self::Thread(_) if matches!(self.reason(), Some(Reason::NotMerged | Reason::Groups(_))) => {
+            Self::Thread(_)
+                if matches!(
+                    self.reason(),
+                    Some(Reason::NotMerged | Reason::OtherMachine(_) | Reason::Groups(_))
+                ) =>
+            {
                 Exit::Usage
             }
             Self::Redis(RedisError::Bind { .. }) => Exit::Runtime,

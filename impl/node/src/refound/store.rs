@@ -10,6 +10,7 @@ use spec::Slot;
 use spec::shard::{DIRECTORY, GroupId};
 
 use super::{Left, RefoundError, Survivors};
+use crate::kind::{Kind, Program};
 
 /// What is left of a store.
 #[derive(Debug)]
@@ -42,8 +43,9 @@ impl Survivors {
     /// shows that it committed.
     ///
     /// # Errors
-    /// If a group has no usable state to start from.
+    /// If a group has no usable state to start from, or the data is not the store's.
     pub fn store(&self) -> Result<Salvage, RefoundError> {
+        self.check_kind(Program::Store)?;
         let (mut replays, mut groups) = (BTreeMap::<_, Replay>::new(), BTreeMap::new());
         let (mut missing, mut incomplete, mut count) = (Vec::new(), Vec::new(), 0);
         for group in 0..GROUPS_MAX {
@@ -83,6 +85,10 @@ impl Survivors {
         let absent =
             |group| format!("none of these servers has group {group}. Add the directory of one that does");
         let mut warnings: Vec<_> = missing.iter().map(absent).collect();
+        if self.kinds().any(|kind| kind != Kind::Store) {
+            warnings.push("most updates are not the store's, and were skipped. If another program wrote them, do not use this \
+                 output: have that program call `backup::salvage`".into());
+        }
         if lost > 0 {
             warnings.push(format!("all keys of {lost} of the {partitions} partitions are missing"));
         }

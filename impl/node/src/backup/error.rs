@@ -1,0 +1,68 @@
+//! Why a backup was not made, or not restored.
+
+use std::io;
+use std::path::{Path, PathBuf};
+
+use leasehold_engine::host::NodeError;
+
+use crate::data::BeginError;
+use crate::refound::RefoundError;
+
+/// Why a backup was not made, or not restored.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum Error {
+    /// The file cannot be written or read.
+    #[error("backup {}: {source}", path.display())]
+    #[non_exhaustive]
+    File {
+        /// The file.
+        path: PathBuf,
+        /// The cause; of the kind `InvalidData` if the file is truncated, damaged or no backup.
+        source: io::Error,
+    },
+    /// The backup is whole, but this server cannot begin with it.
+    #[error("backup {}: {why}. Nothing was changed", path.display())]
+    #[non_exhaustive]
+    Unfit {
+        /// The file.
+        path: PathBuf,
+        /// What does not fit.
+        why: String,
+    },
+    /// The state machine takes no snapshots.
+    #[error("the state machine takes no snapshots: implement `snapshot` and `restore`")]
+    NoSnapshots,
+    /// The state machine that was given for a salvage has applied updates.
+    #[error(
+        "the logs are applied to the state machine, and it is not empty: give it an empty scratch database"
+    )]
+    NotEmpty,
+    /// The key-value store has, or once had, several groups.
+    #[error(
+        "keys and transactions move between this store's groups, so their snapshots would not fit together: use `leasehold kv \
+         export`, or `leasehold refound` if a majority is lost"
+    )]
+    SplitStore,
+    /// The node has no copy of this group.
+    #[error("this server is no member of group {0}: make the backup at a voter or learner of every group")]
+    NoMember(u16),
+    /// The state machine itself has asked for a backup.
+    #[error("a state machine would wait for itself if it made its own backup: make it from another thread")]
+    FromMachine,
+    /// The node gave no snapshot.
+    #[error(transparent)]
+    Node(#[from] NodeError),
+    /// The surviving disks cannot be used.
+    #[error(transparent)]
+    Disks(#[from] RefoundError),
+    /// The new data directory cannot be initialised.
+    #[error(transparent)]
+    Directory(#[from] BeginError),
+}
+
+impl Error {
+    pub(super) fn file(path: &Path) -> impl FnOnce(io::Error) -> Self {
+        move |source| Self::File { path: path.into(), source }
+    }
+}

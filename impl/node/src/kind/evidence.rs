@@ -1,0 +1,100 @@
+//! What a directory's updates and snapshots show of the machine that wrote them. This is for the data of releases that did not note
+//! their kind, so the bytes below are theirs, and never change.
+
+use std::path::Path;
+
+use leasehold_engine::internal::first_state_bytes;
+use leasehold_engine::payload::Payload;
+use leasehold_engine::storage::wal::Identity;
+use leasehold_store::kv::Change;
+use leasehold_store::kv::control::Control;
+use spec::{Command, Record, Slot};
+
+use super::Kind;
+
+/// Begins an entry of the merged order, and follows a length of four bytes in its snapshots.
+const MERGED: &[u8] = b"\xFFLM";
+/// Begins the store's snapshot once it has a quota.
+const STORE_WITH_QUOTA: &[u8] = b"\xFF\xFF\xFF\xFF\xFF\xFF\xFF\xFF\xFF\x01\x04";
+/// Begins an update that concerns the quota.
+const CONTROL: u8 = 0x7F;
+
+#[derive(Default)]
+pub(super) struct Evidence {
+    /// How many updates look like those of each kind. A client may send any bytes, so one update proves little.
+    store: u64,
+    own: u64,
+    merged: u64,
+    /// A quota is set only once every server has run the store.
+    has_quota: bool,
+    has_data: bool,
+    /// None if there is no intact snapshot.
+    is_snapshot_merged: Option<bool>,
+}
+
+impl Evidence {
+    pub(super) fn of(dir: &Path, identity: Identity, records: &[(u16, Record<Payload>)]) -> Self {
+        let mut evidence = Self::default();
+        if let Some(state) = first_state_bytes(dir, identity, STORE_WITH_QUOTA.len() as u64) {
+            evidence.is_snapshot_merged = Some(state.get(4..).is_some_and(|head| head.starts_with(MERGED)));
+            (evidence.has_data, evidence.has_quota) = (true, state == STORE_WITH_QUOTA);
+        }
+        for (_, record) in records {
+            match record {
+                Record::Vote { command: Command::Update(update), .. }
+                | Record::Learnt { command: Command::Update(update), .. } => evidence.add(&update.value.0),
+                Record::Snapshot(snapshot) if snapshot.slot > Slot::NONE => evidence.has_data = true,
+                Record::Lacks { .. } => evidence.has_data = true,
+                _ => {}
+            }
+        }
+        evidence
+    }
+
+    fn add(&mut self, update: &[u8]) {
+        self.has_data = true;
+        if let Ok(((CONTROL, control), [])) = postcard::take_from_bytes::<(u8, Control)>(update) {
+            self.has_quota |= !matches!(control, Control::Call(_) | Control::Present { .. });
+        } else if update.starts_with(MERGED) {
+            self.merged += 1;
+        } else if is_change(update) {
+            self.store += 1;
+        } else if !update.is_empty() {
+            self.own += 1;
+        }
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        !self.has_data
+    }
+
+    pub(super) fn has_quota(&self) -> bool {
+        self.has_quota
+    }
+
+    /// Whether anything here looks like the work of this kind.
+    pub(super) fn allows(&self, kind: Kind) -> bool {
+        match (kind, self.is_snapshot_merged) {
+            (Kind::Merged, snapshot) => snapshot.unwrap_or(self.merged > 0),
+            (_, Some(true)) => false,
+            (Kind::Store, _) => self.store > 0 || self.has_quota,
+            (Kind::Own, _) => self.own > 0,
+        }
+    }
+
+    /// The allowed kind that has the most updates.
+    pub(super) fn likeliest(&self) -> Option<Kind> {
+        let counts = [(self.store, Kind::Store), (self.own, Kind::Own), (self.merged, Kind::Merged)];
+        let allowed = counts.into_iter().filter(|&(_, kind)| self.allows(kind));
+        allowed.max_by_key(|&(count, _)| count).map(|(_, kind)| kind)
+    }
+}
+
+/// The store ignores what follows a change, and so would find one in most small numbers. Its clients append only to a few.
+fn is_change(update: &[u8]) -> bool {
+    match postcard::take_from_bytes::<Change<&[u8]>>(update) {
+        Ok((_, []) | (Change::Tick(_), _)) => true,
+        Ok((change @ (Change::Transaction { .. } | Change::Prepare(_)), _)) => change.keys().next().is_some(),
+        _ => false,
+    }
+}
