@@ -4,8 +4,8 @@
 # ci/test.sh --more: all of ci/random.sh.
 #
 # ci/test.sh --slow [NAME...]: the ignored tests of impl/tests, one at a time: floods (hostile), full load (load), Redis' own clients
-# (redis_clients), a million commands beside redis-server (differential), and wall clocks that jump (wall_clock).
-# Some compare throughputs, so the machine should be idle.
+# (redis_clients), a million commands beside redis-server (differential), wall clocks that jump (wall_clock), and a hundred kills
+# of the example with a database (ledger). Some compare throughputs, so the machine should be idle.
 source "$(dirname "$0")/env.sh"
 
 if [[ ${1:-} == --slow ]]; then
@@ -17,6 +17,7 @@ if [[ ${1:-} == --slow ]]; then
     need npm
     need javac default-jdk-headless
     [[ -n ${JEDIS_CLASSPATH:-} ]] || need mvn maven
+    cargo build --release --locked -p leasehold --example ledger
     exec cargo test --release --locked -p leasehold --test all -- --ignored --test-threads 1 --nocapture "${@:2}"
 fi
 

@@ -21,6 +21,7 @@ mod invariant;
 mod keys;
 mod kinds;
 mod kit;
+mod ledger;
 mod lineage;
 mod load;
 mod machine_backup;
