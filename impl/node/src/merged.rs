@@ -41,7 +41,6 @@ pub use background::{Job, Spawn};
 pub(crate) use backup::{initial_states, salvage};
 pub use client::{Client, Pending};
 pub use entry::Execution;
-pub(crate) use entry::is_foreign;
 pub use error::Error;
 #[doc(hidden)]
 pub use {group_machine::GroupMachine, layer::Layer, request::Groups};

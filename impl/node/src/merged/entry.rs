@@ -6,7 +6,7 @@ use std::time::Duration;
 use leasehold_engine::payload::Payload;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
-use spec::{Command, Record, ServerId, Slot};
+use spec::{ServerId, Slot};
 
 /// Begins every entry, question, reply and snapshot. Its last byte is the format's version.
 const MAGIC: &[u8] = b"\xFFLM\x01";
@@ -179,15 +179,4 @@ pub(super) fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Option<T> {
 /// Whether the sender of these bytes knows of the layer.
 pub(super) fn is_ours(bytes: &[u8]) -> bool {
     bytes.starts_with(MAGIC)
-}
-
-/// Whether a log was written without this layer, which would ignore its updates. If it has a snapshot, restoring that tells.
-pub(crate) fn is_foreign(records: &[(u16, Record<Payload>)]) -> bool {
-    let evidence = records.iter().filter_map(|(_, record)| match record {
-        Record::Vote { command: Command::Update(update), .. }
-        | Record::Learnt { command: Command::Update(update), .. } => Some(!update.value.0.starts_with(MAGIC)),
-        Record::Snapshot(snapshot) if snapshot.slot > Slot::NONE => Some(false),
-        _ => None,
-    });
-    evidence.min().unwrap_or(false)
 }
