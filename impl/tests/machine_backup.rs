@@ -49,7 +49,9 @@ fn assert_comes_back(groups: u16, is_merged: bool) {
     let last = (0..machines).map(|group| add(&nodes[0], group).0).max().unwrap();
     assert!(salvage(1).unwrap_err().to_string().contains("a server has it open"));
     drop(nodes);
-    assert_eq!([1, 2].map(|servers| salvage(servers).unwrap().is_complete), [false, true]);
+    // One merged disk alone may lack the checkpoint by which another of its groups was trimmed.
+    assert!(salvage(1).map_or(is_merged, |it| !it.is_complete));
+    assert!(salvage(2).unwrap().is_complete);
 
     for (file, founders, count) in [(&taken, 2, 20), (&salvaged, 1, 21)] {
         let new = restored(founders, groups + u16::from(is_merged), file);
