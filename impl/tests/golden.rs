@@ -670,6 +670,7 @@ fn the_released_type_reads_the_messages_that_it_has_and_refuses_the_others() {
             (Err(_), PeerMessage::Announcement(_)) => assert_eq!(bytes, b"\x7e\x04b:80"),
             (Err(_), PeerMessage::Lineage(_)) => assert_eq!(bytes, [127, 1, 172, 2]),
             (Err(_), PeerMessage::Paths(_)) => assert_eq!(bytes[0], 13),
+            (Err(_), PeerMessage::Failed(..)) => assert_eq!(bytes[0], 14),
             (released, message) => assert_eq!(format!("{:?}", released.unwrap()), format!("{message:?}")),
         }
     }

@@ -173,7 +173,7 @@ impl<S: StateMachine> Executor<S> {
             Task::Restore(snapshot) => self.restore(snapshot.0, snapshot.1)?,
             Task::Freeze(protocol, Some(done)) => _ = done.send(Ok(self.freeze(*protocol))),
             Task::Freeze(protocol, None) => {
-                self.outputs.push(Output::Frozen(Box::new(self.freeze(*protocol))))
+                self.outputs.push(Output::Frozen(Box::new(self.freeze(*protocol))));
             }
             Task::PassTime(server) => {
                 self.latest_call.set(Method::PassTime);

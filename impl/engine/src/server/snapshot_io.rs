@@ -69,7 +69,7 @@ pub(super) fn write_frozen<D: Storage, N: Network, S: StateMachine>(
         match io.journal.storage().begin_frozen_snapshot(group.id, head, state) {
             Ok(()) => group.on_snapshot_begun(snapshot, all, &mut io.journal),
             Err(error) => {
-                alarms.push(group.snapshots.fail(Origin::Own, snapshot.slot, &error.to_string(), now))
+                alarms.push(group.snapshots.fail(Origin::Own, snapshot.slot, &error.to_string(), now));
             }
         }
     }

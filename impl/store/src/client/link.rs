@@ -242,7 +242,7 @@ impl<N: Network> Link<N> {
                 match response.answer {
                     _ if rest.is_empty() => {}
                     Answer::Stale | Answer::Forbidden => {
-                        self.failures.push((response.number, decode(rest).ok()?))
+                        self.failures.push((response.number, decode(rest).ok()?));
                     }
                     _ => _ = self.paths.insert(self.received.from, decode(rest).ok()?),
                 }
