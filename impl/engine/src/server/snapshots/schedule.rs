@@ -252,7 +252,7 @@ impl Progress {
     }
 
     pub(in crate::server) fn is_writing_own(&self) -> bool {
-        self.writing.contains(&Origin::Own)
+        self.is_freezing || self.writing.contains(&Origin::Own)
     }
 
     /// Whether a snapshot may be taken out of turn: not while one is being written, nor just after that failed.
@@ -382,7 +382,7 @@ impl Progress {
     }
 
     pub(in crate::server) fn begin_freezing(&mut self) {
-        self.is_freezing = true;
+        (self.is_freezing, self.written_bytes) = (true, Arc::default());
     }
 
     /// Returns whether the state at this slot is still of use. A fetched snapshot may have overtaken it.
