@@ -89,7 +89,7 @@ fn a_miscounting_executor_halts_and_nobody_restores_its_state() {
             world.advance(true, true)?;
         }
         // All start from the latest checkpoint, the wrong one too.
-        (0..plan.servers.into()).for_each(|server| world.go_down(server, millis(100)));
+        (0..plan.servers.into()).for_each(|server| world.end(server, Fault::Kill, millis(100)));
         world.run()
     });
 }
