@@ -15,6 +15,8 @@ use std::net::SocketAddr;
 use std::ops::Deref;
 use std::path::PathBuf;
 use std::sync::{Arc, mpsc};
+use std::time::Duration;
+use std::{io, thread};
 
 use leasehold_engine::clock::BootClock;
 use leasehold_engine::generation::Generation;
@@ -159,7 +161,7 @@ impl Node {
         Self::start_with_machines(configuration, machines, TypeId::of::<S>(), None, Box::new(notify))
     }
 
-    /// Starts an executor of one state machine behind all of the configuration's groups; see [`merged`]. It must be a voter or a
+    /// Starts an executor of one state machine behind all of the configuration's groups; see [`crate::merged`]. It must be a voter or a
     /// learner of every group.
     ///
     /// [`Handle::propose`] and [`Handle::read`] then reach that machine, whichever group a handle names. This node's updates are applied
@@ -225,7 +227,8 @@ impl Node {
         let setup = setup(config, &opened);
         let unbound = |source| StartError::Bind { address: bind, source };
         let socket =
-            Socket::bind(bind, setup.origin(), setup.datagram_bytes, credentials).map_err(unbound)?;
+            bind_patiently(|| Socket::bind(bind, setup.origin(), setup.datagram_bytes, credentials.clone()))
+                .map_err(unbound)?;
         let (address, waker) = (socket.address().map_err(unbound)?, socket.waker());
         let (sender, requests) = mpsc::channel();
         let handle = Handle::new(GROUP, sender, waker.clone());
@@ -364,7 +367,7 @@ impl Drop for Node {
 }
 
 /// A running server that only orders, in a cluster whose executors were started with [`Node::start_merged`]. It has no state machine,
-/// so its program proposes and reads through a [`merged::Client`]. Dropping it stops the server.
+/// so its program proposes and reads through a [`crate::merged::Client`]. Dropping it stops the server.
 #[derive(Debug)]
 pub struct Orderer(Node);
 
@@ -399,6 +402,20 @@ impl Orderer {
     pub fn stop(self) -> Result<(), Stopped> {
         self.0.stop()
     }
+}
+
+const BIND_RETRIES: u32 = 50;
+const BIND_EVERY: Duration = Duration::from_millis(20);
+
+/// While a program starts a child process, the child holds all its sockets, also one that it has just closed.
+fn bind_patiently(bind: impl Fn() -> io::Result<Socket>) -> io::Result<Socket> {
+    for _ in 0..BIND_RETRIES {
+        match bind() {
+            Err(error) if error.kind() == io::ErrorKind::AddrInUse => thread::sleep(BIND_EVERY),
+            bound => return bound,
+        }
+    }
+    bind()
 }
 
 fn setup(config: &NodeConfig, log: &Opened) -> Setup {
