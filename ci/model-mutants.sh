@@ -1,7 +1,9 @@
 #!/usr/bin/env bash
 # How much `model check` notices: a seeded sample of the changes that `cargo mutants` makes to the handlers, each judged by the default
 # check alone. A survivor fails this script unless ci/model-mutants.txt explains it, and so does an explanation of one that is noticed.
-# The method is in model/README.md. What each check printed is in target/model-mutants/logs.
+# The sample is the first 60 that compile, in the order of a hash of name and seed. Any failure counts as noticed, even a panic or an
+# incomplete search. The explanations are model-labelled, not proved, and a harmless mutant may still cause needless elections.
+# What each check printed is in target/model-mutants/logs.
 #
 #   ci/model-mutants.sh           the whole sample, in about an hour
 #   ci/model-mutants.sh TEXT      the mutants of the sample whose names contain the text

@@ -8,8 +8,12 @@
 (* delivery: that is duplication, reordering and, since none need ever be  *)
 (* delivered, loss.                                                        *)
 (*                                                                         *)
-(* README.md says how this corresponds to the Rust handlers and how the    *)
-(* states are compared.                                                    *)
+(* A server's message to itself is handled in the step that sends it, so   *)
+(* one step may run several handlers.  That is why a handler is an         *)
+(* operator from a server to [node, out]: the server afterwards, and the   *)
+(* effects that Caller carries out.  Rules mirrors rules.rs.               *)
+(*                                                                         *)
+(* README.md says how the states are compared with those of the model.     *)
 (***************************************************************************)
 EXTENDS Reductions
 

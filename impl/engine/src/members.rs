@@ -39,6 +39,9 @@ pub fn contacts(epoch: &Epoch) -> Contacts {
 }
 
 /// The initial members of a group founded while the cluster runs, as if set by its first slot.
+///
+/// It stays in the directory's state, so every restart begins the group in the same way. A member whose disk was replaced since
+/// must recover the group from its peers.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Foundation(Epoch);
 

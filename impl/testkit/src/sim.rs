@@ -21,7 +21,11 @@
 //! Leasehold's own random runs have it.
 //!
 //! By default the servers run a ledger. With [`Plan::with_shards`] they run the key-value store, whose clients pay each other, and
-//! in [`operations`] the store under all of an operator's commands. `docs/architecture.md` in the repository has a map of the code.
+//! in [`operations`] the store under all of an operator's commands.
+//!
+//! The code is layered: `plan` has a run's parameters, `hardware` what fails, `checks` what judges, `world` the time and the
+//! faults, and `workloads` the state machines and their clients. A test that must reach a particular case scripts it, instead of
+//! picking a seed.
 //!
 //! [`Findings`] are gathered throughout. The run fails, reporting its last events, as soon as
 //!

@@ -98,6 +98,21 @@ const LONG_RENEW_INTERVAL: Span = Span(60);
 const LONG_ELECTION_TIMEOUT: Span = Span(72);
 
 /// Which reductions are on.
+///
+/// Each reduction rests on an assumption about the handlers, which is tested:
+///
+/// - **A dead message has no effect.** `system/audit.rs` tries each in every scope. If one has, the scope is explored again with
+///   all messages.
+/// - **A timer that does not change its server only retransmits.** Under `check --all` each armed timer can fire at any time.
+///   Scopes `with retransmissions` also deliver its messages, and so does every schedule.
+/// - **Neither the absolute time nor the number of repetitions matters.** `step/tidying.rs` compares each call with a twin's. The
+///   assumption about time cannot be switched off.
+/// - **A server's messages to itself can be handled at once.** `pre-votes`, `lagging-candidate` and `lost-disk` delay them.
+/// - **Servers are interchangeable, and so are updates.** `five-leaders`, `five-holders` and `five-proposers` let any server
+///   lead. In `comeback`, leaders and updates come in any order.
+/// - **Elections without pre-votes cover those with them.** Every schedule uses pre-votes, and so do the scopes that say so.
+/// - **Schedules with the same events at all healthy servers are equivalent.** `model/tests/progress.rs` compares with running
+///   all.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Reductions {

@@ -1,5 +1,9 @@
 //! The global transition system, built directly on the handlers: the actions and the single next-state function. An action is
 //! one handler call at one server. Messages stay in a set, which models loss, duplication and reordering.
+//!
+//! A crash loses volatile state; with delayed writes, any prefix of the pending records may survive. A snapshot travels whole
+//! with the message that offers it, so it can arrive early, late or repeatedly, even when it is no longer needed. After each tick
+//! every server is shifted back to time zero, so there is no bound on how long a run lasts.
 
 mod applied;
 mod audit;

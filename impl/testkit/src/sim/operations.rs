@@ -14,6 +14,8 @@
 //!
 //! After the faults the last command must finish, every server must say *all well* and serve every group, and every watch must catch
 //! up. The checks of consensus and leases hold as in [every run](super).
+//!
+//! Clocks exceed their bound only in runs without leases, so no stale read is excused.
 
 use leasehold_engine::clock::millis;
 use leasehold_engine::rng::Rng;

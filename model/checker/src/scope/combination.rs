@@ -1,6 +1,8 @@
 //! The generator: the smallest scope in which some features can meet, for a shape of the group and its change.
 //!
 //! The scope's name lists what it is made of: `swap-rival-lease-lost`. A feature that is named twice happens twice.
+//!
+//! A new feature needs a word, a probe and bounds here. Then run `ci/generated.sh gaps WORD`.
 
 use super::features::{self as probe, IN_ONE_RUN};
 use super::table::in_full;

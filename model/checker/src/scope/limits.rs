@@ -1,5 +1,7 @@
 //! The limits of [`spec::Config`] that suit a cluster and that no scope would ever fill, made small. New bounds of any kind go here too,
 //! because programs build a [`Scope`](super::Scope) whole and it can get no field.
+//!
+//! Handle a new field in `in_words()` and in `Scope::validate()`.
 
 use serde::{Deserialize, Serialize};
 use spec::{Command, Config, SessionId, Slot, Update};

@@ -2,7 +2,7 @@
 //!
 //! Servers meet only in the network, in the ghost and in the scope's bounds. Between such meetings each runs by itself, so a
 //! *state set* (`sets.rs`) keeps a set of local states for each server and stands for all their combinations. Three reductions work
-//! on it, each argued in `model/REFERENCE.md`:
+//! on it, each argued where it is implemented:
 //!
 //! - **Postponed silent steps** (`closure.rs`): a step that no other server can notice is not interleaved with theirs.
 //! - **Subsumption** (`antichain.rs`): a set is skipped if another has its states and more messages.
@@ -11,6 +11,13 @@
 //! Each thread (`worker.rs`) takes work from `agenda.rs`, computes successors (`expand.rs`) from its tables of local transitions
 //! (`rows.rs`), and checks the properties (`inspect.rs`). `trace.rs` turns a violation into a run. A search on several processes
 //! has a [`shard`] in place of each thread and the agenda.
+//!
+//! The search is exact for two reasons. Every state in a set is reachable. And every reachable state is in some expanded set,
+//! possibly with additional messages. `model/tests/reduced.rs` verifies that it gives the properties the same inputs as the plain
+//! search, and `ci/model.sh oracles` does so for every scope of up to three million states.
+//!
+//! Faulty handlers can have endless runs, so the search gives up at a very long chain of sets, or at a very large set. The plain
+//! search then looks for a violation. If it finds none, the scope is incomplete.
 
 mod agenda;
 mod antichain;
@@ -70,7 +77,10 @@ const DEPTH_MAX: usize = 400;
 const NO_PARENT: u32 = u32::MAX;
 
 /// How many servers stand for election. With `k` views at most `k` servers do, and where servers are interchangeable every run
-/// is, but for their names, one in which these are the first `k`.
+/// is, but for their names, one in which these are the first `k`. No property depends on a name.
+///
+/// Servers are not interchangeable in a scope with a membership change, a failing disk or clock, a cut link, pre-votes, an
+/// initial leader, or several views per server.
 pub fn candidates(system: &System) -> u8 {
     let scope = &system.scope;
     let interchangeable = system.reduces().1 && scope.cut.is_none() && !scope.begun;

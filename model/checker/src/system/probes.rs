@@ -1,5 +1,7 @@
 //! Probes: situations that must occur somewhere in a scope, so that no property holds vacuously. A probe that is never
 //! reached fails the check.
+//!
+//! A new probe that reads a second server, or the observer's state, must also be listed in `OF_OTHERS`.
 
 mod features;
 mod limits;

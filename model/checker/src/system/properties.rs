@@ -1,6 +1,8 @@
 //! The properties: what must hold in every reachable state.
 //!
 //! A property sees only each server's [`Facts`](crate::state::Facts) and the ghost, so a search evaluates each combination once.
+//!
+//! A new one says in `can_fail` which bounds a violation needs. `model/src/tell/why.rs` explains violations.
 
 use spec::{Epoch, Membership, Rules, ServerId};
 

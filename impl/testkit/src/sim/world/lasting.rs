@@ -1,5 +1,7 @@
 //! The second phase of a run: a majority is healthy, and the other voters keep a fault for as long as the phase lasts, under a
 //! steady load. The majority must answer within the fault budget, and get by with the manual's [sizes](crate::sim::checks::sizes).
+//!
+//! With several groups, the majority is that of group 0.
 
 use leasehold_engine::clock::millis;
 use leasehold_engine::server::SnapshotPolicy;

@@ -2,6 +2,10 @@
 //!
 //! Nothing in the network need ever be delivered, so more messages allow more runs and never fewer. A set is therefore *covered*
 //! by one with the same ghost that has all of its local states and all of its messages.
+//!
+//! If a step only adds messages, and could have been taken before each local state of a set, the search takes it at once, because
+//! the result covers the set. Properties do not read the network. Two guards of refinement do, but extra messages only make them
+//! stricter; a test checks that no guard requires a message to be present.
 
 use super::sets::{Sets, StateSet};
 use crate::scope::SERVERS_MAX;

@@ -2,6 +2,11 @@
 //!
 //! A step is *silent* if it sends nothing new and alive, and changes neither the ghost nor the server's [class](super::rows::class).
 //! No other server can tell whether it was taken, so it is not interleaved with theirs: its result joins the server's set.
+//!
+//! Only the other, *visible* steps create successor sets, and those of one server that look the same from outside share one. In
+//! that successor the other servers keep their whole sets, with the states both before and after each silent step. That is why
+//! silent steps need not commute with clock ticks. A tick replaces each local state with the results of a slow and a fast clock
+//! step. Clocks drift independently, so one successor holds all combinations.
 
 use foldhash::HashMap;
 use spec::ServerId;

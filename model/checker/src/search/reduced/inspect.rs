@@ -2,6 +2,10 @@
 //!
 //! A set stands for up to millions of states. But a property reads only one [`Aspect`] of each server, which has few values. Each
 //! combination of those values is evaluated once.
+//!
+//! Recoverability is evaluated for every combination of whole servers. The checks of a step read other servers only through
+//! `Peer`, and are evaluated for every combination of its values. Whether an input is enabled depends on other servers only
+//! through `Spent`, which is the same for all local states of a set.
 
 use std::cell::Cell;
 

@@ -7,6 +7,12 @@
 //! What a part yields depends only on the sets that are due in it, and these are taken in an order that depends only on their
 //! content. So the counts are the same for any number of shards, wherever a part is worked on, and however often the search is
 //! [saved](Shard::save) and [restored](Shard::restore).
+//!
+//! The counts differ slightly from those of the local search, which breaks ties differently.
+//!
+//! Subsumption compares sets exactly. A hash that identifies a set or a checked combination has 128 bits, so the chance of a
+//! collision among 10^12 of them is 10^-15. A server's state or a ghost has 64 bits, and the chance among ten million is 3 in a
+//! million.
 
 mod batch;
 mod link;

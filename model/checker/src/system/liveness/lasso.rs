@@ -1,4 +1,6 @@
 //! A schedule that fails, as a way in and a cycle.
+//!
+//! The cycle is either exact, or repeats the same kinds of event with growing numbers until the deadline.
 
 use std::hash::{BuildHasher, Hash, Hasher};
 use std::mem::discriminant;

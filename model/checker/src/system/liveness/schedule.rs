@@ -5,6 +5,9 @@
 //! other armed timers fire in the first unit.
 //!
 //! After the first unit the servers have to settle. Then every member gets a new request and the leader a read, and they have to settle again.
+//!
+//! The election timeout is 12 units, plus a delay of up to 12 more, which is fixed for each server instead of random. A leader
+//! retransmits after 3 units, and renews its lease after at most 4. A snapshot arrives as soon as it is requested.
 
 use spec::{ServerId, Slot, Timer};
 

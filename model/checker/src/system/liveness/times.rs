@@ -1,4 +1,6 @@
 //! The worst time to recover, by kind of lasting fault.
+//!
+//! It can be longer without a fault than with one: a faulty server need not recover, but without a fault every server must.
 
 use serde::{Deserialize, Serialize};
 
