@@ -5,13 +5,13 @@ use std::path::Path;
 
 const TABLE: &str = include_str!("../FAULTS.md");
 
-/// The rows: number, tests, observed behaviour.
-fn rows() -> Vec<(usize, Vec<&'static str>, &'static str)> {
+/// The rows: number and tests.
+fn rows() -> Vec<(usize, Vec<&'static str>)> {
     let row = |line: &'static str| {
         let cells: Vec<_> = line.split('|').map(str::trim).collect();
         let number = cells.get(1)?.parse().ok()?;
         let tests = cells[3].split('`').filter(|part| part.contains("::") || is_script(part)).collect();
-        Some((number, tests, cells[4]))
+        Some((number, tests))
     };
     TABLE.lines().filter_map(row).collect()
 }
@@ -31,7 +31,7 @@ fn every_fault_has_its_row() {
 fn every_test_that_is_named_exists() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
     for (number, test) in
-        rows().into_iter().flat_map(|(number, tests, _)| tests.into_iter().map(move |test| (number, test)))
+        rows().into_iter().flat_map(|(number, tests)| tests.into_iter().map(move |test| (number, test)))
     {
         if is_script(test) {
             assert!(root.join(test).is_file(), "row {number}: there is no {test}");
@@ -52,9 +52,8 @@ fn every_test_that_is_named_exists() {
 }
 
 #[test]
-fn a_row_without_a_test_says_what_is_missing() {
-    for (number, tests, seen) in rows() {
-        assert_eq!(tests.is_empty(), seen.starts_with("not yet"), "row {number}: {seen}");
-        assert!(seen.len() > "not yet: ".len(), "row {number} says nothing");
+fn every_fault_has_a_test() {
+    for (number, tests) in rows() {
+        assert!(!tests.is_empty(), "row {number} names no test");
     }
 }
