@@ -1,4 +1,7 @@
 //! The messages that clients and servers exchange: the bodies of frames.
+//!
+//! For a client that paces, an answer with a status or the members is followed by the server's paths, and `Stale` or `Forbidden` may be
+//! followed by a cause. They are encoded as in the peer messages `Paths` and `Failed`.
 
 use std::net::SocketAddr;
 

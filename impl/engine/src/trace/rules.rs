@@ -1,4 +1,7 @@
 //! The rules under which a trace is replayed: those that the handlers followed in the release that wrote its format.
+//!
+//! The format rises whenever the handlers' behaviour changes. Formats 6 to 9 have the same encoding: 06474b6 wrote 6, e29b85a wrote 7,
+//! and 56a154b wrote 8.
 
 use serde::{Deserialize, Serialize};
 use spec::{Paxos, Rules, Slot, Span, View};
