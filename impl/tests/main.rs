@@ -25,6 +25,7 @@ mod ledger;
 mod lineage;
 mod load;
 mod machine_backup;
+mod manual;
 mod members;
 mod merged;
 mod names;

@@ -53,7 +53,7 @@ const A_CLIENT: u8 = u8::MAX;
 #[derive(Clone, PartialEq, Eq, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct NodeConfig {
-    /// The cluster's id.
+    /// The cluster's id. Give every cluster a new one, even if it replaces an earlier cluster.
     #[serde(default = "default_cluster")]
     pub cluster: u64,
     /// This server's id: its index in `servers`, from 0.
@@ -64,13 +64,13 @@ pub struct NodeConfig {
     pub data: PathBuf,
     /// The addresses of all servers, by id: IP addresses or host names, with ports.
     pub servers: Vec<Address>,
-    /// The first `founders` servers founded the cluster; all by default. The others [join](leasehold_engine::members) it while it runs. Must
+    /// The first `founders` servers founded the cluster; all by default. The others join it while it runs. Must
     /// be the same at every server and never change.
     pub founders: Option<u8>,
-    /// The address to bind, if it is not this server's in `servers`.
+    /// The address to bind, if it is not this server's in `servers`. For a host name, the default is all IPv4 addresses.
     pub listen: Option<SocketAddr>,
     /// The leader's lease, in milliseconds; 0 switches leases off, and every read asks a quorum. Fail-over takes
-    /// about one term, which must be longer than a round trip.
+    /// about one term, which should be at least four round trips.
     #[serde(default = "default_lease_ms")]
     pub lease_ms: u32,
     /// The lease renewal interval, in milliseconds; a third of the lease by default. Without leases it can only be raised, and
@@ -85,7 +85,7 @@ pub struct NodeConfig {
     /// How many servers must have an update on disk before it is acknowledged, and how many grants make a lease; a majority by
     /// default. Must be the same at every server.
     pub phase2_quorum: Option<u8>,
-    /// How many groups each server has, from 1 to [`GROUPS_MAX`]; each handles a share of the keys. Must be the same at every
+    /// How many groups the cluster begins with, from 1 to 64; each handles a share of the keys. Must be the same at every
     /// server and never change.
     #[serde(default = "default_groups", deserialize_with = "few_groups")]
     pub groups: u16,
@@ -101,7 +101,7 @@ pub struct NodeConfig {
     /// How many client sessions are kept. Must be the same at every server, or they diverge.
     #[serde(default = "default_sessions")]
     pub sessions: usize,
-    /// The maximum datagram size; for the default, see [`NodeConfig::datagram_bytes`].
+    /// The maximum datagram size; by default 1,200 bytes, or 16,384 if all servers are on loopback.
     pub datagram_bytes: Option<usize>,
     /// Slots between snapshots of the state machine.
     #[serde(default = "default_snapshot_slots")]
@@ -114,7 +114,7 @@ pub struct NodeConfig {
     /// Whether the page may be served beyond this machine.
     #[serde(default)]
     pub page_public: bool,
-    /// Host names that the page accepts, besides `localhost` and IP addresses.
+    /// Host names that the page accepts, besides `localhost` and IP addresses. Refusing others prevents DNS rebinding.
     #[serde(default)]
     pub page_hosts: Vec<String>,
     /// Access to the key-value store at the page's `/kv/`; none by default. On loopback only.
@@ -141,7 +141,7 @@ pub struct NodeConfig {
     /// The public key of each server, in the order of `servers`; a list of two while a server changes its key.
     #[serde(default, deserialize_with = "keys_of_servers")]
     pub server_keys: Vec<ServerKeys>,
-    /// The authorised clients.
+    /// The `name`, public `key` and `role` of each authorised client: `read-only`, `read-write` or `operator`.
     #[serde(default)]
     pub clients: Vec<ClientKeys>,
     /// Run without keys: anyone who can reach the servers can read and change everything. On loopback only.

@@ -11,15 +11,15 @@ use thiserror::Error;
 pub enum Exit {
     /// Success.
     Done = 0,
-    /// A runtime error.
+    /// A runtime error, or a negative result such as a missing key or a failed condition.
     Runtime = 1,
-    /// The command line or the configuration is wrong.
+    /// The command line, the configuration or the input is wrong.
     Usage = 2,
     /// A replay found a violation.
     Violated = 10,
     /// Some of the input could not be checked.
     Incomplete = 14,
-    /// Data on disk is damaged; it was left as it is.
+    /// Data on disk is damaged, or the server's state differs from the others'. The data was left as it is.
     DamagedData = 20,
     /// The data belongs to another cluster or another server.
     WrongIdentity = 21,
@@ -27,7 +27,7 @@ pub enum Exit {
     RecoverNeeded = 22,
     /// The disk cannot be read or written.
     Disk = 23,
-    /// There was no answer in time: the request may or may not have been carried out.
+    /// No answer came in time, or the result could not be printed. The request may or may not have been carried out.
     OutcomeUnknown = 24,
     /// Interrupted (Ctrl-C) with nothing to report.
     Interrupted = 130,
@@ -90,31 +90,5 @@ impl Failure {
     /// A failure to write to standard output.
     pub fn stdout(error: &std::io::Error) -> Self {
         Self::runtime(format!("standard output: {error}"))
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_manual_lists_every_exit_code() {
-        let manual = include_str!("../../../docs/exit-codes.md");
-        let codes = [
-            Exit::Done,
-            Exit::Runtime,
-            Exit::Usage,
-            Exit::Violated,
-            Exit::Incomplete,
-            Exit::DamagedData,
-            Exit::WrongIdentity,
-            Exit::RecoverNeeded,
-            Exit::Disk,
-            Exit::OutcomeUnknown,
-            Exit::Interrupted,
-        ];
-        for code in codes {
-            assert!(manual.contains(&format!("\n| {} | ", code as u8)), "{code:?}");
-        }
     }
 }

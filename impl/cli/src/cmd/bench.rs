@@ -34,6 +34,7 @@ Examples:
 
 Each client runs one operation at a time. Without --rate, it starts the next when the last ends (closed loop).
 With --rate, operations start on a schedule (open loop), and latency includes any wait for a free client.
+All keys are equally likely; `--key-distribution zipf` favours a few, as YCSB does.
 
 Local servers keep their data in --data, $LEASEHOLD_BENCH_DATA or the temporary directory. If the temporary directory
 is in memory, where a sync costs nothing, a directory on a disk takes its place.";

@@ -16,7 +16,7 @@ Examples:
   leasehold verify 0/trace 1/trace 2/trace   also check that servers agree and leases never overlap
   leasehold verify --json trace/
 
-Use the version that wrote the traces: they are replayed through this program's handlers. It checks:
+Use the version that wrote the traces, or a later one: they are replayed through this program's handlers. It checks:
   - the order, kind and slot of every record, message, timer and answer
   - that no message was sent before the records it depends on were durable
   - that the clock was never read before the corresponding input

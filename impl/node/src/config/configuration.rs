@@ -16,7 +16,7 @@ use super::{LoadError, NodeConfig, RedisOrder};
 pub struct Configuration {
     /// The settings that [`NodeConfig`] has a field for.
     pub base: NodeConfig,
-    /// Which of a Redis connection's commands keep their order.
+    /// Which of a Redis connection's commands keep their order: all (`connection`, the default), or those on one `key`.
     pub redis_order: RedisOrder,
     /// A second port at the address of `redis`, for clients that insist on a Sentinel that is nothing else.
     pub redis_sentinel_port: Option<NonZeroU16>,
