@@ -3,7 +3,7 @@
 # Then two of three servers are stopped, and whatever says how the cluster is must say the same.
 #
 # The four machines are mount namespaces with an /etc, a /usr/local and a /var/lib of their own, and the page's addresses are on one
-# loopback device. cargo, ssh, scp and systemctl are small stand-ins. What is left out are the commands for Docker. Linux, as root.
+# loopback device. cargo, ssh, scp and systemctl are small stand-ins. So are the base images for Docker. Linux, as root.
 source "$(dirname "$0")/env.sh"
 [[ $EUID -eq 0 ]] || fail "only root may have namespaces: sudo ci/operate.sh"
 
@@ -144,7 +144,7 @@ cat >"$work/docker.sh" <<'END'
 set -euo pipefail
 ip link set lo up
 dockerd --data-root "$work/docker" --exec-root "$work/docker-run" --pidfile "$work/docker.pid" --host "$DOCKER_HOST" 2>"$work/docker.log" &
-until docker version >/dev/null 2>&1; do kill -0 $! && sleep 0.1; done
+until docker version >/dev/null 2>&1; do kill -0 $! || exit; sleep 0.1; done
 docker compose version >/dev/null 2>&1 || docker() { if [[ $1 == compose ]]; then docker-compose "${@:2}"; else command docker "$@"; fi; }
 mkdir -p "$work/image/usr/local/bin"
 printf '#!/bin/sh\nmkdir -p target/release && cp /leasehold target/release/leasehold-cli\n' >"$work/image/usr/local/bin/cargo"
