@@ -45,6 +45,20 @@ bytes that are not UTF-8 in hexadecimal, under key_hex and value_hex.
 
 Exit codes: 0 done · 1 no such key, or the condition failed: nothing was changed · 24 outcome unknown (no answer in time)";
 
+const WATCH_FIELDS: &str = "\
+The field `change` says what happened to `key`:
+  put, cas, put_if_absent, add   its value is now `value`
+  append                         `value` was appended, and it now has `length` bytes
+  live                           its lifetime changed
+  delete, delete_if_equal        it was deleted
+  expire                         it had expired, and was removed
+  arrive, leave                  it moved to another group (with --moves; in either order)
+
+`slot` and `group` give the position in the log. `revision` and `ttl_left_ms` describe the key. Other fields repeat the request.
+
+A marker of --moments has the cut's slots in `moment`; `simultaneous` says whether they were all the latest at once. More than
+4 MiB of changes in one group are printed without waiting for a cut.";
+
 #[derive(Args, Debug)]
 #[command(after_help = EXAMPLES)]
 pub(crate) struct Arguments {
@@ -124,6 +138,7 @@ enum Operation {
         prefix: OsString,
     },
     /// Stream the changes that were applied as JSON lines, without gaps across fail-overs and moves
+    #[command(after_help = WATCH_FIELDS)]
     Watch {
         /// Only keys with this prefix
         #[arg(long, default_value = "", hide_default_value = true)]
