@@ -20,6 +20,53 @@ const LOOKS_MAX: usize = 64;
 /// Sends and receives messages. Messages sent together share datagrams.
 ///
 /// `N` is the underlying network: [`Udp`], or an in-memory one.
+///
+/// It has no threads or timers, and makes any retries when you send. Bound to `0.0.0.0` or `[::]`, it replies from the address at which a
+/// request arrived. `[::]` serves both families, and reports IPv4 senders by their IPv4 addresses.
+///
+/// ```
+/// use std::time::Duration;
+///
+/// use leasehold_transport::{
+///     ClientKeys, Credentials, DATAGRAM_BYTES_DEFAULT, Entropy, Origin, Peer, PrivateKey, Received, Role, Secret,
+///     Sender, Socket, decode,
+/// };
+///
+/// fn main() -> Result<(), Box<dyn std::error::Error>> {
+///     let mut entropy = Entropy::system();
+///     let [server_key, ann_key] = [(); 2].map(|()| PrivateKey::generate(&mut entropy));
+///     let secret = Secret::generate(&mut entropy);
+///     let ann = ClientKeys { name: "ann".into(), key: vec![ann_key.public()], role: Role::ReadOnly };
+///     let bind = |sender, key: &PrivateKey, server_address| {
+///         let origin = Origin { cluster: 1, sender, generation: 0 };
+///         let credentials = Credentials {
+///             key: key.clone(),
+///             secrets: vec![secret.clone()],
+///             servers: vec![(server_address, vec![server_key.public()])],
+///             clients: vec![ann.clone()],
+///         };
+///         Socket::bind(([127, 0, 0, 1], 0).into(), origin, DATAGRAM_BYTES_DEFAULT, Some(credentials))
+///     };
+///     let mut server = bind(Sender::Server(0), &server_key, None)?;
+///     let address = server.address()?;
+///     let mut client = bind(Sender::Client(7), &ann_key, Some(address))?;
+///
+///     client.send(address, 5, &"hello");
+///     client.flush(); // Messages sent before a flush can share a datagram.
+///
+///     let (mut heard, mut answer) = (Received::default(), Received::default());
+///     while !server.receive(&mut heard)? {
+///         client.wait(Some(Duration::from_millis(10)))?; // Both sides must receive to complete the handshake.
+///         client.receive(&mut answer)?;
+///     }
+///     assert_eq!(heard.peer, Peer::Client(Role::ReadOnly));
+///     for (channel, message) in heard.messages() {
+///         assert_eq!((channel, decode::<String>(message)?), (5, "hello".into()));
+///     }
+///     assert_eq!(server.counters().received, 1);
+///     Ok(())
+/// }
+/// ```
 #[derive(Debug)]
 pub struct Socket<N = Udp> {
     way: Way<N>,

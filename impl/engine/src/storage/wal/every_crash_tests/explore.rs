@@ -114,7 +114,7 @@ pub(super) fn damage(scenario: &Scenario) {
                 match restart(scenario, &harmed, owed) {
                     Ok(_) => {}
                     Err(error) if is_refusal(&*error) => {}
-                    // The limit in docs/formats.md: the sector looks as if the write had never reached it.
+                    // The limit in docs/storage.md: the sector looks as if the write had never reached it.
                     Err(_) if harm == Harm::Zeroed && last_write.contains(at) && once_zero.contains(at) => {
                         unnoticed += 1;
                     }
