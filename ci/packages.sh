@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # What a user gets without this checkout. Every library and both commands are packaged, and built from the packages alone. `cargo install
-# --git` installs the commands. The README's program embeds a node through a git dependency, and docs/embed.md's is
+# --git` installs the commands. The program on rustdoc's front page embeds a node through a git dependency, and docs/embed.md's is
 # tested as that page says. Everything runs outside the checkout.
 #
 # Git gives what is committed, so commit first.
@@ -18,7 +18,7 @@ trap '[[ -z $server ]] || kill "$server"; rm -rf "$work"' EXIT
 
 # The README's block in that language, from its section on installing.
 readme_block() {
-    sed -n '/^## Install and embed/,$p' "$CHECKOUT/README.md" | sed -n "/^\`\`\`$1/,/^\`\`\`/{/^\`\`\`/!p}" | sed "s,REPOSITORY,$REPOSITORY,"
+    sed -n '/^## Install/,$p' "$CHECKOUT/README.md" | sed -n "/^\`\`\`$1/,/^\`\`\`/{/^\`\`\`/!p}" | sed "s,REPOSITORY,$REPOSITORY,"
 }
 
 # try_commands DIRECTORY: the programs there check a scope, explain and report a counterexample, and keep a key.
@@ -77,16 +77,21 @@ installed() {
     echo "cargo install --git installs both commands"
 }
 
+# The block of that kind on the front page of `leasehold`.
+front_page_block() {
+    sed -n 's,^//! \?,,p' "$CHECKOUT/impl/src/lib.rs" | sed -n "/^\`\`\`$1/,/^\`\`\`/{/^\`\`\`/!p}" | sed "s,REPOSITORY,$REPOSITORY,"
+}
+
 embedded() {
     mkdir -p "$work/count/src"
     cd "$work/count"
-    printf '[package]\nname = "count"\nedition = "2024"\n[profile.dev]\ndebug = false\n%s\n' "$(readme_block toml)" >Cargo.toml
-    readme_block rust >src/main.rs
+    printf '[package]\nname = "count"\nedition = "2024"\n[profile.dev]\ndebug = false\n%s\n' "$(front_page_block toml)" >Cargo.toml
+    front_page_block no_run >src/main.rs
     for run in 1 2; do
-        [[ $(cargo run --quiet) == "run number $run" ]] || fail "the README's program miscounts"
+        [[ $(cargo run --quiet) == "run number $run" ]] || fail "the front page's program miscounts"
     done
     cd "$CHECKOUT"
-    echo "the README's program embeds a node, and finds its state again"
+    echo "the front page's program embeds a node, and finds its state again"
 }
 
 # All blocks of docs/embed.md in that language.
@@ -94,7 +99,7 @@ manual_blocks() {
     sed -n "/^\`\`\`$1/,/^\`\`\`/{/^\`\`\`/!p}" "$CHECKOUT/docs/embed.md" | sed "s,REPOSITORY,$REPOSITORY,"
 }
 
-# A new crate, filled from the text of docs/embed.md alone. Its test passes, and finds the mistake that the page suggests.
+# A new crate, filled as docs/embed.md says. Its test passes, and finds the mistake that the page suggests.
 manual() {
     local began
     cd "$work"
@@ -102,7 +107,7 @@ manual() {
     cd seats
     sed -i '/^\[dependencies\]/,$d' Cargo.toml
     manual_blocks toml >>Cargo.toml
-    manual_blocks rust >src/main.rs
+    cp "$CHECKOUT/impl/examples/seats.rs" src/main.rs
     cargo test --quiet --no-run
     began=$SECONDS
     cargo test --quiet >said 2>&1 && grep -q ' 1 passed' said || fail "the manual's test does not pass: $(cat said)"

@@ -1,4 +1,21 @@
-//! Accounts behind several leaders. Anybody may pay anybody, so the state cannot be partitioned. `docs/embed.md` shows how to run it.
+//! Accounts behind several leaders. Anybody may pay anybody, so the state cannot be partitioned.
+//!
+//! Write this to `0.toml`, and likewise `1.toml` and `2.toml`:
+//!
+//! ```toml
+//! server = 0
+//! data = "accounts-0"
+//! servers = ["127.0.0.1:7000", "127.0.0.1:7001", "127.0.0.1:7002"]
+//! groups = 3
+//! insecure = true
+//! ```
+//!
+//! Run these commands for each file, in a terminal of its own. Then type `deposit ann 10`, `pay ann bob 3` and `balance bob`.
+//!
+//! ```sh
+//! cargo run -p leasehold -- init --config 0.toml
+//! cargo run -p leasehold --example accounts -- execute 0.toml
+//! ```
 
 use std::collections::BTreeMap;
 use std::error::Error;

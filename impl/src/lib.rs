@@ -1,25 +1,59 @@
-//! The handlers of [`spec`] over UDP, with a write-ahead log: a replicated key-value store, and a library to
-//! replicate a state machine of your own.
+//! Replicates your state machine, or a ready-made key-value store, with Paxos over UDP. `docs/embed.md` in the repository is the
+//! guide, and this is the reference.
 //!
+//! # Where to start
+//!
+//! | to | use |
+//! | --- | --- |
+//! | define your state and its updates | [`StateMachine`] |
+//! | configure a server | [`NodeConfig`], or [`Configuration`](config::Configuration) to read a file |
+//! | create its data directory, once | [`data::init`] |
+//! | run it | [`Node`] |
+//! | propose and read, from any thread or task | [`Handle`](node::Handle), whose results are [`Pending`](pending::Pending) |
+//! | do so from another process | [`Client`] |
+//! | find out why something failed | [`Reason`], and [`Stopped`](server::Stopped) if a node has ended |
+//! | test your machine under faults | [`Simulation`](sim::Simulation) |
+//! | back up and restore | [`backup`] |
+//! | spread the load over several leaders | [`merged`] |
+//!
+//! # A first program
+//!
+//! The package `leasehold-node` leaves out the command and the simulator. `REPOSITORY` is the URL that you cloned.
+//!
+//! ```toml
+//! [dependencies]
+//! leasehold = { package = "leasehold-node", git = "REPOSITORY" }
 //! ```
-//! use leasehold::{Client, Node, NodeConfig, Store, data, testbed::free_addresses};
 //!
-//! # fn main() -> Result<(), Box<dyn std::error::Error>> {
-//! // A cluster of one server. It comes from a file in service: `config::Configuration::load`.
-//! let directory = tempfile::tempdir()?;
-//! let config = NodeConfig::new(0, directory.path().into(), free_addresses(1)?);
-//! data::init(&config)?; // Once: a server that finds no data does not take itself for new.
-//! let node = Node::start(&config, Store::default())?;
+//! ```no_run
+//! use leasehold::{Node, NodeConfig, StateMachine, data, spec::Slot};
 //!
-//! let client = Client::connect(&config.destination(None)?)?;
-//! let store = client.store(); // Clones of both share a socket.
-//! store.put("colour", "blue").wait()?; // In asynchronous code, whatever its executor: `.await?`
-//! assert_eq!(store.get("colour").wait()?, Some("blue".into()));
-//! assert!(store.swap("colour", "blue", "green").wait()?);
-//! node.stop()?;
-//! # Ok(())
-//! # }
+//! struct Count(u64);
+//!
+//! impl StateMachine for Count {
+//!     fn apply(&mut self, _: Slot, _update: &[u8]) -> Vec<u8> {
+//!         self.0 += 1;
+//!         self.query(b"")
+//!     }
+//!     fn query(&self, _query: &[u8]) -> Vec<u8> {
+//!         self.0.to_string().into()
+//!     }
+//! }
+//!
+//! fn main() -> Result<(), Box<dyn std::error::Error>> {
+//!     // Server 0 of one. A real cluster lists three or five addresses, and has keys.
+//!     let config = NodeConfig::new(0, "count-data".into(), vec!["127.0.0.1:0".parse()?]);
+//!     if !config.data.exists() {
+//!         data::init(&config)?; // A real cluster does this once, by hand: a lost disk must not look like a new one.
+//!     }
+//!     let node = Node::start(&config, Count(0))?;
+//!     let (_slot, count) = node.propose("run").wait()?;
+//!     println!("run number {}", String::from_utf8(count)?);
+//!     Ok(node.stop()?)
+//! }
 //! ```
+//!
+//! Also set `opt-level = 3` under `[profile.dev.package."*"]`, or handshakes take many times as long.
 //!
 //! # What you get
 //!
@@ -35,55 +69,47 @@
 //! Agreement rests on no clock. Reads under a lease rest on the clocks' rates only, within
 //! [`drift_ppm`](NodeConfig::drift_ppm).
 //!
-//! # How to embed it
+//! # The key-value store
 //!
-//! Implement [`StateMachine`] and start a [`Node`] on each server. Then propose updates and read through the node, or through a
-//! [`Client`] on any machine. `docs/embed.md` in the repository builds such a program step by step; its code is `examples/seats.rs`.
+//! [`Store`] is a state machine with a [typed client](client::StoreClient). [`client::feed`] watches and exports it, and [`admin`]
+//! changes members and groups.
 //!
-//! [`Node::handle`] gives what can be cloned and moved to other threads and tasks. Many updates can be under way at
-//! once, and every server answers reads. `examples/counter.rs` is a whole program with three servers and a client.
+//! ```
+//! use leasehold::{Client, Node, NodeConfig, Store, data, testbed::free_addresses};
 //!
-//! If one leader is the bottleneck, [`merged`] puts the same machine behind several. [`backup`] gets its data back after a disaster.
+//! # fn main() -> Result<(), Box<dyn std::error::Error>> {
+//! let directory = tempfile::tempdir()?;
+//! let config = NodeConfig::new(0, directory.path().into(), free_addresses(1)?);
+//! data::init(&config)?; // Once: a server that finds no data does not take itself for new.
+//! let node = Node::start(&config, Store::default())?;
 //!
-//! [`sim::Simulation`] tests your machine in simulated clusters under faults, from an ordinary `#[test]`.
-//!
-//! Have cargo optimise dependencies in development, too, in the `Cargo.toml` of your workspace. Without it handshakes take
-//! many times as long, and a busy machine does little else:
-//!
-//! ```toml
-//! [profile.dev.package."*"]
-//! opt-level = 3
+//! let client = Client::connect(&config.destination(None)?)?;
+//! let store = client.store(); // Clones of both share a socket.
+//! store.put("colour", "blue").wait()?; // In asynchronous code, whatever its executor: `.await?`
+//! assert_eq!(store.get("colour").wait()?, Some("blue".into()));
+//! assert!(store.swap("colour", "blue", "green").wait()?);
+//! node.stop()?;
+//! # Ok(())
+//! # }
 //! ```
 //!
-//! # How it is built
+//! # Packages
 //!
-//! This package is the command `leasehold`, and a facade over six crates. Depend on one of those to compile less. `leasehold-node`
-//! has all of this page but [`sim`] and [`testbed`], under the same names:
+//! This package is the command `leasehold`, and a facade over smaller ones. `leasehold-node` has everything below under the same names,
+//! except [`sim`] (in `leasehold-testkit`), [`testbed`] (in `leasehold-testbed`), [`pending`] (in `leasehold-store`) and [`server`] (in
+//! `leasehold-engine`). A program that is only a client needs only `leasehold-store`.
 //!
-//! ```toml
-//! leasehold = { package = "leasehold-node", git = "REPOSITORY" }
-//! ```
-//!
-//! | crate | holds | leaves out |
-//! | --- | --- | --- |
-//! | [`leasehold_engine`] | one server for any state machine: the loop, the log, snapshots, telemetry, traces | the server's thread, configuration, the store, hyper, rustls, clap |
-//! | [`leasehold_store`] | [`kv`], [`client`] and [`admin`] | the node, hyper, rustls, clap |
-//! | [`leasehold_node`] | [`node`], [`config`], [`data`], and the front ends for HTTP and Redis | local clusters, the simulation, clap |
-//! | [`leasehold_testbed`] | [local clusters](testbed) and the load generator | the simulation, clap |
-//! | [`leasehold_testkit`] | the simulation | clap |
-//! | [`leasehold_cli`] | the command | the simulation |
-//!
-//! Their modules also resolve here, as `leasehold::server` for instance; this page lists
-//! only those that an embedder needs. `docs/architecture.md` in the repository follows an update and a read through the code.
+//! Later releases add no fields to [`NodeConfig`] and no variants to the released error enums. New settings go to
+//! [`Configuration`](config::Configuration), and new failures to [`Reason`], which an error's `reason()` returns.
 
 #![warn(missing_docs)]
 
 #[doc(inline)]
-pub use leasehold_engine::{reason::Reason, state_machine, state_machine::StateMachine, status};
+pub use leasehold_engine::{reason::Reason, server, state_machine, state_machine::StateMachine, status};
 #[doc(inline)]
 pub use leasehold_node::{backup, config, config::NodeConfig, data, merged, node, node::Node};
 #[doc(inline)]
-pub use leasehold_store::{admin, client, client::Client, kv, kv::Store};
+pub use leasehold_store::{admin, client, client::Client, kv, kv::Store, pending};
 #[doc(inline)]
 pub use leasehold_testbed::testbed;
 #[doc(inline)]
@@ -95,12 +121,11 @@ pub use spec;
 pub use {
     leasehold_cli as cli,
     leasehold_engine::{
-        clock, generation, handlers, host, members, names, payload, rng, server, settings, storage,
-        telemetry, timers, trace, wire,
+        clock, generation, handlers, host, members, names, payload, rng, settings, storage, telemetry,
+        timers, trace, wire,
     },
     leasehold_node::frontend::{page, redis},
     leasehold_node::{exit, memory_log, refound},
-    leasehold_store::pending,
     leasehold_testbed::load,
     leasehold_testkit::fuzzing,
 };

@@ -33,11 +33,13 @@ fn a_leader_that_slept_is_fenced_off() {
 }
 
 #[test]
-fn the_code_of_the_manual_is_the_example_seats() {
-    let blocks = include_str!("../../docs/embed.md").split("```rust\n").skip(1);
-    let code: Vec<_> = blocks.map(|block| block.split_once("```").unwrap().0).collect();
-    let (_comment, example) = include_str!("../examples/seats.rs").split_once("\n\n").unwrap();
-    assert_eq!(code.join("\n"), example);
+fn the_code_of_the_manual_is_from_the_example_seats() {
+    let words = |code: &str| code.split_whitespace().collect::<Vec<_>>().join(" ");
+    let example = words(include_str!("../examples/seats.rs"));
+    for block in include_str!("../../docs/embed.md").split("```rust\n").skip(1) {
+        let code = block.split_once("```").unwrap().0;
+        assert!(example.contains(&words(code)), "{code}");
+    }
 }
 
 #[test]

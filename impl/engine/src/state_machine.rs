@@ -11,6 +11,7 @@ use thiserror::Error;
 pub use extension::{AppliedLog, Extension};
 
 /// The longest result or answer that travels to a client or another server. A longer one fails its request with an error that says so.
+/// An update whose result is too long *was* applied.
 pub const ANSWER_BYTES_MAX: usize = 16 << 20;
 
 /// A deterministic state machine, one copy at each server.
@@ -20,11 +21,14 @@ pub const ANSWER_BYTES_MAX: usize = 16 << 20;
 /// restart the server starts from an empty machine, restores its latest snapshot if it has one, and applies its
 /// log from there on again.
 ///
-/// The front page of the package `leasehold` has a complete example, with snapshots.
+/// `impl/examples/seats.rs` in the repository is a complete example, with snapshots.
 ///
 /// In a node, [`Self::apply`], [`Self::query`], [`Self::snapshot`] and [`Self::restore`] may take as long as they need: only this
 /// server's clients wait, while it goes on voting and renewing its lease. A large state spares them the last two by
 /// [`Self::freeze`], [`Self::loader`] and [`Self::install`].
+///
+/// All of a server's machines share one thread, and a start applies the log before the server votes. At a backlog of 64 MiB, the server
+/// takes updates only as fast as it applies them, and says that it is busy.
 pub trait StateMachine {
     /// Applies one update and returns its result, which the server keeps as the latest of the client's
     /// session. An update that cannot be understood must still give the same result everywhere.
@@ -128,6 +132,7 @@ pub trait StateMachine {
     ///
     /// A machine that wraps the store, and hands it updates and queries unchanged, returns the store's: `self.store.extension()`.
     /// It then works like the store itself, with Redis' protocol, the quota, several groups and the change feed.
+    /// Forward every other method too. Without this one, a node refuses the settings `redis` and `page_store`.
     fn extension(&self) -> Option<&dyn Extension> {
         None
     }

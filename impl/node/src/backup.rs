@@ -7,6 +7,8 @@
 //! | found a new cluster from either | [`restore`] at each founder, in place of [`data::init`] |
 //!
 //! The machine must take [snapshots](StateMachine::snapshot). `examples/ledger.rs` in the repository uses all three calls.
+//!
+//! Sessions are not restored. [`salvage`] reads the logs and snapshots into memory, and [`restore`] holds three copies of a merged state.
 
 mod error;
 mod source;

@@ -2,6 +2,7 @@
 //! directory ([`data`]), with [front ends](frontend) for HTTP and Redis' protocol.
 //!
 //! It is the package `leasehold` without the command line and the test kit, and offers what an embedder needs under the same names.
+//! Start at [`StateMachine`] and [`Node`]. The front page of `leasehold` has an overview and a first program.
 
 #![warn(missing_docs)]
 

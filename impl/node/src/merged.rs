@@ -1,10 +1,40 @@
 //! One state machine behind several leaders (Michael, *Scaling Leader-Based Agreement Protocols*, chapters 4 and 5).
 //!
 //! Any group orders an update. Every executor applies the updates of all groups, in the order that [`spec::merge::Turns`] gives them.
-//! That helps if one leader's network or processor is the limit, and execution is not. `docs/embed.md` in the repository has the guide.
+//! That helps if one leader's network or processor is the limit, and execution is not.
+//! A lone client is slower: it needs a second round trip for its results, and sometimes a round in which idle groups skip their turns.
 //!
 //! Start executors with [`Node::start_merged`](crate::node::Node::start_merged), and servers that only order with
 //! [`Orderer::start`](crate::node::Orderer::start). Other programs use this module's [`Client`].
+//! A server that only executes joins as a learner. `impl/examples/accounts.rs` in the repository is a complete program.
+//!
+//! # Guarantees
+//!
+//! Updates and reads are linearizable, and an update is applied at most once. The updates of one client or node keep their order,
+//! except after an unknown outcome. A slow executor holds up only its own program, and clients move to a faster one.
+//!
+//! Executors of one version compare their results. Of three or more, a wrong one halts, though it may answer clients until then. Of
+//! two, both halt. With one, nobody notices.
+//!
+//! # Limits
+//!
+//! - If any group has no majority, all updates wait, and so do the reads that follow them. Each other group accepts 16 MiB of waiting
+//!   updates. A client or node queues 64 MiB, and then says that it is busy.
+//! - An executor that is not a member of every group passes its program's requests to the leaders. They fail if no leader executes.
+//! - Each leader must reach an executor. While an executor cannot hear a leader, an update can take a second.
+//! - A result is kept for at least a second, and while its client goes on fetching. Results take 64 to 256 MiB of an executor's memory.
+//! - `StateMachine::extension` is ignored, so there is no Redis port, quota or change feed.
+//!
+//! # Checkpoints
+//!
+//! The groups store a *checkpoint*, which is a snapshot of your machine, and all later updates. One executor takes the checkpoints, and
+//! only its machine gets `pass_time`. If it fails, another takes over within about four seconds.
+//!
+//! A checkpoint is used once a majority of the executors has had the same results. Executors that are down must not fill the others'
+//! disks, so after `snapshot_bytes` of further updates it is enough that more agree than differ. That raises an alarm.
+//!
+//! Checkpoints travel through the log, and add up to 50% to the traffic. For the sizes in `docs/operate.md`, count four times your
+//! snapshot as the store's size.
 
 mod alarms;
 mod background;

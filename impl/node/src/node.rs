@@ -104,7 +104,7 @@ impl Node {
     }
 
     /// Like [`Node::start`], but passes notices to `notify`, in order. After the start it runs on a thread of its own, so it may
-    /// take its time, and call the node.
+    /// take its time, and call the node. However the node ends, the last notice is the role `Stopped`.
     ///
     /// # Errors
     /// As [`Node::start`]; and if the configuration has more than one group, each of which needs a machine.

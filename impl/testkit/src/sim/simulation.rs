@@ -65,9 +65,16 @@ use trial::{Step, Transcript};
 ///
 /// With the default plans, every second seed makes `apply` slow, and every third pads some results and answers beyond 1 MiB.
 ///
-/// The machine runs in one group, or [behind several](Self::groups). Groups that it [founds](StateMachine::founded) are not started. The first run adds a panic hook,
-/// which keeps quiet about the panics that the simulation catches and passes all others on. `docs/embed.md` in the repository
-/// has a whole example.
+/// After each run, *trials* replay its log on two new copies. Copy A only applies it. Copy B is also restarted, restored, given other
+/// times or asked more, so that a mistake shows even if no fault happened to expose it. The report infers the likely cause from the trial
+/// that failed, and shrinks the case until no step can be removed.
+///
+/// An update, query, result or answer can have 1,000,000 bytes. A call that never returns hangs the test, and with `panic = "abort"` a
+/// panic ends it without a report. The first run adds a panic hook, which keeps quiet about the panics that the simulation catches and
+/// passes all others on.
+///
+/// The machine runs in one group, or [behind several](Self::groups). Groups that it founds are not started. `docs/embed.md` in the
+/// repository has a whole example.
 #[must_use = "nothing runs before `check` or `run`"]
 pub struct Simulation<M> {
     subject: Subject,
@@ -129,7 +136,8 @@ impl<M: StateMachine + 'static> Simulation<M> {
     }
 
     /// The number of groups, from 1 to 8: one by default. With more, the machine runs behind all of them in a
-    /// [merged order](leasehold_node::merged), and each client's updates must also keep their order.
+    /// [merged order](leasehold_node::merged), and each client's updates must also keep their order. Some runs make one
+    /// executor slow. As with one group, the members change if [`Self::faults`] includes [`Fault::OtherMembers`].
     pub fn groups(mut self, groups: u16) -> Self {
         self.settings.groups = groups;
         self
