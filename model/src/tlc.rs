@@ -1,7 +1,7 @@
 //! The second checker: configures TLC for the module in `spec/tla`, and compares its states with the model's.
 //!
 //! [`projection`] maps model states to module states, [`value`] writes and reads TLA+ values, and [`compare`] counts distinct
-//! projected states and compares them with TLC's. `spec/tla/README.md` has the whole correspondence.
+//! projected states and compares them with TLC's. `spec/tla/README.md` says what is compared.
 
 pub mod compare;
 pub mod projection;
