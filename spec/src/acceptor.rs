@@ -97,7 +97,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
 
     /// Whether a vote for the slot keeps what is voted for ahead of what is committed within its limits. The next slot to be
     /// committed always has room, and so has one whose vote gives way to this one.
-    fn has_room_ahead(&self, slot: Slot) -> bool {
+    pub(crate) fn has_room_ahead(&self, slot: Slot) -> bool {
         let (history, config) = (&self.durable.history, &self.config);
         let near = slot.0 - history.committed().0 <= config.slots_ahead_max;
         let light = history.ahead_bytes() < WINDOWS_AHEAD * config.window_bytes;

@@ -15,6 +15,16 @@ impl<V: Value, R: Rules> Replica<V, R> {
     /// See [`Input::Submit`](crate::Input::Submit).
     #[doc(hidden)]
     pub fn submit(&mut self, command: Command<V>, effects: &mut Effects<V>) {
+        self.submit_with(command, Self::propose_pending, effects);
+    }
+
+    /// The same, with `propose` as in [`Self::enqueue_with`].
+    pub(crate) fn submit_with(
+        &mut self,
+        command: Command<V>,
+        propose: fn(&mut Self, &mut Effects<V>),
+        effects: &mut Effects<V>,
+    ) {
         let Some(request) = command.request() else { return };
         if let Some(outcome) = self.answered(&command) {
             effects.answer(request, outcome);
@@ -29,7 +39,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
         }
         match self.role {
             Role::Leading(_) => {
-                if !self.enqueue(command.clone(), effects) {
+                if !self.enqueue_with(command.clone(), propose, effects) {
                     effects.answer(request, Outcome::Busy);
                     return;
                 }

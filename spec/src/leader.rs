@@ -8,6 +8,7 @@ use crate::command::{Command, RequestId, Value};
 use crate::effect::{Delivery, Effect, Effects, ReadId, Timer, When};
 use crate::history::Slot;
 use crate::lease::Lease;
+use crate::membership::Membership;
 use crate::message::Message;
 use crate::participation::Cause;
 use crate::record::Record;
@@ -31,6 +32,18 @@ pub struct Proposal<V> {
     pub votes: ServerSet,
     /// Whether a quorum voted; it is committed once the slots below are.
     pub chosen: bool,
+}
+
+impl<V> Proposal<V> {
+    /// Counts a vote, and says whether the proposal is chosen by it.
+    pub(crate) fn count(&mut self, from: ServerId, rules: &impl Rules, membership: &Membership) -> bool {
+        if self.chosen {
+            return false;
+        }
+        self.votes.insert(from);
+        self.chosen = rules.is_quorum(membership, Phase::Two, self.votes);
+        self.chosen
+    }
 }
 
 /// A read that waits until it may be served.
@@ -128,6 +141,16 @@ impl<V: Value, R: Rules> Replica<V, R> {
     /// Takes a request into the queue, unless it is there (`Client_Update`, Figure 5.6). Whether it was
     /// taken or found.
     pub(crate) fn enqueue(&mut self, command: Command<V>, effects: &mut Effects<V>) -> bool {
+        self.enqueue_with(command, Self::propose_pending, effects)
+    }
+
+    /// The same, and `propose` is called if the request is new.
+    pub(crate) fn enqueue_with(
+        &mut self,
+        command: Command<V>,
+        propose: fn(&mut Self, &mut Effects<V>),
+        effects: &mut Effects<V>,
+    ) -> bool {
         let Role::Leading(leading) = &mut self.role else { return false };
         let Some(request) = command.request() else { return false };
         if leading.pending.len() >= self.config.waiting_max {
@@ -137,7 +160,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
             return true;
         }
         leading.pending.push_back(command);
-        self.propose_pending(effects);
+        propose(self, effects);
         true
     }
 
@@ -148,6 +171,13 @@ impl<V: Value, R: Rules> Replica<V, R> {
             return;
         }
         let first = leading.next;
+        self.assign_slots();
+        self.send_proposals_from(first, self.config.window_bytes, effects);
+    }
+
+    /// Makes proposals of the pending requests that the window has room for.
+    pub(crate) fn assign_slots(&mut self) {
+        let Role::Leading(leading) = &mut self.role else { return };
         while leading.has_room(self.config.window, self.config.window_bytes)
             && let Some(command) = leading.pending.pop_front()
         {
@@ -157,7 +187,6 @@ impl<V: Value, R: Rules> Replica<V, R> {
             leading.add_proposal(leading.next, command);
             leading.next = leading.next.next();
         }
-        self.send_proposals_from(first, self.config.window_bytes, effects);
     }
 
     /// Proposes a no-op in each slot up to `last` that has no proposal, as far as the window has room.
@@ -216,12 +245,11 @@ impl<V: Value, R: Rules> Replica<V, R> {
         if slot.is_none() {
             leading.idle_renewals = 0; // A long value on a slow link is no stall.
         }
-        let Some(proposal) = leading.proposals.get_mut(&slot).filter(|proposal| !proposal.chosen) else {
-            return;
-        };
-        proposal.votes.insert(from);
-        if self.rules.is_quorum(&self.epoch.membership, Phase::Two, proposal.votes) {
-            proposal.chosen = true;
+        if leading
+            .proposals
+            .get_mut(&slot)
+            .is_some_and(|it| it.count(from, &self.rules, &self.epoch.membership))
+        {
             self.advance_committed(now, effects);
         }
     }

@@ -10,8 +10,13 @@ mod judge;
 #[path = "support/schedule.rs"]
 mod schedule;
 
+use proptest::prelude::Rng;
 use proptest::test_runner::{Config as Cases, RngAlgorithm, TestCaseError, TestRng, TestRunner};
-use spec::{Durable, Effects, LocalTime, Paxos, Replica, Span};
+use spec::internal::{Batch, Proposals, Run, SendRun, Votes, equals_its_inputs, step_batch};
+use spec::{
+    Change, Command, Durable, Effects, LocalTime, Membership, Paxos, Replica, ServerId, SessionId, Slot,
+    Span, Update, View,
+};
 
 use judge::Judge;
 use schedule::{Event, Schedule, steps};
@@ -60,6 +65,81 @@ fn replaying_the_emitted_records_rebuilds_the_durable_state() {
         }
         Ok(())
     });
+}
+
+/// A batch around the slots and the view that a server is at.
+fn any_batch(replica: &Replica<u8>, rng: &mut TestRng) -> Batch<u8> {
+    let mut below = |end: u64| rng.next_u64() % end;
+    let (history, promised) = (replica.history(), replica.durable().promised);
+    let from = ServerId(u8::try_from(below(4)).unwrap());
+    let view = if below(8) == 0 {
+        View { epoch: replica.epoch().name, ..View::new(promised.number + below(2), from) }
+    } else {
+        promised
+    };
+    let (count, incarnation) = (below(5), u64::from(below(30) == 0));
+    let command = |_| match below(12) {
+        0 => {
+            let membership = Membership::of((0..3).map(ServerId).filter(|&it| it != from).collect());
+            Command::Change(
+                Change { nonce: below(9), replaces: replica.epoch().name, membership, contacts: Vec::new() }
+                    .into(),
+            )
+        }
+        1..6 => Command::Open { nonce: below(20) },
+        _ => Command::Update(Update {
+            session: SessionId(Slot(below(history.last().0 + 1))),
+            sequence: below(3),
+            value: 0,
+        }),
+    };
+    let commands = (0..count).map(command).collect();
+    let mut near = |slot: Slot| Slot(slot.0 + below(2) + below(2));
+    let (low, high) = (near(history.committed()), near(history.last()));
+    match below(5) {
+        0 => Batch::Submit(commands),
+        1 if view.leader != replica.config().me => Batch::Receive(
+            (view.leader, incarnation),
+            Run::Propose(Proposals { view, first: high, committed: low, commands }),
+        ),
+        _ => Batch::Receive(
+            (from, incarnation),
+            Run::Accept(Votes { view, first: low, count: count.try_into().unwrap() }),
+        ),
+    }
+}
+
+#[test]
+fn a_batch_equals_its_single_inputs() {
+    let cases = std::env::var("PROPERTY_CASES").map_or(300, |cases| cases.parse().expect("it is a number"));
+    // How often a run was proposed, voted for, and committed.
+    let seen = std::cell::RefCell::new([0; 3]);
+    in_every_schedule(cases, 600, |mut schedule| {
+        let mut rng = TestRng::deterministic_rng(RngAlgorithm::XorShift);
+        while let Some(event) = schedule.step() {
+            let Event::Input { id, now, .. } = event else { continue };
+            let (mut replica, mut own) = (schedule.group.server(id).replica.clone().unwrap(), None);
+            for _ in 0..12 {
+                let batch = own.take().unwrap_or_else(|| any_batch(&replica, &mut rng));
+                proptest::prop_assert!(
+                    equals_its_inputs(&replica, batch.clone(), now),
+                    "{batch:?} at {replica:?}"
+                );
+                let (before, is_votes) =
+                    (replica.applied(), matches!(batch, Batch::Receive(_, Run::Accept(_))));
+                if let Some(SendRun { to, run, .. }) =
+                    step_batch(&mut replica, batch, now, &mut Effects::new())
+                {
+                    seen.borrow_mut()[usize::from(matches!(run, Run::Accept(_)))] += 1;
+                    own = (to.contains(id) && !rng.next_u64().is_multiple_of(4))
+                        .then_some(Batch::Receive((id, 0), run));
+                }
+                seen.borrow_mut()[2] += u32::from(is_votes && replica.applied() > before.next());
+            }
+        }
+        Ok(())
+    });
+    assert!(seen.borrow().iter().all(|&times| times > cases), "{seen:?}");
 }
 
 /// Runs a schedule with a twin beside each server. `twin` prepares it before each input, given the time of the
