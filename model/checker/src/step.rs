@@ -375,7 +375,7 @@ impl Stepper {
     }
 
     /// The command that submits an update.
-    fn command(&self, value: Value) -> Command<Value> {
+    pub(crate) fn command(&self, value: Value) -> Command<Value> {
         let (session, sequence) = self.scope.request(value);
         Command::Update(Update { session, sequence, value })
     }

@@ -7,6 +7,7 @@
 
 mod applied;
 mod audit;
+mod batches;
 pub mod branch_coverage;
 pub mod findings;
 pub mod liveness;
