@@ -22,6 +22,8 @@ use crate::storage::snapshot::{Content, State};
 
 /// About what a waiting task or query takes in memory, beside its bytes.
 pub(super) const OVERHEAD_BYTES: usize = 96;
+/// Enough to keep the memory busy, and few enough to stay in the nearest caches.
+const PREFETCHED_TASKS: usize = 64;
 
 /// A snapshot's head and state; none if the machine takes no snapshots.
 pub type Taken = Option<(Content, Frozen)>;
@@ -147,7 +149,11 @@ impl<S: StateMachine> Executor<S> {
             }
         }
         let mut has_called = false;
-        while let Some(task) = self.tasks.pop_front() {
+        for done in 0.. {
+            let Some(task) = self.tasks.pop_front() else { return };
+            if done % PREFETCHED_TASKS == 0 {
+                self.prefetch();
+            }
             let calls = !matches!(task, Task::Answer(_) | Task::Evict(_) | Task::Reach(..));
             if calls && std::mem::replace(&mut has_called, true) && should_pause() {
                 return self.tasks.push_front(task);
@@ -159,12 +165,20 @@ impl<S: StateMachine> Executor<S> {
         }
     }
 
+    fn prefetch(&self) {
+        let Some(extension) = self.machine.extension() else { return };
+        extension.prefetch(&mut self.tasks.iter().take(PREFETCHED_TASKS).filter_map(|task| match task {
+            Task::Apply(_, _, update) => Some(&*update.0),
+            _ => None,
+        }));
+    }
+
     fn execute(&mut self, task: Task) -> Result<(), NotASnapshot> {
         match task {
             Task::Apply(slot, session, update) => self.apply(slot, session, &update),
             Task::Answer(request) => {
                 let kept = match request {
-                    RequestId::Update { session, .. } => self.results.all().get(&session).cloned(),
+                    RequestId::Update { session, .. } => self.results.get(session).cloned(),
                     RequestId::Open { .. } | RequestId::Change { .. } => None,
                 };
                 self.outputs.push(Output::Result(request, kept));
@@ -230,7 +244,7 @@ impl<S: StateMachine> Executor<S> {
             Some::<Frozen>(Box::new(move |out| out.write_all(&bytes)))
         };
         let state = self.machine.freeze().or_else(serialised)?;
-        let mut head = Content { protocol, results: self.results.all().clone(), ..Content::default() };
+        let mut head = Content { protocol, results: self.results.all(), ..Content::default() };
         self.chain.save(&mut head, self.machine.applied());
         Some((head, state))
     }

@@ -12,6 +12,11 @@ pub trait Extension {
         false
     }
 
+    /// These updates are applied next. A large state can touch their memory now, so that the cache misses overlap.
+    fn prefetch(&self, updates: &mut dyn Iterator<Item = &[u8]>) {
+        let _ = updates;
+    }
+
     /// Notes on what the update in `slot` did, which the machine has just applied. The server keeps them beside the update for
     /// [`Self::answer_from_log`] until it trims its log. Notes are in memory only: after a restart they are made again from the latest
     /// snapshot on. They should be short, and equal at all servers.

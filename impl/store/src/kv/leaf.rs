@@ -60,20 +60,25 @@ impl Leaf {
 
     /// A key's position, if it is here.
     pub(super) fn find(&self, key: &[u8]) -> Option<usize> {
+        self.candidates(key).find(|(_, record)| record.key() == key).map(|(at, _)| at)
+    }
+
+    /// The records that have a key's fingerprint, with their positions. None of them is read.
+    pub(super) fn candidates(&self, key: &[u8]) -> impl Iterator<Item = (usize, &Record)> + use<'_> {
         let (wanted, _) = halves_of_hash(key);
-        let chunks = self.fingerprints.as_chunks::<LANES>().0.iter().zip(self.records.chunks(LANES));
-        for (chunk, (fingerprints, records)) in chunks.enumerate() {
+        let chunks = self.fingerprints.as_chunks::<LANES>().0.iter().take(self.records.len().div_ceil(LANES));
+        chunks
+            .enumerate()
             // Without an early exit, this compiles to a few vector instructions.
-            if fingerprints.iter().fold(false, |any, &found| any | (found == wanted)) {
-                let mut candidates = fingerprints.iter().zip(records);
-                if let Some(lane) =
-                    candidates.position(|(&found, record)| found == wanted && record.key() == key)
-                {
-                    return Some(chunk * LANES + lane);
-                }
-            }
-        }
-        None
+            .filter(move |(_, chunk)| chunk.iter().fold(false, |any, &found| any | (found == wanted)))
+            .flat_map(|(number, chunk)| (number * LANES..).zip(chunk))
+            .filter(move |&(_, &found)| found == wanted)
+            .filter_map(|(at, _)| Some((at, self.records.get(at)?)))
+    }
+
+    /// Reads from each cache line that [`Self::candidates`] needs.
+    pub(super) fn touch(&self) -> usize {
+        self.fingerprints.iter().step_by(2 * LANES).fold(self.records.len(), |sum, &it| sum ^ usize::from(it))
     }
 
     /// How many keys are less than this one.

@@ -5,6 +5,7 @@
 //! nodes hold clones of its keys.
 
 use std::fmt::{self, Debug, Formatter};
+use std::hint::black_box;
 use std::ops::Bound;
 use std::sync::Arc;
 
@@ -18,6 +19,8 @@ use super::separator::{Probe, Separator};
 const LEAF_MIN: usize = LEAF_MAX / 4;
 /// What a record costs beside its key and value: its metadata, the allocator's overhead, and its place in a leaf.
 pub(super) const RECORD_OVERHEAD: u64 = 64;
+/// Fewer records stay in the processor's caches, where a second look-up costs more than it saves.
+const PREFETCHED_LEN_MIN: u64 = 1 << 15;
 
 type Leaves = OrdMap<Separator, Arc<Leaf>>;
 
@@ -48,6 +51,18 @@ impl Records {
     pub(super) fn get(&self, key: &[u8]) -> Option<&Record> {
         let (_, leaf) = self.leaves.get_prev(&Probe::new(key))?;
         leaf.find(key).map(|at| &leaf.records()[at])
+    }
+
+    /// Brings the records of these keys into the processor's cache. Each pass follows one pointer for all keys.
+    pub(super) fn prefetch<'a>(&self, keys: impl Iterator<Item = &'a [u8]>) {
+        if self.len < PREFETCHED_LEN_MIN {
+            return;
+        }
+        let leaves: Vec<_> =
+            keys.filter_map(|key| Some((key, self.leaves.get_prev(&Probe::new(key))?.1))).collect();
+        black_box(leaves.iter().fold(0, |sum, (_, leaf)| sum ^ Arc::strong_count(leaf) ^ leaf.touch()));
+        let records: Vec<_> = leaves.iter().filter_map(|(key, leaf)| leaf.candidates(key).next()).collect();
+        black_box(records.iter().fold(0, |sum, (_, record)| sum ^ record.touch()));
     }
 
     /// Adds a record, in place of the one that its key has.

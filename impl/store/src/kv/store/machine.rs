@@ -112,6 +112,14 @@ impl Extension for Store {
         )
     }
 
+    fn prefetch(&self, updates: &mut dyn Iterator<Item = &[u8]>) {
+        self.records.prefetch(updates.filter_map(|update| {
+            let change: Change<&[u8]> = postcard::from_bytes(update).ok()?;
+            let (key, _, steps) = change.parts();
+            key.or(steps.first().map(|step| &step.key)).copied()
+        }));
+    }
+
     fn notes(&self, slot: Slot) -> &[u8] {
         self.journal.latest(slot)
     }
