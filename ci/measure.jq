@@ -29,11 +29,11 @@ def checker:
 def peers:
     def cell:
         if .longest_pause_ms then .longest_pause_ms | "\(.median | whole); \(.max | whole) ms"
-        else "\(.ops_per_s.median | whole)/s; \(.p99_us.median / 1000 | decimals(1)) ms" end
+        else "\(.ops_per_s | "\(.median | whole)/s (\(.min | whole)–\(.max | whole))"); \(.p99_us.median / 1000 | decimals(1)) ms; \(.processor_us.median | decimals(1)) µs" end
         + (.leasehold_times_as_fast | if . then " (×\(decimals(2)))" else "" end);
-    def work: {"fail-over": "leader killed", standstill: "leader paused", replacement: "follower replaced"}[.work] // .work;
+    def work: {"cold-start": "cold start", "fail-over": "leader killed", standstill: "leader paused", replacement: "follower replaced"}[.work] // .work;
     . as $run
-    | header(["workload", "clients", (.systems[] | {leasehold: "Leasehold", "leasehold-keys": "with keys"}[.name] // "\(.name) \(.version | split(" ")[0] | rtrimstr(","))")]),
+    | header(["workload", "clients", (.systems[] | {leasehold: "Leasehold", "leasehold-keys": "with keys", "leasehold-network": "keys, 1,200 B"}[.name] // "\(.name) \(.version | split(" ")[0] | rtrimstr(","))")]),
       (.results[] | select(.system == "leasehold") | . as $ours
        | [work, (.clients | whole),
           ($run.systems[].name as $name | $run.results | map(select([.system, .work, .clients] == [$name, $ours.work, $ours.clients]) | cell)[0])]

@@ -4,6 +4,7 @@
 //! Each measurement starts fresh servers with empty data, and one system runs at a time. A round runs every workload on every
 //! system; the order of the systems varies between rounds.
 
+mod processor;
 mod report;
 mod syncs;
 mod system;
@@ -26,7 +27,7 @@ use work::{KEYS, Kind, Work};
 const EXAMPLES: &str = "\
 Examples:
   bash ci/benches.sh peers                                          install and build the peers, and run a short round
-  cargo run --release -p benches -- peers                           five rounds, twenty minutes
+  cargo run --release -p benches -- peers                           five rounds, most of an hour
   cargo run --release -p benches -- peers --quick                   one short round, as a smoke test
   cargo run --release -p benches -- peers --only leasehold,etcd --rounds 3
   cargo run --release -p benches -- peers --keys 1000000 --work updates --clients 256
@@ -95,7 +96,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
         .collect();
     if works.is_empty() {
         return Err(Failure::usage(
-            "no such workload: updates have 1, 64, 256 or 1024 clients, reads and replacement 256, fail-over 16 or 1024, \
+            "no such workload: updates have 1, 64, 256 or 1024 clients, reads, cold-start and replacement 256, fail-over 16 or 1024, \
              standstill 16, and syncs 1",
         ));
     }

@@ -220,6 +220,7 @@ impl Report {
             "p50, µs",
             "p99, µs",
             "p99.9, µs",
+            "CPU, µs",
             "LEASEHOLD IS",
         ]);
         for column in table.column_iter_mut().skip(2) {
@@ -235,7 +236,7 @@ impl Report {
         let mut text = table.trim_fmt();
         text += &format!(
             "\n\nUpdates and reads: operations a second. Fail-over: ms in which no update both began and completed, after the leader was \
-             killed, or stood still, or a follower replaced. Syncs: of all servers, for each update.\nMedians of {} rounds of {} s each, {} servers, {} keys, values of {} B; ratios are medians of each round's.",
+             killed, or stood still, or a follower replaced. Syncs and CPU: of all servers, for each operation.\nMedians of {} rounds of {} s each, {} servers, {} keys, values of {} B; ratios are medians of each round's.",
             self.rounds,
             self.seconds,
             SERVERS,
@@ -259,7 +260,7 @@ impl Report {
 fn verdict(rows: &[Row<'_>]) -> String {
     let worse: Vec<_> = rows
         .iter()
-        .filter(|row| row.system != System::LeaseholdKeys && row.ratio.is_some_and(|ratio| ratio < 1.0))
+        .filter(|row| !row.system.authenticated() && row.ratio.is_some_and(|ratio| ratio < 1.0))
         .map(|row| format!("{} ({})", row.system.name(), row.work.name()))
         .collect();
     match (worse.is_empty(), rows.iter().any(|row| row.ratio.is_some())) {
@@ -279,11 +280,15 @@ impl Row<'_> {
         Spread::of(self.outcomes.iter().map(|outcome| outcome.latency_us[quantile]))
     }
 
-    fn cells(&self, first: bool) -> [String; 9] {
+    fn processor(&self) -> Option<Spread> {
+        Spread::of(self.outcomes.iter().filter_map(|outcome| outcome.processor_us))
+    }
+
+    fn cells(&self, first: bool) -> [String; 10] {
         let figure = self.figure().expect("a row has an outcome");
         let latency = |quantile| match self.work.kind {
             Kind::FailOver | Kind::Standstill | Kind::Syncs => String::new(),
-            Kind::Updates | Kind::Reads | Kind::Replacement => {
+            Kind::Updates | Kind::ColdStart | Kind::Reads | Kind::Replacement => {
                 self.latency(quantile).map_or(String::new(), |spread| thousands(spread.median))
             }
         };
@@ -300,6 +305,7 @@ impl Row<'_> {
             latency(P50),
             latency(P99),
             latency(P999),
+            self.processor().map_or(String::new(), |it| format!("{:.1}", it.median)),
             self.ratio.map_or(String::new(), |ratio| format!("{ratio:.2} times as fast")),
         ]
     }
@@ -318,6 +324,7 @@ impl Row<'_> {
             "p99_us": latency(P99),
             "longest_pause_ms": Spread::of(pauses).map(Spread::object),
             "syncs_per_update": Spread::of(syncs).map(Spread::object),
+            "processor_us": self.processor().map(Spread::object),
             "leasehold_times_as_fast": self.ratio,
             "rounds": rounds,
         })
@@ -337,7 +344,7 @@ fn system_object(system: System, version: &str) -> Value {
 
 fn figure(kind: Kind, outcome: &Outcome) -> f64 {
     match kind {
-        Kind::Updates | Kind::Reads => outcome.per_second,
+        Kind::Updates | Kind::ColdStart | Kind::Reads => outcome.per_second,
         Kind::FailOver | Kind::Standstill | Kind::Replacement => outcome.longest_pause_ms.unwrap_or(f64::NAN),
         Kind::Syncs => outcome.syncs_per_update.unwrap_or(f64::NAN),
     }
@@ -347,7 +354,7 @@ fn figure(kind: Kind, outcome: &Outcome) -> f64 {
 fn times_as_good(kind: Kind, base: &Outcome, other: &Outcome) -> Option<f64> {
     let (base, other) = (figure(kind, base), figure(kind, other));
     match kind {
-        Kind::Updates | Kind::Reads => Some(base / other),
+        Kind::Updates | Kind::ColdStart | Kind::Reads => Some(base / other),
         Kind::FailOver | Kind::Standstill | Kind::Replacement => Some(other / base),
         Kind::Syncs => None,
     }

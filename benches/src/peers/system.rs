@@ -25,6 +25,8 @@ pub(super) enum System {
     Leasehold,
     /// Leasehold as recommended: every datagram is authenticated and encrypted
     LeaseholdKeys,
+    /// Leasehold as it runs between machines: with keys, and datagrams of 1,200 bytes
+    LeaseholdNetwork,
     /// etcd, as packaged by the distribution
     Etcd,
     /// The crate openraft
@@ -34,13 +36,20 @@ pub(super) enum System {
 }
 
 impl System {
-    pub(super) const ALL: [Self; 5] =
-        [Self::Leasehold, Self::LeaseholdKeys, Self::Etcd, Self::Openraft, Self::Omnipaxos];
+    pub(super) const ALL: [Self; 6] = [
+        Self::Leasehold,
+        Self::LeaseholdKeys,
+        Self::LeaseholdNetwork,
+        Self::Etcd,
+        Self::Openraft,
+        Self::Omnipaxos,
+    ];
 
     pub(super) fn name(self) -> &'static str {
         match self {
             Self::Leasehold => "leasehold",
             Self::LeaseholdKeys => "leasehold, keys",
+            Self::LeaseholdNetwork => "leasehold, keys, 1,200 B",
             Self::Etcd => "etcd",
             Self::Openraft => "openraft",
             Self::Omnipaxos => "omnipaxos",
@@ -49,20 +58,20 @@ impl System {
 
     /// Whether its servers and clients authenticate and encrypt their traffic.
     pub(super) fn authenticated(self) -> bool {
-        self == Self::LeaseholdKeys
+        matches!(self, Self::LeaseholdKeys | Self::LeaseholdNetwork)
     }
 
     /// Describes its log and when that is synced.
     pub(super) fn storage(self) -> &'static str {
         match self {
-            Self::Leasehold | Self::LeaseholdKeys => {
+            Self::Leasehold | Self::LeaseholdKeys | Self::LeaseholdNetwork => {
                 "its own log in files that are reused or preallocated; one write with O_DSYNC, past the page cache, for all that came in, before every acknowledgement"
             }
             Self::Etcd => {
                 "its own write-ahead log; fdatasync before every acknowledgement, one for all that came in"
             }
             Self::Openraft => {
-                "a plain log in a file filled with zeros; fdatasync before every acknowledgement; all that came in is one entry of the log"
+                "a plain log in a file that is filled with zeros and then reused; fdatasync before every acknowledgement; all that came in is one entry of the log"
             }
             Self::Omnipaxos => {
                 "omnipaxos_storage (RocksDB), whose every write is synced; all that came in is one entry of the log"
@@ -78,7 +87,7 @@ impl System {
     /// Describes its relevant settings.
     pub(super) fn settings(self) -> String {
         let others = match self {
-            Self::Leasehold | Self::LeaseholdKeys => {
+            Self::Leasehold | Self::LeaseholdKeys | Self::LeaseholdNetwork => {
                 let NodeConfig { lease_ms, window, .. } = NodeConfig::new(0, PathBuf::new(), Vec::new());
                 return format!(
                     "defaults: lease {lease_ms} ms, window {window}; reads by the leader under its lease; UDP"
@@ -98,7 +107,9 @@ impl System {
     /// Its version. An installed program is run to find out.
     pub(super) fn version(self) -> Result<String, Failure> {
         match self {
-            Self::Leasehold | Self::LeaseholdKeys => Ok(env!("CARGO_PKG_VERSION").into()),
+            Self::Leasehold | Self::LeaseholdKeys | Self::LeaseholdNetwork => {
+                Ok(env!("CARGO_PKG_VERSION").into())
+            }
             Self::Etcd => etcd_version(),
             Self::Openraft => locked("openraft"),
             Self::Omnipaxos => Ok(format!(
@@ -113,8 +124,9 @@ impl System {
     /// Starts servers with empty data, runs the workload, and stops them.
     pub(super) fn measure(self, work: &Work, place: &Place) -> Result<Outcome, Failure> {
         match self {
-            Self::Leasehold => ours::measure(work, false, place),
-            Self::LeaseholdKeys => ours::measure(work, true, place),
+            Self::Leasehold | Self::LeaseholdKeys | Self::LeaseholdNetwork => {
+                ours::measure(work, self, place)
+            }
             Self::Etcd => others::measure(Other::Etcd, work, place),
             Self::Openraft => others::measure(Other::Openraft, work, place),
             Self::Omnipaxos => others::measure(Other::Omnipaxos, work, place),
@@ -164,7 +176,9 @@ impl Place {
         fs::create_dir_all(&data).map_err(|error| failed(&data.display().to_string(), &error))?;
         refuse_memory(&data)?;
         let programs = built.join("peers-build");
-        if systems.iter().any(|system| !matches!(system, System::Leasehold | System::LeaseholdKeys)) {
+        if systems.iter().any(|system| {
+            !matches!(system, System::Leasehold | System::LeaseholdKeys | System::LeaseholdNetwork)
+        }) {
             others::build(&programs)?;
         }
         Ok(Self { data, programs })

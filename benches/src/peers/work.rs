@@ -15,6 +15,9 @@ pub(super) const QUANTILES: [(&str, f64); 5] =
 /// How many keys are touched by default.
 pub(super) const KEYS: u64 = 1000;
 
+/// By then Leasehold and openraft have trimmed their logs, and write over blocks that they wrote before.
+const STEADY_AFTER_BYTES: u64 = 200 << 20;
+
 /// Client counts during a fail-over: nearly idle, and saturating the machine.
 const CLIENTS_OF_FAIL_OVER: [usize; 2] = [16, 1024];
 /// How long the load runs before the leader fails, and afterwards: longer than any system's fail-over.
@@ -42,6 +45,8 @@ pub(super) enum Kind {
     Replacement,
     /// File syncs per update, counted by `strace`; not run by default
     Syncs,
+    /// Updates on new servers, before their logs reuse any disk blocks
+    ColdStart,
 }
 
 impl Kind {
@@ -56,6 +61,7 @@ pub(super) struct Work {
     pub(super) kind: Kind,
     pub(super) clients: usize,
     pub(super) keys: u64,
+    pub(super) value_bytes: usize,
     pub(super) warm_up: Duration,
     pub(super) duration: Duration,
     /// How long after the warm-up a server fails or is replaced.
@@ -65,11 +71,14 @@ pub(super) struct Work {
 impl Work {
     /// All workloads, in table order.
     pub(super) fn all(duration: Duration, warm_up: Duration, keys: u64) -> Vec<Self> {
-        let work = |kind, clients| Self { kind, clients, keys, warm_up, duration, struck_after: None };
+        let value_bytes = benches::VALUE_BYTES;
+        let work =
+            |kind, clients| Self { kind, clients, keys, value_bytes, warm_up, duration, struck_after: None };
         let fault = |kind, clients| Self {
             kind,
             clients,
             keys,
+            value_bytes,
             warm_up: BEFORE_FAULT,
             duration: BEFORE_FAULT + AFTER_FAULT,
             struck_after: Some(BEFORE_FAULT),
@@ -87,11 +96,13 @@ impl Work {
                 kind: Kind::Replacement,
                 clients: 256,
                 keys,
+                value_bytes,
                 warm_up: SETTLED,
                 duration: REPLACED_WITHIN,
                 // Keeps other disk activity out of the measurement.
                 struck_after: Some(Duration::ZERO),
             },
+            work(Kind::ColdStart, 256),
             // No warm-up, so that syncs and updates are counted from the same moment.
             Self { warm_up: Duration::ZERO, ..work(Kind::Syncs, 1) },
         ]
@@ -102,10 +113,31 @@ impl Work {
         self.kind == Kind::Reads || self.keys > KEYS
     }
 
+    /// Brings new servers into their steady state, if this workload asks for that. `run` returns how many updates it made.
+    ///
+    /// A single client needs none of this: its few records go into blocks that were filled with zeros.
+    pub(super) fn age<E>(&self, mut run: impl FnMut(&Self) -> Result<u64, E>) -> Result<(), E> {
+        let (warm_up, duration) = (Duration::ZERO, Duration::from_secs(1));
+        let load = Self {
+            clients: 32,
+            keys: self.keys.min(KEYS),
+            value_bytes: 4096,
+            warm_up,
+            duration,
+            ..self.clone()
+        };
+        let mut bytes = 0;
+        while self.kind == Kind::Updates && self.clients > 1 && bytes < STEADY_AFTER_BYTES {
+            bytes += run(&load)? * load.value_bytes as u64;
+        }
+        Ok(())
+    }
+
     /// A human-readable name.
     pub(super) fn name(&self) -> String {
         let what = match self.kind {
             Kind::Updates => "updates",
+            Kind::ColdStart => "cold start",
             Kind::Reads => "reads",
             Kind::FailOver => "fail-over",
             Kind::Standstill => "leader stands still",
@@ -141,6 +173,8 @@ pub(super) struct Outcome {
     pub(super) replaced_within: Option<Duration>,
     /// Syncs per operation, over all servers; only if counted.
     pub(super) syncs_per_update: Option<f64>,
+    /// The processor time of all servers for each operation; only if none fails or is replaced.
+    pub(super) processor_us: Option<f64>,
     /// Attempts that failed or timed out, if the load generator sees them.
     pub(super) retries: Option<u64>,
 }
@@ -162,6 +196,7 @@ impl Outcome {
             parts: if is_struck { parts } else { Vec::new() },
             replaced_within: None,
             syncs_per_update: None,
+            processor_us: None,
             retries: Some(object["retries"].as_u64()?),
         })
     }
@@ -171,6 +206,15 @@ impl Outcome {
     pub(super) fn with_syncs(self, syncs: Option<u64>) -> Self {
         let syncs_per_update = syncs.map(|syncs| syncs as f64 / self.operations as f64);
         Self { syncs_per_update, ..self }
+    }
+
+    /// Sets `processor_us` from the servers' times before and after the measurement.
+    #[expect(clippy::cast_precision_loss, reason = "it is shown with a few digits")]
+    pub(super) fn with_processor(self, before: Option<Duration>, after: Option<Duration>) -> Self {
+        let times = before.zip(after).filter(|_| self.longest_pause_ms.is_none());
+        let processor_us = times
+            .map(|(before, after)| after.saturating_sub(before).as_secs_f64() * 1e6 / self.operations as f64);
+        Self { processor_us, ..self }
     }
 
     pub(super) fn object(&self) -> Value {
@@ -184,6 +228,7 @@ impl Outcome {
             "per_100_ms": self.parts,
             "replaced_within_s": self.replaced_within.map(|took| took.as_secs_f64()),
             "syncs_per_update": self.syncs_per_update,
+            "processor_us": self.processor_us,
             "retries": self.retries,
         })
     }

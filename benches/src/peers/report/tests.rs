@@ -9,8 +9,10 @@ fn outcome(per_second: f64, pause: Option<f64>) -> Outcome {
         parts: Vec::new(),
         replaced_within: None,
         syncs_per_update: None,
+        processor_us: None,
         retries: Some(0),
     }
+    .with_processor(Some(Duration::from_millis(5)), Some(Duration::from_millis(13)))
 }
 
 /// Two rounds: updates of three systems, and fail-overs of two.
@@ -78,6 +80,7 @@ fn the_json_says_what_was_measured_on_what_and_how() {
         (&json!("leasehold"), &json!("updates"), &json!(1024))
     );
     assert_eq!(row["ops_per_s"], json!({ "median": 2000.0, "min": 1000.0, "max": 3000.0 }));
+    assert_eq!(row["processor_us"]["median"], 8.0);
     assert_eq!(row["p99_us"]["median"], 3000.0);
     assert_eq!(row["rounds"].as_array().unwrap().len(), 2);
     assert_eq!(row["rounds"][1]["latency_us"]["max"], 5000.0);

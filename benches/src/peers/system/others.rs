@@ -14,6 +14,7 @@ use leasehold::testbed::free_addresses;
 use serde_json::Value;
 use tempfile::TempDir;
 
+use super::super::processor;
 use super::super::syncs::Counter;
 use super::super::work::{Kind, Outcome, Work, fail};
 use super::{Place, SERVERS};
@@ -74,7 +75,12 @@ pub(super) fn build(target: &Path) -> Result<(), Failure> {
 /// Measures one workload on three fresh servers.
 pub(super) fn measure(other: Other, work: &Work, place: &Place) -> Result<Outcome, Failure> {
     let mut servers = Processes::start(other, place)?;
-    servers.measure(work, place).map_err(|failure| Failure {
+    // etcd and RocksDB take a new file for each part of their logs, so age would give them no better blocks.
+    let aged = match other {
+        Other::Openraft => work.age(|load| servers.measure(load, place).map(|it| it.operations)),
+        Other::Etcd | Other::Omnipaxos => Ok(()),
+    };
+    aged.and_then(|()| servers.measure(work, place)).map_err(|failure| Failure {
         message: format!("{}; the servers say: {}", failure.message, servers.last_words()),
         ..failure
     })
@@ -179,7 +185,7 @@ impl Processes {
             command.arg(name).arg(value.to_string());
         };
         value(&mut command, "--clients", &work.clients);
-        value(&mut command, "--value-bytes", &benches::VALUE_BYTES);
+        value(&mut command, "--value-bytes", &work.value_bytes);
         value(&mut command, "--keys", &work.keys);
         value(&mut command, "--warm-up", &work.warm_up.as_secs_f64());
         value(&mut command, "--seconds", &work.duration.as_secs_f64());
@@ -206,7 +212,7 @@ impl Processes {
         if begun.is_none() {
             return Err(Failure::runtime("its load has ended before it began; see above"));
         }
-        let mut took = None;
+        let (mut took, before) = (None, processor::time_of(&processes));
         if let Some(after) = work.struck_after {
             thread::sleep(after);
             let begun = Instant::now();
@@ -221,7 +227,9 @@ impl Processes {
         let object: Value = serde_json::from_str(&printed).unwrap_or_default();
         let outcome = Outcome::parse(&object, work.struck_after.is_some())
             .ok_or_else(|| Failure::runtime(format!("its load printed '{printed}'")))?;
-        Ok(Outcome { replaced_within: took, ..outcome }.with_syncs(counter.map(Counter::stop).transpose()?))
+        Ok(Outcome { replaced_within: took, ..outcome }
+            .with_processor(before, processor::time_of(&processes))
+            .with_syncs(counter.map(Counter::stop).transpose()?))
     }
 
     fn leader(&self, place: &Place) -> Result<usize, Failure> {

@@ -13,21 +13,32 @@ use leasehold::status::Standing;
 use leasehold::testbed::{LocalServers, free_addresses};
 use spec::{Change, ServerId, ServerSet};
 
+use super::super::processor;
 use super::super::syncs::Counter;
 use super::super::work::{Kind, Outcome, PART, QUANTILES, Work, fail};
-use super::{Place, SERVERS};
+use super::{Place, SERVERS, System};
 use crate::servers;
 
 /// How long a fresh cluster may take to answer.
 const FIRST_ANSWER_TIMEOUT: Duration = Duration::from_secs(20);
 const STATUS_TIMEOUT: Duration = Duration::from_secs(1);
+/// The default unless all servers are on loopback.
+const NETWORK_DATAGRAM_BYTES: usize = 1200;
 /// As in `peer-load`.
 const FILLED_AT_ONCE: usize = 1000;
 
 /// Measures one workload on three fresh servers.
-pub(super) fn measure(work: &Work, keys: bool, place: &Place) -> Result<Outcome, Failure> {
-    let mut servers = servers::start(SERVERS, keys, "", place.data())?;
-    let destination = servers.destination()?;
+pub(super) fn measure(work: &Work, system: System, place: &Place) -> Result<Outcome, Failure> {
+    let datagram_bytes = (system == System::LeaseholdNetwork).then_some(NETWORK_DATAGRAM_BYTES);
+    let settings = datagram_bytes.map_or_else(String::new, |bytes| format!("datagram_bytes = {bytes}\n"));
+    let mut servers = servers::start(SERVERS, system.authenticated(), &settings, place.data())?;
+    let mut destination = servers.destination()?;
+    destination.datagram_bytes = datagram_bytes.unwrap_or(destination.datagram_bytes);
+    let run = |work: &Work, on_begin: &mut dyn FnMut()| {
+        load::run(&destination, &load_of(work), FIRST_ANSWER_TIMEOUT, &AtomicBool::new(false), on_begin)
+            .map_err(Failure::runtime)
+    };
+    work.age(|load| run(load, &mut || {}).map(|measured| measured.operations()))?;
     if work.begins_filled() {
         fill(&destination, work.keys).map_err(Failure::runtime)?;
     }
@@ -36,7 +47,9 @@ pub(super) fn measure(work: &Work, keys: bool, place: &Place) -> Result<Outcome,
         _ => None,
     };
     let (mut failed, mut took) = (Ok(()), None);
-    let on_begin = || {
+    let (processes, mut before) = (servers.process_ids(), None);
+    let mut on_begin = || {
+        before = processor::time_of(&processes);
         if let Some(after) = work.struck_after {
             thread::sleep(after);
             let begun = Instant::now();
@@ -48,11 +61,10 @@ pub(super) fn measure(work: &Work, keys: bool, place: &Place) -> Result<Outcome,
             }
         }
     };
-    let measured =
-        load::run(&destination, &load_of(work), FIRST_ANSWER_TIMEOUT, &AtomicBool::new(false), on_begin)
-            .map_err(Failure::runtime)?;
+    let measured = run(work, &mut on_begin)?;
     failed?;
     Ok(Outcome { replaced_within: took, ..outcome(work, &measured) }
+        .with_processor(before, processor::time_of(&processes))
         .with_syncs(counter.map(Counter::stop).transpose()?))
 }
 
@@ -69,7 +81,7 @@ fn fill(destination: &Destination, keys: u64) -> Result<(), ClientError> {
 fn load_of(work: &Work) -> Load {
     Load {
         clients: work.clients,
-        value_bytes: benches::VALUE_BYTES,
+        value_bytes: work.value_bytes,
         read_share: if work.kind == Kind::Reads { 1.0 } else { 0.0 },
         keys: work.keys,
         warm_up: work.warm_up,
@@ -148,6 +160,7 @@ fn outcome(work: &Work, measured: &Measured) -> Outcome {
         parts: parts(&measured.trace, measured.elapsed),
         replaced_within: None,
         syncs_per_update: None,
+        processor_us: None,
         retries: None,
     }
 }

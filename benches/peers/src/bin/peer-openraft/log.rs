@@ -4,7 +4,7 @@
 //! they are appended or a vote is cast, so an acknowledged entry can be lost by a majority. This one is durable, and as
 //! fast as we can make it: a thread of its own writes and syncs, whatever came in during the last sync goes into the
 //! next (group commit), and the file is filled with zeros ahead, so that a sync writes no metadata.
-//! Benchmark servers never restart, so the file is neither read nor trimmed.
+//! Benchmark servers never restart, so the file is never read. When it is full it is written over, as a reused segment would be.
 
 use std::collections::BTreeMap;
 use std::fmt::Debug;
@@ -23,7 +23,7 @@ use tokio::sync::oneshot;
 
 use crate::Types;
 
-/// The file's growth increment.
+/// The file's size, unless a single write needs more.
 const CHUNK_BYTES: u64 = 64 << 20;
 
 /// The log. Clones share one.
@@ -127,6 +127,9 @@ impl Zeroed {
     }
 
     fn append(&mut self, bytes: &[u8]) -> io::Result<()> {
+        if self.end + bytes.len() as u64 > self.filled {
+            self.end = 0;
+        }
         while self.end + bytes.len() as u64 > self.filled {
             self.fill()?;
         }
