@@ -263,10 +263,17 @@ fn between() -> Vec<PeerMessage<Message<Payload>>> {
         PeerMessage::Response(Response { number: 300, answer: Answer::Busy }),
         PeerMessage::Announcement("b:80".into()),
         PeerMessage::Lineage(Some(300)),
-PeerMessage::Paths(serde_json::from_str(
-r#"{"incoming": [{"from": 1, "to": 2, "is_heard": true, "round_trip": 300, "loss_percent": 3}],
+        PeerMessage::Paths(serde_json::from_str(
+            r#"{"incoming": [{"from": 1, "to": 2, "is_heard": true, "round_trip": 300, "loss_percent": 3}],
                     "transfers": [{"group": 4, "from": 2, "to": 1, "is_snapshot": true, "bytes": 5, "total_bytes": 6, "bytes_per_second": 7}]}"#).unwrap()),
         PeerMessage::Failed(300, leasehold_engine::internal::Failure::TooLong { bytes: 9 }),
+        PeerMessage::Proposals(spec::internal::Proposals {
+            view: VIEW,
+            first: Slot(9),
+            committed: Slot(8),
+            commands: vec![update(), Command::NoOp],
+        }),
+        PeerMessage::Votes(spec::internal::Votes { view: VIEW, first: Slot(9), count: 300 }),
     ];
     messages().into_iter().map(PeerMessage::Protocol).chain(others).collect()
 }
@@ -292,6 +299,8 @@ fn name_of_between(between: &PeerMessage<Message<Payload>>) -> &'static str {
         PeerMessage::Lineage(_) => "lineage",
         PeerMessage::Paths(_) => "paths",
         PeerMessage::Failed(..) => "failed",
+        PeerMessage::Proposals(_) => "proposals",
+        PeerMessage::Votes(_) => "votes",
     }
 }
 
@@ -671,6 +680,8 @@ fn the_released_type_reads_the_messages_that_it_has_and_refuses_the_others() {
             (Err(_), PeerMessage::Lineage(_)) => assert_eq!(bytes, [127, 1, 172, 2]),
             (Err(_), PeerMessage::Paths(_)) => assert_eq!(bytes[0], 13),
             (Err(_), PeerMessage::Failed(..)) => assert_eq!(bytes[0], 14),
+            (Err(_), PeerMessage::Proposals(_)) => assert_eq!(bytes[0], 15),
+            (Err(_), PeerMessage::Votes(_)) => assert_eq!(bytes[0], 16),
             (released, message) => assert_eq!(format!("{:?}", released.unwrap()), format!("{message:?}")),
         }
     }

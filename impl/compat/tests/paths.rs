@@ -1,4 +1,4 @@
-//! Every public path of the first release's `cluster` and `spec`. `docs/upgrade.md` accounts for those that are not here.
+//! Every public path of the first release's `cluster` and `spec`. `impl/compat/src/lib.rs` accounts for those that are not here.
 
 /// Compiles only while each of these imports does. Each has a scope of its own, because names repeat.
 macro_rules! still_there {

@@ -23,7 +23,7 @@ use std::{io, mem};
 use serde::Serialize;
 
 use crate::datagram::control::{SERVER_MESSAGE_BYTES_MAX, messages_of};
-use crate::datagram::{MESSAGE_BYTES_MAX, Received, Sender};
+use crate::datagram::{FRAME_HEADER_BYTES, MESSAGE_BYTES_MAX, Received, Sender};
 use crate::network::{Network, Udp};
 use crate::socket::Socket;
 pub use key::Key;
@@ -151,12 +151,25 @@ impl<N: Network> PacedSocket<N> {
         key: Option<Key>,
         message: &impl Serialize,
     ) {
+        self.send_for(to, channel, priority, key.as_slice(), message);
+    }
+
+    /// Likewise, for a message that stands for those of several keys. The last of them decides whether it is a repetition.
+    pub fn send_for(
+        &mut self,
+        to: SocketAddr,
+        channel: u16,
+        priority: Priority,
+        keys: &[Key],
+        message: &impl Serialize,
+    ) {
+        let key = keys.last().copied();
         let Some(entry) = self.paths.get_mut(&to) else {
             if self.paths.len() >= PATHS_MAX {
                 return self.socket.send(to, channel, message);
             }
             self.open(to);
-            return self.send(to, channel, priority, key, message);
+            return self.send_for(to, channel, priority, keys, message);
         };
         entry.touch(to, &mut self.touched);
         if entry.path.pacing == Pacing::Plain {
@@ -196,7 +209,7 @@ impl<N: Network> PacedSocket<N> {
             > if self.socket.is_server() { SERVER_MESSAGE_BYTES_MAX } else { MESSAGE_BYTES_MAX }
         {
             self.socket.counters.messages_too_long += 1;
-        } else if entry.path.push(priority, key, (channel, &self.body), is_memory_short) {
+        } else if entry.path.push(priority, keys, (channel, &self.body), is_memory_short) {
             self.socket.counters.messages_sent += 1;
             entry.count(&mut self.of_clients);
         }
@@ -303,6 +316,13 @@ impl<N: Network> PacedSocket<N> {
     /// Whether the peer acknowledges datagrams.
     pub fn pacing(&self, to: SocketAddr) -> Pacing {
         self.path(to).map_or(Pacing::Unknown, |path| path.pacing)
+    }
+
+    /// The longest message that fits the datagram which is being filled, and the longest that fits a new one.
+    pub fn room_in_datagram(&self, to: SocketAddr) -> [usize; 2] {
+        self.path(to).map_or([0; 2], |path| {
+            [path.queue.open_bytes(), 0].map(|used| path.capacity().saturating_sub(used + FRAME_HEADER_BYTES))
+        })
     }
 
     /// The least of the latest round trips.

@@ -67,7 +67,11 @@ pub(super) fn of(group: u16, message: &PeerMessage<&Message<Payload>>) -> (Prior
         | PeerMessage::Response(Response { answer: Answer::Status(_) | Answer::Members(_), .. }) => {
             return (Priority::Urgent, None);
         }
-        PeerMessage::StateHash(_) | PeerMessage::Failed(..) => return (Priority::Normal, None),
+        // `runs` gives proposals the key of each slot.
+        PeerMessage::StateHash(_)
+        | PeerMessage::Failed(..)
+        | PeerMessage::Proposals(_)
+        | PeerMessage::Votes(_) => return (Priority::Normal, None),
         PeerMessage::Read { number, .. } => Key::of((Kind::Read, group, number)),
         PeerMessage::ReadAnswer { number, value } => {
             Key::of((Kind::ReadAnswer, group, number, value.is_some()))

@@ -3,6 +3,7 @@
 use litemap::LiteMap;
 use spec::{Durable, LocalTime, Message, Record, Role, ServerId, Slot, Snapshot, Span};
 
+use super::batching::Batches;
 use super::catch_up::CatchUp;
 use super::journal::Journal;
 use super::patience::Patience;
@@ -32,6 +33,7 @@ pub(super) struct Group<S> {
     pub(super) replica: Replica,
     /// The latest time that its handlers were given.
     pub(super) now: LocalTime,
+    pub(super) batches: Batches,
     pub(super) timers: Timers,
     pub(super) patience: Patience,
     /// The servers that get chosen values from here.
@@ -66,6 +68,7 @@ impl<S: StateMachine> Group<S> {
             id,
             replica,
             now,
+            batches: Batches::default(),
             timers,
             patience: Patience::default(),
             lagging: LiteMap::new(),

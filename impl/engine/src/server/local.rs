@@ -55,7 +55,7 @@ pub(super) fn submit_updates(core: &mut Core<impl Clock, impl Storage, impl Netw
     let now = core.clock.now();
     for id in core.groups.hosted_ids() {
         while let Some(command) = core.groups.get_mut(id).and_then(|group| group.host.take_command(now)) {
-            core.submit(id, command);
+            core.batch_command(id, command);
         }
     }
 }

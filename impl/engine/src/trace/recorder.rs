@@ -4,11 +4,11 @@ use std::borrow::Cow;
 use std::io;
 
 use serde::Serialize;
+use spec::internal::{Batch, Run};
 use spec::{Config, Delivery, Durable, Input, LocalTime, Message, Record, ServerId, Slot, Span, Timer};
 
 use super::deeds::{Deed, Deeds};
 use super::files::{FRAME_HEADER_BYTES, Out, preamble, seal};
-use super::series::Series;
 use super::{Entry, Origin, Start, State, Time, shorten};
 use crate::clock::millis;
 use crate::handlers::Replica;
@@ -25,7 +25,7 @@ const FILE_HEADS: usize = 4;
 // simulation reads them back.
 const DID: u8 = 0;
 const OWN_AT_SAME_TIME: [u8; 3] = [1, 0, 0];
-const NEXT_VOTE: [u8; 2] = [2, 0];
+const NEXT_BARE: [u8; 2] = [2, 0];
 const NEXT_COMMAND: [u8; 2] = [2, 1];
 
 /// The trace of one server, from its start on.
@@ -46,8 +46,6 @@ pub(crate) struct Recorder {
     latest: LocalTime,
     /// Arrival time of the latest potential input.
     arrived: LocalTime,
-    /// The series that the latest input in this file belongs to.
-    series: Option<Series>,
     /// The effects since the last entry, and the deliveries of the group that is currently delivering.
     done: Deeds,
     delivered: Deeds,
@@ -72,7 +70,6 @@ impl Recorder {
             written: LocalTime(i64::MIN),
             latest: LocalTime(0),
             arrived: LocalTime(i64::MIN),
-            series: None,
             done: Deeds::default(),
             delivered: Deeds::default(),
             appended: 0,
@@ -90,7 +87,7 @@ impl Recorder {
         self.write();
         let begun = self.out.begin(&self.origin, self.number).and_then(|()| self.out.write(&preamble()));
         self.note_failure(begun);
-        (self.file_bytes, self.series) = (0, None);
+        self.file_bytes = 0;
         self.encode(&(self.origin.clone(), self.number));
         self.number += 1;
     }
@@ -210,25 +207,34 @@ impl Recorder {
         self.arrived = at;
     }
 
+    pub(crate) fn batch(&mut self, group: u16, now: LocalTime, batch: &Batch<Payload>) {
+        let inputs = batch.clone().into_inputs();
+        let Some((first, further)) = inputs.split_first() else { return };
+        self.note_deeds();
+        // Replay has the commands that this server has sent to itself.
+        let is_own = matches!(batch, Batch::Receive((from, _), _) if *from == self.origin.server);
+        for input in further {
+            match input {
+                Input::Submit(command) | Input::Receive { message: Message::Propose { command, .. }, .. }
+                    if !is_own =>
+                {
+                    self.frame.extend_from_slice(&NEXT_COMMAND);
+                    self.encode(command);
+                }
+                _ => self.frame.extend_from_slice(&NEXT_BARE),
+            }
+        }
+        self.input(group, now, first);
+    }
+
     pub(crate) fn input(&mut self, group: u16, now: LocalTime, input: &Input<Payload>) {
         self.note_deeds();
         let is_own = matches!(input, Input::Receive { from, .. } if *from == self.origin.server);
-        if now == self.latest && self.arrived <= now {
-            if is_own {
-                self.series = None;
-                return self.frame.extend_from_slice(&OWN_AT_SAME_TIME);
-            }
-            match self.series.as_mut().and_then(|series| series.continue_with(group, input)) {
-                Some(None) => return self.frame.extend_from_slice(&NEXT_VOTE),
-                Some(Some(command)) => {
-                    self.frame.extend_from_slice(&NEXT_COMMAND);
-                    return self.encode(command);
-                }
-                None => {}
-            }
+        if is_own && now == self.latest && self.arrived <= now {
+            return self.frame.extend_from_slice(&OWN_AT_SAME_TIME);
         }
         let time = Time { since: now - self.latest, early: (self.arrived - now).max(Span::ZERO) };
-        (self.latest, self.series) = (now, Series::begun_by(group, input));
+        self.latest = now;
         if is_own {
             self.encode(&Entry::Own { time });
         } else {
@@ -239,6 +245,13 @@ impl Recorder {
     #[inline]
     pub(crate) fn sent(&mut self, group: u16, to: ServerId, message: &Message<Payload>) {
         self.done.add(group, Deed::Sent(to, message));
+    }
+
+    pub(crate) fn sent_run(&mut self, group: u16, to: ServerId, run: &Run<Payload>) {
+        match run {
+            Run::One(message) => self.sent(group, to, message),
+            _ => run.clone().into_messages().iter().for_each(|message| self.sent(group, to, message)),
+        }
     }
 
     pub(crate) fn armed(&mut self, group: u16, timer: Timer) {

@@ -8,9 +8,10 @@ use std::collections::{BTreeMap, VecDeque};
 use std::fmt::Debug;
 
 use litemap::LiteMap;
+use spec::internal::{Batch, step_batch};
 use spec::{
-    Delivery, Durable, Effect, Effects, Input, LocalTime, Message, Record, Role, ServerId, Slot, Span, Timer,
-    When,
+    Command, Delivery, Durable, Effect, Effects, Input, LocalTime, Message, Record, Role, ServerId, Slot,
+    Span, Timer, When,
 };
 
 use super::deeds::{Deed, Deeds};
@@ -57,6 +58,8 @@ pub struct ServerRun {
     pub(super) latest: LocalTime,
     /// The latest input, and its group.
     pub(super) given: Option<(u16, Input<Payload>)>,
+    /// The further inputs of the batch that the next input begins, each by its command.
+    further: Vec<Option<Command<Payload>>>,
     /// Records that were appended, and how many of them are durable.
     appended: u64,
     synced: u64,
@@ -109,6 +112,7 @@ impl ServerRun {
             own: VecDeque::new(),
             latest: LocalTime(0),
             given: None,
+            further: Vec::new(),
             appended: 0,
             synced: 0,
             unsynced: VecDeque::new(),
@@ -153,6 +157,10 @@ impl ServerRun {
                 Ok(())
             }
             Entry::Input { group, time, input } => self.input(group, time, input.into_owned(), judge),
+            Entry::Next(command) if self.rules.format > 9 => {
+                self.further.push(command.map(Cow::into_owned));
+                Ok(())
+            }
             Entry::Next(command) => {
                 let series = self.given.as_ref().and_then(|(group, input)| Series::begun_by(*group, input));
                 let input = series.and_then(|series| series.input(command.map(Cow::into_owned)));
@@ -251,7 +259,11 @@ impl ServerRun {
         self.latest = self.latest + since;
         self.given = Some((id, input.clone()));
         self.is_all_done()?;
-        let now = self.latest;
+        let (now, is_single) = (self.latest, self.further.is_empty());
+        let batch = if is_single { None } else { self.take_batch(id, input.clone()) };
+        if !is_single && batch.is_none() {
+            return fault("commands, or a run of proposals or votes", "other inputs were taken as one batch");
+        }
         let Some(group) = self.groups.get_mut(&id) else {
             return fault("an input of a group that was started", format!("it is of group {id}"));
         };
@@ -287,9 +299,26 @@ impl ServerRun {
         }
         group.now = now;
         let input = if self.rules.format == 6 { format_6::equivalent(&group.replica, input) } else { input };
-        group.replica.step(input, now, &mut self.effects);
+        match batch.map(|batch| step_batch(&mut group.replica, batch, now, &mut self.effects)) {
+            None => group.replica.step(input, now, &mut self.effects),
+            Some(send) => send.into_iter().for_each(|send| send.list(&mut self.effects)),
+        }
         self.list(id);
         self.look_at(id, now, judge)
+    }
+
+    fn take_batch(&mut self, id: u16, first: Input<Payload>) -> Option<Batch<Payload>> {
+        let mut inputs = vec![first];
+        for command in self.further.drain(..) {
+            inputs.push(match inputs.last()? {
+                &Input::Receive { from, incarnation, .. } if from == self.server => {
+                    let (_, message) = self.own.pop_front().filter(|(group, _)| *group == id)?;
+                    Input::Receive { from, incarnation, message }
+                }
+                last => Series::begun_by(id, last)?.input(command)?,
+            });
+        }
+        Batch::of(inputs)
     }
 
     /// Fails if an effect is still due.

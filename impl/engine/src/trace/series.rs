@@ -1,4 +1,4 @@
-//! Under load, most inputs arrive in series, one per datagram: client commands, or proposals or votes for consecutive slots. Only
+//! Under load, most inputs arrive in series: client commands, or proposals or votes for consecutive slots. Only
 //! the first input of a series is written in full.
 
 use spec::{Command, Input, Message, ServerId, Slot, View};
@@ -27,23 +27,9 @@ struct Header {
 impl Series {
     /// Returns `None` if this kind of input cannot start a series.
     pub(super) fn begun_by(group: u16, input: &Input<Payload>) -> Option<Self> {
-        let mut series = Self { group, header: split(input)?.0 };
+        let mut series = Self { group, header: header(input)? };
         series.advance();
         Some(series)
-    }
-
-    /// If `input` continues the series, advances and returns its command, if any.
-    #[inline(always)]
-    pub(super) fn continue_with<'a>(
-        &mut self,
-        group: u16,
-        input: &'a Input<Payload>,
-    ) -> Option<Option<&'a Command<Payload>>> {
-        let (header, command) = split(input)?;
-        (group == self.group && header == self.header).then(|| {
-            self.advance();
-            command
-        })
     }
 
     fn advance(&mut self) {
@@ -65,19 +51,14 @@ impl Series {
     }
 }
 
-#[inline(always)]
-fn split(input: &Input<Payload>) -> Option<(Option<Header>, Option<&Command<Payload>>)> {
+fn header(input: &Input<Payload>) -> Option<Option<Header>> {
     match *input {
-        Input::Submit(ref command) => Some((None, Some(command))),
+        Input::Submit(_) => Some(None),
         Input::Receive { from, incarnation, message: Message::Accept { view, slot } } => {
-            Some((Some(Header { from, incarnation, view, slot, committed: None }), None))
+            Some(Some(Header { from, incarnation, view, slot, committed: None }))
         }
-        Input::Receive {
-            from,
-            incarnation,
-            message: Message::Propose { view, slot, ref command, committed },
-        } => {
-            Some((Some(Header { from, incarnation, view, slot, committed: Some(committed) }), Some(command)))
+        Input::Receive { from, incarnation, message: Message::Propose { view, slot, committed, .. } } => {
+            Some(Some(Header { from, incarnation, view, slot, committed: Some(committed) }))
         }
         _ => None,
     }

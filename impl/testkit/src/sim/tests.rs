@@ -14,6 +14,7 @@ mod planted;
 mod probes;
 mod random;
 mod router;
+mod runs;
 pub(crate) mod scripted;
 mod seeds;
 mod snapshots;

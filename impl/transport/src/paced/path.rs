@@ -110,7 +110,7 @@ impl Path {
     pub(super) fn push(
         &mut self,
         priority: Priority,
-        key: Option<Key>,
+        keys: &[Key],
         (channel, body): (u16, &[u8]),
         is_memory_short: bool,
     ) -> bool {
@@ -131,7 +131,7 @@ impl Path {
             _ => waiting < LANE_BYTES || waiting < 2 * self.recovery.congestion.window(),
         };
         if has_room {
-            self.queue.push(lane, key, (channel, body), self.capacity());
+            self.queue.push(lane, keys, (channel, body), self.capacity());
         }
         has_room
     }

@@ -92,6 +92,11 @@ impl Queue {
         self.keys.get(&key).copied()
     }
 
+    /// The size of the latest short messages, beside which another may fit.
+    pub(super) fn open_bytes(&self) -> usize {
+        self.open.frames.len()
+    }
+
     /// Whether a message of this size would not fit beside the latest short ones.
     #[inline]
     pub(super) fn is_full_for(&self, bytes: usize, capacity: usize) -> bool {
@@ -99,26 +104,18 @@ impl Queue {
     }
 
     /// Adds a message. A batch of short ones has at most `capacity` bytes.
-    pub(super) fn push(
-        &mut self,
-        lane: Lane,
-        key: Option<Key>,
-        (channel, body): (u16, &[u8]),
-        capacity: usize,
-    ) {
-        if let Some(key) = key {
-            self.keys.insert(key, Duration::MAX);
-        }
+    pub(super) fn push(&mut self, lane: Lane, keys: &[Key], (channel, body): (u16, &[u8]), capacity: usize) {
+        self.keys.extend(keys.iter().map(|&key| (key, Duration::MAX)));
         if lane == Lane::Short {
             if self.is_full_for(body.len(), capacity) {
                 self.close();
             }
             push_message(&mut self.open.frames, channel, body);
-            self.open.keys.extend(key);
+            self.open.keys.extend(keys);
         } else {
             let mut frames = Vec::with_capacity(FRAME_HEADER_BYTES + body.len());
             push_message(&mut frames, channel, body);
-            self.add(Batch { lane, frames, keys: key.into_iter().collect(), arrived_bytes: 0 });
+            self.add(Batch { lane, frames, keys: keys.to_vec(), arrived_bytes: 0 });
         }
     }
 
@@ -205,10 +202,10 @@ impl Queue {
             frames.clear();
             self.spares.truncate(SPARES_MAX - 1);
             self.spares.push(Batch { lane, frames, keys, arrived_bytes: 0 });
-        } else if let Some(key) = keys.pop() {
+        } else {
             let until = until(frames.len());
-            self.keys.insert(key, until);
-            self.lingering.push_back((key, until));
+            self.keys.extend(keys.iter().map(|&key| (key, until)));
+            self.lingering.extend(keys.iter().map(|&key| (key, until)));
         }
     }
 
