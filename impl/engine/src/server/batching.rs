@@ -3,9 +3,10 @@
 
 use leasehold_transport::Network;
 use spec::internal::{Batch, Run};
-use spec::{Command, Incarnation, Input, LocalTime, ServerId};
+use spec::{Command, Incarnation, LocalTime, ServerId};
 
 use super::core::Core;
+use super::group::Batches;
 use crate::clock::Clock;
 use crate::payload::Payload;
 use crate::state_machine::StateMachine;
@@ -13,13 +14,6 @@ use crate::storage::Storage;
 
 /// So many commands are proposed without waiting for more, so that the followers work while the leader reads on.
 const COMMANDS_MAX: usize = 256;
-
-/// What a group's handlers have not been given yet. It is empty between steps.
-#[derive(Debug, Default)]
-pub(super) struct Batches {
-    commands: Vec<Command<Payload>>,
-    run: Option<((ServerId, Incarnation), Run<Payload>)>,
-}
 
 impl<C: Clock, D: Storage, N: Network, S: StateMachine> Core<C, D, N, S> {
     pub(super) fn batch_command(&mut self, id: u16, command: Command<Payload>) {
@@ -75,23 +69,5 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Core<C, D, N, S> {
         if !commands.is_empty() {
             self.input_batch(id, self.clock.now(), Batch::Submit(commands));
         }
-    }
-
-    pub(super) fn input_batch(&mut self, id: u16, now: LocalTime, batch: Batch<Payload>) {
-        let length = match batch {
-            Batch::Receive((from, incarnation), Run::One(message)) => {
-                return self.input_at(id, now, Input::Receive { from, incarnation, message });
-            }
-            Batch::Receive(_, Run::Accept(votes)) => votes.count.into(),
-            Batch::Receive(_, Run::Propose(ref it)) => it.commands.len(),
-            Batch::Submit(ref commands) => commands.len(),
-        };
-        // A trace cannot tell a batch of one from a single input. Variants put their faults into single inputs and effects.
-        if length <= 1 || cfg!(feature = "variants") {
-            return batch.into_inputs().into_iter().for_each(|input| self.input_at(id, now, input));
-        }
-        self.check_clock();
-        let Some(group) = self.groups.get_mut(id) else { return self.io.endpoint.drop_frame() };
-        self.io.handle_batch(group, batch, now);
     }
 }

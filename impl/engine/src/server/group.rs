@@ -1,9 +1,9 @@
 //! One Paxos group at a server: its replica, its timers, its state machine, and its snapshots.
 
 use litemap::LiteMap;
-use spec::{Durable, LocalTime, Message, Record, Role, ServerId, Slot, Snapshot, Span};
+use spec::internal::Run;
+use spec::{Command, Durable, Incarnation, LocalTime, Message, Record, Role, ServerId, Slot, Snapshot, Span};
 
-use super::batching::Batches;
 use super::catch_up::CatchUp;
 use super::journal::Journal;
 use super::patience::Patience;
@@ -25,6 +25,13 @@ use crate::wire::Edition;
 /// The most slots and bytes that the handlers drop in one step.
 const DROPPED_SLOTS_MAX: u64 = 4096;
 const DROPPED_BYTES_MAX: usize = 4 << 20;
+
+/// What a group's handlers have not been given yet. It is empty between steps.
+#[derive(Debug, Default)]
+pub(super) struct Batches {
+    pub(super) commands: Vec<Command<Payload>>,
+    pub(super) run: Option<((ServerId, Incarnation), Run<Payload>)>,
+}
 
 /// A group's components, each with its own state.
 #[derive(Debug)]
