@@ -245,7 +245,7 @@ fn by_kind<V>(mut effects: Effects<V>) -> [Vec<Effect<V>>; 3] {
             Effect::Persist(_) => records.push(effect),
             Effect::Deliver(_) => deliveries.push(effect),
             Effect::Send { to, message, when: When::Soon } => {
-                rest.push(Effect::Send { to, message, when: When::AtOnce })
+                rest.push(Effect::Send { to, message, when: When::AtOnce });
             }
             _ => rest.push(effect),
         }
