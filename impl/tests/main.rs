@@ -45,6 +45,7 @@ mod redis_clients;
 mod releases;
 mod removed_directory;
 mod repair;
+mod runs;
 mod runtimes;
 mod scripts;
 mod settings;
