@@ -94,9 +94,30 @@ fn the_commands_of_the_store_refuse_other_data_and_say_what_to_do() {
 #[test]
 fn a_machine_whose_updates_look_like_those_of_the_store_keeps_its_data() {
     let cluster = written_by("own", &put(), "");
-    assert_only_for(&cluster, "own");
+    start(&cluster, "merged").unwrap_err();
+    assert_eq!(start(&cluster, "own").unwrap().read("").wait().unwrap(), b"20");
     unmark(&cluster);
     assert_eq!(start(&cluster, "own").unwrap().read("").wait().unwrap(), b"20");
+}
+
+#[test]
+fn the_store_takes_no_counter_for_its_wrapper() {
+    for number in 0..16_u64 {
+        start(&written_by("own", &number.to_le_bytes(), ""), "store").unwrap_err();
+    }
+}
+
+#[test]
+fn the_commands_of_the_store_work_on_the_data_of_a_bare_wrapper() {
+    for settings in ["", "snapshot_slots = 8"] {
+        let mut cluster = written_by("bare wrapper", &put(), settings);
+        let ran = leasehold(["refound"]).arg(cluster.data(0)).run();
+        assert!(ran.stdout.contains(r#""k""#) && !ran.stderr.contains("not the store's"), "{}", ran.stderr);
+        cluster.launch(0);
+        assert_eq!(cluster.run("kv get k").stdout.trim(), "v");
+        cluster.stop(0);
+        start(&cluster, "bare wrapper").unwrap();
+    }
 }
 
 #[test]

@@ -57,9 +57,13 @@ impl Kind {
         Self::ALL.into_iter().find(|kind| kind.word() == text.trim())
     }
 
-    /// The noted kind, or else the one that the content suggests.
+    /// The noted kind, or else the one that the content suggests. A wrapper of the store counts as the store.
     pub(crate) fn likeliest(dir: &Path, identity: Identity) -> Option<Self> {
-        Self::noted(dir).or_else(|| Evidence::of(dir, identity, &read_log(dir, identity).0).likeliest())
+        let evidence = || Evidence::of(dir, identity, &read_log(dir, identity).0);
+        match Self::noted(dir) {
+            Some(Self::Own) if evidence().only_changes_keys() => Some(Self::Store),
+            noted => noted.or_else(|| evidence().likeliest()),
+        }
     }
 
     pub(crate) fn note(self, dir: &Path) -> Result<(), LogError> {
@@ -115,6 +119,8 @@ impl<'a> Program<'a> {
             (Self::Own(machine), Kind::Store, _) => {
                 (noted.is_none() && !evidence.has_quota()) || wraps_store(machine)
             }
+            // A wrapper that does not forward the extension is noted as `Own`. Only its updates tell it from other machines.
+            (Self::Store, Kind::Own, Some(_)) if evidence.only_changes_keys() => return Ok(false),
             // It has begun to forward the extension.
             (Self::Wrapper, Kind::Own, Some(_)) => likeliest == Some(Kind::Store),
             (Self::Wrapper, Kind::Own, None) => true,

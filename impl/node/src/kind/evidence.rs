@@ -28,6 +28,8 @@ pub(super) struct Evidence {
     /// A quota is set only once every server has run the store.
     has_quota: bool,
     has_data: bool,
+    /// Some change names a key. A small number can look like one that does not.
+    has_key: bool,
     /// None if there is no intact snapshot.
     is_snapshot_merged: Option<bool>,
 }
@@ -57,8 +59,9 @@ impl Evidence {
             self.has_quota |= !matches!(control, Control::Call(_) | Control::Present { .. });
         } else if update.starts_with(MERGED) {
             self.merged += 1;
-        } else if is_change(update) {
+        } else if let Some(change) = as_change(update) {
             self.store += 1;
+            self.has_key |= change.keys().any(|key| !key.is_empty());
         } else if !update.is_empty() {
             self.own += 1;
         }
@@ -70,6 +73,10 @@ impl Evidence {
 
     pub(super) fn has_quota(&self) -> bool {
         self.has_quota
+    }
+
+    pub(super) fn only_changes_keys(&self) -> bool {
+        self.has_key && self.own + self.merged == 0
     }
 
     /// Whether anything here looks like the work of this kind.
@@ -91,10 +98,12 @@ impl Evidence {
 }
 
 /// The store ignores what follows a change, and so would find one in most small numbers. Its clients append only to a few.
-fn is_change(update: &[u8]) -> bool {
-    match postcard::take_from_bytes::<Change<&[u8]>>(update) {
-        Ok((_, []) | (Change::Tick(_), _)) => true,
-        Ok((change @ (Change::Transaction { .. } | Change::Prepare(_)), _)) => change.keys().next().is_some(),
+fn as_change(update: &[u8]) -> Option<Change<&[u8]>> {
+    let (change, rest) = postcard::take_from_bytes::<Change<&[u8]>>(update).ok()?;
+    let may_have_more = match change {
+        Change::Tick(_) => true,
+        Change::Transaction { .. } | Change::Prepare(_) => change.keys().next().is_some(),
         _ => false,
-    }
+    };
+    (rest.is_empty() || may_have_more).then_some(change)
 }
