@@ -35,11 +35,15 @@ fn written_by(kind: &str, update: &[u8], settings: &str) -> Cluster {
     let node = start(&cluster, kind).unwrap();
     (0..20).for_each(|_| drop(node.propose(update).wait().unwrap()));
     if kind == "store" {
-        let store = cluster.client().store();
-        wait_until("there is a quota", || store.usage().wait().unwrap()[&0].quota.is_some());
+        await_quota(&cluster);
     }
     node.stop().unwrap();
     cluster
+}
+
+fn await_quota(cluster: &Cluster) {
+    let store = cluster.client().store();
+    wait_until("there is a quota", || store.usage().wait().unwrap()[&0].quota.is_some());
 }
 
 fn files(cluster: &Cluster) -> BTreeMap<PathBuf, u32> {
@@ -115,8 +119,10 @@ fn the_commands_of_the_store_work_on_the_data_of_a_bare_wrapper() {
         assert!(ran.stdout.contains(r#""k""#) && !ran.stderr.contains("not the store's"), "{}", ran.stderr);
         cluster.launch(0);
         assert_eq!(cluster.run("kv get k").stdout.trim(), "v");
+        await_quota(&cluster);
+        cluster.client().propose("no change").wait().unwrap();
         cluster.stop(0);
-        start(&cluster, "bare wrapper").unwrap();
+        ["store", "bare wrapper"].into_iter().for_each(|kind| drop(start(&cluster, kind).unwrap()));
     }
 }
 

@@ -61,7 +61,7 @@ impl Kind {
     pub(crate) fn likeliest(dir: &Path, identity: Identity) -> Option<Self> {
         let evidence = || Evidence::of(dir, identity, &read_log(dir, identity).0);
         match Self::noted(dir) {
-            Some(Self::Own) if evidence().only_changes_keys() => Some(Self::Store),
+            Some(Self::Own) if evidence().is_all_of_store() => Some(Self::Store),
             noted => noted.or_else(|| evidence().likeliest()),
         }
     }
@@ -120,7 +120,7 @@ impl<'a> Program<'a> {
                 (noted.is_none() && !evidence.has_quota()) || wraps_store(machine)
             }
             // A wrapper that does not forward the extension is noted as `Own`. Only its updates tell it from other machines.
-            (Self::Store, Kind::Own, Some(_)) if evidence.only_changes_keys() => return Ok(false),
+            (Self::Store, Kind::Own, Some(_)) if evidence.is_all_of_store() => return Ok(false),
             // It has begun to forward the extension.
             (Self::Wrapper, Kind::Own, Some(_)) => likeliest == Some(Kind::Store),
             (Self::Wrapper, Kind::Own, None) => true,

@@ -75,8 +75,9 @@ impl Evidence {
         self.has_quota
     }
 
-    pub(super) fn only_changes_keys(&self) -> bool {
-        self.has_key && self.own + self.merged == 0
+    /// Whether the store has run here, or all updates are like its own.
+    pub(super) fn is_all_of_store(&self) -> bool {
+        self.has_quota || self.has_key && self.own + self.merged == 0
     }
 
     /// Whether anything here looks like the work of this kind.
