@@ -6,7 +6,7 @@ use std::net::TcpStream;
 use leasehold::kv::Change;
 use leasehold::node::StartError;
 use leasehold::spec::Slot;
-use leasehold::state_machine::{AppliedLog, Extension};
+use leasehold::state_machine::{AppliedLog, Extension, NotASnapshot};
 use leasehold::{Node, StateMachine, Store};
 
 use crate::support::{Cluster, wait_until};
@@ -21,6 +21,14 @@ impl<const WHOLE: bool> StateMachine for Wrapper<WHOLE> {
 
     fn query(&self, query: &[u8]) -> Vec<u8> {
         self.0.query(query)
+    }
+
+    fn snapshot(&self) -> Option<Vec<u8>> {
+        self.0.snapshot()
+    }
+
+    fn restore(&mut self, snapshot: &[u8]) -> Result<(), NotASnapshot> {
+        self.0.restore(snapshot)
     }
 
     fn extension(&self) -> Option<&dyn Extension> {
