@@ -80,9 +80,11 @@ compare() {
 
 peers() {
     compare peers --rounds 5 --seconds 3 --warm-up 1 --work updates,reads,cold-start --only leasehold,leasehold-network,etcd,openraft,omnipaxos
-    echo
-    compare million --rounds 3 --seconds 3 --warm-up 1 --work updates --clients 256 --keys 1000000 --only leasehold,openraft,omnipaxos
     cp "$raw/peers/updates.svg" docs/measurements
+}
+
+million-keys() {
+    compare million --rounds 3 --seconds 3 --warm-up 1 --work updates --clients 256 --keys 1000000 --only leasehold,openraft,omnipaxos
 }
 
 fail-over() {
