@@ -85,6 +85,8 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
         heartbeat_interval: arguments.heartbeat_ms,
         election_timeout_min: arguments.election_ms,
         election_timeout_max: 2 * arguments.election_ms,
+        // An entry is a whole batch, and a message must be answered within a heartbeat. The default of 300 is too many for that.
+        max_payload_entries: 2 * BATCHES_UNDER_WAY as u64,
         ..Config::default()
     };
     let machine = Machine::default();
