@@ -17,7 +17,7 @@ use crate::state_machine::{NotASnapshot, StateMachine};
 use crate::storage::task::discard;
 use crate::storage::{Storage, WrittenSnapshot};
 
-/// Values are kept for the receivers of snapshots while the log in memory is below twice all states and this many intervals.
+/// Values that a snapshot covers are kept for peers while the log in memory is below twice all states and this many intervals.
 const KEPT_INTERVALS_MAX: u64 = 3;
 
 /// Asks for a snapshot of each group that is due for one. All effects must have been executed.
@@ -34,8 +34,12 @@ pub(super) fn freeze_due<D: Storage, N: Network, S: StateMachine>(
         in_memory > policy.bytes.saturating_mul(KEPT_INTERVALS_MAX).saturating_add(2 * states);
     let share = policy.shared_by(hosted);
     for group in groups.hosted_mut() {
-        if is_memory_short && group.keeps_values_for_peers() {
-            group.sending.close(io.journal.storage());
+        if is_memory_short {
+            // A quiet group never fills the interval after which it would do this itself.
+            group.snapshots.release();
+            if group.keeps_values_for_peers() {
+                group.sending.close(io.journal.storage());
+            }
         }
         group.snapshots.limit_shared_log(shared_log, states, policy);
         if group.freeze_if_due(share) {

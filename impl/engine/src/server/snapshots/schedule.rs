@@ -319,8 +319,13 @@ impl Progress {
         policy: SnapshotPolicy,
     ) {
         if self.held_back.is_some() && self.is_an_interval_behind(applied, applied_bytes, policy) {
-            self.released = self.held_back.take();
+            self.release();
         }
+    }
+
+    /// Lets the handlers drop what the latest snapshot covers.
+    pub(in crate::server) fn release(&mut self) {
+        self.released = self.held_back.take().or(self.released.take());
     }
 
     /// Whether the log since the latest attempt is an interval long.
@@ -374,7 +379,7 @@ impl Progress {
         (self.tried, self.tried_bytes) = (applied, applied_bytes);
         (self.has_tried, self.is_asked_for) = (true, false);
         self.is_record_deferred = self.is_unwritten;
-        self.released = self.held_back.take().or(self.released.take());
+        self.release();
     }
 
     fn is_idle(&self) -> bool {

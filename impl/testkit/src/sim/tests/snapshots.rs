@@ -9,6 +9,7 @@ use crate::sim::hardware::machine::Machine;
 use crate::sim::hardware::state_cost::StateCost;
 use crate::sim::workloads::ledger;
 use crate::sim::world::Faults;
+use crate::sim::world::workload::{Pace, Workload};
 
 /// The slots of the snapshot records on a server's disk.
 fn records(server: &Machine) -> Vec<Slot> {
@@ -116,6 +117,24 @@ fn the_log_in_memory_is_dropped_in_steps_before_a_fetched_snapshot_is_installed(
     }
     let [(first_base, applied), .., (last_base, _), _] = states[..] else { panic!("{states:?}") };
     assert!(applied - first_base > 20 && applied - last_base <= 10, "{first_base}, {last_base}, {applied}");
+}
+
+#[test]
+fn a_group_that_falls_quiet_does_not_keep_a_long_log_in_memory() {
+    let mut world = calm(60_000);
+    world.snapshot_bytes = 1_000;
+    world.heal();
+    world.workload.set_pace(Pace::Steady(20_000, millis(100)), 0);
+    run_until(&mut world, 3_000);
+    while world.now < millis(10_000).0 {
+        world.advance(false, false).unwrap();
+    }
+    assert!(world.findings.acknowledged > 0);
+    for (_, replica) in world.servers.iter().flat_map(Machine::replicas) {
+        let history = replica.history();
+        let held: usize = history.above(history.base()).map(|(_, entry)| entry.command.size_bytes()).sum();
+        assert!(held < 20_000, "{held} bytes");
+    }
 }
 
 /// Three servers with a state of 1 GB. One is away for so long that it needs a snapshot.
