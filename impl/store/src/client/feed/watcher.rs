@@ -55,8 +55,13 @@ impl Watcher {
     ) -> Result<Self, FeedError> {
         let (mut merge, mut cutter) =
             (Merge::begin(client, prefix, &start, Purpose::Watch).await?, Cutter::default());
-        if moments.is_some() && start == Start::Now {
-            cutter.reach(&mut merge, &mut |_| Ok::<_, FeedError>(())).await?;
+        let discard = &mut |_| Ok::<_, FeedError>(());
+        if start == Start::Now && moments.is_some() {
+            cutter.reach(&mut merge, discard).await?;
+        } else if start == Start::Now && merge.slots().len() > 1 {
+            // The groups answered at different times. Of a key that moved meanwhile, the watch would report the changes in its old
+            // group, and skip the first in its new one.
+            merge.catch_up(discard).await?;
         }
         let now = client.now().await;
         Ok(Self { merge, cutter, moments: moments.map(|every| (every, now)) })

@@ -79,6 +79,12 @@ fn every_message_is_true_and_every_reader_right_whichever_command_is_interrupted
     }
 }
 
+/// With this seed, a key is written, moves and is written again while a new watch waits for one group's answer.
+#[test]
+fn a_watch_that_begins_while_a_key_moves_skips_none_of_its_changes() {
+    Scenario::of_seed(158).run().unwrap_or_else(|failure| panic!("{failure}"));
+}
+
 #[test]
 fn a_run_follows_from_its_seed() {
     let mut scenario = Scenario::of_seed(1);
