@@ -9,10 +9,12 @@ use crate::sim::plan::Plan;
 
 #[test]
 fn many_clients_lose_nothing_under_faults_and_the_traces_replay() {
-    let findings = seeds::run(seeds::chosen(4), |seed| {
-        let plan =
-            Plan { clients: 24, clients_think: Span(1), faults_for: millis(3_000), ..Plan::of_seed(seed) };
-        ledger_world(&plan).run().map_err(|failure| failure.to_string())
+    seeds::run(seeds::chosen(4), |seed| {
+        // Some plans only read, which makes no runs.
+        let plan = Plan { reads_percent: 40, ..Plan::of_seed(seed) };
+        let plan = Plan { clients: 24, clients_think: Span(1), faults_for: millis(3_000), ..plan };
+        let findings = ledger_world(&plan).run().map_err(|failure| failure.to_string())?;
+        assert!(findings.acknowledged > 0, "{findings:?}");
+        Ok(())
     });
-    assert!(findings.iter().all(|it| it.acknowledged > 0));
 }
