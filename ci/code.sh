@@ -14,6 +14,8 @@ need_component clippy clippy
 cargo fmt --all --check
 for apart in ci/no_std impl/fuzz benches/peers impl/tests/redis_clients/redis_rs; do
     cargo fmt --check --manifest-path "$apart/Cargo.toml"
+    cargo update --quiet --workspace --locked --manifest-path "$apart/Cargo.toml" ||
+        fail "$apart/Cargo.lock may be out of date: run \`cargo update --workspace\` there"
 done
 built_files=$(git ls-files -- ':(glob)**/target/**')
 [[ -z $built_files ]] || fail "what a build wrote is kept by git: $(head -1 <<<"$built_files")"
