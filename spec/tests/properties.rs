@@ -130,6 +130,7 @@ fn a_batch_equals_its_single_inputs() {
                 if let Some(SendRun { to, run, .. }) =
                     step_batch(&mut replica, batch, now, &mut Effects::new())
                 {
+                    proptest::prop_assert!(!run.clone().into_messages().is_empty());
                     seen.borrow_mut()[usize::from(matches!(run, Run::Accept(_)))] += 1;
                     own = (to.contains(id) && !rng.next_u64().is_multiple_of(4))
                         .then_some(Batch::Receive((id, 0), run));
