@@ -1,8 +1,11 @@
 //! The edges of batches, which the random ones of `properties.rs` do not reach.
 
-use spec::internal::{Batch, Proposals, Run, Votes, step_batch};
+use std::collections::VecDeque;
+
+use spec::internal::{Batch, Proposals, Run, Votes, equals_its_inputs, step_batch};
 use spec::{
-    Command, Config, Durable, Effects, Input, LocalTime, Message, Paxos, Replica, ServerId, Slot, Span, View,
+    Command, Config, Durable, Effect, Effects, Input, LocalTime, Message, Paxos, Replica, Role, SERVERS_MAX,
+    ServerId, Slot, Span, View,
 };
 
 const NOW: LocalTime = LocalTime(0);
@@ -53,4 +56,51 @@ fn a_batch_longer_than_a_run_of_votes_is_voted_for_whole() {
     let sent = step_batch(&mut follower, batch, NOW, &mut Effects::new()).unwrap();
     assert_eq!(sent.run, Run::Accept(Votes { view: VIEW, first: Slot(2), count: u16::MAX }));
     assert_eq!(follower.history().last(), Slot(66_000));
+}
+
+/// A new leader that has to propose again what the one before left in so many slots. Its window holds three commands.
+fn leader_with(inherited: u64) -> Replica<u8> {
+    let config = |id| Config { window_bytes: 72, ..Config::new(ServerId(id), 3, Span::ZERO) };
+    let (mut servers, effects) = ([0, 1].map(|id| start(config(id))), &mut Effects::new());
+    let (view, commands) = (View::new(1, ServerId(2)), commands(inherited));
+    let left = Run::Propose(Proposals { view, first: Slot(1), committed: Slot::NONE, commands });
+    _ = step_batch(&mut servers[0], Batch::Receive((view.leader, 0), left), NOW, &mut Effects::new());
+    let mut inputs = VecDeque::from([(ServerId(0), Input::Campaign)]);
+    while !matches!(servers[0].role(), Role::Leading(_)) {
+        let (from, input) = inputs.pop_front().expect("the election goes on");
+        servers[usize::from(from.0)].step(input, NOW, effects);
+        inputs.extend(effects.drain().filter_map(|effect| match effect {
+            Effect::Send { to, message, .. } if to != view.leader => {
+                Some((to, Input::Receive { from, incarnation: 0, message }))
+            }
+            _ => None,
+        }));
+    }
+    servers[0].clone()
+}
+
+/// Tries every sequence of so many batches: new commands, votes, and slots that are learnt ahead of a gap.
+fn try_all(leader: &Replica<u8>, length: u64) {
+    let (view, next) = (leader.durable().promised, leader.history().committed().next());
+    let votes = [0, 1, SERVERS_MAX].map(|from| (from, Run::Accept(Votes { view, first: next, count: 2 })));
+    let learnt = [1, 2, 3].map(|ahead| {
+        (2, Run::One(Message::Commit { first: Slot(next.0 + ahead), commands: vec![Command::NoOp] }))
+    });
+    let received =
+        votes.into_iter().chain(learnt).map(|(from, run)| Batch::Receive((ServerId(from), 0), run));
+    let submitted = [1, 2]
+        .map(|count| Batch::Submit((0..count).map(|it| Command::Open { nonce: 10 * length + it }).collect()));
+    for batch in received.chain(submitted) {
+        assert!(equals_its_inputs(leader, batch.clone(), NOW), "{batch:?} at {leader:?}");
+        if length > 1 {
+            let mut leader = leader.clone();
+            _ = step_batch(&mut leader, batch, NOW, &mut Effects::new());
+            try_all(&leader, length - 1);
+        }
+    }
+}
+
+#[test]
+fn a_batch_equals_its_inputs_at_a_leader_with_gaps_or_more_than_a_window_to_send() {
+    (0..6).for_each(|inherited| try_all(&leader_with(inherited), 5));
 }
