@@ -2,6 +2,7 @@
 
 mod backlog;
 mod kernel;
+mod offload;
 #[cfg(test)]
 mod tests;
 
@@ -17,6 +18,8 @@ use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use crate::system::{Wake, boot_time};
 use backlog::Backlog;
 use kernel::{Arrival, KernelSocket, Sent};
+pub(crate) use offload::is_worth_offloading;
+use offload::{Arrived, Burst};
 
 /// How long to poll, yielding the CPU, between receiving a datagram and sleeping. During an update the next datagram often
 /// arrives sooner than an idle processor can wake up.
@@ -55,6 +58,13 @@ pub trait Network {
         self.send(to, datagram)
     }
 
+    /// While this is allowed, a datagram may wait for the next, so that those of one length to one address leave in one call. They
+    /// leave at the latest when it is forbidden again, or at [`Network::wait`]. Returns whether this network will make use of that.
+    fn allow_offload(&mut self, is_allowed: bool) -> bool {
+        let _ = is_allowed;
+        false
+    }
+
     /// How many datagrams to this address were accepted, and still wait in this process.
     fn waiting(&self, to: SocketAddr) -> usize {
         let _ = to;
@@ -74,6 +84,9 @@ pub struct Udp {
     /// Whether it is bound to all of the machine's addresses.
     is_wildcard: bool,
     arrived_at: Option<IpAddr>,
+    arrived: Arrived,
+    offloads: bool,
+    burst: Burst,
     backlog: Backlog,
     wake: Arc<Wake>,
     /// Whether something was received since the last wait.
@@ -101,6 +114,9 @@ impl Udp {
             socket: KernelSocket::bind(address)?,
             is_wildcard: address.ip().is_unspecified(),
             arrived_at: None,
+            arrived: Arrived::default(),
+            offloads: false,
+            burst: Burst::new(),
             backlog: Backlog::default(),
             wake: Arc::new(Wake::new()?),
             heard: false,
@@ -132,6 +148,33 @@ impl Udp {
     fn send_backlog(&mut self) {
         self.backlog.drain(|source, to, datagram| self.socket.send(source, to, datagram) != Sent::NoRoom);
     }
+
+    fn send_alone(&mut self, source: Option<IpAddr>, to: SocketAddr, datagram: &[u8]) -> bool {
+        let sent =
+            if self.backlog.is_empty() { self.socket.send(source, to, datagram) } else { Sent::NoRoom };
+        match sent {
+            Sent::Taken => true,
+            Sent::NoRoom => self.backlog.push(source, to, datagram),
+            Sent::Refused => false,
+        }
+    }
+
+    fn send_burst(&mut self) {
+        if self.burst.bytes.is_empty() {
+            return;
+        }
+        let mut bytes = mem::take(&mut self.burst.bytes);
+        let Burst { source, to, segment_bytes, .. } = self.burst;
+        // The kernel refuses a burst if the device computes no checksums, or if the route's MTU is smaller than a datagram.
+        let is_sent = bytes.len() > segment_bytes
+            && self.backlog.is_empty()
+            && self.socket.send_segments(source, to, &bytes, segment_bytes) == Sent::Taken;
+        if !is_sent {
+            bytes.chunks(segment_bytes).for_each(|datagram| _ = self.send_alone(source, to, datagram));
+        }
+        bytes.clear();
+        self.burst.bytes = bytes;
+    }
 }
 
 impl Network for Udp {
@@ -144,8 +187,12 @@ impl Network for Udp {
     }
 
     fn wait(&mut self, mut wait: Option<Duration>) -> io::Result<()> {
+        self.send_burst();
         loop {
             self.send_backlog();
+            if self.arrived.has_more() {
+                return Ok(());
+            }
             let begun = (!self.backlog.is_empty()).then(Instant::now);
             let events = if begun.is_some() { PollFlags::IN | PollFlags::OUT } else { PollFlags::IN };
             let mut waited = [PollFd::new(&self.socket, events), PollFd::new(&*self.wake, PollFlags::IN)];
@@ -168,7 +215,7 @@ impl Network for Udp {
     }
 
     fn receive(&mut self, buffer: &mut [u8]) -> io::Result<Option<(usize, SocketAddr)>> {
-        let Some(Arrival { length, from, at }) = self.socket.receive(buffer)? else {
+        let Some(Arrival { length, from, at, .. }) = self.arrived.next(&mut self.socket, buffer)? else {
             self.send_backlog(); // for a caller that never waits
             return Ok(None);
         };
@@ -190,13 +237,24 @@ impl Network for Udp {
 
     fn send_from(&mut self, source: Option<IpAddr>, to: SocketAddr, datagram: &[u8]) -> bool {
         let source = source.filter(|_| self.is_wildcard);
-        let sent =
-            if self.backlog.is_empty() { self.socket.send(source, to, datagram) } else { Sent::NoRoom };
-        match sent {
-            Sent::Taken => true,
-            Sent::NoRoom => self.backlog.push(source, to, datagram),
-            Sent::Refused => false,
+        if !self.burst.continues_with(source, to, datagram) {
+            self.send_burst();
+            if !(self.offloads && is_worth_offloading(datagram.len())) {
+                return self.send_alone(source, to, datagram);
+            }
         }
+        if self.burst.push(source, to, datagram) {
+            self.send_burst();
+        }
+        true
+    }
+
+    fn allow_offload(&mut self, is_allowed: bool) -> bool {
+        self.offloads = is_allowed && self.socket.can_segment();
+        if !self.offloads {
+            self.send_burst();
+        }
+        self.offloads
     }
 }
 

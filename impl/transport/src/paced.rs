@@ -87,6 +87,20 @@ impl Entry {
         }
     }
 
+    /// Sends what may leave now. `datagram` holds the header.
+    fn transmit(
+        &mut self,
+        socket: &mut Socket<impl Network>,
+        to: SocketAddr,
+        datagram: &mut Vec<u8>,
+        now: Duration,
+    ) {
+        let is_offloaded = socket.allow_offload(self.path.may_offload());
+        self.path.transmit(datagram, is_offloaded, now, |datagram, is_answered| {
+            socket.send_datagram(to, datagram, is_answered);
+        });
+    }
+
     /// Brings its share of the clients' memory up to date.
     #[inline]
     fn count(&mut self, all: &mut Memory) {
@@ -181,6 +195,7 @@ impl<N: Network> PacedSocket<N> {
             if !mem::replace(&mut entry.has_offered, true) {
                 self.socket.offer_pacing(to);
             }
+            self.socket.allow_offload(false); // Nothing tells of this path's losses.
             return self.socket.send(to, channel, message);
         }
         if !entry.path.recovery.has_room() {
@@ -200,9 +215,7 @@ impl<N: Network> PacedSocket<N> {
             && entry.path.queue.is_full_for(self.body.len(), entry.path.capacity())
         {
             let now = steady(&self.clock, self.socket.now());
-            entry.path.transmit(&mut self.datagram, now, |datagram, is_answered| {
-                self.socket.send_datagram(to, datagram, is_answered);
-            });
+            entry.transmit(&mut self.socket, to, &mut self.datagram, now);
         }
         let is_memory_short = self.of_clients.outgoing > CLIENTS_BYTES_MAX && entry.is_client();
         if self.body.len()
@@ -222,15 +235,14 @@ impl<N: Network> PacedSocket<N> {
         touched.extend(self.timers.iter().take_while(|(due, _)| *due <= now).map(|(_, address)| address));
         touched.drain(..).for_each(|address| self.transmit(address, now));
         self.touched = touched;
+        self.socket.allow_offload(false);
         self.socket.flush();
     }
 
     fn transmit(&mut self, to: SocketAddr, now: Duration) {
         let Some(entry) = self.paths.get_mut(&to) else { return };
         (entry.is_touched, entry.has_offered) = (false, false);
-        entry.path.transmit(&mut self.datagram, now, |datagram, is_answered| {
-            self.socket.send_datagram(to, datagram, is_answered);
-        });
+        entry.transmit(&mut self.socket, to, &mut self.datagram, now);
         let mtu = &entry.path.recovery.mtu;
         if let Some(dropped) = mtu.dropped()
             && entry.warned_of.replace(dropped) != Some(dropped)
@@ -297,6 +309,7 @@ impl<N: Network> PacedSocket<N> {
         entry.touch(from, &mut self.touched);
         if entry.path.receipts.is_full() {
             self.transmit(from, now);
+            self.socket.allow_offload(false);
         }
         Ok(true)
     }

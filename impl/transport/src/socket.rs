@@ -276,6 +276,10 @@ impl<N: Network> Socket<N> {
             .push_bytes(channel, body, |datagram| send(&mut self.way, to, datagram, &mut self.counters));
     }
 
+    pub(crate) fn allow_offload(&mut self, is_allowed: bool) -> bool {
+        self.way.network_mut().allow_offload(is_allowed)
+    }
+
     pub(crate) fn offer_pacing(&mut self, to: SocketAddr) {
         self.outbox.packer(to).offer_pacing();
     }

@@ -4,7 +4,9 @@ use std::time::Duration;
 
 use rustix::time::ClockId;
 
-pub(crate) use path::{Wake, count_drops, drops_in, local_address, open_udp};
+pub(crate) use path::{
+    Wake, count_drops, drops_in, local_address, open_udp, segment_bytes_in, segments_of, use_offload,
+};
 
 /// A monotonic clock that runs while the machine sleeps.
 #[cfg(target_os = "linux")]
@@ -36,11 +38,12 @@ pub(crate) const BUFFER_REPORTED_TIMES: usize = if cfg!(target_os = "linux") { 2
 #[cfg(all(target_os = "linux", not(leasehold_portable)))]
 mod path {
     use std::io;
+    use std::num::NonZeroUsize;
     use std::os::fd::{AsFd, BorrowedFd, OwnedFd};
 
     use nix::libc::{in_addr, in_pktinfo};
-    use nix::sys::socket::sockopt::RxqOvfl;
-    use nix::sys::socket::{ControlMessageOwned, setsockopt};
+    use nix::sys::socket::sockopt::{RxqOvfl, UdpGroSegment, UdpGsoSegment};
+    use nix::sys::socket::{ControlMessage, ControlMessageOwned, getsockopt, setsockopt};
     use rustix::event::{EventfdFlags, eventfd};
     use rustix::net::{AddressFamily, SocketFlags, SocketType, socket_with, sockopt};
 
@@ -93,6 +96,23 @@ mod path {
         if let ControlMessageOwned::RxqOvfl(count) = control { Some(*count) } else { None }
     }
 
+    /// Asks for receive offload, and returns whether the kernel has segmentation offload. Before Linux 4.18 it would ignore the
+    /// request for segments, and send one long datagram.
+    pub(crate) fn use_offload(socket: &OwnedFd) -> bool {
+        let _ = setsockopt(socket, UdpGroSegment, &true);
+        getsockopt(socket, UdpGsoSegment).is_ok()
+    }
+
+    /// The request to cut what is sent into datagrams of this length.
+    pub(crate) fn segments_of(bytes: &u16) -> Option<ControlMessage<'_>> {
+        Some(ControlMessage::UdpGsoSegments(bytes))
+    }
+
+    pub(crate) fn segment_bytes_in(control: &ControlMessageOwned) -> Option<NonZeroUsize> {
+        let ControlMessageOwned::UdpGroSegments(bytes) = control else { return None };
+        NonZeroUsize::new(usize::try_from(*bytes).ok()?)
+    }
+
     /// The address from which to answer a datagram.
     pub(crate) fn local_address(info: in_pktinfo) -> in_addr {
         info.ipi_spec_dst
@@ -102,10 +122,11 @@ mod path {
 #[cfg(any(not(target_os = "linux"), leasehold_portable))]
 mod path {
     use std::io::{self, PipeReader, PipeWriter};
+    use std::num::NonZeroUsize;
     use std::os::fd::{AsFd, BorrowedFd, OwnedFd};
 
     use nix::libc::{in_addr, in_pktinfo};
-    use nix::sys::socket::ControlMessageOwned;
+    use nix::sys::socket::{ControlMessage, ControlMessageOwned};
     use rustix::fs::{OFlags, fcntl_setfl};
     use rustix::io::{FdFlags, fcntl_setfd};
     use rustix::net::{AddressFamily, SocketType, socket, sockopt};
@@ -159,6 +180,18 @@ mod path {
     pub(crate) fn count_drops(_: &OwnedFd) {}
 
     pub(crate) fn drops_in(_: &ControlMessageOwned) -> Option<u32> {
+        None
+    }
+
+    pub(crate) fn use_offload(_: &OwnedFd) -> bool {
+        false
+    }
+
+    pub(crate) fn segments_of(_: &u16) -> Option<ControlMessage<'_>> {
+        None
+    }
+
+    pub(crate) fn segment_bytes_in(_: &ControlMessageOwned) -> Option<NonZeroUsize> {
         None
     }
 

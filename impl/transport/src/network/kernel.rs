@@ -1,8 +1,9 @@
 //! The system calls of a UDP socket, with what the standard library leaves out: the local address of each datagram (ip(7),
-//! `IP_PKTINFO`), the count of drops, and both address families on one socket (ipv6(7)).
+//! `IP_PKTINFO`), the count of drops, offload, and both address families on one socket (ipv6(7)).
 
 use std::io::{self, IoSlice, IoSliceMut};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
+use std::num::NonZeroUsize;
 use std::os::fd::{AsFd, AsRawFd, BorrowedFd, OwnedFd};
 
 use nix::errno::Errno;
@@ -26,15 +27,19 @@ const SEND_BUFFER_BYTES: usize = 1 << 20;
 pub(super) struct KernelSocket {
     socket: UdpSocket,
     is_ipv6: bool,
+    can_segment: bool,
     /// Room for the control messages of one datagram.
     control: Vec<u8>,
     /// The kernel's count of drops, which wraps; and the same without wrapping.
     overflowed: (u32, u64),
 }
 
-/// A datagram that was received.
+/// A datagram that was received, or several of one sender.
+#[derive(Clone, Copy, Debug)]
 pub(super) struct Arrival {
     pub(super) length: usize,
+    /// If there are several, the length of each but the last.
+    pub(super) segment_bytes: Option<NonZeroUsize>,
     pub(super) from: SocketAddr,
     /// The address that it was sent to, if the socket has several.
     pub(super) at: Option<IpAddr>,
@@ -60,9 +65,14 @@ impl KernelSocket {
             setsockopt(&socket, Ipv4PacketInfo, &true)?;
         }
         system::count_drops(&socket);
+        let can_segment = system::use_offload(&socket);
         bind(&socket, &address)?;
-        let control = nix::cmsg_space!(in6_pktinfo, u32);
-        Ok(Self { socket: socket.into(), is_ipv6, control, overflowed: (0, 0) })
+        let control = nix::cmsg_space!(in6_pktinfo, u32, i32);
+        Ok(Self { socket: socket.into(), is_ipv6, can_segment, control, overflowed: (0, 0) })
+    }
+
+    pub(super) fn can_segment(&self) -> bool {
+        self.can_segment
     }
 
     pub(super) fn address(&self) -> io::Result<SocketAddr> {
@@ -84,7 +94,7 @@ impl KernelSocket {
                 Err(Errno::EINTR | Errno::ECONNREFUSED) => continue,
                 Err(error) => return Err(error.into()),
             };
-            let mut at = None;
+            let (mut at, mut segment_bytes) = (None, None);
             for control in message.cmsgs().into_iter().flatten() {
                 match control {
                     ControlMessageOwned::Ipv4PacketInfo(info) => {
@@ -94,6 +104,7 @@ impl KernelSocket {
                         at = Some(Ipv6Addr::from(info.ipi6_addr.s6_addr).to_canonical());
                     }
                     other => {
+                        segment_bytes = segment_bytes.or(system::segment_bytes_in(&other));
                         let Some(count) = system::drops_in(&other) else { continue };
                         let (before, total) = self.overflowed;
                         // Processors may queue datagrams in another order than they read the count.
@@ -103,22 +114,47 @@ impl KernelSocket {
                 }
             }
             if let Some(from) = message.address.as_ref().and_then(sender) {
-                return Ok(Some(Arrival { length: message.bytes, from, at }));
+                return Ok(Some(Arrival { length: message.bytes, segment_bytes, from, at }));
             }
         }
     }
 
     /// Sends from `source` if that address can reach `to`, and else from the one that the route gives.
-    pub(super) fn send(&self, mut source: Option<IpAddr>, mut to: SocketAddr, datagram: &[u8]) -> Sent {
+    pub(super) fn send(&self, source: Option<IpAddr>, to: SocketAddr, datagram: &[u8]) -> Sent {
+        self.send_with(source, to, datagram, None)
+    }
+
+    /// Likewise, for datagrams of which all but the last have `segment_bytes`.
+    pub(super) fn send_segments(
+        &self,
+        source: Option<IpAddr>,
+        to: SocketAddr,
+        datagrams: &[u8],
+        segment_bytes: usize,
+    ) -> Sent {
+        match u16::try_from(segment_bytes).as_ref().ok().and_then(system::segments_of) {
+            Some(segments) => self.send_with(source, to, datagrams, Some(segments)),
+            None => Sent::Refused,
+        }
+    }
+
+    fn send_with(
+        &self,
+        mut source: Option<IpAddr>,
+        mut to: SocketAddr,
+        bytes: &[u8],
+        segments: Option<ControlMessage<'_>>,
+    ) -> Sent {
         // Over IPv6 the kernel would take a datagram from a loopback address, and the receiver would drop it.
         source.take_if(|it| it.is_ipv6() != to.is_ipv6() || (it.is_loopback() && !to.ip().is_loopback()));
         if self.is_ipv6 && to.is_ipv4() {
             to.set_ip(mapped(to.ip()).into());
         }
         loop {
-            let sent = match source {
-                Some(source) => self.send_from(source, to, datagram),
-                None => self.socket.send_to(datagram, to),
+            let sent = match (source, segments) {
+                (Some(source), _) => self.send_from(source, to, bytes, segments),
+                (None, Some(segments)) => self.send_message(to, bytes, &[segments]),
+                (None, None) => self.socket.send_to(bytes, to),
             };
             // On macOS a full interface says this. `poll` would not tell when it has room again, so the datagram cannot wait.
             if sent.as_ref().is_err_and(|error| error.raw_os_error() == Some(Errno::ENOBUFS as i32)) {
@@ -130,19 +166,32 @@ impl KernelSocket {
                 // The error may belong to an earlier datagram. This one was not sent, so retry.
                 Err(io::ErrorKind::Interrupted | io::ErrorKind::ConnectionRefused) => {}
                 // The address may be a router's that forwards to this machine, or may have been removed.
-                Err(_) if source.take().is_some() => {}
+                // Segments may have failed for another reason, and must keep their source.
+                Err(_) if segments.is_none() && source.take().is_some() => {}
                 Err(_) => return Sent::Refused,
             }
         }
     }
 
-    fn send_from(&self, source: IpAddr, to: SocketAddr, datagram: &[u8]) -> io::Result<usize> {
-        let send = |control| {
-            let (parts, to) = ([IoSlice::new(datagram)], SockaddrStorage::from(to));
-            Ok(sendmsg(self.socket.as_raw_fd(), &parts, &[control], MsgFlags::empty(), Some(&to))?)
-        };
+    fn send_message(
+        &self,
+        to: SocketAddr,
+        bytes: &[u8],
+        controls: &[ControlMessage<'_>],
+    ) -> io::Result<usize> {
+        let (parts, to) = ([IoSlice::new(bytes)], SockaddrStorage::from(to));
+        Ok(sendmsg(self.socket.as_raw_fd(), &parts, controls, MsgFlags::empty(), Some(&to))?)
+    }
+
+    fn send_from(
+        &self,
+        source: IpAddr,
+        to: SocketAddr,
+        bytes: &[u8],
+        segments: Option<ControlMessage<'_>>,
+    ) -> io::Result<usize> {
         let (ipv4, ipv6);
-        send(match source {
+        let source = match source {
             // Also on a socket of both families: macOS hands the datagram to its IPv4 code, which ignores a mapped source.
             IpAddr::V4(source) => {
                 let ipi_spec_dst = in_addr { s_addr: u32::from_ne_bytes(source.octets()) };
@@ -153,7 +202,11 @@ impl KernelSocket {
                 ipv6 = in6_pktinfo { ipi6_addr: in6_addr { s6_addr: source.octets() }, ipi6_ifindex: 0 };
                 ControlMessage::Ipv6PacketInfo(&ipv6)
             }
-        })
+        };
+        match segments {
+            Some(segments) => self.send_message(to, bytes, &[source, segments]),
+            None => self.send_message(to, bytes, &[source]),
+        }
     }
 }
 

@@ -118,3 +118,66 @@ fn what_does_not_fit_the_buffer_is_counted_for_this_socket_only() {
         assert_eq!((udp.overflowed(), sender.overflowed()), (dropped, 0));
     }
 }
+
+/// The datagrams that have arrived, once there are so many.
+fn arrivals(udp: &mut Udp, count: usize) -> Vec<Vec<u8>> {
+    let (mut all, mut buffer) = (Vec::new(), vec![0; 8_192]);
+    while all.len() < count {
+        // One for each wait, so that a wait which overlooks the rest of a burst runs out.
+        let begun = Instant::now();
+        udp.wait(Some(Duration::from_secs(30))).unwrap();
+        assert!(begun.elapsed() < Duration::from_secs(30), "only {} of {count} have arrived", all.len());
+        all.extend(udp.receive(&mut buffer).unwrap().map(|(length, _)| buffer[..length].to_vec()));
+    }
+    all
+}
+
+proptest::proptest! {
+    #[test]
+    fn offloaded_datagrams_arrive_one_by_one_and_in_order(
+        is_wildcard: bool,
+        sent in proptest::collection::vec((0..2_usize, proptest::sample::select(&[0, 40, 513, 1_199, 1_200, 4_097]), 1..20_usize), 1..5),
+    ) {
+        let mut udp = Udp::bind((if is_wildcard { [0; 4] } else { [127, 0, 0, 1] }, 0).into()).unwrap();
+        let mut others = [(); 2].map(|()| Udp::bind(([127, 0, 0, 1], 0).into()).unwrap());
+        let (mut expected, mut number) = ([Vec::new(), Vec::new()], 0_u8);
+        udp.allow_offload(true);
+        for (to, length) in sent.into_iter().flat_map(|(to, length, times)| vec![(to, length); times]) {
+            number += 1;
+            let (source, datagram) = (Some([127, 0, 0, 1].into()), vec![number; length]);
+            assert!(udp.send_from(source, others[to].address().unwrap(), &datagram));
+            expected[to].push(datagram);
+        }
+        udp.allow_offload(false);
+        for (other, expected) in others.iter_mut().zip(expected) {
+            assert!(arrivals(other, expected.len()) == expected);
+            assert_eq!(other.receive(&mut [0; 16]).unwrap(), None);
+        }
+    }
+}
+
+#[cfg(all(target_os = "linux", not(leasehold_portable)))]
+#[test]
+fn a_burst_passes_the_kernel_once_and_leaves_singly_if_that_is_refused() {
+    for is_refused in [false, true] {
+        let [mut udp, mut other] = [(); 2].map(|()| Udp::bind(([127, 0, 0, 1], 0).into()).unwrap());
+        let plain = UdpSocket::bind("127.0.0.1:0").unwrap();
+        if !udp.allow_offload(true) {
+            return; // an old kernel, or a sandbox
+        }
+        // No route carries this many segments.
+        let count = if is_refused { 200 } else { 3 };
+        for to in [other.address().unwrap(), plain.local_addr().unwrap()] {
+            (0..count).for_each(|_| _ = udp.burst.push(None, to, b"datagram"));
+            udp.wait(Some(Duration::ZERO)).unwrap();
+        }
+        assert_eq!(arrivals(&mut other, 1), [b"datagram"]);
+        assert_eq!(other.arrived.has_more(), !is_refused);
+        assert_eq!(arrivals(&mut other, count - 1), vec![b"datagram"; count - 1]);
+        assert_eq!(
+            plain.recv(&mut [0; 100]).unwrap(),
+            8,
+            "a socket of an earlier release gets single datagrams"
+        );
+    }
+}

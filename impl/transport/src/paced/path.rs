@@ -12,6 +12,7 @@ use crate::datagram::{
     FRAME_HEADER_BYTES, HEADER_BYTES, KIND_PADDING, MESSAGE_BYTES_MAX, Received, Sender, begin_frame,
     push_message,
 };
+use crate::network::is_worth_offloading;
 
 /// A lane takes another message while less than this waits in it, or less than two windows.
 const LANE_BYTES: usize = 2 << 20;
@@ -21,6 +22,8 @@ const LITTLE_BYTES: usize = 32 << 10;
 pub(super) const BULK_BYTES_MAX: usize = 640 << 10;
 /// A path is forgotten after so long without traffic. That only frees memory.
 const IDLE_MAX: Duration = Duration::from_secs(60);
+/// The most padding that a datagram gets so that it can be offloaded with its neighbours.
+const PADDING_BYTES_MAX: usize = 32;
 
 /// How a message is sent.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -59,6 +62,8 @@ pub(super) struct Path {
     pub(super) receipts: Receipts,
     pub(super) assembly: Assembly,
     paced_until: Option<Duration>,
+    /// The length that datagrams were last padded to.
+    segment_bytes: usize,
     active_at: Duration,
     sweep_at: Duration,
     /// For a plain peer: the messages that may still wait for the network card.
@@ -79,6 +84,7 @@ impl Path {
             receipts: Receipts::default(),
             assembly: Assembly::default(),
             paced_until: None,
+            segment_bytes: 0,
             active_at: now,
             sweep_at: now,
             backlog: KeyMap::default(),
@@ -98,6 +104,11 @@ impl Path {
     /// Whether a repetition should be sent after all: a plain socket would never report the loss of the first.
     pub(super) fn needs_repetitions(&self) -> bool {
         self.is_in_doubt() && self.recovery.has_room() && !self.queue.has_waiting()
+    }
+
+    /// Some drivers and firewalls drop what is offloaded, so what is lost is sent again in single datagrams.
+    pub(super) fn may_offload(&self) -> bool {
+        !self.is_in_doubt() && self.recovery.is_lossless()
     }
 
     pub(super) fn room_for_bulk(&self) -> usize {
@@ -202,6 +213,7 @@ impl Path {
     pub(super) fn transmit(
         &mut self,
         datagram: &mut Vec<u8>,
+        is_offloaded: bool,
         now: Duration,
         mut emit: impl FnMut(&mut [u8], bool),
     ) {
@@ -236,6 +248,9 @@ impl Path {
                 _ if self.recovery.is_idle() => Some(Cargo::Probe),
                 _ => break,
             };
+            if is_offloaded && is_worth_offloading(datagram.len()) {
+                self.pad_like_the_last(datagram);
+            }
             datagram[place] =
                 cargo.map_or(Acknowledge::Never, |it| self.recovery.on_sent(it, datagram.len(), now)) as u8;
             self.active_at = now;
@@ -247,11 +262,23 @@ impl Path {
             && let Some(bytes) = self.recovery.mtu.take_probe(now)
         {
             let place = self.begin(datagram, now);
-            let padding = bytes - datagram.len() - FRAME_HEADER_BYTES;
-            begin_frame(datagram, KIND_PADDING, 0, padding);
-            datagram.resize(bytes, 0);
+            pad(datagram, bytes);
             datagram[place] = self.recovery.on_sent(Cargo::SizeProbe, bytes, now) as u8;
             emit(datagram, true);
+        }
+    }
+
+    /// Only datagrams of one length can be offloaded together, and those of like messages differ by a few bytes.
+    fn pad_like_the_last(&mut self, datagram: &mut Vec<u8>) {
+        let (bytes, shortest) = (datagram.len(), datagram.len() + FRAME_HEADER_BYTES);
+        if self.segment_bytes != bytes
+            && !(shortest..=bytes + PADDING_BYTES_MAX).contains(&self.segment_bytes)
+        {
+            self.segment_bytes = shortest + PADDING_BYTES_MAX / 2;
+        }
+        self.segment_bytes = self.segment_bytes.min(self.recovery.mtu.bytes());
+        if self.segment_bytes >= shortest {
+            pad(datagram, self.segment_bytes);
         }
     }
 
@@ -300,4 +327,10 @@ impl Path {
     pub(super) fn is_abandoned(&self, now: Duration) -> bool {
         self.active_at + IDLE_MAX <= now
     }
+}
+
+/// Brings a datagram to this length, which must leave room for a frame.
+fn pad(datagram: &mut Vec<u8>, bytes: usize) {
+    begin_frame(datagram, KIND_PADDING, 0, bytes - datagram.len() - FRAME_HEADER_BYTES);
+    datagram.resize(bytes, 0);
 }

@@ -19,6 +19,8 @@ const PATIENCE_MIN: Duration = Duration::from_secs(2);
 /// A caller that is held back gets a probe after this time at the latest. The probe timeout may be far too long, after a back-off or
 /// if the only round trip was measured while a process stood still.
 const DEMANDED_PROBE_AFTER: Duration = Duration::from_millis(100);
+/// A path counts as lossless again so many datagrams after a loss.
+const LOSSLESS_AFTER: u64 = 4096;
 
 /// What a datagram carries.
 #[derive(Clone, Copy, Debug)]
@@ -48,6 +50,7 @@ pub(super) struct Recovery {
     sent: VecDeque<Option<Sent>>,
     first: u64,
     largest_acked: u64,
+    lossless_from: u64,
     flight_bytes: usize,
     /// The bytes since an acknowledgement was last asked for at once.
     unasked_bytes: usize,
@@ -78,6 +81,7 @@ impl Recovery {
             sent: VecDeque::new(),
             first: first.into(),
             largest_acked: 0,
+            lossless_from: 0,
             flight_bytes: 0,
             unasked_bytes: 0,
             reduced_before: 0,
@@ -109,6 +113,11 @@ impl Recovery {
 
     pub(super) fn has_room(&self) -> bool {
         self.flight_bytes < self.congestion.window()
+    }
+
+    /// Whether no message was lost lately.
+    pub(super) fn is_lossless(&self) -> bool {
+        self.next() >= self.lossless_from
     }
 
     /// Whether several probes went unanswered.
@@ -253,6 +262,7 @@ impl Recovery {
             self.mtu.on_lost(sent.bytes, number, next);
             let Cargo::Parts(parts) = sent.cargo else { continue };
             parts.into_iter().flatten().for_each(|part| queue.on_lost(part));
+            self.lossless_from = next + LOSSLESS_AFTER;
             if sent.was_loaded && number >= self.reduced_before {
                 self.reduced_before = next;
                 if self.is_unanswered() { self.congestion.restart(0) } else { self.congestion.reduce(now) }

@@ -33,6 +33,17 @@ struct Router {
     free_at: [Duration; 2],
     flying: [VecDeque<(Duration, Vec<u8>)>; 2],
     offered: [usize; 2],
+    offload: Offload,
+}
+
+/// What side 0 does about offload.
+#[derive(Default)]
+struct Offload {
+    is_supported: bool,
+    /// As by a faulty driver.
+    is_dropped: bool,
+    is_allowed: bool,
+    lengths: Vec<usize>,
 }
 
 struct Port(usize, Rc<RefCell<Router>>);
@@ -61,8 +72,14 @@ impl Network for Port {
     }
 
     fn send(&mut self, _: SocketAddr, datagram: &[u8]) -> bool {
-        let Router { shape, now, free_at, flying, offered } = &mut *self.1.borrow_mut();
+        let Router { shape, now, free_at, flying, offered, offload } = &mut *self.1.borrow_mut();
         offered[self.0] += datagram.len();
+        if self.0 == 0 && offload.is_allowed && crate::network::is_worth_offloading(datagram.len()) {
+            offload.lengths.push(datagram.len());
+            if offload.is_dropped {
+                return true;
+            }
+        }
         let is_lost = u64::from(crc32c::crc32c(format!("{now:?}{offered:?}").as_bytes())) % 1_000
             < shape.lost_per_mille;
         if !is_lost && datagram.len() <= shape.mtu && free_at[self.0] <= *now + ms(shape.queue_ms) {
@@ -71,6 +88,12 @@ impl Network for Port {
             flying[self.0].push_back((free_at[self.0] + ms(shape.round_trip_ms) / 2, datagram.to_vec()));
         }
         true
+    }
+
+    fn allow_offload(&mut self, is_allowed: bool) -> bool {
+        let offload = &mut self.1.borrow_mut().offload;
+        offload.is_allowed = self.0 == 0 && is_allowed && offload.is_supported;
+        offload.is_allowed
     }
 }
 
@@ -97,8 +120,8 @@ fn text(bytes: usize) -> String {
 
 impl Pair {
     fn new(shape: Shape) -> Self {
-        let (now, free_at, flying, offered) = Default::default();
-        let router = Rc::new(RefCell::new(Router { shape, now, free_at, flying, offered }));
+        let (now, free_at, flying, offered, offload) = Default::default();
+        let router = Rc::new(RefCell::new(Router { shape, now, free_at, flying, offered, offload }));
         let ends = [0, 1].map(|side| PacedSocket::new(plain(side, 1, &router)));
         Self { router, ends, arrived: Vec::new(), received: Received::default() }
     }
@@ -176,6 +199,40 @@ fn bulk_fills_a_link_without_flooding_it() {
         let (kbit, sent) = Pair::new(shape).transfer(megabytes);
         println!("{shape:?}: {kbit} kbit/s, {sent} %");
         assert!(kbit >= kbit_min && sent <= 115, "{shape:?}: {kbit} kbit/s, {sent} %");
+    }
+}
+
+/// Sends messages of about this size over a path with offload. Returns the lengths of the datagrams that were offloaded.
+fn offloaded(bytes: usize, is_dropped: bool) -> Vec<usize> {
+    let mut pair = Pair::new(Shape { round_trip_ms: 1, mbit: 1_000, ..SLOW });
+    pair.transfer(1);
+    pair.arrived.clear();
+    pair.router.borrow_mut().offload = Offload { is_supported: true, is_dropped, ..Offload::default() };
+    let sent: Vec<_> =
+        (1_000..1_300).map(|channel| (channel, text(bytes + usize::from(channel) % 7 / 4))).collect();
+    sent.iter().for_each(|(channel, message)| pair.send(*channel, Priority::Normal, message));
+    pair.run(ms(1_000));
+    pair.arrived.sort();
+    assert!(pair.arrived == sent, "{} messages of {bytes} bytes arrived", pair.arrived.len());
+    let Offload { is_allowed, lengths, .. } = mem::take(&mut pair.router.borrow_mut().offload);
+    assert!(!is_allowed && lengths.iter().all(|&it| it <= 1_400), "{bytes}: {lengths:?}");
+    lengths
+}
+
+#[test]
+fn datagrams_of_like_messages_get_one_length_so_that_they_can_be_offloaded() {
+    let (mut datagrams, mut changes) = (0, 0);
+    for lengths in (100..1_400).step_by(7).map(|bytes| offloaded(bytes, false)) {
+        datagrams += lengths.len();
+        changes += lengths.windows(2).filter(|pair| pair[0] != pair[1]).count();
+    }
+    assert!(changes < datagrams / 10, "{changes} of {datagrams} differ from the one before");
+}
+
+#[test]
+fn messages_arrive_although_all_that_is_offloaded_is_dropped() {
+    for bytes in [200, 1_000, 5_000] {
+        assert!(!offloaded(bytes, true).is_empty());
     }
 }
 
