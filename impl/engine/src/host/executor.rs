@@ -17,6 +17,7 @@ use super::{Done, ReplyTo};
 use crate::failure::Failure;
 use crate::panic_context::PanicContext;
 use crate::payload::Payload;
+use crate::prefetch::touch_all;
 use crate::state_machine::{Frozen, NotASnapshot, StateMachine};
 use crate::storage::snapshot::{Content, State};
 
@@ -24,6 +25,8 @@ use crate::storage::snapshot::{Content, State};
 pub(super) const OVERHEAD_BYTES: usize = 96;
 /// Enough to keep the memory busy, and few enough to stay in the nearest caches.
 const PREFETCHED_TASKS: usize = 64;
+/// Fewer have too few misses to overlap.
+const PREFETCHED_TASKS_MIN: usize = 8;
 
 /// A snapshot's head and state; none if the machine takes no snapshots.
 pub type Taken = Option<(Content, Frozen)>;
@@ -150,10 +153,10 @@ impl<S: StateMachine> Executor<S> {
         }
         let mut has_called = false;
         for done in 0.. {
-            let Some(task) = self.tasks.pop_front() else { return };
-            if done % PREFETCHED_TASKS == 0 {
+            if done % PREFETCHED_TASKS == 0 && self.tasks.len() >= PREFETCHED_TASKS_MIN {
                 self.prefetch();
             }
+            let Some(task) = self.tasks.pop_front() else { return };
             let calls = !matches!(task, Task::Answer(_) | Task::Evict(_) | Task::Reach(..));
             if calls && std::mem::replace(&mut has_called, true) && should_pause() {
                 return self.tasks.push_front(task);
@@ -166,11 +169,14 @@ impl<S: StateMachine> Executor<S> {
     }
 
     fn prefetch(&self) {
-        let Some(extension) = self.machine.extension() else { return };
-        extension.prefetch(&mut self.tasks.iter().take(PREFETCHED_TASKS).filter_map(|task| match task {
-            Task::Apply(_, _, update) => Some(&*update.0),
+        let run = self.tasks.iter().take(PREFETCHED_TASKS).filter_map(|task| match task {
+            Task::Apply(_, session, update) => Some((*session, &*update.0)),
             _ => None,
-        }));
+        });
+        let mut updates = run.clone().map(|(_, update)| update);
+        touch_all(updates.clone());
+        self.results.prefetch(run.map(|(session, _)| session));
+        self.machine.extension().into_iter().for_each(|it| it.prefetch(&mut updates));
     }
 
     fn execute(&mut self, task: Task) -> Result<(), NotASnapshot> {

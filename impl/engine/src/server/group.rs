@@ -14,6 +14,7 @@ use super::snapshots::send::Sending;
 use crate::handlers::Replica;
 use crate::host::Host;
 use crate::payload::Payload;
+use crate::prefetch::touch_all;
 use crate::state_machine::StateMachine;
 use crate::storage::Storage;
 use crate::storage::checkpoint::checkpoint;
@@ -162,6 +163,12 @@ impl<S: StateMachine> Group<S> {
         let snapshot = self.take_install(policy)?;
         let dropped = self.command_bytes(Slot::NONE, snapshot.slot.min(self.counted.0));
         self.counted.1 = self.counted.1.saturating_sub(dropped);
+        // The handlers free these values next, and the count of references lies just before each.
+        let entries = self.replica.history().above(Slot::NONE).take_while(|&(slot, _)| slot <= snapshot.slot);
+        touch_all(entries.filter_map(|(_, entry)| match &entry.command {
+            Command::Update(update) => update.value.0.get(..1),
+            _ => None,
+        }));
         Some(snapshot)
     }
 

@@ -12,7 +12,7 @@ pub trait Extension {
         false
     }
 
-    /// These updates are applied next. A large state can touch their memory now, so that the cache misses overlap.
+    /// These updates are applied next. A state can touch their memory now, so that the cache misses overlap.
     fn prefetch(&self, updates: &mut dyn Iterator<Item = &[u8]>) {
         let _ = updates;
     }

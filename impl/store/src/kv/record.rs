@@ -81,6 +81,14 @@ impl Record {
         }
     }
 
+    /// All of a packed record, and the key of another.
+    pub(super) fn first_allocation(&self) -> &[u8] {
+        match &self.0 {
+            Layout::Packed(packed) => packed,
+            Layout::Large(large) => &large.key,
+        }
+    }
+
     /// The metadata and the value.
     pub(super) fn content(&self) -> (Metadata, &[u8]) {
         match &self.0 {

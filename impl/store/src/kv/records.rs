@@ -10,17 +10,16 @@ use std::ops::Bound;
 use std::sync::Arc;
 
 use imbl::OrdMap;
+use leasehold_engine::internal::touch_all;
 
 use super::leaf::{LEAF_MAX, Leaf};
 use super::record::{Metadata, Record};
-use super::separator::{Probe, Separator};
+use super::separator::{Passed, Probe, Separator};
 
 /// A shorter leaf joins the one before it.
 const LEAF_MIN: usize = LEAF_MAX / 4;
 /// What a record costs beside its key and value: its metadata, the allocator's overhead, and its place in a leaf.
 pub(super) const RECORD_OVERHEAD: u64 = 64;
-/// Fewer records stay in the processor's caches, where a second look-up costs more than it saves.
-const PREFETCHED_LEN_MIN: u64 = 1 << 15;
 
 type Leaves = OrdMap<Separator, Arc<Leaf>>;
 
@@ -49,32 +48,30 @@ impl Records {
     }
 
     pub(super) fn get(&self, key: &[u8]) -> Option<&Record> {
-        let (_, leaf) = self.leaves.get_prev(&Probe::new(key))?;
+        let leaf = leaf_of(&self.leaves, key);
         leaf.find(key).map(|at| &leaf.records()[at])
     }
 
     /// Brings the records of these keys into the processor's cache. Each pass follows one pointer for all keys.
     pub(super) fn prefetch<'a>(&self, keys: impl Iterator<Item = &'a [u8]>) {
-        if self.len < PREFETCHED_LEN_MIN {
-            return;
-        }
-        let leaves: Vec<_> =
-            keys.filter_map(|key| Some((key, self.leaves.get_prev(&Probe::new(key))?.1))).collect();
+        let leaves: Vec<_> = keys.map(|key| (key, leaf_of(&self.leaves, key))).collect();
         black_box(leaves.iter().fold(0, |sum, (_, leaf)| sum ^ Arc::strong_count(leaf) ^ leaf.touch()));
         let records: Vec<_> = leaves.iter().filter_map(|(key, leaf)| leaf.candidates(key).next()).collect();
-        black_box(records.iter().fold(0, |sum, (_, record)| sum ^ record.touch()));
+        let bytes: Vec<_> = records.iter().map(|(_, record)| record.first_allocation()).collect();
+        touch_all(bytes.into_iter());
     }
 
     /// Adds a record, in place of the one that its key has.
     pub(super) fn insert(&mut self, record: Record) {
-        let leaf = leaf_of(&mut self.leaves, record.key());
         self.bytes += size(&record);
-        if let Some(at) = leaf.find(record.key()) {
-            self.bytes -= size(&std::mem::replace(leaf.record_mut(at), record));
-            return;
-        }
-        self.len += 1;
-        let upper = leaf.insert(record);
+        let upper = change_leaf(&mut self.leaves, record.clone().key(), |leaf| {
+            if let Some(at) = leaf.find(record.key()) {
+                self.bytes -= size(&std::mem::replace(leaf.record_mut(at), record));
+                return None;
+            }
+            self.len += 1;
+            leaf.insert(record)
+        });
         self.add_leaf(upper);
     }
 
@@ -85,18 +82,19 @@ impl Records {
         value: &[u8],
         metadata: impl FnOnce(Option<&Record>) -> Metadata,
     ) {
-        let leaf = leaf_of(&mut self.leaves, key);
-        if let Some(at) = leaf.find(key) {
-            let record = leaf.record_mut(at);
-            self.bytes -= size(record);
-            record.replace(value, metadata(Some(record)));
-            self.bytes += size(record);
-            return;
-        }
-        let record = Record::new(key, value, metadata(None));
-        self.len += 1;
-        self.bytes += size(&record);
-        let upper = leaf.insert(record);
+        let upper = change_leaf(&mut self.leaves, key, |leaf| {
+            if let Some(at) = leaf.find(key) {
+                let record = leaf.record_mut(at);
+                self.bytes -= size(record);
+                record.replace(value, metadata(Some(record)));
+                self.bytes += size(record);
+                return None;
+            }
+            let record = Record::new(key, value, metadata(None));
+            self.len += 1;
+            self.bytes += size(&record);
+            leaf.insert(record)
+        });
         self.add_leaf(upper);
     }
 
@@ -108,19 +106,21 @@ impl Records {
 
     /// Changes a key's value or metadata in place, if it has a record.
     pub(super) fn update(&mut self, key: &[u8], change: impl FnOnce(&mut Record)) {
-        let leaf = leaf_of(&mut self.leaves, key);
-        let Some(record) = leaf.find(key).map(|at| leaf.record_mut(at)) else { return };
-        self.bytes -= size(record);
-        change(record);
-        self.bytes += size(record);
+        change_leaf(&mut self.leaves, key, |leaf| {
+            let Some(record) = leaf.find(key).map(|at| leaf.record_mut(at)) else { return };
+            self.bytes -= size(record);
+            change(record);
+            self.bytes += size(record);
+        });
     }
 
     pub(super) fn remove(&mut self, key: &[u8]) -> Option<Record> {
-        let leaf = leaf_of(&mut self.leaves, key);
-        let record = leaf.remove(leaf.find(key)?);
+        let (record, left) = change_leaf(&mut self.leaves, key, |leaf| {
+            Some((leaf.remove(leaf.find(key)?), leaf.records().len()))
+        })?;
         self.len -= 1;
         self.bytes -= size(&record);
-        if leaf.records().len() < LEAF_MIN {
+        if left < LEAF_MIN {
             self.join_previous(key);
         }
         Some(record)
@@ -131,7 +131,7 @@ impl Records {
         let separator = self.leaves.get_prev(&Probe::new(key)).map(|(separator, _)| separator.clone());
         let short = separator.filter(|it| !it.is_empty()).and_then(|it| self.leaves.remove(&it));
         for record in short.iter().flat_map(|leaf| leaf.records()) {
-            let upper = leaf_of(&mut self.leaves, record.key()).insert(record.clone());
+            let upper = change_leaf(&mut self.leaves, record.key(), |leaf| leaf.insert(record.clone()));
             self.add_leaf(upper);
         }
     }
@@ -172,9 +172,27 @@ impl Records {
     }
 }
 
-/// The leaf where a key belongs, copied first if a clone of the map shares it.
-fn leaf_of<'a>(leaves: &'a mut Leaves, key: &[u8]) -> &'a mut Leaf {
-    Arc::make_mut(leaves.get_prev_mut(&Probe::new(key)).expect("no key is before the first leaf").1)
+/// What finds a key's leaf by an exact search, unless an inner node still holds a separator that was removed. Two such searches are
+/// much faster than `get_prev`, which allocates.
+fn search<'a>(leaves: &Leaves, key: &'a [u8]) -> Passed<'a> {
+    let probe = Probe::new(key);
+    _ = leaves.get(&probe);
+    probe.passed()
+}
+
+/// The leaf where a key belongs.
+fn leaf_of<'a>(leaves: &'a Leaves, key: &[u8]) -> &'a Arc<Leaf> {
+    let previous = || leaves.get_prev(&Probe::new(key)).expect("no key is before the first leaf").1;
+    leaves.get(&search(leaves, key)).unwrap_or_else(previous)
+}
+
+/// Changes that leaf, which is copied first if a clone of the map shares it.
+fn change_leaf<T>(leaves: &mut Leaves, key: &[u8], change: impl FnOnce(&mut Leaf) -> T) -> T {
+    let leaf = match leaves.get_mut(&search(leaves, key)) {
+        Some(leaf) => leaf,
+        None => leaves.get_prev_mut(&Probe::new(key)).expect("no key is before the first leaf").1,
+    };
+    change(Arc::make_mut(leaf))
 }
 
 fn size(record: &Record) -> u64 {
@@ -246,6 +264,28 @@ mod tests {
             }
         }
         clones.iter().for_each(|(records, model)| assert_same(records, model));
+    }
+
+    #[test]
+    fn the_exact_search_finds_every_leaf_of_a_map_that_grew_and_no_wrong_one_after_it_shrank() {
+        let (mut rng, mut records) = (Rng::seeded(2), Records::default());
+        // Half of the keys have the same head.
+        let widths = [9, 30].into_iter().cycle().take(60_000);
+        let keys: Vec<_> = widths.map(|width| format!("{:>width$}", rng.below(1 << 20))).collect();
+        let misses = |records: &Records| {
+            let is_missed = |key: &&String| {
+                let (leaves, key) = (&records.leaves, key.as_bytes());
+                assert!(Arc::ptr_eq(leaf_of(leaves, key), leaves.get_prev(&Probe::new(key)).unwrap().1));
+                !leaves.contains_key(&search(leaves, key))
+            };
+            keys.iter().filter(is_missed).count()
+        };
+        keys.iter().for_each(|key| put(&mut records, key.as_bytes(), b""));
+        assert_eq!(misses(&records), 0);
+        keys[10_000..].iter().for_each(|key| _ = records.remove(key.as_bytes()));
+        assert!(misses(&records) > 0, "no removed separator was met");
+        keys.iter().for_each(|key| put(&mut records, key.as_bytes(), b"again"));
+        assert_same(&records, &keys.iter().map(|key| (key.clone().into(), b"again".into())).collect());
     }
 
     #[test]

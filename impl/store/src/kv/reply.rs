@@ -143,11 +143,31 @@ impl Reply {
         postcard::to_extend(self, Vec::with_capacity(value + MORE_BYTES)).expect("byte strings always encode")
     }
 
+    /// Whether an encoded reply is one of the first four, which say that a change of one key was carried out.
+    pub(super) fn is_done(encoded: &[u8]) -> bool {
+        matches!(encoded, [0..=3, ..])
+    }
+
     /// Decodes a reply.
     ///
     /// # Errors
     /// If the server runs another state machine, or another version of this one.
     pub fn decode(bytes: &[u8]) -> Result<Self, postcard::Error> {
         postcard::from_bytes(bytes)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_first_byte_tells_whether_a_change_was_carried_out() {
+        for encoded in (0..=u8::MAX).map(|tag| [tag, 1, 0, 0]) {
+            let reply = Reply::decode(&encoded);
+            let is_done =
+                matches!(reply, Ok(Reply::Created | Reply::Replaced | Reply::Deleted | Reply::Swapped));
+            assert_eq!(Reply::is_done(&encoded), is_done, "{reply:?}");
+        }
     }
 }

@@ -19,6 +19,9 @@ use crate::kv::snapshot::Snapshot;
 use crate::kv::stopwatch::Proposed;
 use crate::kv::{Reply, encode};
 
+/// The records of more keys would leave the cache before their turn. It also bounds how much is decoded twice.
+const PREFETCHED_KEYS_MAX: usize = 256;
+
 impl StateMachine for Store {
     fn apply(&mut self, slot: Slot, update: &[u8]) -> Vec<u8> {
         self.apply_noted(slot, update)
@@ -103,7 +106,9 @@ impl StateMachine for Store {
 impl Extension for Store {
     fn is_refusal(&self, result: &[u8]) -> bool {
         // Without other groups and holds only limits refuse, and no longer result needs decoding.
-        if self.sharing.shard.is_whole() && self.holds.is_empty() && result.len() > 2 {
+        if Reply::is_done(result)
+            || self.sharing.shard.is_whole() && self.holds.is_empty() && result.len() > 2
+        {
             return false;
         }
         matches!(
@@ -113,11 +118,16 @@ impl Extension for Store {
     }
 
     fn prefetch(&self, updates: &mut dyn Iterator<Item = &[u8]>) {
-        self.records.prefetch(updates.filter_map(|update| {
-            let change: Change<&[u8]> = postcard::from_bytes(update).ok()?;
+        let mut keys = Vec::with_capacity(PREFETCHED_KEYS_MAX);
+        for change in updates.filter_map(|update| postcard::from_bytes::<Change<&[u8]>>(update).ok()) {
             let (key, _, steps) = change.parts();
-            key.or(steps.first().map(|step| &step.key)).copied()
-        }));
+            let room = PREFETCHED_KEYS_MAX - keys.len();
+            keys.extend(key.into_iter().chain(steps.iter().map(|step| &step.key)).take(room));
+            if keys.len() == PREFETCHED_KEYS_MAX {
+                break;
+            }
+        }
+        self.records.prefetch(keys.into_iter());
     }
 
     fn notes(&self, slot: Slot) -> &[u8] {

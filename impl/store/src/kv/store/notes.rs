@@ -12,9 +12,6 @@ use crate::kv::record::Record;
 use crate::kv::request::{Action, Change, Key, Lifetime, Step};
 use crate::kv::{Entry, Outcome, Reply};
 
-/// A longer result holds a value, so it is not that of a change which was carried out.
-const DONE_BYTES_MAX: usize = 16;
-
 impl Store {
     pub(super) fn apply_noted(&mut self, slot: Slot, update: &[u8]) -> Vec<u8> {
         let shape = Shape::of(update);
@@ -23,7 +20,7 @@ impl Store {
         self.journal.begin(origin);
         let result = self.apply_encoded(slot, update);
         let mut journal = std::mem::take(&mut self.journal);
-        if shape == Shape::Single && is_done(&result) {
+        if shape == Shape::Single && Reply::is_done(&result) {
             journal.add(&Note::Single { lives_ms: self.lives_after_single(update) });
         }
         for key in journal.take_arrived() {
@@ -155,14 +152,6 @@ impl Store {
 
 fn start<'a>(prefix: &'a [u8], after: Option<&'a [u8]>) -> Bound<&'a [u8]> {
     after.filter(|after| *after >= prefix).map_or(Bound::Included(prefix), Bound::Excluded)
-}
-
-fn is_done(result: &[u8]) -> bool {
-    result.len() <= DONE_BYTES_MAX
-        && matches!(
-            Reply::decode(result),
-            Ok(Reply::Created | Reply::Replaced | Reply::Deleted | Reply::Swapped)
-        )
 }
 
 #[cfg(test)]
