@@ -214,6 +214,7 @@ fn offloaded(bytes: usize, is_dropped: bool) -> Vec<usize> {
     pair.run(ms(1_000));
     pair.arrived.sort();
     assert!(pair.arrived == sent, "{} messages of {bytes} bytes arrived", pair.arrived.len());
+    assert!(pair.ends[0].room_in_datagram(at(1))[1] > 1_200, "{bytes}: the losses were blamed on the MTU");
     let Offload { is_allowed, lengths, .. } = mem::take(&mut pair.router.borrow_mut().offload);
     assert!(!is_allowed && lengths.iter().all(|&it| it <= 1_400), "{bytes}: {lengths:?}");
     lengths
