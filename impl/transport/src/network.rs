@@ -71,7 +71,13 @@ pub trait Network {
         0
     }
 
-    /// How many datagrams the operating system dropped since the socket was bound, because its buffer was full.
+    /// How many datagrams were accepted and waited in this process, but could not be sent in the end.
+    fn dropped_after_waiting(&self) -> u64 {
+        0
+    }
+
+    /// How many datagrams the operating system dropped since the socket was bound, because its buffer was full. A burst that
+    /// arrived as one packet counts once.
     fn overflowed(&self) -> u64 {
         0
     }
@@ -88,6 +94,7 @@ pub struct Udp {
     offloads: bool,
     burst: Burst,
     backlog: Backlog,
+    dropped_after_waiting: u64,
     wake: Arc<Wake>,
     /// Whether something was received since the last wait.
     heard: bool,
@@ -118,6 +125,7 @@ impl Udp {
             offloads: false,
             burst: Burst::new(),
             backlog: Backlog::default(),
+            dropped_after_waiting: 0,
             wake: Arc::new(Wake::new()?),
             heard: false,
         })
@@ -146,7 +154,11 @@ impl Udp {
     }
 
     fn send_backlog(&mut self) {
-        self.backlog.drain(|source, to, datagram| self.socket.send(source, to, datagram) != Sent::NoRoom);
+        self.backlog.drain(|source, to, datagram| {
+            let sent = self.socket.send(source, to, datagram);
+            self.dropped_after_waiting += u64::from(sent == Sent::Refused);
+            sent != Sent::NoRoom
+        });
     }
 
     fn send_alone(&mut self, source: Option<IpAddr>, to: SocketAddr, datagram: &[u8]) -> bool {
@@ -170,7 +182,9 @@ impl Udp {
             && self.backlog.is_empty()
             && self.socket.send_segments(source, to, &bytes, segment_bytes) == Sent::Taken;
         if !is_sent {
-            bytes.chunks(segment_bytes).for_each(|datagram| _ = self.send_alone(source, to, datagram));
+            for datagram in bytes.chunks(segment_bytes) {
+                self.dropped_after_waiting += u64::from(!self.send_alone(source, to, datagram));
+            }
         }
         bytes.clear();
         self.burst.bytes = bytes;
@@ -180,6 +194,10 @@ impl Udp {
 impl Network for Udp {
     fn now(&self) -> Duration {
         boot_time()
+    }
+
+    fn dropped_after_waiting(&self) -> u64 {
+        self.dropped_after_waiting
     }
 
     fn overflowed(&self) -> u64 {

@@ -206,6 +206,7 @@ impl<N: Network> Socket<N> {
     #[must_use]
     pub fn counters(&self) -> Counters {
         let mut counters = self.counters;
+        counters.unsent += self.way.network().dropped_after_waiting();
         counters.add_received(self.unpacker.counters());
         if let Way::Guarded(secure) = &self.way {
             counters.add_received(secure.drops());

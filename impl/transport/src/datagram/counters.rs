@@ -81,7 +81,7 @@ pub struct Counters {
     pub received: u64,
     /// Datagrams sent.
     pub sent: u64,
-    /// Datagrams that the operating system rejected.
+    /// Datagrams that the operating system rejected. One that waited in this process first is in `sent` too, which never falls.
     pub unsent: u64,
     /// Bytes sent, excluding encryption overhead.
     pub bytes_sent: u64,

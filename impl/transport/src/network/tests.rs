@@ -40,6 +40,23 @@ fn what_the_kernel_does_not_take_counts_as_unsent_and_what_comes_after_it_leaves
 }
 
 #[test]
+fn a_refused_datagram_counts_once_wherever_it_has_waited() {
+    let to = SocketAddr::from(([127, 0, 0, 1], 0)); // No kernel sends to port 0.
+    let origin = crate::Origin { cluster: 1, sender: crate::Sender::Server(0), generation: 0 };
+    for (offloads, in_backlog) in [(false, 0), (true, 0), (false, 2), (true, 2)] {
+        for count in 1..20 {
+            let mut udp = Udp::bind(([127, 0, 0, 1], 0).into()).unwrap();
+            (0..in_backlog).for_each(|_| assert!(udp.backlog.push(None, to, b"earlier")));
+            let mut socket = crate::Socket::over(udp, origin, 1_200, None, crate::Entropy::system());
+            socket.allow_offload(offloads);
+            (0..count).for_each(|_| socket.send_datagram(to, &mut [0; 1_200], true));
+            socket.wait(Some(Duration::ZERO)).unwrap();
+            assert_eq!(socket.counters().unsent, in_backlog + count, "offload: {offloads}");
+        }
+    }
+}
+
+#[test]
 fn a_server_that_is_down_is_no_error() {
     let mut udp = Udp::bind(([127, 0, 0, 1], 0).into()).unwrap();
     let gone = UdpSocket::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
