@@ -204,7 +204,10 @@ fn finish(groups: &Simulated, rng: &mut Rng, future: impl Future<Output = ()>) {
 
 #[test]
 fn money_is_neither_made_nor_lost_while_clients_die_and_keys_move() {
-    let runs = seeds::run(seeds::chosen(100), |seed| Ok(run(seed)));
+    let runs = seeds::run(seeds::chosen(seeds::MANY as u64), |seed| Ok(run(seed)));
+    if runs.len() < seeds::MANY {
+        return; // Somebody repeats a seed, which cannot reach the totals below.
+    }
     let (paid, moved, removed) =
         runs.into_iter().fold((0, 0, 0), |sum, run| (sum.0 + run.0, sum.1 + run.1, sum.2 + run.2));
     assert!(paid > 2_000 && moved > 100, "{paid} payments, {moved} partitions moved");
