@@ -22,10 +22,10 @@ pub enum NodeError {
     /// The group is removed.
     #[error("that group was removed. Nothing was changed")]
     Removed,
-    /// Too many requests are pending. The request was not sent.
+    /// Too many requests are pending, so this one was not sent. Behind several leaders, also a read that found no executor.
     #[error(
-        "busy: too many requests are queued at this server: it is overloaded, its state machine is slow, or it cannot reach a \
-         quorum. Nothing was changed; try again"
+        "busy: this server is overloaded, its state machine is slow, or it cannot reach a quorum or a leader that runs the \
+         state machine. Nothing was changed; try again"
     )]
     Busy,
     /// The update or query is too long for a message, and was not sent; or the answer to the query is.
