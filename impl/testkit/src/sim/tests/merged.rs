@@ -16,25 +16,27 @@ use crate::sim::{Fault, Findings, Plan, Simulation};
 /// One seed in so many has a plan of Leasehold's own, which is harsher and far slower than the kit's.
 const HARSH_ONCE_IN: u64 = 8;
 
+fn run(seed: u64) -> Result<Findings, String> {
+    let mut simulation = Simulation::new(move || Ledger::new(seed.is_multiple_of(2)))
+        .updates(ledger::update)
+        .groups([3, 2, 3, 4, 3][(seed % 5) as usize])
+        .servers(if seed % 7 == 6 { 5 } else { 3 })
+        .lasting_faults(Duration::from_secs(8))
+        .seeds(seed..seed + 1)
+        .shrink_runs(false);
+    if seed / 2 % HARSH_ONCE_IN == 2 {
+        simulation = simulation.plans(|seed| Plan { faults_for: millis(20_000), ..Plan::of_seed(seed) });
+    }
+    if seed % 7 % 3 == 2 && seed / 2 % HARSH_ONCE_IN != 2 {
+        let harsh = [Fault::RateBeyond, Fault::StandStill, Fault::Jump, Fault::BusyDeath];
+        simulation = simulation.faults(Fault::ALL.into_iter().filter(|it| !harsh.contains(it)));
+    }
+    simulation.run().map_err(|failure| failure.to_string())
+}
+
 #[test]
 fn all_executors_apply_one_order_whatever_faults_strike_or_last() {
-    let all = seeds::run(seeds::chosen(5), |seed| {
-        let mut simulation = Simulation::new(move || Ledger::new(seed.is_multiple_of(2)))
-            .updates(ledger::update)
-            .groups([3, 2, 3, 4, 3][(seed % 5) as usize])
-            .servers(if seed % 7 == 6 { 5 } else { 3 })
-            .lasting_faults(Duration::from_secs(8))
-            .seeds(seed..seed + 1)
-            .shrink_runs(false);
-        if seed / 2 % HARSH_ONCE_IN == 2 {
-            simulation = simulation.plans(|seed| Plan { faults_for: millis(20_000), ..Plan::of_seed(seed) });
-        }
-        if seed % 7 % 3 == 2 && seed / 2 % HARSH_ONCE_IN != 2 {
-            let harsh = [Fault::RateBeyond, Fault::StandStill, Fault::Jump, Fault::BusyDeath];
-            simulation = simulation.faults(Fault::ALL.into_iter().filter(|it| !harsh.contains(it)));
-        }
-        simulation.run().map_err(|failure| failure.to_string())
-    });
+    let all = seeds::run(seeds::chosen(5), run);
     let mut sum = Findings::default();
     all.iter().for_each(|findings| sum.add(findings));
     let Findings { acknowledged, reads, by_programs, snapshots, snapshots_fetched, silent_ms, .. } = sum;
@@ -44,6 +46,12 @@ fn all_executors_apply_one_order_whatever_faults_strike_or_last() {
         sum.faults.of(Fault::OtherMembers)
     );
     assert!([acknowledged, reads, by_programs, snapshots].iter().all(|&count| count > 0), "{sum:?}");
+}
+
+/// With this seed, a server that only orders leads both groups while an executor that has not joined reads.
+#[test]
+fn a_read_of_an_executor_that_is_no_member_may_fail_while_no_leader_executes() {
+    run(761).unwrap_or_else(|failure| panic!("{failure}"));
 }
 
 #[test]

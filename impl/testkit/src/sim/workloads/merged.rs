@@ -15,7 +15,7 @@ use leasehold_engine::clock::millis;
 use leasehold_engine::rng::Rng;
 use leasehold_engine::server::{SnapshotPolicy, Stopped};
 use leasehold_engine::state_machine::StateMachine;
-use leasehold_node::merged::{Execution, Layer};
+use leasehold_node::merged::{Execution, Groups, Layer};
 use leasehold_node::node::GROUP;
 use spec::{ServerId, Span};
 
@@ -123,6 +123,20 @@ impl Merged {
             .filter_map(|(server, it)| Some((server, it.as_ref()?.layer.execution()?)))
     }
 
+    /// An executor that is not in every group can ask only the leaders, so its reads fail if none of those executes.
+    fn allow_refusals(&mut self, servers: &[Machine]) {
+        let orderers = || servers[..self.first_executor].iter().filter_map(|it| it.process.as_ref());
+        if !(GROUP..self.groups).all(|group| orderers().any(|it| Groups::leads(it, group))) {
+            return;
+        }
+        for ((id, server), program) in (0..).map(ServerId).zip(servers).zip(&mut self.programs) {
+            let mut members = (GROUP..self.groups).filter_map(|it| server.process.as_ref()?.servers_of(it));
+            if members.any(|it| !it.contains(id)) {
+                program.allow_refusal_of_reads();
+            }
+        }
+    }
+
     /// The streams count as state, so the check of the manual's sizes would not notice if they grew for ever.
     fn check_trimming(&mut self, server: usize) {
         let (Some(process), Some(at)) = (&mut self.processes[server], &mut self.trimmed_at) else { return };
@@ -202,6 +216,7 @@ impl Workload for Merged {
     }
 
     fn act(&mut self, scene: &mut Scene<'_>, begins: bool, _: bool) {
+        self.allow_refusals(scene.servers);
         for client in &mut self.clients {
             if client.next(begins).is_some_and(|at| at <= scene.now) {
                 client.act(scene, &mut self.application, begins);

@@ -36,7 +36,7 @@ pub(crate) enum Operation {
 
 enum Awaited {
     Update(Receiver<Result<Applied, NodeError>>),
-    Read(Receiver<Result<Vec<u8>, NodeError>>),
+    Read { answer: Receiver<Result<Vec<u8>, NodeError>>, may_be_refused: bool },
 }
 
 impl<T> Program<T> {
@@ -55,6 +55,15 @@ impl<T> Program<T> {
     /// Whether any operation is pending.
     pub(crate) fn waits(&self) -> bool {
         !self.operations.is_empty()
+    }
+
+    /// Lets the reads that are pending now end as [`NodeError::Busy`].
+    pub(crate) fn allow_refusal_of_reads(&mut self) {
+        for (_, awaited) in &mut self.operations {
+            if let Awaited::Read { may_be_refused, .. } = awaited {
+                *may_be_refused = true;
+            }
+        }
     }
 
     /// Drops the pending operations when the server goes down.
@@ -80,7 +89,7 @@ impl<T> Program<T> {
         if self.rng.percent(50) {
             let (query, ticket) = application.query(self.caller, &mut self.rng)?;
             let (done, answer) = oneshot::channel();
-            self.operations.push((ticket, Awaited::Read(answer)));
+            self.operations.push((ticket, Awaited::Read { answer, may_be_refused: false }));
             return Some(Operation::Read(query.into(), done));
         }
         let (update, ticket) = application.update(self.caller, &mut self.rng, None)?;
@@ -113,12 +122,13 @@ impl<T> Program<T> {
                         self.judge.complain(|| format!("{ended:?} is not a valid response to an update"));
                     }
                 },
-                Awaited::Read(answer) => match answer.try_recv() {
+                Awaited::Read { answer, may_be_refused } => match answer.try_recv() {
                     Err(TryRecvError::Empty) => self.operations.push((ticket, awaited)),
                     Ok(Ok(value)) => {
                         application.ended(ticket, Answer::Value(&value));
                         findings.by_programs += 1;
                     }
+                    Ok(Err(NodeError::Busy)) if *may_be_refused => application.ended(ticket, Answer::Unknown),
                     ended => self.judge.complain(|| format!("{ended:?} is not a valid response to a read")),
                 },
             }
