@@ -9,7 +9,7 @@
 # written down, and judged for linearizability. With several groups, money goes between them while keys move, and all accounts are judged together;
 # and `leasehold` itself adds and removes groups, exports and watches, and is judged by what the clients were told. --keys fills the store first.
 #
-# --help says more. Linux, as root. What is known of whatever failed is left in target/torture.
+# --help says more. Linux, as root. What is known of whatever failed is left in target/torture, in a folder for each run.
 source "$(dirname "$0")/env.sh"
 [[ $EUID -eq 0 ]] || fail "only root may have network namespaces: sudo ci/torture.sh"
 need ip iproute2
@@ -22,10 +22,9 @@ target=$(realpath -m "${CARGO_TARGET_DIR:-target}")
 TMPDIR=$(mktemp -d)
 export TMPDIR
 trap 'rm -rf "$TMPDIR"' EXIT
-rm -rf "$target/torture"
 
 # The bridge, the clients, the servers and their disks are in namespaces that end with the program, however it ends.
 # shellcheck disable=SC2016 # the dollars are for the inner shell
 unshare --net --mount --pid --fork --kill-child --mount-proc \
     sh -c 'mkdir -p /run/netns && mount -t tmpfs torture /run/netns && exec "$@"' torture \
-    "$target/release/examples/torture" --program "$target/release/leasehold" --logs "$target/torture" "$@"
+    "$target/release/examples/torture" --program "$target/release/leasehold" --logs "$target/torture/$(date +%F-%H%M%S)" "$@"
