@@ -221,8 +221,8 @@ fn warn_of_ids(groups: &BTreeMap<GroupId, Members>) {
 fn warn_of_silent(Members { epoch, ready, .. }: &Members) {
     for server in epoch.membership.members().filter(|&server| !ready.contains(server)) {
         eprintln!(
-            "warning: server {server} is silent or lags. If it knows none of the servers that stay, add them to its configuration \
-             and restart it"
+            "warning: server {server} is silent or lags. It learns of new members only from servers that it knows and that are up. \
+             Unless it catches up now, list all servers in its configuration and restart it"
         );
     }
 }
