@@ -73,6 +73,11 @@ impl Servers {
         self.ids[usize::from(server)]
     }
 
+    /// The ids of the servers at all other places.
+    pub(crate) fn peers(&self, server: u8) -> Vec<u8> {
+        (0..self.size()).filter(|&other| other != server).map(|other| self.id(other)).collect()
+    }
+
     /// Whether there is an id for one more server.
     pub(crate) fn can_replace(&self) -> bool {
         self.local.addresses().len() < usize::from(SERVERS_MAX)
@@ -192,9 +197,14 @@ impl Servers {
             if path.is_dir() { fs::remove_dir_all(path)? } else { fs::remove_file(path)? }
         }
         // Its knowledge of servers that joined later was on the lost disk.
-        let id = self.id(server);
-        self.local.configure_with_keys(id, &(self.settings)(id))?;
+        self.reconfigure(server)?;
         self.run(program, "recover", server)
+    }
+
+    /// Lists every server so far in a server's file.
+    pub(crate) fn reconfigure(&self, server: u8) -> Result<(), Box<dyn Error>> {
+        let id = self.id(server);
+        Ok(self.local.configure_with_keys(id, &(self.settings)(id))?)
     }
 
     /// Fills what is left of a server's own disk.

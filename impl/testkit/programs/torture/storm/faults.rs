@@ -150,6 +150,8 @@ pub(super) struct Fault {
     probe: Option<JoinHandle<bool>>,
     /// The length of the server's log output when the fault started.
     said: u64,
+    /// The ids of the other servers when the fault started.
+    peers: Vec<u8>,
     /// A random parameter whose meaning depends on the kind.
     amount: u64,
 }
@@ -178,6 +180,7 @@ impl Fault {
             buffers,
             probe,
             said,
+            peers: servers.peers(server),
             amount,
         };
         let (at, from) =
@@ -275,6 +278,10 @@ impl Fault {
             met += rule.remove()?;
         }
         self.buffers.take().map_or(Ok(()), |buffers| buffers.apply())?;
+        // `leasehold members` has warned of this. Any other server keeps its old file, and must learn of new members by itself.
+        if servers.peers(server).iter().all(|id| !self.peers.contains(id)) {
+            servers.reconfigure(server)?;
+        }
         self.took = Some(match self.kind {
             Kind::Killed => servers.launch(program, server).map(|()| true)?,
             Kind::Clock => {
