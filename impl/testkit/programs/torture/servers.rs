@@ -245,7 +245,11 @@ impl Servers {
 
     /// Appends a note about an event to a server's log output.
     pub(crate) fn note(&self, server: u8, what: &str) -> Result<(), Box<dyn Error>> {
-        Ok(writeln!(File::options().append(true).open(self.log(server))?, "---- {what}")?)
+        // One write, or the server's own lines land in the middle of it.
+        Ok(File::options()
+            .append(true)
+            .open(self.log(server))?
+            .write_all(format!("---- {what}\n").as_bytes())?)
     }
 
     /// The length of a server's log output, in bytes.
