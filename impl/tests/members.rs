@@ -207,6 +207,29 @@ fn a_removed_server_says_when_it_may_go_and_clients_get_to_know_who_has_joined()
 }
 
 #[test]
+fn one_operation_after_a_server_has_joined_is_enough_for_a_client_to_outlive_all_others() {
+    let mut cluster = Cluster::of(1).spares(3).groups(2).keys().lease_ms(200).in_process().start();
+    cluster.tell_client_of(&cluster.addresses()[..1]);
+    let config = NodeConfig::load_for_client(&cluster.client_config_path()).unwrap();
+    let [writer, reader, stale_reader] = [(); 3].map(|()| connect(&config.destination(None).unwrap()));
+    cluster.tell_client_of(cluster.addresses());
+    let question = Question::Get { key: b"k".to_vec() }.encode();
+    let operate = || {
+        writer.store().put("k", "v").wait().unwrap();
+        reader.in_group(1).read(&question).wait().unwrap();
+        stale_reader.read_stale(&question, None).wait().unwrap();
+    };
+    operate();
+    for (old, new) in (0..3).zip(1..) {
+        cluster.assert_says(&format!("members add --learner {new}"), 0, &["now"]);
+        operate();
+        cluster.assert_says(&format!("members replace {old} {new}"), 0, &["may be switched off"]);
+        cluster.stop(old);
+        operate();
+    }
+}
+
+#[test]
 fn what_one_disk_holds_is_saved_when_a_majority_is_gone_for_good() {
     let mut cluster = start();
     let client = cluster.client();

@@ -18,6 +18,7 @@ use crate::reason::Reason;
 pub use crate::rule_set::{RuleSet, rule_set, rules_of_process};
 pub use crate::server::admission::{Admission, Asker};
 pub use crate::server::machines::{Loan, Work};
+pub use crate::server::member_news::{MEMBERS_POLL_EVERY, MEMBERS_REQUEST};
 use crate::server::{Server, Stopped};
 use crate::session::Session;
 use crate::state_machine::StateMachine;

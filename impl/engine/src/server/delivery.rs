@@ -40,9 +40,14 @@ pub(super) fn piece_key(group: u16, edition: Edition, offset: u64) -> Key {
     Key::of((Kind::Piece, group, edition.slot, offset / PIECE_BYTES))
 }
 
-/// A read that is answered again may have another result, and either will do.
+/// A read that is answered again may have another result, and either will do. Newer members are no repetition: a client is told
+/// of each change once, and always under the same number.
 pub(super) fn response_key(group: u16, response: &Response) -> Key {
-    Key::of((Kind::Response, group, response.number, discriminant(&response.answer)))
+    let key = (Kind::Response, group, response.number, discriminant(&response.answer));
+    match &response.answer {
+        Answer::Members(members) => Key::of((key, members.epoch.name, members.addresses.len())),
+        _ => Key::of(key),
+    }
 }
 
 pub(super) fn of(group: u16, message: &PeerMessage<&Message<Payload>>) -> (Priority, Option<Key>) {
@@ -109,4 +114,36 @@ pub(super) fn of_protocol(group: u16, message: &Message<Payload>) -> (Priority, 
         | Message::DiskLoss(_) => return (Priority::Urgent, None),
     };
     (Priority::Normal, Some(key))
+}
+
+#[cfg(test)]
+mod tests {
+    use spec::{Epoch, Membership, ServerId, ServerSet};
+
+    use super::*;
+    use crate::members::Members;
+
+    #[test]
+    fn members_repeat_an_earlier_answer_only_if_they_tell_a_client_nothing_new() {
+        let key = |name, resolved: u8, committed| {
+            let membership = Membership::of((0..3).map(ServerId).collect());
+            let members = Members {
+                epoch: Epoch {
+                    name: Slot(name),
+                    membership,
+                    contacts: Vec::new(),
+                    removed: ServerSet::EMPTY,
+                },
+                addresses: (0..resolved).map(|id| (ServerId(id), ([10, 0, 0, id], 1).into())).collect(),
+                committed: Slot(committed),
+                server: ServerId(0),
+                leader: None,
+                ready: ServerSet::EMPTY,
+            };
+            response_key(0, &Response { number: 1, answer: Answer::Members(Box::new(members)) })
+        };
+        assert_eq!(key(5, 3, 8), key(5, 3, 9));
+        assert_ne!(key(5, 3, 8), key(7, 3, 8));
+        assert_ne!(key(5, 3, 8), key(5, 2, 8));
+    }
 }

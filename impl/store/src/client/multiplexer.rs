@@ -27,12 +27,10 @@ use crate::kv::{Question, Reply};
 const SESSIONS_MAX: usize = 64;
 /// Interval between timeout checks for operations that wait for a session.
 const SWEEP_EVERY: Span = millis(10);
-/// Interval at which an active client refreshes the membership.
-const LEARN_EVERY: Span = millis(5_000);
 /// Interval between membership requests to all servers while searching: the list may be full of servers that are gone.
 const SEARCH_EVERY: Span = millis(500);
 /// The request number for the first group's members; the other groups' count down from it. No session uses these.
-const MEMBERS: u64 = u64::MAX;
+const MEMBERS: u64 = internal::MEMBERS_REQUEST;
 /// The request number for the store's directory, below those.
 const DIRECTORY: u64 = MEMBERS - (1 << u16::BITS);
 
@@ -230,7 +228,7 @@ impl<N: Network> Multiplexer<N> {
                 let is_stranger = leader.is_some_and(|leader| !self.link.knows(leader));
                 let outcome = session.on_response(response, now);
                 if is_stranger || (outcome.is_some() && self.learn_at <= now) {
-                    self.learn_at = now + LEARN_EVERY;
+                    self.learn_at = now + internal::MEMBERS_POLL_EVERY;
                     self.ask_for_members(server, GROUP);
                 }
                 if let Some(outcome) = outcome {
