@@ -152,6 +152,10 @@ impl Storm {
             Ok::<_, Box<dyn Error>>((past?, until, histories, commanded.transpose()?))
         })?;
         let (commands, exported, mut failures) = commanded.unwrap_or_default();
+        if let lost @ 1.. = clients.lost.load(Ordering::Relaxed) {
+            failures
+                .push(format!("{lost} of {CLIENTS} clients got no response after the last fault had ended"));
+        }
         failures.extend(at_rest(servers).err().map(|error| error.to_string()));
         failures.extend(filling::check(&servers.destination, self.keys).err().map(|error| error.to_string()));
         let told = [&money.payments, &money.audits, &money.moves].map(|count| count.load(Ordering::Relaxed));

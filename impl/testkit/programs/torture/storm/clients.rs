@@ -34,6 +34,8 @@ pub(super) struct Clients<'a> {
     calls: AtomicU64,
     /// Counts updates that definitely failed, and unanswered reads. Histories omit both.
     pub(super) void: AtomicU64,
+    /// Counts clients that got no answer even after the storm. Silences do not show them while any other client gets answers.
+    pub(super) lost: AtomicU64,
     pub(super) is_over: AtomicBool,
 }
 
@@ -42,8 +44,8 @@ pub(super) type Histories = BTreeMap<u64, Vec<Call>>;
 
 impl<'a> Clients<'a> {
     pub(super) fn new(destination: &'a Destination, seed: u64) -> Self {
-        let (calls, void, is_over) = Default::default();
-        Self { destination, begun: Instant::now(), seed, calls, void, is_over }
+        let (calls, void, lost, is_over) = Default::default();
+        Self { destination, begun: Instant::now(), seed, calls, void, lost, is_over }
     }
 
     /// Pauses, unless the storm ends first. Returns whether it goes on.
@@ -63,7 +65,8 @@ impl<'a> Clients<'a> {
     /// Runs one client until the storm ends.
     pub(super) fn run(&self, client: usize) -> Result<Histories, ClientError> {
         let mut rng = Rng::seeded(self.seed ^ (client as u64) << 32);
-        let store = Client::connect(self.destination)?.with_timeout(TIMEOUTS[client % 2]).store();
+        let connection = Client::connect(self.destination)?;
+        let store = connection.with_timeout(TIMEOUTS[client % 2]).store();
         let (mut histories, mut seen) = (Histories::new(), 0);
         while !self.is_over.load(Ordering::Relaxed) {
             let number = self.calls.fetch_add(1, Ordering::Relaxed);
@@ -96,6 +99,10 @@ impl<'a> Clients<'a> {
             };
             histories.entry(key).or_default().push(Call { client, act, begun, answer });
             sleep(Duration::from_millis(rng.below(PAUSE_MS_MAX)));
+        }
+        match call(&connection.with_timeout(super::REST).store(), 0, Act::Get) {
+            Err(ClientError::NoAnswer(_)) => _ = self.lost.fetch_add(1, Ordering::Relaxed),
+            other => _ = other?,
         }
         Ok(histories)
     }
