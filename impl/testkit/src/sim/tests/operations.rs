@@ -12,8 +12,11 @@ use crate::sim::workloads::store::{self, Data};
 /// What never happens proves nothing.
 fn assert_tries_everything(counts: &Counts) {
     for activity in Activity::COMMANDS {
-        let Count { done, killed, resumed, .. } = counts.of(activity);
-        assert!(done > 0 && killed > 0 && (resumed > 0 || activity == Activity::Export), "{activity:?}");
+        let count @ Count { done, killed, resumed, .. } = counts.of(activity);
+        assert!(
+            done > 0 && killed > 0 && (resumed > 0 || activity == Activity::Export),
+            "{activity:?}: {count:?}"
+        );
     }
     for activity in Activity::OTHERS {
         assert!(counts.of(activity).done > 0, "{activity:?}");

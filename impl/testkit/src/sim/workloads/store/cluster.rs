@@ -201,12 +201,17 @@ impl Cluster {
         };
         let rng = &mut self.rng;
         let (killed, paused, log_turns) = role.signals();
-        let is_first = self.kills_each_kind && self.context.count(activity).killed == 0;
-        let (killed, turns) =
-            if is_first { (100, FEW_TURNS) } else { (killed, 4 << rng.below(log_turns - 1)) };
+        let (so_far, is_scripted) = (*self.context.count(activity), !self.context.data.script.is_empty());
+        let is_first = self.kills_each_kind && so_far.killed == 0;
+        let (killed, turns) = match role {
+            _ if is_first => (100, FEW_TURNS),
+            // A watch that is killed before it has a position leaves nothing to resume, and one that is spared never ends.
+            Role::Watcher(_) if is_scripted && so_far.resumed == 0 => (100, FEW_TURNS * (so_far.killed + 1)),
+            _ => (killed, 4 << rng.below(log_turns - 1)),
+        };
         let signal = match rng.below(100) {
             _ if self.context.stage.get() > Stage::Faults => None,
-            _ if role == Role::Operator && !is_first && !self.context.data.script.is_empty() => None,
+            _ if role == Role::Operator && !is_first && is_scripted => None,
             dice if dice < killed => Some(Signal::Kill),
             dice => (dice < killed + paused).then(|| Signal::Pause(rng.up_to(PAUSE_MAX))),
         };
