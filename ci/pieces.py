@@ -235,4 +235,5 @@ if __name__ == "__main__":
         sys.exit("error: run ci/full.sh or ci/measure.sh")
     for ending in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         signal.signal(ending, lambda number, _: sys.exit(128 + number))
+    signal.signal(signal.SIGPIPE, signal.SIG_DFL)  # Ends quietly under `| head`.
     sys.exit(not main(sys.argv[1], sys.argv[2:]))

@@ -1,5 +1,6 @@
 """The runner of pieces on a small repository, and the real table's inputs."""
 
+import os
 import subprocess
 import sys
 import tempfile
@@ -67,6 +68,14 @@ class Runner(unittest.TestCase):
         self.expect("other slow --minutes 0.002", 0, "0 of 1")
         self.expect("other slow --piece-minutes 0.002", 1, "not done")
         self.expect("other edits", 1, "changed while it ran")
+
+    def test_a_reader_that_leaves_early_causes_no_traceback(self):
+        reader, writer = os.pipe()
+        os.close(reader)
+        self.addCleanup(os.close, writer)
+        command = [sys.executable, pieces.__file__, "full", "--status"]
+        ended = subprocess.run(command, cwd=self.root, stdout=writer, stderr=subprocess.PIPE, check=False)
+        self.assertEqual(ended.stderr, b"")
 
     def test_unknown_names_are_errors(self):
         self.expect("other mistyped", 1, "'c'")
