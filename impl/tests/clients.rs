@@ -77,6 +77,19 @@ fn a_client_most_of_whose_servers_are_gone_finds_the_others_at_once() {
 }
 
 #[test]
+fn a_client_that_gives_up_before_its_first_retry_still_finds_the_next_leader() {
+    let mut cluster = Cluster::start();
+    let [reader, writer] = [(); 2].map(|()| cluster.client().with_timeout(Duration::from_millis(140)));
+    let await_answers = || {
+        wait_until("a read is answered", || reader.read(get("k")).wait().is_ok());
+        wait_until("an update is applied", || writer.propose(put("k", "v")).wait().is_ok());
+    };
+    await_answers();
+    cluster.stop(cluster.leader());
+    await_answers();
+}
+
+#[test]
 fn a_watch_tells_every_update_once_and_in_order_while_leaders_are_stopped() {
     let mut cluster = Cluster::start();
     let (writer, watcher) = (cluster.client(), cluster.client());

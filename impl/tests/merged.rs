@@ -184,6 +184,18 @@ fn servers_may_only_order_or_only_execute_and_a_new_executor_needs_no_other() {
 }
 
 #[test]
+fn a_client_with_a_short_timeout_leaves_an_executor_that_is_gone() {
+    let mut accounts = Accounts::start("order", 2);
+    let client = Client::over(&accounts.cluster.client().with_timeout(Duration::from_millis(140))).unwrap();
+    for executor in [3, 4] {
+        accounts.launch(executor, "execute");
+        accounts.change_members(&format!("members add {executor} --learner"));
+        wait_until("a read is answered", || client.read("ann").wait().is_ok());
+        accounts.processes.remove(&executor);
+    }
+}
+
+#[test]
 fn while_a_group_has_no_majority_all_wait_and_say_for_which() {
     let mut accounts = Accounts::start("execute", 1);
     accounts.launch(3, "order");

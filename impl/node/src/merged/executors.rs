@@ -56,7 +56,11 @@ impl Executors {
             let (asked, server, reply) = match race(&client, &encode(&question), whom, rival.take()).await {
                 Ok(answer) => answer,
                 Err(error) => {
-                    let Some(Reason::AnswerTooLong(bytes)) = error.reason() else { return Err(awaited) };
+                    let Some(Reason::AnswerTooLong(bytes)) = error.reason() else {
+                        // The server that answered last may be gone, and the timeout too short to try another.
+                        self.choices().entry(group).or_default().0 = Whom::Next;
+                        return Err(awaited);
+                    };
                     return Ok(Reply::TooLong(bytes));
                 }
             };
