@@ -2,6 +2,8 @@
 
 use std::fs::{self, File};
 use std::io::{self, BufRead, BufReader, Write};
+use std::os::fd::OwnedFd;
+use std::os::unix::net::UnixDatagram;
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
 
@@ -156,6 +158,21 @@ fn no_command_panics_on_a_stream_that_takes_nothing() {
                 "{line}: {status}"
             );
         }
+    }
+}
+
+#[test]
+fn a_short_result_is_written_at_once_so_that_head_cannot_break_the_pipe() {
+    let here = Installation::new();
+    let _node = here.start(Stdio::null());
+    assert!(here.command("kv --config 0.toml --timeout-ms 60000 put k").arg("two\nlines").run().is_success());
+    for line in ["status", "members list", "groups list", "quota", "kv get k", "kv list"] {
+        // Unlike a pipe, it keeps the writes apart.
+        let (reader, writer) = UnixDatagram::pair().unwrap();
+        let mut command = here.command(&format!("{line} --config 0.toml --timeout-ms 60000"));
+        command.stdout(OwnedFd::from(writer)).output().unwrap();
+        reader.set_nonblocking(true).unwrap();
+        assert_eq!(std::iter::from_fn(|| reader.recv(&mut [0; 4096]).ok()).count(), 1, "{line}");
     }
 }
 

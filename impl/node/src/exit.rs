@@ -68,7 +68,8 @@ pub struct Failure {
 /// # Errors
 /// If the write fails.
 pub fn print(line: &impl std::fmt::Display) -> Result<(), Failure> {
-    writeln!(io::stdout().lock(), "{line}").map_err(|error| Failure::stdout(&error))
+    // In one write: `head -1` may close the pipe between two.
+    io::stdout().lock().write_all(format!("{line}\n").as_bytes()).map_err(|error| Failure::stdout(&error))
 }
 
 impl Failure {

@@ -85,12 +85,14 @@ fn report(usage: BTreeMap<GroupId, Usage>, json: bool) -> Result<Exit, Failure> 
         print(&json!({"schema": JSON_SCHEMA, "command": "quota", "quota_bytes": quota, "groups": groups}))?;
         return Ok(Exit::Done);
     }
-    print(&quota.map_or_else(|| format!("no quota: {NO_QUOTA}"), |bytes| format!("quota: {bytes} bytes")))?;
+    let mut lines =
+        vec![quota.map_or_else(|| format!("no quota: {NO_QUOTA}"), |bytes| format!("quota: {bytes} bytes"))];
     for (group, Usage { keys, bytes, share, .. }) in usage {
         let of_share =
             share.filter(|&share| share > 0).map(|share| format!(" of {share} ({}%)", bytes * 100 / share));
-        print(&format!("group {group}: {keys} keys, {bytes} bytes{}", of_share.unwrap_or_default()))?;
+        lines.push(format!("group {group}: {keys} keys, {bytes} bytes{}", of_share.unwrap_or_default()));
     }
+    print(&lines.join("\n"))?;
     Ok(Exit::Done)
 }
 

@@ -200,11 +200,10 @@ fn print(told: &Told, json: bool) -> io::Result<()> {
     };
     let mut out = io::stdout().lock();
     if out.is_terminal() {
-        out.write_all(text::readable(value).as_bytes())?;
+        writeln!(out, "{}", text::readable(value))
     } else {
-        out.write_all(value)?;
+        out.write_all(&[value, &b"\n"[..]].concat())
     }
-    out.write_all(b"\n")
 }
 
 fn object(told: &Told) -> Value {
