@@ -41,6 +41,8 @@ pub const LEASE_MS_DEFAULT: u32 = 250;
 const LIST_BYTES: usize = 640 << 10;
 /// How many datagrams one part of a Promise takes: all of them must arrive.
 const PART_DATAGRAMS: usize = 4;
+/// How many windows of slots a server may lack and still vote. Its history has a place for each, and searches through them.
+const WINDOWS_AHEAD: u64 = 32;
 const PARTS_PER_MILLION: i64 = 1_000_000;
 
 /// Placeholder server id in a client's file. No server has it, so no server can start with such a file.
@@ -463,7 +465,8 @@ impl NodeConfig {
         config.phase2_quorum = self.phase2_quorum.unwrap_or(config.phase2_quorum);
         config.window = self.window;
         config.window_bytes = self.window_bytes;
-        config.slots_ahead_max = config.slots_ahead_max.max((self.window as u64).saturating_mul(8));
+        config.slots_ahead_max =
+            config.slots_ahead_max.max((self.window as u64).saturating_mul(WINDOWS_AHEAD));
         config.part_bytes = PART_DATAGRAMS * self.datagram_bytes();
         // With smaller batches, a lagging server would learn values more slowly than the others choose them.
         config.catch_up_max = config.catch_up_max.max(self.window);
@@ -487,7 +490,7 @@ mod tests {
         let config: NodeConfig = toml::from_str(MINIMAL).unwrap();
         let servers = config.addresses().into_iter().flatten().collect();
         assert_eq!(config, NodeConfig::new(1, "d".into(), servers));
-        assert!(config.protocol().is_ok());
+        assert_eq!(config.protocol().unwrap().slots_ahead_max, 32_768);
     }
 
     #[test]
