@@ -87,6 +87,10 @@ done
 grep -q '^incompatible_msrv = ' Cargo.toml || fail "Cargo.toml: clippy's incompatible_msrv is not on"
 while read -r manifest; do
     grep -A1 '^\[lints\]' "$manifest" | grep -q '^workspace = true' || fail "$manifest does not take the workspace's lints"
+    harnesses=$(MANIFEST=$manifest jq '[.packages[] | select(.manifest_path == env.MANIFEST) | .targets[].kind[0]
+        | select(IN("lib", "bin", "proc-macro"))] | length' "$metadata")
+    (($(grep -c '^bench = false' "$manifest") >= harnesses)) ||
+        fail "$manifest: each library and program needs \`bench = false\`, or \`cargo bench\` refuses criterion's options"
 done < <(jq -r "$MEMBERS"'[].manifest_path' "$metadata")
 version=$(sed -n 's/^rust-version = "\(.*\)"/\1/p' Cargo.toml)
 echo "spec depends on serde only, no direct dependency has two versions, and nothing needs more than Rust $version"
