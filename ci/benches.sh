@@ -144,6 +144,8 @@ peers() {
     whole "it is schema 1 of peers" '.schema == 1 and .command == "peers"'
     whole "every system did every work, but that omnipaxos replaces nobody" '(.results | length) == 10 * (.systems | length) - 1'
     whole "every system updates and reads" 'all(.results[] | select(.longest_pause_ms == null); .ops_per_s.median > 0 and .p99_us.median > 0)'
+    whole "every system serves its clients before its leader fails" \
+        'all(.results[] | select(.longest_pause_ms != null) | .rounds[]; (.per_100_ms[:10] | add) > 0)'
     whole "every system takes over within 4 s when its leader fails" 'all(.results[] | select(.longest_pause_ms != null); .longest_pause_ms.median < 4000)'
     whole "whatever is durable says so" 'all(.systems[]; .durable and (.storage | length) > 0)'
 

@@ -6,7 +6,7 @@ use std::net::SocketAddr;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::thread;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use leasehold::exit::Failure;
 use leasehold::load::CLIENTS_PER_SOCKET;
@@ -23,8 +23,8 @@ use super::{Place, SERVERS};
 const FOUNDERS: usize = SERVERS as usize;
 /// The etcd executable.
 pub(super) const ETCD: &str = "etcd";
-/// Timeout before an operation is retried elsewhere during a fail-over. Much shorter than any election.
-const ATTEMPT_MS_OF_FAIL_OVER: u64 = 100;
+/// The shortest timeout before an operation is retried elsewhere during a fail-over. No election is shorter.
+const ATTEMPT_MIN: Duration = Duration::from_millis(100);
 
 /// A system other than Leasehold.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -191,7 +191,7 @@ impl Processes {
         value(&mut command, "--seconds", &work.duration.as_secs_f64());
         value(&mut command, "--clients-per-connection", &CLIENTS_PER_SOCKET);
         if work.kind.is_fault() {
-            value(&mut command, "--attempt-ms", &ATTEMPT_MS_OF_FAIL_OVER);
+            value(&mut command, "--attempt-ms", &self.attempt_timeout(work, place)?.as_millis());
         }
         if work.kind == Kind::Reads {
             command.arg("--reads");
@@ -230,6 +230,15 @@ impl Processes {
         Ok(Outcome { replaced_within: took, ..outcome }
             .with_processor(before, processor::time_of(&processes))
             .with_syncs(counter.map(Counter::stop).transpose()?))
+    }
+
+    /// How long a client waits for one server. That depends on the latency without a fault: with too short a timeout, clients would
+    /// give up every operation, and the system would seem never to recover.
+    fn attempt_timeout(&mut self, work: &Work, place: &Place) -> Result<Duration, Failure> {
+        let (warm_up, duration) = (Duration::ZERO, Duration::from_secs(1));
+        let healthy = Work { kind: Kind::Updates, struck_after: None, warm_up, duration, ..work.clone() };
+        let [median_us, ..] = self.measure(&healthy, place)?.latency_us;
+        Ok(ATTEMPT_MIN.max(3 * Duration::from_secs_f64(median_us / 1e6)))
     }
 
     fn leader(&self, place: &Place) -> Result<usize, Failure> {
