@@ -5,6 +5,7 @@
 use std::fmt::Write as _;
 use std::net::SocketAddr;
 use std::path::Path;
+use std::sync::Once;
 use std::{env, fs};
 
 use leasehold::generation::Generation;
@@ -603,29 +604,46 @@ fn store_lines() -> Vec<Line> {
     changes.chain(questions).chain(replies).collect()
 }
 
-/// Compares lines with a table in `golden/`, or writes it.
-fn check(table: &str, lines: &[Line]) {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/golden").join(table);
+fn table_of(lines: &[Line]) -> String {
     let mut text = String::new();
     for (name, bytes) in lines {
         let hex = bytes.iter().fold(String::new(), |hex, byte| hex + &format!("{byte:02x}"));
         writeln!(text, "{name} {hex}").unwrap();
     }
+    text
+}
+
+/// Reads a table in `golden/`. Tests run side by side, so an update writes all tables before any is read.
+fn read_table(table: &str) -> String {
+    static UPDATE: Once = Once::new();
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/golden");
     if env::var_os("UPDATE_GOLDEN").is_some() {
-        fs::write(&path, text).unwrap();
-        return;
+        UPDATE.call_once(|| {
+            for (table, lines) in [
+                ("log.txt", log_lines()),
+                ("datagrams.txt", datagram_lines()),
+                ("clients.txt", client_lines()),
+                ("store.txt", store_lines()),
+            ] {
+                fs::write(folder.join(table), table_of(&lines)).unwrap();
+            }
+        });
     }
-    let golden = fs::read_to_string(&path).unwrap();
+    fs::read_to_string(folder.join(table)).unwrap()
+}
+
+/// Compares lines with a table in `golden/`.
+fn check(table: &str, lines: &[Line]) {
+    let (text, golden) = (table_of(lines), read_table(table));
     for (line, golden) in text.lines().zip(golden.lines()) {
-        assert_eq!(line, golden, "{}", path.display());
+        assert_eq!(line, golden, "golden/{table}");
     }
-    assert_eq!(text.lines().count(), golden.lines().count(), "{}", path.display());
+    assert_eq!(text.lines().count(), golden.lines().count(), "golden/{table}");
 }
 
 /// The bytes that a table has under a name.
 fn golden(table: &str, name: &str) -> Vec<u8> {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/golden").join(table);
-    let text = fs::read_to_string(path).unwrap();
+    let text = read_table(table);
     let of_name = |line: &'_ str| line.strip_prefix(name)?.strip_prefix(' ').map(str::to_owned);
     let hex = if name.is_empty() { text.trim_end().into() } else { text.lines().find_map(of_name).unwrap() };
     (0..hex.len()).step_by(2).map(|at| u8::from_str_radix(&hex[at..at + 2], 16).unwrap()).collect()
