@@ -198,13 +198,28 @@ fn the_longest_update_and_its_key_pass_and_come_back() {
     assert_eq!(found(&client.read(list).wait().unwrap()), listed);
 }
 
+/// A transfer's target has a tenth of the lease before others stand for election too. A busy machine needs that to be long.
+fn start_with_long_lease() -> Cluster {
+    let cluster = Cluster::of(3).lease_ms(20_000).in_process().start();
+    cluster.node(0).campaign();
+    cluster
+}
+
+/// A follower, once the leader would hand over to it.
+fn ready_follower(cluster: &Cluster) -> u8 {
+    let client = cluster.client();
+    wait_for("the leader has heard from both followers", || {
+        let members = client.members().wait().ok()?;
+        (members.are_leaders() && members.ready.len() == 3).then_some((members.server.0 + 1) % 3)
+    })
+}
+
 #[test]
-fn leadership_is_handed_over_on_request_and_to_nobody_who_is_not_heard_of() {
-    let mut cluster = Cluster::start();
+fn leadership_is_handed_over_on_request() {
+    let cluster = start_with_long_lease();
     let client = cluster.client();
     client.propose(put("k", "v")).wait().unwrap();
-    let old = cluster.leader();
-    let to = (old + 1) % 3;
+    let to = ready_follower(&cluster);
     let output = command(
         cluster.addresses(),
         &["transfer", "--timeout-ms", "60000", "--json", "--to", &to.to_string()],
@@ -214,10 +229,15 @@ fn leadership_is_handed_over_on_request_and_to_nobody_who_is_not_heard_of() {
     assert!(output.is_success(), "{}", output.stderr);
     assert!(said.contains(&format!("\"leader\":{to}")), "{said}");
     assert_eq!(found(&client.read(get("k")).wait().unwrap()), Reply::Found("v".into()));
+    client.transfer(ServerId(to)).wait().unwrap();
+    assert_eq!(cluster.leader(), to, "a transfer to the leader changes nothing");
+}
 
-    let leader = cluster.leader();
-    client.transfer(ServerId(leader)).wait().unwrap();
-    let other = (leader + 1) % 3;
+#[test]
+fn leadership_is_not_handed_to_a_server_that_has_stopped() {
+    let mut cluster = Cluster::start();
+    let client = cluster.client();
+    let other = ready_follower(&cluster);
     cluster.kill(other);
     // Until the leader notices, it would hand over to the one that has stopped.
     wait_until("the leader knows of the server that has stopped", || {
@@ -228,19 +248,18 @@ fn leadership_is_handed_over_on_request_and_to_nobody_who_is_not_heard_of() {
 
 #[test]
 fn a_transfer_whose_answer_is_lost_is_found_out_about_or_its_outcome_is_unknown() {
-    let cluster = Cluster::start();
+    let cluster = start_with_long_lease();
     let transfer = |is_lost, to: &str| {
         let relays = relays(cluster.addresses(), is_lost);
         let output = command(&relays, &["transfer", "--timeout-ms", "4000", "--to", to], "");
         (output.code, output.stderr)
     };
-    let next = |leader: u8| ((leader + 1) % 3).to_string();
     // The target's status shows whether it won.
-    let to = next(cluster.leader());
+    let to = ready_follower(&cluster).to_string();
     let (code, said) = transfer(|answer| !matches!(answer, Answer::Settings(_) | Answer::Status(_)), &to);
     assert!(code == 0 && said.contains(&format!("server {to} leads")), "{code}: {said}");
     // Without responses, the outcome is unknown.
-    let to = next(cluster.leader());
+    let to = ready_follower(&cluster).to_string();
     let (code, said) = transfer(|answer| !matches!(answer, Answer::Settings(_)), &to);
     assert!(
         code == 24 && said.contains("outcome unknown") && !said.contains("nothing was"),
