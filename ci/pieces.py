@@ -22,6 +22,8 @@ EVIDENCE = Path("docs/evidence.md")
 # A pass writes these, so they cannot be inputs.
 OUTPUTS = (RECORDS, EVIDENCE, "docs/measurements", "docs/measurements.md")
 PIECE_MINUTES = 20
+# A measurement writes one table, so it has no shards. The longest, `detection`, needs over half an hour on two cores.
+MEASUREMENT_MINUTES = 60
 # How long a piece may take to remove its servers and namespaces.
 CLEAN_UP_SECONDS = 20
 
@@ -216,7 +218,8 @@ def main(tier: str, arguments: list[str]) -> bool:
     add("names", nargs="*", metavar="PIECE", help="only these, such as tlc or tlc.0")
     add("--status", action="store_true", help="list the pieces, and fail if any is stale")
     add("--minutes", type=minutes, default=float("inf"), metavar="N", help="stop after so long; the next run resumes")
-    add("--piece-minutes", type=minutes, default=PIECE_MINUTES, metavar="N", help="fail a longer piece (default: 20)")
+    limit = MEASUREMENT_MINUTES if tier == "measure" else PIECE_MINUTES
+    add("--piece-minutes", type=minutes, default=limit, metavar="N", help="fail a longer piece (default: %(default)s)")
     add("--again", action="store_true", help="run current pieces too")
     add("--evidence", choices=["write", "check"], help=f"only bring {EVIDENCE} up to date, or check that it is")
     options, pieces = parser.parse_intermixed_args(arguments), read_pieces()

@@ -69,6 +69,10 @@ class Runner(unittest.TestCase):
         self.expect("other slow --piece-minutes 0.002", 1, "not done")
         self.expect("other edits", 1, "changed while it ran")
 
+    def test_a_measurement_has_more_time_than_a_check(self):
+        self.expect("full --help", 0, "20)")
+        self.expect("measure --help", 0, "60)")
+
     def test_a_reader_that_leaves_early_causes_no_traceback(self):
         reader, writer = os.pipe()
         os.close(reader)
