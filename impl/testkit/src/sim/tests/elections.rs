@@ -83,14 +83,19 @@ fn with_open_votes(seed: u64, servers: u8, value_bytes: usize) -> (World, usize)
     world.servers.iter().for_each(|server| server.hardware.borrow_mut().hangs_until = world.now + hangs.0);
     world.workload.set_pace(Pace::Rush(value_bytes), world.now);
     run_clients(&mut world, millis(35));
+    let open_bytes = |world: &World, server| replica(world, server).expect("it runs").history().ahead_bytes();
+    let voted: Vec<_> = (0..usize::from(servers)).map(|server| open_bytes(&world, server)).collect();
+    // Time jumps to the next event, which may be the end of the syncs. Then the votes are already on their way.
+    renew_links(&mut world, 0);
     deafen(&mut world, leader);
     run_clients(&mut world, millis(10));
     world.workload.set_pace(Pace::Usual, world.now);
     world.end(leader, Fault::BusyDeath, Span::ZERO);
     world.servers[leader].starts_at = NEVER;
     for server in world.there() {
-        let history = replica(&world, server).expect("it runs").history();
-        assert!(history.ahead_bytes() >= 5 * value_bytes, "seed {seed}: server {server} has few open votes");
+        let open = open_bytes(&world, server);
+        assert!(open >= voted[server], "seed {seed}: server {server} has learned that values are chosen");
+        assert!(open >= 5 * value_bytes, "seed {seed}: server {server} has few open votes");
     }
     (world, leader)
 }
