@@ -18,6 +18,7 @@ HIDDEN_LINES = {
     + [f"bench --key-distribution {distribution}" for distribution in ("uniform", "zipf")]
     + [f"node --log-level {level}" for level in ("off", "error", "warn", "info", "debug", "trace")],
     "model": ["simulate --batch", "prove --workers 1", "check --profile", "check --engine own", "check --child 1", "check --lease"]
+    + ["check --isolated"]
     + [f"check --{bound} 1" for bound in ("servers", "slots", "views", "updates", "crashes", "compactions", "lease")],
 }
 # The first of these that a flag accepts is its value: a fraction or a list wherever one may stand.

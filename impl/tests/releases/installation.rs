@@ -32,6 +32,23 @@ impl Installation {
         fs::write(self.path(name), text).unwrap();
     }
 
+    /// Keeps the data of server 0, which has stopped, as a release's record.
+    pub(super) fn record_data(&self, to: &Path) {
+        const BLOCK_BYTES: usize = 4096;
+        fs::create_dir(to).expect("a record is written once");
+        fs::create_dir(to.join("0")).unwrap();
+        let names = fs::read_dir(self.path("0")).unwrap().map(|it| it.unwrap().file_name().into_string().unwrap());
+        for name in names.filter(|name| name != "lock" && !name.ends_with(".unfinished")) {
+            let mut bytes = fs::read(self.path("0").join(&name)).unwrap();
+            if name.ends_with(".log") {
+                // Without most of the zeros with which a segment is allocated in advance.
+                let written = bytes.iter().rposition(|&byte| byte != 0).unwrap();
+                bytes.truncate((written + BLOCK_BYTES).next_multiple_of(BLOCK_BYTES));
+            }
+            fs::write(to.join("0").join(name), bytes).unwrap();
+        }
+    }
+
     /// `leasehold LINE`, whatever the environment of the tests.
     pub(super) fn command(&self, line: &str) -> Command {
         let mut command = Command::new(PROGRAM);

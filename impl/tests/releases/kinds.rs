@@ -1,4 +1,4 @@
-//! Released data directories name no kind of state machine, so their content has to show it.
+//! Data directories up to 56a154b name no kind of state machine, so their content has to show it.
 
 use std::path::Path;
 

@@ -20,7 +20,6 @@ use crate::support::wait_until;
 
 const GROUPS: u16 = 3;
 const UPDATES: u8 = 150;
-const BLOCK_BYTES: usize = 4096;
 
 /// Keeps its updates, of one byte each, in their order.
 #[derive(Default)]
@@ -83,17 +82,7 @@ fn record(to: &Path) {
         }
         node.stop().unwrap();
     }
-    fs::create_dir(to).expect("a record is written once");
-    fs::create_dir(to.join("0")).unwrap();
-    for name in names(&here.path("0")).filter(|name| name != "lock" && !name.ends_with(".unfinished")) {
-        let mut bytes = fs::read(here.path("0").join(&name)).unwrap();
-        if name.ends_with(".log") {
-            // Without most of the zeros with which a segment is allocated in advance.
-            let written = bytes.iter().rposition(|&byte| byte != 0).unwrap();
-            bytes.truncate((written + BLOCK_BYTES).next_multiple_of(BLOCK_BYTES));
-        }
-        fs::write(to.join("0").join(name), bytes).unwrap();
-    }
+    here.record_data(to);
 }
 
 fn names(directory: &Path) -> impl Iterator<Item = String> + use<> {
