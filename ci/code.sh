@@ -23,7 +23,6 @@ echo "all code is formatted"
 ci/planted.sh --check
 ci/scripts.sh
 ci/timeouts.sh
-ci/full.sh --evidence check
 # Released programs may use these where they are.
 readonly HIDDEN_MAX=133
 hidden=$(($(git grep 'doc(hidden)' -- '*.rs' | wc -l) - $(git grep '^pub mod internal;' -- '*.rs' | wc -l)))

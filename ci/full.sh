@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Every check, in the pieces of ci/pieces.toml. It skips a piece that has passed on today's inputs, so it resumes. See --help.
+# The soak, and with --release the checks of a release, in the pieces of ci/pieces.toml. Both resume. See --help.
 source "$(dirname "$0")/env.sh"
 need_python
 exec ci/pieces.py full "$@"

@@ -37,7 +37,7 @@ host=$(rustc -vV | sed -n 's/^host: //p')
 fuzz() {
     local target=$1 log=$directory/$1.log grown=$directory/corpus/$1 kept=impl/fuzz/corpus/$1
     mkdir -p "$grown" "$directory/artifacts/$target"
-    if ! "$directory/$host/release/$target" "$grown" "$kept" -max_total_time="$seconds" \
+    if ! "$directory/$host/release/$target" "$grown" "$kept" -max_total_time="$seconds" -seed="${SEED:-0}" \
         -rss_limit_mb=$RSS_MB -max_len=$INPUT_BYTES -timeout=$ONE_INPUT_S -print_final_stats=1 \
         -artifact_prefix="$directory/artifacts/$target/" >"$log" 2>&1; then
         tail -n 60 "$log" >&2

@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
 # How much `model check` notices: a seeded sample of the changes that `cargo mutants` makes to the handlers, each judged by the default
 # check alone. A survivor fails this script unless ci/model-mutants.txt explains it, and so does an explanation of one that is noticed.
-# The sample is the first 60 that compile, in the order of a hash of name and seed. Any failure counts as noticed, even a panic or an
-# incomplete search. The explanations are model-labelled, not proved, and a harmless mutant may still cause needless elections.
+# The sample is the first 60 that compile, in the order of a hash of name and seed. A panic counts as noticed. A check that
+# runs out of time or memory has noticed nothing, so its mutant needs an explanation as a survivor does.
+# The explanations are model-labelled, not proved, and a harmless mutant may still cause needless elections.
 # What each check printed is in target/model-mutants/logs.
 #
 #   ci/model-mutants.sh           the whole sample, in about an hour
@@ -89,9 +90,9 @@ for place in "${!names[@]}"; do
         verdict=$(judge "$work/logs/$((place + 1)).log")
         said=$(explanation "$name")
         case $verdict/$said in
-            survived/harmless | survived/open) verdict="survived, $said" ;;
-            survived/*) wrong+=("survives, and is not explained: $name") ;;
-            */?*) wrong+=("is explained, and does not survive: $name") ;;
+            survived/ | incomplete/) wrong+=("is not noticed ($verdict), and not explained: $name") ;;
+            survived/harmless | survived/open | incomplete/harmless | incomplete/open) verdict="$verdict, $said" ;;
+            */?*) wrong+=("is noticed, or its explanation is neither harmless nor open: $name") ;;
         esac
         printf '%3d  %-19s %s\n' $((place + 1)) "$verdict" "$name"
         verdicts+=("$verdict")

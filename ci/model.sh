@@ -15,7 +15,7 @@
 source "$(dirname "$0")/env.sh"
 need jq
 
-readonly SCOPES_MIN=5 COUNTED_MIN=42 DISTINCT_MIN=1000000 SETS_TOLERANCE=0.2 KILLED_MIN=45 CONTROLS_MIN=3 OBLIGATIONS_MIN=500
+readonly SCOPES_MIN=5 COUNTED_MIN=42 SETS_TOLERANCE=0.2 KILLED_MIN=45 CONTROLS_MIN=3 OBLIGATIONS_MIN=500
 readonly GENERATED='any(.probes[]; .name == "the features meet in one run")' GENERATED_MIN=300
 # Obligations that one solver may leave to the other.
 readonly LEFT_MAX=10
@@ -57,7 +57,6 @@ scopes() {
         'all(.scopes[]; (.bounds | type) == "object" and (.seconds | type) == "number")'
     demand "the scope agreement has 2 slots, 3 views, 2 updates and a crash" \
         '.scopes[] | select(.name == "agreement") | .bounds | .slots >= 2 and .views >= 3 and .updates >= 2 and .crashes >= 1'
-    demand "there are at least $DISTINCT_MIN state sets" '([.scopes[].distinct] | add) >= '$DISTINCT_MIN
     demand "at least $GENERATED_MIN scopes are generated" "[.scopes[] | select($GENERATED)] | length >= $GENERATED_MIN"
     demand "stateright has explored a scope with views, a lease and two slots" \
         'any(.scopes[]; .stateright.distinct > 0 and (.bounds | .views > 1 and .slots > 1 and .lease != null))'

@@ -37,7 +37,8 @@ impl Installation {
         const BLOCK_BYTES: usize = 4096;
         fs::create_dir(to).expect("a record is written once");
         fs::create_dir(to.join("0")).unwrap();
-        let names = fs::read_dir(self.path("0")).unwrap().map(|it| it.unwrap().file_name().into_string().unwrap());
+        let names =
+            fs::read_dir(self.path("0")).unwrap().map(|it| it.unwrap().file_name().into_string().unwrap());
         for name in names.filter(|name| name != "lock" && !name.ends_with(".unfinished")) {
             let mut bytes = fs::read(self.path("0").join(&name)).unwrap();
             if name.ends_with(".log") {

@@ -113,10 +113,11 @@ fn a_released_file_machine_is_believed_over_the_content_of_its_directory() {
     for path in recorded::since("f578dc5", "own-machine") {
         for (other, kind) in [("own-machine-merged", "merged groups"), ("one-group", "the key-value store")] {
             let here = Installation::of(&path);
-            let refusal = |started: Result<Node, leasehold::node::StartError>| match started.unwrap_err().reason() {
-                Some(Reason::OtherMachine(text)) => text,
-                other => panic!("{other:?}"),
-            };
+            let refusal =
+                |started: Result<Node, leasehold::node::StartError>| match started.unwrap_err().reason() {
+                    Some(Reason::OtherMachine(text)) => text,
+                    other => panic!("{other:?}"),
+                };
             assert!(refusal(Node::start(&config(&here, 1), Store::default())).contains("own state machine"));
             fs::copy(path.with_file_name(other).join("0/machine"), here.path("0/machine")).unwrap();
             let journal = Journal { updates: Vec::new(), version: 2 };

@@ -288,6 +288,7 @@ pub(super) const PAIRS: &[Scope] = &[
     },
     Scope {
         name: "lost-clients",
+        large: true,
         purpose: "updates, retries and reads, while the members change and one loses its disk",
         begun: true,
         views: 1,

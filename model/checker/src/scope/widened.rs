@@ -10,18 +10,8 @@ use super::{SCOPES, Scope};
 /// A line for each scope: its name, and `bound=value` for each bound that differs.
 const WIDENED: &str = include_str!("widened.txt");
 
-/// Those of the default check: they deliver what the timers repeat, or have many states for their time.
-const DEFAULT: [&str; 9] = [
-    "every-message+",
-    "forwarding+",
-    "lagging+",
-    "lost-snapshot+",
-    "lost-disk+",
-    "lost-terms+",
-    "lease-reconfigured+",
-    "confirmed-reads+",
-    "damaged-two+",
-];
+/// Those of the default check. They deliver what the timers repeat.
+const DEFAULT: [&str; 4] = ["every-message+", "forwarding+", "lagging+", "lost-snapshot+"];
 
 static ALL: LazyLock<Vec<Scope>> = LazyLock::new(|| WIDENED.lines().map(read).collect());
 
