@@ -2,6 +2,7 @@
 # The checks of releases that need git's history. Without an argument, both of these:
 #
 # ci/releases.sh examples: the examples and programs of every release compile in a package of their own, with and without default features.
+# So do the lists of the older releases' public items. The last release's list is part of `cargo test`.
 #
 # ci/releases.sh upgrade: a loaded cluster of the last release is upgraded one server at a time, with one group and with three, and no
 # acknowledged write may be lost. The recorded Python examples run against the result. OLD=PROGRAM and NEW=PROGRAM name a `leasehold` to use.
@@ -10,7 +11,7 @@
 # The parts are `programs`, `commands`, `files` and `keys`. PROGRAMS=DIRECTORY has its `leasehold`, `model` and `benches`, if they are built.
 source "$(dirname "$0")/env.sh"
 
-readonly RELEASES=(4d49e32 06474b6 e29b85a 56a154b)
+readonly RELEASES=(4d49e32 06474b6 e29b85a 56a154b f578dc5)
 readonly LAST_RELEASE=${RELEASES[-1]} REDIS_PY_VERSION=8.2.1
 directory=$(realpath -m "${CARGO_TARGET_DIR:-target}/releases")
 mkdir -p "$directory"
@@ -39,6 +40,16 @@ take_examples() {
     done
 }
 
+# The same for the API lists that a release holds of the releases before it.
+take_lists() {
+    local release=$1 package=$2 file name
+    git ls-tree -r --name-only "$release" | grep '/golden/.*_paths\.rs$' | while read -r file; do
+        name=of_$(sed 's,.*/golden/,,; s,[/.],_,g' <<<"$file")
+        git show "$release:$file" >"$package/$name.rs"
+        printf '[[example]]\nname = "%s"\npath = "%s.rs"\ncrate-type = ["lib"]\nrequired-features = ["lists"]\n' "$name" "$name"
+    done
+}
+
 examples() {
     local package=$directory/examples release features
     rm -rf "$package" && mkdir "$package"
@@ -47,10 +58,14 @@ examples() {
     for release in "${RELEASES[@]}"; do
         take_examples "$release" "$package" >>"$package/Cargo.toml"
     done
-    for features in '' leasehold/default leasehold/cli,leasehold/sim,leasehold/testbed variants; do
+    # f578dc5 holds the lists of all earlier releases, and each later one those of its predecessor.
+    for release in "${RELEASES[@]:4}"; do
+        take_lists "$release" "$package" >>"$package/Cargo.toml"
+    done
+    for features in lists leasehold/default leasehold/cli,leasehold/sim,leasehold/testbed variants; do
         cargo check --quiet --keep-going --all-targets --features "$features" --manifest-path "$package/Cargo.toml" --target-dir "${CARGO_TARGET_DIR:-target}"
     done
-    echo "$(grep -cF '[[example]]' "$package/Cargo.toml") released examples compile, with and without default features"
+    echo "$(grep -cF '[[example]]' "$package/Cargo.toml") released examples and API lists compile"
 }
 
 upgrade() {
@@ -68,7 +83,7 @@ upgrade() {
     if [[ $EUID -eq 0 ]]; then LEASEHOLD=$new ci/wide.sh upgrade "$old"; else echo "not on a slow link: that needs root"; fi
 }
 
-# Uses of every public item, as modules of a test program. The earlier releases keep only those that differ.
+# Uses of every public item, as modules of a test program. They replace those of the release before, which stay in git.
 record_programs() {
     local json=${CARGO_TARGET_DIR:-target}/doc of_impl=impl/tests/golden/$release/programs of_model=model/tests/golden/$release/programs
     local of_compat=impl/compat/tests/golden/$release/programs
@@ -83,16 +98,7 @@ record_programs() {
     record_paths "$json" "$of_model" model_checker model_distributed model
     record_paths "$json" "$of_compat" cluster
     rm -r "$json"
-
-    local package recorded lists
-    shopt -s nullglob
-    for package in impl impl/compat model; do
-        lists=()
-        for recorded in "${RELEASES[@]}" "$release"; do
-            lists+=("$package/tests/golden/$recorded/programs/"*_paths.rs)
-        done
-        ci/releases/prune.py "${lists[@]}"
-    done
+    git rm --quiet -r {impl,impl/compat,model}"/tests/golden/$LAST_RELEASE/programs"
 }
 
 # record_paths JSON_DIRECTORY TO CRATE...
@@ -102,6 +108,7 @@ record_paths() {
         ci/releases/paths.py "$1" "$crate" >"$2/${crate}_paths.rs"
         # With that feature, which is for tests, `handlers::Rules` is another type.
         [[ $crate != leasehold && $crate != leasehold_engine && $crate != leasehold_testkit ]] || echo '#[cfg(not(feature = "variants"))]' >>"$2/mod.rs"
+        [[ $crate != model_distributed ]] || echo '#[cfg(feature = "distributed")]' >>"$2/mod.rs"
         echo "mod ${crate}_paths;" >>"$2/mod.rs"
     done
 }
@@ -124,7 +131,7 @@ record_files() {
 # The tests that compare JSON keys, routes and metrics also write them, and so do the tests of reused segments and of the merged order.
 record_keys() {
     need_solver z3
-    RECORD_RELEASE=$release cargo test --workspace --locked --test all releases::
+    RECORD_RELEASE=$release cargo test --workspace --features model/distributed --locked --test all releases::
 }
 
 case ${1:-} in

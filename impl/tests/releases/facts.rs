@@ -50,6 +50,11 @@ impl Facts {
 
     /// Asserts that all is among them that any release had. With `RECORD_RELEASE` set, also writes them as that release's.
     pub(crate) fn assert_kept(&self, file: &str) {
+        self.assert_kept_where(file, |_| true);
+    }
+
+    /// The same for some of the recorded lines.
+    pub(crate) fn assert_kept_where(&self, file: &str, applies: fn(&str) -> bool) {
         if let Ok(release) = std::env::var("RECORD_RELEASE") {
             let path = recorded::directory(&release).join(file);
             let mut record = File::create_new(path).expect("a record is written once");
@@ -57,7 +62,7 @@ impl Facts {
         }
         for path in recorded::each(file) {
             let text = recorded::read(&path);
-            let lost: Vec<_> = text.lines().filter(|line| !self.has(line)).collect();
+            let lost: Vec<_> = text.lines().filter(|line| applies(line) && !self.has(line)).collect();
             assert!(
                 lost.is_empty(),
                 "gone, or of another type, since {}:\n{}",

@@ -18,6 +18,7 @@ fn every_setting_of_e29b85a_takes_effect() {
     assert_settings_of_e29b85a(&recorded::directory("e29b85a"));
 }
 
+/// f578dc5 has the same settings.
 #[test]
 fn every_setting_of_56a154b_takes_effect() {
     let directory = recorded::directory("56a154b");

@@ -43,6 +43,7 @@ fn the_reports_keep_their_keys() {
         ("check, violated", &format!("check evicted {broken}"), 10),
         ("check --engine plain", "check evicted --engine plain --json", 0),
         ("check --engine stateright", "check evicted --engine stateright --json", 0),
+        #[cfg(feature = "distributed")]
         ("check --processes", "check evicted --processes 2 --json", 0),
         ("replay", "replay saved.json --json", 10),
         ("simulate", "simulate --scope evicted --seed 1 --walks 20 --json", 0),
@@ -55,7 +56,10 @@ fn the_reports_keep_their_keys() {
     ] {
         facts.note_json(source, &report(&mut command(&here, line), code));
     }
-    facts.assert_kept("reports.txt");
+    // `ci/distributed.sh short` runs this test with the feature.
+    facts.assert_kept_where("reports.txt", |line| {
+        cfg!(feature = "distributed") || !line.starts_with("check --processes")
+    });
 }
 
 #[needs::program("z3")]

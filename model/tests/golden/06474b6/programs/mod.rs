@@ -1,2 +1,0 @@
-mod model_checker_paths;
-mod model_paths;
