@@ -94,7 +94,7 @@ done < <(jq -r "$MEMBERS"'[].manifest_path' "$metadata")
 version=$(sed -n 's/^rust-version = "\(.*\)"/\1/p' Cargo.toml)
 echo "spec depends on serde only, no direct dependency has two versions, and nothing needs more than Rust $version"
 
-cargo clippy --workspace --all-targets --locked -- -D warnings
+cargo clippy --workspace --features model/distributed --all-targets --locked -- -D warnings
 cargo clippy --workspace --features leasehold/variants --example detection --locked -- -D warnings
 RUSTDOCFLAGS="-D warnings" cargo doc --workspace --no-deps --locked
 

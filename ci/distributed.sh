@@ -6,6 +6,7 @@
 #   ci/distributed.sh namespaces   four processes in network namespaces give the figures of one, and notice a cut cable. Linux, as root
 #   ci/distributed.sh absent       `model` without the feature passes the lints, and says how to get it
 #
+#   ci/distributed.sh short        the tests that `cargo test --workspace` leaves out, because they need the feature
 #   ci/distributed.sh bench        time, CPU time and memory against the targets. Needs two idle cores for four minutes
 # shellcheck disable=SC2016 # the dollars in quotes are jq's
 source "$(dirname "$0")/env.sh"
@@ -14,8 +15,12 @@ need jq
 # What must not depend on the processes.
 readonly RESULT='del(.scopes[] | .seconds, .peak_bytes, .processes, .resumed, .sequential)'
 
+short() {
+    cargo test --locked -p model --features distributed --test all -- distributed:: releases::
+}
+
 tests() {
-    cargo test --locked -p model --test all -- distributed:: --ignored --test-threads 2
+    cargo test --locked -p model --features distributed --test all -- distributed:: --ignored --test-threads 2
 }
 
 absent() {
@@ -30,7 +35,7 @@ absent() {
 namespaces() {
     [[ $EUID -eq 0 ]] || fail "only root may have network namespaces: sudo ci/distributed.sh"
     need ip iproute2
-    local model=${MODEL:-$(built model)}
+    local model=${MODEL:-$(built model --features distributed)}
     # Everything that is started or changed ends with these namespaces.
     unshare --net --mount --pid --fork --mount-proc --kill-child ci/distributed.sh inside "$(realpath "$model")"
 }
@@ -112,7 +117,7 @@ measure() {
 
 bench() {
     [[ -x /usr/bin/time ]] || need /usr/bin/time time
-    model=${MODEL:-$(built model)} work=$(mktemp -d)
+    model=${MODEL:-$(built model --features distributed)} work=$(mktemp -d)
     trap 'rm -rf "$work"' EXIT
     measure 0 speed --workers 1
     measure 1 speed --processes 1
@@ -149,6 +154,6 @@ case ${1:-} in
         namespaces
         absent
         ;;
-    tests | namespaces | absent | bench | inside) "$@" ;;
-    *) fail "usage: ci/distributed.sh [tests | namespaces | absent | bench]" ;;
+    short | tests | namespaces | absent | bench | inside) "$@" ;;
+    *) fail "usage: ci/distributed.sh [short | tests | namespaces | absent | bench]" ;;
 esac

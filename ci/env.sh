@@ -6,8 +6,8 @@
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-# Nothing is built twice in a tier, so what incremental builds write would only cost time and space.
-export CARGO_INCREMENTAL="${CARGO_INCREMENTAL:-0}"
+# Also the tests that are marked `#[needs::long]`.
+export WHOLE_TESTS=1
 export CARGO_TERM_COLOR="${CARGO_TERM_COLOR:-auto}"
 export RUST_BACKTRACE="${RUST_BACKTRACE:-1}"
 # The solvers that ci/test.sh installs. Tests that need another are ignored if it is missing.
@@ -72,11 +72,9 @@ need_python() {
     python3 -c 'import tomllib' 2>/dev/null || fail "Python 3.11 or newer is needed, as python3"
 }
 
-# built PACKAGE [OPTION...]: builds the program of PACKAGE with the features that its tests give it, and prints its path.
+# built PACKAGE [OPTION...]: builds the program of PACKAGE, and prints its path.
 built() {
-    local features=()
-    [[ $1 != model ]] || features=(--features distributed)
-    cargo build --quiet --locked --package "$1" --bin "$1" "${features[@]}" "${@:2}" --message-format json-render-diagnostics |
+    cargo build --quiet --locked --package "$1" --bin "$1" "${@:2}" --message-format json-render-diagnostics |
         jq -r '.executable // empty'
 }
 

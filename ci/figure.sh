@@ -39,6 +39,7 @@ until_serving() (
 )
 
 first-runs() {
+    unset WHOLE_TESTS
     need_test_programs >&2
     cargo fetch --quiet --locked
     rm -rf "$target/debug" "$raw/first-runs.log"
@@ -130,9 +131,9 @@ storms() {
     tables storms --slurp "$raw"/storm-{1,3}.json
 }
 
-# simulate SEEDS TEST: the rows that a test prints. Naming the facade too reuses the crates that were built for it.
+# simulate SEEDS TEST: the rows that a test prints.
 simulate() {
-    SEEDS=$1 cargo test --quiet --release --locked -p leasehold -p leasehold-testkit --lib -- "$2" --include-ignored --nocapture |
+    SEEDS=$1 cargo test --quiet --release --locked -p leasehold --test all -- "$2" --include-ignored --nocapture |
         tee "$raw/${2##*:}.log" | grep '^| '
 }
 
@@ -142,7 +143,7 @@ simulation() {
     simulate 1000 random::whatever
     simulate 100 random::payments
     echo
-    simulate 100 tests::operations::every
+    simulate 100 sim::operations::every
 }
 
 elections() {
@@ -156,7 +157,7 @@ long-distance() {
 }
 
 crash-states() {
-    cargo test --quiet --locked --workspace --lib every_crash -- --show-output | tee "$raw/crash-states" |
+    cargo test --quiet --locked -p leasehold-engine --lib every_crash -- --show-output | tee "$raw/crash-states" |
         tables crash_states --raw-input --slurp
 }
 

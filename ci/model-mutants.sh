@@ -10,8 +10,6 @@
 #   ci/model-mutants.sh TEXT      the mutants of the sample whose names contain the text
 #   ci/model-mutants.sh --list    every mutant, in the order in which the sample takes them
 source "$(dirname "$0")/env.sh"
-# One build differs from the next by a few lines.
-export CARGO_INCREMENTAL=1 CARGO_PROFILE_DEV_CODEGEN_UNITS=256
 
 readonly VERSION=27.1.0 SEED=${SEED:-1} SAMPLE=60 EXPLAINED=$PWD/ci/model-mutants.txt
 # Several times what the correct handlers need. A handler that never returns is beyond the check's own limits.

@@ -3,14 +3,14 @@
 # one. What is left out, and why, stands in .cargo/mutants.toml. What was found is in target/mutants.out.
 #
 # Four rounds, each for the mutants that the one before missed: unit tests, which are built soonest; transcripts; every test; and
-# every test with as many random schedules as the full tier runs.
+# every test with as many random schedules as the soak runs.
 #
 # `ci/mutants.sh -f spec/src/lease.rs` tries those of one file; `ci/mutants.sh --iterate` what was missed last time.
 source "$(dirname "$0")/env.sh"
 
 readonly VERSION=27.1.0
 readonly MEMORY_BYTES_MAX=4000000000
-readonly UNOPTIMISED=--cargo-arg=--config=profile.edit.package.spec.opt-level=0
+readonly UNOPTIMISED=--cargo-arg=--config=profile.dev.package.spec.opt-level=0
 
 if [[ $(cargo mutants --version 2>/dev/null) != "cargo-mutants $VERSION" ]]; then
     echo "installing cargo-mutants $VERSION"
@@ -18,7 +18,6 @@ if [[ $(cargo mutants --version 2>/dev/null) != "cargo-mutants $VERSION" ]]; the
 fi
 need prlimit util-linux
 host=$(rustc -vV | sed -n 's/^host: //p' | tr 'a-z-' 'A-Z_')
-export CARGO_INCREMENTAL=1         # Mutants differ by one line.
 export PROPTEST_MAX_SHRINK_ITERS=0 # That a schedule fails is enough.
 
 # mutants CPU_SECONDS OPTION...: each test program gets so much time, so that a mutant that runs for ever fails like any other.
@@ -53,7 +52,7 @@ round 10 "$@" --cargo-arg=--lib $UNOPTIMISED
 cat target/mutants.out/{caught,unviable}.txt >>"$settled"
 
 echo "those that are left, with the transcripts"
-round 10 "$@" --cargo-arg=--test=transcripts $UNOPTIMISED
+round 10 "$@" --cargo-arg=--test=all --cargo-test-arg=transcripts:: $UNOPTIMISED
 echo "those that are left, with every test"
 round 100 "$@"
 echo "those that are left, with more schedules"

@@ -48,7 +48,7 @@ from_packages() {
         | select([.description, .license, .readme, .rust_version, .keywords[0], .categories[0]] | any(. == null)) | .name')
     [[ -z $lacking ]] || fail "metadata is missing in: $lacking"
     # Cargo's own verification would compile most dependencies again for each package. They are built together below instead.
-    cargo package --workspace --exclude benches --exclude cluster-bench --exclude needs --no-verify --quiet
+    cargo package --workspace --exclude benches --exclude cluster-bench --exclude needs --exclude unit-tests --no-verify --quiet
 
     mkdir "$work/packages"
     while read -r name version; do

@@ -7,8 +7,6 @@
 #
 # ci/planted-handlers.sh NAME...: only these.
 source "$(dirname "$0")/env.sh"
-# One build differs from the next by a few lines.
-export CARGO_INCREMENTAL=1 CARGO_PROFILE_DEV_CODEGEN_UNITS=256
 need patch
 
 readonly VIOLATED=10 STUCK=12

@@ -1,17 +1,17 @@
 #!/usr/bin/env bash
 # The random tests from more seeds than `cargo test` takes. What fails names its seed.
 #
-#   ci/random.sh schedules    schedules of the handlers (PROPERTY_SEEDS="1 2 3 4 5")
+#   ci/random.sh schedules    schedules of the handlers (five seeds from SEED=1)
 #   ci/random.sh walks        walks of the model (WALKS=5000 from SEED=1), of which those with broken rules must fail
-#   ci/random.sh seeds TEST   whole clusters under faults (SEEDS=1000): random, wide, router, operations, merged, machines, runs or scripted
+#   ci/random.sh seeds TEST   whole clusters under faults (SEEDS=1000 from SEED=0): random, wide, router, operations, merged, machines, runs or scripted
 #   ci/random.sh kit          correct state machines pass the test kit (KIT_SEEDS=200), and so does the manual's
 #   ci/random.sh found        whole clusters whose servers have one thing wrong, which so many seeds must find
 source "$(dirname "$0")/env.sh"
 
 schedules() {
-    for seed in ${PROPERTY_SEEDS:-1 2 3 4 5}; do
+    for seed in ${PROPERTY_SEEDS:-$(seq "${SEED:-1}" $((${SEED:-1} + 4)))}; do
         echo "PROPERTY_SEED=$seed"
-        PROPERTY_SEED=$seed PROPERTY_CASES=8000 cargo test --quiet --locked -p spec --test properties
+        PROPERTY_SEED=$seed PROPERTY_CASES=8000 cargo test --quiet --locked -p spec --test all properties::
     done
 }
 
@@ -41,9 +41,8 @@ walks() {
 seeds() {
     local shard=${SHARD:-0/1} all=${SEEDS:-1000}
     local first=$((all * ${shard%/*} / ${shard#*/})) end=$((all * (${shard%/*} + 1) / ${shard#*/}))
-    [[ -f impl/testkit/src/sim/tests/${1:-}.rs ]] || fail "name the test: random, wide, router, operations, merged, machines, runs or scripted"
-    # Naming the facade too reuses the crates that were built for it.
-    SEED=$((${SEED:-0} + first)) SEEDS=$((end - first)) cargo test -p leasehold -p leasehold-testkit --release --locked --lib -- "tests::$1"
+    [[ -f impl/tests/sim/${1:-}.rs ]] || fail "name the test: random, wide, router, operations, merged, machines, runs or scripted"
+    SEED=$((${SEED:-0} + first)) SEEDS=$((end - first)) cargo test -p leasehold --release --locked --test all -- "sim::$1::"
 }
 
 kit() {

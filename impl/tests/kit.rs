@@ -22,9 +22,7 @@ fn fails<M: StateMachine + 'static>(simulation: Simulation<M>, cause: Cause, wor
 }
 
 fn passes<M: StateMachine + Default + 'static>() -> Findings {
-    let seeds = std::env::var("SEEDS").or_else(|_| std::env::var("KIT_SEEDS"));
-    let seeds = seeds.map_or(2, |seeds| seeds.parse().expect("SEEDS is a number"));
-    let findings = simulation::<M>().seeds(0..seeds).check();
+    let findings = simulation::<M>().seeds(crate::sim::seeds::chosen(2)).check();
     assert!(
         findings.acknowledged > 0 && findings.reads > 0 && findings.faults.kinds().count() > 5,
         "{findings:?}"

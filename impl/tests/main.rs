@@ -49,6 +49,7 @@ mod runs;
 mod runtimes;
 mod scripts;
 mod settings;
+mod sim;
 mod snapshots;
 mod supervisors;
 mod support;

@@ -188,14 +188,9 @@ fn outlives_its_server(program: &str, has_sentinel_ports: bool) {
 }
 
 #[test]
-#[ignore = "needs Java, and Maven or JEDIS_CLASSPATH: ci/test.sh --slow"]
+#[ignore = "needs Java, and JEDIS_CLASSPATH: ci/test.sh --jedis"]
 fn jedis_outlives_its_server() {
-    let jars = tempfile::tempdir().unwrap();
-    let classpath = std::env::var("JEDIS_CLASSPATH").unwrap_or_else(|_| {
-        let fetch = "mvn -q -f tests/redis_clients/pom.xml dependency:copy-dependencies -DoutputDirectory=$D";
-        stdout_of(Command::new("sh").args(["-c", fetch]).env("D", jars.path()));
-        format!("{}/*", jars.path().display())
-    });
+    let classpath = std::env::var("JEDIS_CLASSPATH").expect("ci/test.sh --jedis sets JEDIS_CLASSPATH");
     for class in ["JedisSentinelPool", "JedisSentineled"] {
         for has_sentinel_ports in [false, true] {
             outlives_its_server(

@@ -17,6 +17,7 @@ fn several_groups_keep_every_property_in_every_state() {
     );
 }
 
+#[needs::long]
 #[test]
 fn each_rule_of_several_groups_is_needed() {
     variants().for_each(|told| assert!(shortest_run(&told).is_some(), "{} survives", told.name));

@@ -105,18 +105,8 @@ fn a_module_knows_only_lower_layers() {
 
 #[test]
 fn the_simulator_stands_on_its_hardware_and_the_kit_on_top() {
-    let layers = [
-        "fault",
-        "findings",
-        "plan",
-        "hardware",
-        "checks",
-        "world",
-        "workloads",
-        "operations",
-        "simulation",
-        "tests",
-    ];
+    let layers =
+        ["fault", "findings", "plan", "hardware", "checks", "world", "workloads", "operations", "simulation"];
     let layer = |module: &Module| {
         let found = layers.iter().position(|layer| *layer == module[1]);
         found.unwrap_or_else(|| panic!("sim::{} has no layer", module[1]))

@@ -79,20 +79,36 @@ struct Repository {
     pages: BTreeMap<String, Page>,
 }
 
-impl Repository {
-    /// What git tracks, so that a link to a file that only this checkout has is broken. `None` outside a checkout.
-    fn tracked() -> Option<Self> {
-        let root = Path::new(ROOT);
-        if !root.join(".git").exists() {
-            eprintln!("skipped: {ROOT} is not a git checkout");
-            return None;
+/// What git tracks, so that a link to a file that only this checkout has is broken.
+fn tracked_files(root: &Path) -> BTreeSet<String> {
+    let listed = Command::new("git").args(["ls-files", "-z"]).current_dir(root).output();
+    let listed = listed.expect("git can be started");
+    assert!(listed.status.success(), "{}", String::from_utf8_lossy(&listed.stderr));
+    let names = String::from_utf8(listed.stdout).expect("the paths are UTF-8");
+    names.split_terminator('\0').filter(|file| root.join(file).exists()).map(String::from).collect()
+}
+
+/// The files of an unpacked archive, without what cargo has built there.
+fn archived_files(root: &Path) -> BTreeSet<String> {
+    let (mut files, mut folders) = (BTreeSet::new(), vec![String::new()]);
+    while let Some(folder) = folders.pop() {
+        for entry in fs::read_dir(root.join(&folder)).unwrap().map(Result::unwrap) {
+            let path = format!("{folder}{}", entry.file_name().display());
+            if !entry.path().is_dir() {
+                files.insert(path);
+            } else if entry.file_name() != "target" && !entry.path().join("CACHEDIR.TAG").exists() {
+                folders.push(path + "/");
+            }
         }
-        let listed = Command::new("git").args(["ls-files", "-z"]).current_dir(root).output();
-        let listed = listed.expect("git can be started");
-        assert!(listed.status.success(), "{}", String::from_utf8_lossy(&listed.stderr));
-        let names = String::from_utf8(listed.stdout).expect("the paths are UTF-8");
-        let files: BTreeSet<String> =
-            names.split_terminator('\0').filter(|file| root.join(file).exists()).map(String::from).collect();
+    }
+    files
+}
+
+impl Repository {
+    fn read() -> Self {
+        let root = Path::new(ROOT);
+        let files = if root.join(".git").exists() { tracked_files(root) } else { archived_files(root) };
+        assert!(files.contains(INDEX), "{INDEX} is not among the files");
         // A release's records are never edited, and a symbolic link repeats a page that is checked in its own place.
         let pages = files
             .iter()
@@ -100,7 +116,7 @@ impl Repository {
             .filter(|file| !root.join(file).is_symlink())
             .map(|file| (file.clone(), Page::parse(&fs::read_to_string(root.join(file)).expect(file))))
             .collect();
-        Some(Self { files, pages })
+        Self { files, pages }
     }
 
     /// What is wrong with a link on the page `from`, if anything.
@@ -139,15 +155,14 @@ impl Repository {
 
 #[test]
 fn every_relative_link_and_anchor_resolves() {
-    let Some(repository) = Repository::tracked() else { return };
-    assert!(repository.pages.contains_key(INDEX), "git does not list {INDEX}");
+    let repository = Repository::read();
     let broken = repository.broken_links();
     assert!(broken.is_empty(), "broken links:\n{}", broken.join("\n"));
 }
 
 #[test]
 fn the_index_leads_to_every_page() {
-    let Some(repository) = Repository::tracked() else { return };
+    let repository = Repository::read();
     let unreachable = repository.unreachable_pages();
     assert!(unreachable.is_empty(), "no link leads from {INDEX} to {unreachable:?}");
 }

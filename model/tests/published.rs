@@ -35,6 +35,7 @@ fn large_scopes_come_last() {
     assert!(SCOPES.is_sorted_by_key(|scope| scope.large));
 }
 
+#[needs::long]
 #[test]
 fn the_table_publishes_the_counts_of_every_scope() {
     const SMALL: usize = 100_000;

@@ -84,6 +84,7 @@ fn settled(system: &System, state: &State) -> bool {
     })
 }
 
+#[needs::long]
 #[test]
 fn what_own_messages_handled_at_once_can_reach_the_network_can_too() {
     for scope in small_scopes().into_iter().filter(|scope| !scope.flush) {

@@ -114,6 +114,7 @@ fn a_run_says_why_it_breaks_its_property() {
     assert!(lowest.matches(" by servers ").count() == 2, "{lowest}");
 }
 
+#[needs::long]
 #[test]
 fn every_property_has_words_of_its_own_for_why_it_falls() {
     for property in PROPERTIES {

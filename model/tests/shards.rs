@@ -84,6 +84,7 @@ fn step(shards: &mut [Shard<'_>], summary: &mut Summary) -> bool {
     true
 }
 
+#[needs::long]
 #[test]
 fn shards_give_the_properties_the_inputs_of_the_plain_search_however_many_they_are_and_wherever_they_are_saved()
  {

@@ -1,14 +1,7 @@
 //! What holds of the handlers in every schedule: random ones, with loss, duplication, reordering, crashes that
 //! lose a suffix of the records not yet written, and clocks that drift as far apart as the bound allows.
 //!
-//! The schedules are the same in every run. `PROPERTY_SEED=7` draws others, and `PROPERTY_CASES=8000` as many as the full tier.
-
-#[path = "support/group.rs"]
-mod group;
-#[path = "support/judge.rs"]
-mod judge;
-#[path = "support/schedule.rs"]
-mod schedule;
+//! The schedules are the same in every run. `PROPERTY_SEED=7` draws others, and `PROPERTY_CASES=8000` as many as the soak.
 
 use proptest::prelude::Rng;
 use proptest::test_runner::{Config as Cases, RngAlgorithm, TestCaseError, TestRng, TestRunner};
@@ -18,14 +11,18 @@ use spec::{
     Span, Update, View,
 };
 
-use judge::Judge;
-use schedule::{Event, Schedule, steps};
+use crate::support::judge::Judge;
+use crate::support::schedule::{Event, Schedule, steps};
 
 /// Draws `cases` schedules of up to `length` steps, and runs each to its end.
 fn in_every_schedule(cases: u32, length: usize, test: impl Fn(Schedule) -> Result<(), TestCaseError>) {
-    let seed: u8 = std::env::var("PROPERTY_SEED").map_or(1, |seed| seed.parse().expect("a seed is 0 to 255"));
+    let seed: u64 =
+        std::env::var("PROPERTY_SEED").map_or(1, |seed| seed.parse().expect("a seed is a number"));
     println!("PROPERTY_SEED={seed}");
-    let rng = TestRng::from_seed(RngAlgorithm::ChaCha, &[seed; 32]);
+    let [low, high @ ..] = seed.to_le_bytes();
+    let mut key = [low; 32];
+    key.iter_mut().zip(high).for_each(|(byte, high)| *byte ^= high);
+    let rng = TestRng::from_seed(RngAlgorithm::ChaCha, &key);
     let cases = Cases { cases, failure_persistence: None, ..Cases::default() };
     let mut runner = TestRunner::new_with_rng(cases, rng);
     let result = runner.run(&steps(length), |steps| test(Schedule::new(steps)));

@@ -1,5 +1,5 @@
 //! Runs the transcripts beside this file: each is a list of commands to a few servers, and after `----`
-//! what came out. `UPDATE_TRANSCRIPTS=1 cargo test -p spec --test transcripts` writes what comes out now;
+//! what came out. `UPDATE_TRANSCRIPTS=1 cargo test -p spec --test all transcripts::` writes what comes out now;
 //! read the difference before you keep it.
 //!
 //! A block is one command a line, `----`, the output, and a blank line. The commands, where a *match* is
@@ -29,16 +29,9 @@
 //! | `show timers` | from here on, tells which timers are armed |
 //! | `quietly` and any command | the same, untold |
 
-#[path = "support/group.rs"]
-mod group;
-#[path = "support/script.rs"]
-mod script;
-#[path = "support/words.rs"]
-mod words;
-
 use std::path::{Path, PathBuf};
 
-use script::Script;
+use crate::support::script::Script;
 
 /// Rewrites the output of every block of a transcript.
 fn run(text: &str) -> Result<String, String> {

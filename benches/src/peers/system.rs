@@ -228,13 +228,17 @@ mod tests {
         }
     }
 
+    #[cfg(target_os = "linux")]
     #[test]
     fn data_in_memory_is_refused() {
-        if Path::new("/dev/shm").is_dir() {
-            let refused = refuse_memory(Path::new("/dev/shm")).unwrap_err();
-            assert_eq!(refused.exit, leasehold::exit::Exit::Usage);
-            assert!(refused.message.contains("--data"), "{}", refused.message);
-        }
-        refuse_memory(Path::new(env!("CARGO_MANIFEST_DIR"))).unwrap();
+        let refused = refuse_memory(Path::new("/dev/shm")).unwrap_err();
+        assert_eq!(refused.exit, leasehold::exit::Exit::Usage);
+        assert!(refused.message.contains("--data"), "{}", refused.message);
+    }
+
+    /// The checkout may be in memory. This directory must outlast a reboot.
+    #[test]
+    fn data_on_a_disk_is_accepted() {
+        refuse_memory(Path::new("/var/tmp")).unwrap();
     }
 }

@@ -1,4 +1,4 @@
-//! An attribute for tests that need another program.
+//! Attributes for tests that need another program, or much time.
 //!
 //! A test that returns early is reported as passed, and only `#[ignore]` reports it as skipped. So the decision is made when the
 //! test is compiled, from what `build.rs` has found on the PATH.
@@ -22,6 +22,19 @@ pub fn program(name: TokenStream, test: TokenStream) -> TokenStream {
     } else {
         return test;
     };
+    prefixed(&added, test)
+}
+
+/// `#[needs::long]`, written above `#[test]`, ignores a long simulation or search unless `WHOLE_TESTS` is set, as in every script of `ci`.
+#[proc_macro_attribute]
+pub fn long(_: TokenStream, test: TokenStream) -> TokenStream {
+    match option_env!("WHOLE_TESTS") {
+        None | Some("" | "0") => prefixed("#[ignore = \"it takes long: ci/test.sh runs it\"]", test),
+        Some(_) => test,
+    }
+}
+
+fn prefixed(added: &str, test: TokenStream) -> TokenStream {
     let mut tokens: TokenStream = added.parse().expect("it is an attribute or a macro call");
     tokens.extend(test);
     tokens

@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use proptest::test_runner::TestCaseError;
 use spec::{Command, Delivery, Effect, Input, Message, Record, ServerId, SessionId, Slot, View};
 
-use crate::group::{Group, restored};
-use crate::schedule::Event;
+use super::group::{Group, restored};
+use super::schedule::Event;
 
 /// One applied update: slot, session, sequence number and value.
 type Applied = (Slot, SessionId, u64, u8);
@@ -127,7 +127,7 @@ impl Judge {
     }
 
     fn look_at_leases(&mut self, group: &Group) -> Result<(), TestCaseError> {
-        let holds = |server: &&crate::group::Server| {
+        let holds = |server: &&super::group::Server| {
             server.replica.as_ref().is_some_and(|replica| replica.holds_lease(server.now))
         };
         let holders: Vec<_> = group.servers.iter().filter(holds).map(|server| server.config.me).collect();

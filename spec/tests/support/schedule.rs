@@ -8,7 +8,7 @@ use spec::{
     Snapshot, Span, Timer, Update,
 };
 
-use crate::group::{Envelope, Group};
+use super::group::{Envelope, Group};
 
 /// By how much the fastest clock moves while the slowest moves by `SLOW`: as far apart as the bound allows.
 const FAST: i64 = 11;

@@ -8,8 +8,8 @@ use spec::{
     ServerSet, SessionId, Slot, Span, Timer, Update, View,
 };
 
-use crate::group::{Envelope, Group};
-use crate::words;
+use super::group::{Envelope, Group};
+use super::words;
 
 /// More deliveries than any transcript needs to come to rest.
 const DELIVERIES_MAX: usize = 1_000;

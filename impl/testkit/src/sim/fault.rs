@@ -141,7 +141,7 @@ impl Fault {
 
 /// The kinds of fault that may occur in a run.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) struct FaultSet(u64);
+pub struct FaultSet(u64);
 
 impl FaultSet {
     pub(crate) fn contains(self, fault: Fault) -> bool {

@@ -92,7 +92,7 @@ impl Scenario {
         let data = Data::new(self.groups, self.keys, self.has_large_values);
         let mut world = store::world(&self.plan, data);
         let findings = world.run()?;
-        Ok(Report { findings, counts: world.workload.counts() })
+        Ok(Report { findings, counts: world.workload_as::<store::Cluster>().counts() })
     }
 }
 

@@ -57,7 +57,7 @@ const DUELS: [Fault; 10] = [
 ];
 
 /// The set for runs in which clocks violate the lease assumptions.
-pub(crate) fn with_bad_clocks() -> Vec<Fault> {
+pub fn with_bad_clocks() -> Vec<Fault> {
     let bad = [Fault::RateBeyond, Fault::StandStill, Fault::Jump];
     STRIKES.into_iter().chain(bad).collect()
 }

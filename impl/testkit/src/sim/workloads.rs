@@ -1,7 +1,7 @@
 //! What runs in the world: state machines and their clients.
 
-pub(crate) mod ledger;
-pub(crate) mod machine;
-pub(crate) mod merged;
-pub(crate) mod requests;
-pub(crate) mod store;
+pub mod ledger;
+pub mod machine;
+pub mod merged;
+pub mod requests;
+pub mod store;

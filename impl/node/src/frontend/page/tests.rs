@@ -233,11 +233,7 @@ fn the_metrics_are_the_golden_ones() {
     if env::var_os("UPDATE_GOLDEN").is_some() {
         fs::write(path, &text).unwrap();
     }
-    assert_eq!(
-        text,
-        fs::read_to_string(path).unwrap(),
-        "UPDATE_GOLDEN=1 cargo test -p leasehold-node page::"
-    );
+    assert_eq!(text, fs::read_to_string(path).unwrap(), "UPDATE_GOLDEN=1 cargo test --test node page::");
 }
 
 /// The families of the golden metrics: name as it is queried, kind, help.
@@ -272,7 +268,7 @@ fn the_manual_has_every_metric() {
     if env::var_os("UPDATE_DOCS").is_some() {
         fs::write(path, format!("{}{table}{}", &page[..from], &page[to..])).unwrap();
     } else {
-        assert_eq!(&page[from..to], table, "UPDATE_DOCS=1 cargo test -p leasehold-node page::");
+        assert_eq!(&page[from..to], table, "UPDATE_DOCS=1 cargo test --test node page::");
     }
 }
 

@@ -7,7 +7,7 @@ use super::probe::Probe;
 
 /// Takes the complaints of the world and of the workload. Clones share them.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Judge(Rc<RefCell<Verdict>>);
+pub struct Judge(Rc<RefCell<Verdict>>);
 
 #[derive(Debug, Default)]
 struct Verdict {
@@ -45,7 +45,7 @@ impl Judge {
         }
     }
 
-    pub(crate) fn has_reached(&self, probe: Probe) -> bool {
+    pub fn has_reached(&self, probe: Probe) -> bool {
         self.0.borrow().reached.contains(&probe)
     }
 

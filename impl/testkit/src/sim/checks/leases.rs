@@ -6,7 +6,7 @@ use super::judge::Judge;
 use crate::sim::hardware::machine::Machine;
 
 /// The group and the holder of each lease that is held now, in order.
-pub(crate) fn holders(servers: &[Machine], now: i64) -> Vec<(u16, usize)> {
+pub fn holders(servers: &[Machine], now: i64) -> Vec<(u16, usize)> {
     let mut holders = Vec::new();
     for (index, server) in servers.iter().enumerate() {
         let mut hardware = server.hardware.borrow_mut();

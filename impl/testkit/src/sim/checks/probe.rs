@@ -1,15 +1,14 @@
-//! Probes: rare meetings of events, without which a check would pass and prove nothing. `tests/probes.rs` has a plan for each.
+//! Probes: rare meetings of events, without which a check would pass and prove nothing. `impl/tests/sim/probes.rs` has a plan for each.
 
 /// Declares the probes and lists them, so that none can be added without a plan that reaches it.
 macro_rules! probes {
     ($($(#[$doc:meta])* $name:ident,)*) => {
         #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-        pub(crate) enum Probe {
+        pub enum Probe {
             $($(#[$doc])* $name,)*
         }
 
-        #[cfg(test)]
-        pub(crate) const ALL: &[Probe] = &[$(Probe::$name),*];
+        pub const ALL: &[Probe] = &[$(Probe::$name),*];
     };
 }
 

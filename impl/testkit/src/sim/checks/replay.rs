@@ -9,7 +9,7 @@ use crate::sim::hardware::machine::Machine;
 
 /// Ends the servers, and verifies their traces. Leases `may_overlap` there while a clock is wrong, because a trace has them by that
 /// clock; [`super::leases`] has judged those by the true time.
-pub(crate) fn check(servers: &mut [Machine], may_overlap: &dyn Fn(Range<i64>) -> bool) -> Result<(), String> {
+pub fn check(servers: &mut [Machine], may_overlap: &dyn Fn(Range<i64>) -> bool) -> Result<(), String> {
     let mut verifier = Verifier::default();
     for server in servers {
         server.process = None; // Its trace is complete now.

@@ -36,7 +36,7 @@ const BUSY_MAX: Span = millis(100);
 const LOOK_EVERY: Span = millis(10);
 
 /// State of the liveness check.
-pub(crate) struct Silence {
+pub struct Silence {
     next_look: i64,
     /// The epoch whose voters make up `majorities`.
     epoch: u64,
@@ -75,8 +75,7 @@ impl Silence {
         self.majorities = majorities.map(|set| (set, None)).collect();
     }
 
-    #[cfg(test)]
-    pub(crate) fn allow(&mut self, more: Span) {
+    pub fn allow(&mut self, more: Span) {
         self.allowed.0 += more.0;
     }
 

@@ -13,7 +13,7 @@ use super::probe::Probe;
 use crate::sim::hardware::machine::Machine;
 
 /// The snapshot interval while sizes are checked.
-pub(crate) const INTERVAL_BYTES: u64 = 64 << 10;
+pub const INTERVAL_BYTES: u64 = 64 << 10;
 /// The longest time for the snapshots of all groups. The manual's sizes assume that snapshots keep up with the log, and the load
 /// writes an interval in 200 to 400 ms.
 const SNAPSHOTS_TAKE: Span = millis(150);

@@ -17,7 +17,7 @@ const BEGAN: Duration = Duration::from_secs(86_400);
 pub(crate) type Mail = (SocketAddr, Vec<u8>);
 
 #[derive(Clone, Default, Debug)]
-pub(crate) struct Card(Rc<RefCell<Traffic>>);
+pub struct Card(Rc<RefCell<Traffic>>);
 
 #[derive(Default, Debug)]
 struct Traffic {
@@ -37,7 +37,7 @@ impl Card {
     }
 
     /// Takes the datagrams sent since the last call, as coming from `from`.
-    pub(crate) fn take_sent(&self, from: SocketAddr) -> Vec<Flight> {
+    pub fn take_sent(&self, from: SocketAddr) -> Vec<Flight> {
         self.0.borrow_mut().sent.drain(..).map(|(to, datagram)| (from, to, datagram)).collect()
     }
 

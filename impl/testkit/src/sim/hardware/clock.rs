@@ -13,7 +13,7 @@ const LOOKS_MAX: u32 = 100_000;
 
 /// A computer's clock.
 #[derive(Clone, Debug)]
-pub(crate) struct SimClock(pub(crate) Rc<RefCell<Hardware>>);
+pub struct SimClock(pub(crate) Rc<RefCell<Hardware>>);
 
 impl Clock for SimClock {
     fn now(&self) -> LocalTime {

@@ -26,7 +26,7 @@ pub(crate) const DRIFT_PPM: u32 = 10_000;
 const SOCKET_BUFFER_DATAGRAMS: usize = 2_000;
 const MILLION: i64 = 1_000_000;
 /// The rate of a clock that stands still.
-pub(crate) const STAND_STILL_PPM: i64 = -MILLION;
+pub const STAND_STILL_PPM: i64 = -MILLION;
 const SYNC_TIME_MAX: Span = Span(400_000);
 const SLOW_SYNC_TIME_MAX: Span = millis(60);
 /// Maximum consecutive records damaged at once.
@@ -47,14 +47,14 @@ pub(crate) struct DiskImage(Vec<(u16, Record<Payload>)>, u64, Files);
 
 /// The parts of a computer that outlive its processes. All times of the world are in nanoseconds.
 #[derive(Debug)]
-pub(crate) struct Hardware {
+pub struct Hardware {
     pub(super) rng: Rng,
     /// The number of groups that its server always has.
     groups: u16,
     /// The world's time at the beginning of the current step.
     pub(crate) world: i64,
     /// How much time the current step has taken so far.
-    pub(crate) ahead: Span,
+    pub ahead: Span,
     /// A reference point in world time, the clock's reading then, and its drift since.
     clock_since: i64,
     clock_showed: i64,
@@ -63,29 +63,29 @@ pub(crate) struct Hardware {
     pub(super) looked: (i64, u32),
     /// Identifies its current disk.
     pub(crate) incarnation: Incarnation,
-    pub(crate) durable: Vec<(u16, Record<Payload>)>,
+    pub durable: Vec<(u16, Record<Payload>)>,
     pub(super) written: Vec<(u16, Record<Payload>)>,
     /// Whether a snapshot's record was logged since the last trim.
     pub(super) may_trim: bool,
-    pub(crate) space: DiskSpace,
+    pub space: DiskSpace,
     /// The settings that its data was created with.
     pub(crate) settings: Option<Settings>,
     /// The sync in flight: its number of records and its completion time.
     pub(super) syncing: Option<(usize, i64)>,
     /// The number of records ever made durable on this disk.
-    pub(crate) position: u64,
-    pub(crate) snapshots: SnapshotStore,
-    pub(crate) cost: StateCost,
-    pub(crate) arrived: VecDeque<(SocketAddr, Vec<u8>, Option<Start>)>,
+    pub position: u64,
+    pub snapshots: SnapshotStore,
+    pub cost: StateCost,
+    pub arrived: VecDeque<(SocketAddr, Vec<u8>, Option<Start>)>,
     /// Who sent the servers' datagrams that were received in this step.
     pub(crate) received: Vec<Start>,
-    pub(crate) sent: Vec<Sent>,
+    pub sent: Vec<Sent>,
     /// Whether slow syncs and process pauses are injected.
-    pub(crate) troubled: bool,
+    pub troubled: bool,
     kinds: FaultSet,
     pub(crate) rates: Rates,
     /// The number of writes and sends left before the power fails.
-    pub(crate) power_for: Option<u64>,
+    pub power_for: Option<u64>,
     /// Whether the power has failed since the server was started.
     pub(crate) dead: bool,
     /// Until then the machine sleeps, and what is sent to it is lost.
@@ -99,7 +99,7 @@ pub(crate) struct Hardware {
     /// Every sync is slow, and takes up to this long.
     pub(crate) slow_syncs: Option<Span>,
     /// Until then no sync completes, but the server keeps running.
-    pub(crate) hangs_until: i64,
+    pub hangs_until: i64,
     /// Until then the network card rejects sends.
     clogged_until: i64,
     pub(crate) records_lost: u64,
@@ -188,7 +188,7 @@ impl Hardware {
     }
 
     /// Moves the clock forwards or backwards. Call this at the start of a step.
-    pub(crate) fn jump(&mut self, by: Span) {
+    pub fn jump(&mut self, by: Span) {
         self.clock_showed = (self.local_time() + by).0;
         self.clock_since = self.world;
     }
@@ -207,7 +207,7 @@ impl Hardware {
         disk_works && !is_stuck && runs && self.keeps_time()
     }
 
-    pub(crate) fn deliver(&mut self, now: i64, from: SocketAddr, datagram: Vec<u8>, sender: Option<Start>) {
+    pub fn deliver(&mut self, now: i64, from: SocketAddr, datagram: Vec<u8>, sender: Option<Start>) {
         if now < self.asleep_until {
             self.faults.count(Fault::Suspension);
         } else if self.arrived.len() < SOCKET_BUFFER_DATAGRAMS {

@@ -25,7 +25,7 @@ const SNAPSHOT_TIME_MAX: Span = millis(200);
 
 /// A computer's disk.
 #[derive(Debug)]
-pub(crate) struct SimDisk(pub(crate) Rc<RefCell<Hardware>>);
+pub struct SimDisk(pub(crate) Rc<RefCell<Hardware>>);
 
 impl Storage for SimDisk {
     fn note_settings(&mut self, settings: Settings) -> Result<(), StorageError> {

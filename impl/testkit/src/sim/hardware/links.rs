@@ -23,7 +23,7 @@ pub(crate) type Link = (SocketAddr, SocketAddr);
 /// A datagram in flight: source, destination and bytes.
 pub(crate) type Flight = (SocketAddr, SocketAddr, Vec<u8>);
 /// One start of a server.
-pub(crate) type Start = (ServerId, Generation);
+pub type Start = (ServerId, Generation);
 /// A datagram, and the start that sent it unless a client did.
 type Traced = (Flight, Option<Start>);
 
@@ -44,7 +44,7 @@ struct Clog {
     held: Vec<Traced>,
 }
 
-pub(crate) struct Links {
+pub struct Links {
     rng: Rng,
     rates: Rates,
     loss_percent: u64,
@@ -52,7 +52,7 @@ pub(crate) struct Links {
     late: Span,
     replay: Span,
     /// Whether faults are enabled.
-    pub(crate) troubled: bool,
+    pub troubled: bool,
     kinds: FaultSet,
     flying: BTreeMap<(i64, u64), Traced>,
     flown: u64,
@@ -61,14 +61,14 @@ pub(crate) struct Links {
     /// The latest datagrams of each link, and when each was sent; none in a run that never replays them.
     recent: Option<BTreeMap<Link, VecDeque<(i64, Traced)>>>,
     /// The links whose faults outlast the others: by how much each delays datagrams, or none if it loses them.
-    pub(crate) lasting: BTreeMap<Link, Option<Span>>,
+    pub lasting: BTreeMap<Link, Option<Span>>,
     /// None on a local network.
-    pub(crate) routers: Option<Routers>,
+    pub routers: Option<Routers>,
     pub(crate) faults: FaultCounts,
 }
 
 impl Links {
-    pub(crate) fn new(plan: &Plan, kinds: FaultSet, rng: Rng) -> Self {
+    pub fn new(plan: &Plan, kinds: FaultSet, rng: Rng) -> Self {
         let percent = |fault, percent| if kinds.contains(fault) { percent } else { 0 };
         Self {
             rates: Rates::of_seed(plan.seed),
@@ -105,18 +105,17 @@ impl Links {
     }
 
     /// Drops some of the datagrams that are in flight.
-    #[cfg(test)]
-    pub(crate) fn lose(&mut self, is_lost: impl Fn(&Flight) -> bool) {
+    pub fn lose(&mut self, is_lost: impl Fn(&Flight) -> bool) {
         self.flying.retain(|_, (flight, _)| !is_lost(flight));
     }
 
     /// Makes a link drop every datagram.
-    pub(crate) fn cut(&mut self, link: Link, until: i64, fault: Fault) {
+    pub fn cut(&mut self, link: Link, until: i64, fault: Fault) {
         self.add(link, Cut { until, fault, period: None });
     }
 
     /// Makes a link go down and up repeatedly.
-    pub(crate) fn flap(&mut self, link: Link, until: i64, period: Span) {
+    pub fn flap(&mut self, link: Link, until: i64, period: Span) {
         self.add(link, Cut { until, fault: Fault::Flapping, period: Some(period.0.max(1)) });
     }
 
@@ -157,7 +156,7 @@ impl Links {
     }
 
     /// Ends all faults and releases the held datagrams.
-    pub(crate) fn heal(&mut self) {
+    pub fn heal(&mut self) {
         self.troubled = false;
         self.lasting.clear();
         self.release(i64::MAX);

@@ -20,23 +20,23 @@ use super::machine_thread::MachineThread;
 use super::network::SimNetwork;
 
 /// The start time of a server that is switched off permanently.
-pub(crate) const NEVER: i64 = i64::MAX;
+pub const NEVER: i64 = i64::MAX;
 /// Small enough that trace files occasionally roll over.
 const TRACE_FILE_BYTES: usize = 256 << 10;
 
 pub(crate) type SimServer = Server<SimClock, SimDisk, SimNetwork, Box<dyn StateMachine>>;
 
-pub(crate) struct Machine {
-    pub(crate) hardware: Rc<RefCell<Hardware>>,
+pub struct Machine {
+    pub hardware: Rc<RefCell<Hardware>>,
     /// None while it is down.
-    pub(crate) process: Option<SimServer>,
+    pub process: Option<SimServer>,
     pub(crate) thread: MachineThread,
     /// The process's next deadline, cached at its last step: querying it at every event took much of the run time.
     pub(crate) deadline: Option<LocalTime>,
     /// When its program next needs a step.
     pub(crate) wakes: Option<i64>,
     /// The traces written by this machine's server processes.
-    pub(crate) record: Memory,
+    pub record: Memory,
     /// Records found in the log at start-up, for groups founded at run time.
     pub(crate) of_founded: BTreeMap<u16, Vec<Record<Payload>>>,
     pub(crate) boots: u64,
@@ -48,17 +48,17 @@ pub(crate) struct Machine {
     pub(crate) may_lack_snapshots: bool,
     /// In how many groups it must be able to vote before the fault budget counts on it: all that one answer needs.
     pub(crate) needed_groups: u16,
-    pub(crate) busy_until: i64,
+    pub busy_until: i64,
     /// Until then it is busy with its own state. That is no fault, so the fault budget does not excuse it.
     pub(crate) computes_until: i64,
-    pub(crate) starts_at: i64,
+    pub starts_at: i64,
     /// The order to carry out at its next step.
-    pub(crate) order: Option<Order>,
+    pub order: Option<Order>,
 }
 
 /// A command injected into a server.
 #[derive(Clone, Copy)]
-pub(crate) enum Order {
+pub enum Order {
     /// Stand for election.
     Campaign,
     /// Transfer leadership.
@@ -74,7 +74,7 @@ pub(crate) fn replicas(process: &SimServer) -> impl Iterator<Item = (u16, &Repli
 
 impl Machine {
     /// Its replicas, by group; none while it is down.
-    pub(crate) fn replicas(&self) -> impl Iterator<Item = (u16, &Replica)> {
+    pub fn replicas(&self) -> impl Iterator<Item = (u16, &Replica)> {
         self.process.iter().flat_map(replicas)
     }
 
@@ -100,12 +100,12 @@ impl Machine {
     }
 
     /// The generation of its latest process.
-    pub(crate) fn generation(&self) -> Generation {
+    pub fn generation(&self) -> Generation {
         Generation::new(self.hardware.borrow().incarnation, self.boots)
     }
 
     /// Whether it is up and has all the state that its disk should hold.
-    pub(crate) fn is_whole(&self) -> bool {
+    pub fn is_whole(&self) -> bool {
         self.process.as_ref().is_some_and(Server::has_state) && !self.hardware.borrow().recovers()
     }
 

@@ -16,7 +16,7 @@ const RECEIVE_NANOS: i64 = 200;
 
 /// A computer's network card.
 #[derive(Debug)]
-pub(crate) struct SimNetwork(pub(crate) Rc<RefCell<Hardware>>);
+pub struct SimNetwork(pub(crate) Rc<RefCell<Hardware>>);
 
 impl Network for SimNetwork {
     fn now(&self) -> Duration {

@@ -10,24 +10,24 @@ use spec::Span;
 /// The headers of IPv4 and UDP.
 const HEADER_BYTES: u32 = 28;
 
-pub(crate) struct Routers {
-    pub(crate) rng: Rng,
-    pub(crate) round_trip_max: Span,
+pub struct Routers {
+    pub rng: Rng,
+    pub round_trip_max: Span,
     /// By source and destination, drawn at the first datagram.
-    pub(crate) routes: BTreeMap<(IpAddr, IpAddr), Route>,
+    pub routes: BTreeMap<(IpAddr, IpAddr), Route>,
 }
 
 /// One direction between two hosts.
 #[derive(Debug)]
-pub(crate) struct Route {
+pub struct Route {
     delay: Span,
     megabits: i64,
     queue: Span,
-    pub(crate) mtu: u32,
+    pub mtu: u32,
     free_at: i64,
     /// All that it was given, and what of that found the queue full.
-    pub(crate) offered_bytes: u64,
-    pub(crate) overflowed_bytes: u64,
+    pub offered_bytes: u64,
+    pub overflowed_bytes: u64,
 }
 
 impl Routers {
@@ -56,6 +56,6 @@ impl Routers {
     }
 }
 
-pub(crate) fn one_of<T: Copy>(rng: &mut Rng, choices: &[T]) -> T {
+pub fn one_of<T: Copy>(rng: &mut Rng, choices: &[T]) -> T {
     choices[usize::try_from(rng.below(choices.len() as u64)).unwrap_or(0)]
 }

@@ -23,7 +23,7 @@ struct Write {
 pub(super) type Files = BTreeMap<(u16, Slot), Vec<u8>>;
 
 #[derive(Default)]
-pub(crate) struct SnapshotStore {
+pub struct SnapshotStore {
     pub(super) kept: Files,
     writing: VecDeque<Write>,
     /// Work for the background thread, each with the earliest time for it.
@@ -33,7 +33,7 @@ pub(crate) struct SnapshotStore {
     /// Snapshots whose writing was cut short.
     pub(crate) cut: u64,
     /// Fixed duration of each write; random if none.
-    pub(crate) takes: Option<Span>,
+    pub takes: Option<Span>,
     /// A lower limit than usual on that random duration.
     pub(crate) takes_at_most: Option<Span>,
 }
@@ -117,8 +117,7 @@ impl SnapshotStore {
     }
 
     /// Loses the pending writes, as a crash mostly does.
-    #[cfg(test)]
-    pub(crate) fn abandon_writes(&mut self) {
+    pub fn abandon_writes(&mut self) {
         self.writing.clear();
     }
 
@@ -134,8 +133,7 @@ impl SnapshotStore {
     }
 
     /// Number of pending writes.
-    #[cfg(test)]
-    pub(crate) fn under_way(&self) -> usize {
+    pub fn under_way(&self) -> usize {
         self.writing.len()
     }
 
@@ -146,7 +144,7 @@ impl SnapshotStore {
     }
 
     /// The slots of a group's snapshots, newest first.
-    pub(crate) fn slots(&self, group: u16) -> Vec<Slot> {
+    pub fn slots(&self, group: u16) -> Vec<Slot> {
         self.kept.keys().rev().filter(|&&(of, _)| of == group).map(|&(_, slot)| slot).collect()
     }
 

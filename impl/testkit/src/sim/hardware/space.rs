@@ -4,13 +4,13 @@ use leasehold_engine::payload::Payload;
 use spec::Record;
 
 /// More than any run writes.
-pub(crate) const AMPLE_BYTES: u64 = 1 << 40;
+pub const AMPLE_BYTES: u64 = 1 << 40;
 /// A record's size without its command, and with its share of a frame's header and summary.
 const RECORD_BYTES: u64 = 48;
 
 #[derive(Debug)]
-pub(crate) struct DiskSpace {
-    pub(crate) capacity: u64,
+pub struct DiskSpace {
+    pub capacity: u64,
     /// The size of the durable log.
     pub(super) log: u64,
     /// What `Storage::logged_bytes` says.

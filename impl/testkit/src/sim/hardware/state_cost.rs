@@ -11,13 +11,13 @@ const NANOS_PER_BYTE: i64 = 4;
 
 /// One computer's account. Clones share it.
 #[derive(Clone, Default, Debug)]
-pub(crate) struct StateCost {
+pub struct StateCost {
     pass: Span,
     unpaid: Arc<AtomicI64>,
 }
 
 impl StateCost {
-    pub(crate) fn of_bytes(bytes: i64) -> Self {
+    pub fn of_bytes(bytes: i64) -> Self {
         Self { pass: Span(bytes * NANOS_PER_BYTE), unpaid: Arc::default() }
     }
 

@@ -17,6 +17,7 @@ use crate::sim::workloads::machine::panics::catch;
 use crate::sim::workloads::machine::subject::Subject;
 use crate::sim::workloads::machine::traffic::Traffic;
 use crate::sim::workloads::merged::Merged;
+use crate::sim::workloads::requests::Requests;
 use crate::sim::world::workload::Workload;
 use crate::sim::world::{Faults, Strike, World};
 
@@ -69,7 +70,7 @@ impl Scenario {
         };
         let only = self.updates.clone();
         match self.groups {
-            1 => self.run_in(Traffic::world(&self.plan, faults, subject, only), |it| {
+            1 => self.run_in(Traffic::world(&self.plan, faults, subject, only), |it: &Requests<Traffic>| {
                 it.application.history.take()
             }),
             groups => {
@@ -78,7 +79,7 @@ impl Scenario {
         }
     }
 
-    fn run_in<W: Workload>(&self, mut world: World<W>, take_history: fn(&W) -> History) -> Run {
+    fn run_in<W: Workload>(&self, mut world: World, take_history: fn(&W) -> History) -> Run {
         world.lasting_for = self.lasting_for;
         let mut details = String::new();
         let outcome = catch(|| world.run()).unwrap_or_else(|panic| {
@@ -90,7 +91,7 @@ impl Scenario {
             details = report.split_once(&complaint).map_or("", |(_, details)| details).into();
             complaint
         });
-        let history = take_history(&world.workload);
+        let history = take_history(world.workload_as());
         Run { outcome, history, details, struck: std::mem::take(&mut world.struck), ended: world.now }
     }
 

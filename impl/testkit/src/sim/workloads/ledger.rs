@@ -11,7 +11,6 @@ use spec::Slot;
 
 use super::machine::subject::Subject;
 use super::machine::traffic::Traffic;
-use super::requests::Requests;
 use crate::sim::plan::Plan;
 use crate::sim::world::{Faults, World};
 
@@ -19,29 +18,29 @@ use crate::sim::world::{Faults, World};
 const UPDATE_BYTES_MAX: u64 = 3_000;
 
 /// A world of ledgers. In every other run they let other threads write and read their state.
-pub(crate) fn world(plan: &Plan, faults: Faults) -> World<Requests<Traffic>> {
+pub fn world(plan: &Plan, faults: Faults) -> World {
     world_of(plan, faults, plan.seed.is_multiple_of(2))
 }
 
-pub(crate) fn world_of(plan: &Plan, faults: Faults, streams: bool) -> World<Requests<Traffic>> {
+pub fn world_of(plan: &Plan, faults: Faults, streams: bool) -> World {
     let subject = Subject { updates: Some(Box::new(update)), ..Subject::new(move || Ledger::new(streams)) };
     Traffic::world(plan, faults, &Rc::new(subject), None)
 }
 
 /// One update in ten is long.
-pub(crate) fn update(rng: &mut Rng) -> Vec<u8> {
+pub fn update(rng: &mut Rng) -> Vec<u8> {
     let bytes = if rng.percent(10) { rng.below(UPDATE_BYTES_MAX) } else { 0 };
     vec![0xA5; usize::try_from(bytes).unwrap_or(0)]
 }
 
-pub(crate) struct Ledger {
+pub struct Ledger {
     length: u64,
     /// Whether it lets other threads write and read its state.
     streams: bool,
 }
 
 impl Ledger {
-    pub(crate) fn new(streams: bool) -> Self {
+    pub fn new(streams: bool) -> Self {
         Self { length: 0, streams }
     }
 }

@@ -2,6 +2,6 @@
 
 mod burden;
 pub(crate) mod panics;
-pub(crate) mod replica;
-pub(crate) mod subject;
-pub(crate) mod traffic;
+pub mod replica;
+pub mod subject;
+pub mod traffic;

@@ -43,11 +43,11 @@ const SESSIONS_MIN: usize = 200;
 /// Under a steady load, a checkpoint that is due must have trimmed the streams within this time. It may need a new primary.
 const TRIMMED_WITHIN: Span = millis(7_000);
 
-pub(crate) struct Merged {
+pub struct Merged {
     application: Fifo,
     groups: u16,
     /// The servers from this one on execute.
-    pub(crate) first_executor: usize,
+    pub first_executor: usize,
     /// The executor that cannot keep up.
     slow: Option<usize>,
     members: Members,
@@ -63,13 +63,13 @@ pub(crate) struct Merged {
 }
 
 impl Merged {
-    pub(crate) fn world(
+    pub fn world(
         plan: &Plan,
         groups: u16,
         faults: Faults,
         subject: &Rc<Subject>,
         only: Option<BTreeSet<Id>>,
-    ) -> World<Self> {
+    ) -> World {
         let plan = Plan { sessions: plan.sessions.max(SESSIONS_MIN), ..plan.clone() };
         let layout = Layout { groups, founds: false, clients: plan.clients, is_operated: false };
         let mut world = World::new(plan, layout, faults, |wiring| {
@@ -108,8 +108,7 @@ impl Merged {
     }
 
     /// Call it before the first event.
-    #[cfg(test)]
-    pub(crate) fn plant_bug(&mut self) -> Rc<miscount::Bug> {
+    pub fn plant_bug(&mut self) -> Rc<miscount::Bug> {
         (self.first_executor, self.slow) = (0, None);
         Rc::clone(self.application.bug.insert(Rc::default()))
     }

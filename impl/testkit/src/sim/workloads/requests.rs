@@ -1,6 +1,6 @@
 //! The workload of one [`Application`] in the first group: clients on the network, and a program that embeds each server.
 
-pub(crate) mod application;
+pub mod application;
 mod client;
 pub(crate) mod program;
 
@@ -20,19 +20,19 @@ use application::Application;
 use client::Client;
 use program::Program;
 
-pub(crate) struct Requests<A: Application> {
-    pub(crate) application: A,
+pub struct Requests<A: Application> {
+    pub application: A,
     clients: Vec<Client<A::Ticket>>,
     /// One for each server.
     programs: Vec<Program<A::Ticket>>,
 }
 
 impl<A: Application> Requests<A> {
-    pub(crate) fn layout(plan: &Plan) -> Layout {
+    pub fn layout(plan: &Plan) -> Layout {
         Layout { groups: 1, founds: false, clients: plan.clients, is_operated: false }
     }
 
-    pub(crate) fn new(wiring: &mut Wiring<'_>, application: A) -> Self {
+    pub fn new(wiring: &mut Wiring<'_>, application: A) -> Self {
         let Wiring { plan, judge, .. } = *wiring;
         let mut seeds = Rng::seeded(plan.seed.rotate_left(32)); // Separate, so the faults are unchanged.
         let program = |index| Program::new(index, judge.clone(), Rng::seeded(seeds.next_u64()));
@@ -44,14 +44,12 @@ impl<A: Application> Requests<A> {
     }
 
     /// No client is of an earlier release.
-    #[cfg(test)]
-    pub(crate) fn pace_all_clients(&mut self) {
+    pub fn pace_all_clients(&mut self) {
         self.clients.iter_mut().for_each(|client| client.is_plain = false);
     }
 
     /// Makes a server's program begin an operation whenever it may.
-    #[cfg(test)]
-    pub(crate) fn keep_program_busy(&mut self, server: usize) {
+    pub fn keep_program_busy(&mut self, server: usize) {
         self.programs[server].begins_percent = 100;
     }
 }

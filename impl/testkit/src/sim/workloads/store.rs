@@ -1,7 +1,7 @@
 //! The key-value store, laid out as in a real cluster, with its clients and its operator. One [reference map](crate::sim::checks::reference)
 //! judges every reader.
 
-pub(crate) mod activity;
+pub mod activity;
 mod cluster;
 mod commands;
 mod context;
@@ -15,19 +15,18 @@ mod probes;
 mod process;
 mod readers;
 mod salvage;
-#[cfg(test)]
-pub(crate) mod scripted;
+pub mod scripted;
 mod writers;
 
 use leasehold_engine::rng::Rng;
 
 use crate::sim::plan::Plan;
 use crate::sim::world::{Faults, World};
-use cluster::Cluster;
 
-pub(crate) use context::Data;
+pub use cluster::Cluster;
+pub use context::Data;
 
-pub(crate) fn world(plan: &Plan, data: Data) -> World<Cluster> {
+pub fn world(plan: &Plan, data: Data) -> World {
     World::new(plan.clone(), Cluster::layout(plan, &data), Faults::default(), |wiring| {
         Cluster::new(wiring, data)
     })

@@ -13,7 +13,6 @@ use leasehold_engine::handlers::Replica;
 use spec::{Role, ServerId, Span};
 
 use super::World;
-use super::workload::Workload;
 use crate::sim::fault::Fault;
 use crate::sim::hardware::computer::{DRIFT_PPM, STAND_STILL_PPM};
 
@@ -29,7 +28,7 @@ const MILLION: i64 = 1_000_000;
 
 /// Tracks clock faults and the violations that they excuse.
 #[derive(Default)]
-pub(crate) struct ClockWatch {
+pub struct ClockWatch {
     /// Servers whose clocks have ever been wrong.
     wrong: BTreeSet<usize>,
     /// The end time and server of each current clock fault.
@@ -64,14 +63,13 @@ impl ClockWatch {
     }
 
     /// Cancels all excuses: every fault counts as detected.
-    #[cfg(test)]
-    pub(crate) fn excuse_nothing(&mut self) {
+    pub fn excuse_nothing(&mut self) {
         self.excused_until = 0;
         self.unsound.clear();
     }
 }
 
-impl<W: Workload> World<W> {
+impl World {
     /// Injects a clock fault at a server.
     pub(crate) fn derail(&mut self, index: usize, fault: Fault) {
         if self.servers[index].busy_until > self.now {
@@ -92,7 +90,7 @@ impl<W: Workload> World<W> {
     }
 
     /// Makes a server's clock run `ppm` parts per million too fast.
-    pub(crate) fn set_clock_rate(&mut self, index: usize, ppm: i64) {
+    pub fn set_clock_rate(&mut self, index: usize, ppm: i64) {
         let server = &self.servers[index];
         let mut hardware = server.hardware.borrow_mut();
         (hardware.world, hardware.ahead) = (self.now.max(server.busy_until), Span::ZERO);
@@ -102,7 +100,7 @@ impl<W: Workload> World<W> {
         }
     }
 
-    pub(crate) fn jump_clock(&mut self, index: usize, by: Span) {
+    pub fn jump_clock(&mut self, index: usize, by: Span) {
         let mut hardware = self.servers[index].hardware.borrow_mut();
         (hardware.world, hardware.ahead) = (self.now, Span::ZERO);
         hardware.jump(by);
@@ -116,7 +114,7 @@ impl<W: Workload> World<W> {
     }
 
     /// Ends all clock faults.
-    pub(crate) fn set_clocks_right(&mut self) {
+    pub fn set_clocks_right(&mut self) {
         self.clocks.until.clear();
         for index in 0..self.servers.len() {
             if !self.servers[index].hardware.borrow().keeps_time() {
@@ -184,8 +182,7 @@ impl<W: Workload> World<W> {
     }
 
     /// Whether some running server has yet to detect a wrong clock.
-    #[cfg(test)]
-    pub(crate) fn relies_on_a_wrong_clock(&mut self) -> bool {
+    pub fn relies_on_a_wrong_clock(&mut self) -> bool {
         self.compare_rates();
         self.misled().next().is_some()
     }

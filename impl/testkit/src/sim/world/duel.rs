@@ -19,7 +19,7 @@ use leasehold_engine::clock::millis;
 use leasehold_node::node::GROUP;
 use spec::{Role, ServerId, Span};
 
-use super::workload::{Pace, Workload};
+use super::workload::Pace;
 use super::{Duel, World};
 use crate::sim::fault::Fault;
 use crate::sim::hardware::machine::Order;
@@ -49,7 +49,7 @@ const GIVES_WAY_PERCENT: u64 = 30;
 /// The chance that a candidate receives its peers' latest datagrams again.
 const REPLAYS_PERCENT: u64 = 30;
 
-impl<W: Workload> World<W> {
+impl World {
     pub(crate) fn begin_duel(&mut self) {
         if self.duel.is_some() || self.rush_ends.is_some() || self.servers.len() < 2 {
             return;

@@ -7,7 +7,7 @@ use leasehold_node::node::GROUP;
 use spec::{Role, Span};
 
 use super::events::Event;
-use super::workload::{Pace, Workload};
+use super::workload::Pace;
 use super::{DOWN_MAX, Strike, World};
 use crate::sim::checks::probe::Probe;
 use crate::sim::fault::Fault;
@@ -32,7 +32,7 @@ const POWER_OPERATIONS_MAX: u64 = 60;
 /// The percentage of power failures that strike all servers at once.
 const EVERYWHERE_PERCENT: u64 = 20;
 
-impl<W: Workload> World<W> {
+impl World {
     /// Injects a fault, if one is due.
     pub(crate) fn inject(&mut self) {
         if self.rush_ends.take_if(|at| *at <= self.now).is_some() {
@@ -92,14 +92,14 @@ impl<W: Workload> World<W> {
         self.now + self.rng.up_to(longest).0
     }
 
-    pub(crate) fn end(&mut self, index: usize, fault: Fault, down: Span) {
+    pub fn end(&mut self, index: usize, fault: Fault, down: Span) {
         if self.servers[index].process.is_some() && self.faults.kinds.contains(fault) {
             self.servers[index].hardware.borrow_mut().crash(fault);
             self.go_down(index, down);
         }
     }
 
-    pub(crate) fn cut_all_power(&mut self) {
+    pub fn cut_all_power(&mut self) {
         let running = self.servers.iter().filter(|server| server.process.is_some());
         self.judge.reach_if(running.count() > 1, Probe::PowerFailsEverywhere);
         (0..self.servers.len()).for_each(|index| self.end(index, Fault::PowerFailure, DOWN_MAX));
@@ -142,7 +142,7 @@ impl<W: Workload> World<W> {
 
     /// Wipes a disk, unless another server depends on it: the data is one copy short until that server has recovered, or has
     /// fetched the snapshot that it lacks.
-    pub(crate) fn wipe(&mut self, index: usize) {
+    pub fn wipe(&mut self, index: usize) {
         if self.may_lose_disk(index) {
             self.replace_disk(index);
         }
@@ -154,7 +154,7 @@ impl<W: Workload> World<W> {
     }
 
     /// Does what `leasehold recover` does.
-    pub(crate) fn replace_disk(&mut self, index: usize) {
+    pub fn replace_disk(&mut self, index: usize) {
         self.servers[index].hardware.borrow_mut().wipe();
         self.votes.lost(index, 0);
         self.servers[index].boots = 0;

@@ -8,7 +8,7 @@ use leasehold_engine::server::SnapshotPolicy;
 use leasehold_node::node::GROUP;
 use spec::Span;
 
-use super::workload::{Pace, Workload};
+use super::workload::Pace;
 use super::{REST_WITHIN, World};
 use crate::sim::checks::probe::Probe;
 use crate::sim::checks::silence::SILENCE_MAX;
@@ -36,7 +36,7 @@ const COPY_AGE: Span = millis(3_500);
 
 /// A fault that does not end.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Lasting {
+pub enum Lasting {
     Deaf,
     Mute,
     /// Its links and its syncs take this long.
@@ -66,7 +66,7 @@ struct Faulty {
     was_full: bool,
 }
 
-impl<W: Workload> World<W> {
+impl World {
     /// Waits until a majority has got over the first phase, and draws a fault for each of the other voters.
     pub(super) fn draw_lasting(&mut self) -> Result<Vec<(usize, Lasting)>, String> {
         let deadline = self.now + REST_WITHIN.0;
@@ -114,7 +114,7 @@ impl<W: Workload> World<W> {
     }
 
     /// Runs the phase in a healed world, and heals it again.
-    pub(crate) fn run_lasting(&mut self, faults: &[(usize, Lasting)], length: Span) -> Result<(), String> {
+    pub fn run_lasting(&mut self, faults: &[(usize, Lasting)], length: Span) -> Result<(), String> {
         let (begun, usual_bytes) = (self.now, self.snapshot_bytes);
         let mut healthy = self.voters().unwrap_or_default().1;
         healthy.retain(|&index| faults.iter().all(|&(faulty, _)| faulty != index));
@@ -193,7 +193,7 @@ impl<W: Workload> World<W> {
     }
 
     /// Sets the delay of what a server receives, and of what it sends. None loses it.
-    pub(crate) fn spoil_links(&mut self, index: usize, inward: Option<Span>, outward: Option<Span>) {
+    pub fn spoil_links(&mut self, index: usize, inward: Option<Span>, outward: Option<Span>) {
         let one = self.addresses[index];
         for other in self.addresses.iter().copied().chain(self.workload.clients()).filter(|&it| it != one) {
             self.links.lasting.extend([((other, one), inward), ((one, other), outward)]);

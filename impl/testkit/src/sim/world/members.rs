@@ -8,14 +8,14 @@ use leasehold_node::node::GROUP;
 use spec::{Membership, ServerId, ServerSet, Span};
 
 use super::World;
-use super::workload::{Chore, Workload};
+use super::workload::Chore;
 use crate::sim::fault::Fault;
 use crate::sim::hardware::machine::{NEVER, Order, SimServer};
 
 /// With fewer voters, a lost disk may have held the only copy of some data.
 const VOTERS_MIN: u8 = 3;
 
-impl<W: Workload> World<W> {
+impl World {
     /// Orders the leader to change the membership. Permanently switches off about half of the removed servers that allow it.
     pub(crate) fn change_members(&mut self) {
         for index in self.removed() {
@@ -42,7 +42,7 @@ impl<W: Workload> World<W> {
         }
     }
 
-    pub(crate) fn carry_out(&mut self, chore: Chore) {
+    pub fn carry_out(&mut self, chore: Chore) {
         match chore {
             Chore::Start(index) => {
                 (self.servers[index].starts_at, self.listed) = (self.now, self.listed.max(index + 1));

@@ -7,10 +7,9 @@ use leasehold_store::kv::GROUPS_MAX;
 use spec::Role;
 
 use super::World;
-use super::workload::Workload;
 
-impl<W: Workload> World<W> {
-    pub(crate) fn report(&self, complaint: &str) -> String {
+impl World {
+    pub fn report(&self, complaint: &str) -> String {
         let mut report = format!("seed {}, at {} ms: {complaint}", self.plan.seed, self.now / 1_000_000);
         for index in 0..self.servers.len() {
             report.push_str(&format!("\n  server {index}: {}", self.doing(index)));

@@ -3,6 +3,7 @@
 //! The world owns servers, disks, network, clocks and faults, and checks consensus and leases. A [`Workload`] says which state
 //! machines the groups run and which clients act, and judges their answers.
 
+use std::any::Any;
 use std::net::SocketAddr;
 
 use leasehold_engine::rng::Rng;
@@ -19,13 +20,13 @@ use crate::sim::hardware::state_cost::StateCost;
 use crate::sim::plan::Plan;
 
 /// The id of every simulated cluster.
-pub(crate) const CLUSTER: u64 = 7;
+pub const CLUSTER: u64 = 7;
 
 /// What the world must know before a workload exists.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Layout {
+pub struct Layout {
     /// How many groups the servers are configured with.
-    pub(crate) groups: u16,
+    pub groups: u16,
     /// Whether more groups are founded during the run.
     pub(crate) founds: bool,
     /// How many clients need keys.
@@ -36,7 +37,7 @@ pub(crate) struct Layout {
 }
 
 /// What a workload is built from.
-pub(crate) struct Wiring<'a> {
+pub struct Wiring<'a> {
     pub(crate) plan: &'a Plan,
     /// The servers' addresses, spares included.
     pub(crate) servers: &'a [SocketAddr],
@@ -53,7 +54,7 @@ impl Wiring<'_> {
 }
 
 /// The world as a workload sees it during one event.
-pub(crate) struct Scene<'a> {
+pub struct Scene<'a> {
     /// The true time, in nanoseconds.
     pub(crate) now: i64,
     pub(crate) servers: &'a [Machine],
@@ -66,7 +67,7 @@ pub(crate) struct Scene<'a> {
 
 /// What an operator does to a server's machine.
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum Chore {
+pub enum Chore {
     /// Sets up a spare, and starts it. From then on it is in the file of every server that starts.
     Start(usize),
     /// Restarts it, with the file that lists the spares.
@@ -77,7 +78,7 @@ pub(crate) enum Chore {
 
 /// The clients' request rate.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Pace {
+pub enum Pace {
     /// As the plan says.
     Usual,
     /// Back-to-back operations.
@@ -91,7 +92,7 @@ pub(crate) enum Pace {
 /// State machines, clients, and the checks of what they see. A check that fails tells the [`Judge`].
 ///
 /// `begins` says whether clients may begin operations, which they may not at the end of a run.
-pub(crate) trait Workload {
+pub trait Workload: Any {
     /// An empty state machine for a group, each time that a server starts it. `cost` is that server's account.
     fn machine(&mut self, server: usize, group: u16, cost: &StateCost) -> Box<dyn StateMachine>;
 

@@ -35,7 +35,7 @@ fn unwrap(wrapped: &[u8]) -> Option<(u64, &[u8])> {
 /// Where a machine is left when its server goes down.
 pub(super) type Remains = Rc<RefCell<Option<Instance>>>;
 
-pub(crate) struct Replica {
+pub struct Replica {
     server: usize,
     /// None if the constructor panicked. The run then ends with the current event.
     instance: Option<Instance>,

@@ -11,7 +11,7 @@ use super::panics::catch;
 use crate::sim::checks::order::BYTES_MAX;
 use crate::sim::checks::symptom::Symptom;
 
-pub(crate) trait AnyMachine: StateMachine + Any {}
+pub trait AnyMachine: StateMachine + Any {}
 
 impl<M: StateMachine + Any> AnyMachine for M {}
 
@@ -21,28 +21,28 @@ type Make = Box<dyn Fn() -> Box<dyn AnyMachine>>;
 type Reopen = Box<dyn Fn(Box<dyn Any>) -> Option<Box<dyn AnyMachine>>>;
 type Condition = Box<dyn Fn(&dyn Any) -> bool>;
 
-pub(crate) struct Invariant {
+pub struct Invariant {
     pub(crate) name: String,
     pub(crate) holds: Condition,
 }
 
 /// What is tested.
-pub(crate) struct Subject {
-    pub(crate) make: Make,
+pub struct Subject {
+    pub make: Make,
     /// The next version.
-    pub(crate) upgrade: Option<Make>,
-    pub(crate) reopen: Option<Reopen>,
+    pub upgrade: Option<Make>,
+    pub reopen: Option<Reopen>,
     /// Whether seeds make the machine slow, and its answers long.
-    pub(crate) is_burdened: bool,
-    pub(crate) updates: Option<Generator>,
-    pub(crate) queries: Generator,
-    pub(crate) invariants: Vec<Invariant>,
-    pub(crate) tries_malformed: bool,
+    pub is_burdened: bool,
+    pub updates: Option<Generator>,
+    pub queries: Generator,
+    pub invariants: Vec<Invariant>,
+    pub tries_malformed: bool,
 }
 
 impl Subject {
     /// Without updates or invariants.
-    pub(crate) fn new<M: StateMachine + 'static>(make: impl Fn() -> M + 'static) -> Self {
+    pub fn new<M: StateMachine + 'static>(make: impl Fn() -> M + 'static) -> Self {
         Self {
             make: Box::new(move || Box::new(make())),
             upgrade: None,

@@ -25,7 +25,7 @@ use crate::sim::world::{Faults, World};
 const UPGRADED_PERCENT: u64 = 60;
 const DISK_LOST_PERCENT: u64 = 15;
 
-pub(crate) struct Traffic {
+pub struct Traffic {
     subject: Rc<Subject>,
     pub(crate) history: Rc<RefCell<History>>,
     seed: u64,
@@ -40,7 +40,7 @@ pub(crate) struct Traffic {
     upgraded: BTreeSet<usize>,
 }
 
-pub(crate) struct Ticket {
+pub struct Ticket {
     id: Id,
     told: usize,
 }
@@ -55,12 +55,7 @@ impl Traffic {
     }
 
     /// A world whose servers run the subject's machines.
-    pub(crate) fn world(
-        plan: &Plan,
-        faults: Faults,
-        subject: &Rc<Subject>,
-        only: Option<BTreeSet<Id>>,
-    ) -> World<Requests<Self>> {
+    pub fn world(plan: &Plan, faults: Faults, subject: &Rc<Subject>, only: Option<BTreeSet<Id>>) -> World {
         let mut world = World::new(plan.clone(), Requests::<Self>::layout(plan), faults, |wiring| {
             let traffic = Self::new(wiring, subject, only);
             Requests::new(wiring, traffic)

@@ -9,10 +9,10 @@ use spec::{LocalTime, ServerId, Slot};
 const MARK: &[u8] = b"miscounted";
 
 #[derive(Default)]
-pub(crate) struct Bug {
+pub struct Bug {
     /// The server that it has struck.
     pub(crate) at: Cell<Option<usize>>,
-    pub(crate) is_found: Cell<bool>,
+    pub is_found: Cell<bool>,
 }
 
 impl Bug {

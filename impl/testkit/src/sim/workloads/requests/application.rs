@@ -9,7 +9,7 @@ use crate::sim::hardware::state_cost::StateCost;
 
 /// Who makes a request.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(crate) enum Caller {
+pub enum Caller {
     /// A client on the network.
     Client(u8),
     /// The program that embeds a server.
@@ -18,7 +18,7 @@ pub(crate) enum Caller {
 
 /// How an operation has ended.
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum Answer<'a> {
+pub enum Answer<'a> {
     /// The update was applied.
     Applied { slot: Slot, result: &'a [u8] },
     /// The query was answered.
@@ -27,7 +27,7 @@ pub(crate) enum Answer<'a> {
     Unknown,
 }
 
-pub(crate) trait Application {
+pub trait Application: 'static {
     /// What it remembers of an operation until that ends.
     type Ticket;
 

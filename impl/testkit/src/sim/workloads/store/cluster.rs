@@ -99,7 +99,7 @@ struct Seat {
     mirror: SharedMirror,
 }
 
-pub(crate) struct Cluster {
+pub struct Cluster {
     context: Rc<Context>,
     rng: Rng,
     /// The files of an operator, and of a client that may only read if there are keys.
@@ -170,7 +170,7 @@ impl Cluster {
         }
     }
 
-    pub(crate) fn counts(&self) -> Counts {
+    pub fn counts(&self) -> Counts {
         self.context.count(Activity::Expiry).done = self.context.reference.borrow().expired;
         self.context.counts.borrow().clone()
     }

@@ -25,24 +25,24 @@ const RUNS_ON_MAX: Span = millis(10_000);
 const ACCOUNTS: u8 = 8;
 
 /// How the store begins, and what is written to it.
-pub(crate) struct Data {
+pub struct Data {
     pub(super) groups: u16,
     pub(super) keys: Vec<Key>,
     pub(super) has_large_values: bool,
     /// Keys that only payments change. If there are any, clients pay and audit, and the fault budget is checked.
     pub(super) accounts: Vec<Key>,
     /// The operator's first commands, in place of drawn ones. The first attempt at each kind is killed, and no other.
-    pub(crate) script: Vec<Command>,
+    pub script: Vec<Command>,
 }
 
 impl Data {
-    pub(crate) fn new(groups: u16, keys: u8, has_large_values: bool) -> Self {
+    pub fn new(groups: u16, keys: u8, has_large_values: bool) -> Self {
         let key = |index: u8| format!("{}/{index}", if index.is_multiple_of(2) { "a" } else { "b" }).into();
         let keys = (0..keys.max(1)).map(key).collect();
         Self { groups: groups.max(1), keys, has_large_values, accounts: Vec::new(), script: Vec::new() }
     }
 
-    pub(crate) fn of_payments(groups: u16) -> Self {
+    pub fn of_payments(groups: u16) -> Self {
         let accounts = (0..ACCOUNTS).map(|index| format!("account {index}").into()).collect();
         Self { accounts, ..Self::new(groups, 2, false) }
     }

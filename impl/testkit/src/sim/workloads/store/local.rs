@@ -15,7 +15,7 @@ use crate::sim::hardware::machine::SimServer;
 const TIMEOUT: Duration = Duration::from_secs(5);
 
 #[derive(Clone, Default)]
-pub(crate) struct Local(Arc<Mutex<Queue>>);
+pub struct Local(Arc<Mutex<Queue>>);
 
 #[derive(Default)]
 struct Queue {

@@ -22,7 +22,7 @@ use crate::sim::plan::Plan;
 use crate::sim::world::workload::{Layout, Pace, Scene, Workload};
 use crate::sim::world::{Faults, World};
 
-pub(crate) struct Scripted {
+pub struct Scripted {
     now: i64,
     rng: Rng,
     settings: Settings,
@@ -46,7 +46,7 @@ fn task(future: impl Future + 'static) -> Task {
 }
 
 impl Scripted {
-    pub(crate) fn world(plan: &Plan) -> World<Self> {
+    pub fn world(plan: &Plan) -> World {
         let layout = Layout { groups: 1, founds: true, clients: 2, is_operated: true };
         World::new(plan.clone(), layout, Faults::default(), |wiring| Self {
             now: 0,
@@ -63,7 +63,7 @@ impl Scripted {
         })
     }
 
-    pub(crate) fn start_client(&mut self, run: impl AsyncFnOnce(Client) + 'static) {
+    pub fn start_client(&mut self, run: impl AsyncFnOnce(Client) + 'static) {
         self.clients_started += 1;
         let start = (self.now, Rng::seeded(self.rng.next_u64()));
         self.clients.push(Process::new(self.clients_started, &self.settings, None, start, |client| {
@@ -71,12 +71,12 @@ impl Scripted {
         }));
     }
 
-    pub(crate) fn kill_clients(&mut self) {
+    pub fn kill_clients(&mut self) {
         self.clients.clear();
     }
 
     /// Starts a task at a running server's front end.
-    pub(crate) fn start_at(&mut self, server: usize, run: impl AsyncFnOnce(Router<Local>) + 'static) {
+    pub fn start_at(&mut self, server: usize, run: impl AsyncFnOnce(Router<Local>) + 'static) {
         let frontend = self.frontends[server].as_mut().expect("the server runs");
         frontend.tasks.push(task(run(frontend.router.clone())));
     }

@@ -173,6 +173,7 @@ fn run(seed: u64) -> (u64, u64) {
     (judge.reads.get(), judge.tokens.get())
 }
 
+#[needs::long]
 #[test]
 fn every_read_finds_a_state_that_the_store_had_and_revisions_only_rise() {
     let runs = seeds::run(seeds::chosen(40), |seed| Ok(run(seed)));

@@ -1,23 +1,18 @@
 //! Runs of one fault each, to see what that fault does.
 
+use leasehold::sim::Fault;
+use leasehold::sim::Findings;
+use leasehold::sim::Plan;
 use leasehold_engine::clock::millis;
 use leasehold_engine::server::GroupError;
 use leasehold_engine::trace::Memory;
 use leasehold_node::node::GROUP;
 use leasehold_store::kv::Store;
+use leasehold_testkit::internal::hardware::machine::Machine;
+use leasehold_testkit::internal::workloads::ledger;
+use leasehold_testkit::internal::world::workload::Pace;
+use leasehold_testkit::internal::world::{Faults, REST_WITHIN, World};
 use spec::{Record, ServerId, Slot, Snapshot, View};
-
-use crate::sim::fault::Fault;
-use crate::sim::findings::Findings;
-use crate::sim::hardware::machine::Machine;
-use crate::sim::plan::Plan;
-use crate::sim::workloads::ledger;
-use crate::sim::workloads::machine::traffic::Traffic;
-use crate::sim::workloads::requests::Requests;
-use crate::sim::world::workload::{Pace, Workload};
-use crate::sim::world::{self, Faults, REST_WITHIN};
-
-pub(crate) type World = world::World<Requests<Traffic>>;
 
 pub(crate) fn ledger_world(plan: &Plan) -> World {
     ledger::world(plan, Faults::default())
@@ -47,6 +42,7 @@ fn cut_power_of(server: usize) -> Findings {
     sum
 }
 
+#[needs::long]
 #[test]
 fn power_may_fail_at_every_write_sync_and_send_of_any_server() {
     let mut sum = Findings::default();
@@ -153,7 +149,7 @@ fn calm_of(seed: u64, faults_for_ms: i64) -> World {
 }
 
 /// The world without strikes, and with sound computers.
-pub(crate) fn calmed<W: Workload>(mut world: world::World<W>) -> world::World<W> {
+pub(crate) fn calmed(mut world: World) -> World {
     world.next_fault = i64::MAX;
     world.servers.iter().for_each(|server| server.hardware.borrow_mut().troubled = false);
     world
@@ -272,6 +268,7 @@ pub(crate) fn run_until(world: &mut World, ms: i64) {
     }
 }
 
+#[needs::long]
 #[test]
 fn a_flapping_link_to_the_leader_raises_at_most_two_views_each_time_that_it_comes_back() {
     const FLAPS_FOR_MS: i64 = 60_000;
@@ -296,6 +293,7 @@ fn a_flapping_link_to_the_leader_raises_at_most_two_views_each_time_that_it_come
     }
 }
 
+#[needs::long]
 #[test]
 fn datagrams_that_come_again_minutes_late_change_nothing() {
     let mut plan =
@@ -311,7 +309,7 @@ fn datagrams_that_come_again_minutes_late_change_nothing() {
 /// A short run with frequent faults of every kind.
 fn eventful(faults: Faults) -> World {
     let plan = Plan {
-        strikes: crate::sim::plan::with_bad_clocks(),
+        strikes: leasehold_testkit::internal::with_bad_clocks(),
         fault_every: millis(150),
         loss_percent: 5,
         duplicate_percent: 5,

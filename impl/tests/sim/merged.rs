@@ -3,15 +3,15 @@
 use std::rc::Rc;
 use std::time::Duration;
 
+use leasehold::sim::{Fault, Findings, Plan, Simulation};
 use leasehold_engine::clock::millis;
+use leasehold_testkit::internal::workloads::ledger::{self, Ledger};
+use leasehold_testkit::internal::workloads::machine::subject::Subject;
+use leasehold_testkit::internal::workloads::merged::Merged;
+use leasehold_testkit::internal::world::Faults;
 
 use super::scripted::calmed;
 use super::seeds;
-use crate::sim::workloads::ledger::{self, Ledger};
-use crate::sim::workloads::machine::subject::Subject;
-use crate::sim::workloads::merged::Merged;
-use crate::sim::world::Faults;
-use crate::sim::{Fault, Findings, Plan, Simulation};
 
 /// One seed in so many has a plan of Leasehold's own, which is harsher and far slower than the kit's.
 const HARSH_ONCE_IN: u64 = 8;
@@ -34,6 +34,7 @@ fn run(seed: u64) -> Result<Findings, String> {
     simulation.run().map_err(|failure| failure.to_string())
 }
 
+#[needs::long]
 #[test]
 fn all_executors_apply_one_order_whatever_faults_strike_or_last() {
     let all = seeds::run(seeds::chosen(5), run);
@@ -49,6 +50,7 @@ fn all_executors_apply_one_order_whatever_faults_strike_or_last() {
 }
 
 /// With this seed, a server that only orders leads both groups while an executor that has not joined reads.
+#[needs::long]
 #[test]
 fn a_read_of_an_executor_that_is_no_member_may_fail_while_no_leader_executes() {
     run(761).unwrap_or_else(|failure| panic!("{failure}"));
@@ -91,7 +93,7 @@ fn a_miscounting_executor_halts_and_nobody_restores_its_state() {
             ..Plan::of_seed(seed)
         };
         let mut world = calmed(Merged::world(&plan, 3, Faults::default(), &subject, None));
-        let bug = world.workload.plant_bug();
+        let bug = world.workload_as_mut::<Merged>().plant_bug();
         while !bug.is_found.get() {
             assert!(world.now < millis(20_000).0, "nobody has halted");
             world.advance(true, true)?;
@@ -119,7 +121,7 @@ fn executors_go_on_when_two_leaders_are_connected_only_through_a_server_that_ord
         };
         calmed(Merged::world(&plan, 3, Faults::default(), &subject, None))
     });
-    let mut world = worlds.find(|world| world.workload.first_executor == 1).unwrap();
+    let mut world = worlds.find(|world| world.workload_as::<Merged>().first_executor == 1).unwrap();
     // By then each server leads a group.
     while world.now < millis(8_000).0 {
         world.advance(true, true).unwrap();

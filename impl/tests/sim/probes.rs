@@ -1,15 +1,18 @@
 //! A small plan for each [`Probe`]. It sets the events up, so that no seed needs luck.
 
+use leasehold::sim::{Fault, Plan};
 use leasehold_engine::clock::{NANOS_PER_MILLI, millis};
+use leasehold_testkit::internal::checks::probe::{self, Probe};
+use leasehold_testkit::internal::hardware::space::AMPLE_BYTES;
+use leasehold_testkit::internal::workloads::machine::traffic::Traffic;
+use leasehold_testkit::internal::workloads::requests::Requests;
+use leasehold_testkit::internal::world::World;
+use leasehold_testkit::internal::world::lasting::Lasting;
+use leasehold_testkit::internal::world::workload::Pace;
 use spec::Span;
 
 use super::lasting::{DELAY, come_to_rest, follower, last, loaded};
-use super::scripted::{World, calm, calmed, ledger_world, run_until};
-use crate::sim::checks::probe::{self, Probe};
-use crate::sim::hardware::space::AMPLE_BYTES;
-use crate::sim::world::lasting::Lasting;
-use crate::sim::world::workload::{Pace, Workload};
-use crate::sim::{Fault, Plan};
+use super::scripted::{calm, calmed, ledger_world, run_until};
 
 fn run_for(world: &mut World, ms: i64) {
     run_until(world, world.now / NANOS_PER_MILLI + ms);
@@ -44,7 +47,7 @@ fn votes_outlive_their_start() -> World {
 fn deaf_with_an_update_in_flight() -> World {
     let mut world = busy(3);
     let server = follower(&world);
-    world.workload.keep_program_busy(server);
+    world.workload_as_mut::<Requests<Traffic>>().keep_program_busy(server);
     for _ in 0..20 {
         run_for(&mut world, 200);
         let links = world.addresses.iter().map(|&other| ((other, world.addresses[server]), None));
@@ -75,6 +78,7 @@ fn follower_keeps(fault: Lasting) -> World {
     world
 }
 
+#[needs::long]
 #[test]
 fn every_probe_is_reached_by_its_plan() {
     for &probe in probe::ALL {

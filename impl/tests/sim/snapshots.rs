@@ -2,14 +2,14 @@
 
 use leasehold_engine::clock::millis;
 use leasehold_node::node::GROUP;
+use leasehold_testkit::internal::hardware::machine::Machine;
+use leasehold_testkit::internal::hardware::state_cost::StateCost;
+use leasehold_testkit::internal::workloads::ledger;
+use leasehold_testkit::internal::world::Faults;
+use leasehold_testkit::internal::world::workload::Pace;
 use spec::{Durable, Record, Slot, Span};
 
 use super::scripted::{calm, calmed, ledger_world, run_until};
-use crate::sim::hardware::machine::Machine;
-use crate::sim::hardware::state_cost::StateCost;
-use crate::sim::workloads::ledger;
-use crate::sim::world::Faults;
-use crate::sim::world::workload::{Pace, Workload};
 
 /// The slots of the snapshot records on a server's disk.
 fn records(server: &Machine) -> Vec<Slot> {
@@ -63,7 +63,8 @@ fn a_snapshot_that_takes_long_to_write_holds_nobody_up() {
 
 #[test]
 fn a_lone_server_that_dies_during_one_snapshot_after_another_keeps_the_last_whole_one() {
-    let mut world = ledger_world(&crate::sim::Plan { servers: 1, snapshot_slots: 5, ..calm(120_000).plan });
+    let mut world =
+        ledger_world(&leasehold::sim::Plan { servers: 1, snapshot_slots: 5, ..calm(120_000).plan });
     world.next_fault = i64::MAX;
     world.servers[0].hardware.borrow_mut().troubled = false;
     run_until(&mut world, 10_000);
@@ -138,8 +139,8 @@ fn a_group_that_falls_quiet_does_not_keep_a_long_log_in_memory() {
 }
 
 /// Three servers with a state of 1 GB. One is away for so long that it needs a snapshot.
-fn with_large_state(streams: bool) -> Result<crate::sim::Findings, String> {
-    let plan = crate::sim::Plan { snapshot_slots: 20, ..calm(90_000).plan };
+fn with_large_state(streams: bool) -> Result<leasehold::sim::Findings, String> {
+    let plan = leasehold::sim::Plan { snapshot_slots: 20, ..calm(90_000).plan };
     let mut world = calmed(ledger::world_of(&plan, Faults::default(), streams));
     for server in &world.servers {
         server.hardware.borrow_mut().cost = StateCost::of_bytes(1 << 30);

@@ -1,13 +1,14 @@
 //! Clock faults beyond the lease assumptions, one at a time. Tests how soon each is detected, that nothing relies on the clock
 //! afterwards whatever the network does, and that leases resume.
 
+use leasehold::sim::Fault;
 use leasehold_engine::clock::millis;
 use leasehold_engine::server::AGREE_FOR;
+use leasehold_testkit::internal::hardware::computer::STAND_STILL_PPM;
+use leasehold_testkit::internal::world::World;
 use spec::Span;
 
-use super::scripted::{World, calm, run_until};
-use crate::sim::fault::Fault;
-use crate::sim::hardware::computer::STAND_STILL_PPM;
+use super::scripted::{calm, run_until};
 
 /// When the clock goes wrong.
 const WRONG_AT_MS: i64 = 3_000;
@@ -34,6 +35,7 @@ fn with_adversity(world: &mut World, seed: usize) {
     (0..seed).for_each(|_| _ = world.rng.next_u64());
 }
 
+#[needs::long]
 #[test]
 fn a_rate_beyond_the_bound_is_known_within_a_second_and_no_read_is_stale_from_then_on() {
     const RATES_PPM: [i64; 7] = [20_000, 100_000, 500_000, -20_000, -100_000, -500_000, STAND_STILL_PPM];

@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
+use leasehold::sim::{Findings, Plan, Simulation};
 use leasehold_engine::clock::millis;
+use leasehold_testkit::internal::workloads::ledger::{self, Ledger};
+use leasehold_testkit::internal::workloads::store;
 
 use super::seeds;
-use crate::sim::workloads::ledger::{self, Ledger};
-use crate::sim::workloads::store;
-use crate::sim::{Findings, Plan, Simulation};
 
 /// Minimum duration of a run.
 const SIMULATED_MS: i64 = 60_000;
@@ -62,13 +62,14 @@ fn run_all(count: u64, plan: impl Fn(u64) -> Plan + Sync) -> Option<Findings> {
     (runs as u64 >= count).then_some(sum)
 }
 
+#[needs::long]
 #[test]
 fn whatever_faults_strike_nothing_acknowledged_is_lost_and_everything_is_answered_afterwards() {
     let Some(sum) = run_all(8, Plan::of_seed) else { return };
     // The aimed runs show that each fault can strike. Many seeds must also meet them all.
     if seeds::chosen(8).count() >= seeds::MANY {
         assert_eq!(super::aimed::unreached(&sum), [""; 0], "{sum:?}");
-        assert!(sum.faults.kinds().eq(crate::sim::Fault::ALL), "{sum:?}");
+        assert!(sum.faults.kinds().eq(leasehold::sim::Fault::ALL), "{sum:?}");
     }
 }
 
@@ -77,6 +78,7 @@ fn so_it_is_if_any_server_answers_reads() {
     run_all(2, |seed| Plan { spares: 0, follower_reads_percent: 50, ..Plan::of_seed(seed) });
 }
 
+#[needs::long]
 #[test]
 fn payments_between_groups_are_whole_whatever_faults_strike_while_keys_move() {
     let Some(sum) = run_all(2, |seed| Plan::of_seed(seed).with_shards()) else { return };
@@ -84,6 +86,7 @@ fn payments_between_groups_are_whole_whatever_faults_strike_while_keys_move() {
     assert!(sum.founded > 0 && sum.removed > 0, "{sum:?}");
 }
 
+#[needs::long]
 #[test]
 fn a_run_follows_from_its_seed() {
     let run = |seed| Plan { faults_for: millis(15_000), ..Plan::of_seed(seed) }.run().unwrap();

@@ -3,21 +3,23 @@
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
+use leasehold::sim::Plan;
 use leasehold_engine::clock::millis;
 use leasehold_engine::rng::Rng;
 use leasehold_engine::state_machine::{NotASnapshot, StateMachine};
 use leasehold_node::node::GROUP;
+use leasehold_testkit::internal::hardware::routers::{Route, Routers, one_of};
+use leasehold_testkit::internal::workloads::ledger::{self, Ledger};
+use leasehold_testkit::internal::workloads::machine::subject::Subject;
+use leasehold_testkit::internal::workloads::machine::traffic::Traffic;
+use leasehold_testkit::internal::workloads::requests::Requests;
+use leasehold_testkit::internal::world::Faults;
+use leasehold_testkit::internal::world::World;
+use leasehold_testkit::internal::world::workload::Pace;
 use spec::Slot;
 
-use super::scripted::{World, calm, calmed};
+use super::scripted::{calm, calmed};
 use super::seeds;
-use crate::sim::Plan;
-use crate::sim::hardware::routers::{Route, Routers, one_of};
-use crate::sim::workloads::ledger::{self, Ledger};
-use crate::sim::workloads::machine::subject::Subject;
-use crate::sim::workloads::machine::traffic::Traffic;
-use crate::sim::world::Faults;
-use crate::sim::world::workload::{Pace, Workload};
 
 /// What the fault budget grows by.
 const BUDGET_ROUND_TRIPS: u32 = 24;
@@ -61,7 +63,7 @@ fn widened(plan: Plan, world: impl FnOnce(&Plan) -> World) -> World {
     world.links.routers =
         Some(Routers { rng, round_trip_max: millis(round_trip_ms.into()), routes: BTreeMap::new() });
     world.silence.allow(millis((BUDGET_ROUND_TRIPS * (round_trip_ms + 100)).into()));
-    world.workload.pace_all_clients();
+    world.workload_as_mut::<Requests<Traffic>>().pace_all_clients();
     world
 }
 

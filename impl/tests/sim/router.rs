@@ -16,6 +16,7 @@ use spec::shard::{GroupId, Move};
 use tokio::sync::oneshot;
 
 use super::seeds;
+
 use payments::{Client, SharedCounts};
 
 mod payments;
@@ -202,6 +203,7 @@ fn finish(groups: &Simulated, rng: &mut Rng, future: impl Future<Output = ()>) {
     }
 }
 
+#[needs::long]
 #[test]
 fn money_is_neither_made_nor_lost_while_clients_die_and_keys_move() {
     let runs = seeds::run(seeds::chosen(seeds::MANY as u64), |seed| Ok(run(seed)));

@@ -2,18 +2,19 @@
 
 use std::rc::Rc;
 
+use leasehold::sim::Plan;
 use leasehold_engine::clock::millis;
 use leasehold_engine::state_machine::{NotASnapshot, StateMachine};
+use leasehold_testkit::internal::checks::sizes::INTERVAL_BYTES;
+use leasehold_testkit::internal::workloads::ledger::{self, Ledger};
+use leasehold_testkit::internal::workloads::machine::subject::Subject;
+use leasehold_testkit::internal::workloads::machine::traffic::Traffic;
+use leasehold_testkit::internal::world::Faults;
+use leasehold_testkit::internal::world::World;
+use leasehold_testkit::internal::world::lasting::Lasting;
 use spec::{Slot, Span};
 
-use super::scripted::{World, calm, calmed, run_until};
-use crate::sim::Plan;
-use crate::sim::checks::sizes::INTERVAL_BYTES;
-use crate::sim::workloads::ledger::{self, Ledger};
-use crate::sim::workloads::machine::subject::Subject;
-use crate::sim::workloads::machine::traffic::Traffic;
-use crate::sim::world::Faults;
-use crate::sim::world::lasting::Lasting;
+use super::scripted::{calm, calmed, run_until};
 
 const STATE_BYTES: usize = 100_000;
 pub(super) const DELAY: Span = millis(150);
@@ -86,6 +87,7 @@ fn a_server_that_recovers_without_room_costs_its_source_neither_disk_nor_memory(
     assert!(world.now - has_room < millis(5_000).0, "with room, it does not wait for the end of its pause");
 }
 
+#[needs::long]
 #[test]
 fn the_majority_goes_on_whichever_fault_the_leader_or_a_follower_keeps() {
     use Lasting::*;
@@ -99,6 +101,7 @@ fn the_majority_goes_on_whichever_fault_the_leader_or_a_follower_keeps() {
     }
 }
 
+#[needs::long]
 #[test]
 fn servers_whose_disks_are_all_small_write_more_than_those_hold_and_go_on() {
     for (servers, groups) in [(1, 1), (1, 5), (3, 2)] {

@@ -2,19 +2,18 @@
 
 use std::rc::Rc;
 
+use leasehold::sim::Plan;
 use leasehold_engine::clock::millis;
+use leasehold_testkit::internal::checks::leases;
+use leasehold_testkit::internal::workloads::ledger::{self, Ledger};
+use leasehold_testkit::internal::workloads::machine::subject::Subject;
+use leasehold_testkit::internal::workloads::merged::Merged;
+use leasehold_testkit::internal::world::{Faults, World};
 use spec::{Command, Record, Span};
 
 use super::scripted::{calm, calmed};
-use crate::sim::Plan;
-use crate::sim::checks::leases;
-use crate::sim::workloads::ledger::{self, Ledger};
-use crate::sim::workloads::machine::subject::Subject;
-use crate::sim::workloads::merged::Merged;
-use crate::sim::world::workload::Workload;
-use crate::sim::world::{Faults, World};
 
-fn run_for(world: &mut World<impl Workload>, span: Span) -> Result<(), String> {
+fn run_for(world: &mut World, span: Span) -> Result<(), String> {
     let end = world.now + span.0;
     while world.now < end {
         world.advance(true, false)?;
@@ -23,7 +22,7 @@ fn run_for(world: &mut World<impl Workload>, span: Span) -> Result<(), String> {
 }
 
 /// A calm cluster, and a server that holds the lease of group 1, but not that of group 0.
-fn with_two_leaders() -> (World<impl Workload>, usize) {
+fn with_two_leaders() -> (World, usize) {
     let subject =
         Rc::new(Subject { updates: Some(Box::new(ledger::update)), ..Subject::new(|| Ledger::new(true)) });
     let plan = Plan { clients: 3, keys: false, snapshot_slots: 100_000, ..calm(0).plan };

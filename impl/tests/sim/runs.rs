@@ -1,12 +1,13 @@
 //! So many clients that servers take their inputs in batches, and send runs of slots.
 
+use leasehold::sim::Plan;
 use leasehold_engine::clock::millis;
 use spec::Span;
 
 use super::scripted::ledger_world;
 use super::seeds;
-use crate::sim::plan::Plan;
 
+#[needs::long]
 #[test]
 fn many_clients_lose_nothing_under_faults_and_the_traces_replay() {
     seeds::run(seeds::chosen(4), |seed| {

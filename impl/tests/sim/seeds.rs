@@ -17,7 +17,7 @@ fn number(name: &str) -> Option<u64> {
 }
 
 /// The seeds that the environment asks for, or else the first `count`.
-pub(super) fn chosen(count: u64) -> Range<u64> {
+pub(crate) fn chosen(count: u64) -> Range<u64> {
     let first = number("LEASEHOLD_SEED").or_else(|| number("SEED"));
     let count = number("SEEDS").unwrap_or(if first.is_some() { 1 } else { count });
     first.unwrap_or(0)..first.unwrap_or(0) + count

@@ -1,11 +1,10 @@
 //! A fault that never strikes proves nothing. These runs aim at each, and go on until it has struck, so no seed needs luck.
 
+use leasehold::sim::{Fault, Findings, Plan};
 use leasehold_engine::clock::millis;
-
-use crate::sim::plan::with_bad_clocks;
-use crate::sim::workloads::ledger;
-use crate::sim::world::Faults;
-use crate::sim::{Fault, Findings, Plan};
+use leasehold_testkit::internal::with_bad_clocks;
+use leasehold_testkit::internal::workloads::ledger;
+use leasehold_testkit::internal::world::Faults;
 
 /// Far more runs than any aim needs.
 const RUNS_MAX: u64 = 50;
@@ -59,6 +58,7 @@ pub(super) fn unreached(sum: &Findings) -> Vec<&'static str> {
     counts.into_iter().filter(|&(_, count)| count == 0).map(|(name, _)| name).collect()
 }
 
+#[needs::long]
 #[test]
 fn each_kind_of_fault_takes_effect() {
     let struck = [with_bad_clocks(), vec![Fault::BusyDeath, Fault::OtherMembers]].concat();

@@ -1,13 +1,13 @@
 //! The store under an operator's commands: scripted, and from [seeds](super::seeds).
 
+use leasehold::sim::Plan;
+use leasehold::sim::operations::{Activity, Count, Counts, Report, Scenario};
 use leasehold_engine::clock::millis;
 use leasehold_store::admin::Command;
+use leasehold_testkit::internal::workloads::store::{self, Data};
 use spec::{ServerId, ServerSet};
 
 use super::seeds;
-use crate::sim::Plan;
-use crate::sim::operations::{Activity, Count, Counts, Report, Scenario};
-use crate::sim::workloads::store::{self, Data};
 
 /// What never happens proves nothing.
 fn assert_tries_everything(counts: &Counts) {
@@ -52,15 +52,16 @@ fn each_command_is_killed_and_run_again_to_its_end() {
     };
     let mut world = store::world(&plan, data);
     world.run().unwrap_or_else(|failure| panic!("{failure}"));
-    assert_tries_everything(&world.workload.counts());
+    assert_tries_everything(&world.workload_as::<store::Cluster>().counts());
 }
 
+#[needs::long]
 #[test]
 fn every_message_is_true_and_every_reader_right_whichever_command_is_interrupted() {
     let reports = seeds::run(seeds::chosen(5), |seed| Scenario::of_seed(seed).run());
     let (runs, mut sum) = (reports.len(), Report::default());
     reports.iter().for_each(|report| sum.add(report));
-    let Report { findings, counts } = sum;
+    let Report { findings, counts, .. } = sum;
     // The table in docs/measurements.md.
     println!(
         "\n| in {runs} seeds, {} simulated minutes | done | failed | killed | paused | resumed |",
@@ -68,7 +69,7 @@ fn every_message_is_true_and_every_reader_right_whichever_command_is_interrupted
     );
     println!("| --- | ---: | ---: | ---: | ---: | ---: |");
     for activity in Activity::COMMANDS.into_iter().chain(Activity::OTHERS) {
-        let Count { done, failed, killed, paused, resumed } = counts.of(activity);
+        let Count { done, failed, killed, paused, resumed, .. } = counts.of(activity);
         println!("| {activity:?} | {done} | {failed} | {killed} | {paused} | {resumed} |");
     }
     if runs >= seeds::MANY {

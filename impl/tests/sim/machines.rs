@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use leasehold::sim::{Cause, Simulation};
 use leasehold_engine::state_machine::{NotASnapshot, StateMachine};
 use spec::Slot;
 
 use super::seeds;
-use crate::sim::{Cause, Simulation};
 
 /// The slot of the last update, and the sum of all.
 type State = [u64; 2];
@@ -99,6 +99,7 @@ fn sound_machines_pass_with_one_group() {
     pass(1);
 }
 
+#[needs::long]
 #[test]
 fn sound_machines_pass_with_three_groups() {
     pass(3);

@@ -1,20 +1,19 @@
 //! Elections after a leader died with many large values in flight, so that each promise has many parts.
 
+use leasehold::sim::Fault;
+use leasehold::sim::Plan;
 use leasehold_engine::clock::{millis, to_millis};
 use leasehold_engine::handlers::Replica;
 use leasehold_engine::rng::Rng;
 use leasehold_node::config::LEASE_MS_DEFAULT;
 use leasehold_node::node::GROUP;
+use leasehold_testkit::internal::hardware::links::Links;
+use leasehold_testkit::internal::hardware::machine::NEVER;
+use leasehold_testkit::internal::workloads::ledger;
+use leasehold_testkit::internal::world::World;
+use leasehold_testkit::internal::world::workload::Pace;
+use leasehold_testkit::internal::world::{Faults, REST_WITHIN};
 use spec::{Role, Span};
-
-use super::scripted::World;
-use crate::sim::fault::Fault;
-use crate::sim::hardware::links::Links;
-use crate::sim::hardware::machine::NEVER;
-use crate::sim::plan::Plan;
-use crate::sim::workloads::ledger;
-use crate::sim::world::workload::{Pace, Workload};
-use crate::sim::world::{Faults, REST_WITHIN};
 
 /// A part of a promise holds one such value, and takes three datagrams.
 const VALUE_BYTES: usize = 4_000;
@@ -144,7 +143,7 @@ fn election(seed: u64, servers: u8, value_bytes: usize, loss_percent: u64) -> (f
 }
 
 #[test]
-#[ignore = "a measurement: cargo test -p leasehold-testkit elections_under_loss -- --ignored --nocapture"]
+#[ignore = "a measurement: cargo test -p leasehold --test all elections_under_loss -- --ignored --nocapture"]
 fn elections_under_loss() {
     let seeds = super::seeds::chosen(200).count() as u64;
     println!("\n| servers | value bytes | loss | median ms | 90th percentile ms | longest ms | mean views |");

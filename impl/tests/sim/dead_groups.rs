@@ -5,20 +5,19 @@ use std::fmt::Debug;
 use std::rc::Rc;
 use std::time::Duration;
 
+use leasehold::sim::Plan;
 use leasehold_engine::clock::millis;
 use leasehold_store::client::feed::{self, FeedError, Start, Watcher};
 use leasehold_store::kv::router::{Groups, Router};
 use leasehold_store::kv::{Action, Change, Question, Reply, Step, partition_of};
+use leasehold_testkit::internal::workloads::store::scripted::Scripted;
+use leasehold_testkit::internal::world::World;
+use leasehold_testkit::internal::world::workload::Chore;
 use spec::ServerId;
 use spec::shard::{GroupId, Move};
 
 use super::scripted::calm;
 use super::seeds;
-use crate::sim::Plan;
-use crate::sim::workloads::store::scripted::Scripted;
-use crate::sim::world::workload::{Chore, Workload};
-
-type World = crate::sim::world::World<Scripted>;
 
 /// Group 0 is on four servers, group 1 on server 0, and group 2 on server 1. So each fails alone without these.
 const NEEDED: [&[usize]; 3] = [&[2, 3], &[0], &[1]];
@@ -62,7 +61,7 @@ fn busy(seed: u64) -> World {
     });
     world.heal();
     run(&mut world, 3_000, |_| false);
-    world.workload.start_client(async |client| {
+    world.workload_as_mut::<Scripted>().start_client(async |client| {
         let store = client.with_timeout(Duration::from_secs(20)).store();
         store.put("first", "").await.unwrap();
         assert!(store.set_quota(1 << 30).await.unwrap());
@@ -75,7 +74,7 @@ fn busy(seed: u64) -> World {
     assert!(run(&mut world, 30_000, is_at_rest));
     for payer in 0..PAYERS {
         let payment = add(&[0, 1, 2][payer % 2..], payer);
-        world.workload.start_client(async move |client| {
+        world.workload_as_mut::<Scripted>().start_client(async move |client| {
             loop {
                 let _ = client.store().change(payment.clone()).await;
             }
@@ -106,12 +105,12 @@ async fn use_keys(router: Router<impl Groups<Error: Debug>>, dead: GroupId, bloc
 /// Returns how often a key was found locked by a transaction that awaits the dead group.
 fn lose(dead: GroupId, is_during_freeze: bool, seed: u64) -> u32 {
     let mut world = busy(seed);
-    world.workload.start_client(async |client| {
+    world.workload_as_mut::<Scripted>().start_client(async |client| {
         let every = Some(Duration::from_millis(100));
         let Ok(mut watcher) = Watcher::begin(&client, b"", Start::Now, every).await else { return };
         while watcher.advance(&mut |_| Ok::<_, FeedError>(())).await.is_ok() {}
     });
-    world.workload.start_client(async |client| {
+    world.workload_as_mut::<Scripted>().start_client(async |client| {
         while feed::export(&client, b"", Vec::new()).await.is_ok() {
             client.pause(Duration::from_millis(100)).await;
         }
@@ -120,7 +119,7 @@ fn lose(dead: GroupId, is_during_freeze: bool, seed: u64) -> u32 {
     // It dies during a freeze, or when another group has prepared a transaction.
     let is_due = Rc::new(Cell::new(false));
     let tell = Rc::clone(&is_due);
-    world.workload.start_client(async move |client| {
+    world.workload_as_mut::<Scripted>().start_client(async move |client| {
         let store = client.store();
         store.partitions().await.unwrap();
         if is_during_freeze {
@@ -136,19 +135,21 @@ fn lose(dead: GroupId, is_during_freeze: bool, seed: u64) -> u32 {
     let left: Vec<_> = (0..4).filter(|server| !needed.contains(server)).collect();
     world.carry_out(Chore::Restart(left[0]));
     run(&mut world, 2_000, |_| false);
-    world.workload.kill_clients();
+    world.workload_as_mut::<Scripted>().kill_clients();
     run(&mut world, 1_000, |_| false);
 
     let blocked = Rc::new(Cell::new(0));
     let count = Rc::clone(&blocked);
-    world.workload.start_client(async move |client| {
+    world.workload_as_mut::<Scripted>().start_client(async move |client| {
         use_keys(client.with_timeout(Duration::from_secs(5)).router(), dead, count).await;
     });
     for server in left {
         let report = world.servers[server].process.as_ref().unwrap().report().unwrap();
         assert_eq!(report.why_not_ready(|_| true), None, "server {server}, without group {dead}");
         let count = Rc::clone(&blocked);
-        world.workload.start_at(server, async move |router| use_keys(router, dead, count).await);
+        world
+            .workload_as_mut::<Scripted>()
+            .start_at(server, async move |router| use_keys(router, dead, count).await);
     }
     assert!(run(&mut world, 20_000, is_at_rest), "group {dead} holds up keys of the others");
     blocked.get()
