@@ -2,6 +2,7 @@
 
 use model::groups::{explore_scopes, shortest_run, variants};
 
+#[needs::long]
 #[test]
 fn several_groups_keep_every_property_in_every_state() {
     let counts: Vec<_> = explore_scopes()

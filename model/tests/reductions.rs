@@ -65,6 +65,7 @@ fn small_scopes() -> [Scope; 7] {
     ]
 }
 
+#[needs::long]
 #[test]
 fn without_dead_messages_the_servers_become_exactly_the_same() {
     for scope in small_scopes() {

@@ -194,6 +194,7 @@ fn an_action_that_is_not_possible_is_refused_with_what_is() {
     assert_eq!(replay(&system, &saved).refused.expect("there is no server 9").step, 1);
 }
 
+#[needs::long]
 #[test]
 fn no_number_in_a_file_makes_it_panic() {
     let file = directory("numbers").join("file.json");

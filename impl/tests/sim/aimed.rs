@@ -74,6 +74,7 @@ fn each_kind_of_fault_takes_effect() {
     }
 }
 
+#[needs::long]
 #[test]
 fn disks_are_lost_and_snapshots_fail_in_every_way() {
     let strikes =

@@ -155,6 +155,7 @@ fn lose(dead: GroupId, is_during_freeze: bool, seed: u64) -> u32 {
     blocked.get()
 }
 
+#[needs::long]
 #[test]
 fn a_group_that_is_lost_for_good_holds_up_only_the_transactions_that_it_has_to_decide() {
     let cases = [(0, true), (0, false), (1, true), (1, false), (2, true), (2, false)];

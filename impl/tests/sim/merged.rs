@@ -104,6 +104,7 @@ fn a_miscounting_executor_halts_and_nobody_restores_its_state() {
     });
 }
 
+#[needs::long]
 #[test]
 fn executors_go_on_when_two_leaders_are_connected_only_through_a_server_that_orders() {
     let subject =

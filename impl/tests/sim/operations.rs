@@ -24,6 +24,7 @@ fn assert_tries_everything(counts: &Counts) {
     assert!(counts.of(Activity::Export).paused > 0);
 }
 
+#[needs::long]
 #[test]
 fn each_command_is_killed_and_run_again_to_its_end() {
     let set = |servers: [u8; 3]| servers.into_iter().map(ServerId).collect::<ServerSet>();
@@ -84,6 +85,7 @@ fn every_message_is_true_and_every_reader_right_whichever_command_is_interrupted
 }
 
 /// With this seed, a key is written, moves and is written again while a new watch waits for one group's answer.
+#[needs::long]
 #[test]
 fn a_watch_that_begins_while_a_key_moves_skips_none_of_its_changes() {
     Scenario::of_seed(158).run().unwrap_or_else(|failure| panic!("{failure}"));

@@ -73,6 +73,7 @@ fn whatever_faults_strike_nothing_acknowledged_is_lost_and_everything_is_answere
     }
 }
 
+#[needs::long]
 #[test]
 fn so_it_is_if_any_server_answers_reads() {
     run_all(2, |seed| Plan { spares: 0, follower_reads_percent: 50, ..Plan::of_seed(seed) });

@@ -157,6 +157,7 @@ fn transfer(seed: u64) -> Result<(), String> {
     Ok(())
 }
 
+#[needs::long]
 #[test]
 fn faults_on_long_distance_links_do_no_more_harm() {
     seeds::run(seeds::chosen(6), under_faults);

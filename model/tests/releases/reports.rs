@@ -32,6 +32,7 @@ fn every_released_scope_variant_and_property_has_its_name() {
     facts.assert_kept("names.txt");
 }
 
+#[needs::long]
 #[test]
 fn the_reports_keep_their_keys() {
     let (here, mut facts) = (scratch("reports"), Facts::default());
