@@ -30,7 +30,7 @@ need_redis_py() {
 take_examples() {
     local release=$1 package=$2 paths file
     git cat-file -e "$release" || fail "commit $release is not in this clone: git fetch --unshallow"
-    mapfile -t paths < <(git ls-tree --name-only "$release" {impl,impl/compat,model}/examples impl/testkit/programs)
+    mapfile -t paths < <(git ls-tree --name-only "$release" {impl,impl/compat,model,spec}/examples impl/testkit/programs)
     git archive --prefix "$release/" "$release" "${paths[@]}" | tar --extract --directory "$package"
     git grep --files-with-matches '^fn main(' "$release" -- "${paths[@]}" | while IFS=: read -r _ file; do
         # It builds an `Origin` with the field `incarnation`, where later releases' programs name `generation`. No type serves both.

@@ -5,6 +5,7 @@ pub mod diagram;
 pub mod difference;
 pub mod explore;
 pub mod html;
+pub mod itf;
 mod lasso;
 pub mod notation;
 pub mod page;

@@ -23,7 +23,7 @@ fn run(arguments: &[&str]) -> Output {
 }
 
 /// Asserts the exit code and returns standard output.
-fn printed(arguments: &[&str], exit: Exit) -> String {
+pub(crate) fn printed(arguments: &[&str], exit: Exit) -> String {
     let output = run(arguments);
     let told = String::from_utf8_lossy(&output.stderr);
     assert_eq!(output.status.code(), Some(exit as i32), "model {}: {told}", arguments.join(" "));
@@ -31,26 +31,26 @@ fn printed(arguments: &[&str], exit: Exit) -> String {
 }
 
 /// Asserts a usage error and returns standard error.
-fn refused(arguments: &[&str]) -> String {
+pub(crate) fn refused(arguments: &[&str]) -> String {
     let output = run(arguments);
     assert_eq!(output.status.code(), Some(Exit::Usage as i32), "model {}", arguments.join(" "));
     String::from_utf8(output.stderr).expect("it prints UTF-8")
 }
 
-fn json(arguments: &[&str], exit: Exit) -> Value {
+pub(crate) fn json(arguments: &[&str], exit: Exit) -> Value {
     let value: Value = serde_json::from_str(&printed(arguments, exit)).expect("it prints one JSON object");
     assert_eq!(value["schema"], 1);
     assert_eq!(value["command"], arguments[0]);
     value
 }
 
-fn directory(name: &str) -> PathBuf {
+pub(crate) fn directory(name: &str) -> PathBuf {
     let path = Path::new(env!("CARGO_TARGET_TMPDIR")).join("command").join(name);
     std::fs::create_dir_all(&path).expect("the directory for temporary files is writable");
     path
 }
 
-fn text(path: &Path) -> &str {
+pub(crate) fn text(path: &Path) -> &str {
     path.to_str().expect("the path is UTF-8")
 }
 
@@ -97,7 +97,7 @@ fn check_says_a_line_a_scope_and_a_verdict_and_the_rest_if_asked() {
         "Worst time to recover, in election timeouts and without back-off: ",
         "",
         "Not applicable within these bounds: lease exclusivity, ",
-        "Safety:     agreement and 8 more properties hold in every ",
+        "Safety:     agreement and 10 more properties hold in every ",
         "Progress:   a healthy quorum recovers from every reachable state of both scopes, also under load and with any lasting fault that leaves a quorum.",
         "Refinement: every step in both scopes ",
     ];
@@ -109,7 +109,7 @@ fn check_says_a_line_a_scope_and_a_verdict_and_the_rest_if_asked() {
     assert_eq!(row.split_whitespace().skip(1).take(5).collect::<Vec<_>>(), ["3", "2", "1", "1", "no"]);
     let leased = printed(&["check", "members-lease"], Exit::Done);
     assert!(
-        leased.contains("\nSafety:     agreement, lease exclusivity and 11 more properties hold in every "),
+        leased.contains("\nSafety:     agreement, lease exclusivity and 13 more properties hold in every "),
         "{leased}"
     );
     let all = printed(&["check", "forwarding", "--verbose"], Exit::Done);
@@ -138,8 +138,8 @@ fn check_stops_at_the_first_violation_unless_it_is_to_go_on() {
 #[test]
 fn a_default_check_that_is_cut_short_claims_nothing() {
     let said = printed(&["check", "--time-limit", "0.3"], Exit::Incomplete);
-    assert!(said.starts_with("topic ") && said.contains("Not complete: 0 of "), "{said}");
-    assert!(!said.contains("exclusivity hold") && !said.contains("stateright's checker reached"), "{said}");
+    assert!(said.contains("\ntopic ") && said.contains("Not complete: 0 of "), "{said}");
+    assert!(!said.contains("exclusivity hold") && !said.contains("stateright's checker"), "{said}");
 }
 
 #[test]
@@ -294,14 +294,14 @@ fn the_explorer_shows_properties_as_holding_once_every_state_was_visited() {
 }
 
 /// A running `model explore`.
-struct Explorer {
+pub(crate) struct Explorer {
     /// The lines that it printed.
-    links: Vec<String>,
+    pub(crate) links: Vec<String>,
     _process: KillOnDrop,
 }
 
 impl Explorer {
-    fn start(arguments: &[&str]) -> Self {
+    pub(crate) fn start(arguments: &[&str]) -> Self {
         let mut explore = command(&[&["explore", "--address", "127.0.0.1:0"], arguments].concat());
         let mut process = KillOnDrop(explore.stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap());
         let lines = BufReader::new(process.0.stdout.take().unwrap()).lines();
@@ -311,7 +311,7 @@ impl Explorer {
         }
     }
 
-    fn ask(&self, method: &str, url: &str) -> String {
+    pub(crate) fn ask(&self, method: &str, url: &str) -> String {
         let address = self.links[0].split('/').nth(2).expect("a link has an address");
         let mut stream = TcpStream::connect(address).expect("it listens once the links are printed");
         write!(stream, "{method} {url} HTTP/1.0\r\n\r\n").unwrap();
@@ -320,7 +320,7 @@ impl Explorer {
         answer.split_once("\r\n\r\n").expect("there is a body").1.into()
     }
 
-    fn json(&self, url: &str) -> Value {
+    pub(crate) fn json(&self, url: &str) -> Value {
         serde_json::from_str(&self.ask("GET", url)).expect("it is JSON")
     }
 }

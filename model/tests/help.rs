@@ -29,7 +29,11 @@ fn examples(help: &str) -> Vec<String> {
 
 /// Runs an example as far as its work. Returns the error if its command line is refused.
 fn refusal(example: &str) -> Option<String> {
-    let filled = example.split_whitespace().map(|word| match word {
+    // Every second piece is between quotes, and so is one word.
+    let pieces = example.split('\'').enumerate();
+    let words = pieces
+        .flat_map(|(at, piece)| if at % 2 == 1 { vec![piece] } else { piece.split_whitespace().collect() });
+    let filled = words.map(|word| match word {
         "DIR" => UNWRITABLE,
         "NAME" => "promise-off-by-one",
         word => word,
@@ -37,6 +41,7 @@ fn refusal(example: &str) -> Option<String> {
     let mut arguments: Vec<_> = filled.collect();
     let brake: &[&str] = match arguments[..] {
         [_] => &["--help"],
+        ["check", _, "--reach", _] => &["--save", UNWRITABLE],
         ["check" | "variants", ..] => &["--report", UNWRITABLE],
         ["simulate", ..] => &["--save", UNWRITABLE],
         ["explore", ..] => &["--export", UNWRITABLE],

@@ -50,7 +50,7 @@ const CHECKER: Package = Package {
         &["system"],
         &["paxos_model"],
         &["search"],
-        &["deprecated", "internal"],
+        &["ask", "deprecated", "internal"],
         &["lib"],
     ],
 };

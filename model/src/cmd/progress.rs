@@ -1,9 +1,10 @@
-//! The progress line of a search (terminals only), and Ctrl-C, which stops the search with partial results.
+//! The progress line of a search, and Ctrl-C, which stops the search with partial results.
 
 use std::io::IsTerminal;
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 use model::exit::Failure;
@@ -27,27 +28,45 @@ pub(crate) fn line() -> ProgressBar {
         .with_style(style.expect("the template is well-formed"))
 }
 
-/// Redraws `message` until `stop` is set.
+/// Redraws `message` until `stop` is set. If standard error is no terminal, it gets a line each minute.
 pub(crate) fn draw(line: &ProgressBar, stop: &AtomicBool, mut message: impl FnMut() -> String) {
-    const REDRAW: Duration = Duration::from_millis(200);
-    if !std::io::stderr().is_terminal() {
-        return;
-    }
+    const POLL: Duration = Duration::from_millis(10);
+    let (is_terminal, begun) = (std::io::stderr().is_terminal(), Instant::now());
+    let every = if is_terminal { Duration::from_millis(200) } else { Duration::from_secs(60) };
+    let mut due = every;
     while !stop.load(Ordering::Relaxed) {
-        line.set_message(message());
-        line.tick();
-        std::thread::sleep(REDRAW);
+        if begun.elapsed() >= due {
+            due = begun.elapsed() + every;
+            if is_terminal {
+                line.set_message(message());
+                line.tick();
+            } else {
+                eprintln!("after {} s: {}", begun.elapsed().as_secs(), message());
+            }
+        }
+        std::thread::sleep(POLL);
     }
     line.finish_and_clear();
 }
 
-/// Shows the progress text from `far` and the names of the running searches.
-pub(crate) fn show(line: &ProgressBar, names: &[&str], progress: &Progress, far: impl Fn() -> String) {
-    draw(line, &progress.stop, || {
-        let begun = |at: &usize| progress.searches[*at].transitions.load(Ordering::Relaxed) > 0;
-        let done = |at: &usize| progress.done[*at].load(Ordering::Relaxed);
-        let running: Vec<_> =
-            (0..names.len()).filter(|at| begun(at) && !done(at)).map(|at| names[at]).collect();
-        format!("{}: {}", far(), running.join(", "))
-    });
+/// Draws `message` during `work`, and sets `stop` when that ends, also by a panic.
+pub(crate) fn showing<T>(
+    line: &ProgressBar,
+    stop: &AtomicBool,
+    message: impl FnMut() -> String + Send,
+    work: impl FnOnce() -> T,
+) -> T {
+    std::thread::scope(|threads| {
+        threads.spawn(|| draw(line, stop, message));
+        let result = catch_unwind(AssertUnwindSafe(work));
+        stop.store(true, Ordering::Relaxed);
+        result.unwrap_or_else(|panic| resume_unwind(panic))
+    })
+}
+
+/// The names of the running searches.
+pub(crate) fn running(names: &[&str], progress: &Progress) -> String {
+    let begun = |at: &usize| progress.searches[*at].transitions.load(Ordering::Relaxed) > 0;
+    let done = |at: &usize| progress.done[*at].load(Ordering::Relaxed);
+    (0..names.len()).filter(|at| begun(at) && !done(at)).map(|at| names[at]).collect::<Vec<_>>().join(", ")
 }

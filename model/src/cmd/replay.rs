@@ -9,9 +9,9 @@ use model::exit::{Exit, Failure};
 use model::system::System;
 use model::tell::act::Act;
 use model::tell::difference::{self, Change};
-use model::tell::replay::{Replay, replay};
-use model::tell::saved::Saved;
-use model::tell::{diagram, notation, report, why, words};
+use model::tell::replay::{Replay, replay, violated};
+use model::tell::saved::{EVERY_PROPERTY, Saved};
+use model::tell::{diagram, itf, notation, report, why, words};
 use model::variants::Variant;
 use serde_json::{Value, json};
 
@@ -24,6 +24,7 @@ Examples:
   model replay found.json --step           one step at a time
   model replay found.json --correct        with the correct rules
   model replay found.json --svg >found.svg
+  model replay found.json --itf            every state as data
 
 Exit codes:
   0 the property now holds, 1 a step is no longer possible or the file cannot be read, 10 the property is still
@@ -33,7 +34,7 @@ Exit codes:
 #[derive(Args)]
 #[command(after_help = EXAMPLES)]
 pub(crate) struct Arguments {
-    /// A counterexample that `check` or `simulate` saved
+    /// A run that `check` or `simulate` saved
     file: PathBuf,
     /// Wait for Enter after each step, on a terminal
     #[arg(long, conflicts_with_all = ["json", "svg"])]
@@ -50,6 +51,9 @@ pub(crate) struct Arguments {
     /// Print a sequence diagram
     #[arg(long)]
     svg: bool,
+    /// Print every state as JSON, in the Informal Trace Format of Apalache and Quint
+    #[arg(long, conflicts_with_all = ["json", "svg", "step"])]
+    itf: bool,
 }
 
 pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
@@ -58,6 +62,11 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
     let replayed = replay(&system, &saved);
     if arguments.svg {
         print(&diagram::svg(&system, &replayed.run))?;
+    } else if arguments.itf {
+        print(&format!("{}\n", itf::trace(&system, &replayed.run)))?;
+        if let Some(refused) = &replayed.refused {
+            eprintln!("model: the trace ends early, because {refused}");
+        }
     } else if arguments.json {
         print(&format!("{}\n", as_json(&system, &saved, &replayed)))?;
     } else {
@@ -115,7 +124,7 @@ fn heading(system: &System, saved: &Saved) -> String {
     };
     format!(
         "'{}' in scope {} ({})\nby {rules}, {} steps",
-        saved.property,
+        if saved.property == EVERY_PROPERTY { &saved.why } else { &saved.property },
         saved.scope.name,
         system.scope.bounds(),
         saved.steps.len()
@@ -152,19 +161,26 @@ fn in_a_line(change: &Change) -> String {
     }
 }
 
+/// The first state that breaks a property, that property, and why.
+fn violation(system: &System, saved: &Saved, replayed: &Replay) -> Option<(usize, &'static str, String)> {
+    let place = replayed.violated?;
+    let property = violated(system, saved, &replayed.run[place].0)?;
+    Some((place, property, why::why(system, property, &replayed.run[..=place])))
+}
+
 fn conclusion(system: &System, saved: &Saved, replayed: &Replay) -> String {
-    let property = &saved.property;
-    if let Some(place) = replayed.violated {
-        let reason = why::why(system, property, &replayed.run[..=place]);
+    let (subject, still, now) = match &*saved.property {
+        EVERY_PROPERTY => ("Every property".into(), "", ""),
+        property => (format!("'{property}'"), " still", " now"),
+    };
+    if let Some((place, property, reason)) = violation(system, saved, replayed) {
         let reason = report::sentence(&reason);
-        return format!("It still fails: '{property}' does not hold after step {place}.\n{reason}");
+        return format!("It{still} fails: '{property}' does not hold after step {place}.\n{reason}");
     }
     if let Some(refused) = &replayed.refused {
-        return format!(
-            "The run is impossible under these rules: {refused}\n'{property}' holds up to there."
-        );
+        return format!("The run is impossible under these rules: {refused}\n{subject} holds up to there.");
     }
-    format!("'{property}' holds now in every state of this run.")
+    format!("{subject} holds{now} in every state of this run.")
 }
 
 fn as_json(system: &System, saved: &Saved, replayed: &Replay) -> Value {
@@ -188,7 +204,7 @@ fn as_json(system: &System, saved: &Saved, replayed: &Replay) -> Value {
         "variant": system.followed().map(|description| description.name),
         "property": saved.property,
         "fails_after_step": replayed.violated,
-        "why": replayed.violated.map(|place| why::why(system, &saved.property, &replayed.run[..=place])),
+        "why": violation(system, saved, replayed).map(|(.., why)| why),
         "refused": replayed.refused.as_ref().map(ToString::to_string),
         "steps": steps,
     })

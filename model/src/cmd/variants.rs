@@ -12,7 +12,7 @@ use model::tell::page;
 use model::tell::trials::{self, Trial};
 use model::variants;
 
-use super::progress::{columns, line, show, stop_on_interrupt};
+use super::progress::{columns, line, running, showing, stop_on_interrupt};
 use super::save::{prepare_report, write_report};
 use super::{print, program, variant_described};
 
@@ -71,16 +71,10 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
             let _ = line.suspend(|| print(&trials::row(trial, columns)));
         }
     };
-    let trials = std::thread::scope(|watched| {
-        watched.spawn(|| {
-            let names: Vec<_> = variants.iter().map(|variant| variant.name).collect();
-            let done = || progress.done.iter().filter(|done| done.load(Ordering::Relaxed)).count();
-            show(&line, &names, &progress, || format!("{} of {} tried", done(), names.len()));
-        });
-        let trials = trials::run(&variants, threads, &progress, &tell);
-        progress.stop.store(true, Ordering::Relaxed);
-        trials
-    });
+    let names: Vec<_> = variants.iter().map(|variant| variant.name).collect();
+    let done = || progress.done.iter().filter(|done| done.load(Ordering::Relaxed)).count();
+    let far = || format!("{} of {} tried: {}", done(), names.len(), running(&names, &progress));
+    let trials = showing(&line, &progress.stop, far, || trials::run(&variants, threads, &progress, &tell));
     if let Some(directory) = &arguments.report {
         write_report(directory, "variants.html", &page::variants(&trials, SystemTime::now()))?;
     }

@@ -2,13 +2,15 @@
 //! as marks, a lease as a bar on its holder's lifeline, and each grant that it rests on as a hatched one. It paints its own background,
 //! because the Explorer's page is dark.
 
+mod lasso;
+
 use std::collections::HashMap;
 use std::fmt::Write;
 
 use spec::{Effect, ServerId};
 
 use crate::step::Input;
-use crate::system::properties::{PROPERTIES, REFINEMENT};
+use crate::system::properties::{PROPERTIES, RECOVERABILITY, REFINEMENT};
 use crate::system::{Action, System};
 use crate::tell::act::Act;
 use crate::tell::html::escaped;
@@ -61,7 +63,7 @@ pub fn titled(system: &System, path: &Steps, id: &str, title: &str) -> String {
                 match input {
                     Input::Deliver(message) => {
                         let sent = sent_in.get(&(message.0.index)).copied().unwrap_or(row);
-                        drawing.arrow((message.from, sent), (server, row), &words::message(&message.message));
+                        drawing.arrow((message.from, sent), (server, row), &words::envelope(&message));
                     }
                     Input::Crash(_) => drawing.crash(server, row, &words::at_server(&Act::from(*action))),
                     _ => drawing.event(server, row, &words::at_server_in(&system.scope, &Act::from(*action))),
@@ -75,8 +77,28 @@ pub fn titled(system: &System, path: &Steps, id: &str, title: &str) -> String {
             }
         }
     }
-    drawing.verdict(system, path);
+    let broken = broken(system, path);
+    if let Some(lasso) =
+        path.last().filter(|_| broken == [RECOVERABILITY]).and_then(|(last, _)| system.lasso(last))
+    {
+        drawing.lasso(&system.scope, &lasso);
+    }
+    if !broken.is_empty() {
+        let words = format!("broken here: {}", broken.join(", "));
+        drawing.label(LEFT_MARGIN + 14, drawing.y(drawing.rows) + 16, CRASH, &words);
+    }
     drawing.finish(title, &described(system, path))
+}
+
+/// The properties that the last state breaks. Refinement is omitted if others are broken too.
+fn broken(system: &System, path: &Steps) -> Vec<&'static str> {
+    let Some((last, _)) = path.last() else { return Vec::new() };
+    let broken = PROPERTIES.iter().enumerate().filter(|&(at, _)| !system.holds(at, last));
+    let mut names: Vec<_> = broken.map(|(_, property)| property.name).collect();
+    if names.len() > 1 {
+        names.retain(|&name| name != REFINEMENT);
+    }
+    names
 }
 
 /// A path's actions, for screen readers.
@@ -100,13 +122,24 @@ struct Drawing {
     labels: String,
     lane_width: usize,
     width: usize,
+    /// The top and the bottom of a cycle.
+    cycle: Option<(usize, usize)>,
 }
 
 impl Drawing {
     fn new(id: &str, servers: Vec<ServerId>, rows: usize) -> Self {
         let lane_width = LANE_WIDTH_MAX.min(LANES_WIDTH_MAX / servers.len());
         let width = LEFT_MARGIN + servers.len() * lane_width;
-        Self { id: id.into(), servers, rows, marks: String::new(), labels: String::new(), lane_width, width }
+        Self {
+            id: id.into(),
+            servers,
+            rows,
+            marks: String::new(),
+            labels: String::new(),
+            lane_width,
+            width,
+            cycle: None,
+        }
     }
 
     fn x(&self, server: ServerId) -> usize {
@@ -213,20 +246,6 @@ impl Drawing {
         self.label(x2 + 14, y2 - 4 + below, INK, words);
     }
 
-    /// Labels the properties that the last state breaks. Refinement is omitted if others are broken too.
-    fn verdict(&mut self, system: &System, path: &Steps) {
-        let Some((last, _)) = path.last() else { return };
-        let broken = PROPERTIES.iter().enumerate().filter(|&(at, _)| !system.holds(at, last));
-        let mut names: Vec<_> = broken.map(|(_, property)| property.name).collect();
-        if names.len() > 1 {
-            names.retain(|&name| name != REFINEMENT);
-        }
-        if !names.is_empty() {
-            let words = format!("broken here: {}", names.join(", "));
-            self.label(LEFT_MARGIN + 14, self.y(path.len()) + 16, CRASH, &words);
-        }
-    }
-
     fn legend(&mut self) {
         let hatched = "rect x='230' y='14' width='12' height='12'";
         self.hatched(hatched);
@@ -259,6 +278,7 @@ impl Drawing {
 
     fn finish(mut self, title: &str, description: &str) -> String {
         self.legend();
+        self.frame_cycle();
         let lifelines = self.lifelines();
         let Self { id, marks, labels, width, .. } = &self;
         let (height, title, description) =

@@ -20,6 +20,7 @@ pub(super) fn told(scope: &Scope, lasso: &Lasso) -> String {
         Reason::Unsafe(_)
             | Reason::Endless(_)
             | Reason::Grows(_)
+            | Reason::Panic(..)
             | Reason::Flood
             | Reason::Stuck(Stuck::Lost(_) | Stuck::LaggingCandidate(_))
     );
@@ -48,19 +49,23 @@ pub(super) fn told(scope: &Scope, lasso: &Lasso) -> String {
     lines.join("\n")
 }
 
-fn premise(scope: &Scope, lasso: &Lasso) -> String {
+pub(super) fn lasting_faults(scope: &Scope, lasso: &Lasso) -> Vec<String> {
     let too_long = scope.message_max.map(|most| {
         format!("messages with more than {most} value{} are lost", if most == 1 { "" } else { "s" })
     });
     let lasting = (lasso.network != Network::Whole).then(|| lasso.network.to_string());
-    let faults: Vec<_> = too_long.into_iter().chain(lasting).collect();
+    too_long.into_iter().chain(lasting).collect()
+}
+
+fn premise(scope: &Scope, lasso: &Lasso) -> String {
+    let faults = lasting_faults(scope, lasso);
     let except =
         if faults.is_empty() { String::new() } else { format!(", except that {}", faults.join(" and ")) };
     let load = if lasso.load { ", while requests and snapshots go on" } else { "" };
     format!("if every message now in flight is lost, and nothing fails after that{except}{load}")
 }
 
-fn heading(cycle: &Cycle) -> String {
+pub(super) fn heading(cycle: &Cycle) -> String {
     let every = if cycle.period == 1 {
         "in each unit of time".into()
     } else {
@@ -70,8 +75,14 @@ fn heading(cycle: &Cycle) -> String {
     format!("The cycle, which repeats {every} {how}")
 }
 
+/// An entry in a list of events.
+pub(super) enum Shown<'a> {
+    Event(&'a Happened),
+    LeftOut(usize),
+}
+
 /// Each different event once, and of many only the first of each kind. Of a list that is still long, the middle is left out.
-fn events(scope: &Scope, events: &[Happened]) -> Vec<String> {
+pub(super) fn shown<'a>(scope: &Scope, events: &'a [Happened]) -> Vec<Shown<'a>> {
     let mut seen = HashSet::new();
     let mut told: Vec<_> = events
         .iter()
@@ -84,13 +95,29 @@ fn events(scope: &Scope, events: &[Happened]) -> Vec<String> {
             kinds.insert((it.server, line.replace(|letter: char| letter.is_ascii_digit(), "")))
         });
     }
-    let mut lines: Vec<_> =
-        told.into_iter().map(|(it, line)| format!("at time {}: {line}", it.time)).collect();
+    let mut lines: Vec<_> = told.into_iter().map(|(it, _)| Shown::Event(it)).collect();
     if lines.len() > EVENTS_MAX + 1 {
         let left_out = EVENTS_MAX / 3..lines.len() - 2 * EVENTS_MAX / 3;
-        lines.splice(left_out.clone(), [format!("({} more events)", left_out.len())]);
+        lines.splice(left_out.clone(), [Shown::LeftOut(left_out.len())]);
     }
     lines
+}
+
+fn events(scope: &Scope, events: &[Happened]) -> Vec<String> {
+    let line = |shown| match shown {
+        Shown::Event(it) => format!("at time {}: {}", it.time, event(scope, it)),
+        Shown::LeftOut(count) => format!("({count} more events)"),
+    };
+    shown(scope, events).into_iter().map(line).collect()
+}
+
+/// An event's input, without naming its server.
+pub(super) fn at_server(scope: &Scope, &Happened { server, input, .. }: &Happened) -> String {
+    match input {
+        Input::Elect => "misses a leader".into(),
+        Input::Submit(_) => "a new request arrives".into(),
+        _ => words::at_server_in(scope, &crate::system::Action::At(server, input).into()),
+    }
 }
 
 fn event(scope: &Scope, &Happened { server, input, local, .. }: &Happened) -> String {

@@ -3,11 +3,20 @@
 use spec::{ServerId, View};
 
 use crate::scope::Scope;
+use crate::system::System;
 use crate::tell::words::new_members;
 
 /// The key that is printed with a run. It explains only what occurs in `text`, the run in words.
 pub fn key(scope: &Scope, text: &str) -> Vec<String> {
     let mut notes = setting(scope);
+    if !scope.begun {
+        notes.push("At the start nobody leads, and no message is in flight.".into());
+    }
+    if !scope.own_late && text.contains("stands for leader") {
+        notes.push(
+            "A server's own promise, vote and grant count too, mostly in the step that asks for them.".into(),
+        );
+    }
     let releases =
         |server| text.contains(&format!("Release({})", View::new(u64::from(server), ServerId(server))));
     if (1..scope.servers).any(releases) {
@@ -16,6 +25,11 @@ pub fn key(scope: &Scope, text: &str) -> Vec<String> {
     let used = MESSAGES.iter().filter(|(mark, _)| text.contains(mark));
     notes.extend(used.map(|(_, note)| (*note).into()));
     notes
+}
+
+/// A system's scope as its runs start: wrong handlers may have prevented the election that comes before them.
+pub(crate) fn as_started(system: &System) -> Scope {
+    Scope { begun: system.initial_state().nodes[0].elections > 0, ..system.scope.clone() }
 }
 
 /// Like [`key`], as a paragraph for the terminal.
@@ -66,11 +80,31 @@ const RELEASE: &str = "Each server n > 0 starts as if it had once stood for view
 
 /// The text that shows that a notation is used, and what it means.
 const MESSAGES: &[(&str, &str)] = &[
-    ("Propose(", "Propose(2.1, 3=a) proposes the value a for slot 3 in view 2.1."),
-    (", L=", "Renew(2.1 #1, L=4) is the first lease request of view 2.1, for 4 units of time."),
+    (", committed ", "'committed 2' in a message says that its sender knows the chosen values up to slot 2."),
+    ("Promise(", "A Promise lists its sender's votes: [3=a voted in 1.0] is one for the value a in slot 3."),
     (
-        ", no lease)",
-        "Renew(2.1 #1, no lease) is the first heartbeat of view 2.1; a Grant only confirms the view.",
+        ", above ",
+        "'above 3, up to 4' are the slots that a Promise reports on. With 'more', the rest must be asked for.",
+    ),
+    (
+        ", hears)",
+        "'hears' in a Prepare says that the candidate hears the receiver, which then puts off an election of its own.",
+    ),
+    (
+        "PreVote",
+        "A server that misses a leader stands only if a quorum answers its PreVoteRequest with a PreVote.",
+    ),
+    (
+        "Note(",
+        "A server that has lost its disk has the others Note the number of its new one, and then Tell their votes.",
+    ),
+    (" on disk 1", "'on disk 1' marks a message from a server that has had its disk replaced once."),
+    ("Lack(", "Lack(3 to 4) asks for the chosen values of slots that a damaged disk has lost."),
+    ("Propose(", "Propose(2.1, 3=a, …) proposes the value a for slot 3 in view 2.1."),
+    (", L=", "Renew(2.1 #1, L=4, …) is the first lease request of view 2.1, for 4 units of time."),
+    (
+        ", no lease,",
+        "Renew(2.1 #1, no lease, …) is the first heartbeat of view 2.1; a Grant only confirms the view.",
     ),
     ("Release(", "Release(2.1) says that the leader of view 2.1 has given up any lease of that view."),
 ];

@@ -4,10 +4,10 @@
 use std::fmt;
 
 use crate::state::State;
-use crate::system::properties;
+use crate::system::properties::PROPERTIES;
 use crate::system::{Action, System};
 use crate::tell::act::Act;
-use crate::tell::saved::Saved;
+use crate::tell::saved::{EVERY_PROPERTY, Saved};
 use crate::tell::words;
 
 /// A run: states, each with the action taken from it.
@@ -46,11 +46,7 @@ impl fmt::Display for Refused {
 }
 
 /// Performs the steps of `saved` in `system`.
-///
-/// # Panics
-/// If its property does not exist, which [`Saved::read`] has checked.
 pub fn replay(system: &System, saved: &Saved) -> Replay {
-    let property = properties::place(&saved.property).expect("the property was checked when it was read");
     let mut state = system.initial_state();
     let (mut run, mut refused) = (Vec::new(), None);
     for (place, step) in saved.steps.iter().enumerate() {
@@ -62,8 +58,15 @@ pub fn replay(system: &System, saved: &Saved) -> Replay {
         state = next;
     }
     run.push((state, None));
-    let violated = run.iter().position(|(state, _)| !system.holds(property, state));
+    let violated = run.iter().position(|(state, _)| violated(system, saved, state).is_some());
     Replay { run, violated, refused }
+}
+
+/// The property of `saved` that a state breaks, if any.
+pub fn violated(system: &System, saved: &Saved, state: &State) -> Option<&'static str> {
+    let is_asked = |name| saved.property == name || saved.property == EVERY_PROPERTY;
+    let mut names = PROPERTIES.iter().map(|property| property.name).enumerate();
+    names.find_map(|(at, name)| (is_asked(name) && !system.holds(at, state)).then_some(name))
 }
 
 /// Performs one action, if the model offers it in this state.

@@ -29,7 +29,7 @@ pub const STOPS: &[Stop] = &[
     Stop {
         variant: "lowest-view",
         title: "whose value is it?",
-        before: "Propose(1.0, 3=a) says: the leader of view 1.0 wants the update a in slot 3. The others vote with Accept, and a majority of \
+        before: "Propose(1.0, 3=a, …) says: the leader of view 1.0 wants the update a in slot 3. The others vote with Accept, and a majority of \
             votes chooses it for good. When a leader fails, the next one must learn what it may have done. So a Promise tells what \
             its sender has voted for: [3=a voted in 1.0] is a vote for a in slot 3, cast in view 1.0. Server 2 now wants to lead in view 3.2, has voted for b \
             itself, in view 2.1, and is about to hear of a.",
@@ -51,7 +51,7 @@ pub const STOPS: &[Stop] = &[
     Stop {
         variant: "thesis-grant-forgotten",
         title: "who promised to wait?",
-        before: "Reading would be slow if the leader had to ask the others each time. So it asks for a lease: Renew(1.0 #1, L=4) is the first request in \
+        before: "Reading would be slow if the leader had to ask the others each time. So it asks for a lease: Renew(1.0 #1, L=4, …) is the first request in \
             its view, for 4 units of time. Whoever answers with a Grant elects nobody else for a little longer than that. With a majority of grants, \
             its own among them, the leader answers reads alone. Server 1 has granted the lease, and is about to crash and restart.",
         question: "May server 1 forget its grant?",

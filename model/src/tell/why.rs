@@ -4,12 +4,13 @@
 
 use std::collections::BTreeMap;
 
-use spec::{Delivery, Effect, Membership, Message, Role, ServerId, ServerSet, Slot, View};
+use model_checker::internal::{self, DISJOINT_QUORUMS, disjoint_quorums, quorum_among};
+use spec::{Delivery, Effect, Message, Phase, Role, ServerId, ServerSet, Slot, View};
 
 use crate::search::Counterexample;
 use crate::state::{Broken, Choice, Node, State, letter, members};
-use crate::step::{Event, Local, durability};
-use crate::system::properties::{ANSWERS, place};
+use crate::step::{Event, Input, Local, durability};
+use crate::system::properties::{ANSWERS, BATCHES, NO_PANIC, place};
 use crate::system::{Action, System};
 use crate::tell::words::{self, the_servers};
 use crate::tell::{lasso, refusal};
@@ -34,6 +35,8 @@ pub fn why(system: &System, property: &str, run: &Steps) -> String {
         "reads" => stale_read(system, run),
         "stable leader" => unseated(run),
         "answers" => unanswered(system, run),
+        NO_PANIC => panicked(system, run),
+        BATCHES => unequal_batch(system, last),
         "refinement" => refused(system, run),
         "recoverability" => system.lasso(last).map(|found| lasso::told(&system.scope, &found)),
         _ => None,
@@ -50,11 +53,49 @@ fn refused(system: &System, run: &[(State, Option<Action>)]) -> Option<String> {
     let broken_in = run.iter().position(|(state, _)| !state.ghost.stands(Broken::NotRefined))?;
     let (before, action) = run.get(broken_in.checked_sub(1)?)?;
     let refused = system.refused(before, (*action)?, &run[broken_in].0)?;
+    if refused == DISJOINT_QUORUMS {
+        let mut servers = before.servers().iter().chain(run[broken_in].0.servers());
+        let (one, two) = servers.find_map(|it| disjoint_quorums(&it.replica.epoch().membership))?;
+        return Some(format!(
+            "the quorums of Rules::is_quorum do not intersect: {} can elect a leader, and {} can choose a value that it never \
+             hears of. So the proof does not cover the election in step {broken_in} (axiom quorums-meet)",
+            the_servers(one.iter()),
+            the_servers(two.iter())
+        ));
+    }
     let server = match (*action)? {
         Action::At(server, _) => format!("server {server}"),
         Action::Tick(_) => "a server".into(),
     };
     Some(format!("in step {broken_in} {}", refusal::explained(&server, refused)))
+}
+
+fn panicked(system: &System, run: &Steps) -> Option<String> {
+    run.iter().enumerate().find_map(|(place, &(state, action))| {
+        system.servers().zip(state.servers()).find_map(|(server, &node)| {
+            let input = match action? {
+                Action::At(at, input) => (at == server).then_some(input)?,
+                Action::Tick(tick) => {
+                    Input::Tick(tick.step(server, system.scope.lease?, system.scope.out_of_bound))
+                }
+            };
+            Some(format!(
+                "in step {} server {server} has {}",
+                place + 1,
+                internal::panic_of(system, node, input)?
+            ))
+        })
+    })
+}
+
+fn unequal_batch(system: &System, state: &State) -> Option<String> {
+    let (node, inputs) = internal::unequal_batch(system, state)?;
+    let server = node.replica.config().me;
+    let steps: Vec<_> = inputs.iter().map(|&input| words::action(Action::At(server, input))).collect();
+    Some(format!(
+        "server {server} would now act otherwise on these inputs in one batch (spec/src/batch.rs) than on one after the other: {}",
+        steps.join("; ")
+    ))
 }
 
 /// The steps that happen at a server: number, previous state, server, result.
@@ -198,21 +239,20 @@ fn applied_twice(state: &State) -> Option<String> {
 }
 
 fn on_few_disks(system: &System, state: &State) -> Option<String> {
-    let Membership { voters, phase1_quorum, .. } = system.observer().last_epoch(&state.ghost).membership;
+    let membership = &system.observer().last_epoch(&state.ghost).membership;
     let holds = |server: &ServerId, slot, value| {
         state.nodes[usize::from(server.0)].facts.disk.contains(&(slot, Choice::Update(value)))
     };
     state.ghost.acknowledged.iter().find_map(|(&slot, &value)| {
         let have: Vec<_> = system.servers().filter(|server| holds(server, slot, value)).collect();
-        let lack: Vec<_> = voters.iter().filter(|voter| !have.contains(voter)).collect();
-        let lost = lack.len() >= usize::from(phase1_quorum);
-        lost.then(|| {
+        let lack = membership.voters.iter().filter(|voter| !have.contains(voter)).collect();
+        quorum_among(membership, Phase::One, lack).map(|lack| {
             let disks = match &have[..] {
                 [] => "no disk".into(),
                 [one] => format!("the disk of server {one} only"),
                 _ => format!("the disks of {} only", the_servers(have.iter().copied())),
             };
-            let without = the_servers(lack.iter().copied().take(phase1_quorum.into()));
+            let without = the_servers(lack.iter());
             format!(
                 "update {} was acknowledged in slot {slot} and is on {disks}: a new leader that hears from {without} finds no trace of it",
                 letter(value)
@@ -286,9 +326,9 @@ fn stale_read(system: &System, run: &Steps) -> Option<String> {
     let stale = state.nodes.iter().find(|node| node.readable.is_some_and(|slot| slot < visible));
     if let Some(node) = stale {
         let me = node.replica.config().me;
+        let lease = if node.holder { belief(state, me) } else { "no lease".into() };
         return Some(format!(
-            "server {me} holds {} and would serve a read with slots up to {} applied, but a client has seen slot {visible} already",
-            belief(state, me),
+            "server {me} holds {lease} and would serve a read with slots up to {} applied, but a client has seen slot {visible} already",
             node.replica.applied()
         ));
     }

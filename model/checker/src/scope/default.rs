@@ -378,6 +378,7 @@ pub(super) const PROTOCOL: &[Scope] = &[
     },
     Scope {
         name: "reads",
+        large: true,
         purpose: "leaders serve reads and an update while the lease moves",
         slots: 1,
         updates: 1,

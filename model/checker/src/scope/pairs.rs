@@ -182,6 +182,7 @@ pub(super) const PAIRS: &[Scope] = &[
     },
     Scope {
         name: "lease-flush",
+        large: true,
         purpose: "a grantor restarts before its disk has written everything",
         slots: 0,
         updates: 0,
@@ -337,6 +338,7 @@ pub(super) const PAIRS: &[Scope] = &[
     // No generated shape has three voters in two epochs, and only three go on without one of them.
     Scope {
         name: "lost-named",
+        large: true,
         purpose: "a change names a new disk, and a leader that has never heard that disk changes the members again",
         change: Some((0, 2)),
         other_change: Some((0, 2)),

@@ -6,23 +6,12 @@ use super::features::{
 use super::{Limits, ONE_PACE, Scope};
 
 pub(super) const QUEUES: &[Scope] = &[
+    Scope { large: true, ..THREE_SLOTS },
     Scope {
-        name: "three-slots",
-        purpose: "a promise travels in three parts, which arrive in any order",
-        begun: true,
-        candidates: Some(2),
-        slots: 3,
-        updates: 3,
-        part_votes: Some(1),
-        probes: &[
-            SLOTS,
-            PARTS,
-            "a promise has no room for a chosen value",
-            "a promise is sent in three parts",
-            "the middle part of a promise arrives first",
-            "chosen values are sent in parts",
-        ],
-        ..Scope::BASE
+        name: "three-slots-cut",
+        purpose: "like three-slots, with the link between the candidates cut",
+        cut: Some([(0, 1); 3]),
+        ..THREE_SLOTS
     },
     Scope {
         name: "window",
@@ -201,6 +190,7 @@ pub(super) const QUEUES: &[Scope] = &[
     },
     Scope {
         name: "second-crash",
+        large: true,
         purpose: "a server restarts twice, and runs for leader again",
         slots: 1,
         crashes: 2,
@@ -209,6 +199,29 @@ pub(super) const QUEUES: &[Scope] = &[
         candidates: Some(2),
         views: 3,
         probes: &[VIEWS, CRASHES, "a server crashes a second time", "a server leads a second view"],
+        ..Scope::BASE
+    },
+    Scope {
+        name: "crashes-twice",
+        purpose: "like second-crash, with one candidate",
+        slots: 1,
+        crashes: 2,
+        crashes_together: Some(2),
+        views_each: 2,
+        candidates: Some(1),
+        probes: &["a server crashes a second time", "a server leads a second view"],
+        ..Scope::BASE
+    },
+    Scope {
+        name: "forwarded-again",
+        purpose: "a follower forwards an update, and its timer repeats that",
+        begun: true,
+        candidates: Some(2),
+        slots: 1,
+        updates: 1,
+        forward: true,
+        limits: Limits { repeats: true, ..Scope::BASE.limits },
+        probes: &["an update is forwarded", "an update is redirected"],
         ..Scope::BASE
     },
     Scope {
@@ -322,3 +335,22 @@ pub(super) const QUEUES: &[Scope] = &[
         ..Scope::BASE
     },
 ];
+
+const THREE_SLOTS: Scope = Scope {
+    name: "three-slots",
+    purpose: "a promise travels in three parts, which arrive in any order",
+    begun: true,
+    candidates: Some(2),
+    slots: 3,
+    updates: 3,
+    part_votes: Some(1),
+    probes: &[
+        SLOTS,
+        PARTS,
+        "a promise has no room for a chosen value",
+        "a promise is sent in three parts",
+        "the middle part of a promise arrives first",
+        "chosen values are sent in parts",
+    ],
+    ..Scope::BASE
+};

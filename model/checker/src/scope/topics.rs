@@ -8,7 +8,7 @@ const TOPICS: &[(&str, &[&str])] = &[
         "The central claim: views, slots and a lease",
         &["paxos-lease", "agreement", "lease", "paxos-lease-drift", "lease-crash"],
     ),
-    ("The same with one link cut, also by stateright", &["paxos-lease-cut"]),
+    ("The same with one link cut, state by state", &["paxos-lease-cut"]),
     (
         "Elections and quorums",
         &[
@@ -49,6 +49,7 @@ const TOPICS: &[(&str, &[&str])] = &[
             "reads-flush",
             "reads-views",
             "forwarding",
+            "forwarded-again",
             "lease-forwarding",
             "retries",
             "one-client",
@@ -62,6 +63,7 @@ const TOPICS: &[(&str, &[&str])] = &[
             "late-disk",
             "reborn",
             "second-crash",
+            "crashes-twice",
             "lease-flush",
             "asked-for",
             "lagging",
@@ -80,6 +82,7 @@ const TOPICS: &[(&str, &[&str])] = &[
             "bytes-ahead",
             "short-messages",
             "three-slots",
+            "three-slots-cut",
             "parts-flush",
             "parts-forwarded",
         ],

@@ -11,7 +11,7 @@ use super::{SCOPES, Scope};
 const WIDENED: &str = include_str!("widened.txt");
 
 /// Those of the default check. They deliver what the timers repeat.
-const DEFAULT: [&str; 4] = ["every-message+", "forwarding+", "lagging+", "lost-snapshot+"];
+const DEFAULT: [&str; 2] = ["every-message+", "lost-snapshot+"];
 
 static ALL: LazyLock<Vec<Scope>> = LazyLock::new(|| WIDENED.lines().map(read).collect());
 

@@ -9,6 +9,7 @@ use std::collections::BinaryHeap;
 use foldhash::{HashMap, HashSet};
 
 use crate::scope::features::IN_ONE_RUN;
+use crate::search::engine::Path;
 use crate::state::State;
 use crate::state::intern::wide_hash;
 use crate::system::memory::Memory;
@@ -18,16 +19,16 @@ use crate::system::{Action, System};
 /// The search gives up at so many states, and the run then counts as missing.
 const STATES_MAX: usize = 600_000;
 
-/// Whether such a run was found.
-pub(super) fn exists(system: &System) -> bool {
+/// Such a run, if one is found.
+pub(super) fn run(system: &System) -> Option<Path<System>> {
     let names = system.scope.probes.iter().filter(|name| **name != IN_ONE_RUN);
     let wanted: Vec<_> = names.filter_map(|name| PROBES.iter().find(|probe| probe.name == *name)).collect();
-    let mut states = vec![(system.initial_state(), 0_u128)];
+    let mut states = vec![(system.initial_state(), 0_u128, None)];
     let mut queue = BinaryHeap::from([((Reverse(0), 0, 0), Reverse(0))]);
     let (mut seen, mut taken) = (HashSet::default(), HashMap::<_, u32>::default());
     let (mut memory, mut successors) = (Memory::default(), Vec::new());
     while let Some((_, Reverse(place))) = queue.pop().filter(|_| states.len() < STATES_MAX) {
-        let (before, reached) = states[place];
+        let (before, reached, _) = states[place];
         system.successors(&mut memory, &before, &mut |action, after| {
             successors.push((wide_hash(&(action, after)), action, *after));
         });
@@ -36,7 +37,11 @@ pub(super) fn exists(system: &System) -> bool {
         for (_, action, after) in successors.drain(..) {
             let reached = reached | newly_reached(system, &wanted, reached, (&before, action, &after));
             if reached.count_ones() as usize == wanted.len() {
-                return true;
+                let steps = std::iter::successors(Some((place, action)), |&(place, _)| states[place].2);
+                let mut run: Vec<_> = steps.map(|(place, action)| (states[place].0, Some(action))).collect();
+                run.reverse();
+                run.push((after, None));
+                return Some(run);
             }
             if seen.insert(wide_hash(&(after, reached))) {
                 let changed =
@@ -46,11 +51,11 @@ pub(super) fn exists(system: &System) -> bool {
                 let rank = (Reverse(*times), reached.count_ones(), after.messages.indices().count());
                 *times += 1;
                 queue.push((rank, Reverse(states.len())));
-                states.push((after, reached));
+                states.push((after, reached, Some((place, action))));
             }
         }
     }
-    false
+    None
 }
 
 /// The places in `wanted` that a step adds to those that are `reached`, as bits.

@@ -16,7 +16,7 @@ use stateright::{Checker, Model, Property};
 use crate::paxos_model::{Holds, PaxosModel, always};
 use crate::search::engine::{End, Found, Limits, Progress};
 use crate::state::State;
-use crate::system::properties::place;
+use crate::system::properties::{BATCHES, QUESTION, bit, place};
 use crate::system::{Action, System};
 
 /// stateright does not say how much memory it takes. This much per distinct state was measured, for its table and its queue.
@@ -61,7 +61,10 @@ impl Model for Stoppable {
     }
 
     fn properties(&self) -> Vec<Property<Self>> {
-        always(self.model.system.looked_for())
+        let system = &self.model.system;
+        // Batches are audited after the search. But stateright explores nothing without a property.
+        let is_audited = !system.suspects_batches() && system.looked_for() != bit(BATCHES);
+        always(system.looked_for() & !if is_audited { bit(BATCHES) } else { 0 })
     }
 }
 
@@ -106,34 +109,49 @@ fn run(system: &Arc<System>, limits: &Limits<'_>, first: bool, progress: &Progre
     if let Some(end) = limits.reached(0) {
         _ = model.end.set(end);
     }
-    let mut checker = model.checker().threads(limits.threads).spawn_bfs();
-    let threads = checker.handles();
-    while !threads.iter().all(std::thread::JoinHandle::is_finished) {
+    let checker = watch(model.checker().threads(limits.threads).spawn_bfs(), |checker| {
         let distinct = checker.unique_state_count();
         progress.transitions.store(checker.state_count(), Ordering::Relaxed);
         progress.distinct.store(distinct, Ordering::Relaxed);
         if let Some(end) = limits.reached(distinct * BYTES_PER_STATE) {
             _ = checker.model().end.set(end);
         }
-        std::thread::sleep(POLL);
-    }
-    // A handler that panicked has left states unexplored.
-    threads
-        .into_iter()
-        .for_each(|thread| thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)));
+    });
     let model = checker.model();
     model.over.store(true, Ordering::Relaxed);
     let end = match model.end.get() {
         Some(&end) if end == End::Broken || model.truncated.load(Ordering::Relaxed) => end,
         _ => End::Exhausted,
     };
-    let bit = |name| place(name).and_then(|at| u32::try_from(at).ok()).expect("it is one of ours");
     Found {
         end,
         transitions: checker.state_count(),
         distinct: checker.unique_state_count(),
         depth: checker.max_depth(),
         peak_bytes: checker.unique_state_count() * BYTES_PER_STATE,
-        broken: checker.discoveries().into_iter().map(|(name, path)| (bit(name), path.into_vec())).collect(),
+        broken: checker
+            .discoveries()
+            .into_iter()
+            .map(|(name, path)| (bit_of(name), path.into_vec()))
+            .collect(),
     }
+}
+
+/// Calls `poll` now and then, until a checker's threads have ended.
+pub(super) fn watch<M: Model, C: Checker<M>>(mut checker: C, poll: impl Fn(&C)) -> C {
+    let threads = checker.handles();
+    while !threads.iter().all(std::thread::JoinHandle::is_finished) {
+        poll(&checker);
+        std::thread::sleep(POLL);
+    }
+    // A thread that panicked has left states unexplored.
+    for thread in threads {
+        thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic));
+    }
+    checker
+}
+
+/// The place of the property that stateright names.
+pub(super) fn bit_of(name: &str) -> u32 {
+    u32::try_from(place(name).unwrap_or(QUESTION)).expect("there are few")
 }

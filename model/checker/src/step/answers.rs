@@ -4,7 +4,7 @@ use spec::{Delivery, Effect, ReadId, RequestId};
 
 use super::Input;
 use crate::scope::{Scope, Value};
-use crate::state::{Node, next_read};
+use crate::state::{Node, READ_ELSEWHERE};
 
 /// The request that an input submits, if any.
 pub(crate) fn submitted(scope: &Scope, input: Input) -> Option<RequestId> {
@@ -37,9 +37,13 @@ pub(crate) fn drops_client(
 
 /// How many reads no longer wait after a step, and were neither served nor refused.
 pub(super) fn lost_reads((was, is): (&Node, &Node), input: Input, effects: &[Effect<Value>]) -> usize {
-    let is_answered = |read: ReadId| {
-        effects.iter().any(|it| matches!(it, Effect::Deliver(Delivery::Serve(of) | Delivery::Refuse { read: of, .. }) if *of == read))
-    };
-    let reads = was.waiting_reads().chain((input == Input::Read).then(|| next_read(was.waiting_reads())));
-    reads.filter(|&read| is.waiting_reads().all(|other| other != read) && !is_answered(read)).count()
+    let is_elsewhere = is.armed / READ_ELSEWHERE != was.armed / READ_ELSEWHERE;
+    let reads = was.waiting_reads().chain((input == Input::Read && !is_elsewhere).then(|| was.next_read()));
+    reads
+        .filter(|&read| is.waiting_reads().all(|other| other != read) && !answers_read(effects, read))
+        .count()
+}
+
+pub(crate) fn answers_read(effects: &[Effect<Value>], read: ReadId) -> bool {
+    effects.iter().any(|it| matches!(it, Effect::Deliver(Delivery::Serve(of) | Delivery::Refuse { read: of, .. }) if *of == read))
 }

@@ -152,6 +152,12 @@ impl Liveness {
         self.bytes.load(Ordering::Relaxed)
     }
 
+    /// Frees that memory.
+    pub(crate) fn free_schedules(&self) {
+        lock(&self.runners).clear();
+        self.bytes.store(0, Ordering::Relaxed);
+    }
+
     /// The clock units within which a schedule must reach its goal.
     fn deadline(&self, network: Network) -> i64 {
         if self.scope.patient && network == Network::Whole {

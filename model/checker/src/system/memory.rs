@@ -10,6 +10,7 @@ use crate::scope::SERVERS_MAX;
 use crate::state::{GhostRef, MESSAGES_MAX, MessageRef, MessageSet, NodeRef, State, WORDS, ones};
 use crate::step::Input;
 use crate::system::observer::Judged;
+use crate::system::question::Question;
 use crate::system::{System, reduction};
 
 /// A bitmap of message indices.
@@ -155,7 +156,8 @@ impl Memory {
         row.delivered[index].unwrap_or_else(|| {
             let local = system.step(node, input);
             let changes = local.node != node || !local.sent.is_empty() || !local.events.is_empty();
-            if (local.outside && local.is_unseen(&node)) || !changes {
+            let may_answer = matches!(system.question, Some(Question::Unreached(..)));
+            if (local.outside && local.is_unseen(&node)) || !(changes || may_answer) {
                 row.idle[index / 64] |= 1 << (index % 64); // It still runs this once, for the probes.
             }
             row.delivered[index] = Some(local);

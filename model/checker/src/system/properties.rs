@@ -4,12 +4,13 @@
 //!
 //! A new one says in `can_fail` which bounds a violation needs. `model/src/tell/why.rs` explains violations.
 
-use spec::{Epoch, Membership, Rules, ServerId};
+use spec::{Epoch, Phase, Rules, ServerId};
 
 use crate::scope::Scope;
-use crate::state::{Broken, Choice, FactsRef, Ghost, NodeRef, UNANSWERED};
+use crate::state::{Broken, Choice, FactsRef, Ghost, NodeRef, PANICKED, UNANSWERED};
 use crate::system::applied::{at_most_once, prefixes};
 use crate::system::liveness::Liveness;
+use crate::system::quorums::is_quorum;
 use crate::variants::Variant;
 
 /// The part of a state that is visible to properties.
@@ -112,7 +113,33 @@ pub const PROPERTIES: &[Property] = &[
         says: "A request or read waits at its server until it is answered, or until that server restarts.",
         holds: |seen| seen.ghost.broken & UNANSWERED == 0,
     },
+    Property { name: NO_PANIC, says: "No handler panics.", holds: |seen| seen.ghost.broken & PANICKED == 0 },
+    Property {
+        name: BATCHES,
+        says: "A server that takes several proposals, votes or updates at once does what it would do with them one by one.",
+        // It needs the network, so `System::holds` judges it.
+        holds: |_| true,
+    },
 ];
+
+/// The property that the handlers do not panic.
+pub const NO_PANIC: &str = "no panic";
+
+/// The property that a batch equals its single inputs.
+pub const BATCHES: &str = "batches";
+
+/// The place of a user's own question, after those of [`PROPERTIES`].
+pub(crate) const QUESTION: usize = PROPERTIES.len();
+
+/// The name of the property at this place.
+pub(crate) fn name(place: usize) -> &'static str {
+    PROPERTIES.get(place).map_or("question", |property| property.name)
+}
+
+/// A property as a bit.
+pub(crate) fn bit(name: &str) -> u64 {
+    place(name).map_or(0, |at| 1 << at)
+}
 
 /// The property that no client is forgotten.
 pub const ANSWERS: &str = "answers";
@@ -120,7 +147,7 @@ pub const ANSWERS: &str = "answers";
 /// The property that the handlers refine the machine.
 pub const REFINEMENT: &str = "refinement";
 
-/// The one property that looks at more than facts.
+/// The property of progress. It looks at whole servers, and not only at their facts.
 pub const RECOVERABILITY: &str = "recoverability";
 
 /// The index of the named property.
@@ -138,6 +165,7 @@ pub fn can_fail(property: &str, scope: &Scope) -> bool {
     match property {
         "agreement" | "validity" | "one value per view" | "learnt is chosen" => values,
         "prefixes" | "at most once" | "acknowledged survives" => updates,
+        BATCHES => values,
         "lease exclusivity" => leases && two_leaders,
         "old views under a lease" => leases && values && scope.views > 1,
         "reads" => updates && (leases || scope.reads > 0),
@@ -156,15 +184,13 @@ fn learnt_is_chosen(seen: &Seen<'_>) -> bool {
 }
 
 fn acknowledged_survives(seen: &Seen<'_>) -> bool {
-    let Membership { voters, phase1_quorum, .. } = &seen.epoch.membership;
-    // Enough disks to intersect every phase-1 quorum.
-    let needed = usize::from(voters.len() - phase1_quorum) + 1;
+    let membership = &seen.epoch.membership;
     seen.ghost.acknowledged.iter().all(|(&slot, &value)| {
         let held = (slot, Choice::Update(value));
         let finds = |voter: &ServerId| {
             recovers_first(seen, *voter) || seen.servers[usize::from(voter.0)].disk.contains(&held)
         };
-        voters.iter().filter(finds).count() >= needed
+        !is_quorum(membership, Phase::One, membership.voters.iter().filter(|voter| !finds(voter)).collect())
     })
 }
 

@@ -45,6 +45,7 @@ use crate::machine;
 use crate::scope::{Clocks, Scope};
 use crate::state::{Node, Peer};
 use crate::step::{Input, Local};
+use crate::system::quorums::disjoint_quorums;
 use abstraction::Step;
 use act::{Act, Taken, When};
 use evidence::Guards;
@@ -82,6 +83,9 @@ pub fn actions() -> impl Iterator<Item = &'static str> {
     let added = recovery_file().actions.iter().filter(|action| file().action(&action.name).is_none());
     file().actions.iter().chain(added).map(|action| action.name.as_str())
 }
+
+/// How an election is refused among members whose quorums do not intersect.
+pub(crate) const DISJOINT_QUORUMS: Refused = Refused::Guard(Guard("axiom", "quorums-meet"));
 
 /// Whether the machine allows something, and if not, why.
 pub type Verdict = Result<(), Refused>;
@@ -152,6 +156,12 @@ impl Machine {
 
     /// Guards come first: a step that breaks one often leaves a wrong record too, and the guard says more.
     fn judge(&self, step: &Step<'_>, acts: &[Taken]) -> Verdict {
+        let is_elected = acts.iter().any(|(_, act)| matches!(act, Act::Establish { .. }));
+        if is_elected
+            && [step.was, step.is].iter().any(|it| disjoint_quorums(&it.replica.epoch().membership).is_some())
+        {
+            return Err(DISJOINT_QUORUMS);
+        }
         let (faults, mut judge) = (self.faults(step), Judge::new(self, step, acts));
         if self.disks_fail {
             self.recovery_guards(step, &faults, acts)?;

@@ -170,4 +170,24 @@ table![
         refused: "(safe: the machine owes no answers)",
         ..BASE
     },
+    LatePrepareAsserted {
+        name: "late-prepare-asserted",
+        deviation: "an acceptor asserts that no Prepare is below its promise",
+        source: "planted to test the checker",
+        rule: "may_promise",
+        scope: "three-leaders",
+        falls: Some("no panic"),
+        refused: "(safe: a server that panics has only crashed)",
+        ..BASE
+    },
+    BatchCutShort {
+        name: "batch-cut-short",
+        deviation: "a server takes only the first message of a batch",
+        source: "planted to test the checker",
+        rule: "boundary: batches",
+        scope: "evicted",
+        falls: Some("batches"),
+        refused: "(safe: the network may lose those messages too)",
+        ..BASE
+    },
 ];

@@ -11,6 +11,7 @@ use model::search::{self, Method, Outcome, Progress, Request, Verdict};
 use model::system::branch_coverage::{actions, branches};
 use model::system::liveness::RecoveryTimes;
 use model::system::properties::PROPERTIES;
+use model_checker::internal::is_skipped;
 use serde::{Deserialize, Serialize};
 
 use crate::cmd::print;
@@ -30,6 +31,8 @@ struct Report {
     /// In the order of [`branches`], and then of [`actions`].
     exercised: Vec<bool>,
     times: RecoveryTimes,
+    /// Whether servers, and updates, were found not to be interchangeable.
+    distinct_names: (bool, bool),
 }
 
 /// The child's side.
@@ -51,6 +54,7 @@ pub(super) fn serve(method: Method, request: &Request) -> Result<Exit, Failure> 
                 .map(|branch| outcome.exercised.contains(&branch))
                 .collect(),
             times,
+            distinct_names: (outcome.scope.limits.distinct_servers, outcome.scope.limits.distinct_updates),
         };
         print(&serde_json::to_string(&report).map_err(|error| Failure::new(Exit::Runtime, error))?)?;
     }
@@ -72,14 +76,16 @@ pub(super) fn explore(
         return None;
     }
     let gibibytes = |bytes: usize| bytes as f64 / f64::from(1 << 30) / request.threads.max(1) as f64;
+    let (skipped, checked): (Vec<_>, Vec<_>) =
+        PROPERTIES.iter().map(|it| it.name).partition(|it| is_skipped(scope, it));
     let mut child = Command::new(std::env::current_exe().ok()?)
         .args(["check", scope.name, "--isolated", "--engine", method.engine.name()])
         .arg(format!("--workers={}", request.workers))
         .args(limit.map(|limit| format!("--time-limit={}", limit.as_secs_f64())))
         .args(request.memory_bytes.map(|bytes| format!("--max-memory={}", gibibytes(bytes))))
         .args((request.reductions == Reductions::OFF).then_some("--no-reductions"))
+        .args(skipped.iter().map(|name| format!("--skip={name}")))
         .stdout(Stdio::piped())
-        .stderr(Stdio::null())
         .spawn()
         .ok()?;
     progress.searches[index].transitions.store(1, Ordering::Relaxed);
@@ -89,19 +95,24 @@ pub(super) fn explore(
         }
         std::thread::sleep(POLL);
     }
-    let report: Report = serde_json::from_slice(&child.wait_with_output().ok()?.stdout).ok()?;
+    let output = child.wait_with_output().ok()?;
+    if output.status.code() == Some(Exit::Incomplete as i32) {
+        std::process::exit(Exit::Incomplete as i32); // Its watchdog has named a step that does not end.
+    }
+    let report: Report = serde_json::from_slice(&output.stdout).ok()?;
+    let mut scope = scope.clone();
+    (scope.limits.distinct_servers, scope.limits.distinct_updates) = report.distinct_names;
     progress.searches[index].distinct.store(report.distinct, Ordering::Relaxed);
     let exercised = branches().chain(actions()).zip(report.exercised);
     let outcome = Outcome {
-        scope: scope.clone(),
+        scope,
         transitions: report.transitions,
         distinct: report.distinct,
         depth: report.depth,
         elapsed: begun.elapsed(),
         peak_bytes: report.peak_bytes,
         incomplete: report.incomplete.map(|reason| &*reason.leak()),
-        // A generated scope checks every property.
-        verdicts: PROPERTIES.iter().map(|it| Verdict { name: it.name, counterexample: None }).collect(),
+        verdicts: checked.into_iter().map(|name| Verdict { name, counterexample: None }).collect(),
         probes: report.probes.into_iter().map(|(name, reached)| (&*name.leak(), reached)).collect(),
         exercised: exercised.filter_map(|(branch, is_taken)| is_taken.then_some(branch)).collect(),
     };

@@ -1,10 +1,13 @@
-//! stateright's own checker within the default check: it explores one scope, and must count the states of the plain search.
+//! stateright's own checker within the default check. It explores the central scopes as sets of states. As a cross-check that
+//! needs no sets, it explores one smaller scope state by state, and must count the states of the plain search.
 
 use std::time::Duration;
 
 use model::search::{self, Engine, Method, Outcome, Progress, Request};
 
-/// The scope that both explore.
+pub(super) const CENTRAL: [&str; 3] = ["paxos-lease", "agreement", "lease"];
+
+/// The scope of the cross-check.
 pub(super) const SCOPE: &str = "paxos-lease-cut";
 
 /// What both searches have counted, and how long stateright took.

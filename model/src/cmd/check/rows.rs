@@ -5,11 +5,16 @@ use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
 use model::scope::{self, Scope, generated};
-use model::search::{Method, Outcome};
+use model::search::{Engine, Method, Outcome};
 use model::tell::report::{Table, grouped, trouble};
+use model_checker::internal::is_skipped;
 
 use super::reference::{self, Agreed};
 use crate::cmd::progress::columns;
+
+/// The two words of the table that a newcomer cannot know.
+const KEY: &str = "A scope is a small cluster with bounds, such as 3 servers, 2 views and 2 slots.\n\
+                   Every state that it can reach is checked, many at a time as one state set.\n\n";
 
 /// What has a row.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -28,6 +33,10 @@ struct Group {
     running: Vec<&'static str>,
     scopes: usize,
     passed: usize,
+    /// How many of them stateright's checker has explored.
+    by_stateright: usize,
+    /// Whether agreement or lease exclusivity was left out.
+    skips_claim: bool,
     distinct: usize,
     elapsed: Duration,
     /// The rows of its scopes, or below the row of a topic what went wrong in them.
@@ -73,18 +82,23 @@ impl Rows {
 
     pub(super) fn head(&self) -> String {
         match self.layout {
-            Layout::Topics => cells("topic", "scopes", self.method.engine.counts(), "seconds"),
+            Layout::Topics => {
+                KEY.to_owned() + &cells("topic", "scopes", self.method.engine.counts(), "seconds")
+            }
             Layout::ScopesByTopic | Layout::Scopes => self.table.head(),
         }
     }
 
     /// Takes a scope's outcome, and returns the lines that can be printed now.
-    pub(super) fn add(&mut self, outcome: &Outcome) -> String {
+    pub(super) fn add(&mut self, outcome: &Outcome, engine: Engine) -> String {
         self.violated |= !outcome.holds();
         let (name, lines) = (outcome.scope.name, self.lines(outcome));
         if let Some(group) = self.waiting.iter_mut().find(|group| group.running.contains(&name)) {
             group.running.retain(|other| *other != name);
             group.scopes += 1;
+            group.by_stateright += usize::from(engine == Engine::StaterightSets);
+            group.skips_claim |=
+                ["agreement", "lease exclusivity"].iter().any(|it| is_skipped(&outcome.scope, it));
             group.passed += usize::from(trouble(outcome).is_none());
             group.distinct += outcome.distinct;
             let second = self.stateright.filter(|_| name == reference::SCOPE).map(|it| it.elapsed);
@@ -119,7 +133,10 @@ impl Rows {
 
 impl Group {
     fn text(self, layout: Layout) -> String {
-        let Self { topic, scopes, passed, lines, .. } = self;
+        let Self { topic, scopes, passed, mut lines, .. } = self;
+        if layout == Layout::ScopesByTopic && self.by_stateright > 0 && passed > 0 {
+            lines += "  stateright's checker exhausted this scope.\n";
+        }
         match layout {
             _ if passed == 0 && lines.is_empty() => lines,
             Layout::ScopesByTopic if self.begins_topic => format!("\n{topic}\n{lines}"),
@@ -133,8 +150,15 @@ impl Group {
                     &format!("{:.1}", self.elapsed.as_secs_f64()),
                 );
                 let is_central = scope::topics().next().is_some_and(|(first, _)| first == topic);
-                let verdict = "  Agreement and lease exclusivity hold in every state of these scopes.\n";
-                row + if is_central && passed == scopes { verdict } else { &lines }
+                let who = match self.by_stateright {
+                    0 => "Our own search exhausted these scopes".into(),
+                    all if all == scopes => "stateright's checker exhausted these scopes".into(),
+                    some => format!(
+                        "stateright's checker exhausted {some} of these scopes, and our own search the rest"
+                    ),
+                };
+                let verdict = format!("  {who}:\n  agreement and lease exclusivity hold in every state.\n");
+                row + if is_central && passed == scopes && !self.skips_claim { &verdict } else { &lines }
             }
         }
     }

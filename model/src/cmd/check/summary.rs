@@ -13,9 +13,10 @@ pub(super) fn verdicts(outcomes: &[Outcome], worst: &RecoveryTimes) -> String {
     let checked = || outcomes.iter().filter(|outcome| outcome.tests(RECOVERABILITY));
     format!(
         "\nSafety:     agreement, lease exclusivity and {} more hold in all {} scopes.\n\
-         Progress:   every state of {} scopes recovers; of {}, despite a lasting\n            \
-         fault too. At worst in {:.1} election timeouts, without back-off.\n\
-         Refinement: every step is allowed by the machine that spec/PROOF.md proves.\n",
+         Progress:   from every state of {} scopes the servers finish their work,\n            \
+         and in {} also if one server or link stays down. That takes at\n            \
+         most {:.1} election timeouts, with no latency or back-off.\n\
+         Refinement: every step follows the abstract protocol that spec/PROOF.md proves.\n",
         PROPERTIES.len() - NAMED,
         grouped(outcomes.len()),
         grouped(checked().count()),

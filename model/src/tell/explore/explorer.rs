@@ -18,12 +18,14 @@ use stateright::Model;
 use super::walk::link;
 use super::{Error, broken, listen, narrated};
 use crate::search::{self, Engine, Outcome, Progress, Request};
-use crate::system::System;
 use crate::system::properties::{PROPERTIES, can_fail};
+use crate::system::{Action, System};
 use crate::tell::html::escaped;
 use crate::tell::replay::Run;
 use crate::tell::report::sentence;
 use crate::tell::why::{Steps, why};
+use crate::tell::{itf, notation};
+use crate::variants::Description;
 
 /// The memory that *Run to completion* may take.
 const MEMORY_BYTES_MAX: usize = 4 << 30;
@@ -36,8 +38,14 @@ const LAYOUT: (&str, &str) = (
 .path-list li:first-child { list-style: none }
 .main-flex-right { min-width: 0; flex-grow: 4 }
 svg.diagram { max-width: 100%; height: auto }
+a.is-ignored:after { content: none }
+.told { font-family: sans-serif; white-space: pre-wrap; margin: 0 0 0.6em }
+.told ul { margin: 0.2em 0 }
 </style><ol start="-1" class="path-list""#,
 );
+
+/// The Explorer says this of every action without a next state. Each is given its true reason instead.
+const IGNORED: (&str, &str) = ("Action ignored by model", "The search does not follow this step");
 
 /// The run for a stateright path: the index of the initial state, then each action's index among those offered. As in the
 /// Explorer, an action that the model ignores leaves the state unchanged; an invalid path shows no steps on the page.
@@ -106,7 +114,10 @@ impl Behind {
         let body = match (serde_json::from_slice(&body), url.strip_prefix("/.states")) {
             (Ok(steps), Some(path)) => checked_steps(judge, path, steps).to_string().into(),
             (Ok(view), None) => self.status(judge, view).to_string().into(),
-            (Err(_), _) if url == "/" => String::from_utf8_lossy(&body).replace(LAYOUT.0, LAYOUT.1).into(),
+            (Err(_), _) if url == "/" => String::from_utf8_lossy(&body)
+                .replace(LAYOUT.0, LAYOUT.1)
+                .replace(IGNORED.0, IGNORED.1)
+                .into(),
             (Err(_), _) => body,
         };
         Ok((status, body))
@@ -194,7 +205,18 @@ fn checked_steps(judge: &System, path: &str, mut steps: Value) -> Value {
         let broken = broken(judge, &run);
         step["properties"] = properties(&broken, path).into();
         if let Some(svg) = step["svg"].as_str() {
-            step["svg"] = (reasons(judge, &broken, &run) + svg).into();
+            step["svg"] = explained(judge, &broken, &run, svg).into();
+        }
+        match (&run[..], step["action"].as_str()) {
+            ([.., (last, _)], _) if step.get("state").is_some() => {
+                step["state"] = itf::complete(judge, last).into();
+            }
+            ([.., (before, Some(action)), _], Some(words)) => {
+                let is_beyond = matches!(*action, Action::At(server, input) if judge.local(before, server, input).outside);
+                let reason = if is_beyond { "leads beyond the scope's bounds" } else { "changes nothing" };
+                step["action"] = format!("{words} ({reason})").into();
+            }
+            _ => {}
         }
     }
     steps
@@ -205,11 +227,23 @@ fn properties(broken: &[&str], path: &str) -> Vec<Value> {
     broken.iter().map(|name| json!(["Always", name, path])).collect()
 }
 
-/// The explanations shown above a state's diagram.
-fn reasons(system: &System, broken: &[&str], run: &Steps) -> String {
-    let reason = |name: &&str| {
+/// A state's diagram, below what it breaks and the key to the notation. The long account of a failure of progress comes last.
+fn explained(system: &System, broken: &[&str], run: &Steps, svg: &str) -> String {
+    let paragraph = |html: &str| format!("<p class='told'>{html}</p>");
+    let (mut above, mut below) = (String::new(), String::new());
+    if let Some(Description { name, deviation, rule, .. }) = system.followed() {
+        above += &paragraph(&escaped(&format!("Variant {name}: {deviation}. What it changes: {rule}.")));
+    }
+    for name in broken {
         let why = escaped(&sentence(&why(system, name, run)));
-        format!("<p style='white-space: pre-wrap'>⚠️ Broken in this state: <b>{name}</b>. {why}</p>")
-    };
-    broken.iter().map(reason).collect()
+        let (first, rest) = why.split_once('\n').unwrap_or((&why, ""));
+        above += &paragraph(&format!("⚠️ Broken in this state: <b>{name}</b>. {first}"));
+        below += &paragraph(rest);
+    }
+    let scope = notation::as_started(system);
+    let notes = [format!("Bounds: {}.", scope.bounds())].into_iter().chain(notation::key(&scope, svg));
+    let key: String = notes.map(|note| format!("<li>{}</li>", escaped(&note))).collect();
+    format!(
+        "{above}<details open class='told'><summary>How the run starts, and how to read it</summary><ul>{key}</ul></details>{svg}{below}"
+    )
 }

@@ -17,7 +17,7 @@ use crate::search::onward::Begun;
 use crate::state::{Broken, Ghost, MESSAGES_MAX, MessageRef, NodeRef, State, WORDS, ones};
 use crate::step::Input;
 use crate::system::observer::Judged;
-use crate::system::properties::{PROPERTIES, RECOVERABILITY, REFINEMENT};
+use crate::system::properties::{BATCHES, NO_PANIC, PROPERTIES, RECOVERABILITY, REFINEMENT};
 use crate::system::tick::timed;
 use crate::system::{Action, System, reduction};
 use crate::tell::act::Act;
@@ -30,7 +30,7 @@ const MEMORY_BYTES_MAX: usize = 1 << 29;
 
 /// Whether a table can check a property: it must depend on a single state and not need the handlers.
 pub(super) fn judges(property: &str) -> bool {
-    property != REFINEMENT && property != RECOVERABILITY
+    ![REFINEMENT, RECOVERABILITY, NO_PANIC, BATCHES].contains(&property)
 }
 
 /// The table of a scope.

@@ -105,7 +105,7 @@ impl<'a> Closer<'a> {
                 let mut ghost = context.set.ghost;
                 if !edge.unobserved {
                     let key = (ghost.0.index, std::ptr::from_ref(edge.step) as usize);
-                    ghost = *ghosts.entry(key).or_insert_with(|| observer.advance(ghost, server, edge.step));
+                    ghost = *ghosts.entry(key).or_insert_with(|| observer.advance(ghost, &node, edge.step));
                 }
                 closure.add(context, (from, row.class), edge, ghost);
             }

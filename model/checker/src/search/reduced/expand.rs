@@ -10,6 +10,7 @@ use crate::scope::SERVERS_MAX;
 use crate::state::{NodeRef, Spent, State};
 use crate::step::Input;
 use crate::system::observer::Judged;
+use crate::system::properties::{NO_PANIC, REFINEMENT, bit};
 use crate::system::tick::{self, ClockFault};
 
 /// How a successor is reached.
@@ -30,6 +31,17 @@ pub(super) struct Advance {
     pub(super) result: &'static Judged,
 }
 
+impl Advance {
+    /// The properties that it violates by itself, as bits.
+    pub(super) fn violates(&self) -> u64 {
+        match self.result.meaning.refused {
+            Some(_) => bit(REFINEMENT),
+            None if self.result.has_panicked(&self.from) => bit(NO_PANIC),
+            None => 0,
+        }
+    }
+}
+
 /// What a tick does to a local set.
 #[derive(Clone, Copy)]
 struct Ticked {
@@ -37,7 +49,7 @@ struct Ticked {
     set: Option<SetId>,
     /// Whether time can make a difference to any of them.
     timed: bool,
-    /// Whether the machine rejects what the tick does to one of them.
+    /// Whether what the tick does to one of them violates a property.
     refused: bool,
 }
 
@@ -187,7 +199,7 @@ impl<'a> Expander<'a> {
         (timed && next != *set).then_some(next)
     }
 
-    /// Whether the machine rejects a tick in one of these local states.
+    /// Whether a tick violates a property in one of these local states.
     pub(super) fn refuses_tick(&mut self, set: SetId) -> bool {
         self.ticked(set, false).refused
     }
@@ -204,7 +216,7 @@ impl<'a> Expander<'a> {
         let ticked = Ticked {
             set: (!advances.is_empty()).then(|| set_of(&mut self.closer.rows, &mut self.targets, results)),
             timed: advances.iter().any(|advance| tick::timed(&advance.from)),
-            refused: advances.iter().any(|advance| advance.result.meaning.refused.is_some()),
+            refused: advances.iter().any(|advance| advance.violates() != 0),
         };
         self.ticked.insert((set, faulty), ticked);
         ticked

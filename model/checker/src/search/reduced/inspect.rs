@@ -19,7 +19,8 @@ use super::sets::{Aspect, LocalSet, Projection, StateSet, each_combination};
 use crate::scope::SERVERS_MAX;
 use crate::state::intern::{Wide, wide_hash};
 use crate::state::{GhostRef, MessageSet, NodeRef, Peer, State};
-use crate::system::properties::{REFINEMENT, place};
+use crate::system::properties::{BATCHES, QUESTION, RECOVERABILITY, bit};
+use crate::system::question::Question;
 use crate::system::tick::Tick;
 use crate::system::{Action, System};
 
@@ -56,7 +57,13 @@ impl Inspector {
         }
         let example = expander.example(set);
         let state = State { nodes: example, messages: MessageSet::default(), ghost: set.ghost };
+        if let Some(question) = &expander.rows().system.question {
+            return self.question(question, expander.rows(), set, &state);
+        }
         self.states(expander.rows(), set, &state);
+        if expander.rows().system.suspects_batches() {
+            self.batches(expander.rows(), set, example);
+        }
         for (place, server) in expander.rows().servers() {
             let closure = &expander.closures[place];
             for step in &closure.observed {
@@ -72,6 +79,37 @@ impl Inspector {
         }
         if expander.kinds_of_tick().next().is_some() {
             self.ticks(expander, set, example);
+        }
+    }
+
+    /// A user's question may read anything of the servers, so it is asked of every combination.
+    fn question(&mut self, question: &Question, rows: &Rows<'_>, set: &StateSet, example: &State) {
+        let properties = 1 << QUESTION;
+        match question {
+            Question::Always(holds) => {
+                let whole: Vec<_> = rows
+                    .servers()
+                    .map(|(at, _)| rows.sets[set.servers[at]].project(|it| it.0.hash))
+                    .collect();
+                let violated = |state: &State| if holds(state) { 0 } else { properties };
+                self.each_new(whole.iter(), wide_hash(&set.ghost.0.index), example, violated, None);
+            }
+            Question::Unreached(_, first) => self.violations.extend(first.get().map(|(before, action)| {
+                Violation { properties, nodes: before.nodes, action: Some(*action) }
+            })),
+        }
+    }
+
+    fn batches(&mut self, rows: &Rows<'_>, set: &StateSet, mut nodes: [NodeRef; SERVERS_MAX]) {
+        let messages: Vec<_> = set.messages.indices().map(|index| rows.messages[index]).collect();
+        let mut all = rows
+            .servers()
+            .flat_map(|(at, _)| rows.sets[set.servers[at]].nodes.iter().map(move |&it| (at, it)));
+        if let Some((at, node)) =
+            all.find(|&(_, node)| rows.system.unequal_batch_at(node, &messages).is_some())
+        {
+            nodes[at] = node;
+            self.violations.push(Violation { properties: bit(BATCHES), nodes, action: None });
         }
     }
 
@@ -93,9 +131,9 @@ impl Inspector {
             let restarted =
                 locals().map(|local| local.projection(Aspect::Recovery, |node| liveness.summary(node)));
             let chosen = wide_hash(&(1, &set.ghost.chosen));
-            let is_stuck = Cell::new(false);
+            let (is_stuck, recoverability) = (Cell::new(false), bit(RECOVERABILITY));
             let violated = |state: &State| {
-                let violated = if is_stuck.get() { 0 } else { system.broken_by_more(state) };
+                let violated = if is_stuck.get() { 0 } else { system.broken(state, recoverability) };
                 is_stuck.set(is_stuck.get() || violated != 0);
                 violated
             };
@@ -167,20 +205,20 @@ impl Inspector {
         self.each_new(facts, seed, &before, violated, Some(Action::At(server, step.input)));
     }
 
-    /// Refinement, of ticks.
+    /// The properties of ticks.
     fn ticks(&mut self, expander: &mut Expander<'_>, set: &StateSet, example: [NodeRef; SERVERS_MAX]) {
-        let properties = expander.rows().system.looked_for() & place(REFINEMENT).map_or(0, |at| 1 << at);
+        let wanted = expander.rows().system.looked_for();
         for (place, _) in expander.rows().servers() {
-            if properties == 0 || !expander.refuses_tick(set.servers[place]) {
+            if !expander.refuses_tick(set.servers[place]) {
                 continue;
             }
             let advances = expander.advances(set.servers[place], false);
-            let refused = advances.iter().find(|advance| advance.result.meaning.refused.is_some());
+            let refused = advances.iter().filter(|advance| advance.violates() & wanted != 0);
             self.violations.extend(refused.map(|advance| {
                 let mut nodes = example;
                 nodes[place] = advance.from;
                 let tick = Tick { fast: u8::from(advance.fast) << place, fault: None };
-                Violation { properties, nodes, action: Some(Action::Tick(tick)) }
+                Violation { properties: advance.violates(), nodes, action: Some(Action::Tick(tick)) }
             }));
         }
     }

@@ -85,13 +85,16 @@ impl LocalSet {
 
     /// The projection by `value`, which must be the same function whenever the aspect is.
     pub(super) fn projection(&self, aspect: Aspect, value: impl Fn(NodeRef) -> u64) -> &Projection {
-        self.projections[aspect as usize].get_or_init(|| {
-            let mut examples: Vec<_> = self.nodes.iter().map(|&node| (value(node), node)).collect();
-            examples.sort_by_key(|&(hash, _)| hash);
-            examples.dedup_by_key(|&mut (hash, _)| hash);
-            let hash = examples.iter().fold([0; 2], |all, (hash, _)| wide_hash(&(all, hash)));
-            Projection { examples: examples.into(), hash }
-        })
+        self.projections[aspect as usize].get_or_init(|| self.project(value))
+    }
+
+    /// The same, computed anew.
+    pub(super) fn project(&self, value: impl Fn(NodeRef) -> u64) -> Projection {
+        let mut examples: Vec<_> = self.nodes.iter().map(|&node| (value(node), node)).collect();
+        examples.sort_by_key(|&(hash, _)| hash);
+        examples.dedup_by_key(|&mut (hash, _)| hash);
+        let hash = examples.iter().fold([0; 2], |all, (hash, _)| wide_hash(&(all, hash)));
+        Projection { examples: examples.into(), hash }
     }
 }
 

@@ -8,11 +8,12 @@
 //! The goal is that a present member leads the present epoch with nothing left to finish and with its lease, that all healthy members have applied the
 //! same slots, and that no request or read waits at any of them.
 
-use spec::{Command, Incarnation, Membership, Role, ServerId, Slot, View};
+use spec::{Command, Incarnation, Membership, Phase, Role, ServerId, Slot, View};
 
 use super::{Network, Reason, Stuck};
 use crate::scope::SERVERS_MAX;
 use crate::state::{FactsRef, Node};
+use crate::system::quorums::is_quorum;
 
 /// Servers, as bits.
 pub(super) type Set = u8;
@@ -37,8 +38,7 @@ pub(super) struct Standing {
     epoch: Slot,
     voters: Set,
     pub(super) members: Set,
-    /// The smaller and the larger quorum.
-    quorums: (u8, u8),
+    membership: Membership,
     /// Whether it recovers a disk that it has really lost. A handler cannot excuse a server by saying so.
     lost: bool,
     /// The same for a damaged disk.
@@ -65,7 +65,7 @@ impl Standing {
     /// `opened`: the slots that opened the sessions before the run, which are no reason for a snapshot.
     pub(super) fn of(node: &Node, opened: Slot) -> Self {
         let (replica, history) = (&node.replica, node.replica.history());
-        let Membership { voters, phase1_quorum, phase2_quorum, .. } = replica.epoch().membership;
+        let membership = replica.epoch().membership.clone();
         let leading = match replica.role() {
             Role::Leading(leading) => Some(leading),
             Role::Follower | Role::Preparing(_) => None,
@@ -73,9 +73,9 @@ impl Standing {
         Self {
             facts: node.facts,
             epoch: replica.epoch().name,
-            voters: voters.iter().map(bit).sum(),
-            members: replica.epoch().membership.members().map(bit).sum(),
-            quorums: (phase1_quorum.min(phase2_quorum), phase1_quorum.max(phase2_quorum)),
+            voters: membership.voters.iter().map(bit).sum(),
+            members: membership.members().map(bit).sum(),
+            membership,
             lost: replica.recovering().is_some() && node.durable.incarnation > 0,
             named: named_disks(node),
             damaged: node.facts.lacks,
@@ -95,6 +95,13 @@ impl Standing {
             applied: replica.applied(),
             can_compact: replica.applied() > history.base().max(opened),
         }
+    }
+
+    /// Whether these servers are a quorum of its members, for each phase.
+    #[inline]
+    fn quorums(&self, servers: Set) -> [bool; 2] {
+        let servers = each(servers).collect();
+        [is_quorum(&self.membership, Phase::One, servers), is_quorum(&self.membership, Phase::Two, servers)]
     }
 
     /// Whether the load has anything to do at this server.
@@ -174,7 +181,7 @@ impl Moment<'_> {
     fn asked(&self, exempt: Option<ServerId>) -> Option<(Set, Slot)> {
         let healthy = ((1 << self.servers.len()) - 1) & !exempt.map_or(0, bit);
         let present = each(healthy).map(|server| self.at(server)).max_by_key(|server| server.epoch)?;
-        let is_quorum = |set: Set| (set & present.voters).count_ones() >= present.quorums.1.into();
+        let is_quorum = |set: Set| present.quorums(set) == [true; 2];
         let is_unnamed = |&server: &ServerId| {
             let disk = self.at(server).facts.incarnation;
             each(healthy).all(|other| self.at(other).named[usize::from(server.0)] < disk)
@@ -191,7 +198,8 @@ impl Moment<'_> {
                 && (!self.at(other).damaged || (is_quorum(able) && healthy & bit(other) != 0))
         };
         let recovers = |&asker: &ServerId| {
-            present.quorums.0 > 1 && each(present.voters & !bit(asker)).all(|other| answers(asker, other))
+            each(present.voters).all(|alone| present.quorums(bit(alone)) == [false; 2])
+                && each(present.voters & !bit(asker)).all(|other| answers(asker, other))
         };
         let returning: Set = if lost == 0 { 0 } else { each(lost).filter(recovers).map(bit).sum() };
         let concerned =
@@ -203,7 +211,7 @@ impl Moment<'_> {
     /// can catch up. A failed disk may have erased the only change that named the members, who have no reason to speak to the rest.
     fn in_touch(&self, servers: Set, members: Set) -> Set {
         let sound = self.those(servers, |server| !server.lost && !server.damaged);
-        let has_quorum = |server: &Standing| (server.voters & sound).count_ones() >= server.quorums.1.into();
+        let has_quorum = |server: &Standing| server.quorums(sound) == [true; 2];
         let first = (servers & members) | self.those(sound, has_quorum);
         each(servers)
             .fold(first, |known, _| known | self.those(servers, |server| server.members & known != 0))

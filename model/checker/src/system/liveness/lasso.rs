@@ -112,15 +112,16 @@ impl Recording {
         let node = |state| liveness.stepper.intern(servers.node(state).clone());
         let between = |(after, up_to): Turn| {
             let given = self.given.iter().filter(|given| after < given.time && given.time <= up_to);
-            let happened = given.map(|&Given { time, server, state, input }| {
+            let happened = given.filter_map(|&Given { time, server, state, input }| {
                 let local = liveness
                     .told
                     .get(node(state), input.code(), || liveness.stepper.step(node(state), input).0);
-                Happened { time, server, input, local }
+                let shows = matches!(input, Input::Deliver(_))
+                    || !local.effects.is_empty()
+                    || local.has_panicked(&node(state));
+                shows.then_some(Happened { time, server, input, local })
             });
-            happened
-                .filter(|it| matches!(it.input, Input::Deliver(_)) || !it.local.effects.is_empty())
-                .collect()
+            happened.collect()
         };
         Lasso {
             network: failure.conditions.network,

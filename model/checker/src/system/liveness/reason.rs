@@ -24,6 +24,8 @@ pub enum Reason {
     Flood,
     /// The safety property of this name is violated.
     Unsafe(&'static str),
+    /// The handlers of this server panic, with this message.
+    Panic(ServerId, &'static str),
 }
 
 impl Reason {
@@ -33,9 +35,12 @@ impl Reason {
             Self::Stuck(stuck) => stuck,
             Self::ReadWaits(server) => Stuck::Waiting(server),
             Self::Recovering(server) => Stuck::MayNotVote(server),
-            Self::NoRead | Self::Endless(_) | Self::Grows(_) | Self::Flood | Self::Unsafe(_) => {
-                Stuck::NoProgress
-            }
+            Self::NoRead
+            | Self::Endless(_)
+            | Self::Grows(_)
+            | Self::Flood
+            | Self::Unsafe(_)
+            | Self::Panic(..) => Stuck::NoProgress,
         }
     }
 }
@@ -50,6 +55,7 @@ impl std::fmt::Display for Reason {
             Self::Endless(server) => write!(f, "server {server} answers its own messages for ever"),
             Self::Grows(server) => write!(f, "the state of server {server} grows without bound"),
             Self::Flood => write!(f, "the messages in flight grow without bound"),
+            Self::Panic(server, panic) => write!(f, "server {server} has {panic}"),
             Self::Unsafe(property) => write!(f, "'{property}' is violated"),
         }
     }

@@ -14,10 +14,10 @@ use super::abstraction::{leading, view_of};
 use super::act::Act;
 use super::guards::Refused;
 use super::judge::Judge;
-use super::memberships::is_quorum;
 use crate::scope::Value;
 use crate::state::{Choice, NOW, Node};
 use crate::step::Input;
+use crate::system::quorums::is_quorum;
 
 /// Refuses a step unless its record is `justified`.
 pub(super) fn require(justified: bool, otherwise: Refused) -> Verdict {

@@ -3,6 +3,7 @@
 use spec::{Membership, Phase, ServerId, ServerSet, Slot};
 
 use crate::scope::Scope;
+use crate::system::quorums::is_quorum;
 
 /// The memberships that a scope's epochs can have.
 pub(super) struct Memberships {
@@ -62,15 +63,6 @@ impl Memberships {
         all.dedup();
         all
     }
-}
-
-/// Whether these servers include a quorum. The handlers' rule is not asked, because it is under test.
-pub(super) fn is_quorum(membership: &Membership, phase: Phase, servers: ServerSet) -> bool {
-    let needed = match phase {
-        Phase::One => membership.phase1_quorum,
-        Phase::Two => membership.phase2_quorum,
-    };
-    servers.intersection(membership.voters).len() >= needed
 }
 
 /// The number of the founders' membership.

@@ -1,0 +1,87 @@
+//! What stateright's Explorer shows of a run is enough to understand it.
+
+use std::collections::{HashMap, HashSet};
+
+use model::scope::{self, Reductions};
+use model::simulate::{Plan, walk, wide};
+use model::step::Input;
+use model::system::{Action, System};
+use model::tell::words;
+use model::variants::Variant;
+use serde_json::Value;
+
+use crate::command::Explorer;
+
+fn steps(explorer: &Explorer, path: &str) -> Vec<Value> {
+    explorer.json(&format!("/.states/{path}")).as_array().unwrap().clone()
+}
+
+#[test]
+fn a_failure_of_progress_is_drawn_with_its_cycle_its_fault_and_a_key() {
+    let explorer = Explorer::start(&["--variant", "deaf-candidate-hears"]);
+    let (before, last) = explorer.links[0].split_once("#/steps/").unwrap().1.rsplit_once('/').unwrap();
+    let step = &steps(&explorer, before)[last.parse::<usize>().unwrap()];
+    let (key, rest) = step["svg"].as_str().unwrap().split_once("<svg").unwrap();
+    let drawing = rest.split_once("</svg>").unwrap().0;
+    for words in ["Lasting fault: server", "The cycle, which repeats", ", hears)", "lost: "] {
+        assert!(drawing.contains(words), "{words}: {drawing}");
+    }
+    assert!(
+        key.contains("ballot") && key.contains("before the run") && key.contains("hears the receiver"),
+        "{key}"
+    );
+}
+
+#[test]
+fn states_read_alike_only_if_they_are_equal_and_a_step_beyond_the_bounds_says_so() {
+    let explorer = Explorer::start(&["lease-restart"]);
+    let system = System::new(scope::named("lease-restart").unwrap(), Variant::Correct, Reductions::ON);
+    let (mut state, mut path) = (system.initial_state(), "0".to_owned());
+    let (mut printed, mut reasons) = (HashMap::new(), HashSet::new());
+    for words in [
+        "0 stands",
+        "1 receives Prepare",
+        "0 receives Promise",
+        "0 asks",
+        "1 receives Renew",
+        "0 receives Grant",
+    ] {
+        let (steps, actions) = (steps(&explorer, &path), system.actions(&state));
+        let named = |at: usize| steps[at]["action"].as_str().unwrap();
+        for (at, &action) in actions.iter().enumerate() {
+            match system.next_state(&state, action) {
+                Some(next) => {
+                    assert_eq!(*printed.entry(steps[at]["state"].to_string()).or_insert(next), next);
+                }
+                None => _ = reasons.insert(named(at).to_owned()),
+            }
+        }
+        let at = (0..steps.len()).find(|&at| named(at).contains(words)).unwrap();
+        (state, path) = (system.next_state(&state, actions[at]).unwrap(), format!("{path}/{at}"));
+    }
+    assert!(reasons.contains("server 0 asks for the lease (leads beyond the scope's bounds)"), "{reasons:?}");
+    assert!(reasons.iter().any(|it| it.ends_with("(changes nothing)")), "{reasons:?}");
+    assert!(!explorer.ask("GET", "/stateright").contains("ignored by model"));
+}
+
+#[test]
+fn different_messages_of_a_run_never_print_alike() {
+    let plan = Plan {
+        scope: wide(3),
+        variant: Variant::Correct,
+        reductions: Reductions::ON,
+        seed: 1,
+        steps_max: 300,
+    };
+    let mut count = 0;
+    for number in 0..100 {
+        let mut printed = HashMap::new();
+        for action in walk(&plan, number).run.into_iter().filter_map(|(_, action)| action) {
+            if let Action::At(_, Input::Deliver(sent)) = action {
+                assert_eq!(*printed.entry(words::action(action)).or_insert(sent), sent);
+            }
+        }
+        count += printed.len();
+    }
+    assert!(count > 1_000, "{count}");
+}
