@@ -8,6 +8,7 @@
 #   ci/model.sh check --fast    without the plain search, the scopes that take long, and those that only variants have
 #   ci/model.sh stateright      stateright's search has the table's counts too
 #   ci/model.sh oracles         all searches find every variant, and the reduced one covers the states of the plain one
+#   ci/model.sh examples        the examples of `model` and `spec` do what they say
 #   ci/model.sh prove           z3 proves every obligation of the machines in spec/proof
 #   ci/model.sh prove --both    cvc5 too, and neither refutes one
 #   ci/model.sh necessity       every guard, invariant and axiom is needed, as model/tables/proof.md says
@@ -60,10 +61,12 @@ scopes() {
     demand "at least $GENERATED_MIN scopes are generated" "[.scopes[] | select($GENERATED)] | length >= $GENERATED_MIN"
     demand "stateright has explored a scope with views, a lease and two slots" \
         'any(.scopes[]; .stateright.distinct > 0 and (.bounds | .views > 1 and .slots > 1 and .lease != null))'
+    demand "stateright's checker has exhausted the central scopes" \
+        '[.scopes[] | select(.engine == "stateright-sets") | .name] == ["paxos-lease", "agreement", "lease"]'
     demand "all is well" '.ok == true and all(.scopes[]; .ok != false)'
-    # How many sets are expanded depends a little on the order of the search.
+    # How many sets are expanded depends a little on the order of the search. In stateright's order they are about a sixth more.
     demand "each hand-written scope has about as many state sets as model/tables/scopes.md says" \
-        "$(published)"' as $published | all(.scopes[] | select('"$GENERATED"' | not); (.distinct / $published[.name].sets - 1 | fabs) <= '$SETS_TOLERANCE')'
+        "$(published)"' as $published | all(.scopes[] | select('"$GENERATED"' | not); (.distinct / $published[.name].sets / (if .engine == "stateright-sets" then 1.15 else 1 end) - 1 | fabs) <= '$SETS_TOLERANCE')'
     ((code == 0)) || fail "model check ended with exit code $code"
 }
 
@@ -133,7 +136,21 @@ prove() {
     ((code == 0)) || fail "model prove ended with exit code $code"
 }
 
+# example PACKAGE NAME CODE TEXT [ARGUMENT]: it must end with this code, and print this text.
+example() {
+    local said code=0
+    said=$(cargo run --quiet --locked -p "$1" --example "$2" -- "${@:5}") || code=$?
+    [[ $code == "$3" && $said == *"$4"* ]] || fail "example $2 ${*:5} ended with exit code $code, and printed: $said"
+    tail -n 1 <<<"$said"
+}
+
 case ${1:-} in
+    examples)
+        example model paxos 0 'Agreement and lease exclusivity hold'
+        example model paxos 10 'violates lease exclusivity' bug
+        example model ask 0 'that are chosen: true'
+        example spec own_io 0 '[10, 20, 30]'
+        ;;
     check | scopes | variants | plain | stateright | prove)
         report=$(mktemp)
         trap 'rm -f "$report"' EXIT
@@ -146,5 +163,5 @@ case ${1:-} in
         need_solver z3
         cargo test --quiet --locked -p model --test all proof::every_guard -- --ignored
         ;;
-    *) fail "usage: ci/model.sh scopes | variants | plain | check [--fast] | stateright | oracles | prove [--both] | necessity" ;;
+    *) fail "usage: ci/model.sh scopes | variants | plain | check [--fast] | stateright | oracles | examples | prove [--both] | necessity" ;;
 esac
