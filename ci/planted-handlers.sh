@@ -3,7 +3,7 @@
 # sources, in target/planted-handlers, where it leaves what each check printed.
 #
 # A bug is a patch in ci/planted-handlers/. Its first line says what is wrong, and the one that begins with `Complaint:` has a regular
-# expression for what the check must say.
+# expression for what the check must say. `Check:` gives the check arguments, and `Exit:` another exit code: 0 for a change that is safe.
 #
 # ci/planted-handlers.sh NAME...: only these.
 source "$(dirname "$0")/env.sh"
@@ -23,13 +23,15 @@ missed=()
 for name in "${names[@]}"; do
     patch=ci/planted-handlers/$name.patch log=$work/$name.log code=0
     [[ -f $patch ]] || fail "there is no $patch"
+    read -ra arguments <<<"$(sed -n 's/^Check: //p' "$patch")"
+    expected=$(sed -n 's/^Exit: //p' "$patch")
     patch --quiet --directory "$work/sources" --strip 1 <"$patch"
-    (cd "$work/sources" && cargo run --quiet --locked -p model --target-dir "$work/target" -- check --save "$work/runs") >"$log" 2>&1 || code=$?
+    (cd "$work/sources" && cargo run --quiet --locked -p model --target-dir "$work/target" -- check "${arguments[@]}" --save "$work/runs") >"$log" 2>&1 || code=$?
     patch --quiet --reverse --directory "$work/sources" --strip 1 <"$patch"
-    if ((code == VIOLATED || code == STUCK)) && grep -qE "$(sed -n 's/^Complaint: //p' "$patch")" "$log"; then
-        echo "$name: $(grep -m 1 BROKEN "$log" | sed 's/ .*BROKEN//')"
+    if [[ $code =~ ^(${expected:-$VIOLATED|$STUCK})$ ]] && grep -qE "$(sed -n 's/^Complaint: //p' "$patch")" "$log"; then
+        echo "$name: exit code $code$(grep -m 1 BROKEN "$log" | sed 's/ .*BROKEN//')"
     else
         missed+=("$log")
     fi
 done
-((${#missed[@]} == 0)) || fail "some bugs were not found, or not by the expected check: see ${missed[*]}"
+((${#missed[@]} == 0)) || fail "some changes did not get the expected verdict: see ${missed[*]}"
