@@ -6,8 +6,8 @@
 //! connected while no link between them is cut, flapping or congested, even if up to `CONNECTED_LOSS_PERCENT` of all datagrams
 //! are lost and others are delayed, corrupted or duplicated. The check must hold whatever the other servers do or receive.
 //!
-//! While the same majority can talk and any client is waiting, some client must be answered every two seconds ([`SILENCE_MAX`]),
-//! and each client within six ([`WAIT_MAX`]). Every client can reach all of such a majority: client links are cut only at a deaf
+//! While the same majority can talk and any client is waiting, some client must be answered every two seconds (`SILENCE_MAX`),
+//! and each client within six (`WAIT_MAX`). Every client can reach all of such a majority: client links are cut only at a deaf
 //! or mute server, which is not connected to any other.
 //!
 //! The voters of a new epoch count only while they can find out that it has begun: a server that is well has learnt that, or a

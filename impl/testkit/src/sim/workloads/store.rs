@@ -1,4 +1,4 @@
-//! The key-value store, laid out as in a real cluster, with its clients and its operator. One [reference map](crate::sim::checks::reference)
+//! The key-value store, laid out as in a real cluster, with its clients and its operator. One reference map (`checks::reference`)
 //! judges every reader.
 
 pub mod activity;

@@ -2,7 +2,7 @@
 //! so it can tell when a server should have detected one.
 //!
 //! A server cannot detect a peer's clock fault instantly, nor may it use what it knew before a restart. While a group's leader
-//! relies on a clock beyond the bound, two servers may hold that group's lease, and reads may be stale until [`EXCUSED_FOR`] later.
+//! relies on a clock beyond the bound, two servers may hold that group's lease, and reads may be stale until `EXCUSED_FOR` later.
 //! Nothing else is excused, including alarms about clocks that have always kept the bound.
 
 use std::collections::{BTreeMap, BTreeSet};

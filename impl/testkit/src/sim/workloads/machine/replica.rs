@@ -1,4 +1,4 @@
-//! The state machine that a simulated server runs: the user's, with every call reported to the [`History`].
+//! The state machine that a simulated server runs: the user's, with every call reported to the `History`.
 //!
 //! Requests carry an id, and snapshots their position. The user's machine sees neither.
 
