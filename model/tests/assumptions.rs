@@ -56,8 +56,9 @@ fn a_panic_is_no_pass_even_if_its_property_is_skipped() {
 fn symmetry_is_given_up_just_where_servers_or_updates_differ() {
     let alike = Scope { slots: 1, views: 1, ..Scope::custom() };
     let cut = Scope { cut: Some([(0, 1); 3]), ..alike.clone() };
-    let evicting = Scope { sessions_max: Some(1), ..alike.clone() };
-    for (scope, expected) in [(alike, (false, false)), (cut, (true, false)), (evicting, (false, true))] {
+    // Updates that wait for an election are proposed in the order of their sessions.
+    let waiting = Scope { servers: 2, slots: 2, forward: true, ..alike.clone() };
+    for (scope, expected) in [(alike, (false, false)), (cut, (true, false)), (waiting, (false, true))] {
         for engine in ENGINES {
             let outcome = explore(engine, &scope);
             let limits = outcome.scope.limits;
