@@ -111,6 +111,7 @@ pub(super) fn json(hosts: &Hosts, report: &Report) -> Map<String, Value> {
         })
     });
     Map::from_iter([
+        ("engine".into(), model::search::Engine::Reduced.name().into()),
         ("processes".into(), processes.collect()),
         ("resumed".into(), report.resumed_sets.into()),
         ("sequential".into(), report.sequential_sets.into()),
