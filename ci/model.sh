@@ -63,6 +63,7 @@ scopes() {
         'any(.scopes[]; .stateright.distinct > 0 and (.bounds | .views > 1 and .slots > 1 and .lease != null))'
     demand "stateright's checker has exhausted the central scopes" \
         '[.scopes[] | select(.engine == "stateright-sets") | .name] == ["paxos-lease", "agreement", "lease"]'
+    demand "the models of the decisions hold" '(.decisions | length) > 0 and all(.decisions[]; .counterexample == null)'
     demand "all is well" '.ok == true and all(.scopes[]; .ok != false)'
     # How many sets are expanded depends a little on the order of the search. In stateright's order they are about a sixth more.
     demand "each hand-written scope has about as many state sets as model/tables/scopes.md says" \

@@ -26,6 +26,8 @@ const ENTRIES: TableDefinition<'_, u64, &[u8]> = TableDefinition::new("entries")
 const RESULTS: TableDefinition<'_, u64, u64> = TableDefinition::new("results");
 /// A start asks for the results since the server's last snapshot, so this is well above `snapshot_slots`.
 const RESULTS_KEPT: u64 = 1_000_000;
+/// Ties the database to its server. No snapshot has it, and a restore keeps it.
+const ORIGIN: TableDefinition<'_, (), u64> = TableDefinition::new("origin");
 
 struct Ledger(Database);
 
@@ -35,6 +37,7 @@ impl Ledger {
         let transaction = database.begin_write()?;
         transaction.open_table(ENTRIES)?;
         transaction.open_table(RESULTS)?;
+        transaction.open_table(ORIGIN)?;
         transaction.commit()?;
         Ok(Self(database))
     }
@@ -108,6 +111,18 @@ impl StateMachine for Ledger {
     fn recall(&self, slot: Slot) -> Option<Vec<u8>> {
         let number = or_stop(|| Ok(self.0.begin_read()?.open_table(RESULTS)?.get(slot.0)?))?;
         Some(number.value().to_string().into())
+    }
+
+    fn origin(&self) -> Option<u64> {
+        or_stop(|| Ok(self.0.begin_read()?.open_table(ORIGIN)?.get(())?)).map(|origin| origin.value())
+    }
+
+    fn set_origin(&mut self, origin: u64) {
+        or_stop(|| {
+            let transaction = self.0.begin_write()?;
+            transaction.open_table(ORIGIN)?.insert((), origin)?;
+            Ok(transaction.commit()?)
+        });
     }
 
     /// A read transaction is a view that later updates do not change.

@@ -275,6 +275,7 @@ fn between() -> Vec<PeerMessage<Message<Payload>>> {
             commands: vec![update(), Command::NoOp],
         }),
         PeerMessage::Votes(spec::internal::Votes { view: VIEW, first: Slot(9), count: 300 }),
+PeerMessage::InheritedHash(StateHash { slot: Slot(64), hash: 0xC0FFEE }, 9),
     ];
     messages().into_iter().map(PeerMessage::Protocol).chain(others).collect()
 }
@@ -302,6 +303,7 @@ fn name_of_between(between: &PeerMessage<Message<Payload>>) -> &'static str {
         PeerMessage::Failed(..) => "failed",
         PeerMessage::Proposals(_) => "proposals",
         PeerMessage::Votes(_) => "votes",
+        PeerMessage::InheritedHash(..) => "inherited-hash",
     }
 }
 

@@ -92,3 +92,34 @@ fn the_record_that_breaks_an_invariant_of_the_handlers_ends_the_start_and_is_nam
     let named = said.lines().find(|line| line.contains("invariant violated")).unwrap_or_default();
     assert!(named.contains("(2, Learnt") && named.contains("4711"), "{said}");
 }
+
+#[test]
+fn a_commit_that_contradicts_a_committed_slot_stops_the_server() {
+    use leasehold_engine::internal::PeerMessage;
+    use leasehold_transport::{Origin, Sender, Socket};
+    use spec::Message;
+
+    let (data, addresses) = (tempfile::tempdir().unwrap(), free_addresses(2).unwrap());
+    let config = NodeConfig::new(0, data.path().to_owned(), addresses.clone());
+    data::init(&config).unwrap();
+    let node = Node::start(&config, Fragile).unwrap();
+    let origin = Origin { cluster: config.cluster, sender: Sender::Server(1), generation: 1 };
+    let mut peer = Socket::bind(addresses[1], origin, config.datagram_bytes(), None).unwrap();
+    let commit = |nonce| {
+        PeerMessage::Protocol(Message::<u8>::Commit {
+            first: Slot(1),
+            commands: vec![spec::Command::Open { nonce }],
+        })
+    };
+    crate::support::wait_until("it stops", || {
+        for message in
+            [PeerMessage::Settings { settings: config.settings(), asks: false }, commit(1), commit(2)]
+        {
+            let _ = peer.send(addresses[0], 0, &message);
+        }
+        peer.flush();
+        node.is_finished()
+    });
+    let said = node.stop().unwrap_err().to_string();
+    assert!(said.starts_with("group 0: server 1 has committed another value for slot 1"), "{said}");
+}

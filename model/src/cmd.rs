@@ -5,6 +5,7 @@
 mod messages;
 
 pub(crate) mod check;
+pub(crate) mod decisions;
 mod deprecated;
 mod distribution;
 pub(crate) mod explore;

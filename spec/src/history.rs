@@ -10,6 +10,9 @@ use serde::{Deserialize, Serialize};
 use crate::command::{Command, Value};
 use crate::view::View;
 
+/// No room is kept for a longer gap. A log whose snapshot is lost may begin at any slot, and that of a restored cluster above 2⁴⁰.
+const DENSE_GAP_MAX: usize = 1 << 20;
+
 /// A position in the replicated log (`updateSeq`, Figure 5.1). The first is 1.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Slot(pub u64);
@@ -70,7 +73,7 @@ pub struct History<V> {
     base: Slot,
     /// What the slots above `floor` hold, in order.
     entries: VecDeque<Option<Entry<V>>>,
-    /// The base; where the snapshot up to there is lost, what the base was.
+    /// The base; where the snapshot up to there is lost, what the base was, or the end of a long gap.
     floor: Slot,
     /// What the slots above `base` and up to `floor` hold: what was learnt again since the snapshot is lost.
     below: BTreeMap<Slot, Entry<V>>,
@@ -232,6 +235,11 @@ impl<V: Value> History<V> {
         if slot > self.committed {
             let before = self.entry(slot).map_or(0, |entry| entry.command.size_bytes());
             self.ahead_bytes = self.ahead_bytes + entry.command.size_bytes() - before;
+        }
+        if self.index(slot).is_some_and(|index| index.saturating_sub(self.entries.len()) > DENSE_GAP_MAX) {
+            let held = (self.floor.0 + 1..).zip(self.entries.drain(..));
+            self.below.extend(held.filter_map(|(slot, entry)| Some((Slot(slot), entry?))));
+            self.floor = Slot(slot.0 - 1);
         }
         match self.index(slot) {
             Some(index) => {

@@ -251,6 +251,13 @@ mod tests {
     }
 
     #[test]
+    fn a_log_that_begins_at_a_high_slot_without_its_snapshot_takes_no_memory_for_the_gap() {
+        let slots = [2, 1 << 40, (1 << 40) + 1];
+        let durable: Durable<u8> = [slots[0], slots[2], slots[1]].map(vote).into_iter().collect();
+        assert!(durable.history.above(Slot::NONE).map(|(slot, _)| slot.0).eq(slots));
+    }
+
+    #[test]
     fn an_older_snapshot_changes_nothing() {
         let mut durable: Durable<u8> = [snapshot(5), vote(6)].into_iter().collect();
         let before = durable.clone();

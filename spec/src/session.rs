@@ -36,6 +36,12 @@ impl Sessions {
         self.place(session).ok().map(|at| self.0[at].1.sequence)
     }
 
+    /// The slot of a session's latest update, if that has this sequence number.
+    pub(crate) fn slot_of(&self, session: SessionId, sequence: u64) -> Option<Slot> {
+        let latest = self.0[self.place(session).ok()?].1;
+        (latest.sequence == sequence).then_some(latest.used)
+    }
+
     /// Opens the session of `slot`; returns the one that had to make room, if the table held `limit`.
     pub(crate) fn open(&mut self, slot: Slot, limit: usize) -> Option<SessionId> {
         let evicted = (self.0.len() >= limit)

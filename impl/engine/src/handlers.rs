@@ -4,6 +4,7 @@
 //! that variant's faults at the handler boundary, to show which variants can be detected from outside (the example `detection`). The
 //! variant is chosen when a server starts.
 
+use spec::internal::{Batch, SendRun};
 use spec::{Config, ConfigError, Durable, Effect, Effects, LocalTime};
 
 use crate::payload::Payload;
@@ -66,4 +67,29 @@ pub(crate) fn step_of_variant(
     let cause = Cause::of(&input);
     spec::internal::under(rules, replica, |replica| rules.variant().give(replica, input, now, effects));
     rules.effects(replica, cause, effects.drain()).into_iter()
+}
+
+/// Whether the handlers may be given batches. Some variants put their faults into single inputs and effects.
+pub(crate) fn takes_batches(rules: RuleSet) -> bool {
+    #[cfg(feature = "variants")]
+    return !rules.changes_boundary();
+    #[cfg(not(feature = "variants"))]
+    matches!(rules, spec::Paxos)
+}
+
+/// Passes a batch to a replica.
+#[cfg_attr(not(feature = "variants"), expect(unused_variables))]
+pub(crate) fn step_batch(
+    rules: RuleSet,
+    replica: &mut Replica,
+    batch: Batch<Payload>,
+    now: LocalTime,
+    effects: &mut Effects<Payload>,
+) -> Option<SendRun<Payload>> {
+    #[cfg(feature = "variants")]
+    return spec::internal::under(rules, replica, |replica| {
+        spec::internal::step_batch(replica, batch, now, effects)
+    });
+    #[cfg(not(feature = "variants"))]
+    spec::internal::step_batch(replica, batch, now, effects)
 }

@@ -5,11 +5,13 @@ use std::time::Duration;
 
 use leasehold_transport::Network;
 use leasehold_transport::internal::{Key, PacedSocket};
+use spec::internal::apply::{Directory, Trust};
 use spec::{LocalTime, ServerId, Span};
 
 use crate::clock::Clock;
 pub use crate::failure::Failure;
-pub use crate::host::executor::Taken;
+pub use crate::host::consistency::diverged;
+pub use crate::host::executor::{Taken, frozen_state};
 use crate::host::{Done, chain};
 use crate::payload::Payload;
 pub use crate::peer_message::PeerMessage;
@@ -31,6 +33,7 @@ pub use crate::storage::wal::settings::write as write_note;
 use crate::telemetry::LatestReport;
 pub use crate::telemetry::paths::{Path, Paths};
 use crate::trace::{Verdict, Verifier};
+pub use crate::trust::{LACKS_STATE, check_applier, dispute_alarm, start_applier};
 use crate::wire::Ask;
 
 /// What a group of a merged cluster answers to bytes that it does not know. Servers compare it, so it must not change.
@@ -132,6 +135,21 @@ pub fn freeze(
     done: Done<Taken>,
 ) {
     server.freeze(group, done);
+}
+
+/// What the data directory says of the state machine behind merged groups.
+pub fn merged_directory(
+    server: &mut Server<impl Clock, impl Storage, impl Network, impl StateMachine>,
+) -> Directory {
+    server.merged_directory()
+}
+
+/// Stores a change of that.
+pub fn store_merged_trust(
+    server: &mut Server<impl Clock, impl Storage, impl Network, impl StateMachine>,
+    trust: Trust,
+) -> Result<(), Stopped> {
+    Ok(server.store_merged_trust(trust)?)
 }
 
 /// Has `gate` judge every request from the network.

@@ -50,6 +50,18 @@ pub enum Reason {
          Move that data away, and start with an empty machine"
     )]
     MachineAhead(Slot),
+    /// A state machine's [origin](crate::state_machine::StateMachine::origin) is not the one that this server gave it.
+    #[error(
+        "the state machine's data names another origin than this data directory gave it, so it is of another cluster, server or \
+         group. Start with the right data, or with an empty machine"
+    )]
+    OtherOrigin,
+    /// Something that the protocol rules out has happened. The text says what.
+    #[error(
+        "{0}. That cannot happen unless a disk or memory is damaged, a server was initialised twice, or Leasehold has a bug. This \
+         server stops so that it does not spread. Keep all data directories for investigation"
+    )]
+    Invariant(String),
 }
 
 impl Reason {

@@ -24,8 +24,8 @@ pub const ANSWER_BYTES_MAX: usize = 16 << 20;
 /// `impl/examples/seats.rs` in the repository is a complete example, with snapshots.
 ///
 /// In a node, [`Self::apply`], [`Self::query`], [`Self::snapshot`] and [`Self::restore`] may take as long as they need: only this
-/// server's clients wait, while it goes on voting and renewing its lease. A large state spares them the last two by
-/// [`Self::freeze`], [`Self::loader`] and [`Self::install`].
+/// server's clients wait, while it goes on voting. If it leads and calls have waited for a second, it hands over to a voter whose
+/// machine keeps up. A large state spares them the last two by [`Self::freeze`], [`Self::loader`] and [`Self::install`].
 ///
 /// All of a server's machines share one thread, and a start applies the log before the server votes. At a backlog of 64 MiB, the server
 /// takes updates only as fast as it applies them, and says that it is busy.
@@ -86,7 +86,8 @@ pub trait StateMachine {
     /// another thread.
     ///
     /// # Errors
-    /// If `loaded` is not what this machine's loader makes. The server then stops.
+    /// If `loaded` is not what this machine's loader makes. The server then stops, and has stored the snapshot: reject bytes in
+    /// the loader.
     fn install(&mut self, loaded: &mut (dyn Any + Send)) -> Result<(), NotASnapshot> {
         let _ = loaded;
         Err(NotASnapshot("this program implements `loader`, and must implement `install` too".into()))
@@ -110,6 +111,17 @@ pub trait StateMachine {
     fn recall(&self, slot: Slot) -> Option<Vec<u8>> {
         let _ = slot;
         None
+    }
+
+    /// For such a machine: what [`Self::set_origin`] has stored. With it, a start refuses the data of another cluster, server or
+    /// group. Without it, a start notices that only if the data is older than the data directory, or ahead of the cluster.
+    fn origin(&self) -> Option<u64> {
+        None
+    }
+
+    /// Stores a number that ties the machine's data to this server's data directory. Keep it out of snapshots, and across a restore.
+    fn set_origin(&mut self, origin: u64) {
+        let _ = origin;
     }
 
     /// For machines that depend on time: called a few times a second at the leader, with its local clock, which is not comparable
@@ -209,6 +221,14 @@ impl<S: StateMachine + ?Sized> StateMachine for Box<S> {
 
     fn recall(&self, slot: Slot) -> Option<Vec<u8>> {
         (**self).recall(slot)
+    }
+
+    fn origin(&self) -> Option<u64> {
+        (**self).origin()
+    }
+
+    fn set_origin(&mut self, origin: u64) {
+        (**self).set_origin(origin);
     }
 
     fn extension(&self) -> Option<&dyn Extension> {

@@ -6,9 +6,10 @@
 use std::net::SocketAddr;
 
 use serde::{Deserialize, Serialize};
-use spec::{Change, Command, Incarnation, Refusal, ServerId, SessionId, Slot, Update, View};
+#[doc(inline)]
+pub use spec::internal::fencing::{Fenced, LogExtent};
+use spec::{Change, Command, Refusal, ServerId, SessionId, Slot, Update, View};
 
-use crate::generation::Generation;
 use crate::members::Members;
 use crate::payload::Payload;
 pub use crate::settings::Settings;
@@ -63,38 +64,6 @@ pub enum PeerMessage<M> {
     Request(Request),
     /// The answer to [`Self::Request`].
     Response(Response),
-}
-
-/// The number of records ever written to a server's log, including those since removed. Sent periodically.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub struct LogExtent {
-    /// A random id for this start: a copy of a directory can reach the same start count as the original.
-    pub start: u64,
-    /// The record count at this start.
-    pub began: u64,
-    /// The number of records that are durable now.
-    pub durable: u64,
-}
-
-/// The reason a server is fenced off.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub enum Fenced {
-    /// A newer generation of the server has started.
-    NewerGeneration(Generation),
-    /// The server previously reported a longer log.
-    RolledBack {
-        /// The disk's incarnation.
-        incarnation: Incarnation,
-        /// The record count previously reported.
-        held: u64,
-    },
-    /// Another start had this generation before.
-    DuplicateStart {
-        /// The generation.
-        generation: Generation,
-        /// The id of the start that was seen first.
-        start: u64,
-    },
 }
 
 /// A hash of every update up to a slot and its result.

@@ -20,6 +20,8 @@ use leasehold_engine::internal::{Backup, Seed};
 use leasehold_engine::state_machine::{Frozen, StateMachine};
 use leasehold_store::kv::GROUPS_MAX;
 use spec::Slot;
+use spec::internal::lineage;
+use spec::internal::salvage::restored_slot;
 
 use crate::config::NodeConfig;
 use crate::data::{self, BeginError};
@@ -31,10 +33,6 @@ pub(crate) use source::Source;
 
 /// A backup that is being written. It goes on if this is dropped.
 pub type Pending = leasehold_store::pending::Pending<(), Error>;
-
-/// The old cluster went on after its backup, and clients may keep its slots as fencing tokens. At 100,000 updates a second, so many
-/// slots last for four months. A clock would not do, since each founder must reach the same number alone.
-const SLOTS_SKIPPED: u64 = 1 << 40;
 
 /// Initialises the data directory of a new cluster's founder from a backup. Call it for **every** founder, with the same file, and
 /// start them as usual.
@@ -54,8 +52,7 @@ pub fn restore(config: &NodeConfig, from: impl AsRef<Path>) -> Result<(), Error>
     let kind = check_fit(&backup, config, joins).map_err(unfit)?;
     let mut groups = Vec::new();
     for (slot, state) in backup.parts {
-        let slot =
-            Slot(slot.0.checked_add(SLOTS_SKIPPED).ok_or_else(|| unfit("its slots are used up".into()))?);
+        let slot = restored_slot(slot).ok_or_else(|| unfit("its slots are used up".into()))?;
         if kind == Kind::Merged {
             let mut snapshot = Vec::new();
             state(&mut snapshot).map_err(Error::file(path))?;
@@ -65,8 +62,7 @@ pub fn restore(config: &NodeConfig, from: impl AsRef<Path>) -> Result<(), Error>
             groups.push((slot, state));
         }
     }
-    // Founders that were given different backups get different lineages, and so do not take each other for one cluster.
-    let seed = Seed { settings: config.settings(), lineage: sum.into(), groups };
+    let seed = Seed { settings: config.settings(), lineage: lineage::of_backup(sum), groups };
     let created = seed.create_log(&config.data, data::identity(config), || kind.note(&config.data));
     Ok(created.map_err(BeginError::from)?)
 }

@@ -13,8 +13,8 @@
 //! Updates and reads are linearizable, and an update is applied at most once. The updates of one client or node keep their order,
 //! except after an unknown outcome. A slow executor holds up only its own program, and clients move to a faster one.
 //!
-//! Executors of one version compare their results. Of three or more, a wrong one halts, though it may answer clients until then. Of
-//! two, both halt. With one, nobody notices.
+//! Executors of one version compare their results. Of three or more, a wrong one halts, though it may answer clients until then. Two that
+//! differ answer no reads until a third has decided. Of two, both halt. With one, nobody notices.
 //!
 //! # Limits
 //!
@@ -28,10 +28,12 @@
 //! # Checkpoints
 //!
 //! The groups store a *checkpoint*, which is a snapshot of your machine, and all later updates. One executor takes the checkpoints, and
-//! only its machine gets `pass_time`. If it fails, another takes over within about four seconds.
+//! only its machine gets `pass_time`. If it fails, another takes over within about four seconds. If a call of its machine hangs, that
+//! takes two seconds more, or twice as long as its longest call so far.
 //!
 //! A checkpoint is used once a majority of the executors has had the same results. Executors that are down must not fill the others'
-//! disks, so after `snapshot_bytes` of further updates it is enough that more agree than differ. That raises an alarm.
+//! disks, so after `snapshot_bytes` of further updates it is enough that nobody disputes it. So it is when an executor has no
+//! state without it. That raises an alarm.
 //!
 //! Checkpoints travel through the log, and add up to 50% to the traffic. For the sizes in `docs/operate.md`, count four times your
 //! snapshot as the store's size.
@@ -62,6 +64,7 @@ mod reads;
 mod relay;
 mod request;
 mod results;
+mod start;
 mod stream;
 #[cfg(test)]
 mod tests;

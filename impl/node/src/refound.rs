@@ -18,10 +18,9 @@ use leasehold_engine::state_machine::{NotASnapshot, StateMachine};
 use leasehold_engine::storage::checkpoint;
 use leasehold_engine::storage::snapshot::{self, Content};
 use leasehold_engine::storage::wal::{self, Examination, Identity, LogError, SettingsError, examine};
-use spec::{
-    Command, Config, Delivery, Durable, Effect, Effects, Epoch, Incarnation, LocalTime, Paxos, Record,
-    Replica, ServerId, Slot, Span,
-};
+use spec::internal::lineage::are_apart;
+use spec::internal::salvage::{self, Founding, Salvaged};
+use spec::{Delivery, Incarnation, Record, ServerId, Slot};
 pub use store::{GroupSalvage, Salvage};
 use thiserror::Error;
 
@@ -134,7 +133,7 @@ impl Disk {
         group: u16,
         foundation: Option<&Foundation>,
         founded: Option<&Content>,
-    ) -> Option<Start<'_>> {
+    ) -> Option<(salvage::Disk<Payload>, Option<Content>)> {
         let mut records = foundation.map_or_else(Vec::new, |it| it.records(self.server));
         records.extend(self.records_of(group));
         let snapshots = self.snapshots.iter().rev().filter(|(of, _)| *of == group);
@@ -146,16 +145,11 @@ impl Disk {
         });
         contents.map(Some).chain([founded.cloned()]).find_map(|content| {
             let protocol = content.as_ref().map(|content| content.protocol.clone());
-            Some(Start { disk: self, durable: checkpoint::replay(protocol, &records)?, content })
+            let Self { server, incarnation, is_whole, .. } = *self;
+            let durable = checkpoint::replay(protocol, &records)?;
+            Some((salvage::Disk { server, incarnation, is_whole, durable }, content))
         })
     }
-}
-
-/// A group's state on one disk.
-struct Start<'a> {
-    disk: &'a Disk,
-    durable: Durable<Payload>,
-    content: Option<Content>,
 }
 
 /// The salvaged state of a group.
@@ -186,8 +180,7 @@ impl Survivors {
             };
             let lineage = wal::noted_lineage(directory);
             let is_apart = |(first, (ours, _)): &(&PathBuf, &(Identity, _))| {
-                let is_earlier =
-                    wal::noted_lineage(first).zip(lineage).is_some_and(|(one, other)| one != other);
+                let is_earlier = are_apart(wal::noted_lineage(first), lineage);
                 ours.cluster != identity.cluster || *ours == identity || is_earlier
             };
             if let Some((first, &(ours, _))) = directories.iter().zip(&disks).find(is_apart) {
@@ -268,24 +261,15 @@ impl Survivors {
         mut machine: S,
     ) -> Result<(Left<S>, bool), RefoundError> {
         let founded = foundation.map(|foundation| checkpoint::founded(foundation, &machine));
-        let starts: Vec<_> =
-            self.disks.iter().filter_map(|disk| disk.start(group, foundation, founded.as_ref())).collect();
-        let best = starts.iter().max_by_key(|start| start.durable.history.committed());
-        let Start { durable, content, .. } = best.ok_or(RefoundError::NoStart(group))?;
-        let (mut durable, certain) = (durable.clone(), durable.history.committed());
-        let last = starts.iter().map(|start| start.durable.history.last()).fold(certain, Slot::max);
-        let mut epochs = Vec::new();
-        for slot in (certain.0 + 1..=last.0).map(Slot) {
-            // A hole is filled as a new leader would.
-            let command = vote(&starts, slot).unwrap_or(Command::NoOp);
-            if matches!(command, Command::Change(_)) {
-                epochs.push(replay(durable.clone(), &self.settings).1);
-            }
-            durable.apply(Record::Learnt { slot, command });
-        }
-        let (deliveries, epoch) = replay(durable, &self.settings);
+        let (disks, contents): (Vec<_>, Vec<_>) =
+            self.disks.iter().filter_map(|disk| disk.start(group, foundation, founded.as_ref())).unzip();
+        let Settings { servers, phase2_quorum, sessions, .. } = self.settings;
+        let founding =
+            Founding { servers, phase2_quorum, sessions_max: sessions.try_into().unwrap_or(usize::MAX) };
+        let Salvaged { source, deliveries, certain, last, is_complete } =
+            salvage::salvage(&disks, founding).ok_or(RefoundError::NoStart(group))?;
         for delivery in deliveries {
-            match (delivery, content) {
+            match (delivery, &contents[source]) {
                 (Delivery::Restore(_), Some(content)) => match machine.loader() {
                     Some(load) => machine.install(&mut *load(&mut &content.state.0[..])?)?,
                     None => machine.restore(&content.state.0)?,
@@ -296,43 +280,6 @@ impl Survivors {
                 _ => {}
             }
         }
-        let has_quorum =
-            epochs.iter().chain([&epoch]).all(|epoch| self.meet_every_quorum(&starts, epoch, certain));
-        Ok((Left { machine, certain, last }, has_quorum))
+        Ok((Left { machine, certain, last }, is_complete))
     }
-
-    /// Whether every quorum of an epoch has a disk here that has lost no vote above `certain`.
-    fn meet_every_quorum(&self, starts: &[Start<'_>], epoch: &Epoch, certain: Slot) -> bool {
-        let Epoch { name, membership, .. } = epoch;
-        let quorum = if *name == Slot::NONE { self.settings.phase2_quorum } else { membership.phase2_quorum };
-        let speaks = |Start { disk, durable, .. }: &&Start<'_>| {
-            // A disk that was recovered in this epoch holds all votes that the other voters had.
-            let counts = |named| named == durable.incarnation || durable.attempted.epoch == *name;
-            let is_voter = membership.incarnation(disk.server).is_some_and(counts);
-            let is_recovering = durable.recovering || disk.incarnation > durable.incarnation;
-            is_voter && disk.is_whole && !is_recovering && durable.lacks <= certain
-        };
-        starts.iter().filter(speaks).count() + usize::from(quorum) > usize::from(membership.voters.len())
-    }
-}
-
-/// The command that a new leader would propose for a slot, given these disks.
-fn vote(starts: &[Start<'_>], slot: Slot) -> Option<Command<Payload>> {
-    let entries = starts.iter().filter_map(|start| start.durable.history.entry(slot));
-    entries.max_by_key(|entry| (entry.committed, entry.view)).map(|entry| entry.command.clone())
-}
-
-/// The deliveries that the handlers emit when they start from `durable`, and the epoch that they reach.
-fn replay(durable: Durable<Payload>, settings: &Settings) -> (Vec<Delivery<Payload>>, Epoch) {
-    // A non-member with no duties: it only applies the history.
-    let mut config = Config::new(ServerId(settings.servers), settings.servers, Span::ZERO);
-    (config.joins, config.sessions_max) = (true, usize::try_from(settings.sessions).unwrap_or(usize::MAX));
-    let mut effects = Effects::new();
-    let replica =
-        Replica::start(config, Paxos, durable, LocalTime(0), &mut effects).expect("majorities are safe");
-    let deliveries = effects.drain().filter_map(|effect| match effect {
-        Effect::Deliver(delivery) => Some(delivery),
-        _ => None,
-    });
-    (deliveries.collect(), replica.epoch().clone())
 }

@@ -332,8 +332,8 @@ impl Client {
     /// Proposes an update. Yields its slot and the state machine's result once it is applied, which happens at most once
     /// despite retransmissions. Concurrent updates are applied in any order.
     ///
-    /// [`ClientError::OutcomeUnknown`] and [`ClientError::SessionLost`] leave open whether it was applied; any other error
-    /// says that it was not.
+    /// [`ClientError::OutcomeUnknown`] and [`ClientError::SessionLost`] leave open whether it was applied. An error whose
+    /// [reason](ClientError::reason) is `ResultTooLong` says that it was, and any other that it was not.
     pub fn propose(&self, update: impl AsRef<[u8]>) -> Pending<(Slot, Vec<u8>)> {
         self.begin(Operation::Propose(update.as_ref().into()), applied)
     }

@@ -1,5 +1,7 @@
 //! Real nodes whose machines hang, panic, call their own node, give long answers, are upgraded, or have their own disk.
 
+mod trust;
+
 use std::collections::BTreeMap;
 use std::sync::atomic::Ordering::SeqCst;
 use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64};
@@ -8,7 +10,7 @@ use std::sync::{Arc, Mutex, OnceLock, mpsc};
 use leasehold::Reason;
 use leasehold::node::{Handle, Node, NodeError, Notice};
 use leasehold::server::Stopped;
-use leasehold::spec::Slot;
+use leasehold::spec::{LocalTime, ServerId, Slot};
 use leasehold::state_machine::{ANSWER_BYTES_MAX, NotASnapshot, StateMachine};
 use leasehold::status::Standing;
 use leasehold::telemetry::Event;
@@ -26,6 +28,10 @@ struct Knobs {
     /// Added to the count by the next update.
     error: AtomicU64,
     disk: Mutex<Option<State>>,
+    /// The results on that disk, if it keeps any, and likewise its origin.
+    results: Mutex<Option<BTreeMap<Slot, Vec<u8>>>>,
+    origin: Mutex<Option<u64>>,
+    rejects_snapshots: AtomicBool,
     handle: OnceLock<Handle>,
     notices: Mutex<Vec<Notice>>,
 }
@@ -78,7 +84,9 @@ impl StateMachine for Counter {
     fn apply(&mut self, slot: Slot, update: &[u8]) -> Vec<u8> {
         self.1.enter("apply");
         self.set([slot.0, self.0[1] + 1 + self.1.error.swap(0, SeqCst)]);
-        self.answer(update)
+        let result = self.answer(update);
+        self.1.results.lock().unwrap().iter_mut().for_each(|all| _ = all.insert(slot, result.clone()));
+        result
     }
 
     fn query(&self, query: &[u8]) -> Vec<u8> {
@@ -95,12 +103,32 @@ impl StateMachine for Counter {
 
     fn restore(&mut self, snapshot: &[u8]) -> Result<(), NotASnapshot> {
         self.1.enter("restore");
+        if self.1.rejects_snapshots.load(SeqCst) {
+            return Err(NotASnapshot("too new".into()));
+        }
         self.set([0, 1].map(|at| u64::from_le_bytes(snapshot.as_chunks().0[at])));
         Ok(())
     }
 
     fn version(&self) -> u32 {
         self.1.version.load(SeqCst)
+    }
+
+    fn recall(&self, slot: Slot) -> Option<Vec<u8>> {
+        self.1.results.lock().unwrap().as_ref()?.get(&slot).cloned()
+    }
+
+    fn origin(&self) -> Option<u64> {
+        *self.1.origin.lock().unwrap()
+    }
+
+    fn set_origin(&mut self, origin: u64) {
+        self.1.origin.lock().unwrap().iter_mut().for_each(|it| *it = origin);
+    }
+
+    fn pass_time(&mut self, _: ServerId, _: LocalTime) -> Option<Vec<u8>> {
+        self.1.enter("pass_time");
+        None
     }
 
     fn applied(&self) -> Option<Slot> {
@@ -117,9 +145,7 @@ struct Counters {
 impl Counters {
     fn of(founders: u8, spares: u8, disk: Option<State>) -> Self {
         let cluster = Cluster::of(founders).spares(spares).settings("snapshot_slots = 90").prepare();
-        let knobs =
-            (0..founders + spares).map(|id| (id, Arc::new(Knobs { disk: disk.into(), ..Knobs::default() })));
-        let mut all = Self { nodes: BTreeMap::new(), knobs: knobs.collect(), cluster };
+        let mut all = Self::stopped(cluster, founders + spares, disk);
         for id in 0..founders + spares {
             all.cluster.tell_of_all(id);
             all.start(id);
@@ -127,6 +153,12 @@ impl Counters {
         all
     }
 
+    fn stopped(cluster: Cluster, servers: u8, disk: Option<State>) -> Self {
+        let knobs = (0..servers).map(|id| (id, Arc::new(Knobs { disk: disk.into(), ..Knobs::default() })));
+        Self { nodes: BTreeMap::new(), knobs: knobs.collect(), cluster }
+    }
+
+    /// Several groups are merged.
     fn start(&mut self, id: u8) {
         let knobs = Arc::clone(&self.knobs[&id]);
         let machine = Counter(knobs.disk.lock().unwrap().unwrap_or_default(), Arc::clone(&knobs));
@@ -134,7 +166,11 @@ impl Counters {
             knobs.enter("notify");
             knobs.notices.lock().unwrap().push(notice.clone());
         };
-        self.nodes.insert(id, Node::start_with(&self.cluster.config(id), machine, notify).unwrap());
+        let node = match self.cluster.config(id) {
+            config if config.groups == 1 => Node::start_with(&config, machine, notify),
+            config => Node::start_merged(&config.into(), machine, notify),
+        };
+        self.nodes.insert(id, node.unwrap());
     }
 
     fn stop(&mut self, id: u8) -> Result<(), Stopped> {

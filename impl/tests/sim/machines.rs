@@ -1,9 +1,10 @@
-//! Users' machines that are slow, give long answers, are upgraded or have their own disk: with one group, and behind three.
+//! Users' machines that are slow, hang, give long answers, are upgraded or restored, or have their own disk: with one group, and behind three.
 
 use std::collections::BTreeMap;
 
 use leasehold::sim::{Cause, Simulation};
 use leasehold_engine::state_machine::{NotASnapshot, StateMachine};
+use leasehold_testkit::internal::harsh;
 use spec::Slot;
 
 use super::seeds;
@@ -21,6 +22,7 @@ struct Sum {
     /// None if it has no disk. It is synced after some updates only.
     synced: Option<State>,
     results: BTreeMap<Slot, Vec<u8>>,
+    origin: Option<u64>,
 }
 
 impl StateMachine for Sum {
@@ -50,6 +52,14 @@ impl StateMachine for Sum {
 
     fn applied(&self) -> Option<Slot> {
         self.synced.map(|_| Slot(self.state[0]))
+    }
+
+    fn origin(&self) -> Option<u64> {
+        self.origin
+    }
+
+    fn set_origin(&mut self, origin: u64) {
+        self.origin = Some(origin);
     }
 
     fn recall(&self, slot: Slot) -> Option<Vec<u8>> {
@@ -89,7 +99,7 @@ fn pass(groups: u16) {
                 ..Sum::default()
             }),
         };
-        simulation.groups(groups).seeds(seed..seed + 1).run().map_err(|failure| failure.to_string())
+        harsh(simulation).groups(groups).seeds(seed..seed + 1).run().map_err(|failure| failure.to_string())
     });
     assert!(findings.iter().all(|it| it.acknowledged > 0 && it.reads > 0));
 }

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use leasehold::sim::{Fault, Findings, Plan, Simulation};
 use leasehold_engine::clock::millis;
+use leasehold_testkit::internal::harsh;
 use leasehold_testkit::internal::workloads::ledger::{self, Ledger};
 use leasehold_testkit::internal::workloads::machine::subject::Subject;
 use leasehold_testkit::internal::workloads::merged::Merged;
@@ -31,7 +32,7 @@ fn run(seed: u64) -> Result<Findings, String> {
         let harsh = [Fault::RateBeyond, Fault::StandStill, Fault::Jump, Fault::BusyDeath];
         simulation = simulation.faults(Fault::ALL.into_iter().filter(|it| !harsh.contains(it)));
     }
-    simulation.run().map_err(|failure| failure.to_string())
+    harsh(simulation).run().map_err(|failure| failure.to_string())
 }
 
 #[needs::long]

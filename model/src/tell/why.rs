@@ -37,6 +37,7 @@ pub fn why(system: &System, property: &str, run: &Steps) -> String {
         "answers" => unanswered(system, run),
         NO_PANIC => panicked(system, run),
         BATCHES => unequal_batch(system, last),
+        "checkpoints" => lost_by_checkpoint(system, last),
         "refinement" => refused(system, run),
         "recoverability" => system.lasso(last).map(|found| lasso::told(&system.scope, &found)),
         _ => None,
@@ -85,6 +86,13 @@ fn panicked(system: &System, run: &Steps) -> Option<String> {
                 internal::panic_of(system, node, input)?
             ))
         })
+    })
+}
+
+fn lost_by_checkpoint(system: &System, state: &State) -> Option<String> {
+    state.servers().iter().find_map(|&node| {
+        let (server, lost) = (node.replica.config().me, internal::lost_by_checkpoint(system, node)?);
+        Some(format!("if server {server} trimmed its log now (spec/src/internal/checkpoint.rs), a restart would change {lost}"))
     })
 }
 

@@ -120,6 +120,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
     node.stop().map_err(|error| {
         let exit = match error {
             _ if matches!(error.reason(), Some(Reason::OtherCluster(_))) => Exit::WrongIdentity,
+            _ if matches!(error.reason(), Some(Reason::Invariant(_))) => Exit::DamagedData,
             Stopped::Disk(_) => Exit::Disk,
             Stopped::Diverged(_) => Exit::DamagedData,
             Stopped::FencedOff(_) => Exit::RecoverNeeded,

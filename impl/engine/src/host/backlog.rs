@@ -3,6 +3,7 @@
 use std::collections::hash_map::Entry;
 use std::collections::{HashMap, VecDeque};
 
+use spec::internal::apply::Applier;
 use spec::{History, LocalTime, Slot, Span};
 
 use super::ReplyTo;
@@ -71,8 +72,14 @@ impl Backlog {
         self.task_bytes > 0
     }
 
-    pub(super) fn is_empty(&self) -> bool {
-        self.task_bytes + self.read_bytes == 0
+    /// Whether a read that waits may be served.
+    pub(super) fn has_ready_read(&self, applier: &Applier) -> bool {
+        self.reads.front().is_some_and(|&(slot, ..)| applier.may_read(slot))
+    }
+
+    /// Notes that a call waits. The machine need not be lent for that: another group's may hold up their thread.
+    pub(super) fn note_waiting(&mut self, now: LocalTime) {
+        self.since.get_or_insert(now);
     }
 
     pub(super) fn is_full(&self) -> bool {
@@ -87,12 +94,12 @@ impl Backlog {
         now: LocalTime,
     ) {
         executor.now = now;
-        self.since.get_or_insert(now);
+        self.note_waiting(now);
         match executor.tasks.is_empty() {
             true => std::mem::swap(&mut executor.tasks, &mut self.tasks),
             false => executor.tasks.append(&mut self.tasks),
         }
-        let ready = self.reads.partition_point(|(slot, ..)| *slot <= executor.applied);
+        let ready = self.reads.partition_point(|&(slot, ..)| executor.applier.may_read(slot));
         self.reads.drain(..ready).for_each(|(_, reply_to, query)| executor.ask(reply_to, query, history));
     }
 

@@ -9,8 +9,8 @@ use crate::payload::Payload;
 
 pub(crate) enum Purpose {
     Backup(Done<Taken>),
-    /// The machine's own disk is ahead of the log. That is right after a crash, if the cluster has got as far.
-    CheckDisk,
+    /// The applier is to learn where the log ends.
+    FindEnd,
 }
 
 struct Barrier {

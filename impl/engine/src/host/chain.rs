@@ -1,15 +1,11 @@
 //! The running hash of every update and its result, which snapshots preserve.
-//!
-//! A copy's hash is *void* once it covers a result that the others may rightly lack: of another version of the machine, or one that
-//! a machine on its own disk cannot recall. Its server then proposes a *marker*, an update that no machine is given. There the hash
-//! begins anew, for all copies of the version that the marker names.
+//! It begins anew at a [marker](Basis), an update that no machine is given.
 
-use serde::{Deserialize, Serialize};
+use spec::internal::copies::{Basis, Range};
 use spec::{SessionId, Slot};
 
 use crate::payload::Payload;
 use crate::storage::snapshot::Content;
-use crate::wire::StateHash;
 
 /// Slots from one comparison to the next.
 pub(super) const EVERY: u64 = 64;
@@ -17,7 +13,7 @@ pub(super) const EVERY: u64 = 64;
 const SPREAD: u64 = 0x9E37_79B9_7F4A_7C15;
 /// A marker is these bytes, and a version in little endian.
 const MARKER: &[u8; 24] = b"\xffleasehold hash\x00\x9b\x1e\xc4\x57\xd2\x68\xa3\x0f";
-/// A snapshot has its [`Basis`] as the result of this session, which no client has.
+/// A snapshot has its [`Provenance`] as the result of this session, which no client has.
 const RESERVED: SessionId = SessionId(Slot::NONE);
 
 pub(super) fn marker(version: u32) -> Payload {
@@ -30,59 +26,74 @@ pub(crate) fn marked_version(update: &[u8]) -> Option<u32> {
     Some(u32::from_le_bytes(update.strip_prefix(MARKER)?.try_into().ok()?))
 }
 
-/// What a hash rests on. A snapshot leaves out the default.
-#[derive(Clone, Copy, Default, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub(super) struct Basis {
-    /// The version in the latest marker.
-    pub(super) version: u32,
-    pub(super) is_void: bool,
+/// What a snapshot's hash and state rest on. The default is left out.
+#[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
+pub(super) struct Provenance {
+    basis: Basis,
     /// Only for a machine on its own disk.
     last_update: Option<Slot>,
+    /// See [`Copies::inherited`](spec::internal::copies::Copies::inherited). It comes last, where f578dc5 ignores it.
+    pub(super) inherited: u64,
 }
 
-impl Basis {
-    fn of(head: &Content) -> Self {
+impl Provenance {
+    pub(super) fn of(head: &Content) -> Self {
         // An earlier release copies the entry into later snapshots, where it does not hold.
         let entry = head.results.get(&RESERVED).filter(|(slot, _)| *slot == head.slot());
-        entry.and_then(|(_, bytes)| postcard::from_bytes(&bytes.0).ok()).unwrap_or_default()
+        let ((basis, last_update), rest) =
+            entry.and_then(|(_, bytes)| postcard::take_from_bytes(&bytes.0).ok()).unwrap_or_default();
+        Self { basis, last_update, inherited: postcard::from_bytes(rest).unwrap_or(0) }
+    }
+
+    fn save(self, head: &mut Content) {
+        let bytes = match self.inherited {
+            _ if self == Self::default() => return,
+            0 => postcard::to_allocvec(&(self.basis, self.last_update)),
+            slot => postcard::to_allocvec(&(self.basis, self.last_update, slot)),
+        };
+        let bytes = bytes.expect("writing plain data to memory cannot fail");
+        head.results.insert(RESERVED, (head.slot(), bytes.into()));
     }
 }
 
-/// Whether a machine that has `applied` this slot has every update of a snapshot.
-pub(crate) fn has_all_of(head: &Content, applied: Slot) -> bool {
-    applied > Slot::NONE && applied >= Basis::of(head).last_update.unwrap_or(head.slot())
+/// No update of a snapshot is in a later slot.
+pub(crate) fn last_update(head: &Content) -> Slot {
+    Provenance::of(head).last_update.unwrap_or(head.slot())
+}
+
+/// Notes that a snapshot's state up to this slot is a peer's.
+pub(crate) fn set_inherited(head: &mut Content, inherited: u64) {
+    Provenance { inherited, ..Provenance::of(head) }.save(head);
 }
 
 #[derive(Debug, Default)]
 pub(super) struct Chain {
     hash: u64,
-    /// The last slot that is covered.
+    /// The latest marker since the start, and the last slot that is covered.
+    begun: Slot,
     covered: Slot,
     /// The version of this copy.
     pub(super) version: u32,
     pub(super) basis: Basis,
     /// The hashes to compare, until they are taken.
-    pub(super) marks: Vec<StateHash>,
+    pub(super) marks: Vec<(Range, u64)>,
 }
 
 impl Chain {
     pub(super) fn new(version: u32) -> Self {
-        Self { version, basis: Basis { is_void: version != 0, ..Basis::default() }, ..Self::default() }
+        Self { version, basis: Basis::of_marker(0, version), ..Self::default() }
     }
 
     pub(super) fn save(&self, head: &mut Content, last_update: Option<Slot>) {
         head.chain = self.hash;
-        let basis = Basis { last_update, ..self.basis };
-        if basis != Basis::default() {
-            let bytes = postcard::to_allocvec(&basis).expect("writing plain data to memory cannot fail");
-            head.results.insert(RESERVED, (head.slot(), bytes.into()));
-        }
+        Provenance { basis: self.basis, last_update, inherited: 0 }.save(head);
     }
 
     /// Resumes from a snapshot, and takes its own part out of the results.
     pub(super) fn restore(&mut self, head: &mut Content) {
-        (self.hash, self.covered, self.basis) = (head.chain, head.slot(), Basis::of(head));
-        self.basis.is_void |= self.basis.version != self.version;
+        (self.hash, self.covered) = (head.chain, head.slot());
+        self.basis = Provenance::of(head).basis.resumed_by(self.version);
+        self.marks.clear();
         head.results.remove(&RESERVED);
     }
 
@@ -93,16 +104,16 @@ impl Chain {
         self.hash = (self.hash.rotate_left(29) ^ sums ^ slot.0.wrapping_mul(SPREAD)).wrapping_mul(SPREAD);
     }
 
-    /// Begins anew at a marker. If the results after it `are_recalled`, they may be those of the version that ran before.
-    pub(super) fn begin_anew(&mut self, slot: Slot, version: u32, are_recalled: bool) {
+    /// Begins anew at a marker.
+    pub(super) fn begin_anew(&mut self, slot: Slot, version: u32) {
         self.mark(Slot(slot.0 - 1));
-        let is_void = version != self.version || self.basis.is_void && are_recalled;
-        (self.hash, self.covered, self.basis) = (0, slot, Basis { version, is_void, last_update: None });
+        (self.hash, self.begun, self.covered) = (0, slot, slot);
+        self.basis = Basis::of_marker(version, self.version);
     }
 
     fn mark(&mut self, slot: Slot) {
-        if slot > Slot::NONE && slot >= self.covered && !self.basis.is_void {
-            self.marks.push(StateHash { slot, hash: self.hash });
+        if slot > Slot::NONE && slot >= self.covered && !self.basis.is_void() {
+            self.marks.push((Range { from: self.begun.0, to: slot.0 }, self.hash));
         }
     }
 }
@@ -146,7 +157,7 @@ mod tests {
             let old = run(Chain::new(0), 1..upgraded_at, b"old");
             let mut chain = restarted(&run(restarted(&old, version), upgraded_at..60, b"new"), version);
             chain = run(chain, 60..100, b"new");
-            chain.begin_anew(Slot(100), 2, false);
+            chain.begin_anew(Slot(100), 2);
             run(chain, 101..130, result).marks
         };
         assert_eq!(marks(10, 2, b"new"), marks(20, 2, b"new"));
@@ -157,8 +168,10 @@ mod tests {
     #[test]
     fn markers_and_bases_are_stored_as_they_always_were() {
         assert_eq!(&*marker(2).0, b"\xffleasehold hash\0\x9b\x1e\xc4W\xd2h\xa3\x0f\x02\0\0\0");
-        let head = saved(&run(Chain::new(2), 1..10, b""), Some(Slot(7)));
+        let mut head = saved(&run(Chain::new(2), 1..10, b""), Some(Slot(7)));
         assert_eq!(head.results[&RESERVED], (Slot(9), vec![0, 1, 1, 7].into()));
-        assert_eq!([6, 7].map(|slot| has_all_of(&head, Slot(slot))), [false, true]);
+        set_inherited(&mut head, 5);
+        assert_eq!(head.results[&RESERVED], (Slot(9), vec![0, 1, 1, 7, 5].into()));
+        assert_eq!((last_update(&head), Provenance::of(&head).inherited), (Slot(7), 5));
     }
 }

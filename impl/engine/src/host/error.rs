@@ -14,9 +14,10 @@ pub enum NodeError {
          result is too long to be forwarded, or the state machine waits for it itself. The update may have been applied, or may be later. Retry only if it is conditional or idempotent"
     )]
     OutcomeUnknown,
-    /// The node stopped before answering the query, or the query panicked.
+    /// The node stopped before answering the query, or the query panicked; or the update has the 28 bytes of the servers' own marker.
     #[error(
-        "no answer: this node has stopped, or the state machine panicked on this query or waits for it itself. Nothing was changed"
+        "no answer: this node has stopped, or the state machine panicked on this query or waits for it itself; or the update \
+         is a marker that only servers may write. Nothing was changed"
     )]
     Stopped,
     /// The group is removed.
@@ -24,7 +25,7 @@ pub enum NodeError {
     Removed,
     /// Too many requests are pending, so this one was not sent. Behind several leaders, also a read that found no executor.
     #[error(
-        "busy: this server is overloaded, its state machine is slow, or it cannot reach a quorum or a leader that runs the \
+        "busy: this server is overloaded, its state machine is slow or disputed, or it cannot reach a quorum or a leader that runs the \
          state machine. Nothing was changed; try again"
     )]
     Busy,

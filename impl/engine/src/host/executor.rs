@@ -1,19 +1,20 @@
 //! A state machine with the calls that wait for it, and all that must follow it update by update. It needs nothing of the server,
 //! so the server can lend it out, and go on while a call takes long.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::fmt;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU8, Ordering};
 
+use spec::internal::apply::{Answer, Applier, Step, Take};
 use spec::{History, LocalTime, RequestId, ServerId, SessionId, Slot, Snapshot};
 
-use super::chain::{Chain, has_all_of, marked_version};
+use super::chain::{Chain, Provenance, last_update, marked_version};
 use super::change_feed::ChangeFeed;
 use super::notes::{NotedLog, Notes};
 use super::results::Results;
-use super::{Done, ReplyTo};
+use super::{Done, NodeError, ReplyTo};
 use crate::failure::Failure;
 use crate::panic_context::PanicContext;
 use crate::payload::Payload;
@@ -34,8 +35,8 @@ pub type Taken = Option<(Content, Frozen)>;
 /// What happens in the order of the log.
 pub(super) enum Task {
     Apply(Slot, SessionId, Payload),
-    /// Look up the result of this request.
-    Answer(RequestId),
+    /// Look up the result of this request, which was applied in that slot.
+    Answer(RequestId, Option<Slot>),
     Evict(SessionId),
     /// The state is left out if the machine has it on its own disk.
     Restore(Box<(Content, Option<State>)>),
@@ -58,8 +59,10 @@ pub(super) enum Output {
     Result(RequestId, Option<(Slot, Payload)>),
     /// A query's answer, and the slot that it reflects.
     Value(ReplyTo, Result<Vec<u8>, Failure>, Slot),
-    /// With whatever is to be freed.
-    Restored(Option<State>),
+    /// With the slot up to which the state is now a peer's.
+    Restored(u64),
+    /// A state that is to be freed.
+    Obsolete(State),
     Rejected(NotASnapshot),
     Frozen(Box<Taken>),
     TimePassed(Option<Vec<u8>>),
@@ -100,11 +103,11 @@ pub(crate) struct Executor<S> {
     pub(super) done_bytes: usize,
     pub(super) latest_call: LatestCall,
     pub(super) now: LocalTime,
-    /// The slot up to which all tasks are done, and by when those were queued.
-    pub(super) applied: Slot,
+    pub(super) applier: Applier,
+    /// By when the tasks that are done were queued.
     pub(super) queued_at: LocalTime,
-    /// The last update that the machine had on its own disk at the start.
-    pub(super) on_disk: Slot,
+    /// The answers for which the applier has said to wait.
+    held: BTreeMap<RequestId, Option<Slot>>,
     /// There are no notes up to this slot.
     unnoted: Slot,
     notes: Notes,
@@ -115,29 +118,39 @@ pub(crate) struct Executor<S> {
 
 impl<S> fmt::Debug for Executor<S> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Executor").field("applied", &self.applied).finish_non_exhaustive()
+        f.debug_struct("Executor").field("applier", &self.applier).finish_non_exhaustive()
     }
 }
 
 impl<S: StateMachine> Executor<S> {
-    pub(super) fn new(machine: S) -> Self {
-        let on_disk = machine.applied().unwrap_or(Slot::NONE);
-        Self {
+    pub(super) fn new(machine: S, applier: Applier) -> Self {
+        let mut executor = Self {
             tasks: VecDeque::new(),
             queries: VecDeque::new(),
             outputs: Vec::new(),
             done_bytes: 0,
             latest_call: LatestCall::default(),
             now: LocalTime(i64::MIN),
-            applied: Slot::NONE,
+            applier,
             queued_at: LocalTime(i64::MIN),
-            on_disk,
-            unnoted: on_disk,
+            held: BTreeMap::new(),
+            unnoted: applier.on_disk(),
             notes: Notes::default(),
             results: Results::default(),
             feed: ChangeFeed::default(),
             chain: Chain::new(machine.version()),
             machine,
+        };
+        // Every read index of a restored cluster is above this.
+        executor.applier.reach(Slot::NONE);
+        executor.store_origin();
+        executor
+    }
+
+    fn store_origin(&mut self) {
+        if let Some(origin) = self.applier.origin_to_store() {
+            self.machine.set_origin(origin);
+            self.applier.on_origin_stored(self.machine.origin());
         }
     }
 
@@ -146,7 +159,11 @@ impl<S: StateMachine> Executor<S> {
         self.machine.note_time(self.now);
         while let Some((reply_to, query)) = self.queries.pop_front() {
             self.latest_call.set(Method::Query);
-            self.outputs.push(Output::Value(reply_to, caught(|| self.machine.query(&query.0)), self.as_of()));
+            self.outputs.push(Output::Value(
+                reply_to,
+                caught(|| self.machine.query(&query.0)),
+                self.applier.position(),
+            ));
             if should_pause() {
                 break;
             }
@@ -156,8 +173,8 @@ impl<S: StateMachine> Executor<S> {
             if done % PREFETCHED_TASKS == 0 && self.tasks.len() >= PREFETCHED_TASKS_MIN {
                 self.prefetch();
             }
-            let Some(task) = self.tasks.pop_front() else { return };
-            let calls = !matches!(task, Task::Answer(_) | Task::Evict(_) | Task::Reach(..));
+            let Some(task) = self.next_task() else { return };
+            let calls = !matches!(task, Task::Answer(..) | Task::Evict(_) | Task::Reach(..));
             if calls && std::mem::replace(&mut has_called, true) && should_pause() {
                 return self.tasks.push_front(task);
             }
@@ -166,6 +183,14 @@ impl<S: StateMachine> Executor<S> {
                 return self.outputs.push(Output::Rejected(error));
             }
         }
+    }
+
+    /// A machine that lacks a state leaves all tasks for later, except a snapshot.
+    fn next_task(&mut self) -> Option<Task> {
+        if !self.applier.lacks_state() {
+            return self.tasks.pop_front();
+        }
+        self.tasks.remove(self.tasks.iter().position(|task| matches!(task, Task::Restore(_)))?)
     }
 
     fn prefetch(&self) {
@@ -182,44 +207,68 @@ impl<S: StateMachine> Executor<S> {
     fn execute(&mut self, task: Task) -> Result<(), NotASnapshot> {
         match task {
             Task::Apply(slot, session, update) => self.apply(slot, session, &update),
-            Task::Answer(request) => {
-                let kept = match request {
-                    RequestId::Update { session, .. } => self.results.get(session).cloned(),
-                    RequestId::Open { .. } | RequestId::Change { .. } => None,
-                };
-                self.outputs.push(Output::Result(request, kept));
-            }
+            Task::Answer(request, slot) => self.answer(request, slot),
             Task::Evict(session) => self.results.remove(session),
             Task::Restore(snapshot) => self.restore(snapshot.0, snapshot.1)?,
-            Task::Freeze(protocol, Some(done)) => _ = done.send(Ok(self.freeze(*protocol))),
+            Task::Freeze(protocol, Some(done)) => _ = done.send(self.freeze(*protocol)),
             Task::Freeze(protocol, None) => {
-                self.outputs.push(Output::Frozen(Box::new(self.freeze(*protocol))));
+                self.outputs.push(Output::Frozen(Box::new(self.freeze(*protocol).unwrap_or(None))));
             }
+            Task::PassTime(_) if !self.applier.is_current() => self.outputs.push(Output::TimePassed(None)),
             Task::PassTime(server) => {
                 self.latest_call.set(Method::PassTime);
                 self.outputs.push(Output::TimePassed(self.machine.pass_time(server, self.now)));
             }
-            Task::Reach(slot, at) => (self.applied, self.queued_at) = (self.applied.max(slot), at),
+            Task::Reach(slot, at) => {
+                self.applier.reach(slot);
+                self.store_origin();
+                self.queued_at = at;
+                std::mem::take(&mut self.held)
+                    .into_iter()
+                    .for_each(|(request, slot)| self.answer(request, slot));
+            }
         }
         Ok(())
     }
 
+    fn answer(&mut self, request: RequestId, slot: Option<Slot>) {
+        let kept = match request {
+            RequestId::Update { session, .. } => self.results.get(session),
+            RequestId::Open { .. } | RequestId::Change { .. } => None,
+        };
+        match self.applier.answer(slot, kept.map(|&(slot, _)| slot)) {
+            Answer::Kept => self.outputs.push(Output::Result(request, kept.cloned())),
+            Answer::Unknown => self.outputs.push(Output::Result(request, None)),
+            Answer::Wait => _ = self.held.insert(request, slot),
+        }
+    }
+
     fn apply(&mut self, slot: Slot, session: SessionId, update: &Payload) {
         let _context = PanicContext::new(|| (slot, update));
-        self.applied = slot;
         if let Some(version) = marked_version(&update.0) {
-            self.chain.begin_anew(slot, version, slot <= self.on_disk);
-            return self.results.keep(session, slot, Vec::new());
+            if self.applier.reach(slot) {
+                self.chain.begin_anew(slot, version);
+                self.results.keep(session, slot, Vec::new());
+            }
+            return;
         }
         self.latest_call.set(Method::Apply);
-        let result = if slot > self.on_disk {
-            self.notes.record(slot, |notes| self.machine.apply_with_notes(slot, &update.0, notes))
-        } else if let Some(result) = self.machine.recall(slot) {
-            result
-        } else {
-            self.chain.basis.is_void = true;
-            self.feed.note(slot);
-            return self.results.remove(session); // Its earlier result must not pass for this one.
+        let result = match self.applier.on_update(slot) {
+            Step::Apply => {
+                self.notes.record(slot, |notes| self.machine.apply_with_notes(slot, &update.0, notes))
+            }
+            Step::Recall { is_comparable } => {
+                let result = self.machine.recall(slot);
+                if result.is_none() || !is_comparable {
+                    self.chain.basis.on_incomparable();
+                }
+                let Some(result) = result else {
+                    self.feed.note(slot);
+                    return self.results.remove(session);
+                };
+                result
+            }
+            Step::Skip => return,
         };
         if !self.machine.was_refused(&result) {
             self.feed.note(slot);
@@ -229,47 +278,47 @@ impl<S: StateMachine> Executor<S> {
     }
 
     fn restore(&mut self, mut head: Content, mut state: Option<State>) -> Result<(), NotASnapshot> {
-        if let Some(state) =
-            state.as_mut().filter(|_| !has_all_of(&head, self.machine.applied().unwrap_or_default()))
-        {
+        let take = self.applier.take(head.slot(), last_update(&head));
+        if take == Take::All {
             self.latest_call.set(Method::Restore);
-            state.move_into(&mut self.machine)?;
+            state.as_mut().expect("a state that is needed was loaded").move_into(&mut self.machine)?;
         }
-        (self.applied, self.unnoted) = (head.slot(), self.unnoted.max(head.slot()));
+        self.outputs.extend(state.map(Output::Obsolete));
+        if take == Take::Nothing {
+            return Ok(());
+        }
+        self.applier.on_snapshot(head.slot(), last_update(&head));
+        self.store_origin();
+        self.unnoted = self.applier.on_disk().max(head.slot());
+        self.outputs.push(Output::Restored(Provenance::of(&head).inherited));
         self.chain.restore(&mut head);
         self.feed.advance(head.slot(), head.slot()); // Discards the feed's earlier slots.
         self.results = Results::restored(head.results);
-        self.outputs.push(Output::Restored(state));
         Ok(())
     }
 
-    fn freeze(&self, protocol: Snapshot) -> Taken {
+    fn freeze(&self, protocol: Snapshot) -> Result<Taken, NodeError> {
+        if !self.applier.may_freeze(protocol.slot) {
+            return Err(NodeError::Busy);
+        }
         self.latest_call.set(Method::Snapshot);
-        let serialised = || {
-            let bytes = self.machine.snapshot()?;
-            Some::<Frozen>(Box::new(move |out| out.write_all(&bytes)))
-        };
-        let state = self.machine.freeze().or_else(serialised)?;
-        let mut head = Content { protocol, results: self.results.all(), ..Content::default() };
-        self.chain.save(&mut head, self.machine.applied());
-        Some((head, state))
-    }
-
-    /// The last slot that the state reflects.
-    pub(super) fn as_of(&self) -> Slot {
-        self.applied.max(self.on_disk)
+        Ok(frozen_state(&self.machine).map(|state| {
+            let mut head = Content { protocol, results: self.results.all(), ..Content::default() };
+            self.chain.save(&mut head, self.applier.last_update());
+            (head, state)
+        }))
     }
 
     /// Drops what belongs to slots that have left the log.
     pub(super) fn trim(&mut self, base: Slot) {
-        self.feed.advance(base, self.applied);
+        self.feed.advance(base, self.applier.position());
         self.notes.trim(base);
     }
 
     /// Queues a query. One that needs the log is answered at once, because the log stays with the server.
     pub(super) fn ask(&mut self, reply_to: ReplyTo, query: Payload, history: &History<Payload>) {
         if let ReplyTo::Client { .. } = reply_to {
-            let (first, last) = (history.base().max(self.unnoted).next(), self.as_of());
+            let (first, last) = (history.base().max(self.unnoted).next(), self.applier.position());
             let log = NotedLog { notes: &self.notes, history, first, last };
             if let Some(value) = caught(|| self.machine.query_log(&query.0, &log)).transpose() {
                 return self.outputs.push(Output::Value(reply_to, value, last));
@@ -277,6 +326,13 @@ impl<S: StateMachine> Executor<S> {
         }
         self.queries.push_back((reply_to, query));
     }
+}
+
+/// A machine's present state, for another thread to write; none if it takes no snapshots.
+pub fn frozen_state(machine: &impl StateMachine) -> Option<Frozen> {
+    let serialised =
+        || machine.snapshot().map::<Frozen, _>(|bytes| Box::new(move |out| out.write_all(&bytes)));
+    machine.freeze().or_else(serialised)
 }
 
 /// A query changes nothing, so the machine is sound after its panic. Its client would take it to the next server otherwise.

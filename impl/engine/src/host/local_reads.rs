@@ -1,8 +1,9 @@
 //! Reads from the embedding application. The leader serves them like client reads. If another server leads, they are forwarded to
 //! it and retried until answered.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
+use spec::internal::read_index::Reads;
 use spec::{Config, LocalTime, Span};
 
 use super::Done;
@@ -18,9 +19,7 @@ pub(crate) struct LocalReads {
     /// Retry delay when no leader is available.
     pause: Span,
     waiting_max: usize,
-    /// The latest read's number. Starts at a random value, so that responses from before a restart do not match new reads.
-    number: u64,
-    waiting: BTreeMap<u64, Waiting>,
+    waiting: Reads<Waiting>,
     bytes: usize,
     /// When each read is due to be sent.
     due: BTreeSet<(LocalTime, u64)>,
@@ -51,8 +50,7 @@ impl LocalReads {
             timeout: config.forward_interval,
             pause: config.retry_interval,
             waiting_max: config.waiting_max,
-            number: random >> 1,
-            waiting: BTreeMap::new(),
+            waiting: Reads::new(random),
             bytes: 0,
             due: BTreeSet::new(),
         }
@@ -66,21 +64,20 @@ impl LocalReads {
 
     /// Numbers a read without asking anybody. Returns none if it is refused.
     pub(crate) fn register(&mut self, query: Payload, done: Done<Vec<u8>>) -> Option<u64> {
-        if self.waiting.len() >= self.waiting_max || self.bytes >= WAITING_BYTES_MAX {
+        if self.waiting.count() >= self.waiting_max || self.bytes >= WAITING_BYTES_MAX {
             let _ = done.send(Err(NodeError::Busy)); // The caller may have stopped waiting, here and below.
             return None;
         }
-        self.number += 1;
         self.bytes += query.0.len();
-        self.waiting.insert(self.number, Waiting { query, done, ask_at: None });
-        Some(self.number)
+        Some(self.waiting.push(Waiting { query, done, ask_at: None }))
     }
 
     /// Gives up all reads.
     pub(crate) fn drain(&mut self) -> impl Iterator<Item = (Payload, Done<Vec<u8>>)> {
         self.due.clear();
         self.bytes = 0;
-        std::mem::take(&mut self.waiting).into_values().map(|waiting| (waiting.query, waiting.done))
+        std::iter::from_fn(|| self.waiting.take_oldest_if(|_| true))
+            .map(|waiting| (waiting.query, waiting.done))
     }
 
     /// When the next read is due.
@@ -92,11 +89,11 @@ impl LocalReads {
     pub(crate) fn take(&mut self, leader: Leader, now: LocalTime) -> Option<(u64, Payload)> {
         while let Some(&(at, number)) = self.due.first().filter(|(at, _)| *at <= now) {
             self.due.remove(&(at, number));
-            let Some(waiting) = self.waiting.get_mut(&number) else { continue };
+            let Some(waiting) = self.waiting.get_mut(number) else { continue };
             waiting.ask_at = None;
             if waiting.done.is_closed() {
                 self.bytes -= waiting.query.0.len();
-                self.waiting.remove(&number);
+                self.waiting.remove(number);
                 continue;
             }
             let query = waiting.query.clone();
@@ -119,14 +116,14 @@ impl LocalReads {
     }
 
     pub(crate) fn end(&mut self, number: u64, ended: Result<Vec<u8>, NodeError>) {
-        let Some(Waiting { done, ask_at, query }) = self.waiting.remove(&number) else { return };
+        let Some(Waiting { done, ask_at, query }) = self.waiting.remove(number) else { return };
         self.bytes -= query.0.len();
         ask_at.map(|at| self.due.remove(&(at, number)));
         let _ = done.send(ended);
     }
 
     fn ask_at(&mut self, number: u64, at: LocalTime) {
-        let Some(waiting) = self.waiting.get_mut(&number) else { return };
+        let Some(waiting) = self.waiting.get_mut(number) else { return };
         if let Some(before) = waiting.ask_at.replace(at) {
             self.due.remove(&(before, number));
         }

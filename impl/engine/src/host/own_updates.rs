@@ -70,7 +70,7 @@ impl OwnUpdates {
         chain: &Chain,
         proposals: &mut LocalProposals,
     ) -> Option<String> {
-        if !chain.basis.is_void || self.marker.is_pending() {
+        if !chain.basis.is_void() || self.marker.is_pending() {
             return None;
         }
         if chain.version >= chain.basis.version || self.marker.0.is_none() {

@@ -49,9 +49,14 @@ pub(super) fn send(core: &mut Core<impl Clock, impl Storage, impl Network, impl 
             send_chosen(group, to, io, peers, now);
         }
         choose_who_skips_proposals(group, peers, now);
-        for least in
-            group.sending.serve(group.id, io.journal.storage(), &mut io.endpoint, setup.datagram_bytes)
-        {
+        let may_send = |slot| group.host.vouches_for(slot);
+        for least in group.sending.serve(
+            group.id,
+            io.journal.storage(),
+            &mut io.endpoint,
+            setup.datagram_bytes,
+            &may_send,
+        ) {
             group.snapshots.ask(least, group.replica.applied(), now);
         }
     }

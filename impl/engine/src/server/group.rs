@@ -18,7 +18,7 @@ use crate::prefetch::touch_all;
 use crate::state_machine::StateMachine;
 use crate::storage::Storage;
 use crate::storage::checkpoint::checkpoint;
-use crate::storage::snapshot::{Content, State};
+use crate::storage::snapshot::{Content, State, Verified};
 use crate::storage::task::discard;
 use crate::timers::Timers;
 use crate::wire::Edition;
@@ -57,10 +57,14 @@ pub(super) struct Group<S> {
     pub(super) announced: Option<Edition>,
     /// Whether the disk needs the room of this group's log so far.
     pub(super) must_compact: bool,
+    /// Whether its log had no value at the start.
+    pub(super) began_new: bool,
+    /// A fetched snapshot that is not stored until the machine has accepted it.
+    pub(super) on_trial: Option<Verified>,
     /// The state of a fetched snapshot, while its file is being written.
     pub(super) fetched: Option<State>,
     /// A fetched snapshot that is durable, while the handlers drop the values before it.
-    installing: Option<(Content, State)>,
+    installing: Option<(Content, Option<State>)>,
     /// An applied slot, and the size of the commands in memory up to it.
     counted: (Slot, u64),
     /// The epoch for which this server has asked for a slot.
@@ -87,6 +91,8 @@ impl<S: StateMachine> Group<S> {
             receiving: Receiving::default(),
             announced: None,
             must_compact: false,
+            began_new: false,
+            on_trial: None,
             fetched: None,
             installing: None,
             counted: (Slot::NONE, 0),
@@ -101,7 +107,9 @@ impl<S: StateMachine> Group<S> {
 
     /// The next deadline.
     pub(super) fn next(&self) -> Option<LocalTime> {
-        let drops = (self.droppable().is_some() || self.installing.is_some()).then_some(LocalTime(i64::MIN));
+        let is_accepted = self.on_trial.is_some() && !self.host.is_restoring();
+        let drops = (self.droppable().is_some() || self.installing.is_some() || is_accepted)
+            .then_some(LocalTime(i64::MIN));
         let next = [drops, self.timers.next(), self.host.next(), self.sending.next(), self.fetching.next()];
         next.into_iter().flatten().min()
     }
@@ -122,8 +130,7 @@ impl<S: StateMachine> Group<S> {
         let policy = snapshots.in_turn(policy, replica.config().me, &replica.epoch().membership);
         host.seen().snapshot_bytes_max.into_iter().for_each(|bytes| snapshots.note_size_max(bytes));
         snapshots.note_repair(replica.repairing().is_some());
-        // A machine that is ahead of the log has no state for this slot.
-        if !snapshots.is_due(applied, applied_bytes, policy) || applied < host.seen().on_disk {
+        if !snapshots.is_due(applied, applied_bytes, policy) || !host.can_freeze(applied) {
             return false;
         }
         snapshots.begin_try(applied, applied_bytes);
@@ -180,7 +187,9 @@ impl<S: StateMachine> Group<S> {
                 return Some(Snapshot { slot, ..fetched });
             }
             self.snapshots.note_installed(self.host.work().applied_bytes);
-            self.host.offer_state(head, state, &self.replica);
+            if let Some(state) = state {
+                self.host.offer_state(head, state);
+            }
             return Some(fetched);
         }
         let (released, last) = self.droppable()?;
@@ -191,14 +200,17 @@ impl<S: StateMachine> Group<S> {
     /// The snapshot that covers values in memory, and the last slot of those that no receiver of a snapshot needs.
     fn droppable(&self) -> Option<(&Snapshot, Slot)> {
         let base = self.replica.history().base();
-        let released = self.snapshots.released(base)?;
+        let released = self.snapshots.released(base).filter(|it| self.host.vouches_for(it.slot))?;
         let last = self.sending.keeps_after().map_or(released.slot, |kept| kept.min(released.slot));
         (last > base).then_some((released, last))
     }
 
     /// Whether values stay in memory only for the receivers of a snapshot.
     pub(super) fn keeps_values_for_peers(&self) -> bool {
-        self.snapshots.released(self.replica.history().base()).is_some() && self.droppable().is_none()
+        self.snapshots
+            .released(self.replica.history().base())
+            .is_some_and(|it| self.host.vouches_for(it.slot))
+            && self.droppable().is_none()
     }
 
     /// About what its applied slots take in memory, also those whose updates were refused or repeated.
@@ -359,7 +371,7 @@ impl<S: StateMachine> Group<S> {
             self.log_checkpoint(snapshot.clone(), all, journal);
         }
         self.snapshots.note_durable(&snapshot, origin);
-        if let Some(state) = state {
+        if origin == Origin::Fetched {
             // It counts as being written until it is installed, so that no other is begun or logged meanwhile.
             self.snapshots.begin(Origin::Fetched);
             self.installing = Some((head, state));

@@ -1,7 +1,9 @@
 //! Starts a group from its snapshot and records: after a crash, after a stop, or for the first time.
 
 use leasehold_transport::Network;
-use spec::{Config, Effects, Input, LocalTime, Membership, Record};
+use spec::internal::apply::{Directory, Take};
+use spec::internal::checkpoint::begin_recovery;
+use spec::{Config, Effects, Input, LocalTime, Membership, Record, View};
 
 use super::error::GroupError;
 use super::execute::Io;
@@ -12,7 +14,7 @@ use super::snapshots::schedule::Progress;
 use crate::handlers;
 use crate::host::Host;
 use crate::host::barriers::Purpose;
-use crate::host::chain::has_all_of;
+use crate::host::chain::last_update;
 use crate::host::follower_reads::FollowerReads;
 use crate::host::local_proposals::LocalProposals;
 use crate::host::local_reads::LocalReads;
@@ -22,6 +24,7 @@ use crate::state_machine::StateMachine;
 use crate::storage::Storage;
 use crate::storage::checkpoint::{self, Start};
 use crate::storage::snapshot::Verified;
+use crate::trust::{LACKS_STATE, start_applier};
 
 /// What a group starts from.
 pub(super) struct GroupStart<'a, S> {
@@ -68,24 +71,29 @@ impl<S: StateMachine> GroupStart<'_, S> {
             .with_size(snapshot.as_ref().map_or(0, |snapshot| snapshot.body.edition().bytes))
             .with_unwritten(checkpoint::is_logged(durable.history.base().next(), &records));
         drop(records); // Before the state is loaded, to lower the peak of memory.
-        let on_disk = machine.applied().unwrap_or_default();
+        let base = durable.history.base();
+        let is_new = durable.promised == View::NONE && durable.history.last() <= base;
+        let (trust, random) = (io.trusts.get(Some(id)), io.rng().next_u64());
+        let applier = start_applier(Directory { trust, is_new, snapshot: base, random }, &machine);
+        // Before the machine applies anything. If the disk fails, the first step tries again and says so.
+        let _ = io.store_trust(Some(id), applier.trust());
         let load = |snapshot: Verified| {
-            let state = (!has_all_of(&snapshot.head, on_disk)).then(|| snapshot.load(machine.loader()));
+            let is_needed = applier.take(base, last_update(&snapshot.head)) == Take::All;
+            let state = is_needed.then(|| snapshot.load(machine.loader()));
             state.transpose().map(|state| (snapshot.head, state))
         };
-        let incoming = snapshot.map(load).transpose()?;
-        let incarnation = setup.generation.incarnation();
-        if incarnation > durable.incarnation {
-            // The records do not mention this incarnation, so the earlier state is lost. No extra sync is needed: the disk itself
-            // stores its incarnation, and if this record is lost the next start gets here again.
-            let record = Record::Recovering(incarnation);
+        let incoming = snapshot.filter(|_| applier.trusts_own_snapshot(base)).map(load).transpose()?;
+        let needs_peer = applier.wanted_snapshot().is_some() && incoming.is_none();
+        alarms.extend(needs_peer.then(|| format!("group {id}: {LACKS_STATE}")));
+        if let Some(record) = begin_recovery(&durable, setup.generation.incarnation()) {
+            // No extra sync is needed: the disk itself stores its incarnation, and if this record is lost the next start gets here again.
             io.journal.append(id, &record);
             durable.apply(record);
         }
         peers.know_incarnations(&durable.noted);
         let proposals = LocalProposals::new(io.new_rng(), &config);
-        let random = io.new_rng().next_u64();
-        let (local_reads, follower_reads) = (LocalReads::new(random, &config), FollowerReads::new(random));
+        let local_reads = LocalReads::new(io.rng().next_u64(), &config);
+        let follower_reads = FollowerReads::new(io.rng().next_u64());
         if let Some(recorder) = io.recorder() {
             recorder.start(id, now, &config, &durable);
         }
@@ -99,8 +107,10 @@ impl<S: StateMachine> GroupStart<'_, S> {
             ));
         }
         let addresses = io.endpoint.addresses().clone();
-        let host = Host::new(id, addresses, machine, (proposals, local_reads, follower_reads), incoming);
+        let host =
+            Host::new(id, addresses, (machine, applier), (proposals, local_reads, follower_reads), incoming);
         let mut group = Group::new(id, replica, host, progress_of_snapshots, now);
+        group.began_new = is_new;
         if group.snapshots.is_unwritten()
             && group.replica.repairing().is_none()
             && group.replica.recovering().is_none()
@@ -109,8 +119,9 @@ impl<S: StateMachine> GroupStart<'_, S> {
             group.snapshots.ask_now();
         }
         io.execute(listed, &mut group, now);
-        if on_disk > group.replica.applied() {
-            group.host.barriers().push(io.rng().next_u64(), Purpose::CheckDisk);
+        // In an idle cluster the barrier also makes a slot of which a peer can take a new snapshot.
+        if needs_peer || applier.on_disk() > group.replica.applied() {
+            group.host.barriers().push(io.rng().next_u64(), Purpose::FindEnd);
         }
         if let Some(snapshot) = unlogged {
             // A crash may come between a snapshot's file and its record. If the file is damaged later, only the record tells this

@@ -1,8 +1,9 @@
-//! Transfer of leadership: on request, before a stop, and to spread the groups' leaders over the servers.
+//! Transfer of leadership: on request, before a stop, from a state machine that hangs, and to spread the groups' leaders over the servers.
 
 use leasehold_transport::Network;
 use litemap::LiteMap;
-use spec::{Input, LocalTime, ServerId, ServerSet, Span};
+use spec::internal::handover::{self, Handover};
+use spec::{Command, Input, LocalTime, ServerId, ServerSet, Span};
 
 use super::core::Core;
 use crate::clock::{Clock, millis};
@@ -13,6 +14,9 @@ use crate::wire::Answer;
 
 /// How long a home server must be ready before it gets the leadership back, so that a flapping server does not lead.
 const HOME_AFTER: Span = millis(5_000);
+
+/// How long calls may wait for a leader's state machine: half the fault budget.
+const HUNG_AFTER: Span = millis(1_000);
 
 /// Spreads leadership over the servers. Each group has a home server, determined by its id. Any other leader hands over once the
 /// home server has been back for a while and has almost caught up.
@@ -43,6 +47,25 @@ impl Leadership {
             } else {
                 transfer(core, id, home);
             }
+        }
+    }
+}
+
+/// Hands over each group whose state machine keeps its clients waiting, if another's would not.
+pub(super) fn leave_hung_machines(
+    core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
+) {
+    for id in core.groups.hosted_ids() {
+        let Some(roster) = core.roster(id).filter(|it| it.group.leads()) else { continue };
+        let (host, replica) = (&roster.group.host, &roster.group.replica);
+        let slots = (host.applied(replica), replica.history().last());
+        match handover::decide((host.delay(roster.now), HUNG_AFTER), slots, roster.keeping_up()) {
+            Handover::Stay => {}
+            Handover::Probe => {
+                let nonce = core.io.rng().next_u64();
+                core.submit(id, Command::Open { nonce });
+            }
+            Handover::To(voter) => _ = transfer(core, id, voter),
         }
     }
 }

@@ -5,6 +5,7 @@ use spec::{Input, LocalTime};
 
 use super::core::Core;
 use crate::clock::Clock;
+use crate::host::chain::marked_version;
 use crate::host::local_reads::Leader;
 use crate::host::{Applied, Done, NodeError, ReplyTo};
 use crate::payload::Payload;
@@ -20,7 +21,9 @@ pub(super) fn propose(
     done: Done<Applied>,
 ) {
     let serves = core.groups.serves(group);
-    if let Some(group) = core.groups.get_mut(group).filter(|_| serves) {
+    if marked_version(&value.0).is_some() {
+        let _ = done.send(Err(NodeError::Stopped)); // No machine would be given it.
+    } else if let Some(group) = core.groups.get_mut(group).filter(|_| serves) {
         group.host.proposals().push(value, done);
     } else if let Some(forwarder) = core.groups.forwarder(group, &mut core.io) {
         forwarder.propose(value, done);

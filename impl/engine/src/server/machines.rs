@@ -3,6 +3,7 @@
 
 use leasehold_transport::Network;
 use spec::Slot;
+use spec::internal::apply::{Directory, Trust};
 
 use super::Server;
 use super::admission::{Asker, Intake};
@@ -13,7 +14,7 @@ use crate::host::executor::{Executor, Taken};
 use crate::host::{Done, NodeError, Reply, ReplyTo};
 use crate::payload::Payload;
 use crate::state_machine::{NotASnapshot, StateMachine};
-use crate::storage::{Storage, task};
+use crate::storage::{Storage, StorageError, task};
 use crate::wire::{Answer, Response};
 
 /// Calls of a user's code, which need nothing of the server.
@@ -36,10 +37,13 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
     /// Takes the handlers' deliveries, and sends the replies that need no machine.
     pub(super) fn deliver(&mut self) {
         self.upkeep.follow_members(&mut self.core);
-        let now = self.core.clock.now();
+        let (now, has_all_machines) = (self.core.clock.now(), self.core.groups.has_all_machines());
         for group in self.core.groups.hosted_mut() {
             group.host.deliver_queued(&group.replica, now, self.dispatch.replies(), self.core.io.recorder());
-            self.core.alarms.extend(group.host.take_alarm(now));
+            // While one machine is lent, the others only wait for its thread.
+            if has_all_machines || group.host.machine().is_none() {
+                self.core.alarms.extend(group.host.take_alarm(now));
+            }
             while let Some(state) = group.host.take_obsolete() {
                 task::discard(self.core.io.journal.storage(), state);
             }
@@ -92,6 +96,17 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Server<C, D, N, S> {
             Some(group) => group.host.barriers().push(self.core.io.rng().next_u64(), Purpose::Backup(done)),
             None => _ = done.send(Err(NodeError::Removed)),
         }
+    }
+
+    /// What the data directory says of the state machine behind merged groups.
+    pub(crate) fn merged_directory(&mut self) -> Directory {
+        let (trust, random) = (self.core.io.trusts.get(None), self.core.io.rng().next_u64());
+        let is_new = self.core.groups.hosted().all(|group| group.began_new);
+        Directory { trust, is_new, snapshot: Slot::NONE, random }
+    }
+
+    pub(crate) fn store_merged_trust(&mut self, trust: Trust) -> Result<(), StorageError> {
+        self.core.io.store_trust(None, trust)
     }
 
     pub(crate) fn intake(&mut self) -> &mut Intake {

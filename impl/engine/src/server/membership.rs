@@ -62,6 +62,14 @@ impl<S: StateMachine> Roster<'_, S> {
         self.survey.catching_up(self.group.id, self.group.replica.epoch(), None, self.now)
     }
 
+    /// The other voters that are heard and keep up, each with the slot that its state machine has applied.
+    pub(super) fn keeping_up(&self) -> impl Iterator<Item = (Slot, ServerId)> {
+        let lagging = self.catching_up();
+        let able = self.survey.statuses(self.group.id, self.now).filter(|it| it.hindrance().is_none());
+        able.map(|it| (it.applied, ServerId(it.server)))
+            .filter(move |&(_, it)| self.is_live_voter(it) && !lagging.contains(it))
+    }
+
     pub(super) fn is_live_voter(&self, server: ServerId) -> bool {
         self.voters().contains(server) && self.peers.is_alive(server, self.group.id, self.alive_since())
     }

@@ -107,6 +107,10 @@ impl<D: Storage, N: Network, S: StateMachine> Reporter<'_, D, N, S> {
         let working = survey.statuses(group, now).filter(|status| status.hindrance().is_none());
         GroupReport {
             is_behind: is_member && survey.is_behind(group, applied, now),
+            is_stuck: is_member
+                && groups.get(group).is_some_and(|Group { host, .. }| {
+                    host.delay(now) >= STALLED_AFTER || !host.seen().applier.may_read(Slot::NONE)
+                }),
             working_peers: working.map(|status| ServerId(status.server)).collect(),
             group,
             epoch: epoch.name,

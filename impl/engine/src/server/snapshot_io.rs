@@ -2,7 +2,7 @@
 //! storage's threads here. `snapshots/schedule.rs` decides when one is due.
 
 use leasehold_transport::Network;
-use spec::LocalTime;
+use spec::{LocalTime, Slot};
 
 use super::disk_budget;
 use super::execute::Io;
@@ -12,8 +12,10 @@ use super::peers::Peers;
 use super::snapshots::fetch::Received;
 use super::snapshots::receive::Failure;
 use super::snapshots::schedule::Origin;
+use crate::host::chain::set_inherited;
 use crate::peer_message::PeerMessage;
 use crate::state_machine::{NotASnapshot, StateMachine};
+use crate::storage::snapshot::{State, Verified};
 use crate::storage::task::discard;
 use crate::storage::{Storage, WrittenSnapshot};
 
@@ -101,11 +103,20 @@ pub(super) fn request_pieces<D: Storage, N: Network, S: StateMachine>(
     peers: &Peers,
     now: LocalTime,
 ) {
-    for Group { id, replica, fetching, receiving, .. } in groups.hosted_mut() {
+    for Group { id, replica, fetching, receiving, host, snapshots, .. } in groups.hosted_mut() {
+        let mut has = replica.history().committed();
+        if let Some(least) = host.seen().applier.wanted_snapshot().filter(|_| !host.is_restoring()) {
+            has = Slot::NONE;
+            // A source that stays silent gives way to the one that is drawn then.
+            let others = replica.epoch().membership.members().filter(|&it| it != replica.config().me);
+            if let Some(from) = others.max_by_key(|_| io.rng().next_u64()) {
+                fetching.want(from, least.max(snapshots.logged().next()), now, snapshots.may_fetch(now));
+            }
+        }
         fetching.note_path(|from| {
             (peers.round_trip(from, &io.endpoint).unwrap_or_default(), io.endpoint.is_paced(from))
         });
-        if let Some((to, ask)) = fetching.ask_if_due(replica.history().committed(), now) {
+        if let Some((to, ask)) = fetching.ask_if_due(has, now) {
             io.endpoint.send(to, *id, &PeerMessage::SnapshotAsk(ask));
         } else if !fetching.is_active() {
             receiving.cancel(io.journal.storage());
@@ -167,9 +178,30 @@ fn receive<S: StateMachine>(
     if let Some(machine) = group.host.machine() {
         group.receiving.load(storage, || machine.loader());
     }
+    if let Some(accepted) = group.on_trial.take_if(|_| !group.host.is_restoring()) {
+        return write_fetched(group, storage, accepted, None);
+    }
     let Some(loaded) = group.receiving.take_loaded() else { return Ok(()) };
+    let (mut verified, state) = loaded.inspect_err(|_| group.snapshots.set_loading(false))?;
+    let slot = verified.head.slot();
+    set_inherited(&mut verified.head, slot.0);
+    if let State::Loaded(_) = state {
+        return write_fetched(group, storage, verified, Some(state));
+    }
+    // No loader has read these bytes. If they were stored and then rejected, this program could not start again.
+    group.host.offer_state(verified.head.clone(), state);
+    group.on_trial = Some(verified);
+    Ok(())
+}
+
+/// Starts to write a fetched snapshot. `state` is none if the machine has it already.
+fn write_fetched<S: StateMachine>(
+    group: &mut Group<S>,
+    storage: &mut impl Storage,
+    verified: Verified,
+    state: Option<State>,
+) -> Result<(), Failure> {
     group.snapshots.set_loading(false);
-    let (verified, state) = loaded?;
     if verified.head.slot() <= group.snapshots.logged() {
         discard(storage, (verified, state));
         return Ok(());
@@ -182,6 +214,6 @@ fn receive<S: StateMachine>(
         return Err(error.into());
     }
     group.snapshots.begin(Origin::Fetched);
-    group.fetched = Some(state);
+    group.fetched = state;
     Ok(())
 }

@@ -16,11 +16,13 @@ use crate::host::{Applied, NodeError};
 use crate::members::Contact;
 use crate::names::Address;
 use crate::peer_message::PeerMessage;
+use crate::reason::OtherCluster;
 use crate::state_machine::StateMachine;
 use crate::status::Standing;
 use crate::storage::Storage;
 use crate::storage::StorageError;
 use crate::telemetry::{Heartbeat, verdict};
+use crate::trust::{check_applier, dispute_alarm};
 
 /// Follows changes of the members.
 #[derive(Debug, Default)]
@@ -186,34 +188,47 @@ pub(super) fn tend_lineage(
     core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
 ) -> Result<(), StorageError> {
     let Some(Group { replica, .. }) = core.groups.first() else { return Ok(()) };
-    if let Some(lineage) = core.peers.lineage().find(replica) {
+    core.peers.lineage.on_log(replica.durable());
+    if let Some(lineage) = core.peers.unstored_lineage() {
         match core.io.journal.storage().note_lineage(lineage) {
             // Without room it is found again at the next start.
             Ok(()) | Err(StorageError::Full(_)) => core.peers.set_lineage(lineage, &mut core.io.endpoint),
             Err(error) => return Err(error),
         }
     }
-    core.peers.lineage().check(replica)
+    let others = core.peers.lineage.outvoted_by(replica.epoch().membership.voters);
+    others.map_or(Ok(()), |others| Err(StorageError::Failed(Box::new(OtherCluster { others }))))
 }
 
-/// Sends any new state hash to the peers, and checks the hashes that they sent.
+/// Sends any new state hash to the peers, checks the hashes that they sent, and stores what follows from that.
 pub(super) fn compare_states(
     core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
 ) -> Result<(), Stopped> {
     let now = core.clock.now();
     for &mut Group { id, ref mut host, ref replica, .. } in core.groups.hosted_mut() {
-        let membership = &replica.epoch().membership;
-        host.check_disk()?;
-        if membership.members().any(|it| it == core.setup.server) {
+        let members: ServerSet = replica.epoch().membership.members().collect();
+        let (others, disputers) =
+            (members.iter().filter(|&it| it != core.setup.server).collect(), host.copies().disputers());
+        if members.contains(core.setup.server) {
             core.alarms.extend(host.renew_hash());
         }
-        let digest = host.digest();
-        digest.check(id, membership.members().count())?;
-        for hash in digest.take_news(now) {
-            for to in membership.members().filter(|&to| to != core.setup.server) {
-                core.io.endpoint.send(to, id, &PeerMessage::StateHash(hash));
-            }
+        for peer in disputers.iter() {
+            core.peers.generation_of(peer).into_iter().for_each(|it| host.digest().note_generation(peer, it));
         }
+        let compared = host.compare(others);
+        for hash in host.digest().take_news(now) {
+            let message = match host.copies().inherited() {
+                0 => PeerMessage::StateHash(hash),
+                slot => PeerMessage::InheritedHash(hash, slot),
+            };
+            others.iter().for_each(|to| core.io.endpoint.send(to, id, &message));
+        }
+        core.io.store_trust(Some(id), host.seen().applier.trust())?;
+        compared.inspect_err(|_| core.io.endpoint.flush())?;
+        check_applier(&host.seen().applier)?;
+        core.alarms.extend(
+            dispute_alarm(disputers, host.copies().disputers()).map(|it| format!("group {id}: {it}")),
+        );
     }
     Ok(())
 }

@@ -1,6 +1,7 @@
 //! Rebuilds state from a snapshot and the records after it, and checkpoints the state of the records before it.
 
-use spec::{Durable, Epoch, Record, ServerId, Slot, Snapshot, View};
+use spec::internal::checkpoint as handler;
+use spec::{Durable, Epoch, Record, ServerId, Slot, Snapshot};
 
 use super::Storage;
 use super::snapshot::{Content, Verified};
@@ -9,41 +10,10 @@ use crate::panic_context::PanicContext;
 use crate::payload::Payload;
 use crate::state_machine::StateMachine;
 
-/// A log with more consecutive slots missing than this cannot make up for a lost snapshot.
-const GAP_SLOTS_MAX: u64 = 1 << 20;
-
 /// The state to keep from the records before a snapshot's record: incarnations, views, terms, missing slots, and the votes and
 /// chosen values above the snapshot.
 pub fn checkpoint(durable: &Durable<Payload>, slot: Slot) -> Vec<Record<Payload>> {
-    let Durable { attempted, promised, grant_term, incarnation, .. } = *durable;
-    let mut records = Vec::new();
-    if incarnation > 0 {
-        records.push(Record::Recovering(incarnation));
-    }
-    if incarnation > 0 && !durable.recovering {
-        records.push(Record::Recovered { promised, attempted, grant_term });
-    }
-    if durable.lacks > durable.history.committed() {
-        records.push(Record::Lacks { up_to: durable.lacks, snapshot: false });
-    }
-    let noted = durable.noted.iter();
-    records.extend(noted.map(|(&server, &incarnation)| Record::Noted { server, incarnation }));
-    records.extend([Record::Attempt(attempted), Record::Promise(promised), Record::GrantTerm(grant_term)]);
-    let committed = durable.history.committed();
-    for (slot, entry) in durable.history.above(slot) {
-        let command = || entry.command.clone();
-        if entry.view > View::NONE {
-            records.push(Record::Vote { view: entry.view, slot, command: command() });
-        }
-        if entry.committed && (slot > committed || entry.view == View::NONE) {
-            records.push(Record::Learnt { slot, command: command() });
-        }
-    }
-    // Comes after the votes that it covers, so that most values are written only once.
-    if committed > slot {
-        records.push(Record::Committed(committed));
-    }
-    records
+    handler::checkpoint(durable, slot)
 }
 
 /// The initial snapshot of a group founded at run time, with an empty state machine.
@@ -109,13 +79,10 @@ pub(crate) fn start(
     if let Some(durable) = replay(None, records) {
         return Start { durable, snapshot: None, alarms };
     }
-    // The votes above the snapshot survive. The slots that it covered must be relearnt before the server participates.
     if alarms.is_empty() {
         alarms.push(format!("group {group} has no snapshot, but its log starts from one"));
     }
-    let mut durable: Durable<Payload> = records.iter().cloned().collect();
-    durable.apply(Record::Lacks { up_to: Slot::NONE, snapshot: true });
-    Start { durable, snapshot: None, alarms }
+    Start { durable: handler::without_snapshot(records), snapshot: None, alarms }
 }
 
 /// A group's state at start-up, for storage tests.
@@ -133,33 +100,17 @@ pub(crate) fn start_of(
 /// that it covers as chosen.
 #[doc(hidden)]
 pub fn replay(snapshot: Option<Snapshot>, records: &[Record<Payload>]) -> Option<Durable<Payload>> {
-    let mut durable = Durable::default();
-    durable.apply(Record::Snapshot(snapshot.unwrap_or_default()));
-    for (number, record) in (1_u64..).zip(records) {
-        let _context = PanicContext::new(|| (number, record));
-        match record {
-            Record::Snapshot(later) if later.slot > durable.history.committed() => {
-                if durable.lacks <= durable.history.committed() {
-                    return None;
-                }
-                // The log is damaged before this record, so the server relearns slots anyway. It need not lose this snapshot too.
-                durable.apply(Record::Lacks { up_to: later.slot, snapshot: false });
-            }
-            Record::Snapshot(_) => {}
-            Record::Vote { slot, .. } | Record::Learnt { slot, .. }
-                if slot.0 > durable.history.last().0.saturating_add(GAP_SLOTS_MAX) =>
-            {
-                return None;
-            }
-            _ => durable.apply(record.clone()),
-        }
-    }
-    Some(durable)
+    let mut context = None;
+    let records = (1_u64..).zip(records).map(|(number, record)| {
+        context.replace(PanicContext::new(move || (number, record)));
+        record
+    });
+    handler::replay(snapshot, records)
 }
 
 #[cfg(test)]
 mod tests {
-    use spec::{Command, ServerId, Span};
+    use spec::{Command, ServerId, Span, View};
 
     use super::*;
 

@@ -58,6 +58,8 @@ pub struct GroupReport {
     pub is_member: bool,
     /// Whether the server is a member that lacks too many chosen slots to answer writes soon.
     pub is_behind: bool,
+    /// Whether its state machine answers no reads: it hangs, waits to be replaced, or differs from another copy.
+    pub is_stuck: bool,
     /// The other servers that answer for this group, and neither recover nor have a full disk.
     pub working_peers: ServerSet,
     /// Its leader, if one is heard.
@@ -77,7 +79,7 @@ impl Report {
         verdict(&self.status, &self.groups, self.stalled)
     }
 
-    /// Whether this server takes part, and hears a quorum and a leader of each group of which it is a member. Where groups have different
+    /// Whether this server takes part, has state machines that answer, and hears a quorum and a leader of each group of which it is a member. Where groups have different
     /// members, [`Self::why_not_ready`] is the better guide for clients.
     #[must_use]
     pub fn is_serving(&self) -> bool {
@@ -85,7 +87,7 @@ impl Report {
         self.stalled.is_none()
             && self.status.hindrance().is_none()
             && own.peek().is_some()
-            && own.all(|group| group.verdict.has_quorum() && !group.lacks_leader)
+            && own.all(|group| group.verdict.has_quorum() && !group.lacks_leader && !group.is_stuck)
     }
 
     /// Why clients should use another server, as words that follow "this server"; none if they should use this one. Only the groups
@@ -100,6 +102,7 @@ impl Report {
             working().next().is_none().then_some("does not reach a majority of the servers"),
             working().any(|it| it.lacks_leader).then_some("does not reach a leader"),
             working().any(|it| it.is_behind).then_some("is catching up"),
+            working().any(|it| it.is_stuck).then_some("has a state machine that does not answer"),
         ];
         reasons.into_iter().flatten().next()
     }

@@ -52,6 +52,7 @@ pub fn report() -> Report {
         membership: status().membership,
         is_member: true,
         is_behind: false,
+        is_stuck: false,
         working_peers: [ServerId(1)].into_iter().collect(),
         leader: Some(ServerId(0)),
         verdict: Verdict::of(3, peers.iter().flat_map(|peer| &peer.status).chain([&status()])),

@@ -11,7 +11,8 @@ use super::group_machine::{GroupMachine, Shared, lock};
 use super::stream::Stream;
 
 /// Each group's state in a new cluster whose machine begins with `snapshot`, taken after `applied` updates.
-pub(crate) fn initial_states(groups: u16, applied: u64, snapshot: &[u8]) -> Vec<Vec<u8>> {
+#[must_use]
+pub fn initial_states(groups: u16, applied: u64, snapshot: &[u8]) -> Vec<Vec<u8>> {
     // A new executor is at offset 0. It finds that trimmed, and so restores the checkpoint.
     let position = Position { applied, turns: vec![0; groups.into()], offsets: vec![1; groups.into()] };
     let state = |group| {
@@ -40,8 +41,7 @@ pub(crate) fn salvage<M: StateMachine, E: From<NotASnapshot>>(
     for (group, stream) in (0..).zip(&mut *streams) {
         stream.apply(group, &encode(&Entry::Progress { turns, executed: 0, covered: 0 }));
     }
-    let resumed = machine.applied().map_or(0, |slot| slot.0);
-    let mut executor = Executor::new(groups, resumed);
+    let mut executor = Executor::new(groups);
     while let Some((call, now)) = executor.next_call(streams) {
         executor.finish(call.make(&mut machine, now));
         executor.follow_up(&mut |job| job())?;
@@ -51,5 +51,5 @@ pub(crate) fn salvage<M: StateMachine, E: From<NotASnapshot>>(
     if executor.next_turn().round < turns {
         return Err(NotASnapshot("no checkpoint that is left fits the groups' updates".into()).into());
     }
-    Ok((machine, executor.applied().max(resumed)))
+    Ok((machine, executor.applied()))
 }

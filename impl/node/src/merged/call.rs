@@ -5,7 +5,7 @@ use std::io::{BufReader, Read as _};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use leasehold_engine::host::Done;
-use leasehold_engine::internal::{Failure, Taken};
+use leasehold_engine::internal::{Failure, Taken, frozen_state};
 use leasehold_engine::payload::Payload;
 use leasehold_engine::state_machine::{ANSWER_BYTES_MAX, Frozen, NotASnapshot, StateMachine};
 use leasehold_engine::storage::snapshot::Content;
@@ -27,8 +27,9 @@ pub(super) enum OwnRead {
 
 pub(super) enum Call {
     Apply(Slot, Payload),
-    /// For an update that the machine has on its own disk.
-    Recall(Slot, Payload),
+    /// For an update that the machine has on its own disk, and whether its result can be compared.
+    Recall(Slot, Payload, bool),
+    SetOrigin(u64),
     Query(Read),
     /// With the slot of the last update.
     Own(OwnRead, Slot),
@@ -40,7 +41,8 @@ pub(super) enum Call {
 
 pub(super) enum Outcome {
     /// With its hash.
-    Result(Option<(Payload, u64)>),
+    Result(Option<Payload>, Option<u64>),
+    Origin(Option<u64>),
     Answer(Read, Reply),
     /// The program has its answer.
     Told,
@@ -56,6 +58,7 @@ impl Call {
         match self {
             Self::Apply(..) => "apply",
             Self::Recall(..) => "recall",
+            Self::SetOrigin(_) => "set_origin",
             Self::Query(_) | Self::Own(OwnRead::Query(..), _) => "query",
             Self::Snapshot | Self::Own(OwnRead::Backup(_), _) => "snapshot",
             Self::Restore(_) => "restore",
@@ -70,8 +73,14 @@ impl Call {
         now: LocalTime,
     ) -> Result<Outcome, NotASnapshot> {
         Ok(match self {
-            Self::Apply(slot, update) => hashed(slot, &update, Some(machine.apply(slot, &update.0))),
-            Self::Recall(slot, update) => hashed(slot, &update, machine.recall(slot)),
+            Self::Apply(slot, update) => hashed(slot, &update, Some(machine.apply(slot, &update.0)), true),
+            Self::Recall(slot, update, is_comparable) => {
+                hashed(slot, &update, machine.recall(slot), is_comparable)
+            }
+            Self::SetOrigin(origin) => {
+                machine.set_origin(origin);
+                Outcome::Origin(machine.origin())
+            }
             Self::Query(read) => {
                 let reply = match query(machine, &read.query) {
                     None => Reply::Panicked,
@@ -89,10 +98,10 @@ impl Call {
             Self::Own(OwnRead::Backup(done), slot) => {
                 let mut head = Content::default();
                 head.protocol.slot = slot;
-                drop(done.send(Ok(freeze(machine).map(|state| (head, state)))));
+                drop(done.send(Ok(frozen_state(machine).map(|state| (head, state)))));
                 Outcome::Told
             }
-            Self::Snapshot => Outcome::Frozen(freeze(machine)),
+            Self::Snapshot => Outcome::Frozen(frozen_state(machine)),
             Self::Restore(checkpoint) => restore(machine, checkpoint)?,
             Self::Install(position, mut state) => {
                 machine.install(&mut *state)?;
@@ -103,19 +112,14 @@ impl Call {
     }
 }
 
-fn hashed(slot: Slot, update: &Payload, result: Option<Vec<u8>>) -> Outcome {
-    Outcome::Result(result.map(|result| (result[..].into(), hashes::of_update(slot, &update.0, &result))))
+fn hashed(slot: Slot, update: &Payload, result: Option<Vec<u8>>, is_comparable: bool) -> Outcome {
+    let hash = result.as_ref().filter(|_| is_comparable).map(|it| hashes::of_update(slot, &update.0, it));
+    Outcome::Result(result.map(Payload::from), hash)
 }
 
 /// None after a panic. A query changes nothing, so the machine is still of use.
 fn query(machine: &impl StateMachine, query: &[u8]) -> Option<Vec<u8>> {
     catch_unwind(AssertUnwindSafe(|| machine.query(query))).ok()
-}
-
-fn freeze(machine: &impl StateMachine) -> Option<Frozen> {
-    let serialised =
-        || machine.snapshot().map::<Frozen, _>(|bytes| Box::new(move |out| out.write_all(&bytes)));
-    machine.freeze().or_else(serialised)
 }
 
 fn restore(machine: &mut impl StateMachine, mut checkpoint: Checkpoint) -> Result<Outcome, NotASnapshot> {

@@ -7,12 +7,12 @@ use leasehold_engine::clock::millis;
 use leasehold_engine::server::SnapshotPolicy;
 use leasehold_engine::state_machine::Frozen;
 use leasehold_engine::wire::GROUP;
+use spec::internal::copies::{Copies, Verdict};
 use spec::{LocalTime, ServerId, Span};
 use tokio::sync::oneshot::Receiver;
 use tokio::sync::oneshot::error::TryRecvError;
 
 use super::background::{self, Spawn};
-use super::comparison::{Comparison, Verdict};
 use super::entry::{Entry, Position, Reply, UploadId, encode};
 use super::executor::Executor;
 use super::request::{Groups, Request};
@@ -49,11 +49,13 @@ pub(super) struct Checkpoints {
     /// Where the last was begun here. After a failure, the next waits as long as after a success.
     tried: Position,
     upload: Option<Upload>,
+    /// Whether an executor can do nothing until there is one.
+    pub(super) is_wanted: bool,
 }
 
 impl Checkpoints {
     pub(super) fn new(policy: SnapshotPolicy) -> Self {
-        Self { policy, tried: Position::default(), upload: None }
+        Self { policy, tried: Position::default(), upload: None, is_wanted: false }
     }
 
     /// Whether one is being made or sent, and does not just wait.
@@ -84,7 +86,10 @@ impl Checkpoints {
             (position.applied.saturating_sub(last.applied), position.bytes().saturating_sub(last.bytes()));
         let state = latest.map_or(0, |it| it.bytes).min(executor.state_bytes().unwrap_or(u64::MAX));
         let is_far = updates >= self.policy.slots || bytes > self.policy.bytes / PER_SNAPSHOT;
-        if self.upload.is_some() || !is_far || bytes < UPDATES_PER_STATE * state {
+        if self.upload.is_some()
+            || !(is_far || self.is_wanted && updates > 0)
+            || bytes < UPDATES_PER_STATE * state
+        {
             return;
         }
         self.tried = position;
@@ -94,23 +99,27 @@ impl Checkpoints {
     /// Begins to send a checkpoint that is confirmed. Returns an alarm if it does so without that.
     ///
     /// Executors that are gone for good must not fill the others' disks. So one that is not disputed waits only until a group's whole
-    /// snapshot interval has piled up behind it.
+    /// snapshot interval has piled up behind it, or an executor needs it.
     pub(super) fn release(
         &mut self,
         server: &mut dyn Groups,
         executor: &Executor,
-        comparison: &Comparison,
+        copies: &Copies,
         now: LocalTime,
     ) -> Option<String> {
         let Some(Upload::Confirming { id, snapshot, since }) = &mut self.upload else { return None };
         let behind = executor.position().bytes().saturating_sub(id.position.bytes());
-        let alarm = match comparison.verdict(id.position.applied) {
+        let alarm = match copies.verdict(id.position.applied) {
             Verdict::Confirmed => None,
-            Verdict::Open if behind > self.policy.bytes && now >= *since + CONFIRM_WITHIN => Some(format!(
-                "no majority of the executors has confirmed the checkpoint of slot {}. It is used all the same, because {behind} bytes \
-                 of updates have followed it. Are the others down, far behind, or of another version? Remove those that are gone",
-                id.position.applied
-            )),
+            Verdict::Open
+                if (self.is_wanted || behind > self.policy.bytes) && now >= *since + CONFIRM_WITHIN =>
+            {
+                Some(format!(
+                    "no majority of the executors has confirmed the checkpoint of slot {}. It is used all the same, because an executor \
+                 waits for it, or the updates after it pile up. Are the others down, far behind, or of another version? Remove those that are gone",
+                    id.position.applied
+                ))
+            }
             Verdict::Open | Verdict::Disputed => return None,
         };
         self.upload = Some(send_part(server, id.clone(), std::mem::take(snapshot), 0));
@@ -120,6 +129,7 @@ impl Checkpoints {
     /// Frees a checkpoint that waits, because another executor is the primary.
     pub(super) fn abandon(&mut self, spawn: Spawn<'_>) {
         if let Some(upload) = self.upload.take_if(|it| matches!(it, Upload::Confirming { .. })) {
+            self.tried = Position::default();
             background::discard(spawn, upload);
         }
     }

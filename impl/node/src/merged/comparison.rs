@@ -1,4 +1,4 @@
-//! Compares the executors' results, halts one that differs from the majority, and says when a checkpoint is confirmed.
+//! Exchanges the executors' hashes, for the [comparison of copies](spec::internal::copies).
 //!
 //! An executor writes a [`Note`] into the first group's log, with its hash of the updates since the latest checkpoint. The others answer
 //! with theirs of that range. Notes are no part of the replicated state, so servers of the release before them apply the same log and
@@ -7,7 +7,9 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use leasehold_engine::host::Diverged;
+use leasehold_engine::internal::{dispute_alarm, diverged};
 use leasehold_engine::wire::GROUP;
+use spec::internal::copies::{Claim, Copies, Halt};
 use spec::{ServerId, ServerSet, Slot};
 
 use super::entry::{Entry, Note, Range, Version, encode};
@@ -20,17 +22,25 @@ const CHECKS_MAX: usize = 64;
 /// The latest notes that the first group has applied, until they are read.
 #[derive(Default)]
 pub(super) struct Inbox {
-    notes: VecDeque<(Slot, Note)>,
+    /// Each with what its sender has inherited.
+    notes: VecDeque<(Slot, Note, u64)>,
+    /// Whether an executor has asked for the first checkpoint.
+    pub(super) wants_checkpoint: bool,
     has_gap: bool,
 }
 
 impl Inbox {
-    pub(super) fn push(&mut self, slot: Slot, note: Note) {
+    pub(super) fn push(&mut self, slot: Slot, entry: &Entry) {
+        let (note, inherited) = match *entry {
+            Entry::Note(note) => (note, 0),
+            Entry::InheritedNote(note, inherited) => (note, inherited),
+            _ => return self.wants_checkpoint |= *entry == Entry::CheckpointWanted,
+        };
         if self.notes.len() == NOTES_MAX {
             self.notes.pop_front();
             self.note_gap();
         }
-        self.notes.push_back((slot, note));
+        self.notes.push_back((slot, note, inherited));
     }
 
     pub(super) fn note_gap(&mut self) {
@@ -38,30 +48,13 @@ impl Inbox {
     }
 }
 
-/// What the other executors say of this one's results up to some position.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) enum Verdict {
-    /// A majority of the executors has the same.
-    Confirmed,
-    /// Too few have answered, but more agree than differ, this one included.
-    Open,
-    Disputed,
-}
-
 /// The comparison of one range.
 #[derive(Default)]
 struct Check {
     /// The hashes of the others of this version.
-    theirs: BTreeMap<ServerId, u64>,
+    theirs: BTreeMap<ServerId, Claim>,
     is_sent: bool,
     is_logged: bool,
-}
-
-#[derive(Default)]
-struct Peer {
-    only_orders: bool,
-    agrees_to: u64,
-    differs_in: Option<Range>,
 }
 
 /// What the comparison needs to know of the moment.
@@ -78,10 +71,9 @@ pub(super) struct Comparison {
     me: ServerId,
     /// As at the start; none if this server only orders.
     version: Option<Version>,
-    /// What this server said last before its start.
-    earlier: Option<Version>,
+    pub(super) copies: Copies,
     members: ServerSet,
-    peers: BTreeMap<ServerId, Peer>,
+    orderers: ServerSet,
     checks: BTreeMap<Range, Check>,
     checkpoint: u64,
     /// The end of the latest range that another has hashed, and of the earliest check that this executor has not reached.
@@ -101,9 +93,9 @@ impl Comparison {
         Self {
             me,
             version,
-            earlier: None,
+            copies: Copies::default(),
             members: ServerSet::EMPTY,
-            peers: BTreeMap::new(),
+            orderers: version.is_none().then_some(me).into_iter().collect(),
             checks: BTreeMap::new(),
             checkpoint: 0,
             furthest: 0,
@@ -122,12 +114,7 @@ impl Comparison {
 
     /// A member counts as an executor until it says that it is none.
     pub(super) fn executes(&self, server: ServerId) -> bool {
-        let only_orders = if server == self.me {
-            self.version.is_none()
-        } else {
-            self.peers.get(&server).is_some_and(|it| it.only_orders)
-        };
-        self.members.contains(server) && !only_orders
+        self.members.without(self.orderers).contains(server)
     }
 
     fn others(&self) -> impl Iterator<Item = ServerId> {
@@ -139,22 +126,6 @@ impl Comparison {
         self.furthest
     }
 
-    pub(super) fn verdict(&self, position: u64) -> Verdict {
-        let (mut agreeing, mut differing) = (1, 0);
-        for peer in self.others().filter_map(|server| self.peers.get(&server)) {
-            let differs = peer.differs_in.is_some_and(|range| range.to > self.checkpoint);
-            differing += usize::from(differs);
-            agreeing += usize::from(!differs && peer.agrees_to >= position);
-        }
-        if 2 * agreeing > 1 + self.others().count() {
-            Verdict::Confirmed
-        } else if agreeing > differing {
-            Verdict::Open
-        } else {
-            Verdict::Disputed
-        }
-    }
-
     /// Reads the new notes, and writes the next.
     pub(super) fn tend(
         &mut self,
@@ -162,7 +133,7 @@ impl Comparison {
         inbox: &mut Inbox,
         Moment { hashes, checkpoint, wanted, is_tick }: Moment<'_>,
         alarms: &mut Vec<String>,
-    ) -> Result<(), Diverged> {
+    ) -> Result<(), (Halt, Diverged)> {
         let ended = self.request.take_result();
         match ended {
             Some(Ok((slot, _))) => _ = self.greeted.get_or_insert(slot),
@@ -177,7 +148,8 @@ impl Comparison {
         }
         self.checkpoint = checkpoint;
         self.must_greet |= std::mem::take(&mut inbox.has_gap);
-        inbox.notes.drain(..).for_each(|(slot, note)| self.read(slot, note));
+        inbox.notes.drain(..).for_each(|(slot, note, inherited)| self.read(slot, note, inherited));
+        self.copies.set_others(self.others().collect());
         let mut unsent = None;
         if let Some(hashes) = hashes {
             let is_due = is_tick && !std::mem::take(&mut self.has_checked);
@@ -185,7 +157,9 @@ impl Comparison {
                 if (is_due || is_wanted) && hashes.last() > self.checked_to().max(checkpoint) {
                     self.checks.entry(Range { from: checkpoint, to: hashes.last() }).or_default();
                 }
-                unsent = self.compare(hashes, alarms)?;
+                let disputers = self.copies.disputers();
+                unsent = self.compare(hashes)?;
+                alarms.extend(dispute_alarm(disputers, self.copies.disputers()));
             }
             self.forget(hashes);
         }
@@ -200,23 +174,18 @@ impl Comparison {
         self.checks.last_key_value().map_or(0, |(range, _)| range.to)
     }
 
-    /// Results that a machine recalls from its disk count only if this server has noted that they are of the same version.
-    fn version(&self) -> Option<Version> {
-        let own = self.version?;
-        Some(self.earlier.filter(|it| it.number == own.number && it.since < own.since).unwrap_or(own))
-    }
-
-    fn read(&mut self, slot: Slot, Note { server, version, greets, hash }: Note) {
+    fn read(&mut self, slot: Slot, Note { server, version, greets, hash }: Note, inherited: u64) {
         let is_fresh = self.greeted.is_some_and(|greeted| slot >= greeted);
         if server == self.me {
-            if !is_fresh {
-                self.earlier = version;
-            } else if let Some(check) = hash.and_then(|(range, _)| self.checks.get_mut(&range)) {
-                check.is_logged = true;
+            if let Some(check) = hash.and_then(|(range, _)| self.checks.get_mut(&range)) {
+                check.is_logged |= is_fresh;
             }
             return;
         }
-        self.peers.entry(server).or_default().only_orders = version.is_none();
+        match version {
+            Some(_) => self.orderers.remove(server),
+            None => self.orderers.insert(server),
+        }
         if !is_fresh {
             return;
         }
@@ -228,7 +197,7 @@ impl Comparison {
         self.furthest = self.furthest.max(range.to);
         if version.zip(self.version).is_some_and(|(theirs, own)| theirs.number == own.number) {
             self.has_checked |= !self.checks.contains_key(&range);
-            self.checks.entry(range).or_default().theirs.insert(server, hash);
+            self.checks.entry(range).or_default().theirs.insert(server, Claim { hash, inherited });
         }
     }
 
@@ -239,48 +208,18 @@ impl Comparison {
     }
 
     /// Returns the latest own hash that is not sent yet.
-    fn compare(
-        &mut self,
-        hashes: &Hashes,
-        alarms: &mut Vec<String>,
-    ) -> Result<Option<(Range, u64)>, Diverged> {
-        let (since, others) = (self.version().map_or(0, |it| it.since), self.others().collect::<ServerSet>());
+    fn compare(&mut self, hashes: &Hashes) -> Result<Option<(Range, u64)>, (Halt, Diverged)> {
         let (mut unsent, mut shorter) = (None, None);
         for (&range, check) in &self.checks {
-            let Some((from, own)) = hashes.of(range.from.max(since), range.to) else { continue };
+            let Some((from, own)) = hashes.of(range.from, range.to) else { continue };
             if from > range.from {
                 shorter = Some((Range { from, ..range }, own));
                 continue;
             }
             unsent = if check.is_sent { unsent } else { Some((range, own)) };
-            let mut differing = Vec::new();
-            for (&server, &hash) in check.theirs.iter().filter(|(server, _)| others.contains(**server)) {
-                let peer = self.peers.entry(server).or_default();
-                if hash == own {
-                    peer.agrees_to = peer.agrees_to.max(range.to);
-                    peer.differs_in.take_if(|it| range.from <= it.from && it.to <= range.to);
-                    continue;
-                }
-                differing.push(format!("server {server}'s to {hash:016x}"));
-                if peer.differs_in.replace(range).is_none() {
-                    alarms.push(format!(
-                        "the results of this executor and of server {server} differ between the slots {} and {}. One of them is \
-                         wrong, and halts once enough executors have answered",
-                        range.from + 1,
-                        range.to
-                    ));
-                }
-            }
-            // Unless a majority agrees, the others must learn of this hash first. Otherwise they would go on, right or wrong.
-            let (against, all) = (2 * differing.len(), 1 + usize::from(others.len()));
-            let is_outvoted = against > all && check.theirs.values().min() == check.theirs.values().max();
-            if is_outvoted || against >= all && check.is_logged {
-                return Err(Diverged {
-                    group: GROUP,
-                    slot: Slot(range.to),
-                    own,
-                    others: differing.join(", "),
-                });
+            let halt = self.copies.compare(range, own, &check.theirs);
+            if let Some(halt) = halt.filter(|&halt| halt == Halt::Outvoted || check.is_logged) {
+                return Err((halt, diverged(GROUP, range, own, &check.theirs)));
             }
         }
         // The part that this executor can hash becomes a check of its own.
@@ -310,8 +249,11 @@ impl Comparison {
         if let Some((range, _)) = hash {
             self.checks.entry(range).or_default().is_sent = true;
         }
-        let note = Note { server: self.me, version: self.version(), greets, hash };
-        (self.must_answer, self.request) =
-            (false, Request::propose(server, GROUP, encode(&Entry::Note(note))));
+        let note = Note { server: self.me, version: self.version, greets, hash };
+        let entry = match self.copies.inherited() {
+            inherited @ 1.. if hash.is_some() => Entry::InheritedNote(note, inherited),
+            _ => Entry::Note(note),
+        };
+        (self.must_answer, self.request) = (false, Request::propose(server, GROUP, encode(&entry)));
     }
 }

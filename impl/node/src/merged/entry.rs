@@ -6,6 +6,7 @@ use std::time::Duration;
 use leasehold_engine::payload::Payload;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
+pub(super) use spec::internal::copies::Range;
 use spec::{ServerId, Slot};
 
 /// Begins every entry, question, reply and snapshot. Its last byte is the format's version.
@@ -31,6 +32,10 @@ pub(super) enum Entry {
     Part { upload: UploadId, offset: u64, bytes: Payload, is_last: bool },
     /// Changes no group's state, and has the result of bytes that are no entry: release 56a154b takes it for that.
     Note(Note),
+    /// Likewise, from an executor whose state up to this slot is another's. Earlier releases do not count its hash.
+    InheritedNote(Note, u64),
+    /// Likewise. An executor lacks a state, and there is no checkpoint.
+    CheckpointWanted,
 }
 
 /// What a server tells the executors, for their comparison.
@@ -44,18 +49,11 @@ pub(super) struct Note {
     pub(super) hash: Option<(Range, u64)>,
 }
 
-/// A machine's version, and after how many updates its results are known to be of that version.
+/// A machine's version, and how many updates it had at its start. Only f578dc5 reads the latter.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(super) struct Version {
     pub(super) number: u32,
     pub(super) since: u64,
-}
-
-/// The updates after slot `from`, up to slot `to`. These sort by their end.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
-pub(super) struct Range {
-    pub(super) to: u64,
-    pub(super) from: u64,
 }
 
 /// Keeps the parts of different checkpoints apart.

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use leasehold_engine::payload::Payload;
 use leasehold_engine::state_machine::{Frozen, NotASnapshot};
+use spec::internal::apply::{Applier, Directory, Opened, Step, Take};
 use spec::merge::{Merge, Turns};
 use spec::{LocalTime, ServerId, Slot};
 use tokio::sync::oneshot::error::TryRecvError;
@@ -31,9 +32,13 @@ pub(super) struct Executor {
     turns: Turns,
     /// Where each group's stream goes on.
     offsets: Vec<u64>,
+    /// The updates that it has passed. While the machine lacks a state they are only counted, to find the log's end.
     applied: u64,
-    /// The updates that the machine had on its own disk at the start.
-    resumed: u64,
+    pub(super) applier: Applier,
+    /// A round that had not begun at some moment since the start, until it is reached.
+    end_round: Option<u64>,
+    /// The slot of a checkpoint that it has restored, until the comparison is told.
+    pub(super) restored: Option<u64>,
     /// What is left of the batch whose turn it is, and the offset behind it.
     batch: Option<(std::vec::IntoIter<Payload>, u64)>,
     /// The latest turn that a request here has waited for.
@@ -58,12 +63,15 @@ pub(super) struct Executor {
 
 /// The calls.
 impl Executor {
-    pub(super) fn new(groups: u16, resumed: u64) -> Self {
+    /// For an empty machine, until it is given another applier.
+    pub(super) fn new(groups: u16) -> Self {
         Self {
             turns: Turns::new(groups),
             offsets: vec![0; groups.into()],
             applied: 0,
-            resumed,
+            applier: Applier::start(Directory::default(), Opened::default(), || false),
+            end_round: None,
+            restored: None,
             batch: None,
             next: None,
             wanted: Turn::default(),
@@ -115,23 +123,28 @@ impl Executor {
     }
 
     fn find_call(&mut self, streams: &[Stream]) -> Option<Call> {
-        while self.failure.is_none() {
+        while self.failure.is_none() && self.applier.refusal().is_none() {
+            if self.end_round.is_some_and(|round| self.next_turn().round >= round) {
+                self.end_round = None;
+                self.applier.on_log_end(Slot(self.applied));
+            }
             if let Some(call) = self.call_between_updates(streams) {
                 return Some(call);
             }
             if let Some((updates, _)) = &mut self.batch {
-                let update = if self.results.is_full() { None } else { updates.next() };
-                let call = if self.applied < self.resumed { Call::Recall } else { Call::Apply };
-                return Some(call(Slot(self.applied + 1), update?));
+                let update = if self.results.is_full() { None } else { updates.next() }?;
+                let slot = Slot(self.applied + 1);
+                return match self.applier.on_update(slot) {
+                    Step::Apply => Some(Call::Apply(slot, update)),
+                    Step::Recall { is_comparable } => Some(Call::Recall(slot, update, is_comparable)),
+                    Step::Skip => None,
+                };
             }
             if self.loading.is_some() {
                 return self.install();
             }
             match self.needed_checkpoint(streams) {
-                // A new cluster's first checkpoint may count no update, and still hold a state.
-                Some(it) if (1..=self.resumed).contains(&it.position().applied) => {
-                    self.go_to(it.position().clone());
-                }
+                Some(it) if self.take(it.position()) != Take::All => self.go_to(it.position().clone()),
                 Some(checkpoint) => return Some(Call::Restore(checkpoint.clone())),
                 None => self.enter_next(streams)?,
             }
@@ -141,17 +154,17 @@ impl Executor {
 
     /// These come first, and starve no update: a new read waits for all that are ordered.
     fn call_between_updates(&mut self, streams: &[Stream]) -> Option<Call> {
-        // The machine is not at this position while it is ahead on its own disk, or lacks the state that its cluster began with.
-        if self.applied < self.resumed || self.applied == 0 && !is_retained(streams, &self.offsets) {
-            return None;
+        if let Some(origin) = self.applier.origin_to_store() {
+            return Some(Call::SetOrigin(origin));
         }
-        if let Some(read) = self.own_reads.pop_front() {
-            Some(Call::Own(read, Slot(self.applied)))
-        } else if let Some(read) = self.reads.take_ready(self.next_turn().round) {
+        let (applier, executed) = (&self.applier, self.next_turn().round);
+        if !self.own_reads.is_empty() && applier.may_read(Slot::NONE) {
+            Some(Call::Own(self.own_reads.pop_front()?, Slot(self.applied)))
+        } else if let Some(read) = self.reads.take_ready(|round| applier.may_read_round(round, executed)) {
             Some(Call::Query(read))
-        } else if self.batch.is_some() {
+        } else if self.batch.is_some() || !applier.is_current() || !is_retained(streams, &self.offsets) {
             None
-        } else if self.snapshot.is_some() {
+        } else if self.snapshot.is_some() && applier.may_freeze(Slot(self.applied)) {
             Some(Call::Snapshot)
         } else {
             self.time.as_ref().map(|&(server, _)| Call::PassTime(server))
@@ -164,7 +177,12 @@ impl Executor {
         let group = usize::from(turn.group);
         let (entry, next) = streams[group].entry_at(self.offsets[group])?;
         self.waits.executed += u128::from(next - self.offsets[group]);
+        self.applier.reach(Slot(self.applied));
         match entry {
+            Entry::Batch(updates) if self.applier.lacks_state() => {
+                self.applied += updates.len() as u64;
+                self.turns.take();
+            }
             Entry::Batch(updates) if !updates.is_empty() => {
                 self.results.begin_batch(turn, Slot(self.applied + 1), updates.len(), self.now);
                 self.batch = Some((updates.into_iter(), next));
@@ -172,20 +190,23 @@ impl Executor {
             }
             Entry::Batch(_) => self.turns.take(),
             Entry::Progress { turns, .. } => self.turns.give_up(turns),
-            Entry::Claim { .. } | Entry::Part { .. } | Entry::Note(_) => {} // No stream retains these.
+            _ => {} // No stream retains others.
         }
         self.offsets[group] = next;
         Some(())
     }
 
-    /// The checkpoint, if entries that this executor needs are trimmed: after a start, or because it has lagged.
+    /// The checkpoint, if the machine lacks a state, or entries that it needs are trimmed: after a start, or because it has lagged.
     fn needed_checkpoint<'a>(&self, streams: &'a [Stream]) -> Option<&'a Checkpoint> {
         // If the checkpoint is too old as well, this server has yet to learn of the next.
         let helps = |at: &Position| is_retained(streams, &at.offsets) && at.turns.len() == streams.len();
-        streams[0]
-            .checkpoint
-            .as_ref()
-            .filter(|it| !is_retained(streams, &self.offsets) && helps(it.position()))
+        streams[0].checkpoint.as_ref().filter(|it| {
+            (self.applier.lacks_state() || !is_retained(streams, &self.offsets)) && helps(it.position())
+        })
+    }
+
+    fn take(&self, checkpoint: &Position) -> Take {
+        self.applier.take(Slot(checkpoint.applied), Slot(checkpoint.applied))
     }
 
     fn install(&mut self) -> Option<Call> {
@@ -204,7 +225,8 @@ impl Executor {
     pub(super) fn finish(&mut self, outcome: Result<Outcome, NotASnapshot>) {
         self.changes += 1;
         match outcome {
-            Ok(Outcome::Result(result)) => self.add_result(result),
+            Ok(Outcome::Result(result, hash)) => self.add_result(result, hash),
+            Ok(Outcome::Origin(origin)) => self.applier.on_origin_stored(origin),
             Ok(Outcome::Answer(read, reply)) => self.reads.answer(&read, reply),
             Ok(Outcome::Told) => {}
             Ok(Outcome::Frozen(frozen)) => {
@@ -219,6 +241,7 @@ impl Executor {
                 if let Some(state) = former {
                     background::discard(&mut |job| self.jobs.push(job), state);
                 }
+                self.restored = Some(position.applied);
                 self.go_to(position);
             }
             Ok(Outcome::Time(update)) => {
@@ -230,8 +253,7 @@ impl Executor {
         }
     }
 
-    fn add_result(&mut self, result: Option<(Payload, u64)>) {
-        let (result, hash) = result.unzip();
+    fn add_result(&mut self, result: Option<Payload>, hash: Option<u64>) {
         self.applied += 1;
         self.hashes.add(hash);
         self.results.push(result, self.now);
@@ -246,6 +268,7 @@ impl Executor {
     fn go_to(&mut self, Position { applied, turns, offsets }: Position) {
         (self.applied, self.turns, self.offsets) = (applied, Turns::after(turns), offsets);
         self.hashes = Hashes::beginning_at(applied);
+        self.applier.on_snapshot(Slot(applied), Slot(applied));
     }
 
     pub(super) fn note_state_bytes(&mut self, bytes: Option<u64>) {
@@ -264,17 +287,23 @@ impl Executor {
         let next = self.next_turn();
         self.wanted = self.wanted.max(turn);
         let has_begun = turn < next || turn == next && self.batch.is_some();
-        let reply = has_begun.then(|| self.results.fetch(turn, skip, travel, self.now));
+        let reply = (has_begun && self.applier.is_current())
+            .then(|| self.results.fetch(turn, skip, travel, self.now));
         reply.flatten().unwrap_or(Reply::Awaits(next.group))
     }
 
-    /// Whether all rounds below `round` are executed. If not, the groups will be asked to end them.
-    ///
-    /// A read after that is linearizable if `round` is the first group's next turn, by a linearizable read. No executor can have passed
-    /// that turn, and the first group begins each round. So whatever was answered before is in an earlier round.
+    /// Whether a read that must reflect all rounds below `round` may be served. If not, the groups will be asked to end them.
     pub(super) fn reach(&mut self, round: u64) -> bool {
-        self.wanted = self.wanted.max(Turn::first_of(round));
-        self.next_turn().round >= round
+        // Only an entry shows that the order begins with the empty state.
+        let least = u64::from(!self.applier.has_position());
+        self.wanted = self.wanted.max(Turn::first_of(round.max(least)));
+        self.applier.may_read_round(round, self.next_turn().round)
+    }
+
+    /// The first group had taken only so many turns, at some moment since the start.
+    pub(super) fn note_end(&mut self, turns: u64) {
+        self.end_round = Some(turns.max(1));
+        self.reach(turns.max(1));
     }
 
     pub(super) fn read(&mut self, round: u64, query: &Payload, nonce: Option<u64>) -> Reply {

@@ -69,8 +69,8 @@ impl<M: StateMachine> StateMachine for GroupMachine<M> {
         if let Some(reply) = self.with_stream(|stream| stream.apply(self.group, update)) {
             return encode(&reply);
         }
-        if let (GROUP, Some(Entry::Note(note))) = (self.group, decode(update)) {
-            lock(&self.shared).inbox.push(slot, note);
+        if let (GROUP, Some(entry)) = (self.group, decode(update)) {
+            lock(&self.shared).inbox.push(slot, &entry);
         }
         USE_MERGED_CLIENT.into()
     }

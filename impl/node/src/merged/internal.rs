@@ -8,6 +8,7 @@ use leasehold_engine::storage::Storage;
 use leasehold_transport::Network;
 
 use super::background::Spawn;
+pub use super::backup::initial_states;
 use super::entry::encode;
 use super::held::gate;
 use super::layer::Layer;

@@ -4,7 +4,7 @@ use std::sync::{Arc, Mutex};
 
 use leasehold_engine::clock::millis;
 use leasehold_engine::host::{Applied, Done};
-use leasehold_engine::internal::{Asker, Taken, Work};
+use leasehold_engine::internal::{Asker, LACKS_STATE, Taken, Work, check_applier, start_applier};
 use leasehold_engine::payload::Payload;
 use leasehold_engine::server::{SnapshotPolicy, Stopped};
 use leasehold_engine::state_machine::{NotASnapshot, StateMachine};
@@ -21,9 +21,10 @@ use super::group_machine::{GroupMachine, Shared, lock};
 use super::held::Held;
 use super::loan::Loan;
 use super::local::Local;
-use super::primary::{Election, Timekeeper};
+use super::primary::{Election, Timekeeper, Watchdog};
 use super::progress::Progress;
 use super::request::Groups;
+use super::start::Start;
 use super::stream::Stream;
 
 /// [`Layer::tend`] pauses after this long, so that the server renews its leases while it works off a backlog.
@@ -43,7 +44,10 @@ pub struct Layer<M> {
     held: Held,
     progress: Progress,
     comparison: Comparison,
+    /// None until the layer has met its server.
+    start: Option<Start>,
     election: Election,
+    watchdog: Watchdog,
     checkpoints: Checkpoints,
     time: Timekeeper,
     watch: Watch,
@@ -72,7 +76,7 @@ impl<M: StateMachine> Layer<M> {
             shared: Arc::new(Mutex::new(Shared {
                 streams: vec![Stream::default(); groups.into()],
                 inbox: Inbox::default(),
-                executor: version.map(|it| Executor::new(groups, it.since)),
+                executor: version.map(|_| Executor::new(groups)),
             })),
             machine,
             has_work: false,
@@ -80,7 +84,9 @@ impl<M: StateMachine> Layer<M> {
             held: Held::default(),
             progress: Progress::new(me, groups),
             comparison: Comparison::new(me, version),
+            start: None,
             election: Election::new(me),
+            watchdog: Watchdog::default(),
             checkpoints: Checkpoints::new(policy),
             time: Timekeeper::default(),
             watch: Watch::default(),
@@ -145,7 +151,7 @@ impl<M: StateMachine> Layer<M> {
     }
 
     pub(super) fn lend(&mut self) -> Option<Loan<M>> {
-        self.machine.as_ref()?;
+        self.machine.as_ref().and(self.start.as_ref())?;
         let Shared { streams, executor, .. } = &mut *lock(&self.shared);
         let call = executor.as_mut()?.next_call(streams)?;
         self.has_work = false;
@@ -173,6 +179,14 @@ impl<M: StateMachine> Layer<M> {
     pub(super) fn coordinate(&mut self, server: &mut dyn Groups, spawn: Spawn<'_>) -> Result<(), Stopped> {
         let (shared, now) = (Arc::clone(&self.shared), server.now());
         let Shared { streams, inbox, executor } = &mut *lock(&shared);
+        if let (None, Some(executor), Some(machine)) = (&self.start, executor.as_mut(), &self.machine) {
+            executor.applier = start_applier(server.directory(), machine);
+            let needs_peer = executor.applier.wanted_snapshot().is_some() && streams[0].checkpoint.is_none();
+            self.alarms.extend(needs_peer.then(|| LACKS_STATE.into()));
+        }
+        if let Some(slot) = executor.as_mut().and_then(|it| it.restored.take()) {
+            self.comparison.copies.on_checkpoint(slot);
+        }
         let is_tick = now >= self.tick_at;
         if is_tick {
             self.tick(server, streams, executor.as_mut(), now);
@@ -183,8 +197,17 @@ impl<M: StateMachine> Layer<M> {
             wanted: self.checkpoints.unconfirmed(),
             is_tick,
         };
-        self.comparison.tend(server, inbox, moment, &mut self.alarms)?;
+        let compared = self.comparison.tend(server, inbox, moment, &mut self.alarms);
         let Some(executor) = executor else { return Ok(()) };
+        executor.applier.set_disputed(!self.comparison.copies.disputers().is_empty());
+        if let Err((halt, _)) = compared {
+            executor.applier.on_halt(halt);
+        }
+        server.store_trust(executor.applier.trust())?;
+        compared.map_err(|(_, diverged)| diverged)?;
+        check_applier(&executor.applier)?;
+        self.start.get_or_insert_default().tend(server, &streams[0], executor, now);
+        self.checkpoints.is_wanted = inbox.wants_checkpoint && streams[0].checkpoint.is_none();
         executor.follow_up(spawn)?;
         self.alarms.extend(self.watch.of_machine(executor, now));
         // Twice: turns that are given up may end a read's wait, and that read is then the next call.
@@ -235,14 +258,18 @@ impl<M: StateMachine> Layer<M> {
     ) {
         // A slow snapshot makes the primary lag. It goes on renewing, or its work would be for nothing.
         let is_at_work = self.checkpoints.is_at_work(executor) && first.primary == Some(self.me);
-        let is_fit = self.is_member && (self.progress.keeps_up() || is_at_work);
+        let is_stuck = self.watchdog.is_hung(executor, now) || executor.applier.lacks_state();
+        if is_stuck && self.is_member && first.primary == Some(self.me) {
+            self.watchdog.resign(server, first);
+        }
+        let is_fit = self.is_member && !is_stuck && (self.progress.keeps_up() || is_at_work);
         let claim = self.election.tend(server, first, is_fit, is_at_work || !self.has_primary, now);
         if let Err(error) = self.checkpoints.advance(server, spawn, now) {
             self.alarms
                 .push(format!("no checkpoint was taken, so the groups keep their updates and grow: {error}"));
         }
         if first.primary == Some(self.me) {
-            self.alarms.extend(self.checkpoints.release(server, executor, &self.comparison, now));
+            self.alarms.extend(self.checkpoints.release(server, executor, &self.comparison.copies, now));
         } else {
             self.checkpoints.abandon(spawn);
         }

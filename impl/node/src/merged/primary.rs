@@ -19,6 +19,8 @@ use super::stream::Stream;
 
 const RENEW_AFTER: Span = millis(1_000);
 const TAKE_OVER_AFTER: Span = millis(2_500);
+/// The least time after which a call of the machine counts as hung.
+const HUNG_AFTER: Span = millis(2_000);
 const TIME_INTERVAL: Span = millis(250);
 /// After a `pass_time` update of this size, the next call follows at once.
 const TIME_UPDATE_LONG: usize = 32 << 10;
@@ -65,6 +67,35 @@ impl Election {
             self.claiming = (claims, Request::propose(server, GROUP, entry));
         }
         self.accepted.filter(|_| is_primary)
+    }
+}
+
+/// Notices a call of the machine that does not return. Every executor's snapshots may be slow, and one of them must be allowed to
+/// finish, so the limit grows with the calls that did return.
+#[derive(Default)]
+pub(super) struct Watchdog {
+    /// How many calls had ended when this one was first seen, and when that was.
+    call: Option<(u64, LocalTime)>,
+    longest: Span,
+    nudge: Request,
+}
+
+impl Watchdog {
+    pub(super) fn is_hung(&mut self, executor: &Executor, now: LocalTime) -> bool {
+        if let Some((_, since)) = self.call.take_if(|(ended, _)| *ended != executor.changes()) {
+            self.longest = self.longest.max(now - since);
+        }
+        self.call = executor.busy().map(|_| self.call.unwrap_or((executor.changes(), now)));
+        self.call.is_some_and(|(_, since)| now - since > HUNG_AFTER.max(self.longest.times(2)))
+    }
+
+    /// Has the first group give up a turn. In an idle cluster nobody would miss the primary's renewals otherwise.
+    pub(super) fn resign(&mut self, server: &mut dyn Groups, first: &Stream) {
+        self.nudge.take_reply();
+        if self.nudge.is_idle() && first.turns == first.turns_at_claim {
+            let entry = Entry::Progress { turns: first.turns + 1, executed: 0, covered: 0 };
+            self.nudge = Request::propose(server, GROUP, encode(&entry));
+        }
     }
 }
 

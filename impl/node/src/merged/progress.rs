@@ -4,6 +4,7 @@
 //! one round of consensus for each batch, as with one group.
 
 use spec::ServerId;
+use spec::internal::apply::Trim;
 
 use super::entry::{Entry, Turn, encode};
 use super::executor::Executor;
@@ -19,9 +20,7 @@ struct Reporting {
     request: Request,
     /// What it last reported. A server that lags does not see the effect, and must not repeat it for ever.
     sent: Option<Entry>,
-    /// The checkpoint's offset at the last tick, and at the one before. The stream is trimmed to the older, so that an executor which
-    /// lags a little need not restore the whole state.
-    covered: [u64; 2],
+    trim: Trim,
     /// How far the fastest executor was at the last tick.
     fastest: u64,
 }
@@ -58,7 +57,7 @@ impl Progress {
             && self.groups.iter().zip(executor.offsets()).all(|(it, &offset)| offset >= it.fastest);
         let covered = streams[0].checkpoint.as_ref().map_or(&[][..], |it| &it.position().offsets);
         for (group, (reporting, stream)) in self.groups.iter_mut().zip(streams).enumerate() {
-            reporting.covered = [covered.get(group).copied().unwrap_or(0), reporting.covered[0]];
+            reporting.trim.on_tick(covered.get(group).copied().unwrap_or(0));
             reporting.fastest = stream.executed;
         }
         let last = last_turns(streams).max();
@@ -68,7 +67,7 @@ impl Progress {
     }
 
     pub(super) fn report(&mut self, server: &mut dyn Groups, streams: &[Stream], executor: &Executor) {
-        let Some(last) = last_turns(streams).max() else { return };
+        let last = last_turns(streams).max().unwrap_or_default();
         // A leader knows of a batch first. Other executors would only repeat it, unless a client waits there.
         let led = last_turns(streams).filter(|turn| server.leads(turn.group)).max();
         let goal = led
@@ -78,7 +77,8 @@ impl Progress {
         for ((group, reporting), (stream, &executed)) in
             (0..).zip(&mut self.groups).zip(streams.iter().zip(executor.offsets()))
         {
-            let Reporting { request, sent, covered: [_, covered], .. } = reporting;
+            let Reporting { request, sent, trim, .. } = reporting;
+            let covered = trim.offset();
             if let Some(Err(_)) = request.take_reply() {
                 *sent = None;
             }
@@ -88,9 +88,8 @@ impl Progress {
             }
             let is_news = goal.turns_before(group) > stream.turns
                 || executed >= stream.executed + REPORT_BYTES
-                || *covered > stream.first;
-            let entry =
-                Entry::Progress { turns: goal.max(last).turns_before(group), executed, covered: *covered };
+                || covered > stream.first;
+            let entry = Entry::Progress { turns: goal.max(last).turns_before(group), executed, covered };
             if is_news && request.is_idle() && sent.as_ref() != Some(&entry) {
                 *request = Request::propose(server, group, encode(sent.insert(entry)));
             }

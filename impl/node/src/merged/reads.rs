@@ -54,9 +54,9 @@ impl Reads {
         None
     }
 
-    /// The next read that may run when all rounds below `round` are executed.
-    pub(super) fn take_ready(&mut self, round: u64) -> Option<Read> {
-        self.waiting.first().filter(|read| read.round <= round && self.answer_bytes < ANSWERS_BYTES_MAX)?;
+    /// The next read that may run, judged by its round.
+    pub(super) fn take_ready(&mut self, may_read: impl Fn(u64) -> bool) -> Option<Read> {
+        self.waiting.first().filter(|read| may_read(read.round) && self.answer_bytes < ANSWERS_BYTES_MAX)?;
         self.waiting.pop_first()
     }
 

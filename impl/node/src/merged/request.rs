@@ -4,10 +4,11 @@ use leasehold_engine::clock::Clock;
 use leasehold_engine::host::{Applied, Done, NodeError};
 use leasehold_engine::internal;
 use leasehold_engine::payload::Payload;
-use leasehold_engine::server::Server;
+use leasehold_engine::server::{Server, Stopped};
 use leasehold_engine::state_machine::StateMachine;
 use leasehold_engine::storage::Storage;
 use leasehold_transport::Network;
+use spec::internal::apply::{Directory, Trust};
 use spec::{LocalTime, Role, ServerId, ServerSet, Slot};
 use tokio::sync::oneshot::error::TryRecvError;
 use tokio::sync::oneshot::{self, Receiver};
@@ -33,6 +34,14 @@ pub trait Groups {
     /// Whether a peer and this server hear each other, and that peer can write.
     fn is_able(&self, _peer: ServerId) -> bool {
         false
+    }
+    /// What the data directory says of the executor's state machine.
+    fn directory(&mut self) -> Directory {
+        Directory::default()
+    }
+    /// Stores a change of that.
+    fn store_trust(&mut self, _trust: Trust) -> Result<(), Stopped> {
+        Ok(())
     }
 }
 
@@ -63,6 +72,14 @@ impl<C: Clock, D: Storage, N: Network, S: StateMachine> Groups for Server<C, D, 
 
     fn is_able(&self, peer: ServerId) -> bool {
         internal::is_able(self, peer)
+    }
+
+    fn directory(&mut self) -> Directory {
+        internal::merged_directory(self)
+    }
+
+    fn store_trust(&mut self, trust: Trust) -> Result<(), Stopped> {
+        internal::store_merged_trust(self, trust)
     }
 }
 

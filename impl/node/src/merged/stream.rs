@@ -117,7 +117,7 @@ impl Stream {
                 self.add_part(&upload, offset, bytes, is_last)
             }
             Entry::Claim { .. } | Entry::Part { .. } => Reply::Refused,
-            Entry::Note(_) => return None,
+            Entry::Note(_) | Entry::InheritedNote(..) | Entry::CheckpointWanted => return None,
         })
     }
 

@@ -77,7 +77,7 @@ use trial::{Step, Transcript};
 /// repository has a whole example.
 #[must_use = "nothing runs before `check` or `run`"]
 pub struct Simulation<M> {
-    subject: Subject,
+    pub(crate) subject: Subject,
     settings: Settings,
     machine: PhantomData<fn() -> M>,
 }

@@ -7,7 +7,7 @@
 use spec::{Epoch, Phase, Rules, ServerId};
 
 use crate::scope::Scope;
-use crate::state::{Broken, Choice, FactsRef, Ghost, NodeRef, PANICKED, UNANSWERED};
+use crate::state::{Broken, CHECKPOINT_LOSES, Choice, FactsRef, Ghost, NodeRef, PANICKED, UNANSWERED};
 use crate::system::applied::{at_most_once, prefixes};
 use crate::system::liveness::Liveness;
 use crate::system::quorums::is_quorum;
@@ -119,6 +119,11 @@ pub const PROPERTIES: &[Property] = &[
         says: "A server that takes several proposals, votes or updates at once does what it would do with them one by one.",
         // It needs the network, so `System::holds` judges it.
         holds: |_| true,
+    },
+    Property {
+        name: "checkpoints",
+        says: "The records that a server keeps when it trims its log replay to the durable state that it had.",
+        holds: |seen| seen.ghost.broken & CHECKPOINT_LOSES == 0,
     },
 ];
 

@@ -190,4 +190,14 @@ table![
         refused: "(safe: the network may lose those messages too)",
         ..BASE
     },
+    CheckpointForgetsPromise {
+        name: "checkpoint-forgets-promise",
+        deviation: "a server that trims its log keeps only the promises that its votes imply",
+        source: "planted to test the checker",
+        rule: "boundary: the records of a checkpoint",
+        scope: "three-leaders",
+        falls: Some("checkpoints"),
+        refused: "(not in the machine, whose servers trim no log)",
+        ..BASE
+    },
 ];

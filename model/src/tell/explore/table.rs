@@ -30,7 +30,7 @@ const MEMORY_BYTES_MAX: usize = 1 << 29;
 
 /// Whether a table can check a property: it must depend on a single state and not need the handlers.
 pub(super) fn judges(property: &str) -> bool {
-    ![REFINEMENT, RECOVERABILITY, NO_PANIC, BATCHES].contains(&property)
+    ![REFINEMENT, RECOVERABILITY, NO_PANIC, BATCHES, "checkpoints"].contains(&property)
 }
 
 /// The table of a scope.

@@ -128,8 +128,12 @@ impl Sending {
         storage: &mut impl Storage,
         endpoint: &mut Endpoint<impl Network>,
         datagram_bytes: usize,
+        may_send: &dyn Fn(Slot) -> bool,
     ) -> Vec<Slot> {
-        let missing = self.open_if_needed(group, storage);
+        let missing = self.open_if_needed(group, storage, may_send);
+        if self.slot().is_some_and(|slot| !may_send(slot)) {
+            self.replace(None, storage);
+        }
         let Some(body) = &self.current else { return missing };
         if self
             .receivers
@@ -160,12 +164,17 @@ impl Sending {
     }
 
     /// Looks for an intact snapshot if a request needs a later one than the current.
-    fn open_if_needed(&mut self, group: u16, storage: &mut impl Storage) -> Vec<Slot> {
+    fn open_if_needed(
+        &mut self,
+        group: u16,
+        storage: &mut impl Storage,
+        may_send: &dyn Fn(Slot) -> bool,
+    ) -> Vec<Slot> {
         let current = self.slot();
         let is_unmet = |ask: &SnapshotAsk| current.is_none_or(|slot| slot < ask.least);
         let unmet = self.receivers.values().filter_map(|receiver| receiver.waiting).filter(is_unmet);
         if let Some(least) = unmet.map(|ask| ask.least).min().filter(|_| self.checking.is_none()) {
-            let slots = storage.snapshots(group).into_iter().filter(|&slot| slot >= least);
+            let slots = storage.snapshots(group).into_iter().filter(|&slot| slot >= least && may_send(slot));
             let bodies: Vec<_> = slots.filter_map(|slot| storage.open_snapshot(group, slot).ok()).collect();
             let newest_intact = || bodies.into_iter().find_map(|body| Some(body.verify().ok()?.body));
             self.checking = Some(Task::spawn(storage, newest_intact));

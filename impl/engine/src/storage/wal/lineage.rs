@@ -1,4 +1,4 @@
-//! A file that stores the number which tells a cluster from others with the same id. Earlier releases ignore it.
+//! The files that say whose data this is: the cluster's lineage, and what is known of the state machines. Earlier releases ignore them.
 
 use std::fs;
 use std::io::ErrorKind;
@@ -8,6 +8,7 @@ use super::error::LogError;
 use super::settings;
 
 const FILE: &str = "lineage";
+pub(super) const TRUST_FILE: &str = "trust";
 
 /// With a checksum, because a wrong number would shut a server out of its own cluster.
 fn text(lineage: u64) -> String {
@@ -25,12 +26,21 @@ pub(super) fn note(dir: &Path, lineage: u64) -> Result<(), LogError> {
     settings::write(dir, FILE, &text(lineage))
 }
 
-/// Removes the file that an earlier log may have left behind.
+/// A file that cannot be read counts as empty, and so as damaged.
+pub(super) fn read_trust(dir: &Path) -> Option<String> {
+    let path = dir.join(TRUST_FILE);
+    path.exists().then(|| fs::read_to_string(path).unwrap_or_default())
+}
+
+/// Removes the files that an earlier log may have left behind.
 pub(super) fn forget(dir: &Path) -> Result<(), LogError> {
-    let path = dir.join(FILE);
-    match fs::remove_file(&path) {
+    [FILE, TRUST_FILE].iter().try_for_each(|name| remove(&dir.join(name)))
+}
+
+fn remove(path: &Path) -> Result<(), LogError> {
+    match fs::remove_file(path) {
         Err(error) if error.kind() != ErrorKind::NotFound => {
-            Err(LogError::disk(&path, 0, "remove the file")(error))
+            Err(LogError::disk(path, 0, "remove the file")(error))
         }
         _ => Ok(()),
     }

@@ -2,7 +2,7 @@
 //!
 //! A majority *can talk* while more than half of the servers are well and any two of them are connected in both directions.
 //! A server is well while it is up with all the state its disk should hold, its disk accepts writes and is not keeping it waiting
-//! for a fetched snapshot, its network card accepts sends, its process runs, and its clock is within the bound. Two servers are
+//! for a fetched snapshot, its network card accepts sends, its process and its state machine run, and its clock is within the bound. Two servers are
 //! connected while no link between them is cut, flapping or congested, even if up to `CONNECTED_LOSS_PERCENT` of all datagrams
 //! are lost and others are delayed, corrupted or duplicated. The check must hold whatever the other servers do or receive.
 //!
@@ -169,6 +169,7 @@ impl Machine {
         let soon = now + BUSY_MAX.0;
         takes_part
             && !self.is_faulty
+            && !self.thread.is_hung()
             && self.busy_until <= soon + (self.computes_until - now).max(0)
             && self.hardware.borrow().is_well(now, soon)
     }

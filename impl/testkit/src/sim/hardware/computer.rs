@@ -8,8 +8,10 @@ use leasehold_engine::payload::Payload;
 use leasehold_engine::rng::Rng;
 use leasehold_engine::settings::Settings;
 use leasehold_engine::storage::checkpoint::is_logged;
+use leasehold_engine::storage::snapshot::Content;
 use leasehold_engine::storage::wal;
-use spec::{Durable, Incarnation, LocalTime, Record, Slot, Span};
+use spec::internal::lineage;
+use spec::{Durable, Incarnation, LocalTime, Record, Slot, Snapshot, Span};
 
 use super::links::Start;
 use super::snapshot_store::{Files, SnapshotStore};
@@ -70,6 +72,8 @@ pub struct Hardware {
     pub space: DiskSpace,
     /// The settings that its data was created with.
     pub(crate) settings: Option<Settings>,
+    pub(crate) lineage: Option<u64>,
+    pub(super) trust: Option<String>,
     /// The sync in flight: its number of records and its completion time.
     pub(super) syncing: Option<(usize, i64)>,
     /// The number of records ever made durable on this disk.
@@ -133,6 +137,8 @@ impl Hardware {
             received: Vec::new(),
             slow_syncs: None,
             settings: None,
+            lineage: None,
+            trust: None,
             syncing: None,
             position: 0,
             snapshots: SnapshotStore::default(),
@@ -293,6 +299,18 @@ impl Hardware {
         if is_filled { 0 } else { self.space.capacity.saturating_sub(self.used_bytes()) }
     }
 
+    /// Gives a new disk what `backup::restore` would: a snapshot of each group up to this slot, and its record.
+    pub(crate) fn restore(&mut self, slot: Slot, states: &[Vec<u8>]) {
+        self.lineage = Some(lineage::of_backup(crc32c::crc32c(&states[0])));
+        for (group, state) in (0..).zip(states) {
+            let protocol = Snapshot { slot, ..Snapshot::default() };
+            self.written.push((group, Record::Snapshot(protocol.clone())));
+            let content = Content { protocol, state: state[..].into(), ..Content::default() };
+            self.snapshots.kept.insert((group, slot), content.encode());
+        }
+        self.keep(states.len());
+    }
+
     pub(crate) fn image(&self) -> DiskImage {
         DiskImage(self.durable.clone(), self.position, self.snapshots.kept.clone())
     }
@@ -332,7 +350,7 @@ impl Hardware {
         self.records_lost += self.durable.len() as u64;
         self.durable.clear();
         self.snapshots.clear();
-        self.settings = None;
+        (self.settings, self.lineage, self.trust) = (None, None, None);
         self.position = 0;
         self.incarnation += 1;
     }

@@ -27,7 +27,31 @@ const SNAPSHOT_TIME_MAX: Span = millis(200);
 #[derive(Debug)]
 pub struct SimDisk(pub(crate) Rc<RefCell<Hardware>>);
 
+impl SimDisk {
+    /// Writes a small file, all or nothing.
+    fn note(&self, write: impl FnOnce(&mut Hardware)) -> Result<(), StorageError> {
+        let mut hardware = self.0.borrow_mut();
+        hardware.spend_power().then(|| write(&mut hardware)).ok_or(StorageError::Simulated)
+    }
+}
+
 impl Storage for SimDisk {
+    fn lineage(&self) -> Option<Option<u64>> {
+        Some(self.0.borrow().lineage)
+    }
+
+    fn note_lineage(&mut self, lineage: u64) -> Result<(), StorageError> {
+        self.note(|hardware| hardware.lineage = Some(lineage))
+    }
+
+    fn trust(&self) -> Option<String> {
+        self.0.borrow().trust.clone()
+    }
+
+    fn note_trust(&mut self, text: &str) -> Result<(), StorageError> {
+        self.note(|hardware| hardware.trust = Some(text.into()))
+    }
+
     fn note_settings(&mut self, settings: Settings) -> Result<(), StorageError> {
         let mut hardware = self.0.borrow_mut();
         let noted = *hardware.settings.get_or_insert(settings);

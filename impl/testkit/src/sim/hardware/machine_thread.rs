@@ -1,5 +1,7 @@
 //! The thread of a node that calls the state machines. While simulated time passes in them, the server's steps go on.
 
+use std::ops::Range;
+
 use leasehold_engine::clock::millis;
 use leasehold_engine::internal::{self, Loan, Work};
 use leasehold_engine::server::{Server, Stopped};
@@ -13,16 +15,23 @@ use super::state_cost::StateCost;
 
 /// As in a node.
 const SLICE: Span = millis(10);
+/// Longer than any client may wait, so a leader must hand over.
+pub(crate) const HANG: Span = millis(7_000);
 
 type Boxed = Box<dyn StateMachine>;
 
 /// The machines that are lent, and when they come back. Their calls are made at once, so a crash finds them ahead of the server.
 #[derive(Default)]
-pub(crate) struct MachineThread(Option<(Loan<Boxed>, i64)>);
+pub(crate) struct MachineThread(Option<(Loan<Boxed>, Range<i64>)>);
 
 impl MachineThread {
     pub(crate) fn busy_until(&self) -> Option<i64> {
-        self.0.as_ref().map(|(_, until)| *until)
+        self.0.as_ref().map(|(_, time)| time.end)
+    }
+
+    /// Whether a call takes so long that it counts as a fault.
+    pub(crate) fn is_hung(&self) -> bool {
+        self.0.as_ref().is_some_and(|(_, time)| time.end - time.start >= HANG.0)
     }
 
     pub(crate) fn step(
@@ -31,7 +40,7 @@ impl MachineThread {
         cost: &StateCost,
         now: i64,
     ) -> Result<(), Stopped> {
-        if let Some((loan, _)) = self.0.take_if(|(_, until)| *until <= now) {
+        if let Some((loan, _)) = self.0.take_if(|(_, time)| time.end <= now) {
             internal::take_back(server, loan)?;
             internal::end_step(server)?;
         }
@@ -41,7 +50,7 @@ impl MachineThread {
         {
             match cost.in_background(|| loan.run(&|| cost.unpaid() >= SLICE)) {
                 ((), Span::ZERO) => internal::take_back(server, loan)?,
-                ((), took) => self.0 = Some((loan, now + took.0)),
+                ((), took) => self.0 = Some((loan, now..now + took.0)),
             }
         }
         internal::end_step(server)

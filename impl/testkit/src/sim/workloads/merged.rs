@@ -15,6 +15,7 @@ use leasehold_engine::clock::millis;
 use leasehold_engine::rng::Rng;
 use leasehold_engine::server::{SnapshotPolicy, Stopped};
 use leasehold_engine::state_machine::StateMachine;
+use leasehold_node::merged::internal::initial_states;
 use leasehold_node::merged::{Execution, Groups, Layer};
 use leasehold_node::node::GROUP;
 use spec::{ServerId, Span};
@@ -100,6 +101,10 @@ impl Merged {
             }
         });
         world.servers.iter_mut().for_each(|server| server.needed_groups = groups);
+        world.lends = false;
+        if let Some((slot, state)) = world.workload_as_mut::<Self>().application.traffic.backup() {
+            world.restore(slot, &initial_states(groups, slot.0, &state));
+        }
         world
     }
 
@@ -186,7 +191,8 @@ impl Workload for Merged {
             beside.tend(process, self.slow == Some(server), &mut self.rng, self.now),
             &self.application.bug,
         ) {
-            (Ok(()), _) => {}
+            // The power has failed, which the world sees for itself.
+            (Ok(()) | Err(Stopped::Disk(_)), _) => {}
             (Err(Stopped::Diverged(_)), Some(bug)) if bug.at.get() == Some(server) => bug.is_found.set(true),
             (Err(error), _) => self.judge.complain(|| format!("server {server} stopped: {error}")),
         }

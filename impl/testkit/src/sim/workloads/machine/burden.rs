@@ -6,11 +6,13 @@ use leasehold_transport::MESSAGE_BYTES_MAX;
 use spec::Span;
 
 use crate::sim::checks::order::Id;
+use crate::sim::hardware::machine_thread::HANG;
 
 /// Most slow updates take up to this long. A few take longer than a lease, though the fault budget must still hold.
 const SLOW: Span = millis(6);
 const VERY_SLOW: Span = millis(400);
 const VERY_SLOW_ONE_IN: u64 = 200;
+const HANGS_ONE_IN: u64 = 100;
 const LONG_ONE_IN: u64 = 60;
 const PADDING: u8 = 0x5A;
 
@@ -19,11 +21,13 @@ pub(crate) struct Burden {
     seed: u64,
     is_slow: bool,
     has_long_answers: bool,
+    /// The server whose machine hangs now and then.
+    pub(super) hangs: Option<usize>,
 }
 
 impl Burden {
     pub(crate) fn of_seed(seed: u64) -> Self {
-        Self { seed, is_slow: seed % 2 == 1, has_long_answers: seed % 3 == 1 }
+        Self { seed, is_slow: seed % 2 == 1, has_long_answers: seed % 3 == 1, hangs: None }
     }
 
     fn rng(self, of: u64) -> Rng {
@@ -33,6 +37,7 @@ impl Burden {
     pub(crate) fn time(self, server: usize, update: Id) -> Span {
         let mut rng = self.rng(update ^ (server as u64 + 1) << 56);
         match self.is_slow {
+            _ if self.hangs == Some(server) && rng.below(HANGS_ONE_IN) == 0 => HANG,
             true if rng.below(VERY_SLOW_ONE_IN) == 0 => VERY_SLOW,
             true => rng.up_to(SLOW),
             false => Span::ZERO,

@@ -45,6 +45,8 @@ pub struct Replica {
     cost: StateCost,
     burden: Burden,
     remains: Remains,
+    /// Whether the server has accepted the machine's own disk, and so must not take it back to an older state.
+    is_accepted: bool,
 }
 
 impl Drop for Replica {
@@ -61,7 +63,8 @@ impl Replica {
         cost: StateCost,
         burden: Burden,
     ) -> Self {
-        let mut replica = Self { server, instance: None, position: 0, history, cost, burden, remains };
+        let mut replica =
+            Self { server, instance: None, position: 0, history, cost, burden, remains, is_accepted: false };
         replica.instance = replica.checked(instance);
         let (version, applied) = (replica.version(), replica.applied().unwrap_or_default());
         replica.position = replica.history.borrow_mut().started(server, version, applied);
@@ -94,7 +97,7 @@ impl Replica {
 
     fn replace_state(&mut self, wrapped: &[u8]) -> Result<(), NotASnapshot> {
         let (position, snapshot) = unwrap(wrapped).ok_or_else(not_wrapped)?;
-        if self.applied() > Some(Slot::NONE) && position < self.position as u64 {
+        if self.is_accepted && self.applied() > Some(Slot::NONE) && position < self.position as u64 {
             let complaint =
                 format!("server {} restores a snapshot that is older than its machine's disk", self.server);
             self.history.borrow_mut().complain(Blame::Leasehold, complaint);
@@ -147,6 +150,15 @@ impl StateMachine for Replica {
 
     fn applied(&self) -> Option<Slot> {
         self.read(|it| it.read("applied", |machine| machine.applied()))?
+    }
+
+    fn origin(&self) -> Option<u64> {
+        self.read(|it| it.read("origin", |machine| machine.origin()))?
+    }
+
+    fn set_origin(&mut self, origin: u64) {
+        self.is_accepted = true;
+        self.write(|it| it.write("set_origin", |machine| machine.set_origin(origin)));
     }
 
     fn recall(&self, slot: Slot) -> Option<Vec<u8>> {

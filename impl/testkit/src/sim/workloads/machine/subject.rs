@@ -34,6 +34,8 @@ pub struct Subject {
     pub reopen: Option<Reopen>,
     /// Whether seeds make the machine slow, and its answers long.
     pub is_burdened: bool,
+    /// Whether seeds also begin with a restored backup, and let one machine hang. A user's machine may not expect such slots.
+    pub is_harsh: bool,
     pub updates: Option<Generator>,
     pub queries: Generator,
     pub invariants: Vec<Invariant>,
@@ -48,6 +50,7 @@ impl Subject {
             upgrade: None,
             reopen: None,
             is_burdened: false,
+            is_harsh: false,
             updates: None,
             queries: Box::new(|_| Vec::new()),
             invariants: Vec::new(),

@@ -8,6 +8,7 @@ use leasehold_engine::rng::Rng;
 use leasehold_engine::state_machine::StateMachine;
 use leasehold_node::node::GROUP;
 use spec::Slot;
+use spec::internal::salvage::restored_slot;
 
 use super::burden::Burden;
 use super::replica::{Remains, Replica, wrap};
@@ -60,8 +61,25 @@ impl Traffic {
             let traffic = Self::new(wiring, subject, only);
             Requests::new(wiring, traffic)
         });
-        world.lends = true;
+        let traffic = &mut world.workload_as_mut::<Requests<Self>>().application;
+        traffic.burden.hangs = usize::try_from(plan.seed % 7).ok().filter(|_| subject.is_harsh);
+        if let Some((slot, state)) = traffic.backup() {
+            world.restore(slot, &[state]);
+        }
         world
+    }
+
+    /// In some seeds, what an earlier cluster has left: the state after one update, and the slot after which this cluster begins.
+    pub(crate) fn backup(&mut self) -> Option<(Slot, Vec<u8>)> {
+        if !self.subject.is_harsh || self.seed / 2 % 2 == 0 {
+            return None;
+        }
+        let (update, _) = self.update(Caller::Client(u8::MAX), &mut Rng::seeded(0), None)?;
+        let (fresh, history) = ((Instance::new(&self.subject), Remains::default()), Rc::clone(&self.history));
+        let mut earlier = Replica::new(0, fresh, history, StateCost::default(), Burden::default());
+        earlier.apply(Slot(1), &update);
+        self.history.borrow_mut().told = 1;
+        restored_slot(Slot(1)).zip(earlier.snapshot())
     }
 
     /// Each operation has a generator of its own, so that it stays the same when others are left out.

@@ -4,6 +4,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use leasehold_engine::host::{Applied, Done, NodeError};
+use leasehold_engine::internal::query_stale;
 use leasehold_store::kv::router::Groups;
 use leasehold_store::pending::Pending;
 use spec::shard::GroupId;
@@ -59,10 +60,7 @@ impl Local {
             match request {
                 Request::Propose(group, update, done) => server.propose(group, update.into(), done),
                 Request::Read(group, query, done) => server.query(group, query.into(), done),
-                Request::ReadStale(group, query, done) => match server.machine(group) {
-                    Some(machine) => _ = done.send(Ok(machine.query(&query))),
-                    None => server.query(group, query.into(), done),
-                },
+                Request::ReadStale(group, query, done) => query_stale(server, group, query.into(), done),
             }
         }
     }

@@ -1,0 +1,46 @@
+//! What an executor asks of the cluster while it cannot believe its machine's own data.
+
+use leasehold_engine::clock::millis;
+use leasehold_engine::wire::GROUP;
+use spec::{LocalTime, Span};
+
+use super::entry::{Entry, Question, Reply, encode};
+use super::executor::Executor;
+use super::request::{Groups, Request};
+use super::stream::Stream;
+
+/// A primary that has restarted may have missed the request.
+const ASK_EVERY: Span = millis(2_000);
+
+#[derive(Default)]
+pub(super) struct Start {
+    request: Request,
+    knows_end: bool,
+    ask_at: Option<LocalTime>,
+}
+
+impl Start {
+    /// Asks where the log ends, and then for a checkpoint if the machine needs one and there is none.
+    pub(super) fn tend(
+        &mut self,
+        server: &mut dyn Groups,
+        first: &Stream,
+        executor: &mut Executor,
+        now: LocalTime,
+    ) {
+        if let Some(Ok(Reply::Turns { turns, .. })) = self.request.take_reply() {
+            self.knows_end = true;
+            executor.note_end(turns);
+        }
+        if executor.applier.is_current() || !self.request.is_idle() {
+            return;
+        }
+        let is_wanted = executor.applier.wanted_snapshot().is_some_and(|least| executor.applied() >= least.0);
+        if !self.knows_end {
+            self.request = Request::ask(server, GROUP, &Question::Turns);
+        } else if is_wanted && first.checkpoint.is_none() && self.ask_at <= Some(now) {
+            self.ask_at = Some(now + ASK_EVERY);
+            self.request = Request::propose(server, GROUP, encode(&Entry::CheckpointWanted));
+        }
+    }
+}

@@ -1,0 +1,28 @@
+//! stateright models of the small handlers in `spec::internal`, which decide whose state is right. Each runs that very code over a
+//! log that is already chosen, as the main model justifies.
+//!
+//! A variant withholds a fact from the handler, or ignores what it says. Most are mistakes that a release has made.
+
+mod applying;
+mod copies;
+mod fencing;
+mod handover;
+mod lineage;
+mod reads;
+mod salvage;
+mod versions;
+mod world;
+
+pub use world::{Decision, Explored, Mistake, Run};
+
+/// All of the models.
+pub const DECISIONS: [Decision; 8] = [
+    applying::DECISION,
+    reads::DECISION,
+    handover::DECISION,
+    copies::DECISION,
+    versions::DECISION,
+    lineage::DECISION,
+    fencing::DECISION,
+    salvage::DECISION,
+];

@@ -1,0 +1,467 @@
+//! One server and its state machine, in a group or in the merged order. The cluster is founded or restored; the server founds it,
+//! joins it, or has the directory of an earlier release. It starts up to three times, loses the end of its log or its whole directory,
+//! and finds its database as it was, empty, behind, or replaced by another cluster's. A state machine that hangs takes no step.
+//!
+//! Left out is what nothing can detect: another cluster's database without an origin, in a used directory, and not ahead of the log.
+
+use std::fmt::{self, Display, Formatter};
+
+use spec::Slot;
+use spec::internal::apply::{Answer, Applier, Directory, Opened, Step, Take, Trim, Trust};
+use spec::internal::copies::Halt;
+
+use super::world::{Decision, Mistake, Probe, Variant, World, explore, require};
+
+pub(super) const DECISION: Decision = Decision {
+    name: "applying",
+    handler: "apply.rs",
+    claim: "every answer, snapshot and backup reflects a prefix of this cluster's log",
+    mistakes: &[
+        EMPTY_IS_ROUND_ZERO,
+        LEFTOVER_ADOPTED,
+        REFUSAL_FORGOTTEN,
+        READ_BEFORE_CHECK,
+        ORIGIN_IGNORED,
+        HALT_FORGOTTEN,
+        APPLIED_AS_OPENED,
+        STORED_BEFORE_ACCEPTED,
+        ANY_RESULT_ANSWERS,
+        TRIMMED_AS_EXECUTED,
+    ],
+    explore: explore::<State>,
+};
+
+const EMPTY_IS_ROUND_ZERO: Mistake = Mistake {
+    name: "empty-is-round-zero",
+    instead: "an empty executor counts as having reached the first round of a restored cluster",
+};
+const LEFTOVER_ADOPTED: Mistake =
+    Mistake { name: "leftover-adopted", instead: "a new data directory believes the database that it finds" };
+const REFUSAL_FORGOTTEN: Mistake = Mistake {
+    name: "refusal-forgotten",
+    instead: "a restart forgets that the database was ahead of the cluster",
+};
+const READ_BEFORE_CHECK: Mistake =
+    Mistake { name: "read-before-check", instead: "a database answers before the log has reached its slot" };
+const ORIGIN_IGNORED: Mistake =
+    Mistake { name: "origin-ignored", instead: "a start does not ask the database for its origin" };
+const HALT_FORGOTTEN: Mistake =
+    Mistake { name: "halt-forgotten", instead: "a restart forgets that the copy was halted" };
+const APPLIED_AS_OPENED: Mistake = Mistake {
+    name: "applied-as-opened",
+    instead: "a snapshot names the last update that the database had when it was opened",
+};
+const STORED_BEFORE_ACCEPTED: Mistake = Mistake {
+    name: "stored-before-accepted",
+    instead: "a peer's snapshot is stored before the state machine has read it",
+};
+const ANY_RESULT_ANSWERS: Mistake = Mistake {
+    name: "any-result-answers",
+    instead: "a client gets its session's latest result, of whichever slot",
+};
+const TRIMMED_AS_EXECUTED: Mistake = Mistake {
+    name: "trimmed-as-executed",
+    instead: "a stream is trimmed as far as it is chosen, and not as far as a checkpoint covers it",
+};
+
+/// The slots that are chosen after the cluster's beginning.
+const SLOTS: u64 = 2;
+/// Where a restored cluster begins.
+const RESTORED: u64 = 10;
+const STARTS_MAX: u8 = 3;
+const FOREIGN_ORIGIN: u64 = 99;
+
+/// Where the state machine keeps its state.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+enum Keeps {
+    Memory,
+    Database,
+    DatabaseAndOrigin,
+}
+
+/// A state after a slot, and whether it is what this cluster's log gives there.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+struct Content {
+    slot: u64,
+    is_right: bool,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+struct Snapshot {
+    content: Content,
+    last_update: u64,
+}
+
+impl Snapshot {
+    fn of_peer(slot: u64) -> Self {
+        Self { content: Content { slot, is_right: true }, last_update: slot }
+    }
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+struct Process {
+    applier: Applier,
+    /// Where the log ended at the start, until the applier is told.
+    log_end: Option<u64>,
+    /// The slot of the latest result that is kept.
+    kept: Option<Slot>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+struct State {
+    is_merged: bool,
+    keeps: Keeps,
+    /// The slots at which the log begins and ends.
+    base: u64,
+    chosen: u64,
+    /// In the merged order: the shared checkpoint, and what its stream has dropped.
+    checkpoint: u64,
+    trim: Trim,
+    /// The data directory.
+    trust: Trust,
+    is_new: bool,
+    snapshot: Option<Snapshot>,
+    has_unreadable: bool,
+    /// The state machine.
+    content: Content,
+    origin: Option<u64>,
+    process: Option<Process>,
+    starts: u8,
+    /// Whether the directory has given out an origin, and whether it has had reason to doubt the present database.
+    is_bound: bool,
+    is_exposed: bool,
+}
+
+/// What a start finds in the place of the database.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+enum Found {
+    Same,
+    Empty,
+    Behind,
+    Foreign(u64),
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+enum Action {
+    Choose(u64),
+    Start(Found),
+    Deliver(u64),
+    FindEnd,
+    Freeze,
+    Fetch(u64),
+    FetchUnreadable,
+    Checkpoint,
+    Tick,
+    Miscount { freezes: bool },
+    Crash,
+    Recover,
+}
+
+impl State {
+    fn empty(&self) -> Content {
+        Content { slot: 0, is_right: self.base == 0 }
+    }
+
+    fn start(&mut self, found: Found, variant: Variant) -> Option<()> {
+        require(self.starts < STARTS_MAX && (self.keeps != Keeps::Memory || found == Found::Empty))?;
+        self.starts += 1;
+        match found {
+            Found::Same => {}
+            Found::Empty => (self.content, self.origin) = (self.empty(), None),
+            Found::Behind => self.content.slot -= require(self.content.slot > self.base + 1).map(|()| 1)?,
+            Found::Foreign(slot) => {
+                self.content = Content { slot, is_right: false };
+                self.origin = (self.keeps == Keeps::DatabaseAndOrigin).then_some(FOREIGN_ORIGIN);
+            }
+        }
+        self.is_exposed = self.is_new || self.is_exposed && matches!(found, Found::Same | Found::Behind);
+        let Content { slot, is_right } = self.content;
+        require(is_right || slot == 0 || slot > self.chosen || self.is_exposed || self.is_bound)?;
+        let own = self.snapshot.map_or(Slot::NONE, |it| Slot(it.content.slot));
+        let is_new = self.is_new && !variant.is(LEFTOVER_ADOPTED);
+        let directory = Directory { trust: self.trust, is_new, snapshot: own, random: self.starts.into() };
+        let applied = (self.keeps != Keeps::Memory).then_some(Slot(slot));
+        let mut applier =
+            Applier::start(directory, Opened { applied, origin: self.origin, version: 0 }, || true);
+        if !self.is_merged || variant.is(EMPTY_IS_ROUND_ZERO) {
+            applier.reach(Slot::NONE);
+        }
+        self.process =
+            Some(Process { applier, log_end: (slot > self.chosen).then_some(self.chosen), kept: None });
+        self.snapshot.filter(|_| applier.trusts_own_snapshot(own)).map_or(Some(()), |it| self.restore(it))
+    }
+
+    fn restore(&mut self, Snapshot { content, last_update }: Snapshot) -> Option<()> {
+        let Process { applier, kept, .. } = self.process.as_mut()?;
+        match applier.take(Slot(content.slot), Slot(last_update)) {
+            Take::All => self.content = content,
+            Take::Head => {}
+            Take::Nothing => return Some(()),
+        }
+        applier.on_snapshot(Slot(content.slot), Slot(last_update));
+        *kept = Some(Slot(content.slot));
+        Some(())
+    }
+
+    /// The log reaches this slot. The barrier that finds its end comes before all later ones.
+    fn learn(&mut self, slot: u64) -> Option<()> {
+        self.is_new = false;
+        require(slot <= self.process?.log_end.unwrap_or(self.chosen))
+    }
+
+    fn deliver(&mut self, slot: u64) -> Option<()> {
+        self.learn(slot)?;
+        let Process { applier, kept, .. } = self.process.as_mut()?;
+        require(slot > self.base.max(self.trim.offset()) && !applier.lacks_state())?;
+        if applier.on_update(Slot(slot)) == Step::Apply {
+            self.content = Content { slot, is_right: self.content.is_right && self.content.slot + 1 == slot };
+        }
+        *kept = Some(Slot(slot));
+        Some(())
+    }
+
+    fn fetch(&mut self, slot: u64) -> Option<()> {
+        self.learn(slot)?;
+        if self.is_merged {
+            require(slot == self.checkpoint && slot > 0)?;
+        } else {
+            require(slot > self.snapshot.map_or(0, |it| it.content.slot))?;
+            self.snapshot = Some(Snapshot::of_peer(slot));
+        }
+        self.restore(Snapshot::of_peer(slot))
+    }
+
+    fn freeze(&mut self, variant: Variant) -> Option<()> {
+        let applier = self.process?.applier;
+        require(!self.is_merged && applier.position().0 > 0 && applier.may_freeze(applier.position()))?;
+        let named =
+            if variant.is(APPLIED_AS_OPENED) { Some(applier.on_disk()) } else { applier.last_update() };
+        self.snapshot =
+            Some(Snapshot { content: self.content, last_update: named.unwrap_or(applier.position()).0 });
+        Some(())
+    }
+
+    /// What a server does after each step: it gives the database its origin, stores its trust, and stops if it must.
+    fn settle(&mut self, variant: Variant) {
+        let Some(Process { applier, .. }) = &mut self.process else { return };
+        if let Some(origin) = applier.origin_to_store() {
+            self.is_bound = self.keeps == Keeps::DatabaseAndOrigin;
+            self.origin = self.is_bound.then_some(origin);
+            applier.on_origin_stored(self.origin.filter(|_| !variant.is(ORIGIN_IGNORED)));
+        }
+        if applier.refusal().is_none() || !variant.is(REFUSAL_FORGOTTEN) {
+            self.trust = applier.trust();
+        }
+        self.is_exposed = !self.content.is_right && (self.is_exposed || applier.refusal().is_some());
+        self.process.take_if(|it| it.applier.refusal().is_some());
+    }
+
+    /// Whether a read that began when this slot was acknowledged would be served. Each round of the merged order has one update.
+    fn serves(&self, applier: &Applier, index: u64, variant: Variant) -> bool {
+        match self.is_merged {
+            _ if variant.is(READ_BEFORE_CHECK) && !applier.lacks_state() => applier.position().0 >= index,
+            true => applier.may_read_round(index - self.base, applier.position().0.saturating_sub(self.base)),
+            false => applier.may_read(Slot(index)),
+        }
+    }
+
+    /// Whether the server comes to serve, or stops, while the cluster goes on. Peers take a new snapshot only if it asks for one.
+    fn catches_up(mut self, variant: Variant) -> bool {
+        self.take(Action::FindEnd, variant);
+        self.chosen = self.base + SLOTS + 1;
+        let wanted = self.process.and_then(|it| it.applier.wanted_snapshot());
+        if wanted.is_some_and(|least| least.0 <= self.chosen) {
+            self.checkpoint = self.chosen;
+        }
+        self.fetch(self.checkpoint);
+        while self.process.is_some_and(|it| self.deliver(it.applier.position().0 + 1).is_some()) {}
+        self.process.is_none_or(|it| self.serves(&it.applier, self.chosen, variant))
+    }
+}
+
+impl World for State {
+    type Action = Action;
+
+    const PROBES: &'static [Probe<Self>] = &[
+        ("a database is recalled", |_, it| {
+            it.process.is_some_and(|it| it.kept == Some(it.applier.on_disk()))
+        }),
+        ("a database waits to be replaced", |_, it| it.process.is_some_and(|it| it.applier.lacks_state())),
+        ("a wrong snapshot is on disk", |_, it| it.snapshot.is_some_and(|it| !it.content.is_right)),
+        ("a stream is trimmed", |_, it| it.trim.offset() > it.base),
+    ];
+
+    fn initial(_: Variant) -> Vec<Self> {
+        let mut all = Vec::new();
+        for (is_merged, base) in [(false, 0), (false, RESTORED), (true, 0), (true, RESTORED)] {
+            for keeps in [Keeps::Memory, Keeps::Database, Keeps::DatabaseAndOrigin] {
+                let joiner = Self {
+                    is_merged,
+                    keeps,
+                    base,
+                    chosen: base,
+                    checkpoint: base,
+                    trim: Trim::default(),
+                    trust: Trust::default(),
+                    is_new: true,
+                    snapshot: None,
+                    has_unreadable: false,
+                    content: Content { slot: 0, is_right: base == 0 },
+                    origin: None,
+                    process: None,
+                    starts: 0,
+                    is_bound: false,
+                    is_exposed: false,
+                };
+                let founder =
+                    Self { snapshot: (base > 0 && !is_merged).then(|| Snapshot::of_peer(base)), ..joiner };
+                let content = Content { slot: base + 1, is_right: true };
+                all.extend([joiner, founder, Self { chosen: base + 1, is_new: false, content, ..founder }]);
+            }
+        }
+        all
+    }
+
+    fn actions(&self, actions: &mut Vec<Action>) {
+        actions.extend([Action::Choose(self.chosen + 1), Action::Checkpoint, Action::Tick]);
+        let Some(Process { applier, .. }) = self.process else {
+            let foreign = [1, self.base + 1, self.base + SLOTS].map(Found::Foreign);
+            actions.extend(
+                [Found::Same, Found::Empty, Found::Behind].into_iter().chain(foreign).map(Action::Start),
+            );
+            return actions.push(Action::Recover);
+        };
+        actions.extend([
+            Action::Deliver(applier.position().0 + 1),
+            Action::FindEnd,
+            Action::Freeze,
+            Action::FetchUnreadable,
+            Action::Crash,
+        ]);
+        actions.extend((self.base..=self.chosen).map(Action::Fetch));
+        actions.extend([false, true].map(|freezes| Action::Miscount { freezes }));
+    }
+
+    fn take(&mut self, action: Action, variant: Variant) -> Option<()> {
+        match action {
+            Action::Choose(slot) => self.chosen = require(slot <= self.base + SLOTS).map(|()| slot)?,
+            Action::Start(found) => self.start(found, variant)?,
+            Action::Deliver(slot) => self.deliver(slot)?,
+            Action::FindEnd => {
+                let Process { applier, log_end, .. } = self.process.as_mut()?;
+                applier.on_log_end(Slot(log_end.take()?));
+            }
+            Action::Freeze => self.freeze(variant)?,
+            Action::Fetch(slot) => self.fetch(slot)?,
+            Action::FetchUnreadable => {
+                let (applier, slot) = (self.process.take()?.applier, Slot(self.chosen));
+                require(!self.is_merged && slot > Slot::NONE && applier.take(slot, slot) == Take::All)?;
+                self.has_unreadable = applier.has_passed(slot) || variant.is(STORED_BEFORE_ACCEPTED);
+            }
+            Action::Checkpoint => self.checkpoint = require(self.is_merged).map(|()| self.chosen)?,
+            Action::Tick => {
+                require(self.is_merged)?;
+                self.trim.on_tick(if variant.is(TRIMMED_AS_EXECUTED) {
+                    self.chosen
+                } else {
+                    self.checkpoint
+                });
+            }
+            Action::Miscount { freezes } => {
+                self.deliver(self.process.filter(|it| it.applier.is_current())?.applier.position().0 + 1)?;
+                (self.content.is_right, self.is_exposed) = (false, true);
+                if freezes {
+                    self.freeze(variant)?;
+                }
+                let mut applier = self.process.take()?.applier;
+                applier.on_halt(Halt::Outvoted);
+                if !variant.is(HALT_FORGOTTEN) {
+                    self.trust = applier.trust();
+                }
+            }
+            Action::Crash => self.process = None,
+            Action::Recover => {
+                (self.trust, self.snapshot, self.is_new, self.is_bound) =
+                    (Trust::default(), None, true, false)
+            }
+        }
+        self.settle(variant);
+        Some(())
+    }
+
+    fn fault(&self, variant: Variant) -> Option<&'static str> {
+        let Some(Process { applier, kept, .. }) = self.process else {
+            return self
+                .has_unreadable
+                .then_some("the program cannot start from the snapshot that it has stored");
+        };
+        let Content { slot, is_right } = self.content;
+        let mut disputed = applier;
+        disputed.set_disputed(true);
+        for index in self.base..=self.chosen {
+            let asked = if variant.is(ANY_RESULT_ANSWERS) { kept } else { Some(Slot(index)) };
+            if self.serves(&applier, index, variant) && !(is_right && slot >= index) {
+                return Some("a read or a backup would now get a wrong or stale state");
+            } else if applier.may_freeze(Slot(index)) && !(is_right && slot == index) {
+                return Some("a snapshot would now hold another state than that of its slot");
+            } else if applier.answer(asked, kept) == Answer::Kept && !(is_right && kept == Some(Slot(index)))
+            {
+                return Some("an update would now be acknowledged with a result that is not its own");
+            } else if disputed.may_read(Slot(index)) {
+                return Some("the state machine would now answer a read even if another copy differed");
+            }
+        }
+        (!self.catches_up(variant)).then_some("the server can now neither catch up nor stop")
+    }
+}
+
+impl Display for State {
+    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        let order = if self.is_merged { "merges its groups" } else { "has one group" };
+        let begins =
+            if self.base > 0 { format!("is restored at slot {RESTORED}") } else { "begins empty".into() };
+        let directory = match self.snapshot {
+            _ if !self.is_new => "has applied one update under an earlier release",
+            Some(_) => "has a new directory with the backup",
+            None => "has a new directory",
+        };
+        let keeps = match self.keeps {
+            Keeps::Memory => "memory",
+            Keeps::Database => "a database",
+            Keeps::DatabaseAndOrigin => "a database that stores its origin",
+        };
+        write!(
+            f,
+            "The cluster {order}, and {begins}.\nThe server {directory}, and keeps its state in {keeps}."
+        )
+    }
+}
+
+impl Display for Action {
+    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Choose(slot) => return write!(f, "the cluster acknowledges slot {slot}"),
+            Self::Start(Found::Same) => "the server starts, with its database as it was",
+            Self::Start(Found::Empty) => "the server starts, with an empty state machine",
+            Self::Start(Found::Behind) => "the server starts, and its database has lost the last update",
+            Self::Start(Found::Foreign(slot)) => {
+                return write!(f, "the server starts, with another cluster's database at slot {slot}");
+            }
+            Self::Deliver(slot) => return write!(f, "the server learns slot {slot}"),
+            Self::FindEnd => "the server learns where the log ended at its start",
+            Self::Freeze => "the server takes a snapshot",
+            Self::Fetch(slot) => return write!(f, "the server gets a peer's snapshot of slot {slot}"),
+            Self::FetchUnreadable => "the state machine rejects a peer's snapshot, and the server stops",
+            Self::Checkpoint => "another executor writes a checkpoint",
+            Self::Tick => "the stream is trimmed",
+            Self::Miscount { freezes: false } => {
+                "the state machine miscounts in the next slot, and is outvoted"
+            }
+            Self::Miscount { freezes: true } => {
+                "the state machine miscounts in the next slot, gives a snapshot, and is outvoted"
+            }
+            Self::Crash => "the server crashes",
+            Self::Recover => "the server loses its data directory, and gets a new one",
+        })
+    }
+}
