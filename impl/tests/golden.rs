@@ -702,6 +702,7 @@ fn the_released_type_reads_the_messages_that_it_has_and_refuses_the_others() {
             (Err(_), PeerMessage::Failed(..)) => assert_eq!(bytes[0], 14),
             (Err(_), PeerMessage::Proposals(_)) => assert_eq!(bytes[0], 15),
             (Err(_), PeerMessage::Votes(_)) => assert_eq!(bytes[0], 16),
+            (Err(_), PeerMessage::InheritedHash(..)) => assert_eq!(bytes[0], 17),
             (released, message) => assert_eq!(format!("{:?}", released.unwrap()), format!("{message:?}")),
         }
     }

@@ -27,7 +27,8 @@ pub const ANSWER_BYTES_MAX: usize = 16 << 20;
 /// server's clients wait, while it goes on voting. If it leads and calls have waited for a second, it hands over to a voter whose
 /// machine keeps up. A large state spares them the last two by [`Self::freeze`], [`Self::loader`] and [`Self::install`].
 ///
-/// All of a server's machines share one thread, and a start applies the log before the server votes. At a backlog of 64 MiB, the server
+/// All of a server's machines share one thread, and a start applies the log before the server votes. A server that needs a peer's
+/// snapshot catches up only once `restore` has returned. At a backlog of 64 MiB, the server
 /// takes updates only as fast as it applies them, and says that it is busy.
 pub trait StateMachine {
     /// Applies one update and returns its result, which the server keeps as the latest of the client's
