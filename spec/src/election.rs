@@ -2,6 +2,7 @@
 //! what must be finished first.
 
 use alloc::collections::BTreeMap;
+use alloc::vec::Vec;
 
 use serde::{Deserialize, Serialize};
 
@@ -167,29 +168,52 @@ impl<V: Value, R: Rules> Replica<V, R> {
         let committed = self.durable.history.committed();
         let next = self.rules.first_free_slot(committed, reported);
         let mut leading = Leading::new(view, reported.max(committed), next, committed, stalled);
-        let mut slot = committed;
-        while slot < reported {
-            slot = slot.next();
-            if self.durable.history.is_committed(slot) {
-                continue; // Learnt ahead of a gap, maybe from a higher view than these promises know of.
-            }
-            match self.rules.value_to_propose(slot, &promises) {
-                Choice::Learn(command) => self.learn(slot, command, effects),
-                Choice::Fetch => {}
-                Choice::Propose(command) => leading.add_proposal(slot, command),
-            }
-        }
+        let furthest = promises.iter().map(|(&from, said)| (said.committed, from)).max();
+        self.take_over(promises, &mut leading, effects);
         self.role = Role::Leading(leading);
         self.backoff = 0;
         self.send_proposals(effects);
-        if let Some((&ahead, said)) = promises.iter().max_by_key(|(_, said)| said.committed) {
-            self.reconcile(ahead, said.committed, effects);
+        if let Some((committed, ahead)) = furthest {
+            self.reconcile(ahead, committed, effects);
         }
         self.take_waiting(effects);
         self.advance_committed(now, effects);
         // The first request for the lease, and what it repeats, are the caller's next steps.
         effects.arm(Timer::Renew, Span::ZERO, Span::ZERO);
         effects.arm(Timer::Retry, self.config.retry_interval, Span::ZERO);
+    }
+
+    /// Decides on each slot that the promises reported. The rule is shown only that slot's reports, or this would take quadratic time.
+    fn take_over(&mut self, mut promises: Promises<V>, leading: &mut Leading<V>, effects: &mut Effects<V>) {
+        let mut reports = BTreeMap::<_, Vec<_>>::new();
+        for (&from, said) in &mut promises {
+            said.reports
+                .drain(..)
+                .for_each(|report| reports.entry((report.slot, from)).or_default().push(report));
+        }
+        let chosen = promises.values().map(|said| said.committed).max().unwrap_or(Slot::NONE);
+        let mut slot = self.durable.history.committed();
+        while slot < leading.reported {
+            slot = slot.next();
+            if self.durable.history.is_committed(slot) {
+                continue; // Learnt ahead of a gap, maybe from a higher view than these promises know of.
+            }
+            for (&from, said) in &mut promises {
+                said.reports = reports.remove(&(slot, from)).unwrap_or_default();
+            }
+            match self.rules.value_to_propose(slot, &promises) {
+                Choice::Learn(command) => self.learn(slot, command, effects),
+                Choice::Propose(command) => leading.add_proposal(slot, command),
+                Choice::Fetch => {
+                    // So are the chosen slots up to the next report, which may be all that the cluster ever had.
+                    let next = reports
+                        .range((slot.next(), ServerId(0))..)
+                        .next()
+                        .map(|((next, _), _)| Slot(next.0 - 1));
+                    slot = slot.max(next.map_or(chosen, |next| next.min(chosen)));
+                }
+            }
+        }
     }
 
     /// Someone refused a message of a view of this server (Accept with `isAccepted` false, Figure 5.6).

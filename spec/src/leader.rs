@@ -17,11 +17,9 @@ use crate::rules::{Phase, Rules};
 use crate::time::{LocalTime, Span};
 use crate::view::{ServerId, ServerSet, View};
 
-/// After this many renewals without a commit, a leader with outstanding work counts as stalled. Renewals are a third of a term
-/// apart (4.3.3); where datagrams are lost, long values take more than one term.
-const STALLED_RENEWALS: u8 = 8;
-/// After this many lease requests that no quorum answered, a stalled leader resigns instead of preparing again.
-const UNHEARD_REQUESTS: u64 = 3;
+/// After so many thirds of a term without a commit, a leader with outstanding work counts as stalled. Where datagrams are lost, long
+/// values take more than one term.
+const STALLED_THIRDS: u64 = 8;
 
 /// A value that is proposed and not yet committed here.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
@@ -290,8 +288,6 @@ impl<V: Value, R: Rules> Replica<V, R> {
             let (before, proposed) = (leading.proposals_bytes, leading.proposals.len());
             leading.drop_committed(self.durable.history.committed());
             let (freed, unsent) = (before - leading.proposals_bytes, leading.unsent);
-            // After an election the check of the lease looks at each reported slot, which no commit must cost.
-            let has_reads = !leading.reads.is_empty();
             if let Some(first) = unsent.filter(|_| freed > 0) {
                 self.send_proposals_from(first, freed, effects);
             }
@@ -301,9 +297,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
                 let when = if proposed > submitted_here { When::AtOnce } else { When::Soon };
                 self.tell_committed(when, effects);
             }
-            if has_reads {
-                self.serve_reads(now, effects);
-            }
+            self.serve_reads(now, effects);
         }
     }
 
@@ -327,8 +321,8 @@ impl<V: Value, R: Rules> Replica<V, R> {
         effects.arm(Timer::Retry, self.config.retry_interval, Span::ZERO);
     }
 
-    /// A leader whose proposals are not committed for [`STALLED_RENEWALS`] renewals prepares again. If that does not help, or if
-    /// no quorum has answered it meanwhile, it steps down. Returns whether it left its view.
+    /// A leader whose proposals are not committed for [`STALLED_THIRDS`] of a term prepares again. If that does not help, or if
+    /// no quorum has answered it for a term, it steps down. Returns whether it left its view.
     pub(crate) fn leave_if_stalled(&mut self, effects: &mut Effects<V>) -> bool {
         let committed = self.durable.history.committed();
         let Role::Leading(leading) = &mut self.role else { return false };
@@ -337,10 +331,13 @@ impl<V: Value, R: Rules> Replica<V, R> {
         leading.committed_at_renewal = committed;
         leading.stalled &= !progress;
         leading.idle_renewals = if work && !progress { leading.idle_renewals + 1 } else { 0 };
-        if leading.idle_renewals < STALLED_RENEWALS {
+        let per_term = self.rules.renewals_per_term(&self.config);
+        if leading.idle_renewals
+            < u8::try_from(per_term.saturating_mul(STALLED_THIRDS) / 3).unwrap_or(u8::MAX)
+        {
             return false;
         }
-        let is_heard = leading.lease.unconfirmed() < UNHEARD_REQUESTS;
+        let is_heard = leading.lease.unconfirmed() < per_term;
         if leading.stalled || !is_heard {
             self.resign(effects);
         } else {
@@ -386,12 +383,17 @@ impl<V: Value, R: Rules> Replica<V, R> {
 
     /// Serves the reads whose time has come (4.3.2), and asks for a confirmation if others still wait.
     pub(crate) fn serve_reads(&mut self, now: LocalTime, effects: &mut Effects<V>) {
-        let lease = self.holds_lease(now);
+        let (lease, known) = match &self.role {
+            Role::Leading(leading) if leading.reads.is_empty() => return,
+            Role::Leading(leading) if self.rules.reads_await_later_slots() => {
+                (self.holds_lease(now), leading.known())
+            }
+            // Once the reported slots are applied, none of them can have ended the epoch. So the grants make a lease, and no commit
+            // before that costs a look at each.
+            Role::Leading(leading) => (self.is_granted(now), leading.reported),
+            Role::Follower | Role::Preparing(_) => return,
+        };
         let Role::Leading(leading) = &mut self.role else { return };
-        if leading.reads.is_empty() {
-            return; // The usual case, which must not cost a look at every proposal.
-        }
-        let known = leading.known();
         while let Some(parked) = leading.reads.front() {
             let confirmed = leading.lease.confirmed > parked.after_round;
             if !self.rules.may_serve_read(lease, confirmed, self.applied, known) {

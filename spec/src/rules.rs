@@ -423,7 +423,7 @@ pub trait Rules {
         !epoch_may_be_over
     }
 
-    /// May a leader serve a read, if it has applied the slots up to `applied` and knows of chosen or reported values
+    /// May a leader serve a read, if it has applied the slots up to `applied` and its promises reported values
     /// up to `known`?
     ///
     /// It needs two things (R1; thesis section 4.3.2). First, after the read arrived it must find that it holds the
@@ -531,6 +531,28 @@ pub trait Rules {
     /// Safety does not rest on it.
     fn asks_back(&self) -> bool {
         true
+    }
+
+    /// Does a leader that installs a snapshot propose the requests again that its own clients still wait for?
+    ///
+    /// Yes. The snapshot may cover their slots without telling their outcomes, and a client that asks again is taken to wait already.
+    /// Safety does not rest on it.
+    fn proposes_again_after_snapshot(&self) -> bool {
+        true
+    }
+
+    /// Does a read also wait for slots that this leader has chosen beyond a gap?
+    ///
+    /// No. Nobody can have applied them, and while votes arrive out of order there are always more. Safety does not rest on it.
+    fn reads_await_later_slots(&self) -> bool {
+        false
+    }
+
+    /// How many renewals make a term? A leader counts its patience in terms, and has only its renewals to count by.
+    ///
+    /// The thesis has three (4.3.3). With more, answers that are in time for the lease must still count. Safety does not rest on it.
+    fn renewals_per_term(&self, config: &Config) -> u64 {
+        config.lease_term.0.checked_div(config.renew_interval.0).map_or(0, i64::unsigned_abs).max(3)
     }
 
     /// Does a message from this `incarnation` of its sender count, if `noted` is the sender's latest incarnation

@@ -130,6 +130,9 @@ impl<V: Value, R: Rules> Replica<V, R> {
         }
         self.recover_after_snapshot();
         self.advance_committed(now, effects);
+        if matches!(self.role, Role::Leading(_)) && self.rules.proposes_again_after_snapshot() {
+            self.take_waiting(effects);
+        }
     }
 
     /// Whether a snapshot up to `last` covers a slot where this leader has proposed a value and does not know
@@ -214,8 +217,9 @@ mod tests {
         assert_eq!(proposals(effects), [Slot(2)]);
         // The update's session was evicted: it was not applied, and only deciding it once more can tell the client.
         replica.install(empty(2), NOW, effects);
-        replica.receive(OTHER, Message::Forward(update), NOW, effects);
         assert_eq!(proposals(effects), [Slot(3)]);
+        replica.receive(OTHER, Message::Forward(update), NOW, effects);
+        assert_eq!(proposals(effects), []);
     }
 
     #[test]

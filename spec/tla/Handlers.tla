@@ -461,12 +461,8 @@ OnRelease(n, m) ==
     THEN Done([n EXCEPT !.grant.until = Min(@, 0)])
     ELSE Done(n)
 
-\* The highest slot that is known to be chosen or was reported.
-Known(n) ==
-    Max(n.lead.reported, Greatest({s \in DOMAIN n.lead.proposals : n.lead.proposals[s].chosen}))
-
 \* Whether a read that arrives now would be served at once.
-Readable(n) == Holds(n) /\ MayServeRead(n.applied, Known(n))
+Readable(n) == Holds(n) /\ MayServeRead(n.applied, n.lead.reported)
 
 -----------------------------------------------------------------------------
 (***************************************************************************)

@@ -44,6 +44,8 @@ const PART_DATAGRAMS: usize = 4;
 /// How many windows of slots a server may lack and still vote. Its history has a place for each, and searches through them.
 const WINDOWS_AHEAD: u64 = 32;
 const PARTS_PER_MILLION: i64 = 1_000_000;
+/// With more renewals in a term, the byte in which a leader counts them would cut its patience short.
+const RENEWALS_MAX: i64 = 90;
 
 /// Placeholder server id in a client's file. No server has it, so no server can start with such a file.
 const A_CLIENT: u8 = u8::MAX;
@@ -75,7 +77,7 @@ pub struct NodeConfig {
     /// about one term, which should be at least four round trips.
     #[serde(default = "default_lease_ms")]
     pub lease_ms: u32,
-    /// The lease renewal interval, in milliseconds; a third of the lease by default. Without leases it can only be raised, and
+    /// The lease renewal interval, in milliseconds; a third of the lease by default, and in effect at least a 90th. Without leases it can only be raised, and
     /// the other timers follow it as they would a lease of three times its length.
     pub renew_ms: Option<u32>,
     /// How much faster one server's clock may run than another's, in parts per million.
@@ -457,7 +459,7 @@ impl NodeConfig {
             if renew_ms == 0 {
                 return Err(ConfigError::RenewInterval);
             }
-            config.renew_interval = millis(i64::from(renew_ms));
+            config.renew_interval = millis(i64::from(renew_ms)).max(Span(term / RENEWALS_MAX));
         }
         config.joins = self.server >= servers && usize::from(self.server) < in_file;
         config.drift_ppm = self.drift_ppm;

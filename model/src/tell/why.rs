@@ -353,8 +353,16 @@ fn stale_read(system: &System, run: &Steps) -> Option<String> {
 
 fn unanswered(system: &System, run: &Steps) -> Option<String> {
     let property = place(ANSWERS)?;
-    let (number, _, server, local) =
+    let (number, before, server, local) =
         steps(system, run).find(|(number, ..)| !system.holds(property, &run[*number].0))?;
+    if before.nodes[usize::from(server.0)].readable.is_some()
+        && local.node.holder
+        && local.node.readable.is_none()
+    {
+        return Some(format!(
+            "the vote of step {number} makes reads wait at server {server}, so a stream of votes can starve them"
+        ));
+    }
     let refusals = local.effects.iter().filter(|it| matches!(it, Effect::Deliver(Delivery::Refuse { .. })));
     let ended = local.events.iter().filter(|event| **event == Event::Refused);
     let what = if ended.count() > refusals.count() { "read" } else { "request" };

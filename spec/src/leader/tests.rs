@@ -11,6 +11,10 @@ use crate::testing::{
     told,
 };
 
+/// With three renewals in a term.
+const STALLED_RENEWALS: u8 = 8;
+const UNHEARD_REQUESTS: u64 = 3;
+
 /// A server that stands for its first view, with its own promise.
 fn candidate(config: Config) -> Replica<u8> {
     let mut replica = start(config);
@@ -177,4 +181,32 @@ fn a_leader_does_not_stall_while_its_proposal_is_arriving_and_counts_that_as_no_
     assert_eq!(proposed(&replica), [1]);
     (0..STALLED_RENEWALS).for_each(|_| renew(&mut replica));
     assert!(matches!(replica.role(), Role::Preparing(_)));
+}
+
+#[test]
+fn frequent_renewals_cost_neither_the_lease_nor_the_view_while_answers_take_most_of_a_term() {
+    let mut replica = leader(Config { renew_interval: Span(20), ..Config::new(ME, 3, Span(1_000)) });
+    submit(&mut replica, [1]);
+    (0..45).for_each(|count| _ = fire(&mut replica, Timer::Renew, NOW + Span(20 * count)));
+    let (grant, now) = (Message::Grant { view: MINE, round: 1, committed: Slot::NONE }, NOW + Span(900));
+    [ME, OTHER].into_iter().for_each(|from| replica.receive(from, grant.clone(), now, &mut Effects::new()));
+    assert!(replica.holds_lease(now));
+}
+
+#[test]
+fn a_lease_read_does_not_wait_for_a_slot_that_is_chosen_beyond_a_gap() {
+    let mut replica = leader(Config::new(ME, 3, Span(1_000)));
+    renew(&mut replica);
+    submit(&mut replica, [1, 2]);
+    choose(&mut replica, 2);
+    assert_eq!(told(|effects| replica.read(7, NOW, effects)), [Effect::Deliver(Delivery::Serve(7))]);
+}
+
+#[test]
+fn a_new_leader_skips_the_chosen_slots_that_it_must_fetch_however_many() {
+    let (mut replica, far) = (candidate(three()), 1 << 40);
+    let report = |slot, committed| Report { slot: Slot(slot), view: MINE, command: open(slot), committed };
+    give(&mut replica, OTHER, promise_of(MINE, far, [report(5, true), report(far + 2, false)].into()));
+    assert_eq!(proposed(&replica), [far + 1, far + 2]);
+    assert!(replica.history().is_committed(Slot(5)));
 }

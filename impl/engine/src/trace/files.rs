@@ -13,7 +13,7 @@ use thiserror::Error;
 use super::{Origin, shorten};
 
 /// The format's version. Version and magic number are read before anything else.
-pub(super) const FORMAT: u8 = 10;
+pub(super) const FORMAT: u8 = 11;
 /// The oldest format that is read. All since have the same bytes, and [other handlers](super::rules).
 const FORMAT_OLDEST: u8 = 6;
 const MAGIC: [u8; 7] = *b"LEASTRC";

@@ -1,10 +1,10 @@
 //! The rules under which a trace is replayed: those that the handlers followed in the release that wrote its format.
 //!
 //! The format rises whenever the handlers' behaviour changes. Formats 6 to 9 have the same encoding: 06474b6 wrote 6, e29b85a wrote 7,
-//! and 56a154b wrote 8.
+//! and 56a154b wrote 8. So have 10, which f578dc5 wrote, and 11.
 
 use serde::{Deserialize, Serialize};
-use spec::{Paxos, Rules, Slot, Span, View};
+use spec::{Config, Paxos, Rules, Slot, Span, View};
 
 use crate::handlers;
 use crate::payload::Payload;
@@ -76,6 +76,18 @@ impl Rules for RulesOf {
     fn term_to_report(&self, granted: Span, configured: Span) -> Span {
         if self.format <= 8 { granted } else { Paxos.term_to_report(granted, configured) }
     }
+
+    fn proposes_again_after_snapshot(&self) -> bool {
+        self.format > 10 && Paxos.proposes_again_after_snapshot()
+    }
+
+    fn reads_await_later_slots(&self) -> bool {
+        self.format <= 10 || Paxos.reads_await_later_slots()
+    }
+
+    fn renewals_per_term(&self, config: &Config) -> u64 {
+        if self.format <= 10 { 3 } else { Paxos.renewals_per_term(config) }
+    }
 }
 
 /// A replica in a replay.
@@ -97,8 +109,8 @@ impl RulesOf {
 #[cfg(test)]
 mod tests {
     use spec::{
-        Change, Command, Config, DiskLoss, Durable, Effect, Effects, Input, LocalTime, Membership, Message,
-        Record, ServerId, Timer,
+        Change, Command, DiskLoss, Durable, Effect, Effects, Input, LocalTime, Membership, Message, Record,
+        ServerId, Timer,
     };
 
     use super::*;

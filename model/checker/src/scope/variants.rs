@@ -231,6 +231,26 @@ pub const VARIANT_SCOPES: &[Scope] = &[
         ..RECOVERS
     },
     Scope {
+        name: "evicted-lagging",
+        purpose: "a new leader installs a snapshot that covers its client's update, whose session is evicted",
+        candidates: Some(2),
+        begun: true,
+        sessions_max: Some(1),
+        compactions: 1,
+        forward: true,
+        recovery: true,
+        ..Scope::BASE
+    },
+    Scope {
+        name: "lease-gap",
+        purpose: "the holder of a lease chooses two slots in either order",
+        servers: 2,
+        slots: 2,
+        updates: 2,
+        views: 1,
+        ..LEASE
+    },
+    Scope {
         name: "lost-change",
         purpose: "a group of two changes its members, and a server must recover a lost disk",
         founders: Some(2),

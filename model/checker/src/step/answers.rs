@@ -1,6 +1,6 @@
 //! Requests and reads that vanish: they no longer wait at their server, and their client was told nothing.
 
-use spec::{Delivery, Effect, ReadId, RequestId};
+use spec::{Delivery, Effect, Message, ReadId, RequestId};
 
 use super::Input;
 use crate::scope::{Scope, Value};
@@ -18,7 +18,7 @@ pub(crate) fn submitted(scope: &Scope, input: Input) -> Option<RequestId> {
     }
 }
 
-/// Whether a step drops a request or a read that waited, or has just come. A restart may: it breaks the clients' connections.
+/// Whether a step drops a request or a read that waited, or has just come, or starves reads. A restart may: it breaks the clients' connections.
 pub(crate) fn drops_client(
     (was, is): (&Node, &Node),
     (input, submitted): (Input, Option<RequestId>),
@@ -32,7 +32,14 @@ pub(crate) fn drops_client(
     let is_dropped = |request| is.replica.waiting().all(|other| other != request) && !is_answered(request);
     !matches!(input, Input::Crash(_) | Input::Wipe | Input::Damage(_))
         && (was.replica.waiting().chain(submitted).any(is_dropped)
-            || lost_reads((was, is), input, effects) > 0)
+            || lost_reads((was, is), input, effects) > 0
+            || starves_reads((was, is), input))
+}
+
+/// Whether a vote makes reads wait that the holder of a lease would have served before. Under load there is always another vote.
+fn starves_reads((was, is): (&Node, &Node), input: Input) -> bool {
+    let is_vote = matches!(input, Input::Deliver(sent) if matches!(sent.message, Message::Accept { .. }));
+    is_vote && was.readable.is_some() && is.holder && is.readable.is_none()
 }
 
 /// How many reads no longer wait after a step, and were neither served nor refused.

@@ -110,7 +110,7 @@ pub const PROPERTIES: &[Property] = &[
     },
     Property {
         name: ANSWERS,
-        says: "A request or read waits at its server until it is answered, or until that server restarts.",
+        says: "A request or read waits at its server until it is answered, or until that server restarts. No vote makes a read under a lease wait.",
         holds: |seen| seen.ghost.broken & UNANSWERED == 0,
     },
     Property { name: NO_PANIC, says: "No handler panics.", holds: |seen| seen.ghost.broken & PANICKED == 0 },

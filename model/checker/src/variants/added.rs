@@ -190,6 +190,29 @@ table![
         refused: "(safe: the network may lose those messages too)",
         ..BASE
     },
+    RequestUnderSnapshot {
+        name: "request-under-snapshot",
+        deviation: "a leader forgets its client's request when a snapshot covers its slot and does not tell its outcome",
+        rule: "proposes_again_after_snapshot",
+        scope: "evicted-lagging",
+        ..WAITED
+    },
+    ReadsAwaitLaterSlots {
+        name: "reads-await-later-slots",
+        deviation: "a read waits for every slot that is chosen meanwhile, so writes can starve it",
+        rule: "reads_await_later_slots",
+        scope: "lease-gap",
+        falls: Some("answers"),
+        ..WAITED
+    },
+    NoPatience {
+        name: "no-patience",
+        deviation: "a leader counts too few renewals to a term, and leaves its view before any answer can arrive",
+        source: "planted to test the checker",
+        rule: "renewals_per_term",
+        scope: "two-rival-read",
+        ..WAITED
+    },
     CheckpointForgetsPromise {
         name: "checkpoint-forgets-promise",
         deviation: "a server that trims its log keeps only the promises that its votes imply",
