@@ -186,11 +186,15 @@ impl<N: Network> Secure<N> {
         // If both sides initiated at once, the peer may be sending on the session that is the older one here.
         let in_use = (now + self.policy.grace).min(session.born + self.policy.reject_after);
         session.expires = session.expires.max(in_use);
-        let (peer, born) = (session.peer, session.born);
+        let (peer, born, is_worn) = (session.peer, session.born, session.is_worn(&self.policy));
         if !session.confirmed {
             session.confirmed = true;
             self.adopt(index, from, now);
             self.routes.entry(from).and_modify(|route| route.note_answer(born, now));
+        }
+        // Only the client can begin a handshake. A reset makes it do so, and it keeps these keys meanwhile.
+        if is_worn && matches!(peer, Peer::Client(_)) && self.session_to(from, now) == Some(index) {
+            self.send_reset(index, number, from);
         }
         let arrived_at = self.arrived_at();
         if let Some(route) = self.routes.get_mut(&from) {

@@ -88,8 +88,12 @@ impl Session {
         self.remote == remote && number < self.sent
     }
 
+    pub(super) fn is_worn(&self, policy: &RekeyPolicy) -> bool {
+        self.sent >= policy.datagrams
+    }
+
     pub(super) fn is_due(&self, now: Duration, policy: &RekeyPolicy) -> bool {
-        self.sent >= policy.datagrams || now.saturating_sub(self.born) >= policy.renew_after
+        self.is_worn(policy) || now.saturating_sub(self.born) >= policy.renew_after
     }
 
     /// Encrypts a datagram into `out`; none if it is longer than UDP carries.

@@ -199,6 +199,21 @@ fn what_is_said_is_heard_from_who_said_it_and_nobody_else_can_read_it() {
 }
 
 #[test]
+fn keys_are_renewed_after_so_many_datagrams_to_a_client_that_only_acknowledges() {
+    let (world, policy) = (World::default(), RekeyPolicy { datagrams: 10, ..RekeyPolicy::default() });
+    let (mut zero, mut ann) = (server(&world, 0, 1).with_policy(policy), client(&world, 10));
+    say(&mut ann, &mut zero, address(0), b"export");
+    for _ in 0..100 {
+        zero.send(client_address(10), b"pairs");
+        let number = packet::number8(&world.last_of(DATA).2, 8);
+        assert!(number < policy.datagrams + 2, "datagram {number} under one key");
+        assert_eq!(texts(heard(&mut ann)), [b"pairs"]);
+        ann.send_unanswered(address(0), b"arrived");
+        heard(&mut zero);
+    }
+}
+
+#[test]
 fn garbage_is_dropped_without_computation_and_answered_by_a_few_notices_at_most() {
     let world = World::default();
     let mut zero = server(&world, 0, 1);
