@@ -12,7 +12,8 @@ use super::round_trip::{GRANULARITY, RoundTrip};
 
 /// The window counts in TCP's usual packets if datagrams are shorter, so that both get like shares of a link (as in RFC 4828).
 const SEGMENT_BYTES_MIN: usize = 1_500;
-const INITIAL_SEGMENTS: f64 = 10.0;
+/// From RFC 9002, section 7.2.
+const INITIAL_BYTES: f64 = 14_720.0;
 const SEGMENTS_MIN: f64 = 2.0;
 /// What may leave at once, after the initial window.
 const BURST_SEGMENTS: f64 = 4.0;
@@ -30,7 +31,7 @@ const BYTES_PER_SECOND_MAX: f64 = 250e6;
 const CEILING_MIN: f64 = 1e6;
 const CEILING_MAX: f64 = 16e6;
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Congestion {
     segment: f64,
     window: f64,
@@ -39,13 +40,13 @@ pub(super) struct Congestion {
     credit: (f64, Duration),
 }
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 enum Phase {
     SlowStart(SlowStart),
     Avoidance(Cubic),
 }
 
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 struct SlowStart {
     /// The round ends when this datagram is acknowledged.
     round_end: u64,
@@ -57,7 +58,7 @@ struct SlowStart {
 }
 
 /// The names are the RFC's. Windows are in segments, and times in seconds.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct Cubic {
     w_max: f64,
     w_est: f64,
@@ -103,7 +104,7 @@ impl SlowStart {
 impl Congestion {
     pub(super) fn new(datagram_bytes: usize) -> Self {
         let segment = datagram_bytes.max(SEGMENT_BYTES_MIN) as f64;
-        let window = INITIAL_SEGMENTS * segment;
+        let window = INITIAL_BYTES.max(SEGMENTS_MIN * segment);
         Self {
             segment,
             window,
@@ -117,7 +118,21 @@ impl Congestion {
     }
 
     pub(super) fn initial_window(&self) -> usize {
-        (INITIAL_SEGMENTS * self.segment) as usize
+        INITIAL_BYTES.max(SEGMENTS_MIN * self.segment) as usize
+    }
+
+    /// Begins anew if the unit has changed in which all was learnt.
+    pub(super) fn follow_mtu(&mut self, datagram_bytes: usize) {
+        if datagram_bytes.max(SEGMENT_BYTES_MIN) != self.segment as usize {
+            *self = Self::new(datagram_bytes);
+        }
+    }
+
+    /// Takes back a reduction, unless the window has grown past it (RFC 9438, section 4.9).
+    pub(super) fn undo(&mut self, before: Self) {
+        if self.window < before.window {
+            *self = Self { credit: self.credit, ..before };
+        }
     }
 
     /// Forgets what was learnt, and begins slow start from this window.
@@ -177,16 +192,23 @@ impl Congestion {
     /// When the pacer allows the next datagram; none if it does now.
     pub(super) fn paced_until(&mut self, round_trip: &RoundTrip, now: Duration) -> Option<Duration> {
         let (credit, at) = self.credit;
-        if credit > 0.0 {
+        if credit > 0.0 && at == now {
             return None;
         }
         let rate = self.rate(round_trip);
-        let segments = if self.window() == self.initial_window() { INITIAL_SEGMENTS } else { BURST_SEGMENTS };
-        let burst = (segments * self.segment).max(rate * 2.0 * GRANULARITY.as_secs_f64());
+        let initial = self.initial_window() as f64;
+        let least = if self.window() == self.initial_window() {
+            initial
+        } else {
+            initial.min(BURST_SEGMENTS * self.segment)
+        };
+        // A timer that is late must not cost throughput. But on a short path, that time is worth whole windows.
+        let burst = (rate * 2.0 * GRANULARITY.as_secs_f64()).clamp(least, initial.max(self.window / 4.0));
         let credit = burst.min(credit + rate * now.saturating_sub(at).as_secs_f64());
         self.credit = (credit, now);
         (credit <= 0.0).then(|| {
-            now + Duration::from_secs_f64(credit.abs() / rate) + round_trip.smoothed().min(GRANULARITY) / 2
+            now + Duration::from_secs_f64(credit.abs() / rate)
+                + (round_trip.smoothed() / 8).min(GRANULARITY / 2)
         })
     }
 

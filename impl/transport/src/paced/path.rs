@@ -22,6 +22,9 @@ const LITTLE_BYTES: usize = 32 << 10;
 pub(super) const BULK_BYTES_MAX: usize = 640 << 10;
 /// A path is forgotten after so long without traffic. That only frees memory.
 const IDLE_MAX: Duration = Duration::from_secs(60);
+/// A silent peer gets only a probe and one more datagram in this time. While the kernel asks in vain for a neighbour's address, it
+/// charges three seconds of datagrams to the send buffer that all peers share.
+const SILENT_PAUSE: Duration = Duration::from_millis(100);
 /// The most padding that a datagram gets so that it can be offloaded with its neighbours.
 const PADDING_BYTES_MAX: usize = 32;
 
@@ -29,7 +32,7 @@ const PADDING_BYTES_MAX: usize = 32;
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Priority {
     /// At once, whatever the window, and only once. For short messages that a timer limits and repeats (RFC 8085, section 3.1.3). One
-    /// that does not fit a datagram counts as normal.
+    /// that does not fit a datagram counts as normal. To a silent peer, they may be delayed or dropped.
     Urgent,
     /// Within the window, and again if it is lost.
     Normal,
@@ -55,6 +58,9 @@ pub(super) struct Path {
     pub(super) peer: Option<(Sender, u64)>,
     newest_generation: u64,
     is_given_up: bool,
+    /// When the first datagram left since the peer was last heard, and until when nothing leaves because that is long ago.
+    unheard_since: Option<Duration>,
+    paused_until: Option<Duration>,
     /// The frames of urgent messages.
     urgent: Vec<u8>,
     pub(super) queue: Queue,
@@ -78,6 +84,8 @@ impl Path {
             peer: None,
             newest_generation: 0,
             is_given_up: false,
+            unheard_since: None,
+            paused_until: None,
             urgent: Vec::new(),
             queue: Queue::new(random),
             recovery: Recovery::new(random, mtu, now),
@@ -106,9 +114,10 @@ impl Path {
         self.is_in_doubt() && self.recovery.has_room() && !self.queue.has_waiting()
     }
 
-    /// Some drivers and firewalls drop what is offloaded, so what is lost is sent again in single datagrams.
+    /// Some drivers and firewalls drop what is offloaded, so what is lost is sent again in single datagrams. Urgent messages
+    /// alone are not offloaded, because no probe would look for them.
     pub(super) fn may_offload(&self) -> bool {
-        !self.is_in_doubt() && self.recovery.is_lossless()
+        !self.is_in_doubt() && self.recovery.is_lossless() && self.queue.has_waiting()
     }
 
     pub(super) fn room_for_bulk(&self) -> usize {
@@ -166,7 +175,11 @@ impl Path {
         if former != Some(peer) || control.is_some() {
             self.pacing = if control.is_some() { Pacing::Paced } else { Pacing::Plain };
         }
-        self.active_at = now;
+        (self.active_at, self.unheard_since) = (now, None);
+        if self.paused_until.take().is_some() {
+            // Sent now, messages that a flush was to keep together might be cut apart.
+            self.urgent.clear();
+        }
         let Some(control) = control else { return };
         if self.recovery.on_control(&control, &mut self.queue, now) {
             self.is_given_up = false;
@@ -218,8 +231,15 @@ impl Path {
         mut emit: impl FnMut(&mut [u8], bool),
     ) {
         self.run_timers(now);
-        let (mut must_probe, mut urgent_sent) = (self.recovery.take_probe(now), 0);
-        loop {
+        if self.paused_until > Some(now) {
+            self.paced_until = self.paused_until;
+            return;
+        }
+        let is_silent = self.unheard_since.is_some_and(|since| self.recovery.has_waited_too_long(since, now));
+        let mut must_probe = self.recovery.take_probe(now)
+            || is_silent && (!self.urgent.is_empty() || self.queue.has_waiting());
+        let mut urgent_sent = 0;
+        for _ in 0..if is_silent { 2 } else { usize::MAX } {
             let (may_send, must_acknowledge) =
                 (self.may_send(now), self.receipts.due().is_some_and(|at| at <= now));
             if !(may_send || must_probe || must_acknowledge || urgent_sent < self.urgent.len()) {
@@ -254,6 +274,8 @@ impl Path {
             datagram[place] =
                 cargo.map_or(Acknowledge::Never, |it| self.recovery.on_sent(it, datagram.len(), now)) as u8;
             self.active_at = now;
+            self.unheard_since = self.unheard_since.or(cargo.map(|_| now));
+            self.paused_until = is_silent.then(|| now + SILENT_PAUSE);
             emit(datagram, cargo.is_some());
         }
         self.urgent.clear();
@@ -321,7 +343,8 @@ impl Path {
     pub(super) fn next_due(&self) -> Duration {
         let sweep = (self.assembly.bytes() > 0).then_some(self.sweep_at);
         let timers = [self.receipts.due(), self.paced_until, self.recovery.next_due(), sweep];
-        timers.into_iter().flatten().fold(self.active_at + IDLE_MAX, Duration::min)
+        let due = timers.into_iter().flatten().fold(self.active_at + IDLE_MAX, Duration::min);
+        due.max(self.paused_until.unwrap_or_default())
     }
 
     pub(super) fn is_abandoned(&self, now: Duration) -> bool {

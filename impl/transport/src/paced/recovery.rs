@@ -1,8 +1,9 @@
 //! The datagrams in flight on a path: finds out which arrived and which were lost (RFC 9002, section 6), and tells the window.
 //!
-//! Losses are found by time alone, as in RFC 8985, so that reordering costs nothing. A probe is an empty datagram.
+//! Losses are found by time alone, as in RFC 8985, and that time grows on a path that reorders. A probe is an empty datagram.
 
 use std::collections::VecDeque;
+use std::ops::Range;
 use std::time::Duration;
 
 use super::congestion::Congestion;
@@ -21,6 +22,8 @@ const PATIENCE_MIN: Duration = Duration::from_secs(2);
 const DEMANDED_PROBE_AFTER: Duration = Duration::from_millis(100);
 /// A path counts as lossless again so many datagrams after a loss.
 const LOSSLESS_AFTER: u64 = 4096;
+/// So many lost datagrams are remembered, in case they were only late.
+const LOST_MAX: usize = 256;
 
 /// What a datagram carries.
 #[derive(Clone, Copy, Debug)]
@@ -37,8 +40,17 @@ struct Sent {
     at: Duration,
     bytes: usize,
     cargo: Cargo,
-    /// Whether enough was in flight to fill a queue. If not, its loss says nothing about the window.
+    /// Whether enough was in flight to fill a queue. If not, its round trip is the path's own.
     was_loaded: bool,
+}
+
+/// The latest reduction of the window, while it may still prove needless.
+#[derive(Debug)]
+struct Reduction {
+    before: Congestion,
+    /// The datagram that caused it, and how many from that one on count as lost.
+    first: u64,
+    missing: usize,
 }
 
 #[derive(Debug)]
@@ -49,6 +61,9 @@ pub(super) struct Recovery {
     /// The datagrams from number `first` on; none for those that were acknowledged.
     sent: VecDeque<Option<Sent>>,
     first: u64,
+    /// The numbers of the latest lost datagrams with parts, in order, and when each was sent.
+    lost: VecDeque<(u64, Duration)>,
+    reduction: Option<Reduction>,
     largest_acked: u64,
     lossless_from: u64,
     flight_bytes: usize,
@@ -80,6 +95,8 @@ impl Recovery {
             mtu,
             sent: VecDeque::new(),
             first: first.into(),
+            lost: VecDeque::new(),
+            reduction: None,
             largest_acked: 0,
             lossless_from: 0,
             flight_bytes: 0,
@@ -142,10 +159,10 @@ impl Recovery {
     /// A window that is not used says nothing about the path any more (RFC 7661). The next transfer finds it anew, as a new
     /// connection would.
     pub(super) fn validate_window(&mut self, now: Duration) {
-        let unused = now.saturating_sub(self.unused_since);
-        if unused < PATIENCE_MIN || unused < self.patience() {
+        if !self.has_waited_too_long(self.unused_since, now) {
             return;
         }
+        self.reduction = None;
         self.congestion.restart(
             (2 * self.peak_bytes).min(self.congestion.window()).max(self.congestion.initial_window()),
         );
@@ -195,6 +212,8 @@ impl Recovery {
         let (mut is_news, mut growth) = (false, 0);
         for (index, Run { last, count }) in control.runs().enumerate() {
             let later = self.next_number().wrapping_sub(last).wrapping_sub(1) as usize;
+            let after = self.next().saturating_sub(later as u64);
+            self.on_late(after.saturating_sub(count.into())..after, now.saturating_sub(control.delay));
             let end = self.sent.len().saturating_sub(later);
             for place in end.saturating_sub(count.into())..end {
                 let Some(sent) = self.sent[place].take() else { continue };
@@ -219,6 +238,20 @@ impl Recovery {
             (self.probes, self.awaited_since) = (0, now);
         }
         is_news
+    }
+
+    /// Looks among acknowledged numbers for those that counted as lost.
+    fn on_late(&mut self, numbers: Range<u64>, at: Duration) {
+        let [start, end] =
+            [numbers.start, numbers.end].map(|number| self.lost.partition_point(|it| it.0 < number));
+        for (number, sent_at) in self.lost.drain(start..end) {
+            self.round_trip.note_late(at.saturating_sub(sent_at));
+            self.reduction.iter_mut().filter(|it| it.first <= number).for_each(|it| it.missing -= 1);
+        }
+        if let Some(Reduction { before, first, .. }) = self.reduction.take_if(|it| it.missing == 0) {
+            self.congestion.undo(before);
+            self.reduced_before = first;
+        }
     }
 
     fn on_arrived(&mut self, sent: &Sent, queue: &mut Queue, now: Duration) {
@@ -260,14 +293,23 @@ impl Recovery {
                 continue;
             }
             self.mtu.on_lost(sent.bytes, number, next);
+            self.lossless_from = next + LOSSLESS_AFTER;
             let Cargo::Parts(parts) = sent.cargo else { continue };
             parts.into_iter().flatten().for_each(|part| queue.on_lost(part));
-            self.lossless_from = next + LOSSLESS_AFTER;
-            if sent.was_loaded && number >= self.reduced_before {
+            if number >= self.reduced_before {
                 self.reduced_before = next;
+                self.reduction =
+                    Some(Reduction { before: self.congestion.clone(), first: number, missing: 0 });
+                self.round_trip.note_loss();
                 if self.is_unanswered() { self.congestion.restart(0) } else { self.congestion.reduce(now) }
             }
+            self.reduction.iter_mut().for_each(|it| it.missing += 1);
+            if self.lost.len() == LOST_MAX {
+                self.lost.pop_front();
+            }
+            self.lost.push_back((number, sent.at));
         }
+        self.congestion.follow_mtu(self.mtu.bytes());
     }
 
     fn probe_time(&self) -> Option<Duration> {
@@ -291,14 +333,19 @@ impl Recovery {
 
     /// Whether nothing was acknowledged for so long that what is queued is of no use.
     pub(super) fn is_hopeless(&self, now: Duration) -> bool {
-        let awaited = now.saturating_sub(self.awaited_since);
-        !self.is_idle() && awaited >= PATIENCE_MIN && awaited >= self.patience()
+        !self.is_idle() && self.has_waited_too_long(self.awaited_since, now)
+    }
+
+    pub(super) fn has_waited_too_long(&self, since: Duration, now: Duration) -> bool {
+        let waited = now.saturating_sub(since);
+        waited >= PATIENCE_MIN && waited >= self.patience()
     }
 
     /// Forgets all that is in flight.
     pub(super) fn clear(&mut self) {
         (self.first, self.sent, self.flight_bytes) = (self.next(), VecDeque::new(), 0);
         self.congestion.restart(self.congestion.initial_window());
+        self.reduction = None;
         self.mtu.forget_probe();
         self.probes = self.probes.min(PERSISTENT_PROBES);
     }

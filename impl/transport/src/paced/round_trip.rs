@@ -23,11 +23,19 @@ pub(super) struct RoundTrip {
     recent: Option<[Duration; RECENT]>,
     /// The same for datagrams that met no queue of this sender's making.
     unloaded: [Duration; RECENT],
+    /// How late datagrams have been that arrived after all (RFC 8985, section 6.2).
+    reordering: Duration,
 }
 
 impl Default for RoundTrip {
     fn default() -> Self {
-        Self { smoothed: INITIAL, variation: INITIAL / 2, recent: None, unloaded: [Duration::MAX; RECENT] }
+        Self {
+            smoothed: INITIAL,
+            variation: INITIAL / 2,
+            recent: None,
+            unloaded: [Duration::MAX; RECENT],
+            reordering: Duration::ZERO,
+        }
     }
 }
 
@@ -63,7 +71,18 @@ impl RoundTrip {
     /// The age at which a datagram is lost, if a later one has arrived.
     pub(super) fn loss_delay(&self) -> Duration {
         let longer = self.smoothed().max(self.recent.map_or(INITIAL, |recent| recent[0]));
-        longer + (longer / 8).max(GRANULARITY)
+        longer + (longer / 8).max(GRANULARITY) + self.reordering
+    }
+
+    /// Notes that a datagram which counted as lost was acknowledged at this age.
+    pub(super) fn note_late(&mut self, age: Duration) {
+        let usual = self.recent().unwrap_or(INITIAL);
+        self.reordering = self.reordering.max(age.saturating_sub(usual)).min(usual.max(ACK_DELAY));
+    }
+
+    /// Waiting for late datagrams delays the repair of real losses, so each of those shortens it.
+    pub(super) fn note_loss(&mut self) {
+        self.reordering -= self.reordering / 16;
     }
 
     /// The time after which an acknowledgement is overdue.

@@ -22,9 +22,12 @@ struct Shape {
     queue_ms: u64,
     lost_per_mille: u64,
     mtu: usize,
+    /// By how much one datagram in fifty is late.
+    late_ms: u64,
 }
 
-const SLOW: Shape = Shape { round_trip_ms: 80, mbit: 10, queue_ms: 100, lost_per_mille: 0, mtu: 1_500 };
+const SLOW: Shape =
+    Shape { round_trip_ms: 80, mbit: 10, queue_ms: 100, lost_per_mille: 0, mtu: 1_500, late_ms: 0 };
 
 struct Router {
     shape: Shape,
@@ -33,6 +36,7 @@ struct Router {
     free_at: [Duration; 2],
     flying: [VecDeque<(Duration, Vec<u8>)>; 2],
     offered: [usize; 2],
+    datagrams: [usize; 2],
     offload: Offload,
 }
 
@@ -72,7 +76,8 @@ impl Network for Port {
     }
 
     fn send(&mut self, _: SocketAddr, datagram: &[u8]) -> bool {
-        let Router { shape, now, free_at, flying, offered, offload } = &mut *self.1.borrow_mut();
+        let Router { shape, now, free_at, flying, offered, datagrams, offload } = &mut *self.1.borrow_mut();
+        datagrams[self.0] += 1;
         offered[self.0] += datagram.len();
         if self.0 == 0 && offload.is_allowed && crate::network::is_worth_offloading(datagram.len()) {
             offload.lengths.push(datagram.len());
@@ -80,12 +85,14 @@ impl Network for Port {
                 return true;
             }
         }
-        let is_lost = u64::from(crc32c::crc32c(format!("{now:?}{offered:?}").as_bytes())) % 1_000
-            < shape.lost_per_mille;
+        let chance = u64::from(crc32c::crc32c(format!("{now:?}{offered:?}").as_bytes())) % 1_000;
+        let (is_lost, late) =
+            (chance < shape.lost_per_mille, ms(if chance < 980 { 0 } else { shape.late_ms }));
         if !is_lost && datagram.len() <= shape.mtu && free_at[self.0] <= *now + ms(shape.queue_ms) {
             free_at[self.0] =
                 free_at[self.0].max(*now) + Duration::from_nanos(8_000 * datagram.len() as u64 / shape.mbit);
-            flying[self.0].push_back((free_at[self.0] + ms(shape.round_trip_ms) / 2, datagram.to_vec()));
+            let (flying, due) = (&mut flying[self.0], free_at[self.0] + ms(shape.round_trip_ms) / 2 + late);
+            flying.insert(flying.partition_point(|it| it.0 <= due), (due, datagram.to_vec()));
         }
         true
     }
@@ -120,8 +127,9 @@ fn text(bytes: usize) -> String {
 
 impl Pair {
     fn new(shape: Shape) -> Self {
-        let (now, free_at, flying, offered, offload) = Default::default();
-        let router = Rc::new(RefCell::new(Router { shape, now, free_at, flying, offered, offload }));
+        let (now, free_at, flying, offered, datagrams, offload) = Default::default();
+        let router =
+            Rc::new(RefCell::new(Router { shape, now, free_at, flying, offered, datagrams, offload }));
         let ends = [0, 1].map(|side| PacedSocket::new(plain(side, 1, &router)));
         Self { router, ends, arrived: Vec::new(), received: Received::default() }
     }
@@ -137,6 +145,10 @@ impl Pair {
 
     fn offered(&self) -> usize {
         self.router.borrow().offered[0]
+    }
+
+    fn window(&self) -> usize {
+        self.ends[0].path(at(1)).unwrap().recovery.congestion.window()
     }
 
     /// A socket runs only when it says that it is due.
@@ -199,6 +211,102 @@ fn bulk_fills_a_link_without_flooding_it() {
         let (kbit, sent) = Pair::new(shape).transfer(megabytes);
         println!("{shape:?}: {kbit} kbit/s, {sent} %");
         assert!(kbit >= kbit_min && sent <= 115, "{shape:?}: {kbit} kbit/s, {sent} %");
+    }
+}
+
+#[test]
+fn reordering_hardly_slows_a_transfer() {
+    for (round_trip_ms, late_ms) in [(10, 3), (10, 8), (80, 30), (1, 3)] {
+        let shape = Shape { round_trip_ms, mbit: 200, ..SLOW };
+        let [(in_order, _), (kbit, sent)] =
+            [0, late_ms].map(|late_ms| Pair::new(Shape { late_ms, ..shape }).transfer(20));
+        println!("{round_trip_ms} ms, {late_ms} ms late: {kbit} of {in_order} kbit/s, {sent} %");
+        assert!(3 * kbit > 2 * in_order && sent <= 115);
+    }
+}
+
+#[test]
+fn a_loss_reduces_the_window_however_little_is_in_flight_and_a_late_arrival_undoes_that() {
+    for arrives in [1, 2] {
+        let mut pair = Pair::new(SLOW);
+        pair.send(0, Priority::Normal, "first");
+        pair.run(ms(200));
+        let before = pair.window();
+        pair.send(1, Priority::Normal, &text(3_000));
+        pair.run(ms(1));
+        let held: Vec<_> = pair.router.borrow_mut().flying[0].drain(..2).collect();
+        pair.run(ms(300));
+        assert!(pair.window() < before);
+        pair.router.borrow_mut().flying[0].extend(held.into_iter().take(arrives));
+        pair.run(ms(100));
+        assert_eq!(pair.window() == before, arrives == 2, "{arrives} of 2 arrived");
+    }
+}
+
+#[test]
+fn the_initial_window_has_two_jumbo_datagrams_and_follows_a_lowered_mtu() {
+    let (mut pair, origin) =
+        (Pair::new(SLOW), Origin { cluster: 1, sender: Sender::Client(1), generation: 1 });
+    pair.ends[0] = PacedSocket::new(Socket::over(
+        Port(0, Rc::clone(&pair.router)),
+        origin,
+        8_952,
+        None,
+        Entropy::seeded(1),
+    ));
+    pair.send(1_000, Priority::Normal, "first");
+    assert_eq!(pair.window(), 2 * 8_952);
+    pair.transfer(1);
+    assert_eq!(pair.ends[0].path(at(1)).unwrap().recovery.congestion.initial_window(), 14_720);
+}
+
+#[test]
+fn the_pacer_spreads_a_window_on_a_short_path_too() {
+    let mut pair = Pair::new(Shape { round_trip_ms: 1, mbit: 10_000, ..SLOW });
+    pair.transfer(5);
+    pair.run(ms(100));
+    let before = pair.offered();
+    pair.send(1_000, Priority::Normal, &text(1_000_000));
+    pair.ends[0].flush();
+    let burst = pair.offered() - before;
+    assert!(burst < pair.window() / 3, "{burst} of {}", pair.window());
+}
+
+#[test]
+fn a_dead_neighbour_gets_few_datagrams_of_any_priority_until_it_is_back() {
+    for priority in [Priority::Normal, Priority::Urgent] {
+        let mut pair = Pair::new(Shape { round_trip_ms: 1, ..SLOW });
+        pair.transfer(1);
+        let mut datagrams_in_3_s = |lost_per_mille| {
+            pair.router.borrow_mut().shape.lost_per_mille = lost_per_mille;
+            for channel in 0..600 {
+                pair.send(channel, priority, "short");
+                pair.ends[1].send(at(0), 0, Priority::Urgent, None, &"heartbeat");
+                pair.run(ms(5));
+            }
+            mem::take(&mut pair.router.borrow_mut().datagrams[0])
+        };
+        let [_, dead, back] = [1_000, 1_000, 0].map(&mut datagrams_in_3_s);
+        assert!(dead <= 60 && back >= 575, "{priority:?}: {dead}, then {back}");
+    }
+}
+
+#[test]
+fn urgent_messages_arrive_although_all_that_is_offloaded_is_dropped() {
+    for is_busy in [false, true] {
+        let mut pair = Pair::new(Shape { round_trip_ms: 1, mbit: 1_000, ..SLOW });
+        pair.transfer(1);
+        pair.router.borrow_mut().offload =
+            Offload { is_supported: true, is_dropped: true, ..Offload::default() };
+        for _ in 0..20 {
+            pair.send(1_000, Priority::Urgent, &text(1_200));
+            if is_busy {
+                pair.send(1_001, Priority::Normal, &text(300));
+            }
+            pair.run(ms(50));
+        }
+        let arrived = pair.arrived.iter().filter(|it| it.0 == 1_000).count();
+        assert_eq!(arrived, 20 - usize::from(is_busy));
     }
 }
 
@@ -410,10 +518,10 @@ proptest! {
     #[test]
     fn every_message_arrives_whole_on_any_path(
         (round_trip_ms, mbit, queue_ms) in (0..300_u64, 10..1_000_u64, 2..200_u64),
-        (lost_per_mille, mtu) in (0..30_u64, 512..3_000_usize),
+        (lost_per_mille, mtu, late_ms) in (0..30_u64, 512..3_000_usize, prop_oneof![Just(0), 0..100_u64]),
         messages in prop::collection::vec((prop_oneof![0..1_500_usize, 65_520..65_540_usize], any::<bool>()), 1..20),
     ) {
-        let mut pair = Pair::new(Shape { round_trip_ms, mbit, queue_ms, lost_per_mille, mtu });
+        let mut pair = Pair::new(Shape { round_trip_ms, mbit, queue_ms, lost_per_mille, mtu, late_ms });
         for round in 0.. {
             let is_missing = |(channel, _): &(u16, _)| pair.arrived.iter().all(|it| it.0 != *channel);
             let missing: Vec<_> = (0..).zip(&messages).filter(is_missing).collect();
