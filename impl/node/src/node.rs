@@ -33,7 +33,7 @@ use leasehold_engine::telemetry::Report;
 use leasehold_engine::trace::Directory;
 pub use leasehold_engine::wire::GROUP;
 use leasehold_store::kv::GROUPS_MAX;
-use leasehold_transport::{Credentials, Socket};
+use leasehold_transport::{Credentials, Entropy, Socket, Udp};
 use spec::{Config, ConfigError, ServerId};
 
 use crate::backup;
@@ -226,9 +226,9 @@ impl Node {
         wal::check_settings(&config.data, config.settings(), &opened.records)?;
         let setup = setup(config, &opened);
         let unbound = |source| StartError::Bind { address: bind, source };
-        let socket =
-            bind_patiently(|| Socket::bind(bind, setup.origin(), setup.datagram_bytes, credentials.clone()))
-                .map_err(unbound)?;
+        let udp = bind_patiently(bind).map_err(unbound)?;
+        let udp = if configuration.udp_offload { udp } else { udp.without_offload() };
+        let socket = Socket::over(udp, setup.origin(), setup.datagram_bytes, credentials, Entropy::system());
         let (address, waker) = (socket.address().map_err(unbound)?, socket.waker());
         let (sender, requests) = mpsc::channel();
         let handle = Handle::new(GROUP, sender, waker.clone());
@@ -408,14 +408,14 @@ const BIND_RETRIES: u32 = 50;
 const BIND_EVERY: Duration = Duration::from_millis(20);
 
 /// While a program starts a child process, the child holds all its sockets, also one that it has just closed.
-fn bind_patiently(bind: impl Fn() -> io::Result<Socket>) -> io::Result<Socket> {
+fn bind_patiently(address: SocketAddr) -> io::Result<Udp> {
     for _ in 0..BIND_RETRIES {
-        match bind() {
+        match Udp::bind(address) {
             Err(error) if error.kind() == io::ErrorKind::AddrInUse => thread::sleep(BIND_EVERY),
             bound => return bound,
         }
     }
-    bind()
+    Udp::bind(address)
 }
 
 fn setup(config: &NodeConfig, log: &Opened) -> Setup {

@@ -18,6 +18,7 @@ use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use crate::system::{Wake, boot_time};
 use backlog::Backlog;
 use kernel::{Arrival, KernelSocket, Sent};
+pub use kernel::{SEND_BUFFER_BYTES, send_buffer_bytes};
 pub(crate) use offload::is_worth_offloading;
 use offload::{Arrived, Burst};
 
@@ -65,6 +66,16 @@ pub trait Network {
         false
     }
 
+    /// Whether IP may fragment the next datagrams, as it may at first. A sender that finds a path's MTU by itself forbids it.
+    fn allow_fragments(&mut self, is_allowed: bool) {
+        let _ = is_allowed;
+    }
+
+    /// Takes the destination of the latest datagram that the operating system refused to send, and its reason.
+    fn take_send_error(&mut self) -> Option<(SocketAddr, io::Error)> {
+        None
+    }
+
     /// How many datagrams to this address were accepted, and still wait in this process.
     fn waiting(&self, to: SocketAddr) -> usize {
         let _ = to;
@@ -92,6 +103,7 @@ pub struct Udp {
     arrived_at: Option<IpAddr>,
     arrived: Arrived,
     offloads: bool,
+    may_fragment: bool,
     burst: Burst,
     backlog: Backlog,
     dropped_after_waiting: u64,
@@ -123,12 +135,20 @@ impl Udp {
             arrived_at: None,
             arrived: Arrived::default(),
             offloads: false,
+            may_fragment: true,
             burst: Burst::new(),
             backlog: Backlog::default(),
             dropped_after_waiting: 0,
             wake: Arc::new(Wake::new()?),
             heard: false,
         })
+    }
+
+    /// Makes every datagram pass the kernel alone, in both directions, for drivers that mishandle UDP offload.
+    #[must_use]
+    pub fn without_offload(mut self) -> Self {
+        self.socket.stop_offload();
+        self
     }
 
     /// The receive buffer that this process gets for a socket, in bytes. On Linux `net.core.rmem_max` limits it, except for the privileged.
@@ -155,6 +175,7 @@ impl Udp {
 
     fn send_backlog(&mut self) {
         self.backlog.drain(|source, to, datagram| {
+            self.socket.allow_fragments(true, datagram.len()); // Its sender may depend on that.
             let sent = self.socket.send(source, to, datagram);
             self.dropped_after_waiting += u64::from(sent == Sent::Refused);
             sent != Sent::NoRoom
@@ -162,8 +183,12 @@ impl Udp {
     }
 
     fn send_alone(&mut self, source: Option<IpAddr>, to: SocketAddr, datagram: &[u8]) -> bool {
-        let sent =
-            if self.backlog.is_empty() { self.socket.send(source, to, datagram) } else { Sent::NoRoom };
+        let sent = if self.backlog.is_empty() {
+            self.socket.allow_fragments(self.may_fragment, datagram.len());
+            self.socket.send(source, to, datagram)
+        } else {
+            Sent::NoRoom
+        };
         match sent {
             Sent::Taken => true,
             Sent::NoRoom => self.backlog.push(source, to, datagram),
@@ -177,10 +202,11 @@ impl Udp {
         }
         let mut bytes = mem::take(&mut self.burst.bytes);
         let Burst { source, to, segment_bytes, .. } = self.burst;
+        self.socket.allow_fragments(self.may_fragment, segment_bytes);
         // The kernel refuses a burst if the device computes no checksums, or if the route's MTU is smaller than a datagram.
         let is_sent = bytes.len() > segment_bytes
             && self.backlog.is_empty()
-            && self.socket.send_segments(source, to, &bytes, segment_bytes) == Sent::Taken;
+            && self.socket.send_segments(source, to, &bytes, segment_bytes);
         if !is_sent {
             for datagram in bytes.chunks(segment_bytes) {
                 self.dropped_after_waiting += u64::from(!self.send_alone(source, to, datagram));
@@ -273,6 +299,17 @@ impl Network for Udp {
             self.send_burst();
         }
         self.offloads
+    }
+
+    fn allow_fragments(&mut self, is_allowed: bool) {
+        if self.may_fragment != is_allowed {
+            self.send_burst();
+            self.may_fragment = is_allowed;
+        }
+    }
+
+    fn take_send_error(&mut self) -> Option<(SocketAddr, io::Error)> {
+        self.socket.send_error.take()
     }
 }
 

@@ -25,6 +25,7 @@ use serde::Serialize;
 use crate::datagram::control::{SERVER_MESSAGE_BYTES_MAX, messages_of};
 use crate::datagram::{FRAME_HEADER_BYTES, MESSAGE_BYTES_MAX, Received, Sender};
 use crate::network::{Network, Udp};
+use crate::secure::RateLimitedLog;
 use crate::socket::Socket;
 pub use key::Key;
 use mtu::Mtu;
@@ -37,7 +38,6 @@ const PATHS_MAX: usize = 16 * 1024;
 const CLIENTS_BYTES_MAX: usize = 64 << 20;
 /// The link to a plain peer is congested if more datagrams than this wait for the network card.
 const CONGESTED_DATAGRAMS: usize = 64;
-const WARNINGS_MAX: usize = 16;
 
 /// A [`Socket`] with congestion control. Its owner calls [`Self::flush`] after receiving, and when [`Self::due_in`] has passed.
 #[derive(Debug)]
@@ -50,7 +50,7 @@ pub struct PacedSocket<N = Udp> {
     touched: Vec<SocketAddr>,
     timers: BTreeSet<(Duration, SocketAddr)>,
     of_clients: Memory,
-    warnings: Vec<String>,
+    warnings: RateLimitedLog,
     /// Buffers. The datagram keeps its header.
     body: Vec<u8>,
     datagram: Vec<u8>,
@@ -95,6 +95,7 @@ impl Entry {
         datagram: &mut Vec<u8>,
         now: Duration,
     ) {
+        socket.network_mut().allow_fragments(self.path.pacing != Pacing::Paced);
         let is_offloaded = socket.allow_offload(self.path.may_offload());
         self.path.transmit(datagram, is_offloaded, now, |datagram, is_answered| {
             socket.send_datagram(to, datagram, is_answered);
@@ -123,7 +124,7 @@ impl<N: Network> PacedSocket<N> {
             touched: Vec::new(),
             timers: BTreeSet::new(),
             of_clients: Memory::default(),
-            warnings: Vec::new(),
+            warnings: RateLimitedLog::default(),
             body: Vec::new(),
         }
     }
@@ -246,10 +247,9 @@ impl<N: Network> PacedSocket<N> {
         let mtu = &entry.path.recovery.mtu;
         if let Some(dropped) = mtu.dropped()
             && entry.warned_of.replace(dropped) != Some(dropped)
-            && self.warnings.len() < WARNINGS_MAX
         {
             let [dropped, used] = [dropped, mtu.bytes()].map(|bytes| bytes + self.socket.datagram_bytes().1);
-            self.warnings.push(format!(
+            self.warnings.say(&format!("{to} {dropped}"), now, || format!(
                 "the path to {to} drops datagrams of {dropped} bytes, so they now have at most {used}. Raise its MTU, or set `datagram_bytes` to that MTU minus 48"
             ));
         }
@@ -314,9 +314,23 @@ impl<N: Network> PacedSocket<N> {
         Ok(true)
     }
 
-    /// A warning about a path that drops long datagrams, if there is one.
+    /// A warning about a path that drops long datagrams, or on which none can be sent, if there is one.
     pub fn take_warning(&mut self) -> Option<String> {
-        self.warnings.pop()
+        if let Some((to, line)) = self.take_send_error() {
+            self.warnings.say(&to.ip().to_string(), self.now(), || line);
+        }
+        self.warnings.take()
+    }
+
+    /// Takes the destination of the latest datagram that the operating system refused, and a sentence about that.
+    pub fn take_send_error(&mut self) -> Option<(SocketAddr, String)> {
+        let (to, error) = self.socket.network_mut().take_send_error()?;
+        Some((
+            to,
+            format!(
+                "this machine could not send to {to}: {error}. Check its routes, firewall and security policy"
+            ),
+        ))
     }
 }
 

@@ -57,7 +57,7 @@ use crate::network::Network;
 use cookie::Cookies;
 use credentials::Claim;
 use handshake::{Answered, initiation_key};
-use log::RateLimitedLog;
+pub(crate) use log::RateLimitedLog;
 use noise::HASH_BYTES;
 use packet::Packet;
 use rate::Rate;

@@ -281,6 +281,10 @@ impl<N: Network> Socket<N> {
         self.way.network_mut().allow_offload(is_allowed)
     }
 
+    pub(crate) fn network_mut(&mut self) -> &mut N {
+        self.way.network_mut()
+    }
+
     pub(crate) fn offer_pacing(&mut self, to: SocketAddr) {
         self.outbox.packer(to).offer_pacing();
     }
@@ -420,6 +424,7 @@ impl Outbox {
 }
 
 fn send<N: Network>(way: &mut Way<N>, to: SocketAddr, datagram: &[u8], counters: &mut Counters) {
+    way.network_mut().allow_fragments(true); // Nothing would tell that this datagram is too long.
     count(way.send(to, datagram), datagram, counters);
 }
 

@@ -5,7 +5,8 @@ use std::time::Duration;
 use rustix::time::ClockId;
 
 pub(crate) use path::{
-    Wake, count_drops, drops_in, local_address, open_udp, segment_bytes_in, segments_of, use_offload,
+    Wake, allow_fragments, count_drops, drops_in, local_address, open_udp, segment_bytes_in, segments_of,
+    use_offload,
 };
 
 /// A monotonic clock that runs while the machine sleeps.
@@ -96,11 +97,25 @@ mod path {
         if let ControlMessageOwned::RxqOvfl(count) = control { Some(*count) } else { None }
     }
 
-    /// Asks for receive offload, and returns whether the kernel has segmentation offload. Before Linux 4.18 it would ignore the
-    /// request for segments, and send one long datagram.
-    pub(crate) fn use_offload(socket: &OwnedFd) -> bool {
-        let _ = setsockopt(socket, UdpGroSegment, &true);
-        getsockopt(socket, UdpGsoSegment).is_ok()
+    /// Switches receive offload, and returns whether to use segmentation offload.
+    pub(crate) fn use_offload(socket: &impl AsFd, is_wanted: bool) -> bool {
+        let _ = setsockopt(socket, UdpGroSegment, &is_wanted);
+        is_wanted
+            && has_segmentation(&rustix::system::uname().release().to_string_lossy())
+            && getsockopt(socket, UdpGsoSegment).is_ok()
+    }
+
+    /// Linux before 4.18 ignores the request for segments, and sends one long datagram. Some such kernels accept the option anyway.
+    fn has_segmentation(release: &str) -> bool {
+        release.split(|it: char| !it.is_ascii_digit()).map_while(|it| it.parse::<u32>().ok()).ge([4, 18])
+    }
+
+    /// Without fragments, what exceeds the device's MTU is refused, and routers drop what exceeds theirs (RFC 8899, section 3).
+    pub(crate) fn allow_fragments(socket: &impl AsFd, is_allowed: bool) {
+        use sockopt::{Ipv4PathMtuDiscovery as V4, Ipv6PathMtuDiscovery as V6};
+        // A socket may have one family or both.
+        let _ = sockopt::set_ip_mtu_discover(socket, if is_allowed { V4::WANT } else { V4::PROBE });
+        let _ = sockopt::set_ipv6_mtu_discover(socket, if is_allowed { V6::WANT } else { V6::PROBE });
     }
 
     /// The request to cut what is sent into datagrams of this length.
@@ -116,6 +131,12 @@ mod path {
     /// The address from which to answer a datagram.
     pub(crate) fn local_address(info: in_pktinfo) -> in_addr {
         info.ipi_spec_dst
+    }
+
+    #[test]
+    fn a_kernel_before_4_18_gets_no_offload() {
+        assert_eq!(["3.19.8", "4.9.337-perf+", "4.17.19", ""].map(has_segmentation), [false; 4]);
+        assert_eq!(["4.18.0-553.el8", "4.19-rc1", "5.4.0", "10.0"].map(has_segmentation), [true; 4]);
     }
 }
 
@@ -183,7 +204,9 @@ mod path {
         None
     }
 
-    pub(crate) fn use_offload(_: &OwnedFd) -> bool {
+    pub(crate) fn allow_fragments(_: &impl AsFd, _: bool) {}
+
+    pub(crate) fn use_offload(_: &impl AsFd, _: bool) -> bool {
         false
     }
 

@@ -20,6 +20,8 @@ pub struct Configuration {
     pub redis_order: RedisOrder,
     /// A second port at the address of `redis`, for clients that insist on a Sentinel that is nothing else.
     pub redis_sentinel_port: Option<NonZeroU16>,
+    /// Whether bursts of datagrams pass Linux as one packet; true by default. Switch it off if a driver loses them.
+    pub udp_offload: bool,
     /// The deprecated `memory_log`. Only a caller that acts on it gets a log in memory; every other gets a durable one.
     #[doc(hidden)]
     pub memory_log: bool,
@@ -31,10 +33,11 @@ pub struct Configuration {
 struct Added {
     redis_order: RedisOrder,
     redis_sentinel_port: Option<NonZeroU16>,
+    udp_offload: Option<bool>,
     memory_log: bool,
 }
 
-const ADDED_KEYS: &[&str] = &["redis_order", "redis_sentinel_port", "memory_log"];
+const ADDED_KEYS: &[&str] = &["redis_order", "redis_sentinel_port", "udp_offload", "memory_log"];
 
 impl Configuration {
     /// Reads a server's file. Relative paths are resolved against its directory.
@@ -54,9 +57,9 @@ impl Configuration {
     /// Drops the settings that [`NodeConfig`] cannot hold, and warns of those that mattered. Refusing them would break released programs.
     pub(super) fn into_base(self, path: &Path) -> NodeConfig {
         // Taken apart, so that a new setting cannot be forgotten here.
-        let Self { base, redis_order, redis_sentinel_port, memory_log } = self;
+        let Self { base, redis_order, redis_sentinel_port, udp_offload, memory_log } = self;
         let is_set: [bool; ADDED_KEYS.len()] =
-            [redis_order != RedisOrder::default(), redis_sentinel_port.is_some(), memory_log];
+            [redis_order != RedisOrder::default(), redis_sentinel_port.is_some(), !udp_offload, memory_log];
         for (key, _) in ADDED_KEYS.iter().zip(is_set).filter(|(_, is_set)| *is_set) {
             let remedy = match *key {
                 "memory_log" => "The log is on disk; remove the setting",
@@ -96,8 +99,11 @@ impl Configuration {
         }
     }
 
-    fn of(base: NodeConfig, &Added { redis_order, redis_sentinel_port, memory_log }: &Added) -> Self {
-        Self { base, redis_order, redis_sentinel_port, memory_log }
+    fn of(
+        base: NodeConfig,
+        &Added { redis_order, redis_sentinel_port, udp_offload, memory_log }: &Added,
+    ) -> Self {
+        Self { base, redis_order, redis_sentinel_port, udp_offload: udp_offload.unwrap_or(true), memory_log }
     }
 }
 
@@ -120,6 +126,7 @@ mod tests {
             |text: &str| Configuration::parse(&format!("{SERVERS}{text}")).map_err(|it| it.to_string());
         let both = parse("window = 7\n 'memory_log' = true # why\nwaiting = 8").unwrap();
         assert_eq!((both.memory_log, both.base.window, both.base.waiting), (true, 7, 8));
+        assert!(both.udp_offload && !parse("udp_offload = false").unwrap().udp_offload);
         for other in ["memory_log = false", "# memory_log = true", "data = '''\nmemory_log = true\n'''"] {
             assert!(!parse(other).unwrap().memory_log, "{other}");
         }

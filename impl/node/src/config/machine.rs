@@ -4,6 +4,7 @@ use std::net::SocketAddr;
 use std::path::Path;
 
 use leasehold_engine::names::Address;
+use leasehold_transport::internal::{SEND_BUFFER_BYTES, send_buffer_bytes};
 use leasehold_transport::{MESSAGE_BYTES_MAX, Udp};
 use rustix::fs::{Access, access};
 
@@ -22,6 +23,7 @@ impl NodeConfig {
     #[must_use]
     pub fn machine_warnings(&self) -> Vec<Warning> {
         let buffer = Udp::receive_buffer_bytes().ok().and_then(|bytes| self.small_buffer(bytes));
+        let buffer = buffer.or_else(|| self.small_send_buffer(send_buffer_bytes().ok()?));
         let data =
             system::file_system(nearest_existing(&self.data)).ok().and_then(|name| self.copy_on_write(&name));
         [self.unreachable(), buffer, data, self.few_descriptors(), self.trace.as_deref().and_then(unwritable)]
@@ -96,6 +98,16 @@ impl NodeConfig {
             ),
         })
     }
+
+    fn small_send_buffer(&self, bytes: usize) -> Option<Warning> {
+        (bytes < SEND_BUFFER_BYTES && !self.is_on_one_machine()).then(|| Warning {
+            key: "servers",
+            reason: format!(
+                "this machine limits a socket's send buffer to {bytes} bytes, so datagrams for machines that are down can hold up \
+                 the others. Run: {RAISE_BUFFERS}"
+            ),
+        })
+    }
 }
 
 fn unwritable(trace: &Path) -> Option<Warning> {
@@ -158,6 +170,7 @@ mod tests {
             (remote.small_buffer(4 << 20), config("127.0.0.1:1", None).small_buffer(stock)),
             (None, None)
         );
+        assert!(remote.small_send_buffer(stock).is_some() && remote.small_send_buffer(1 << 20).is_none());
         let local = config("127.0.0.1:1", None);
         assert!(local.copy_on_write("btrfs").unwrap().reason.contains("btrfs"));
         assert!(remote.copy_on_write("apfs").unwrap().reason.contains("APFS"));

@@ -113,9 +113,7 @@ impl NodeConfig {
         warn(
             self.datagram_bytes.is_none_or(|bytes| bytes <= UNFRAGMENTED_BYTES),
             "datagram_bytes",
-            format!(
-                "most networks fragment datagrams over {UNFRAGMENTED_BYTES} bytes: losing one piece loses all"
-            ),
+            format!("most networks drop or fragment datagrams over {UNFRAGMENTED_BYTES} bytes"),
         );
         let (listed, all) = (self.redis_servers.len(), servers.len());
         warn(

@@ -14,13 +14,14 @@ use nix::sys::socket::{
 };
 use rustix::net::{AddressFamily, bind, sockopt};
 
+use crate::datagram::DATAGRAM_BYTES_MIN;
 use crate::system;
 
 /// Incoming datagrams queue here during disk I/O.
 const RECEIVE_BUFFER_BYTES: usize = 8 << 20;
 /// More waits better in the process, where destinations take turns. Not less, because the kernel charges to it what it holds for
 /// each neighbour that is down.
-const SEND_BUFFER_BYTES: usize = 1 << 20;
+pub const SEND_BUFFER_BYTES: usize = 1 << 20;
 
 /// A socket that never blocks.
 #[derive(Debug)]
@@ -28,6 +29,9 @@ pub(super) struct KernelSocket {
     socket: UdpSocket,
     is_ipv6: bool,
     can_segment: bool,
+    may_fragment: bool,
+    /// The latest datagram that was refused for a reason that an operator can mend.
+    pub(super) send_error: Option<(SocketAddr, io::Error)>,
     /// Room for the control messages of one datagram.
     control: Vec<u8>,
     /// The kernel's count of drops, which wraps; and the same without wrapping.
@@ -65,14 +69,34 @@ impl KernelSocket {
             setsockopt(&socket, Ipv4PacketInfo, &true)?;
         }
         system::count_drops(&socket);
-        let can_segment = system::use_offload(&socket);
+        let can_segment = system::use_offload(&socket, true);
         bind(&socket, &address)?;
         let control = nix::cmsg_space!(in6_pktinfo, u32, i32);
-        Ok(Self { socket: socket.into(), is_ipv6, can_segment, control, overflowed: (0, 0) })
+        Ok(Self {
+            socket: socket.into(),
+            is_ipv6,
+            can_segment,
+            may_fragment: true,
+            send_error: None,
+            control,
+            overflowed: (0, 0),
+        })
     }
 
     pub(super) fn can_segment(&self) -> bool {
         self.can_segment
+    }
+
+    pub(super) fn stop_offload(&mut self) {
+        self.can_segment = system::use_offload(&self.socket, false);
+    }
+
+    /// Prepares for a datagram of this length. A short one fits any path, and is not worth the system calls.
+    pub(super) fn allow_fragments(&mut self, is_allowed: bool, bytes: usize) {
+        if self.may_fragment != is_allowed && bytes > DATAGRAM_BYTES_MIN {
+            self.may_fragment = is_allowed;
+            system::allow_fragments(&self.socket, is_allowed);
+        }
     }
 
     pub(super) fn address(&self) -> io::Result<SocketAddr> {
@@ -89,9 +113,8 @@ impl KernelSocket {
             let (socket, mut parts) = (self.socket.as_raw_fd(), [IoSliceMut::new(buffer)]);
             let message = match recvmsg(socket, &mut parts, Some(&mut self.control), MsgFlags::empty()) {
                 Ok(message) => message,
-                Err(Errno::EAGAIN) => return Ok(None),
                 // Refused: an earlier datagram went to a server that is down. This socket is fine.
-                Err(Errno::EINTR | Errno::ECONNREFUSED) => continue,
+                Err(Errno::EAGAIN | Errno::EINTR | Errno::ECONNREFUSED) => return Ok(None),
                 Err(error) => return Err(error.into()),
             };
             let (mut at, mut segment_bytes) = (None, None);
@@ -120,22 +143,35 @@ impl KernelSocket {
     }
 
     /// Sends from `source` if that address can reach `to`, and else from the one that the route gives.
-    pub(super) fn send(&self, source: Option<IpAddr>, to: SocketAddr, datagram: &[u8]) -> Sent {
-        self.send_with(source, to, datagram, None)
+    pub(super) fn send(&mut self, source: Option<IpAddr>, to: SocketAddr, datagram: &[u8]) -> Sent {
+        match with_fallback(source, |source| self.send_with(source, to, datagram, None)) {
+            Ok(_) => Sent::Taken,
+            Err(error) => match error.raw_os_error().map(Errno::from_raw) {
+                Some(Errno::EAGAIN | Errno::EINTR) => Sent::NoRoom,
+                // On macOS a full interface says the first. `poll` would not tell when it has room again, so the datagram cannot
+                // wait. Of the second, the path warns once it has found its MTU.
+                Some(Errno::ENOBUFS | Errno::EMSGSIZE) => Sent::Refused,
+                _ => {
+                    self.send_error = Some((to, error));
+                    Sent::Refused
+                }
+            },
+        }
     }
 
-    /// Likewise, for datagrams of which all but the last have `segment_bytes`.
+    /// Sends datagrams of which all but the last have `segment_bytes`. Returns whether the kernel took them.
     pub(super) fn send_segments(
         &self,
         source: Option<IpAddr>,
         to: SocketAddr,
         datagrams: &[u8],
         segment_bytes: usize,
-    ) -> Sent {
-        match u16::try_from(segment_bytes).as_ref().ok().and_then(system::segments_of) {
-            Some(segments) => self.send_with(source, to, datagrams, Some(segments)),
-            None => Sent::Refused,
-        }
+    ) -> bool {
+        u16::try_from(segment_bytes)
+            .as_ref()
+            .ok()
+            .and_then(system::segments_of)
+            .is_some_and(|segments| self.send_with(source, to, datagrams, Some(segments)).is_ok())
     }
 
     fn send_with(
@@ -144,32 +180,16 @@ impl KernelSocket {
         mut to: SocketAddr,
         bytes: &[u8],
         segments: Option<ControlMessage<'_>>,
-    ) -> Sent {
+    ) -> io::Result<usize> {
         // Over IPv6 the kernel would take a datagram from a loopback address, and the receiver would drop it.
         source.take_if(|it| it.is_ipv6() != to.is_ipv6() || (it.is_loopback() && !to.ip().is_loopback()));
         if self.is_ipv6 && to.is_ipv4() {
             to.set_ip(mapped(to.ip()).into());
         }
-        loop {
-            let sent = match (source, segments) {
-                (Some(source), _) => self.send_from(source, to, bytes, segments),
-                (None, Some(segments)) => self.send_message(to, bytes, &[segments]),
-                (None, None) => self.socket.send_to(bytes, to),
-            };
-            // On macOS a full interface says this. `poll` would not tell when it has room again, so the datagram cannot wait.
-            if sent.as_ref().is_err_and(|error| error.raw_os_error() == Some(Errno::ENOBUFS as i32)) {
-                return Sent::Refused;
-            }
-            match sent.map_err(|error| error.kind()) {
-                Ok(_) => return Sent::Taken,
-                Err(io::ErrorKind::WouldBlock) => return Sent::NoRoom,
-                // The error may belong to an earlier datagram. This one was not sent, so retry.
-                Err(io::ErrorKind::Interrupted | io::ErrorKind::ConnectionRefused) => {}
-                // The address may be a router's that forwards to this machine, or may have been removed.
-                // Segments may have failed for another reason, and must keep their source.
-                Err(_) if segments.is_none() && source.take().is_some() => {}
-                Err(_) => return Sent::Refused,
-            }
+        match (source, segments) {
+            (Some(source), _) => self.send_from(source, to, bytes, segments),
+            (None, Some(segments)) => self.send_message(to, bytes, &[segments]),
+            (None, None) => self.socket.send_to(bytes, to),
         }
     }
 
@@ -216,6 +236,19 @@ impl AsFd for KernelSocket {
     }
 }
 
+/// Tries once more without the source, which may be a router's address that forwards to this machine, or may have been removed.
+/// No error is worth further tries: a security module repeats even `ECONNREFUSED` for ever.
+pub(super) fn with_fallback(
+    source: Option<IpAddr>,
+    mut send: impl FnMut(Option<IpAddr>) -> io::Result<usize>,
+) -> io::Result<usize> {
+    send(source).or_else(|error| match error.raw_os_error().map(Errno::from_raw) {
+        Some(Errno::EAGAIN | Errno::EINTR | Errno::ENOBUFS | Errno::EMSGSIZE) => Err(error),
+        _ if source.is_some() => send(None),
+        _ => Err(error),
+    })
+}
+
 fn open(family: AddressFamily) -> io::Result<OwnedFd> {
     system::open_udp(family, RECEIVE_BUFFER_BYTES, SEND_BUFFER_BYTES)
 }
@@ -223,6 +256,14 @@ fn open(family: AddressFamily) -> io::Result<OwnedFd> {
 /// The receive buffer that a socket of this process gets, in the unit of `net.core.rmem_max`.
 pub(super) fn receive_buffer_bytes() -> io::Result<usize> {
     Ok(sockopt::socket_recv_buffer_size(open(AddressFamily::INET)?)? / system::BUFFER_REPORTED_TIMES)
+}
+
+/// The send buffer that a socket of this process gets, in the unit of `net.core.wmem_max`.
+///
+/// # Errors
+/// If no socket can be opened.
+pub fn send_buffer_bytes() -> io::Result<usize> {
+    Ok(sockopt::socket_send_buffer_size(open(AddressFamily::INET)?)? / system::BUFFER_REPORTED_TIMES)
 }
 
 fn mapped(address: IpAddr) -> Ipv6Addr {

@@ -1,6 +1,7 @@
 use std::net::UdpSocket;
 
 use super::*;
+use crate::paced::{PacedSocket, Priority};
 
 #[test]
 fn a_wake_ends_a_wait_that_has_no_end() {
@@ -54,6 +55,71 @@ fn a_refused_datagram_counts_once_wherever_it_has_waited() {
             assert_eq!(socket.counters().unsent, in_backlog + count, "offload: {offloads}");
         }
     }
+}
+
+#[test]
+fn a_lasting_send_error_costs_at_most_one_more_try() {
+    for (errno, source) in (1..134).flat_map(|errno| [(errno, None), (errno, Some([127, 0, 0, 1].into()))]) {
+        let mut tries = 0;
+        let sent = kernel::with_fallback(source, |_| {
+            tries += 1;
+            assert!(tries <= 2, "error {errno}");
+            Err(io::Error::from_raw_os_error(errno))
+        });
+        assert_eq!(sent.unwrap_err().raw_os_error(), Some(errno));
+    }
+}
+
+fn server_socket(at: &str) -> io::Result<crate::Socket> {
+    let origin = crate::Origin { cluster: 1, sender: crate::Sender::Server(0), generation: 0 };
+    crate::Socket::bind(at.parse().unwrap(), origin, crate::DATAGRAM_BYTES_MAX, None)
+}
+
+#[test]
+fn a_send_error_is_named_once() {
+    let mut socket = PacedSocket::new(server_socket("127.0.0.1:0").unwrap());
+    let [first, second] = [(); 2].map(|()| {
+        socket.send(([127, 0, 0, 1], 0).into(), 0, Priority::Urgent, None, &"to port 0");
+        socket.flush();
+        socket.take_warning()
+    });
+    assert!(first.is_some_and(|it| it.contains("could not send to 127.0.0.1:0") && it.contains("os error")));
+    assert_eq!(second, None);
+}
+
+/// With IPv6's header, the longest datagram exceeds the loopback device's MTU.
+#[cfg(all(target_os = "linux", not(leasehold_portable)))]
+#[test]
+fn the_kernel_fragments_only_for_a_peer_that_reports_no_losses() {
+    let Ok(mut socket) = server_socket("[::1]:0").map(PacedSocket::new) else { return }; // a machine without IPv6
+    let (own, mut peers) =
+        (socket.socket().address().unwrap(), [true, false].map(|it| (it, server_socket("[::1]:0").unwrap())));
+    for (is_paced, peer) in &mut peers {
+        if *is_paced {
+            peer.offer_pacing(own);
+        }
+        peer.send(own, 0, &"hello");
+        peer.flush();
+        while !socket.receive(&mut crate::Received::default()).unwrap() {
+            socket.socket_mut().wait(None).unwrap();
+        }
+        let before = socket.socket().counters().unsent;
+        socket.send(peer.address().unwrap(), 0, Priority::Normal, None, &"x".repeat(70_000));
+        socket.flush();
+        assert_eq!(socket.socket().counters().unsent > before, *is_paced);
+    }
+}
+
+#[test]
+fn offload_can_be_switched_off_in_both_directions() {
+    let [mut with, without] = [(); 2].map(|()| Udp::bind(([127, 0, 0, 1], 0).into()).unwrap());
+    let mut without = without.without_offload();
+    assert!(!without.allow_offload(true));
+    with.allow_offload(true);
+    (0..3).for_each(|_| assert!(with.send(without.address().unwrap(), &[0; 1_000])));
+    with.allow_offload(false);
+    next_sender(&mut without);
+    assert!(!without.arrived.has_more());
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Warnings about rejected peers, limited to one line per peer and interval.
+//! Warnings about peers, limited to one line per peer and interval.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
@@ -11,14 +11,14 @@ const PEERS_MAX: usize = 64;
 const LINES_MAX: usize = 64;
 
 #[derive(Debug, Default)]
-pub(super) struct RateLimitedLog {
+pub(crate) struct RateLimitedLog {
     said: BTreeMap<String, Duration>,
     lines: VecDeque<String>,
 }
 
 impl RateLimitedLog {
     /// Logs a line about `whom`, unless one was logged recently.
-    pub(super) fn say(&mut self, whom: &str, now: Duration, line: impl FnOnce() -> String) {
+    pub(crate) fn say(&mut self, whom: &str, now: Duration, line: impl FnOnce() -> String) {
         if self.said.get(whom).is_some_and(|&at| now.saturating_sub(at) < QUIET) {
             return;
         }
@@ -31,7 +31,7 @@ impl RateLimitedLog {
         }
     }
 
-    pub(super) fn take(&mut self) -> Option<String> {
+    pub(crate) fn take(&mut self) -> Option<String> {
         self.lines.pop_front()
     }
 }
