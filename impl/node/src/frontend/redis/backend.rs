@@ -46,9 +46,9 @@ pub(super) struct Backend {
 }
 
 impl Backend {
-    pub(super) fn new(store: Router<Handle>, addresses: Vec<RedisAddress>) -> Self {
+    pub(super) fn new(store: Router<Handle>, addresses: Vec<RedisAddress>, window_bytes: usize) -> Self {
         let store = store.in_dialect(Dialect::Redis);
-        let batches = Batches::new(store.clone());
+        let batches = Batches::new(store.clone(), window_bytes);
         Self {
             store,
             batches,

@@ -20,7 +20,8 @@ use super::limits::ANSWER_TIMEOUT;
 use super::task::{Request, size};
 use crate::handle::{Handle, Pending};
 
-/// Maximum batches in flight in a lane: while one is agreed on, the next is being sent.
+/// Maximum batches in flight in a lane: while one is agreed on, the next is being sent. Full batches of updates gain nothing by
+/// waiting, so they may fill the leader's window.
 const UNDER_WAY_MAX: usize = 2;
 /// Maximum requests per batch, and approximate maximum bytes.
 const REQUESTS_MAX: usize = 256;
@@ -41,6 +42,8 @@ pub(super) struct Batches {
     impatient: Router<Impatient>,
     /// Only those that are in use.
     lanes: Mutex<BTreeMap<Route, Lane>>,
+    /// Maximum batches in flight in a lane of updates whose next batch is full.
+    full_under_way_max: usize,
 }
 
 /// What the requests of a batch have in common.
@@ -56,6 +59,25 @@ struct Lane {
     waiting: VecDeque<Waiting>,
     /// The tasks that send its batches.
     senders: usize,
+    /// The sum over the requests that wait.
+    weight: usize,
+}
+
+impl Lane {
+    fn pop(&mut self) -> Option<Waiting> {
+        self.waiting.pop_front().inspect(|it| self.weight -= weight(&it.request))
+    }
+}
+
+/// A request's share of a batch by the limit that it comes closest to, where a full batch has [`BYTES_MAX`].
+fn weight(request: &Request) -> usize {
+    let steps = steps_of(request);
+    steps
+        .iter()
+        .map(size)
+        .sum::<usize>()
+        .max(steps.len() * BYTES_MAX / STEPS_MAX)
+        .max(BYTES_MAX / REQUESTS_MAX)
 }
 
 #[derive(Debug)]
@@ -66,9 +88,10 @@ struct Waiting {
 }
 
 impl Batches {
-    pub(super) fn new(store: Router<Handle>) -> Arc<Self> {
+    pub(super) fn new(store: Router<Handle>, window_bytes: usize) -> Arc<Self> {
         let impatient = store.with(Impatient(store.reach().clone()));
-        Arc::new(Self { store, impatient, lanes: Mutex::default() })
+        let full_under_way_max = (window_bytes / BYTES_MAX + 1).max(UNDER_WAY_MAX);
+        Arc::new(Self { store, impatient, lanes: Mutex::default(), full_under_way_max })
     }
 
     /// Sends a request to the cluster, alone or in a batch. `groups` are those of its keys.
@@ -89,17 +112,25 @@ impl Batches {
         answer.await.unwrap_or(Err(NodeError::OutcomeUnknown))
     }
 
+    fn senders_max(&self, route: &Route, lane: &Lane) -> usize {
+        match route.is_update {
+            // Two transactions across the same groups would meet each other's locks.
+            true if route.groups.len() > 1 => 1,
+            true if lane.weight >= BYTES_MAX => self.full_under_way_max,
+            _ => UNDER_WAY_MAX,
+        }
+    }
+
     fn enqueue(self: &Arc<Self>, route: Route, waiting: Waiting) {
-        // Two transactions across the same groups would meet each other's locks.
-        let senders_max = if route.is_update && route.groups.len() > 1 { 1 } else { UNDER_WAY_MAX };
         let mut lanes = self.lanes();
         let lane = lanes.entry(route.clone()).or_default();
         // Nothing else empties the queue of a group that has no majority.
         while lane.waiting.front().is_some_and(|oldest| oldest.done.is_closed()) {
-            lane.waiting.pop_front();
+            lane.pop();
         }
+        lane.weight += weight(&waiting.request);
         lane.waiting.push_back(waiting);
-        if lane.senders < senders_max {
+        if lane.senders < self.senders_max(&route, lane) {
             lane.senders += 1;
             // It starts after the other connections that are ready have enqueued theirs.
             let batches = Arc::clone(self);
@@ -120,13 +151,15 @@ impl Batches {
         let mut lanes = self.lanes();
         let lane = lanes.get_mut(route)?;
         let (mut batch, mut steps, mut bytes) = (Vec::new(), 0, 0);
-        while batch.len() < REQUESTS_MAX
+        let is_needed = lane.senders <= self.senders_max(route, lane);
+        while is_needed
+            && batch.len() < REQUESTS_MAX
             && lane
                 .waiting
                 .front()
                 .is_some_and(|next| steps == 0 || steps + steps_of(&next.request).len() <= STEPS_MAX)
             && bytes < BYTES_MAX
-            && let Some(next) = lane.waiting.pop_front()
+            && let Some(next) = lane.pop()
         {
             if !next.done.is_closed() {
                 steps += steps_of(&next.request).len();

@@ -107,7 +107,7 @@ impl Plan {
         let Self { address, tls } = self;
         let config = &configuration.base;
         let shared = Arc::new(Shared {
-            backend: Arc::new(Backend::new(store, config.redis_servers.clone())),
+            backend: Arc::new(Backend::new(store, config.redis_servers.clone(), config.window_bytes)),
             accounts: config.redis_clients.clone().into(),
             tls: tls.clone(),
             announced: config.redis_servers.get(usize::from(config.server)).cloned(),

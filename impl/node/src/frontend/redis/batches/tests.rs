@@ -35,7 +35,7 @@ fn batches(first: Vec<Change>, mut is_lost: impl FnMut(GroupId) -> bool + Send +
             }
         }
     });
-    Batches::new(Router::new(Handle::new(0, orders, waker), 2))
+    Batches::new(Router::new(Handle::new(0, orders, waker), 2), 5 * BYTES_MAX)
 }
 
 /// The keys of a group.
@@ -88,6 +88,23 @@ fn a_request_that_is_too_long_fails_alone() {
 #[test]
 fn requests_that_fill_a_batch_each_are_all_answered() {
     assert_eq!(succeed(&batches(Vec::new(), |_| false), vec![set(0, 70_000); 3]), [true; 3]);
+}
+
+#[test]
+fn full_batches_fill_the_window_and_others_wait() {
+    for (requests, bytes, expected) in [(90, 10_000, 6), (20, 10_000, 4), (600, 1, 4), (90, 1, UNDER_WAY_MAX)]
+    {
+        let (orders, taken) = mpsc::channel();
+        let waker = Udp::bind("127.0.0.1:0".parse().unwrap()).unwrap().waker();
+        let batches = Batches::new(Router::new(Handle::new(0, orders, waker), 2), 5 * BYTES_MAX);
+        run(async {
+            for _ in 0..requests {
+                drop(ask(&batches, set(0, bytes), OnConflict::Wait));
+                yield_now().await;
+            }
+        });
+        assert_eq!(taken.try_iter().count(), expected, "{requests} of {bytes} bytes");
+    }
 }
 
 #[test]
