@@ -198,9 +198,9 @@ impl fmt::Display for Event {
             ),
             Self::Twin { server, at } => write!(
                 f,
-                "ignoring {at}, which claims to be server {server} but is not at its address: the server was started \
-                 twice, or its address is wrong in some configuration. Two servers with one id can lose acknowledged \
-                 writes: stop one of them"
+                "ignoring {at}, which claims to be server {server} but is not at its address. If the server was started twice, stop \
+                 one of them: two servers with one id can lose acknowledged writes. Otherwise its address is wrong in some \
+                 configuration, or NAT has changed it: behind a published port, run `conntrack -D -p udp` on its host"
             ),
             Self::Dropped { reason, count } => write!(f, "dropped datagrams {reason}: {count}"),
             Self::DiskFull => write!(f, "the disk is full: stands aside until there is room"),
@@ -283,6 +283,12 @@ impl Events {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_warning_of_a_twin_names_nat_and_its_remedy() {
+        let said = Event::Twin { server: ServerId(2), at: ([10, 0, 0, 3], 1024).into() }.to_string();
+        assert!(["started twice", "NAT", "conntrack"].iter().all(|it| said.contains(it)), "{said}");
+    }
 
     #[test]
     fn the_latest_events_are_kept_and_nobody_sees_one_twice() {
