@@ -1,4 +1,5 @@
 //! Long-distance links. Each has a delay, a bandwidth, an MTU and a drop-tail queue, which is beyond the sender and tells it nothing.
+//! Some also reorder.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -21,6 +22,8 @@ pub struct Routers {
 #[derive(Debug)]
 pub struct Route {
     delay: Span,
+    /// So many datagrams take a detour, which doubles their delay.
+    late_percent: u64,
     megabits: i64,
     queue: Span,
     pub mtu: u32,
@@ -38,6 +41,7 @@ impl Routers {
             megabits: one_of(&mut self.rng, &[10, 10, 30, 100, 1_000]),
             queue: millis(one_of(&mut self.rng, &[5, 20, 100])),
             mtu: one_of(&mut self.rng, &[1_500, 1_500, 1_500, 1_420, 1_280, 1_000]),
+            late_percent: one_of(&mut self.rng, &[0, 0, 2, 10]),
             free_at: at,
             offered_bytes: 0,
             overflowed_bytes: 0,
@@ -52,10 +56,20 @@ impl Routers {
             return None;
         }
         route.free_at = route.free_at.max(at) + i64::from(bytes) * 8_000 / route.megabits;
-        Some(route.free_at + route.delay.0)
+        Some(route.free_at + route.delay.0 * (1 + i64::from(self.rng.percent(route.late_percent))))
     }
 }
 
 pub fn one_of<T: Copy>(rng: &mut Rng, choices: &[T]) -> T {
     choices[usize::try_from(rng.below(choices.len() as u64)).unwrap_or(0)]
+}
+
+#[test]
+fn some_links_reorder_and_others_do_not() {
+    let mut routers = Routers { rng: Rng::seeded(1), round_trip_max: millis(200), routes: BTreeMap::new() };
+    let in_order = (0..20).filter(|&host| {
+        let ends = ([10, 0, 0, host].into(), [10, 0, 1, 0].into());
+        (0..500).filter_map(|at| routers.pass(ends, 100, millis(at).0)).is_sorted()
+    });
+    assert!((1..20).contains(&in_order.count()));
 }
