@@ -1,18 +1,25 @@
 //! Servers on machines with several addresses. All of 127.0.0.0/8 is local, and the route to any of it picks the source 127.0.0.1.
 //! `ci/networks.sh` has the cases that need links between machines.
 
-use std::fs;
+use std::collections::BTreeSet;
 use std::net::{IpAddr, SocketAddr, UdpSocket};
+use std::time::Duration;
+use std::{fs, thread};
 
 use leasehold::client::poll_status;
-use leasehold::config::NodeConfig;
+use leasehold::config::{DEFAULT_CLUSTER, NodeConfig};
 use leasehold::data;
 use leasehold::kv::Store;
 use leasehold::names::Resolver;
 use leasehold::node::Node;
 use leasehold::testbed::{FreshKeys, free_addresses};
+use leasehold_engine::status::Status;
+use leasehold_engine::telemetry::sample;
+use leasehold_engine::wire::{Answer, Request, Response};
+use leasehold_transport::{Origin, Received, Sender, Socket, decode};
+use spec::{Membership, ServerId};
 
-use crate::support::{TIMEOUT, assert_there, connect, put};
+use crate::support::{Run, TIMEOUT, assert_there, connect, leasehold, put};
 
 /// Where an asker finds a server, by their ids. The client asks as number 3.
 type Hosts = fn(u8, u8) -> [u8; 4];
@@ -79,4 +86,49 @@ fn a_socket_of_both_families_serves_ipv4_peers_and_clients() {
     for is_named in [true, false] {
         assert_cluster_works("[::]", is_named, |_, server| [127, 0, 2, server + 1]);
     }
+}
+
+#[test]
+fn commands_name_a_send_error() {
+    // No kernel sends to port 0.
+    let get = leasehold(["kv", "--timeout-ms", "300", "--servers", "127.0.0.1:0", "get", "k"]).run();
+    let status = leasehold(["status", "--timeout-ms", "300", "--servers", "127.0.0.1:0"]).run();
+    for said in [get.stderr, status.stdout] {
+        assert!(said.contains("could not send to 127.0.0.1:0"), "{said}");
+    }
+    assert_eq!((get.code, status.code), (24, 1));
+}
+
+#[test]
+fn status_polls_many_groups_over_one_socket() {
+    let origin = Origin { cluster: DEFAULT_CLUSTER, sender: Sender::Server(0), generation: 1 };
+    let mut server = Socket::bind(([127, 0, 0, 1], 0).into(), origin, 1_200, None).unwrap();
+    let address = server.address().unwrap().to_string();
+    let asking =
+        thread::spawn(move || leasehold(["status", "--timeout-ms", "60000", "--servers", &address]).run());
+    let status = Status {
+        server: 0,
+        groups: 64,
+        applied: sample::status().committed,
+        membership: Membership::of([ServerId(0)].into_iter().collect()),
+        ..sample::status()
+    };
+    let (mut received, mut sockets, mut groups) = (Received::default(), BTreeSet::new(), BTreeSet::new());
+    while !asking.is_finished() {
+        server.wait(Some(Duration::from_millis(10))).unwrap();
+        while server.receive(&mut received).unwrap() {
+            for (group, body) in received.messages() {
+                let Request { number, .. } = decode(body).unwrap();
+                server.send(
+                    received.from,
+                    group,
+                    &Response { number, answer: Answer::Status(Box::new(status.clone())) },
+                );
+                groups.insert(group);
+                sockets.extend((group > 0).then_some(received.from));
+            }
+        }
+        server.flush();
+    }
+    assert_eq!((groups.len(), sockets.len()), (64, 1), "{}", asking.join().unwrap().stdout);
 }

@@ -20,6 +20,7 @@ use leasehold_engine::names::Address;
 use leasehold_node::exit::{Exit, Failure};
 use leasehold_store::client::feed::Start;
 use leasehold_store::client::{Client, ClientError};
+use leasehold_store::internal::send_error;
 use leasehold_store::kv::{Action, Condition, Lifetime, Reply, Step, Store};
 use spec::Slot;
 
@@ -182,29 +183,34 @@ pub(crate) fn run(arguments: Arguments) -> Result<Exit, Failure> {
     let timeout = Duration::from_millis(arguments.timeout_ms);
     let found = arguments.servers.find(timeout)?;
     let client = Client::connect(&found.destination).map_err(Failure::runtime)?.with_timeout(timeout);
+    operate(&client, arguments.operation, arguments.json).map_err(|failure| match send_error(&client) {
+        Some(cause) => Failure { message: format!("{cause}\n{}", failure.message), ..failure },
+        None => failure,
+    })
+}
+
+fn operate(client: &Client, operation: Operation, json: bool) -> Result<Exit, Failure> {
     let store = client.store();
     let change = |key: OsString, condition, action, done| {
-        single::change(&client, &Step::new(key.into_vec(), action).only_if(condition), done, arguments.json)
+        single::change(client, &Step::new(key.into_vec(), action).only_if(condition), done, json)
     };
-    match arguments.operation {
+    match operation {
         Operation::List { prefix } => {
-            list::print(&client, &prefix.into_vec(), if arguments.json { Format::Json } else { Format::Text })
+            list::print(client, &prefix.into_vec(), if json { Format::Json } else { Format::Text })
         }
         Operation::Export { prefix, to } => match to {
-            None => list::print(&client, &prefix.into_vec(), Format::Json),
-            Some(to) if to == Path::new("-") => list::print(&client, &prefix.into_vec(), Format::Backup),
-            Some(to) => list::back_up(&client, &prefix.into_vec(), &to),
+            None => list::print(client, &prefix.into_vec(), Format::Json),
+            Some(to) if to == Path::new("-") => list::print(client, &prefix.into_vec(), Format::Backup),
+            Some(to) => list::back_up(client, &prefix.into_vec(), &to),
         },
         Operation::Import { file, skip } => import::run(&store, &file, skip),
         Operation::Watch { prefix, from, count, moments, moves } => {
             let start = if from.is_empty() { Ok(Start::Now) } else { from.join(",").parse() };
             let start = start.map_err(|error| Failure::usage(format!("--from {error}")))?;
             let (prefix, moments) = (prefix.into_vec(), moments.map(Duration::from_millis));
-            watch::watch(&client, &watch::Wanted { prefix, start, count, moments, moves })
+            watch::watch(client, &watch::Wanted { prefix, start, count, moments, moves })
         }
-        Operation::Get { key, stale, from } => {
-            single::get(&client, &key.into_vec(), stale, from, arguments.json)
-        }
+        Operation::Get { key, stale, from } => single::get(client, &key.into_vec(), stale, from, json),
         Operation::Put { key, value, if_absent, if_equal, if_revision, ttl } => {
             let condition = match (if_equal, if_revision) {
                 (Some(value), _) => Condition::Equals(value.into_vec()),

@@ -15,7 +15,7 @@ use leasehold_engine::names::Address;
 use leasehold_engine::status::{Health, Status, Verdict};
 use leasehold_engine::wire::GROUP;
 use leasehold_node::exit::{Exit, Failure, print};
-use leasehold_store::internal::poll_paths;
+use leasehold_store::internal::{Heard, poll_paths};
 use serde_json::{Value, json};
 use spec::{Membership, ServerId};
 
@@ -113,8 +113,9 @@ impl Look {
         let Found { destination, is_in_order, .. } = found;
         let mut destination = destination.clone();
         let in_file = is_in_order.then_some(destination.servers.len());
-        let (heard, statuses, blocked, groups, paths) = loop {
-            let (heard, mut paths) = poll_paths(&destination, GROUP, timeout).map_err(Failure::runtime)?;
+        let (heard, statuses, blocked, groups, paths, send_error) = loop {
+            let Heard { answers: heard, mut paths, send_error, .. } =
+                poll_paths(&destination, GROUP, timeout).map_err(Failure::runtime)?;
             let statuses: Vec<_> = heard.iter().filter_map(|(_, status)| status.clone()).collect();
             // Further polls need not wait again for those that are down. Host names must keep their places, beside their keys.
             let mut up = destination.clone();
@@ -146,7 +147,7 @@ impl Look {
                 members.add_to(&mut destination.servers, &mut destination.credentials);
             }
             if destination.servers.len() == heard.len() {
-                break (heard, statuses, group::blocked(&groups, &up, timeout)?, groups, paths);
+                break (heard, statuses, group::blocked(&groups, &up, timeout)?, groups, paths, send_error);
             }
         };
         let verdict = Verdict::of_groups(groups.iter().map(|group| (group.id, group.verdict)));
@@ -158,7 +159,7 @@ impl Look {
                  add them to `servers` and `server_keys` there, and restart it"
             )
         });
-        let warnings = cut_off.chain(blocked).chain(ids).chain(numbers).collect();
+        let warnings = cut_off.chain(send_error).chain(blocked).chain(ids).chain(numbers).collect();
         // A group that nobody answers for may have any server.
         let are_known = !groups.is_empty() && groups.iter().all(|group| group.membership().is_some());
         let servers = (0..).zip(heard).map(|(place, (address, status))| {

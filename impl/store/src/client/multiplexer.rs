@@ -74,6 +74,8 @@ pub(crate) struct Measured {
     /// The round trip to the server that gave it.
     pub(crate) round_trip: Duration,
     pub(crate) paths: Paths,
+    /// What the operating system last refused to send, as of the latest timeout.
+    pub(crate) send_error: Option<String>,
 }
 
 /// All operations of a client.
@@ -198,7 +200,7 @@ impl<N: Network> Multiplexer<N> {
             if let Some(paths) = self.link.paths.remove(&server) {
                 let round_trip = self.link.socket.round_trip(server).unwrap_or_default();
                 *self.measured.lock().unwrap_or_else(PoisonError::into_inner) =
-                    Measured { round_trip, paths };
+                    Measured { round_trip, paths, send_error: None };
             }
             while let Some((number, failure)) = self.link.failures.pop() {
                 let place = Session::place_of(number);
@@ -396,6 +398,9 @@ impl<N: Network> Multiplexer<N> {
                 None => ClientError::NoAnswer,
             };
             session.give_up();
+            if let Some((_, error)) = self.link.socket.take_send_error() {
+                self.measured.lock().unwrap_or_else(PoisonError::into_inner).send_error = Some(error);
+            }
             let error = self.link.refusal().map_or_else(|| late(timeout), ClientError::Refused);
             self.end(place, Err(error));
         }

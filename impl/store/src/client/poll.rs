@@ -9,7 +9,7 @@ use leasehold_engine::clock::millis;
 use leasehold_engine::internal::Paths;
 use leasehold_engine::names::Address;
 use leasehold_engine::status::{Standing, Status};
-use leasehold_engine::wire::{Answer, Ask, GROUP, Request, Settings};
+use leasehold_engine::wire::{Answer, Ask, GROUP, Request, Response, Settings};
 use spec::{ServerId, Span};
 
 use super::{Destination, Link, span};
@@ -38,28 +38,48 @@ pub fn poll_group(
     group: u16,
     timeout: Duration,
 ) -> io::Result<Vec<(Address, Option<Status>)>> {
-    poll_paths(destination, group, timeout).map(|(heard, _)| heard)
+    poll_paths(destination, group, timeout).map(|heard| heard.answers)
 }
 
-/// Each server's answer, and the paths between all of them.
-type Heard<T> = (Vec<(Address, Option<T>)>, Paths);
+/// The result of a poll.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Heard<T> {
+    /// Each server's answer, group after group.
+    pub answers: Vec<(Address, Option<T>)>,
+    /// The paths between all servers.
+    pub paths: Paths,
+    /// What the operating system last refused to send.
+    pub send_error: Option<String>,
+}
 
 /// Like `poll_group`, with the paths of those that tell them.
 ///
 /// # Errors
 /// If the socket cannot be created, or fails.
 pub fn poll_paths(destination: &Destination, group: u16, timeout: Duration) -> io::Result<Heard<Status>> {
-    ask_all(
-        destination,
-        group,
-        timeout,
-        |_| false,
-        &Ask::Status,
-        |answer| match answer {
-            Answer::Status(status) => Some(*status),
-            _ => None,
-        },
-    )
+    ask_all(destination, &[group], timeout, |_| false, &Ask::Status, status_in)
+}
+
+/// The statuses in each of these groups, for one handshake with each server.
+///
+/// # Errors
+/// If the socket cannot be created, or fails.
+pub fn poll_groups(
+    destination: &Destination,
+    groups: &[u16],
+    timeout: Duration,
+) -> io::Result<Vec<Vec<Status>>> {
+    let heard = ask_all(destination, groups, timeout, |_| false, &Ask::Status, status_in)?;
+    let mut statuses = heard.answers.into_iter().map(|(_, status)| status);
+    Ok(groups.iter().map(|_| statuses.by_ref().take(destination.servers.len()).flatten().collect()).collect())
+}
+
+fn status_in(answer: Answer) -> Option<Status> {
+    match answer {
+        Answer::Status(status) => Some(*status),
+        _ => None,
+    }
 }
 
 /// The best successor to the leader: the most up-to-date other voter, according to these statuses. `None` if they include no
@@ -77,9 +97,9 @@ pub fn successor<'a>(heard: impl IntoIterator<Item = &'a Status>) -> Option<Serv
 /// # Errors
 /// If the socket cannot be created, or fails.
 pub fn settings(destination: &Destination, timeout: Duration) -> io::Result<Option<Settings>> {
-    let (heard, _) = ask_all(
+    let heard = ask_all(
         destination,
-        GROUP,
+        &[GROUP],
         timeout,
         |_| true,
         &Ask::Settings,
@@ -88,7 +108,7 @@ pub fn settings(destination: &Destination, timeout: Duration) -> io::Result<Opti
             _ => None,
         },
     )?;
-    Ok(heard.into_iter().find_map(|(_, settings)| settings))
+    Ok(heard.answers.into_iter().find_map(|(_, settings)| settings))
 }
 
 /// The existing groups, according to the first group's leader or else to the best informed server; `None` if none responds within
@@ -98,57 +118,71 @@ pub fn settings(destination: &Destination, timeout: Duration) -> io::Result<Opti
 /// If the socket cannot be created, or fails.
 pub fn groups(destination: &Destination, timeout: Duration) -> io::Result<Option<Vec<u16>>> {
     let leads = |&(_, role): &(u16, Standing)| role == Standing::Leading;
-    let (heard, _) = ask_all(destination, GROUP, timeout, leads, &Ask::Status, |answer| match answer {
+    let heard = ask_all(destination, &[GROUP], timeout, leads, &Ask::Status, |answer| match answer {
         Answer::Status(status) => Some((status.groups, status.role)),
         _ => None,
     })?;
-    let Some(ever) = heard.into_iter().filter_map(|(_, told)| Some(told?.0)).max() else { return Ok(None) };
-    let mut groups = vec![GROUP];
-    for group in GROUP + 1..ever {
-        let is_removed = |answer| Some(matches!(answer, Answer::Removed(_)));
-        let (heard, _) = ask_all(destination, group, timeout, |_| true, &Ask::Status, is_removed)?;
-        if heard.iter().all(|(_, is_removed)| *is_removed != Some(true)) {
-            groups.push(group);
-        }
-    }
-    Ok(Some(groups))
+    let Some(ever) = heard.answers.into_iter().filter_map(|(_, told)| Some(told?.0)).max() else {
+        return Ok(None);
+    };
+    let others: Vec<_> = (GROUP + 1..ever).collect();
+    let is_removed = |answer| Some(matches!(answer, Answer::Removed(_)));
+    let heard = ask_all(destination, &others, timeout, |_| true, &Ask::Status, is_removed)?;
+    let answers = others.into_iter().zip(heard.answers.chunks(destination.servers.len()));
+    let existing = answers.filter(|(_, told)| told.iter().all(|(_, is_removed)| *is_removed != Some(true)));
+    Ok(Some([GROUP].into_iter().chain(existing.map(|(group, _)| group)).collect()))
 }
 
-/// Polls all servers until all have responded, or one response `is_enough`.
+/// Polls all servers about each group until all have responded, or one response `is_enough`.
 fn ask_all<T>(
     destination: &Destination,
-    group: u16,
+    groups: &[u16],
     timeout: Duration,
     is_enough: impl Fn(&T) -> bool,
     ask: &Ask,
     told: impl Fn(Answer) -> Option<T>,
 ) -> io::Result<Heard<T>> {
+    if groups.is_empty() {
+        return Ok(Heard { answers: Vec::new(), paths: Paths::default(), send_error: None });
+    }
     let mut link = Link::to_all(destination)?;
-    let (servers, deadline) = (link.addresses(), link.now() + span(timeout));
-    // `None` for servers that do not host the group.
-    let mut heard: BTreeMap<SocketAddr, Option<T>> = BTreeMap::new();
+    let (servers, mut deadline) = (link.addresses(), link.now() + span(timeout));
+    // By the request's number, which is its group's place. `None` for servers that do not host the group.
+    let mut heard: BTreeMap<(u64, SocketAddr), Option<T>> = BTreeMap::new();
+    let mut awaited: BTreeMap<_, _> = (0..)
+        .zip(groups)
+        .flat_map(|(number, &group)| servers.iter().map(move |&server| ((number, server), group)))
+        .collect();
     let mut repeat_at = link.now();
-    while link.now() < deadline
-        && !heard.values().flatten().any(&is_enough)
-        && servers.iter().any(|server| !heard.contains_key(server))
-    {
+    while link.now() < deadline && !awaited.is_empty() {
         if repeat_at <= link.now() {
-            for &server in servers.iter().filter(|server| !heard.contains_key(server)) {
-                link.push(server, group, &Request { number: 0, ask: ask.clone() });
+            for (&(number, server), &group) in &awaited {
+                link.push(server, group, &Request { number, ask: ask.clone() });
             }
             link.flush();
             repeat_at = link.now() + REPEAT_AFTER;
         }
         link.wait(Some(repeat_at.min(deadline)))?;
         while let Some((from, responses)) = link.receive()? {
-            for response in responses {
-                heard.insert(from, told(response.answer));
+            for Response { number, answer } in responses {
+                // The answers for many groups take several round trips.
+                if awaited.remove(&(number, from)).is_some() && groups.len() > 1 {
+                    deadline = link.now() + span(timeout);
+                }
+                let answer = told(answer);
+                if answer.as_ref().is_some_and(&is_enough) {
+                    awaited.retain(|&(other, _), _| other != number);
+                }
+                heard.insert((number, from), answer);
             }
         }
     }
-    let mut told = |server: &Address| link.address_of(server).and_then(|address| heard.remove(&address)?);
-    Ok((
-        destination.servers.iter().map(|server| (server.clone(), told(server))).collect(),
-        Paths::of_all(link.paths.values()),
-    ))
+    let answers = (0..groups.len() as u64)
+        .flat_map(|number| destination.servers.iter().map(move |server| (number, server)))
+        .map(|(number, server)| {
+            (server.clone(), link.address_of(server).and_then(|at| heard.remove(&(number, at))?))
+        })
+        .collect();
+    let send_error = link.socket.take_send_error().map(|(_, error)| error);
+    Ok(Heard { answers, paths: Paths::of_all(link.paths.values()), send_error })
 }

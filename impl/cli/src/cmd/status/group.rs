@@ -9,7 +9,8 @@ use leasehold_engine::members::Members;
 use leasehold_engine::status::{CATCHING_UP_AFTER, Health, Standing, Status, Verdict};
 use leasehold_engine::wire::GROUP;
 use leasehold_node::exit::Failure;
-use leasehold_store::client::{Client, ClientError, Destination, poll_group};
+use leasehold_store::client::{Client, ClientError, Destination};
+use leasehold_store::internal::poll_groups;
 use leasehold_store::kv::{Question, Reply};
 use serde_json::{Value, json};
 use spec::{Membership, ServerId, ServerSet, Slot};
@@ -45,55 +46,60 @@ pub(super) struct Poll<'a> {
 impl Poll<'_> {
     /// All groups that exist.
     pub(super) fn groups(&self) -> Result<Vec<Group>, Failure> {
-        let groups = self.first.iter().map(|status| status.groups).max().unwrap_or(0);
-        // At once, because each poll may wait for servers that are down.
-        thread::scope(|scope| {
-            let polls: Vec<_> = (0..groups).map(|id| scope.spawn(move || self.group(id))).collect();
-            polls
-                .into_iter()
-                .filter_map(|poll| poll.join().expect("a poll does not panic").transpose())
-                .collect()
-        })
-    }
-
-    /// None if the group was removed.
-    fn group(&self, id: u16) -> Result<Option<Group>, Failure> {
-        let poll = || {
-            let heard = poll_group(self.destination, id, self.timeout).map_err(Failure::runtime)?;
-            Ok(heard.into_iter().filter_map(|(_, status)| status).collect())
-        };
-        let statuses: Vec<_> = if id == GROUP { self.first.to_vec() } else { poll()? };
+        let Some(count) = self.first.iter().map(|status| status.groups).max() else { return Ok(Vec::new()) };
+        let poll = |ids: &[u16]| poll_groups(self.destination, ids, self.timeout).map_err(Failure::runtime);
+        let others = poll(&(GROUP + 1..count).collect::<Vec<_>>())?;
         let answered = servers(self.first.iter());
-        let mut group = Group {
-            id,
-            verdict: with_broken(
-                Verdict::of(self.asked, &statuses),
-                self.paths.broken(answered).map(|it| (it.from, it.to)),
-            ),
-            members: None,
-            cut_off: ServerSet::EMPTY,
-            statuses,
-        };
-        let is_unlisted = |it: ServerId| self.in_file.is_some_and(|listed| usize::from(it.0) >= listed);
-        let may_be_elsewhere = id != GROUP && group.verdict.health() == Health::Waiting;
-        if may_be_elsewhere || group.servers().without(answered).iter().any(is_unlisted) {
-            let client = Client::connect(self.destination).map_err(Failure::runtime)?;
-            match client.with_timeout(self.timeout).in_group(id).members().wait() {
-                Err(ClientError::Removed(_)) => return Ok(None),
-                members => group.members = members.ok(),
-            }
-        }
-        if may_be_elsewhere {
-            let known = latest(self.first).into_iter().flat_map(Membership::members).collect();
-            group.verdict = group.verdict.of_some(self.asked, group.servers().union(known));
-        }
-        if group.verdict.health() != Health::Waiting {
-            let patience = to_duration(CATCHING_UP_AFTER) + to_duration(self.paths.longest_round_trip());
-            let unready = behind(&group.statuses, answered, patience, poll)?;
+        let polled =
+            (GROUP..count).zip([self.first.to_vec()].into_iter().chain(others)).map(|(id, statuses)| Group {
+                id,
+                verdict: with_broken(
+                    Verdict::of(self.asked, &statuses),
+                    self.paths.broken(answered).map(|it| (it.from, it.to)),
+                ),
+                members: None,
+                cut_off: ServerSet::EMPTY,
+                statuses,
+            });
+        let mut groups = self.with_members(polled.collect(), answered)?;
+        let works = |group: &Group| group.verdict.health() != Health::Waiting;
+        let working: Vec<_> =
+            groups.iter().filter(|it| works(it)).map(|it| (it.id, &it.statuses[..])).collect();
+        let patience = to_duration(CATCHING_UP_AFTER) + to_duration(self.paths.longest_round_trip());
+        let unready = behind(&working, answered, patience, poll)?;
+        for (group, unready) in groups.iter_mut().filter(|it| works(it)).zip(unready) {
             group.cut_off = unready.intersection(without_known_peer(self.first));
             group.verdict = group.verdict.with_unready(unready, answered.without(group.cut_off));
         }
-        Ok(Some(group))
+        Ok(groups)
+    }
+
+    /// Asks the leaders of the groups that may have members which were not polled. Leaves out the groups that were removed.
+    fn with_members(&self, groups: Vec<Group>, answered: ServerSet) -> Result<Vec<Group>, Failure> {
+        let is_unlisted = |it: ServerId| self.in_file.is_some_and(|listed| usize::from(it.0) >= listed);
+        let may_be_elsewhere = |it: &Group| it.id != GROUP && it.verdict.health() == Health::Waiting;
+        let is_unsure =
+            |it: &Group| may_be_elsewhere(it) || it.servers().without(answered).iter().any(is_unlisted);
+        if !groups.iter().any(is_unsure) {
+            return Ok(groups);
+        }
+        let client = Client::connect(self.destination).map_err(Failure::runtime)?.with_timeout(self.timeout);
+        // At once, because each may wait for servers that are down.
+        let asked: Vec<_> =
+            groups.iter().map(|it| is_unsure(it).then(|| client.in_group(it.id).members())).collect();
+        let known = latest(self.first).into_iter().flat_map(Membership::members).collect();
+        let existing = groups.into_iter().zip(asked).filter_map(|(mut group, asked)| {
+            let Some(asked) = asked else { return Some(group) };
+            match asked.wait() {
+                Err(ClientError::Removed(_)) => return None,
+                members => group.members = members.ok(),
+            }
+            if may_be_elsewhere(&group) {
+                group.verdict = group.verdict.of_some(self.asked, group.servers().union(known));
+            }
+            Some(group)
+        });
+        Ok(existing.collect())
     }
 }
 
@@ -190,26 +196,33 @@ pub(super) fn servers<'a>(statuses: impl Iterator<Item = &'a Status>) -> ServerS
     statuses.map(|status| ServerId(status.server)).collect()
 }
 
-/// The members of a group that do not, within `patience`, apply what `statuses` show to be chosen. Under load every follower is
+/// The members of each group that do not, within `patience`, apply what its statuses show to be chosen. Under load every follower is
 /// behind at any one moment, so a single poll cannot tell. Only the servers that have `answered` are waited for, and
 /// only such learners count.
 fn behind(
-    statuses: &[Status],
+    groups: &[(u16, &[Status])],
     answered: ServerSet,
     patience: Duration,
-    mut poll: impl FnMut() -> Result<Vec<Status>, Failure>,
-) -> Result<ServerSet, Failure> {
-    let Some(&Membership { voters, learners, .. }) = latest(statuses) else { return Ok(ServerSet::EMPTY) };
-    let chosen = statuses.iter().map(|status| status.committed).max().unwrap_or(Slot::NONE);
-    let takes_part = |status: &Status| status.votes() || learners.contains(ServerId(status.server));
-    let ready =
-        |statuses: &[Status]| servers(statuses.iter().filter(|it| takes_part(it) && it.applied >= chosen));
-    let mut behind = voters.union(learners.intersection(answered)).without(ready(statuses));
+    mut poll: impl FnMut(&[u16]) -> Result<Vec<Vec<Status>>, Failure>,
+) -> Result<Vec<ServerSet>, Failure> {
+    let unready = |first: &[Status], later: &[Status]| {
+        let Some(&Membership { voters, learners, .. }) = latest(first) else { return ServerSet::EMPTY };
+        let chosen = first.iter().map(|status| status.committed).max().unwrap_or(Slot::NONE);
+        let takes_part = |status: &Status| status.votes() || learners.contains(ServerId(status.server));
+        let ready = servers(later.iter().filter(|it| takes_part(it) && it.applied >= chosen));
+        voters.union(learners.intersection(answered)).without(ready)
+    };
+    let mut behind: Vec<_> = groups.iter().map(|(_, first)| unready(first, first)).collect();
+    let is_awaited = |behind: &ServerSet| !behind.intersection(answered).is_empty();
     let (begun, mut is_over) = (Instant::now(), false);
-    while !is_over && !behind.intersection(answered).is_empty() {
+    while !is_over && behind.iter().any(is_awaited) {
         thread::sleep(POLL_EVERY);
         is_over = begun.elapsed() >= patience;
-        behind = behind.without(ready(&poll()?));
+        let awaited: Vec<_> = groups.iter().zip(&mut behind).filter(|(_, it)| is_awaited(it)).collect();
+        let ids: Vec<_> = awaited.iter().map(|((id, _), _)| *id).collect();
+        for (((_, first), behind), later) in awaited.into_iter().zip(poll(&ids)?) {
+            *behind = behind.intersection(unready(first, &later));
+        }
     }
     Ok(behind)
 }
@@ -236,9 +249,13 @@ mod tests {
     fn a_follower_that_trails_a_busy_leader_is_ready_and_one_that_stays_behind_is_not() {
         let at = |server, slot| Status { server, committed: Slot(slot), applied: Slot(slot), ..status() };
         let all = (0..3).map(ServerId).collect();
-        let later = || Ok(vec![at(0, 19_000), at(1, 15_000), at(2, 8_999)]);
-        let behind = behind(&[at(0, 9_000), at(1, 5_000), at(2, 5_000)], all, Duration::ZERO, later);
-        assert_eq!(behind.unwrap(), [ServerId(2)].into_iter().collect());
+        let later = |ids: &[u16]| {
+            assert_eq!(ids, [7]);
+            Ok(vec![vec![at(0, 19_000), at(1, 15_000), at(2, 8_999)]])
+        };
+        let (idle, busy) = ([at(0, 1), at(1, 1), at(2, 1)], [at(0, 9_000), at(1, 5_000), at(2, 5_000)]);
+        let behind = behind(&[(0, &idle), (7, &busy)], all, Duration::ZERO, later);
+        assert_eq!(behind.unwrap(), [ServerSet::EMPTY, [ServerId(2)].into_iter().collect()]);
     }
 
     #[test]
@@ -253,7 +270,7 @@ mod tests {
             ..status()
         };
         let all = [at(0, Standing::Leading, 120), at(1, Standing::Joining, 120), at(2, Standing::Joining, 0)];
-        let behind = behind(&all, set(&[0, 1, 2]), Duration::ZERO, || Ok(all.to_vec()));
-        assert_eq!(behind.unwrap(), set(&[2]));
+        let behind = behind(&[(0, &all)], set(&[0, 1, 2]), Duration::ZERO, |_| Ok(vec![all.to_vec()]));
+        assert_eq!(behind.unwrap(), [set(&[2])]);
     }
 }

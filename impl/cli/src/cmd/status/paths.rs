@@ -26,7 +26,7 @@ pub(super) fn confirmed(
     let begun = Instant::now();
     while paths.broken(among).next().is_some() && begun.elapsed() < to_duration(CATCHING_UP_AFTER) {
         thread::sleep(POLL_EVERY);
-        let (_, later) = poll_paths(up, GROUP, timeout).map_err(Failure::runtime)?;
+        let later = poll_paths(up, GROUP, timeout).map_err(Failure::runtime)?.paths;
         for path in &mut paths.incoming {
             *path = later
                 .incoming
