@@ -16,7 +16,8 @@ mod world;
 pub use world::{Decision, Explored, Mistake, Run};
 
 /// All of the models.
-pub const DECISIONS: [Decision; 8] = [
+// A constant would have the searches compiled in the crate that uses it, which is not optimised.
+pub static DECISIONS: [Decision; 8] = [
     applying::DECISION,
     reads::DECISION,
     handover::DECISION,
