@@ -201,7 +201,8 @@ impl<S: StateMachine> Group<S> {
     fn droppable(&self) -> Option<(&Snapshot, Slot)> {
         let base = self.replica.history().base();
         let released = self.snapshots.released(base).filter(|it| self.host.vouches_for(it.slot))?;
-        let last = self.sending.keeps_after().map_or(released.slot, |kept| kept.min(released.slot));
+        let last = released.slot.min(self.snapshots.keeps_after());
+        let last = self.sending.keeps_after().map_or(last, |kept| kept.min(last));
         (last > base).then_some((released, last))
     }
 
@@ -264,7 +265,7 @@ impl<S: StateMachine> Group<S> {
         }
         self.must_compact = false;
         if self.snapshots.is_unwritten() || self.replica.applied() > self.snapshots.logged() {
-            self.snapshots.ask_now();
+            self.snapshots.compact();
         } else if self.replica.repairing().is_none() {
             self.repeat_checkpoint(all, journal);
         }

@@ -113,6 +113,8 @@ pub(in crate::server) struct Progress {
     held_back: Option<Snapshot>,
     /// The snapshot up to which the handlers are dropping values.
     released: Option<Snapshot>,
+    /// The slots of the last interval's snapshots that a compaction has replaced, each with the total bytes applied then.
+    compacted: VecDeque<(Slot, u64)>,
     /// Whether a fetched snapshot is being checked and loaded.
     is_loading: bool,
     /// Whether the machine has yet to give the state that it was asked for.
@@ -237,6 +239,20 @@ impl Progress {
         self.is_asked_for = true;
     }
 
+    /// Schedules a snapshot that frees the disk. The last interval's values stay in memory, however often that happens: a peer that
+    /// stands aside for its own compaction falls behind, and has no room to fetch a snapshot.
+    pub(in crate::server) fn compact(&mut self) {
+        self.ask_now();
+        if self.compacted.back().is_none_or(|&(slot, _)| slot < self.tried) {
+            self.compacted.push_back((self.tried, self.tried_bytes));
+        }
+    }
+
+    /// The last slot that the handlers may drop, as far as compactions are concerned.
+    pub(in crate::server) fn keeps_after(&self) -> Slot {
+        self.compacted.front().map_or(Slot::LAST, |&(slot, _)| slot)
+    }
+
     pub(in crate::server) fn set_loading(&mut self, is_loading: bool) {
         self.is_loading = is_loading;
     }
@@ -318,6 +334,9 @@ impl Progress {
         applied_bytes: u64,
         policy: SnapshotPolicy,
     ) {
+        self.compacted.retain(|&(slot, bytes)| {
+            !policy.is_reached(applied.0.saturating_sub(slot.0), applied_bytes - bytes)
+        });
         if self.held_back.is_some() && self.is_an_interval_behind(applied, applied_bytes, policy) {
             self.release();
         }
@@ -341,7 +360,7 @@ impl Progress {
 
     /// The snapshot up to which the handlers may drop values, if their history's `base` is still below it.
     pub(in crate::server) fn released(&self, base: Slot) -> Option<&Snapshot> {
-        self.released.as_ref().filter(|released| released.slot > base)
+        self.released.as_ref().filter(|released| released.slot.min(self.keeps_after()) > base)
     }
 
     /// Notes that a fetched snapshot replaces all that was applied here.
