@@ -29,7 +29,7 @@
 //!
 //! The groups store a *checkpoint*, which is a snapshot of your machine, and all later updates. One executor takes the checkpoints, and
 //! only its machine gets `pass_time`. If it fails, another takes over within about four seconds. If a call of its machine hangs, that
-//! takes two seconds more, or twice as long as its longest call so far.
+//! takes two seconds more (16 for `snapshot`), or twice as long as its longest call so far.
 //!
 //! A checkpoint is used once a majority of the executors has had the same results. Executors that are down must not fill the others'
 //! disks, so after `snapshot_bytes` of further updates it is enough that nobody disputes it. So it is when an executor has no

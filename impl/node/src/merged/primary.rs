@@ -21,6 +21,8 @@ const RENEW_AFTER: Span = millis(1_000);
 const TAKE_OVER_AFTER: Span = millis(2_500);
 /// The least time after which a call of the machine counts as hung.
 const HUNG_AFTER: Span = millis(2_000);
+/// The same for `snapshot`. The next primary takes one too, so to give up early would block all executors at once.
+const SNAPSHOT_HUNG_AFTER: Span = millis(16_000);
 const TIME_INTERVAL: Span = millis(250);
 /// After a `pass_time` update of this size, the next call follows at once.
 const TIME_UPDATE_LONG: usize = 32 << 10;
@@ -86,7 +88,9 @@ impl Watchdog {
             self.longest = self.longest.max(now - since);
         }
         self.call = executor.busy().map(|_| self.call.unwrap_or((executor.changes(), now)));
-        self.call.is_some_and(|(_, since)| now - since > HUNG_AFTER.max(self.longest.times(2)))
+        let least =
+            if matches!(executor.busy(), Some((_, "snapshot"))) { SNAPSHOT_HUNG_AFTER } else { HUNG_AFTER };
+        self.call.is_some_and(|(_, since)| now - since > least.max(self.longest.times(2)))
     }
 
     /// Has the first group give up a turn. In an idle cluster nobody would miss the primary's renewals otherwise.

@@ -61,6 +61,20 @@ fn a_slow_snapshot_is_named_holds_up_nobody_and_becomes_a_checkpoint() {
 }
 
 #[test]
+fn another_executor_writes_the_checkpoint_if_the_primary_hangs_in_snapshot() {
+    let mut cluster = Cluster::of(3);
+    cluster.order(12);
+    let layer = cluster.layers[0].as_mut().unwrap();
+    let mut loan = layer.lend().unwrap();
+    loan.run(&|| false);
+    layer.take_back(loan);
+    layer.coordinate(&mut cluster.consensus, &mut |job| job()).unwrap();
+    let _hung = layer.lend().unwrap();
+    cluster.run(25);
+    assert_eq!(cluster.checkpoints(), 1);
+}
+
+#[test]
 fn a_removed_executor_asks_a_leader_and_gives_up_if_none_executes() {
     let mut cluster = Cluster::of(3);
     cluster.consensus.members.remove(ServerId(2));
