@@ -21,7 +21,7 @@ use leasehold::wire::{
     Answer, Ask, Edition, Event, Fenced, LogExtent, Request, Response, Settings, SnapshotAsk, SnapshotPiece,
     StateHash,
 };
-use leasehold_engine::internal::PeerMessage;
+use leasehold_engine::internal::{AddedMessage, PeerMessage};
 use leasehold_transport::datagram::{DATAGRAM_BYTES_MIN, Packer, Unpacker};
 use leasehold_transport::{Origin, Sender, decode};
 use spec::shard::{Move, TransactionId};
@@ -275,7 +275,6 @@ fn between() -> Vec<PeerMessage<Message<Payload>>> {
             commands: vec![update(), Command::NoOp],
         }),
         PeerMessage::Votes(spec::internal::Votes { view: VIEW, first: Slot(9), count: 300 }),
-PeerMessage::InheritedHash(StateHash { slot: Slot(64), hash: 0xC0FFEE }, 9),
     ];
     messages().into_iter().map(PeerMessage::Protocol).chain(others).collect()
 }
@@ -303,7 +302,6 @@ fn name_of_between(between: &PeerMessage<Message<Payload>>) -> &'static str {
         PeerMessage::Failed(..) => "failed",
         PeerMessage::Proposals(_) => "proposals",
         PeerMessage::Votes(_) => "votes",
-        PeerMessage::InheritedHash(..) => "inherited-hash",
     }
 }
 
@@ -692,6 +690,15 @@ fn messages_of_old_are_understood() {
 }
 
 #[test]
+fn an_inherited_hash_keeps_its_bytes_and_earlier_releases_drop_it() {
+    let message = AddedMessage::InheritedHash(StateHash { slot: Slot(64), hash: 0xC0FFEE }, 9);
+    let bytes = postcard::to_allocvec(&message.body()).unwrap();
+    assert_eq!(bytes, b"\x7d\x00\x40\xee\xff\x83\x06\x09");
+    assert_eq!(AddedMessage::decode(&bytes), Some(message));
+    assert!(PeerMessage::decode(&bytes).is_err());
+}
+
+#[test]
 fn the_released_type_reads_the_messages_that_it_has_and_refuses_the_others() {
     for message in between() {
         let bytes = postcard::to_allocvec(&message).unwrap();
@@ -702,7 +709,6 @@ fn the_released_type_reads_the_messages_that_it_has_and_refuses_the_others() {
             (Err(_), PeerMessage::Failed(..)) => assert_eq!(bytes[0], 14),
             (Err(_), PeerMessage::Proposals(_)) => assert_eq!(bytes[0], 15),
             (Err(_), PeerMessage::Votes(_)) => assert_eq!(bytes[0], 16),
-            (Err(_), PeerMessage::InheritedHash(..)) => assert_eq!(bytes[0], 17),
             (released, message) => assert_eq!(format!("{:?}", released.unwrap()), format!("{message:?}")),
         }
     }

@@ -1,10 +1,11 @@
 //! Fuzzes messages between servers.
 #![no_main]
 
-use leasehold_engine::internal::PeerMessage;
+use leasehold_engine::internal::{AddedMessage, PeerMessage};
 use libfuzzer_sys::fuzz_target;
 
 fuzz_target!(|data: &[u8]| {
+    let _ = AddedMessage::decode(data);
     if let Ok(message) = PeerMessage::decode(data) {
         let encoded = postcard::to_allocvec(&message).expect("what was decoded encodes");
         let again = PeerMessage::decode(&encoded).expect("what was encoded decodes");

@@ -74,7 +74,6 @@ pub(super) fn of(group: u16, message: &PeerMessage<&Message<Payload>>) -> (Prior
         }
         // `runs` gives proposals the key of each slot.
         PeerMessage::StateHash(_)
-        | PeerMessage::InheritedHash(..)
         | PeerMessage::Failed(..)
         | PeerMessage::Proposals(_)
         | PeerMessage::Votes(_) => return (Priority::Normal, None),

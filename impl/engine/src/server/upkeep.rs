@@ -15,7 +15,7 @@ use crate::clock::Clock;
 use crate::host::{Applied, NodeError};
 use crate::members::Contact;
 use crate::names::Address;
-use crate::peer_message::PeerMessage;
+use crate::peer_message::{AddedMessage, PeerMessage};
 use crate::reason::OtherCluster;
 use crate::state_machine::StateMachine;
 use crate::status::Standing;
@@ -217,11 +217,12 @@ pub(super) fn compare_states(
         }
         let compared = host.compare(others);
         for hash in host.digest().take_news(now) {
-            let message = match host.copies().inherited() {
-                0 => PeerMessage::StateHash(hash),
-                slot => PeerMessage::InheritedHash(hash, slot),
-            };
-            others.iter().for_each(|to| core.io.endpoint.send(to, id, &message));
+            for to in others.iter() {
+                match host.copies().inherited() {
+                    0 => core.io.endpoint.send(to, id, &PeerMessage::StateHash(hash)),
+                    slot => core.io.endpoint.send_added(to, id, &AddedMessage::InheritedHash(hash, slot)),
+                }
+            }
         }
         core.io.store_trust(Some(id), host.seen().applier.trust())?;
         compared.inspect_err(|_| core.io.endpoint.flush())?;
