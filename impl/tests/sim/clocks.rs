@@ -62,7 +62,11 @@ fn a_leader_whose_clock_goes_back_reads_nothing_stale_from_the_first_moment_on()
     const CUT_OFF: Span = millis(4_000);
     for (seed, back_ms) in [50, 300, 600, 5_000, 3_600_000].into_iter().enumerate() {
         let (mut world, leader) = with_a_lease(WRONG_AT_MS + ADVERSITY_MS);
-        world.jump_clock(leader, Span(-millis(back_ms).0));
+        // A clock seems to go back only if the jump is longer than the time between two readings. A report reads it.
+        for by in [Span::ZERO, Span(-millis(back_ms).0)] {
+            world.jump_clock(leader, by);
+            world.servers[leader].process.as_ref().unwrap().report();
+        }
         world.clocks.excuse_nothing();
         // Isolate the leader, so that no peer can warn it.
         for other in (0..3).filter(|&other| other != leader) {
