@@ -115,7 +115,7 @@ fn a_commit_that_contradicts_a_committed_slot_stops_the_server() {
         for message in
             [PeerMessage::Settings { settings: config.settings(), asks: false }, commit(1), commit(2)]
         {
-            let _ = peer.send(addresses[0], 0, &message);
+            peer.send(addresses[0], 0, &message);
         }
         peer.flush();
         node.is_finished()

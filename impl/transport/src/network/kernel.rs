@@ -14,9 +14,10 @@ use nix::sys::socket::{
 };
 use rustix::net::{AddressFamily, bind, sockopt};
 
-use crate::datagram::DATAGRAM_BYTES_MIN;
 use crate::system;
 
+/// A datagram of this length needs no fragments on any path.
+const ANY_PATH_BYTES: usize = 512;
 /// Incoming datagrams queue here during disk I/O.
 const RECEIVE_BUFFER_BYTES: usize = 8 << 20;
 /// More waits better in the process, where destinations take turns. Not less, because the kernel charges to it what it holds for
@@ -93,7 +94,7 @@ impl KernelSocket {
 
     /// Prepares for a datagram of this length. A short one fits any path, and is not worth the system calls.
     pub(super) fn allow_fragments(&mut self, is_allowed: bool, bytes: usize) {
-        if self.may_fragment != is_allowed && bytes > DATAGRAM_BYTES_MIN {
+        if self.may_fragment != is_allowed && bytes > ANY_PATH_BYTES {
             self.may_fragment = is_allowed;
             system::allow_fragments(&self.socket, is_allowed);
         }

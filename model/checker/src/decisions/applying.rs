@@ -382,7 +382,7 @@ impl World for State {
             Action::Crash => self.process = None,
             Action::Recover => {
                 (self.trust, self.snapshot, self.is_new, self.is_bound) =
-                    (Trust::default(), None, true, false)
+                    (Trust::default(), None, true, false);
             }
         }
         self.settle(variant);

@@ -96,9 +96,9 @@ impl State {
         let mut copies = Copies::default();
         copies.set_others(others(server).map(ServerId).collect());
         if self.is_merged {
-            copies.on_checkpoint(base)
+            copies.on_checkpoint(base);
         } else {
-            copies.on_snapshot(inherited)
+            copies.on_snapshot(inherited);
         }
         self.servers[usize::from(server)] = Some(Server { copies, base, errs, inherited, differs_at: None });
     }

@@ -123,7 +123,7 @@ impl World for State {
                 self.copy.take().and_then(|copy| self.start(copy))?;
             }
             Action::Recover => {
-                self.start(Disk { incarnation: self.starts.len() as u64, ..Disk::default() })?
+                self.start(Disk { incarnation: self.starts.len() as u64, ..Disk::default() })?;
             }
             Action::Report(start) => self.hear(start, true, variant),
             Action::Vote(start) => self.hear(start, false, variant),

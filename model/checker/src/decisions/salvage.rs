@@ -80,11 +80,12 @@ impl State {
         let mut disk = Disk { server: ServerId(server), incarnation: 0, is_whole: true, durable };
         match self.loss.filter(|_| server == 1) {
             Some(Loss::Replaced) => {
-                (disk.durable, disk.incarnation) = (Durable::default(), (!variant.is(NEW_DISK_COUNTS)).into())
+                (disk.durable, disk.incarnation) =
+                    (Durable::default(), (!variant.is(NEW_DISK_COUNTS)).into());
             }
             Some(Loss::Initialised) => (disk.durable, disk.is_whole) = (Durable::default(), false),
             Some(Loss::Damaged) => {
-                disk.durable.apply(Record::Lacks { up_to: Slot(SLOTS[0]), snapshot: false })
+                disk.durable.apply(Record::Lacks { up_to: Slot(SLOTS[0]), snapshot: false });
             }
             None => {}
         }

@@ -78,6 +78,14 @@ impl Storage for SteppedLog {
         self.log.note_settings(settings)
     }
 
+    fn trust(&self) -> Option<String> {
+        self.log.trust()
+    }
+
+    fn note_trust(&mut self, text: &str) -> Result<(), StorageError> {
+        self.log.note_trust(text)
+    }
+
     fn lineage(&self) -> Option<Option<u64>> {
         self.log.lineage()
     }

@@ -71,7 +71,7 @@ impl Traffic {
 
     /// In some seeds, what an earlier cluster has left: the state after one update, and the slot after which this cluster begins.
     pub(crate) fn backup(&mut self) -> Option<(Slot, Vec<u8>)> {
-        if !self.subject.is_harsh || self.seed / 2 % 2 == 0 {
+        if !self.subject.is_harsh || (self.seed / 2).is_multiple_of(2) {
             return None;
         }
         let (update, _) = self.update(Caller::Client(u8::MAX), &mut Rng::seeded(0), None)?;
