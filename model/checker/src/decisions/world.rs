@@ -94,17 +94,18 @@ pub struct Explored {
 }
 
 pub(super) fn explore<W: World>(mistake: Option<Mistake>) -> Explored {
-    let search = |probes| {
+    let search = |probes, threads| {
         System::<W>(Variant(mistake), probes)
             .checker()
+            .threads(threads)
             .finish_when(HasDiscoveries::AnyFailures)
             .spawn_bfs()
             .join()
     };
-    let mut checker = search(W::PROBES);
+    let mut checker = search(W::PROBES, std::thread::available_parallelism().map_or(1, usize::from));
     if checker.discovery(CLAIM).is_some() {
-        // stateright keeps the shortest run only if it has no other property to look for.
-        checker = search(&[]);
+        // stateright keeps the shortest run only if it has one thread, and no other property to look for.
+        checker = search(&[], 1);
     }
     let mut found = checker.discoveries();
     let run = found.remove(CLAIM).map(|path| {
