@@ -12,8 +12,8 @@ use std::path::PathBuf;
 use std::process::{Command, ExitCode, Stdio};
 
 use benches::datagrams::{accept, datagrams_of, pack, packer, propose, unpack, unpacker};
-use benches::sessions;
 use benches::steps::{self, Server};
+use benches::{limits, sessions};
 use leasehold::payload::Payload;
 use spec::Message;
 
@@ -22,9 +22,13 @@ const REPETITIONS: [usize; 2] = [2_048, 8_192];
 /// Allowed relative deviation from the pinned figure.
 const TOLERANCE: f64 = 0.08;
 
+/// How much more one item may cost among ten times as many. A logarithm adds up to a half, and a square would give ten.
+const GROWTH_MAX: f64 = 1.6;
+
 const USAGE: &str = "\
 Usage: instructions check    compare with benches/instructions.csv; exit code 1 if a row is off
-       instructions pin      write benches/instructions.csv";
+       instructions pin      write benches/instructions.csv
+       instructions limits   count the handlers' work at a tenth of their limits and at the limits; exit code 1 if it outgrows n log n";
 
 /// A row's name, its unit of repetition, and the function that runs the repetitions.
 type Row = (&'static str, &'static str, fn(usize));
@@ -72,6 +76,7 @@ fn main() -> ExitCode {
     let arguments: Vec<&str> = arguments.iter().map(String::as_str).collect();
     let done = match arguments[..] {
         ["check"] => check(),
+        ["limits"] => check_limits(),
         ["pin"] => pin(),
         ["run", row, repetitions] => run(row, repetitions),
         _ => Err(USAGE.to_owned()),
@@ -88,6 +93,10 @@ fn main() -> ExitCode {
 
 /// Entry point under valgrind.
 fn run(row: &str, repetitions: &str) -> Result<bool, String> {
+    if let Some((_, _, work)) = limits::CASES.iter().find(|(name, ..)| *name == row) {
+        work(repetitions.parse().map_err(|_| "no number")?);
+        return Ok(true);
+    }
     let (_, _, repeat) = ROWS.iter().find(|(name, ..)| *name == row).ok_or("no such row")?;
     repeat(repetitions.parse().map_err(|_| "no number")?);
     Ok(true)
@@ -158,6 +167,33 @@ fn check() -> Result<bool, String> {
         );
     }
     Ok(is_like_before)
+}
+
+fn check_limits() -> Result<bool, String> {
+    const LEAST: usize = 2;
+    println!(
+        "{:>6} {:>8} {:>8} {:>6}   instructions for one item, in three servers",
+        "limit", "a tenth", "at it", "ratio"
+    );
+    let mut holds = true;
+    for (name, limit, _) in limits::CASES {
+        let (limit, fixed) = (
+            usize::try_from(limit(&limits::config())).map_err(|it| it.to_string())?,
+            instructions(name, LEAST)?,
+        );
+        let each = |size| {
+            instructions(name, size).map(|all| all.saturating_sub(fixed) as f64 / (size - LEAST) as f64)
+        };
+        let (few, many) = (each(limit / 10)?, each(limit)?);
+        let is_steep = many > GROWTH_MAX * few;
+        holds &= !is_steep;
+        println!(
+            "{limit:6} {few:8.0} {many:8.0} {:6.2}   {name}{}",
+            many / few,
+            if is_steep { "  TOO STEEP" } else { "" }
+        );
+    }
+    Ok(holds)
 }
 
 /// The compiler's version, if available.

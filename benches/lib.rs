@@ -1,6 +1,7 @@
 //! Fixtures shared by the criterion benches and `instructions.rs`: messages, sessions, handlers, and the update that they all carry.
 
 pub mod datagrams;
+pub mod limits;
 pub mod sessions;
 pub mod steps;
 

@@ -72,6 +72,7 @@ criterion() (
 figures() {
     need valgrind
     cargo run --quiet --release --locked -p benches --bin instructions -- check
+    cargo run --quiet --release --locked -p benches --bin instructions -- limits
 
     into=target/figures-quick
     mkdir -p "$into"

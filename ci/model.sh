@@ -28,6 +28,11 @@ published() {
             {key: .[1], value: {plain: [.[4:7][] | tonumber?], sets: (.[7] | tonumber)}}] | from_entries'
 }
 
+# The table of inputs, as a JSON array of kinds and roles.
+listed_inputs() {
+    sed '1,/^| ---/d' model/tables/inputs.md | jq -Rnc '[inputs[2:-2] | split(" | ") | [.[0]] + (.[1] | split(", ")[] | [.])]'
+}
+
 # demand WHAT FILTER: the filter must say true of the report of the command that ran last.
 demand() {
     jq -e "$2" "$report" >/dev/null || fail "model $(jq -r .command "$report") --json: not true that $1 (exit code $code)"
@@ -64,6 +69,8 @@ scopes() {
     demand "stateright's checker has exhausted the central scopes" \
         '[.scopes[] | select(.engine == "stateright-sets") | .name] == ["paxos-lease", "agreement", "lease"]'
     demand "the models of the decisions hold" '(.decisions | length) > 0 and all(.decisions[]; .counterexample == null)'
+    demand "timed runs were sampled, and none failed" '.sampled.walks > 0 and .sampled.failure == null'
+    demand "the scopes give every input of model/tables/inputs.md" "$(listed_inputs) - .inputs == []"
     demand "all is well" '.ok == true and all(.scopes[]; .ok != false)'
     # How many sets are expanded depends a little on the order of the search. In stateright's order they are about a sixth more.
     demand "each hand-written scope has about as many state sets as model/tables/scopes.md says" \

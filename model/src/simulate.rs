@@ -9,6 +9,7 @@ mod bounds;
 
 use std::collections::BTreeSet;
 
+use model_checker::internal::{Random, timed_run, timed_scope};
 use serde::{Deserialize, Serialize};
 use spec::ServerId;
 
@@ -20,7 +21,8 @@ use crate::system::{Action, System};
 use crate::tell::act::Act;
 use crate::tell::replay::{Run, perform};
 use crate::variants::Variant;
-pub use bounds::wide;
+use bounds::TIMED;
+pub use bounds::{timed, wide};
 
 /// The parameters of a simulation.
 #[derive(Clone)]
@@ -47,39 +49,6 @@ pub struct Walk {
     pub run: Run,
     /// The property that fell in its last state, if one did.
     pub fell: Option<&'static str>,
-}
-
-/// A source of random numbers (SplitMix64, Steele et al. 2014): small, and the same everywhere.
-struct Random(u64);
-
-impl Random {
-    /// The generator for walk `number` of `seed`.
-    fn new(seed: u64, number: u64) -> Self {
-        let mut first = Self(seed);
-        Self(first.next() ^ Self(number).next())
-    }
-
-    fn next(&mut self) -> u64 {
-        self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mut mixed = self.0;
-        mixed = (mixed ^ (mixed >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-        mixed ^ (mixed >> 31)
-    }
-
-    /// A number below `end`, which is small, so that the bias does not matter.
-    fn below(&mut self, end: usize) -> usize {
-        usize::try_from(self.next() % end.max(1) as u64).unwrap_or(0)
-    }
-
-    fn one_in(&mut self, odds: usize) -> bool {
-        self.below(odds) == 0
-    }
-
-    /// A number from zero to `most`.
-    fn up_to(&mut self, most: u8) -> u8 {
-        u8::try_from(self.below(usize::from(most) + 1)).unwrap_or(0)
-    }
 }
 
 /// A walk's weights for each kind of action.
@@ -191,6 +160,12 @@ impl Plan {
 /// Walk `number` of a plan.
 pub fn walk(plan: &Plan, number: u64) -> Walk {
     let mut random = Random::new(plan.seed, number);
+    if plan.scope.name == TIMED {
+        let scope = timed_scope(&plan.scope, &mut random);
+        let system = plan.system(&scope);
+        let (run, fell) = timed_run(&system, random);
+        return Walk::of(scope, &system, run, fell);
+    }
     let scope = bounds::draw(&plan.scope, number, &mut random);
     let system = plan.system(&scope);
     let mut taste = Taste::draw(&mut random);
@@ -205,15 +180,15 @@ pub fn walk(plan: &Plan, number: u64) -> Walk {
         let recovers = run.len().is_multiple_of(RECOVERY_STEPS);
         fell = first_broken(&system, &state, recovers);
     }
-    let steps = run.len();
     run.push((state, None));
-    Walk {
-        steps,
-        reached: system.probes().into_iter().filter(|&(_, reached)| reached).map(|(name, _)| name).collect(),
-        overflowed: system.overflowed(),
-        run,
-        fell,
-        scope,
+    Walk::of(scope, &system, run, fell)
+}
+
+impl Walk {
+    fn of(scope: Scope, system: &System, run: Run, fell: Option<&'static str>) -> Self {
+        let reached =
+            system.probes().into_iter().filter(|&(_, reached)| reached).map(|(name, _)| name).collect();
+        Self { steps: run.len() - 1, reached, overflowed: system.overflowed(), run, fell, scope }
     }
 }
 

@@ -69,6 +69,21 @@ fn combinations() -> String {
         let (few, most) = (total - few.uncovered.len(), total - uncovered.len());
         let _ = writeln!(table, "| {kind} | {total} | {few} | {most} | {} |", uncovered.join(", "));
     }
+    table += "\n| triples, in scopes with | `check` | `check --all` |\n| --- | ---: | ---: |\n";
+    for (kind, shape, leaders) in [
+        ("three voters at some time", "", ""),
+        ("those, and a rival", "", "-rival"),
+        ("three fixed voters", "three-", ""),
+        ("those, and a rival", "three-", "-rival"),
+    ] {
+        let [few, most] = [false, true].map(|all| {
+            let names = counted().filter(|it| it.most_voters() >= 3 && (all || !it.large)).map(|it| it.name);
+            let names: Vec<_> = names.filter(|it| it.starts_with(shape) && it.contains(leaders)).collect();
+            let coverage = Coverage::of_size(3, &names);
+            coverage.total - coverage.uncovered.len()
+        });
+        let _ = writeln!(table, "| {kind} | {few} | {most} |");
+    }
     let mut shapes = std::collections::BTreeMap::<String, [usize; 3]>::new();
     for scope in generated::planned() {
         let column = generated::gap(scope.name).map_or(0, |gap| if gap == "too large" { 1 } else { 2 });

@@ -41,9 +41,33 @@ fn every_triple_and_repeat_is_planned_and_every_four_is_deep() {
 fn every_generated_scope_is_valid_and_checks_progress() {
     for scope in generated::planned().iter().chain(&generated::deep()) {
         assert_eq!(scope.validate(), Ok(()), "{}", scope.name);
-        assert!(scope.recovery && scope.one_fault && scope.limits.load && scope.limits.timers);
+        assert!(scope.limits.timers);
+        assert_eq!(
+            [scope.recovery, scope.one_fault, scope.limits.load],
+            [!scope.name.ends_with("-terms"); 3]
+        );
     }
     assert!(scope::all().all(|scope| !generated::has(scope.name)), "a name would have two meanings");
+}
+
+/// serde lists a type's fields when it is given an unknown one.
+fn fields<T: serde::de::DeserializeOwned>() -> Vec<String> {
+    let error = serde_json::from_str::<T>(r#"{"?": 0}"#).err().unwrap().to_string();
+    error.split('`').skip(3).step_by(2).map(String::from).collect()
+}
+
+#[test]
+fn the_generator_varies_every_bound() {
+    let exhausted = generated::planned().iter().filter(|it| generated::gap(it.name).is_none());
+    let scopes: Vec<_> = exhausted.map(|it| serde_json::to_value(it).unwrap()).collect();
+    let limits = fields::<scope::Limits>().into_iter().map(|it| format!("/limits/{it}"));
+    let mut fixed: Vec<_> = fields::<Scope>().into_iter().map(|it| format!("/{it}")).chain(limits).collect();
+    fixed.retain(|bound| scopes.iter().all(|it| it.pointer(bound) == scopes[0].pointer(bound)));
+    // Two are old names, every scope has all timers, and the search finds out by itself whether symmetry holds.
+    assert_eq!(
+        fixed,
+        ["/astray", "/one_gone", "/limits/timers", "/limits/distinct_servers", "/limits/distinct_updates"]
+    );
 }
 
 #[test]

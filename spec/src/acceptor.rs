@@ -100,7 +100,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
     pub(crate) fn has_room_ahead(&self, slot: Slot) -> bool {
         let (history, config) = (&self.durable.history, &self.config);
         let near = slot.0 - history.committed().0 <= config.slots_ahead_max;
-        let light = history.ahead_bytes() < WINDOWS_AHEAD * config.window_bytes;
+        let light = history.ahead_bytes() < config.window_bytes.saturating_mul(WINDOWS_AHEAD);
         near && (light || slot == history.committed().next() || history.entry(slot).is_some())
     }
 

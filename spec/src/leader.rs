@@ -210,7 +210,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
         let Role::Leading(Leading { view, proposals, unsent, .. }) = &mut self.role else { return };
         let (mut sent_bytes, committed) = (0, self.durable.history.committed());
         for (&slot, proposal) in proposals.range(first..).filter(|(_, proposal)| !proposal.chosen) {
-            if sent_bytes >= bytes_max {
+            if sent_bytes >= bytes_max.max(1) {
                 *unsent = Some(unsent.unwrap_or(slot).max(slot));
                 return;
             }
@@ -323,21 +323,22 @@ impl<V: Value, R: Rules> Replica<V, R> {
 
     /// A leader whose proposals are not committed for [`STALLED_THIRDS`] of a term prepares again. If that does not help, or if
     /// no quorum has answered it for a term, it steps down. Returns whether it left its view.
-    pub(crate) fn leave_if_stalled(&mut self, effects: &mut Effects<V>) -> bool {
+    pub(crate) fn leave_if_stalled(&mut self, terms: u64, effects: &mut Effects<V>) -> bool {
         let committed = self.durable.history.committed();
         let Role::Leading(leading) = &mut self.role else { return false };
         let progress = committed > leading.committed_at_renewal;
         let work = !leading.proposals.is_empty() || committed < leading.reported;
         leading.committed_at_renewal = committed;
         leading.stalled &= !progress;
-        leading.idle_renewals = if work && !progress { leading.idle_renewals + 1 } else { 0 };
+        let counts = leading.lease.requested.is_multiple_of(terms);
+        leading.idle_renewals = if work && !progress { leading.idle_renewals + u8::from(counts) } else { 0 };
         let per_term = self.rules.renewals_per_term(&self.config);
         if leading.idle_renewals
             < u8::try_from(per_term.saturating_mul(STALLED_THIRDS) / 3).unwrap_or(u8::MAX)
         {
             return false;
         }
-        let is_heard = leading.lease.unconfirmed() < per_term;
+        let is_heard = leading.lease.unconfirmed() < terms * per_term;
         if leading.stalled || !is_heard {
             self.resign(effects);
         } else {
@@ -404,7 +405,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
         }
         let asked = leading.lease.requested > leading.lease.confirmed;
         if !leading.reads.is_empty() && !lease && !asked {
-            self.request_lease(now, effects);
+            self.request_lease(1, now, effects);
         }
     }
 }

@@ -1,9 +1,13 @@
 //! Client sessions (4.1.1): which update of a client was applied last, so that a retry is answered and
 //! not applied again. The table is a function of the applied slots, hence the same at every server.
 
+use alloc::collections::VecDeque;
 use alloc::vec::Vec;
+use core::cmp::Reverse;
+use core::fmt;
+use core::hash::{Hash, Hasher};
 
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Serialize, Serializer};
 
 use crate::command::SessionId;
 use crate::history::Slot;
@@ -18,54 +22,94 @@ struct Session {
 }
 
 /// The open sessions, by id: a list, because a new one mostly comes last, and every update looks one up.
-#[derive(Clone, Default, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+#[derive(Clone, Default, Eq, Deserialize)]
 #[serde(from = "Vec<(SessionId, Session)>")] // In order and without repetition, whatever is read.
-pub struct Sessions(Vec<(SessionId, Session)>);
+pub struct Sessions {
+    open: VecDeque<(SessionId, Session)>,
+    /// The sessions as they were once sorted, the idlest last. It spares each eviction a search, and is no part of the state.
+    by_age: Vec<(Slot, SessionId)>,
+}
+
+impl PartialEq for Sessions {
+    fn eq(&self, other: &Self) -> bool {
+        self.open == other.open
+    }
+}
+
+impl Hash for Sessions {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        self.open.hash(state);
+    }
+}
+
+impl fmt::Debug for Sessions {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("Sessions").field(&self.open).finish()
+    }
+}
+
+impl Serialize for Sessions {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_newtype_struct("Sessions", &self.open)
+    }
+}
 
 impl From<Vec<(SessionId, Session)>> for Sessions {
     fn from(mut sessions: Vec<(SessionId, Session)>) -> Self {
         sessions.sort_by_key(|&(id, _)| id);
         sessions.dedup_by_key(|&mut (id, _)| id);
-        Self(sessions)
+        Self { open: sessions.into(), by_age: Vec::new() }
     }
 }
 
 impl Sessions {
     /// The last sequence number that was applied in a session; none for one that is not open.
     pub fn last(&self, session: SessionId) -> Option<u64> {
-        self.place(session).ok().map(|at| self.0[at].1.sequence)
+        self.place(session).ok().map(|at| self.open[at].1.sequence)
     }
 
     /// The slot of a session's latest update, if that has this sequence number.
     pub(crate) fn slot_of(&self, session: SessionId, sequence: u64) -> Option<Slot> {
-        let latest = self.0[self.place(session).ok()?].1;
+        let latest = self.open[self.place(session).ok()?].1;
         (latest.sequence == sequence).then_some(latest.used)
     }
 
     /// Opens the session of `slot`; returns the one that had to make room, if the table held `limit`.
     pub(crate) fn open(&mut self, slot: Slot, limit: usize) -> Option<SessionId> {
-        let evicted = (self.0.len() >= limit)
-            .then(|| (0..self.0.len()).min_by_key(|&at| self.0[at].1.used))
-            .flatten()
-            .map(|at| self.0.remove(at).0);
+        let evicted = if self.open.len() >= limit { self.evict() } else { None };
         let opened = (SessionId(slot), Session { sequence: 0, used: slot });
         match self.place(opened.0) {
-            Ok(at) => self.0[at] = opened,
-            Err(at) => self.0.insert(at, opened),
+            Ok(at) => self.open[at] = opened,
+            Err(at) => self.open.insert(at, opened),
         }
         evicted
+    }
+
+    /// Removes the session that has been idle longest. Slots only rise, so one that was used since the sorting comes after all others.
+    fn evict(&mut self) -> Option<SessionId> {
+        loop {
+            if self.by_age.is_empty() {
+                self.by_age.extend(self.open.iter().map(|(id, it)| (it.used, *id)));
+                self.by_age.sort_unstable_by_key(|&it| Reverse(it));
+            }
+            let (used, id) = self.by_age.pop()?;
+            if let Some(at) = self.place(id).ok().filter(|&at| self.open[at].1.used == used) {
+                self.open.remove(at);
+                return Some(id);
+            }
+        }
     }
 
     /// Notes that an update was applied.
     pub(crate) fn applied(&mut self, session: SessionId, sequence: u64, slot: Slot) {
         if let Ok(at) = self.place(session) {
-            self.0[at].1 = Session { sequence, used: slot };
+            self.open[at].1 = Session { sequence, used: slot };
         }
     }
 
     /// Where a session stands, or would.
     fn place(&self, session: SessionId) -> Result<usize, usize> {
-        self.0.binary_search_by_key(&session, |&(id, _)| id)
+        self.open.binary_search_by_key(&session, |&(id, _)| id)
     }
 }
 
@@ -75,6 +119,16 @@ mod tests {
 
     const FIRST: SessionId = SessionId(Slot(1));
     const SECOND: SessionId = SessionId(Slot(2));
+
+    #[test]
+    fn eviction_is_the_same_at_a_server_that_has_just_read_its_sessions() {
+        let mut sessions = Sessions::default();
+        for slot in (1..200).map(|it| Slot(2 * it)) {
+            let mut read = Sessions::from(Vec::from(sessions.open.clone()));
+            assert_eq!(sessions.open(slot, 7), read.open(slot, 7));
+            sessions.applied(SessionId(Slot(slot.0.saturating_sub(2 * (slot.0 % 9)))), 1, slot.next());
+        }
+    }
 
     #[test]
     fn the_session_that_was_idle_longest_makes_room() {
@@ -92,7 +146,7 @@ mod tests {
         let read = Vec::from([(SECOND, second), (FIRST, first), (SECOND, second)]);
         let sessions = Sessions::from(read);
         assert_eq!((sessions.last(FIRST), sessions.last(SECOND)), (Some(1), Some(2)));
-        assert_eq!(sessions.0.len(), 2);
+        assert_eq!(sessions.open.len(), 2);
     }
 
     #[test]

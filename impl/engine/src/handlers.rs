@@ -4,8 +4,8 @@
 //! that variant's faults at the handler boundary, to show which variants can be detected from outside (the example `detection`). The
 //! variant is chosen when a server starts.
 
-use spec::internal::{Batch, SendRun};
-use spec::{Config, ConfigError, Durable, Effect, Effects, LocalTime};
+use spec::internal::{Batch, SendRun, patience};
+use spec::{Config, ConfigError, Durable, Effect, Effects, LocalTime, Span};
 
 use crate::payload::Payload;
 use crate::rule_set::RuleSet;
@@ -67,6 +67,21 @@ pub(crate) fn step_of_variant(
     let cause = Cause::of(&input);
     spec::internal::under(rules, replica, |replica| rules.variant().give(replica, input, now, effects));
     rules.effects(replica, cause, effects.drain()).into_iter()
+}
+
+/// Has a leader renew with this patience, and returns the effects.
+pub(crate) fn renew(
+    rules: RuleSet,
+    replica: &mut Replica,
+    patience: Span,
+    now: LocalTime,
+) -> Vec<Effect<Payload>> {
+    let mut effects = Effects::new();
+    spec::internal::under(rules, replica, |replica| patience::renew(replica, patience, now, &mut effects));
+    #[cfg(feature = "variants")]
+    return rules.effects(replica, Cause::Other, effects.drain());
+    #[cfg(not(feature = "variants"))]
+    effects.drain().collect()
 }
 
 /// Whether the handlers may be given batches. Some variants put their faults into single inputs and effects.

@@ -52,6 +52,11 @@ pub fn verdict(verifier: Verifier, may_overlap: &dyn Fn(Range<i64>) -> bool) -> 
     verifier.end_excusing(may_overlap)
 }
 
+/// The kinds of input in the traces that a verifier has read.
+pub fn input_kinds(verifier: &Verifier) -> impl Iterator<Item = spec::internal::input_kinds::InputKind> {
+    verifier.input_kinds.iter().copied()
+}
+
 /// What all copies of a client's request have in common.
 #[must_use]
 pub fn request_key(group: u16, number: u64) -> Key {

@@ -8,7 +8,11 @@ const TIMERS: [Timer; 5] = [Timer::Election, Timer::Renew, Timer::Retry, Timer::
 
 /// At most one deadline for each [`Timer`].
 #[derive(Clone, Default, Debug)]
-pub struct Timers([Option<LocalTime>; TIMERS.len()]);
+pub struct Timers {
+    due: [Option<LocalTime>; TIMERS.len()],
+    /// The deadlines as they were armed, which stay if a timer is put off.
+    armed_for: [LocalTime; TIMERS.len()],
+}
 
 impl Timers {
     /// Arms `timer` to expire after `after` plus a random part of `spread`, and returns the deadline. Replaces any previous
@@ -21,27 +25,36 @@ impl Timers {
         spread: Span,
         rng: &mut Rng,
     ) -> LocalTime {
-        let runs = self.0[index(timer)].filter(|_| timer == Timer::CatchUp);
+        let runs = self.due[index(timer)].filter(|_| timer == Timer::CatchUp);
         let due = runs.unwrap_or_else(|| now + after + rng.up_to(spread));
-        self.0[index(timer)] = Some(due);
+        self.due[index(timer)] = Some(due);
+        self.armed_for[index(timer)] = due;
         due
+    }
+
+    pub(crate) fn put_off(&mut self, timer: Timer, until: LocalTime) {
+        self.due[index(timer)] = Some(until);
+    }
+
+    pub(crate) fn overdue(&self, timer: Timer, now: LocalTime) -> Span {
+        now - self.armed_for[index(timer)]
     }
 
     /// The armed timers and their deadlines.
     pub fn running(&self) -> impl Iterator<Item = (Timer, LocalTime)> + '_ {
-        TIMERS.into_iter().filter_map(|timer| Some((timer, self.0[index(timer)]?)))
+        TIMERS.into_iter().filter_map(|timer| Some((timer, self.due[index(timer)]?)))
     }
 
     /// Removes and returns one timer that has expired by `now`.
     pub fn take_due(&mut self, now: LocalTime) -> Option<Timer> {
-        let timer = TIMERS.into_iter().find(|&timer| self.0[index(timer)].is_some_and(|at| at <= now))?;
-        self.0[index(timer)] = None;
+        let timer = TIMERS.into_iter().find(|&timer| self.due[index(timer)].is_some_and(|at| at <= now))?;
+        self.due[index(timer)] = None;
         Some(timer)
     }
 
     /// The earliest deadline.
     pub fn next(&self) -> Option<LocalTime> {
-        self.0.iter().flatten().min().copied()
+        self.due.iter().flatten().min().copied()
     }
 }
 

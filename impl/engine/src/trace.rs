@@ -82,7 +82,8 @@ pub enum Entry<'a> {
     Appended { group: u16, record: Cow<'a, Record<Payload>> },
     /// The number of durable records.
     Synced { records: u64 },
-    /// The server postponed a timer on its own, or in format 7 brought a retry forward. Neither affects safety.
+    /// A timer was put off, or in format 7 a retry was brought forward. Neither affects safety. A renewal is never put off: for that
+    /// timer, the timeout follows, and the leader's patience lasts `until` then.
     PutOff { group: u16, timer: Timer, until: LocalTime },
     /// The server has left a group for good.
     Left { group: u16 },

@@ -8,6 +8,8 @@ use std::ops::Range;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Mutex;
 
+use leasehold_testkit::internal::checks::replay::take_input_kinds;
+
 /// So many runs also meet the rarer faults.
 pub(super) const MANY: usize = 100;
 
@@ -31,7 +33,9 @@ pub(super) fn run<T: Send>(seeds: Range<u64>, run: impl Fn(u64) -> Result<T, Str
         || seeds.lock().unwrap().next().filter(|_| (failures.lock().unwrap().len() as u64) < failures_max);
     let work = || {
         while let Some(seed) = next() {
-            let ended = catch_unwind(AssertUnwindSafe(|| run(seed)));
+            let ended = catch_unwind(AssertUnwindSafe(|| {
+                run(seed).and_then(|it| check_input_kinds(seed).map(|()| it))
+            }));
             match ended.unwrap_or_else(|_| Err(format!("seed {seed}, panicked: see above"))) {
                 Ok(result) => results.lock().unwrap().push((seed, result)),
                 Err(failure) => failures.lock().unwrap().push((seed, failure)),
@@ -45,6 +49,23 @@ pub(super) fn run<T: Send>(seeds: Range<u64>, run: impl Fn(u64) -> Result<T, Str
     let failures = in_order(failures);
     assert!(failures.is_empty(), "{} runs failed:\n{}", failures.len(), failures.join("\n"));
     in_order(results)
+}
+
+/// Fails if a server has given its handlers a kind of input, in a role, that no scope of the model gives.
+fn check_input_kinds(seed: u64) -> Result<(), String> {
+    let table =
+        std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../model/tables/inputs.md")).unwrap();
+    let mut kinds = take_input_kinds();
+    kinds.retain(|(kind, role)| {
+        !table
+            .lines()
+            .filter_map(|row| row.strip_prefix(&format!("| {kind} |")))
+            .any(|roles| roles.contains(role))
+    });
+    kinds
+        .is_empty()
+        .then_some(())
+        .ok_or_else(|| format!("seed {seed}: no scope gives {kinds:?}: see model/tables/inputs.md"))
 }
 
 fn in_order<T>(by_seed: Mutex<Vec<(u64, T)>>) -> Vec<T> {

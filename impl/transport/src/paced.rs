@@ -370,6 +370,12 @@ impl<N: Network> PacedSocket<N> {
         })
     }
 
+    /// If it is on its way: for how long the peer has acknowledged nothing, or zero while that is usual on this path.
+    pub fn silent_for(&self, to: SocketAddr, key: Key) -> Option<Duration> {
+        let since = self.path(to).filter(|_| self.holds(to, key))?.recovery.progress_at.unwrap_or_default();
+        Some(if self.is_delivering(to, key) { Duration::ZERO } else { self.now().saturating_sub(since) })
+    }
+
     /// Whether messages wait for the window, and the peer goes on acknowledging.
     pub fn is_draining(&self, to: SocketAddr) -> bool {
         self.path(to)

@@ -1,5 +1,5 @@
-//! stateright models of the small handlers in `spec::internal`, which decide whose state is right. Each runs that very code over a
-//! log that is already chosen, as the main model justifies.
+//! stateright models of the small handlers in `spec::internal`, each of which runs that very code. Those that decide whose
+//! state is right do so over a log that is already chosen, as the main model justifies.
 //!
 //! A variant withholds a fact from the handler, or ignores what it says. Most are mistakes that a release has made.
 
@@ -8,6 +8,7 @@ mod copies;
 mod fencing;
 mod handover;
 mod lineage;
+mod patience;
 mod reads;
 mod salvage;
 mod versions;
@@ -17,7 +18,7 @@ pub use world::{Decision, Explored, Mistake, Run};
 
 /// All of the models.
 // A constant would have the searches compiled in the crate that uses it, which is not optimised.
-pub static DECISIONS: [Decision; 8] = [
+pub static DECISIONS: [Decision; 9] = [
     applying::DECISION,
     reads::DECISION,
     handover::DECISION,
@@ -26,4 +27,5 @@ pub static DECISIONS: [Decision; 8] = [
     lineage::DECISION,
     fencing::DECISION,
     salvage::DECISION,
+    patience::DECISION,
 ];

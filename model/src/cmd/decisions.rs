@@ -51,8 +51,8 @@ impl Verdicts {
     pub(super) fn summary(&self) -> String {
         let (models, states) = (self.0.len(), grouped(self.0.iter().map(|(_, it)| it.states).sum()));
         format!(
-            "Decisions:  no stale, foreign or outvoted state is served: stateright's checker\n            \
-             exhausted {models} small models, with {states} states.\n"
+            "Decisions:  no stale, foreign or outvoted state is served, and slow disks or\n            \
+             links stop no majority: stateright's checker exhausted\n            {models} small models, with {states} states.\n"
         )
     }
 

@@ -3,11 +3,14 @@
 use spec::ServerId;
 
 use super::Random;
-use crate::scope::{CLOCKS, OutOfBound, Scope};
+use crate::scope::{CLOCKS, OutOfBound, Scope, UPDATES_MAX};
 use crate::system::probes::PROBES;
 
 /// The name of the [`wide`] bounds.
 const WIDE: &str = "simulation";
+
+/// The name of the [`timed`] bounds.
+pub(super) const TIMED: &str = "timed";
 
 /// The rounds of each view in most walks, which should not spend their steps on renewals.
 const USUAL_ROUNDS: u8 = 4;
@@ -54,6 +57,22 @@ pub fn wide(servers: u8) -> Scope {
         recovery: true,
         probes: &ALL_PROBES,
         ..Scope::custom()
+    }
+}
+
+/// Bounds for timed runs, in which messages take time and timers fire when they are due. So they get further than other walks. Each has
+/// three to five servers, and some of these features.
+pub fn timed() -> Scope {
+    Scope {
+        name: TIMED,
+        slots: 16,
+        views: 24,
+        views_each: 8,
+        updates: UPDATES_MAX,
+        retries: 12,
+        rounds: 40,
+        reads: 12,
+        ..wide(5)
     }
 }
 

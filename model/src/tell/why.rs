@@ -162,7 +162,7 @@ fn nobody_submitted(system: &System, run: &Steps) -> Option<String> {
     let odd = chosen.iter().find(|(_, _, choice, _)| match choice {
         Choice::Update(value) => submitted & (1 << value) == 0,
         Choice::Change(number, _) => !changes.contains_key(number),
-        Choice::Open(_) => true,
+        Choice::Open(nonce) => *nonce != 0 || submitted & 1 == 0,
         Choice::NoOp => false,
     })?;
     Some(format!("slot {} was chosen {}, and no client had submitted that", odd.0, as_chosen(odd)))
@@ -193,7 +193,7 @@ fn learnt_otherwise(state: &State) -> Option<String> {
         entries.find_map(|(slot, entry)| {
             let learnt = Choice::from(&entry.command);
             let chosen = state.ghost.chosen.get(&slot);
-            let wrong = !matches!(learnt, Choice::Open(_)) && chosen != Some(&learnt);
+            let wrong = !matches!(learnt, Choice::Open(1..)) && chosen != Some(&learnt);
             let really = match chosen {
                 Some(choice) => format!("{choice:?} was chosen there"),
                 None => "no value has a quorum of votes in a single view for that slot".into(),

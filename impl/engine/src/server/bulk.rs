@@ -1,6 +1,7 @@
 //! Feeds snapshots and chosen values to the paths of lagging servers, as fast as those have room. All groups share that room.
 
 use leasehold_transport::Network;
+use spec::internal::patience;
 use spec::{Input, LocalTime, Message, ServerId, ServerSet, Slot};
 
 use super::catch_up::CatchUp;
@@ -48,7 +49,7 @@ pub(super) fn send(core: &mut Core<impl Clock, impl Storage, impl Network, impl 
         for to in group.lagging.keys().copied().collect::<ServerSet>().iter() {
             send_chosen(group, to, io, peers, now);
         }
-        choose_who_skips_proposals(group, peers, now);
+        note_who_skips_proposals(group, peers, now);
         let may_send = |slot| group.host.vouches_for(slot);
         for least in group.sending.serve(
             group.id,
@@ -94,12 +95,10 @@ fn send_chosen(
     }
 }
 
-/// Those whose paths are full do, as long as the others make a quorum.
-fn choose_who_skips_proposals(group: &mut Group<impl StateMachine>, peers: &Peers, now: LocalTime) {
-    let (config, membership) = (group.replica.config(), &group.replica.epoch().membership);
-    let waiting: ServerSet =
-        group.lagging.iter().filter(|(_, it)| it.is_waiting()).map(|(&server, _)| server).collect();
-    let others = peers.who_has(Slot::NONE, group.id, now - config.renew_interval.times(2)).without(waiting);
-    let is_quorum = others.intersection(membership.voters).len() + 1 >= membership.phase2_quorum;
-    group.lagging.iter_mut().for_each(|(_, it)| it.skips_proposals = is_quorum && it.is_waiting());
+/// Tells the handlers whose paths are full, and who answers.
+fn note_who_skips_proposals(group: &mut Group<impl StateMachine>, peers: &Peers, now: LocalTime) {
+    let waiting = group.lagging.iter().filter(|(_, it)| it.is_waiting()).map(|(&server, _)| server).collect();
+    let up = peers.who_has(Slot::NONE, group.id, now - group.replica.config().renew_interval.times(2));
+    let skipped = patience::skipped(&group.replica, waiting, up);
+    group.lagging.iter_mut().for_each(|(&server, it)| it.skips_proposals = skipped.contains(server));
 }

@@ -2,11 +2,11 @@
 
 use litemap::LiteMap;
 use spec::internal::Run;
-use spec::{Command, Durable, Incarnation, LocalTime, Message, Record, Role, ServerId, Slot, Snapshot, Span};
+use spec::{Command, Durable, Incarnation, LocalTime, Message, Record, Role, ServerId, Slot, Snapshot};
 
 use super::catch_up::CatchUp;
+use super::delays::InTransit;
 use super::journal::Journal;
-use super::patience::Patience;
 use super::snapshots::fetch::Fetch;
 use super::snapshots::receive::Receiving;
 use super::snapshots::schedule::{Origin, Progress, SnapshotPolicy, log_bytes};
@@ -43,7 +43,7 @@ pub(super) struct Group<S> {
     pub(super) now: LocalTime,
     pub(super) batches: Batches,
     pub(super) timers: Timers,
-    pub(super) patience: Patience,
+    pub(super) in_transit: InTransit,
     /// The servers that get chosen values from here.
     pub(super) lagging: LiteMap<ServerId, CatchUp>,
     pub(super) host: Host<S>,
@@ -69,8 +69,6 @@ pub(super) struct Group<S> {
     counted: (Slot, u64),
     /// The epoch for which this server has asked for a slot.
     asked_slot: Option<Slot>,
-    /// When it last left an election to the others.
-    stood_back_at: Option<LocalTime>,
 }
 
 impl<S: StateMachine> Group<S> {
@@ -82,7 +80,7 @@ impl<S: StateMachine> Group<S> {
             now,
             batches: Batches::default(),
             timers,
-            patience: Patience::default(),
+            in_transit: InTransit::default(),
             lagging: LiteMap::new(),
             host,
             snapshots,
@@ -97,7 +95,6 @@ impl<S: StateMachine> Group<S> {
             installing: None,
             counted: (Slot::NONE, 0),
             asked_slot: None,
-            stood_back_at: None,
         }
     }
 
@@ -146,20 +143,6 @@ impl<S: StateMachine> Group<S> {
             Message::Propose { .. } | Message::Commit { .. } | Message::Forward(_) => self.host.is_full(),
             _ => false,
         }
-    }
-
-    /// Whether to leave an election to the others for now: clients would wait for this machine's backlog. All may have one, so it
-    /// stands back only for one timeout.
-    pub(super) fn stands_back(&mut self, now: LocalTime) -> bool {
-        let config = self.replica.config();
-        let round = Span(config.election_timeout.0 + config.election_spread.0);
-        let stands_back = self.host.delay(now) > round
-            && !self.leads()
-            && self.stood_back_at.is_none_or(|at| now - at > round.times(4));
-        if stands_back {
-            self.stood_back_at = Some(now);
-        }
-        stands_back
     }
 
     /// What to install so that the handlers drop the next values that a snapshot covers. Its slot may be below that snapshot's, which

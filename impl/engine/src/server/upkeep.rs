@@ -136,11 +136,27 @@ pub(super) fn send_heartbeat(
     if stalled.is_none() {
         core.peers.send_heartbeat(id, &status, now, &mut core.io.endpoint);
     }
+    share_slow_sync(core, now);
     share_paths(core, now);
     core.survey.poll(&core.groups, &mut core.io.endpoint, now);
     core.telemetry.note_verdict(verdict(&status, &core.reporter().groups(), stalled), now);
     core.telemetry.note_work(status.counters.applied, report::update_latency(&core.groups), now);
     true
+}
+
+/// Tells the peers how long syncs take here, unless that is nothing beside their timeouts.
+fn share_slow_sync(
+    core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
+    now: LocalTime,
+) {
+    let sync = core.io.journal.sync_time(now);
+    let Some(group) = core.groups.first().filter(|it| sync.times(8) > it.replica.config().election_timeout)
+    else {
+        return;
+    };
+    for to in core.groups.directory().servers().iter().filter(|&it| it != core.setup.server) {
+        core.io.endpoint.send_added(to, group.id, &AddedMessage::SlowSync(sync));
+    }
 }
 
 /// Tells the peers what this server knows of its paths, and raises the alarms about them.

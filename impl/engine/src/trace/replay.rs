@@ -8,7 +8,8 @@ use std::collections::{BTreeMap, VecDeque};
 use std::fmt::Debug;
 
 use litemap::LiteMap;
-use spec::internal::{Batch, step_batch};
+use spec::internal::input_kinds::{InputKind, PATIENT_RENEWAL, kind_of};
+use spec::internal::{Batch, patience, step_batch};
 use spec::{
     Command, Delivery, Durable, Effect, Effects, Input, LocalTime, Message, Record, Role, ServerId, Slot,
     Span, Timer, When,
@@ -60,6 +61,10 @@ pub struct ServerRun {
     pub(super) given: Option<(u16, Input<Payload>)>,
     /// The further inputs of the batch that the next input begins, each by its command.
     further: Vec<Option<Command<Payload>>>,
+    /// Until when the leader of the next input, a renewal, awaits answers.
+    patient_until: Option<LocalTime>,
+    /// The kind of the latest input.
+    pub(super) kind: Option<InputKind>,
     /// Records that were appended, and how many of them are durable.
     appended: u64,
     synced: u64,
@@ -113,6 +118,8 @@ impl ServerRun {
             latest: LocalTime(0),
             given: None,
             further: Vec::new(),
+            patient_until: None,
+            kind: None,
             appended: 0,
             synced: 0,
             unsynced: VecDeque::new(),
@@ -192,6 +199,10 @@ impl ServerRun {
             Entry::Did(deeds) => self.did(deeds),
             Entry::Appended { group, record } => self.on_appended(group, record.into_owned()),
             Entry::Synced { records } => self.on_synced(records),
+            Entry::PutOff { timer: Timer::Renew, until, .. } => {
+                self.patient_until = Some(until);
+                Ok(())
+            }
             Entry::PutOff { group, timer, until } => {
                 if let Some(group) = self.groups.get_mut(&group) {
                     group.timers.insert(timer, until);
@@ -299,9 +310,15 @@ impl ServerRun {
         }
         group.now = now;
         let input = if self.rules.format == 6 { format_6::equivalent(&group.replica, input) } else { input };
-        match batch.map(|batch| step_batch(&mut group.replica, batch, now, &mut self.effects)) {
-            None => group.replica.step(input, now, &mut self.effects),
-            Some(send) => send.into_iter().for_each(|send| send.list(&mut self.effects)),
+        let patient_until = self.patient_until.take().filter(|_| input == Input::Timeout(Timer::Renew));
+        self.kind = Some(patient_until.map_or_else(|| kind_of(&group.replica, &input), |_| PATIENT_RENEWAL));
+        match (
+            batch.map(|batch| step_batch(&mut group.replica, batch, now, &mut self.effects)),
+            patient_until,
+        ) {
+            (None, None) => group.replica.step(input, now, &mut self.effects),
+            (None, Some(until)) => patience::renew(&mut group.replica, until - now, now, &mut self.effects),
+            (Some(send), _) => send.into_iter().for_each(|send| send.list(&mut self.effects)),
         }
         self.list(id);
         self.look_at(id, now, judge)

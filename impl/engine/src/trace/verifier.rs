@@ -5,6 +5,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use litemap::LiteMap;
 use spec::ServerId;
+use spec::internal::input_kinds::InputKind;
 
 use super::files::{FORMAT, Frames};
 use super::judge::{Fault, Judge};
@@ -19,6 +20,7 @@ pub struct Verifier {
     judge: Judge,
     servers: LiteMap<ServerId, Server>,
     verdict: Verdict,
+    pub(crate) input_kinds: foldhash::HashSet<InputKind>,
 }
 
 /// How far a server's trace was replayed.
@@ -71,7 +73,7 @@ impl Verifier {
         if origin.cluster != expected {
             return Err(Unreadable::Cluster { found: origin.cluster, expected });
         }
-        let Self { judge, servers, verdict, .. } = self;
+        let Self { judge, servers, verdict, input_kinds, .. } = self;
         let id = origin.server;
         let server = match servers.remove(&id) {
             Some(server) if server.generation == origin.generation && server.next == number => server,
@@ -117,6 +119,7 @@ impl Verifier {
                     server.has_failed = true;
                     verdict.violations.push(violation(server, id, name, inputs, fault));
                 }
+                input_kinds.extend(server.replay.kind.take());
             }
             match frames.next_body()? {
                 Some(next) if !server.has_failed => body = next,

@@ -4,6 +4,7 @@
 //!
 //! A new feature needs a word, a probe and bounds here. Then run `ci/generated.sh gaps WORD`.
 
+use super::extra_bound::{EXTRA_BOUNDS, ExtraBound};
 use super::features::{self as probe, IN_ONE_RUN};
 use super::table::in_full;
 use super::{Limits, ONE_PACE, OutOfBound, Scope};
@@ -107,24 +108,40 @@ pub(super) struct Combination {
     pub(super) rival: bool,
     /// In order, each as often as it happens.
     pub(super) features: Vec<Feature>,
+    /// A place in [`EXTRA_BOUNDS`].
+    pub(super) extra: Option<usize>,
 }
 
 impl Combination {
     /// The combination of this name, whose features may be in any order.
     pub(super) fn parse(name: &str) -> Option<Self> {
         let mut words = name.split('-');
+        let extra = EXTRA_BOUNDS.iter().position(|it| name.rsplit('-').next() == Some(it.word));
+        if extra.is_some() {
+            words.next_back();
+        }
         let (shape, leaders) = (words.next()?, words.next()?);
         let shape = SHAPES.iter().find(|row| row.1 == shape)?.0;
         let feature = |word| Some(FEATURES.iter().find(|row| row.1 == word)?.0);
         let mut features = words.map(feature).collect::<Option<Vec<_>>>()?;
         features.sort_unstable();
         let is_known = matches!(leaders, "one" | "rival") && features.windows(3).all(|it| it[0] != it[2]);
-        Some(Self { shape, rival: leaders == "rival", features }).filter(|it| is_known && it.is_possible())
+        Some(Self { shape, rival: leaders == "rival", features, extra })
+            .filter(|it| is_known && it.is_possible())
     }
 
     pub(super) fn name(&self) -> String {
         let group = [SHAPES[self.shape as usize].1, if self.rival { "rival" } else { "one" }];
-        group.into_iter().chain(self.words()).collect::<Vec<_>>().join("-")
+        group
+            .into_iter()
+            .chain(self.words())
+            .chain(self.extra().map(|it| it.word))
+            .collect::<Vec<_>>()
+            .join("-")
+    }
+
+    fn extra(&self) -> Option<&'static ExtraBound> {
+        EXTRA_BOUNDS.get(self.extra?)
     }
 
     /// The names of its features.
@@ -150,15 +167,20 @@ impl Combination {
         (self.rival || self.times(Feature::PreVote) == 0)
             && self.times(Feature::Learner) <= self.shape.changes()
             && self.times(Feature::Snapshot) <= lags
+            && (self.extra.is_none() || self.bounds().validate().is_ok())
     }
 
     /// The scope. Its texts are never freed.
     pub(super) fn scope(&self) -> Scope {
         let leaders = if self.rival { "two leaders" } else { "one leader" };
-        let purpose = [SHAPES[self.shape as usize].2, leaders].into_iter().chain(self.words());
+        let purpose = [SHAPES[self.shape as usize].2, leaders]
+            .into_iter()
+            .chain(self.words())
+            .chain(self.extra().map(|it| it.word));
         let changes = [probe::MEMBERS, "a second change of the members takes effect"];
         let used = self.features.iter().map(|&feature| FEATURES[feature as usize].2);
         let mut probes: Vec<_> = used.chain(changes.into_iter().take(self.shape.changes().into())).collect();
+        probes.extend(self.extra().and_then(|it| it.probe).filter(|it| !probes.contains(it)));
         probes.push(IN_ONE_RUN);
         Scope {
             name: self.name().leak(),
@@ -263,6 +285,8 @@ impl Combination {
             limits: Limits { repeats, ..Limits::NONE },
             ..Scope::BASE
         };
-        self.shape.apply(learner > 0, &scope)
+        let mut scope = self.shape.apply(learner > 0, &scope);
+        self.extra().into_iter().for_each(|it| (it.set)(&mut scope));
+        scope
     }
 }

@@ -7,6 +7,7 @@ use std::sync::{LazyLock, Mutex};
 
 use super::Scope;
 use super::combination::{Combination, FEATURES, Feature, SHAPES, Shape};
+use super::extra_bound::EXTRA_BOUNDS;
 
 /// The generated scopes of the default check: those that find most for their time.
 const DEFAULT: &str = include_str!("generated/default.txt");
@@ -25,14 +26,19 @@ const SMALLER_WITH_SWAP: [&str; 4] = [
 /// The word for a change of members among features.
 const CHANGE: &str = "change";
 
-/// Every scope with up to three features, or with a feature that happens twice, and those of the default check.
+/// Every scope with up to three features, with a feature that happens twice, or with an extra bound and a feature, and those of the default check.
 pub fn planned() -> &'static [Scope] {
     static ALL: LazyLock<Vec<Scope>> = LazyLock::new(|| {
         let listed = DEFAULT
             .lines()
             .chain(SMALLER_WITH_SWAP)
             .map(|name| Combination::parse(name).expect("each is a combination"));
-        scopes(listed.chain((1..=3).flat_map(of_size)).chain(repeated()))
+        scopes(
+            listed
+                .chain((1..=3).flat_map(of_size))
+                .chain(repeated())
+                .chain((0..=1).flat_map(with_extra_bound)),
+        )
     });
     &ALL
 }
@@ -51,10 +57,12 @@ pub fn topics() -> [(&'static str, Vec<&'static Scope>); 2] {
     [("Generated: features that meet in one run", once), ("Generated: features that happen twice", twice)]
 }
 
-/// The scopes that `check --deep` tries: every four features, and what is too large for `--all`.
+/// The scopes that `check --deep` tries: every four features, each extra bound with two, and what is too large for `--all`.
 pub fn deep() -> Vec<Scope> {
     let left = planned().iter().filter(|scope| gap(scope.name) == Some("too large"));
-    scopes(of_size(4).chain(left.filter_map(|scope| Combination::parse(scope.name))))
+    scopes(
+        of_size(4).chain(with_extra_bound(2)).chain(left.filter_map(|scope| Combination::parse(scope.name))),
+    )
 }
 
 /// Whether the generator can make a scope of this name.
@@ -134,9 +142,24 @@ fn repeated() -> impl Iterator<Item = Combination> {
     })
 }
 
+/// Each extra bound with so many features, on the fewest servers. Two servers leave room for a rival.
+fn with_extra_bound(size: usize) -> impl Iterator<Item = Combination> {
+    let sets = subsets(&FEATURES.map(|row| row.0), size);
+    let all = sets.into_iter().flat_map(|features| {
+        EXTRA_BOUNDS.iter().enumerate().map(move |(at, bound)| {
+            let shapes =
+                if bound.needs_three { [Shape::Three, Shape::Shrink] } else { [Shape::Two, Shape::Swap] };
+            let shape = shapes[usize::from(features.contains(&Feature::Learner))];
+            let rival = shape == Shape::Two || features.contains(&Feature::PreVote);
+            Combination { shape, rival, features: features.clone(), extra: Some(at) }
+        })
+    });
+    all.filter(Combination::is_possible)
+}
+
 /// With one leader, and with a rival.
 fn led(shape: Shape, features: Vec<Feature>) -> impl Iterator<Item = Combination> {
-    let one = Combination { shape, rival: false, features };
+    let one = Combination { shape, rival: false, features, extra: None };
     [one.clone(), Combination { rival: true, ..one }].into_iter().filter(Combination::is_possible)
 }
 

@@ -164,6 +164,25 @@ pub(super) const QUEUES: &[Scope] = &[
         ..Scope::BASE
     },
     Scope {
+        name: "slow-answers",
+        purpose: "a leader knows that answers are slow, and keeps more lease requests than a term has",
+        servers: 2,
+        begun: true,
+        views: 1,
+        candidates: Some(1),
+        slots: 1,
+        updates: 1,
+        rounds: 7,
+        lease: Some(ONE_PACE),
+        limits: Limits { slow_rounds: Some(6), ..Limits::NONE },
+        probes: &[
+            LEASES,
+            "a lease request is given up for a newer one",
+            "a leader that no quorum answers resigns",
+        ],
+        ..Scope::BASE
+    },
+    Scope {
         name: "lease-rounds",
         purpose: "grants arrive late, for lease requests that the leader no longer tracks",
         servers: 2,

@@ -31,6 +31,7 @@ const TOPICS: &[(&str, &[&str])] = &[
             "renewal",
             "lease-recovery",
             "lease-rounds",
+            "slow-answers",
             "stable",
             "unrest",
             "lease-pre-votes",

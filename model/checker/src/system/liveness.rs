@@ -79,7 +79,7 @@ impl Liveness {
             rounds_together: None,
             ..scope.clone()
         };
-        (scope.limits.timers, scope.limits.repeats) = (false, false);
+        (scope.limits.timers, scope.limits.repeats, scope.limits.slow_rounds) = (false, false, None);
         Self {
             stepper: Stepper::new(scope.clone(), variant, true).without_twins(),
             election_timeout: scope.config(ServerId(0)).election_timeout.0,

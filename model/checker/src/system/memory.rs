@@ -132,7 +132,7 @@ impl Memory {
             self.update(system);
         }
         let row = self.rows[node.0.index].get_or_insert_with(|| Box::new(Row::new()));
-        if row.asked < self.messages.len() {
+        if system.drop_dead && row.asked < self.messages.len() {
             row.ask(system, node, &self.messages);
         }
         row

@@ -184,7 +184,7 @@ pub fn can_fail(property: &str, scope: &Scope) -> bool {
 fn learnt_is_chosen(seen: &Seen<'_>) -> bool {
     let mut learnt = seen.servers.iter().flat_map(|server| &server.0.value.committed);
     learnt.all(|(slot, learnt)| {
-        matches!(learnt, Choice::Open(_)) || seen.ghost.chosen.get(slot) == Some(learnt)
+        matches!(learnt, Choice::Open(1..)) || seen.ghost.chosen.get(slot) == Some(learnt)
     })
 }
 

@@ -11,7 +11,7 @@ use model::search::{self, Method, Outcome, Progress, Request, Verdict};
 use model::system::branch_coverage::{actions, branches};
 use model::system::liveness::RecoveryTimes;
 use model::system::properties::PROPERTIES;
-use model_checker::internal::is_skipped;
+use model_checker::internal::{given_inputs, is_skipped, note_given};
 use serde::{Deserialize, Serialize};
 
 use crate::cmd::print;
@@ -30,6 +30,7 @@ struct Report {
     probes: Vec<(String, bool)>,
     /// In the order of [`branches`], and then of [`actions`].
     exercised: Vec<bool>,
+    inputs: Vec<(String, String)>,
     times: RecoveryTimes,
     /// Whether servers, and updates, were found not to be interchangeable.
     distinct_names: (bool, bool),
@@ -53,6 +54,7 @@ pub(super) fn serve(method: Method, request: &Request) -> Result<Exit, Failure> 
                 .chain(actions())
                 .map(|branch| outcome.exercised.contains(&branch))
                 .collect(),
+            inputs: given_inputs().into_iter().map(|(kind, role)| (kind.into(), role.into())).collect(),
             times,
             distinct_names: (outcome.scope.limits.distinct_servers, outcome.scope.limits.distinct_updates),
         };
@@ -100,6 +102,7 @@ pub(super) fn explore(
         std::process::exit(Exit::Incomplete as i32); // Its watchdog has named a step that does not end.
     }
     let report: Report = serde_json::from_slice(&output.stdout).ok()?;
+    report.inputs.into_iter().for_each(|(kind, role)| note_given((kind.leak(), role.leak())));
     let mut scope = scope.clone();
     (scope.limits.distinct_servers, scope.limits.distinct_updates) = report.distinct_names;
     progress.searches[index].distinct.store(report.distinct, Ordering::Relaxed);

@@ -29,10 +29,12 @@ pub(super) fn verdicts(outcomes: &[Outcome], worst: &RecoveryTimes) -> String {
 pub(super) fn triples(outcomes: &[Outcome]) -> String {
     let gaps = generated::planned().iter().filter(|scope| generated::gap(scope.name).is_some());
     format!(
-        "Covered:    {} triples of features, and {} cases of one twice.\n\
+        "Covered:    {} triples of features, and {} cases of one twice.\n            \
+         With three voters: {} triples.\n\
          Left out:   {} generated scopes; model/tables/generated.md says why.\n",
         share(&Coverage::of_size(3, &passed(outcomes))),
         share(&Coverage::of_repeats(&passed(outcomes))),
+        share(&Coverage::of_size(3, &passed(outcomes.iter().filter(|it| it.scope.most_voters() >= 3)))),
         grouped(gaps.count()),
     )
 }
@@ -47,8 +49,8 @@ pub(super) fn fours(outcomes: &[Outcome], given_up: usize) -> String {
     )
 }
 
-fn passed(outcomes: &[Outcome]) -> Vec<&'static str> {
-    outcomes.iter().filter(|it| report::trouble(it).is_none()).map(|it| it.scope.name).collect()
+fn passed<'a>(outcomes: impl IntoIterator<Item = &'a Outcome>) -> Vec<&'static str> {
+    outcomes.into_iter().filter(|it| report::trouble(it).is_none()).map(|it| it.scope.name).collect()
 }
 
 fn share(coverage: &Coverage) -> String {

@@ -102,6 +102,8 @@ pub struct Hardware {
     pub(crate) stalls: bool,
     /// Every sync is slow, and takes up to this long.
     pub(crate) slow_syncs: Option<Span>,
+    /// If set, each sync takes from half this time to all of it, in the background if the server asks for that.
+    pub every_sync: Option<Span>,
     /// Until then no sync completes, but the server keeps running.
     pub hangs_until: i64,
     /// Until then the network card rejects sends.
@@ -136,6 +138,7 @@ impl Hardware {
             space: DiskSpace::default(),
             received: Vec::new(),
             slow_syncs: None,
+            every_sync: None,
             settings: None,
             lineage: None,
             trust: None,

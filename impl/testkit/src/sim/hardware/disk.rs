@@ -69,8 +69,8 @@ impl Storage for SimDisk {
         }
     }
 
-    /// Decides at random whether the sync runs in the background, whatever the server asks for.
-    fn begin_sync(&mut self, _: bool) -> Result<(), StorageError> {
+    /// Decides at random whether the sync runs in the background, whatever the server asks for, unless `every_sync` is set.
+    fn begin_sync(&mut self, overlaps: bool) -> Result<(), StorageError> {
         let mut hardware = self.0.borrow_mut();
         if !hardware.spend_power() {
             hardware.faults.count(Fault::CutSync);
@@ -85,9 +85,12 @@ impl Storage for SimDisk {
             hardware.space.logged += bytes;
         }
         let longest = hardware.longest_sync();
-        let took = hardware.rng.up_to(longest);
+        let (took, is_inline) = match hardware.every_sync {
+            Some(Span(most)) => (Span(most - hardware.rng.up_to(Span(most / 2)).0), !overlaps),
+            None => (hardware.rng.up_to(longest), hardware.rng.percent(50)),
+        };
         let mut ends = (hardware.world + hardware.ahead.0 + took.0).max(hardware.hangs_until);
-        if hardware.rng.percent(50) && hardware.world >= hardware.hangs_until {
+        if is_inline && hardware.world >= hardware.hangs_until {
             hardware.ahead = Span(hardware.ahead.0 + took.0);
             ends = hardware.world + hardware.ahead.0;
         }
@@ -118,7 +121,10 @@ impl Storage for SimDisk {
     fn buffered_bytes(&self) -> usize {
         let hardware = self.0.borrow();
         let syncing = hardware.syncing.map_or(0, |(records, _)| records);
-        (hardware.written.len() - syncing) * RECORD_BYTES
+        match hardware.every_sync {
+            Some(_) => usize::try_from(space::bytes_of(&hardware.written[syncing..])).unwrap_or(usize::MAX),
+            None => (hardware.written.len() - syncing) * RECORD_BYTES,
+        }
     }
 
     fn begin_snapshot(&mut self, group: u16, mut content: Content) {

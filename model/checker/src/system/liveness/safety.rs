@@ -76,7 +76,10 @@ impl Settled {
         }
         let Choice::Update(update) = value else { return true };
         // A snapshot has an update once, however often it was decided, and not at all if its session was evicted.
-        let evicted = scope.sessions_max.map_or(0, |most| scope.sessions().saturating_sub(most.into()));
+        let evicted = scope.sessions_max.map_or(0, |most| match scope.limits.opens {
+            true => scope.sessions(), // A request to open one may be decided any number of times.
+            false => scope.sessions().saturating_sub(most.into()),
+        });
         scope.request(update).0.0 <= Slot(evicted)
             || self.values.range(..=slot).any(|(_, held)| *held == value)
     }

@@ -26,6 +26,8 @@ pub(crate) struct Program<T> {
     pub(crate) begins_percent: u64,
     /// Whether its server has fetched a snapshot since the last update ended.
     has_fetched: bool,
+    /// Whether its server has room for fewer operations than it may have in flight.
+    may_fill_queue: bool,
 }
 
 /// What the program asks, and where it awaits the answer.
@@ -49,6 +51,7 @@ impl<T> Program<T> {
             operations: Vec::new(),
             begins_percent: BEGINS_PERCENT,
             has_fetched: false,
+may_fill_queue: false,
         }
     }
 
@@ -74,6 +77,7 @@ impl<T> Program<T> {
     /// Begins an operation now and then.
     pub(crate) fn act(&mut self, server: &mut SimServer, application: &mut impl Application<Ticket = T>) {
         self.has_fetched |= server.waits_for_fetched(GROUP);
+        self.may_fill_queue = server.replica(GROUP).is_some_and(|it| it.config().waiting_max < OPERATIONS_MAX);
         match self.draw(application) {
             Some(Operation::Update(update, done)) => server.propose(GROUP, update, done),
             Some(Operation::Read(query, done)) => server.query(GROUP, query, done),
@@ -89,7 +93,7 @@ impl<T> Program<T> {
         if self.rng.percent(50) {
             let (query, ticket) = application.query(self.caller, &mut self.rng)?;
             let (done, answer) = oneshot::channel();
-            self.operations.push((ticket, Awaited::Read { answer, may_be_refused: false }));
+            self.operations.push((ticket, Awaited::Read { answer, may_be_refused: self.may_fill_queue }));
             return Some(Operation::Read(query.into(), done));
         }
         let (update, ticket) = application.update(self.caller, &mut self.rng, None)?;
@@ -118,6 +122,7 @@ impl<T> Program<T> {
                             .reach_if(std::mem::take(&mut self.has_fetched), Probe::EvictedDuringRestore);
                         application.ended(ticket, Answer::Unknown);
                     }
+                    Ok(Err(NodeError::Busy)) if self.may_fill_queue => application.ended(ticket, Answer::Unknown),
                     ended => {
                         self.judge.complain(|| format!("{ended:?} is not a valid response to an update"));
                     }

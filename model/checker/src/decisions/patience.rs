@@ -1,0 +1,141 @@
+//! Three real replicas with a cluster's timers and back-off, under steady load. Any of their disks may take three terms for a sync; or
+//! proposals and promises take many terms to arrive; or round trips are long. The leader may die or go deaf after any term until it has answered,
+//! and a follower may be catching up for ever. Each setting has one timing.
+
+mod cluster;
+
+use std::fmt::{self, Display, Formatter};
+
+use cluster::{Cluster, Fault, Reported, Setting, TERM};
+
+use super::world::{Decision, Mistake, Probe, Variant, World, explore, require};
+
+pub(super) const DECISION: Decision = Decision {
+    name: "patience",
+    handler: "patience.rs",
+    claim: "a connected majority answers, also if its disks or messages are slow",
+    mistakes: &[SYNCS_UNKNOWN, ROUND_TRIPS_UNKNOWN, PROPOSAL_UNKNOWN, PROMISE_UNKNOWN, DEAD_VOTER_COUNTED],
+    explore: explore::<State>,
+};
+
+const SYNCS_UNKNOWN: Mistake =
+    Mistake { name: "syncs-unknown", instead: "timeouts do not allow for slow syncs" };
+const ROUND_TRIPS_UNKNOWN: Mistake =
+    Mistake { name: "round-trips-unknown", instead: "timeouts do not allow for long round trips" };
+const PROPOSAL_UNKNOWN: Mistake =
+    Mistake { name: "proposal-unknown", instead: "a leader stalls while its proposal is arriving" };
+const PROMISE_UNKNOWN: Mistake =
+    Mistake { name: "promise-unknown", instead: "a server stands while its promise is arriving" };
+const DEAD_VOTER_COUNTED: Mistake = Mistake {
+    name: "dead-voter-counted",
+    instead: "a leader withholds proposals from the only voter that is up",
+};
+
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+struct State {
+    cluster: Cluster,
+    /// Since the start or the fault.
+    terms: u8,
+}
+
+#[derive(Clone, PartialEq, Debug)]
+enum Action {
+    /// With the servers' roles at its beginning, in words.
+    Term(String),
+    Fail(u8, Fault),
+}
+
+impl State {
+    /// Without delays, that is the fault budget at the default lease.
+    fn deadline(&self) -> i64 {
+        let Setting { syncs, latency, transfer, .. } = self.cluster.setting;
+        8 + (16 * (syncs.into_iter().max().unwrap_or(0) + 2 * (latency - 1)) + 6 * transfer) / TERM
+    }
+}
+
+impl World for State {
+    type Action = Action;
+
+    const PROBES: &'static [Probe<Self>] = &[("slow disks answer after a fail-over", |_, it| {
+        it.cluster.setting.syncs == [3 * TERM; 3] && it.cluster.fault.is_some() && it.cluster.has_answered()
+    })];
+
+    fn initial(variant: Variant) -> Vec<Self> {
+        let fast = Setting { syncs: [0; 3], latency: 1, transfer: 0, renewals: 3, is_one_behind: false };
+        let disks =
+            (0..8).map(|slow| Setting { syncs: [0, 1, 2].map(|it| (slow >> it & 1) * 3 * TERM), ..fast });
+        let others = [
+            Setting { transfer: 8 * TERM, ..fast },
+            Setting { latency: TERM, ..fast },
+            Setting { latency: TERM / 8, renewals: TERM, ..fast },
+            Setting { is_one_behind: true, ..fast },
+        ];
+        let reported = Reported {
+            syncs: !variant.is(SYNCS_UNKNOWN),
+            round_trips: !variant.is(ROUND_TRIPS_UNKNOWN),
+            proposals: !variant.is(PROPOSAL_UNKNOWN),
+            promises: !variant.is(PROMISE_UNKNOWN),
+            who_votes: !variant.is(DEAD_VOTER_COUNTED),
+        };
+        disks
+            .chain(others)
+            .map(|setting| Self { cluster: Cluster::new(setting, reported), terms: 0 })
+            .collect()
+    }
+
+    fn actions(&self, actions: &mut Vec<Action>) {
+        actions.push(Action::Term(self.cluster.roles()));
+        if self.cluster.fault.is_none() {
+            let leader = self.cluster.highest();
+            actions.extend(
+                leader
+                    .into_iter()
+                    .flat_map(|it| [Action::Fail(it, Fault::Dead), Action::Fail(it, Fault::Deaf)]),
+            );
+        }
+    }
+
+    fn take(&mut self, action: Action, variant: Variant) -> Option<()> {
+        require(self.fault(variant).is_none())?;
+        match action {
+            Action::Term(_) => {
+                require(!self.cluster.has_answered())?;
+                (0..TERM).for_each(|_| self.cluster.tick());
+                self.terms += 1;
+            }
+            Action::Fail(server, fault) => {
+                self.cluster.fail(server, fault);
+                self.terms = 0;
+            }
+        }
+        Some(())
+    }
+
+    fn fault(&self, _: Variant) -> Option<&'static str> {
+        (i64::from(self.terms) >= self.deadline() && !self.cluster.has_answered()).then_some(
+            "no leader has answered both requests and reads, long after the delays would have allowed it",
+        )
+    }
+}
+
+impl Display for State {
+    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        let Setting { syncs, latency, transfer, renewals, is_one_behind } = self.cluster.setting;
+        write!(
+            f,
+            "A term has {TERM} ticks and {renewals} renewals. The three servers' syncs take {syncs:?} ticks.\n\
+             A message takes {latency}, and {transfer} more if it has a value.{}",
+            if is_one_behind { " A follower is catching up." } else { "" }
+        )
+    }
+}
+
+impl Display for Action {
+    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Term(roles) => write!(f, "{roles}; a term passes"),
+            Self::Fail(server, Fault::Dead) => write!(f, "server {server} dies"),
+            Self::Fail(server, Fault::Deaf) => write!(f, "server {server} goes deaf"),
+        }
+    }
+}

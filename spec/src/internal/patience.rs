@@ -1,0 +1,180 @@
+//! How long a server waits for an answer that is known to be slow.
+//!
+//! The configured timeouts suit fast disks and short messages. With each timeout the server reports [`Facts`], and [`decide`] says
+//! whether it has waited long enough. Safety does not rest on this: it only puts off standing for election, or leaving a view.
+
+use alloc::vec::Vec;
+
+use crate::command::Value;
+use crate::effect::{Effects, Timer};
+use crate::replica::{Replica, Role};
+use crate::rules::{Phase, Rules};
+use crate::time::{LocalTime, Span};
+use crate::view::{ServerId, ServerSet, View};
+
+/// An answer may wait for the sync that is running, and then for its own. A server allows twice that.
+const DELAYS: i64 = 4;
+/// Under heavy loss, a long promise gets no acknowledgement for a while. A deaf candidate costs so many election timeouts.
+const SILENT_TIMEOUTS: i64 = 3;
+/// The most unanswered lease requests that a leader remembers. Each grant costs a look at all of them.
+const ROUNDS_MAX: u64 = 1024;
+
+/// A member that is up and in touch, which may be this server.
+#[derive(Clone, Copy, Debug)]
+pub struct Reachable {
+    /// Which one.
+    pub server: ServerId,
+    /// The way there and back.
+    pub round_trip: Span,
+    /// How long its last sync took, or its pending one has taken so far if that is longer.
+    pub sync: Span,
+}
+
+/// What a server knows when a timer runs out.
+#[derive(Clone, Debug, Default)]
+pub struct Facts {
+    /// The time since the deadline that the handlers set.
+    pub overdue: Span,
+    /// Who can answer.
+    pub reachable: Vec<Reachable>,
+    /// Where the first copy of a leader's oldest proposal is still arriving.
+    pub proposal_arrives_at: ServerSet,
+    /// If this server's promise is still being sent: for how long none of it has arrived.
+    pub promise_silent_for: Option<Span>,
+    /// How long calls wait for its state machine.
+    pub backlog: Span,
+    /// If it has ever ignored all messages, as with a full disk: for how long it has listened again.
+    pub listens_for: Option<Span>,
+}
+
+/// What becomes of a timeout.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Verdict {
+    /// Give it to [`Replica::step`].
+    Expire,
+    /// Let the timer run on, for the first time and a random part of the second. It stays overdue.
+    PutOff(Span, Span),
+    /// Call [`renew`] with this patience.
+    Renew(Span),
+}
+
+/// Decides on a timeout.
+pub fn decide(replica: &Replica<impl Value, impl Rules>, timer: Timer, facts: &Facts) -> Verdict {
+    let config = replica.config();
+    match (timer, replica.role()) {
+        (Timer::Renew, Role::Leading(leading)) => {
+            let Some(patience) = for_quorum(replica, Phase::Two, facts, true) else { return Verdict::Expire };
+            let is_arriving = leading.idle_renewals > 0 && !facts.proposal_arrives_at.is_empty();
+            let patience =
+                if is_arriving { config.renew_interval.times(ROUNDS_MAX.cast_signed()) } else { patience };
+            if terms(replica, patience) > 1 { Verdict::Renew(patience) } else { Verdict::Expire }
+        }
+        (Timer::Election, Role::Follower) if !replica.misses_leader() && awaits_leader(replica, facts) => {
+            Verdict::PutOff(config.election_timeout, config.election_spread)
+        }
+        _ => Verdict::Expire,
+    }
+}
+
+/// The timeout of [`Timer::Renew`] for a leader that allows answers so much time, in place of one term.
+pub fn renew<V: Value>(
+    replica: &mut Replica<V, impl Rules>,
+    patience: Span,
+    now: LocalTime,
+    effects: &mut Effects<V>,
+) {
+    replica.on_renew_timeout(terms(replica, patience), now, effects);
+}
+
+/// Which of the members that are `catching_up` get no proposals, and their values later. None, unless the others that are `up` make a
+/// quorum with this leader.
+pub fn skipped(
+    replica: &Replica<impl Value, impl Rules>,
+    catching_up: ServerSet,
+    mut up: ServerSet,
+) -> ServerSet {
+    up.insert(replica.config().me);
+    let is_quorum =
+        replica.rules().is_quorum(&replica.epoch().membership, Phase::Two, up.without(catching_up));
+    if is_quorum { catching_up } else { ServerSet::EMPTY }
+}
+
+fn awaits_leader(replica: &Replica<impl Value, impl Rules>, facts: &Facts) -> bool {
+    let (timeout, promised) = (replica.config().election_timeout, replica.durable().promised);
+    let waited = Span(timeout.0.saturating_add(facts.overdue.0));
+    // An election waits for disks. A leader's renewals do not, so a dead one is missed as soon as ever.
+    let is_electing = replica.grant().map_or(View::NONE, |grant| grant.view) < promised
+        && facts.reachable.iter().any(|it| it.server == promised.leader);
+    for_quorum(replica, Phase::One, facts, is_electing).is_some_and(|patience| waited < patience)
+        || facts.promise_silent_for.is_some_and(|silence| silence.min(waited) < timeout.times(SILENT_TIMEOUTS))
+        || facts.listens_for.is_some_and(|listened| listened < timeout)
+        // Clients would wait for its backlog. All servers may have one, so it lets the others go first only once.
+        || (facts.backlog > timeout && facts.overdue < timeout)
+}
+
+/// The patience that the fastest quorum needs, so that a slow minority adds nothing. None if no quorum is reachable.
+fn for_quorum(
+    replica: &Replica<impl Value, impl Rules>,
+    phase: Phase,
+    facts: &Facts,
+    syncs: bool,
+) -> Option<Span> {
+    let delay = |it: &Reachable| Span(it.round_trip.0.saturating_add(if syncs { it.sync.0 } else { 0 }));
+    let mut delays: Vec<_> = facts.reachable.iter().map(|it| (delay(it), it.server)).collect();
+    delays.sort_unstable();
+    let mut fastest = ServerSet::EMPTY;
+    delays.into_iter().find_map(|(delay, server)| {
+        fastest.insert(server);
+        replica.rules().is_quorum(&replica.epoch().membership, phase, fastest).then(|| delay.times(DELAYS))
+    })
+}
+
+/// A patience in whole terms, at least one.
+fn terms(replica: &Replica<impl Value, impl Rules>, patience: Span) -> u64 {
+    let renewals = (patience.0.max(0) / replica.config().renew_interval.0.max(1)).unsigned_abs();
+    renewals.clamp(1, ROUNDS_MAX).div_ceil(replica.rules().renewals_per_term(replica.config()).max(1))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::testing::{ME, OTHER, THIRD, give, leader, prepare, renew, start, three};
+
+    fn with_syncs(syncs: &[i64]) -> Facts {
+        let of = |(server, &sync)| Reachable { server, round_trip: Span::ZERO, sync: Span(sync) };
+        Facts { reachable: [ME, OTHER, THIRD].into_iter().zip(syncs).map(of).collect(), ..Facts::default() }
+    }
+
+    #[test]
+    fn a_leader_has_patience_only_with_a_disk_that_its_quorum_needs() {
+        let verdict = |syncs| decide(&leader(three()), Timer::Renew, &with_syncs(syncs));
+        assert_eq!(verdict(&[0, 9_000, 0]), Verdict::Expire);
+        assert_eq!(verdict(&[0, 9_000, 5_000]), Verdict::Renew(Span(20_000)));
+        assert_eq!(verdict(&[9_000]), Verdict::Expire, "it may be deaf");
+    }
+
+    #[test]
+    fn slow_disks_put_off_the_election_timeout_for_a_candidate_and_not_for_a_leader() {
+        let (mut replica, view, slow) = (start(three()), View::new(1, OTHER), with_syncs(&[9_000; 3]));
+        give(&mut replica, OTHER, prepare(view, 0));
+        assert_ne!(decide(&replica, Timer::Election, &slow), Verdict::Expire);
+        assert_eq!(
+            decide(&replica, Timer::Election, &Facts { overdue: Span(36_000), ..slow.clone() }),
+            Verdict::Expire
+        );
+        give(&mut replica, OTHER, renew(view, 1));
+        assert_eq!(decide(&replica, Timer::Election, &slow), Verdict::Expire);
+    }
+
+    #[test]
+    fn a_backlog_or_a_full_disk_puts_off_an_election_once_and_a_silent_promise_twice() {
+        let (replica, timeout, long) = (start(three()), three().election_timeout, Span(i64::MAX));
+        let times = |facts: &dyn Fn(Span) -> Facts| {
+            let after = |overdue| decide(&replica, Timer::Election, &Facts { overdue, ..facts(overdue) });
+            (0..9).position(|times| after(timeout.times(times)) == Verdict::Expire)
+        };
+        assert_eq!(times(&|_| Facts { backlog: long, ..Facts::default() }), Some(1));
+        assert_eq!(times(&|since| Facts { listens_for: Some(since), ..Facts::default() }), Some(1));
+        assert_eq!(times(&|_| Facts { promise_silent_for: Some(long), ..Facts::default() }), Some(2));
+    }
+}
