@@ -218,9 +218,11 @@ impl Timed<'_> {
         let first = (!is_lost).then(|| leaves + 1 + i64::from(self.random.one_in(8)));
         let late_copy = self.random.one_in(20).then(|| leaves + 1 + self.random.time_up_to(20 * INSTANTS));
         first.into_iter().chain(late_copy).for_each(|at| {
- let arriving = self.flying.entry(at).or_default();
- if !arriving.contains(&message) { arriving.push(message); }
-});
+            let arriving = self.flying.entry(at).or_default();
+            if !arriving.contains(&message) {
+                arriving.push(message);
+            }
+        });
     }
 
     fn take(&mut self, action: Action) -> Judged {

@@ -51,7 +51,7 @@ impl<T> Program<T> {
             operations: Vec::new(),
             begins_percent: BEGINS_PERCENT,
             has_fetched: false,
-may_fill_queue: false,
+            may_fill_queue: false,
         }
     }
 
@@ -77,7 +77,8 @@ may_fill_queue: false,
     /// Begins an operation now and then.
     pub(crate) fn act(&mut self, server: &mut SimServer, application: &mut impl Application<Ticket = T>) {
         self.has_fetched |= server.waits_for_fetched(GROUP);
-        self.may_fill_queue = server.replica(GROUP).is_some_and(|it| it.config().waiting_max < OPERATIONS_MAX);
+        self.may_fill_queue =
+            server.replica(GROUP).is_some_and(|it| it.config().waiting_max < OPERATIONS_MAX);
         match self.draw(application) {
             Some(Operation::Update(update, done)) => server.propose(GROUP, update, done),
             Some(Operation::Read(query, done)) => server.query(GROUP, query, done),
@@ -122,7 +123,9 @@ may_fill_queue: false,
                             .reach_if(std::mem::take(&mut self.has_fetched), Probe::EvictedDuringRestore);
                         application.ended(ticket, Answer::Unknown);
                     }
-                    Ok(Err(NodeError::Busy)) if self.may_fill_queue => application.ended(ticket, Answer::Unknown),
+                    Ok(Err(NodeError::Busy)) if self.may_fill_queue => {
+                        application.ended(ticket, Answer::Unknown)
+                    }
                     ended => {
                         self.judge.complain(|| format!("{ended:?} is not a valid response to an update"));
                     }
