@@ -2,7 +2,7 @@
 //! the disk (where each is sent), who may send what (`may_send` in `replica.rs`), and what a start finds on its disk (the
 //! [caller's contract](crate#the-contract-with-the-caller)).
 //!
-//! A few decisions on which only progress rests stand here too, and say so.
+//! Classical Paxos and leases come first, and then epochs and disks. Only progress rests on the last few rules.
 //!
 //! The provided methods of [`Rules`] are the correct rules of Paxos with leader leases; [`Paxos`] uses them unchanged. The model
 //! replaces one at a time to show that each is needed. *The thesis* is Kai, *Empirical study of unstable leaders in Paxos*.
@@ -119,6 +119,8 @@ pub enum Departure {
 
 /// The safety decisions. A method sees only what its decision may depend on.
 pub trait Rules {
+    // Classical Paxos: quorums, the two phases, learning and applying.
+
     /// Do these servers form a quorum of `phase` in this membership?
     ///
     /// Only voters count, each once, and the server itself is one of them. I4, J1 and J2 need every phase-1 quorum to
@@ -132,55 +134,14 @@ pub trait Rules {
         votes.intersection(membership.voters).len() >= needed
     }
 
-    /// May a server that has committed every slot up to `committed` promise, vote, grant or stand for leader in
-    /// `epoch`?
+    /// Which view does `me` attempt next in `epoch`, if it last attempted `attempted` and has seen `seen`?
     ///
-    /// Only if it knows every slot before that epoch (E4). A promise in the new epoch closes the previous one, which
-    /// may still need this server to finish slots that it does not know. A vote in the new epoch allows the servers
-    /// that do know them to be switched off.
-    fn may_join(&self, epoch: Slot, committed: Slot) -> bool {
-        committed >= epoch
-    }
-
-    /// May a server with a disk of incarnation `own` act as the voter that the membership lists with incarnation
-    /// `named`?
-    ///
-    /// Only if they are the same (K0). A new disk does not know what an earlier one promised in this epoch.
-    fn is_named(&self, named: Incarnation, own: Incarnation) -> bool {
-        named == own
-    }
-
-    /// May a server take part in `epoch` if it recovered its lost disk from all other voters of the epoch
-    /// `recovered`?
-    ///
-    /// Only if they are the same epoch (K0). The lost disk may also have voted in a later epoch, and the servers that
-    /// were asked need not have heard of it.
-    fn has_recovered(&self, recovered: Slot, epoch: Slot) -> bool {
-        recovered == epoch
-    }
-
-    /// May a leader whose committed slots have reached `epoch` go on using `view`?
-    ///
-    /// Only if the view belongs to that epoch (E3, J5, R1). Its votes for slots after the membership change are void.
-    /// Its lease does not bind the next epoch, which another server may lead.
-    fn in_epoch(&self, epoch: Slot, view: View) -> bool {
-        view.epoch == epoch
-    }
-
-    /// Does a committed membership change end `epoch`, if it was meant to replace the members of the epoch
-    /// `replaces`?
-    ///
-    /// Only if they are the same epoch, so the first change wins (E2). A later one was meant for a membership that is
-    /// gone, and would undo a change that it never saw.
-    fn ends_epoch(&self, epoch: Slot, replaces: Slot) -> bool {
-        replaces == epoch
-    }
-
-    /// Which epoch is a server in after it installs a snapshot?
-    ///
-    /// The snapshot's (E1). The slots that the server skips may contain a membership change.
-    fn epoch_by_snapshot(&self, _own: &Epoch, snapshot: Epoch) -> Epoch {
-        snapshot
+    /// One with a number above all that it has seen in this epoch. `attempted` is durable, so it never uses a view
+    /// twice (I1). Section 5.3 of the thesis takes the number from the system clock, which can step back after a
+    /// restart; then two values are proposed in one view.
+    fn next_view(&self, me: ServerId, epoch: Slot, attempted: View, seen: View) -> View {
+        let numbers = [attempted, seen].map(|view| if view.epoch == epoch { view.number } else { 0 });
+        View { epoch, number: numbers[0].max(numbers[1]) + 1, leader: me }
     }
 
     /// May this acceptor promise `view`, and may this server stand for it?
@@ -204,30 +165,6 @@ pub trait Rules {
     /// Not until all have (I5). A missing report may hold a value that an older view chose.
     fn counts_promise_lacking(&self, missing: &[Slots]) -> bool {
         missing.is_empty()
-    }
-
-    /// May this acceptor vote in `view`?
-    ///
-    /// Not if it has promised a higher view (I3; thesis Figure 5.3, Propose). Grants need no check here, because no
-    /// higher view is established while a lease runs. Only a server that [takes part](Self::takes_part) is asked.
-    fn may_accept(&self, promised: View, view: View) -> bool {
-        view >= promised
-    }
-
-    /// Which view has an acceptor promised after it votes in `view`, if it had promised `promised` before?
-    ///
-    /// The higher of the two (I3). A vote closes every lower view as a promise does, even at an acceptor that never
-    /// saw the Prepare. Figure 5.4 of the thesis says so; *Paxos Made Simple* does not.
-    fn promised_by_vote(&self, promised: View, view: View) -> View {
-        promised.max(view)
-    }
-
-    /// Which view has an acceptor promised after it installs a snapshot, if it had promised `promised` before?
-    ///
-    /// The same one (I3). A snapshot says only what was chosen up to its slot. If it replaced everything on the disk,
-    /// it would undo a promise given while the snapshot was in flight.
-    fn promised_by_snapshot(&self, promised: View) -> View {
-        promised
     }
 
     /// What does a new leader do about `slot`, given a phase-1 quorum of promises?
@@ -259,14 +196,20 @@ pub trait Rules {
         committed.max(reported).next()
     }
 
-    /// Which view does `me` attempt next in `epoch`, if it last attempted `attempted` and has seen `seen`?
+    /// May this acceptor vote in `view`?
     ///
-    /// One with a number above all that it has seen in this epoch. `attempted` is durable, so it never uses a view
-    /// twice (I1). Section 5.3 of the thesis takes the number from the system clock, which can step back after a
-    /// restart; then two values are proposed in one view.
-    fn next_view(&self, me: ServerId, epoch: Slot, attempted: View, seen: View) -> View {
-        let numbers = [attempted, seen].map(|view| if view.epoch == epoch { view.number } else { 0 });
-        View { epoch, number: numbers[0].max(numbers[1]) + 1, leader: me }
+    /// Not if it has promised a higher view (I3; thesis Figure 5.3, Propose). Grants need no check here, because no
+    /// higher view is established while a lease runs. Only a server that [takes part](Self::takes_part) is asked.
+    fn may_accept(&self, promised: View, view: View) -> bool {
+        view >= promised
+    }
+
+    /// Which view has an acceptor promised after it votes in `view`, if it had promised `promised` before?
+    ///
+    /// The higher of the two (I3). A vote closes every lower view as a promise does, even at an acceptor that never
+    /// saw the Prepare. Figure 5.4 of the thesis says so; *Paxos Made Simple* does not.
+    fn promised_by_vote(&self, promised: View, view: View) -> View {
+        promised.max(view)
     }
 
     /// Does a vote in the view `vote` count for a leader of the view `leading`?
@@ -310,6 +253,29 @@ pub trait Rules {
     fn may_apply(&self, applied: Slot, slot: Slot) -> bool {
         slot == applied.next()
     }
+
+    /// What happens to an update with the number `sequence`, if `last` is the latest that its session has applied?
+    ///
+    /// It is applied only if it is newer (I9). Sessions are opened through the log, so an unknown session was
+    /// evicted. Its update is refused, because it may have been applied already.
+    fn admit(&self, last: Option<u64>, sequence: u64) -> Admission {
+        match last {
+            None => Admission::Unknown,
+            Some(last) if sequence > last => Admission::Fresh,
+            Some(last) if sequence == last => Admission::Repeat,
+            Some(_) => Admission::Stale,
+        }
+    }
+
+    /// Which view has an acceptor promised after it installs a snapshot, if it had promised `promised` before?
+    ///
+    /// The same one (I3). A snapshot says only what was chosen up to its slot. If it replaced everything on the disk,
+    /// it would undo a promise given while the snapshot was in flight.
+    fn promised_by_snapshot(&self, promised: View) -> View {
+        promised
+    }
+
+    // Leases and reads.
 
     /// May this acceptor grant the leader of `view` a lease that lasts for `term`?
     ///
@@ -416,13 +382,6 @@ pub trait Rules {
         until.is_some_and(|until| now < until)
     }
 
-    /// Does a lease that a quorum has granted exclude every other, if an older view may have ended the leader's epoch?
-    ///
-    /// Only if none can have (J5). Grants bind the voters of one epoch, and the next may have a holder of its own.
-    fn lease_is_exclusive(&self, epoch_may_be_over: bool) -> bool {
-        !epoch_may_be_over
-    }
-
     /// May a leader serve a read, if it has applied the slots up to `applied` and its promises reported values
     /// up to `known`?
     ///
@@ -431,19 +390,6 @@ pub trait Rules {
     /// to `known`: an older view may have acknowledged any slot up to the highest that the promises reported.
     fn may_serve_read(&self, lease: bool, confirmed: bool, applied: Slot, known: Slot) -> bool {
         (lease || confirmed) && applied >= known
-    }
-
-    /// What happens to an update with the number `sequence`, if `last` is the latest that its session has applied?
-    ///
-    /// It is applied only if it is newer (I9). Sessions are opened through the log, so an unknown session was
-    /// evicted. Its update is refused, because it may have been applied already.
-    fn admit(&self, last: Option<u64>, sequence: u64) -> Admission {
-        match last {
-            None => Admission::Unknown,
-            Some(last) if sequence > last => Admission::Fresh,
-            Some(last) if sequence == last => Admission::Repeat,
-            Some(_) => Admission::Stale,
-        }
     }
 
     /// What does a leader do when it hears that a server has promised a higher view?
@@ -459,30 +405,50 @@ pub trait Rules {
         }
     }
 
-    /// May a server that misses a leader give its pre-vote to another?
+    // Epochs: changes of the members.
+
+    /// May a server that has committed every slot up to `committed` promise, vote, grant or stand for leader in
+    /// `epoch`?
     ///
-    /// Not to one that `lags` behind it by more than a window. That one would answer nobody until it had caught up, while this one
-    /// could answer at once. Safety does not rest on it.
-    fn may_pre_vote(&self, lags: bool) -> bool {
-        !lags
+    /// Only if it knows every slot before that epoch (E4). A promise in the new epoch closes the previous one, which
+    /// may still need this server to finish slots that it does not know. A vote in the new epoch allows the servers
+    /// that do know them to be switched off.
+    fn may_join(&self, epoch: Slot, committed: Slot) -> bool {
+        committed >= epoch
     }
 
-    /// Does a Prepare that is sent again say that its candidate hears the acceptor, which then goes on waiting for it? The candidate
-    /// `has_part` of that acceptor's promise, and the Prepare `answers_part` that has just arrived.
+    /// May a leader whose committed slots have reached `epoch` go on using `view`?
     ///
-    /// Only in such an answer. A part that arrived earlier shows nothing: the candidate may have gone deaf since, and its timer
-    /// would keep the acceptor from electing another for ever. Safety does not rest on it.
-    fn says_it_hears(&self, has_part: bool, answers_part: bool) -> bool {
-        has_part && answers_part
+    /// Only if the view belongs to that epoch (E3, J5, R1). Its votes for slots after the membership change are void.
+    /// Its lease does not bind the next epoch, which another server may lead.
+    fn in_epoch(&self, epoch: Slot, view: View) -> bool {
+        view.epoch == epoch
     }
 
-    /// Which view must a server's next attempt exceed, if it has `promised` one view and has `seen` another?
+    /// Does a committed membership change end `epoch`, if it was meant to replace the members of the epoch
+    /// `replaces`?
     ///
-    /// The highest that it has seen, unless that is of a later `epoch` than its own. Such a view says nothing about the numbers
-    /// in use here, and an attempt below its own promise would be refused for ever. Safety does not rest on it.
-    fn view_to_exceed(&self, epoch: Slot, promised: View, seen: View) -> View {
-        if seen.epoch > epoch { promised } else { seen }
+    /// Only if they are the same epoch, so the first change wins (E2). A later one was meant for a membership that is
+    /// gone, and would undo a change that it never saw.
+    fn ends_epoch(&self, epoch: Slot, replaces: Slot) -> bool {
+        replaces == epoch
     }
+
+    /// Which epoch is a server in after it installs a snapshot?
+    ///
+    /// The snapshot's (E1). The slots that the server skips may contain a membership change.
+    fn epoch_by_snapshot(&self, _own: &Epoch, snapshot: Epoch) -> Epoch {
+        snapshot
+    }
+
+    /// Does a lease that a quorum has granted exclude every other, if an older view may have ended the leader's epoch?
+    ///
+    /// Only if none can have (J5). Grants bind the voters of one epoch, and the next may have a holder of its own.
+    fn lease_is_exclusive(&self, epoch_may_be_over: bool) -> bool {
+        !epoch_may_be_over
+    }
+
+    // Lost and damaged disks.
 
     /// May a server that lost its disk vote, promise, grant, lead, or report to another recovering server?
     ///
@@ -510,49 +476,21 @@ pub trait Rules {
         eligible
     }
 
-    /// Does a server with a damaged disk count as repairing while it knows of no other server?
+    /// May a server with a disk of incarnation `own` act as the voter that the membership lists with incarnation
+    /// `named`?
     ///
-    /// Yes. The disk may have lost the change that added the others, and only the end of a repair starts its election timer.
-    /// Safety does not rest on it.
-    fn repairs_alone(&self) -> bool {
-        true
+    /// Only if they are the same (K0). A new disk does not know what an earlier one promised in this epoch.
+    fn is_named(&self, named: Incarnation, own: Incarnation) -> bool {
+        named == own
     }
 
-    /// Does the end of a recovery also end a repair, if nothing is lacking any more?
+    /// May a server take part in `epoch` if it recovered its lost disk from all other voters of the epoch
+    /// `recovered`?
     ///
-    /// Yes. Otherwise the server would go on asking until the next slot is committed. Safety does not rest on it.
-    fn recovery_ends_repair(&self) -> bool {
-        true
-    }
-
-    /// Does a server ask for chosen values in return, when it is asked by one that has committed more?
-    ///
-    /// Yes. The other may be the last to know of a change, and a learner or a damaged server stands for nothing that would tell.
-    /// Safety does not rest on it.
-    fn asks_back(&self) -> bool {
-        true
-    }
-
-    /// Does a leader that installs a snapshot propose the requests again that its own clients still wait for?
-    ///
-    /// Yes. The snapshot may cover their slots without telling their outcomes, and a client that asks again is taken to wait already.
-    /// Safety does not rest on it.
-    fn proposes_again_after_snapshot(&self) -> bool {
-        true
-    }
-
-    /// Does a read also wait for slots that this leader has chosen beyond a gap?
-    ///
-    /// No. Nobody can have applied them, and while votes arrive out of order there are always more. Safety does not rest on it.
-    fn reads_await_later_slots(&self) -> bool {
-        false
-    }
-
-    /// How many renewals make a term? A leader counts its patience in terms, and has only its renewals to count by.
-    ///
-    /// The thesis has three (4.3.3). With more, answers that are in time for the lease must still count. Safety does not rest on it.
-    fn renewals_per_term(&self, config: &Config) -> u64 {
-        config.lease_term.0.checked_div(config.renew_interval.0).map_or(0, i64::unsigned_abs).max(3)
+    /// Only if they are the same epoch (K0). The lost disk may also have voted in a later epoch, and the servers that
+    /// were asked need not have heard of it.
+    fn has_recovered(&self, recovered: Slot, epoch: Slot) -> bool {
+        recovered == epoch
     }
 
     /// Does a message from this `incarnation` of its sender count, if `noted` is the sender's latest incarnation
@@ -619,6 +557,94 @@ pub trait Rules {
         promised
     }
 
+    /// Which incarnation of a voter does a change of members name, if the current epoch has `named` one and the proposer has `noted` one?
+    ///
+    /// The later of the two. A proposer that joined recently may never have heard that voter. If it named an older disk, the voter
+    /// would recover again, and wait for every other voter, even a dead one that is being replaced. Safety does not rest on it.
+    fn incarnation_to_name(&self, named: Incarnation, noted: Incarnation) -> Incarnation {
+        named.max(noted)
+    }
+
+    /// When may a recovering server take part again, if the last report arrived at `told` and no grant lasts longer
+    /// than `grant_term`?
+    ///
+    /// One grant term later (J3). It may have granted a lease just before it lost its disk.
+    fn recovery_wait_ends(&self, told: LocalTime, grant_term: Span) -> LocalTime {
+        told + grant_term
+    }
+
+    // Progress.
+
+    /// May a server that misses a leader give its pre-vote to another?
+    ///
+    /// Not to one that `lags` behind it by more than a window. That one would answer nobody until it had caught up, while this one
+    /// could answer at once. Safety does not rest on it.
+    fn may_pre_vote(&self, lags: bool) -> bool {
+        !lags
+    }
+
+    /// Does a Prepare that is sent again say that its candidate hears the acceptor, which then goes on waiting for it? The candidate
+    /// `has_part` of that acceptor's promise, and the Prepare `answers_part` that has just arrived.
+    ///
+    /// Only in such an answer. A part that arrived earlier shows nothing: the candidate may have gone deaf since, and its timer
+    /// would keep the acceptor from electing another for ever. Safety does not rest on it.
+    fn says_it_hears(&self, has_part: bool, answers_part: bool) -> bool {
+        has_part && answers_part
+    }
+
+    /// Which view must a server's next attempt exceed, if it has `promised` one view and has `seen` another?
+    ///
+    /// The highest that it has seen, unless that is of a later `epoch` than its own. Such a view says nothing about the numbers
+    /// in use here, and an attempt below its own promise would be refused for ever. Safety does not rest on it.
+    fn view_to_exceed(&self, epoch: Slot, promised: View, seen: View) -> View {
+        if seen.epoch > epoch { promised } else { seen }
+    }
+
+    /// Does a server with a damaged disk count as repairing while it knows of no other server?
+    ///
+    /// Yes. The disk may have lost the change that added the others, and only the end of a repair starts its election timer.
+    /// Safety does not rest on it.
+    fn repairs_alone(&self) -> bool {
+        true
+    }
+
+    /// Does the end of a recovery also end a repair, if nothing is lacking any more?
+    ///
+    /// Yes. Otherwise the server would go on asking until the next slot is committed. Safety does not rest on it.
+    fn recovery_ends_repair(&self) -> bool {
+        true
+    }
+
+    /// Does a server ask for chosen values in return, when it is asked by one that has committed more?
+    ///
+    /// Yes. The other may be the last to know of a change, and a learner or a damaged server stands for nothing that would tell.
+    /// Safety does not rest on it.
+    fn asks_back(&self) -> bool {
+        true
+    }
+
+    /// Does a leader that installs a snapshot propose the requests again that its own clients still wait for?
+    ///
+    /// Yes. The snapshot may cover their slots without telling their outcomes, and a client that asks again is taken to wait already.
+    /// Safety does not rest on it.
+    fn proposes_again_after_snapshot(&self) -> bool {
+        true
+    }
+
+    /// Does a read also wait for slots that this leader has chosen beyond a gap?
+    ///
+    /// No. Nobody can have applied them, and while votes arrive out of order there are always more. Safety does not rest on it.
+    fn reads_await_later_slots(&self) -> bool {
+        false
+    }
+
+    /// How many renewals make a term? A leader counts its patience in terms, and has only its renewals to count by.
+    ///
+    /// The thesis has three (4.3.3). With more, answers that are in time for the lease must still count. Safety does not rest on it.
+    fn renewals_per_term(&self, config: &Config) -> u64 {
+        config.lease_term.0.checked_div(config.renew_interval.0).map_or(0, i64::unsigned_abs).max(3)
+    }
+
     /// Does a server ask for chosen values when another, which it has never known as a voter, asks it to note a new disk?
     ///
     /// Yes. The other recovers in an epoch that this server has missed, may be the last to know of it, and stands for nothing
@@ -640,22 +666,6 @@ pub trait Rules {
     /// Only if it has not. The recovery then begins anew, and nobody is asked to tell before the new voters have noted (K2).
     fn asks_for_next_piece(&self, has_ended_epoch: bool) -> bool {
         !has_ended_epoch
-    }
-
-    /// Which incarnation of a voter does a change of members name, if the current epoch has `named` one and the proposer has `noted` one?
-    ///
-    /// The later of the two. A proposer that joined recently may never have heard that voter. If it named an older disk, the voter
-    /// would recover again, and wait for every other voter, even a dead one that is being replaced. Safety does not rest on it.
-    fn incarnation_to_name(&self, named: Incarnation, noted: Incarnation) -> Incarnation {
-        named.max(noted)
-    }
-
-    /// When may a recovering server take part again, if the last report arrived at `told` and no grant lasts longer
-    /// than `grant_term`?
-    ///
-    /// One grant term later (J3). It may have granted a lease just before it lost its disk.
-    fn recovery_wait_ends(&self, told: LocalTime, grant_term: Span) -> LocalTime {
-        told + grant_term
     }
 }
 
