@@ -36,9 +36,7 @@ pub(super) const EXTRA_BOUNDS: &[ExtraBound] = &[
     two("short", Some(SLOTS), |it| {
         [two_updates(it).message_max, it.part_votes, it.catch_up_max] = [Some(1); 3]
     }),
-    three("ahead", Some("a proposal is too many slots ahead"), |it| {
-        two_updates(it).limits.slots_ahead_max = Some(1)
-    }),
+    three("ahead", Some(SLOTS), |it| two_updates(it).limits.slots_ahead_max = Some(1)),
     three("list", Some("an answer has no room for a chosen value"), |it| {
         renewal(two_updates(it)).limits.list_values = Some(1)
     }),
