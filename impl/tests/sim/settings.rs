@@ -50,6 +50,9 @@ fn serve(world: &mut World, within: Span, when: &str) -> Result<View, String> {
         world.advance(true, false)?;
         let is_served =
             world.findings.acknowledged > before.acknowledged + 4 && world.findings.reads > before.reads + 1;
+        // A full queue is not fair. The embedding programs, with four operations each, can take every place that becomes free.
+        let is_full = world.settings.as_ref().is_some_and(|it| it.waiting < 4 * world.servers.len());
+        let is_served = is_served || is_full && world.findings.by_programs > before.by_programs + 50;
         if let Some(view) = leading_view(world).filter(|_| is_served) {
             return Ok(view);
         }
@@ -87,4 +90,18 @@ fn run(seed: u64) -> Result<(), String> {
 #[test]
 fn any_accepted_settings_make_progress_with_syncs_of_up_to_three_leases() {
     seeds::run(seeds::chosen(30), run);
+}
+
+#[test]
+fn a_leader_whose_clock_stops_is_replaced_though_no_election_timer_runs_out() {
+    let world = &mut calmed(ledger_world(&Plan { election_ms: 5_000, ..calm(0).plan }));
+    world.silence.allow(millis(5_000));
+    world.heal();
+    let view = serve(world, millis(20_000), "after the start").unwrap();
+    world.set_clock_rate(view.leader.0.into(), -999_999);
+    let deadline = world.now + millis(1_500).0;
+    while leading_view(world).is_none_or(|it| it.leader == view.leader) {
+        assert!(world.now < deadline, "{}", world.report("nobody else leads"));
+        world.advance(true, false).unwrap();
+    }
 }

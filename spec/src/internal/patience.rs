@@ -99,6 +99,13 @@ pub fn skipped(
     if is_quorum { catching_up } else { ServerSet::EMPTY }
 }
 
+/// Whether a leader is to resign, given the peers by whose clocks its own has stopped. Its timers would then repeat nothing and notice
+/// no stall, while the rounds of its reads keep the others from electing. Fewer than a quorum may have wrong clocks themselves.
+pub fn resigns_for_clock(replica: &Replica<impl Value, impl Rules>, outrun_by: ServerSet) -> bool {
+    matches!(replica.role(), Role::Leading(_))
+        && replica.rules().is_quorum(&replica.epoch().membership, Phase::One, outrun_by)
+}
+
 fn awaits_leader(replica: &Replica<impl Value, impl Rules>, facts: &Facts) -> bool {
     let (timeout, promised) = (replica.config().election_timeout, replica.durable().promised);
     let waited = Span(timeout.0.saturating_add(facts.overdue.0));
@@ -143,6 +150,13 @@ mod tests {
     fn with_syncs(syncs: &[i64]) -> Facts {
         let of = |(server, &sync)| Reachable { server, round_trip: Span::ZERO, sync: Span(sync) };
         Facts { reachable: [ME, OTHER, THIRD].into_iter().zip(syncs).map(of).collect(), ..Facts::default() }
+    }
+
+    #[test]
+    fn a_leader_resigns_if_a_quorum_says_that_its_clock_has_stopped() {
+        let resigns =
+            |peers: &[ServerId]| resigns_for_clock(&leader(three()), peers.iter().copied().collect());
+        assert!(resigns(&[OTHER, THIRD]) && !resigns(&[OTHER]));
     }
 
     #[test]

@@ -4,7 +4,8 @@
 use std::net::SocketAddr;
 
 use leasehold_transport::Network;
-use spec::{LocalTime, ServerId, ServerSet};
+use spec::internal::patience;
+use spec::{Input, LocalTime, ServerId, ServerSet};
 use tokio::sync::oneshot::{self, error::TryRecvError};
 
 use super::core::Core;
@@ -117,6 +118,12 @@ pub(super) fn on_heartbeat(
     }
     if let Some((status, at)) = core.peers.mutual_status(from) {
         core.survey.on_heartbeat(status, at);
+    }
+    let outrun_by = core.peers.outrunning(now);
+    for id in core.groups.hosted_ids() {
+        if core.groups.get(id).is_some_and(|it| patience::resigns_for_clock(&it.replica, outrun_by)) {
+            core.input(id, Input::Resign);
+        }
     }
 }
 

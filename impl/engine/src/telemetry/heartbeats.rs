@@ -93,6 +93,8 @@ pub(crate) struct Reachability {
     was_heard: bool,
     /// Whether its latest heartbeat showed that it hears this server.
     hears: bool,
+    /// Whether its latest heartbeat showed that this server's clock has lost two heartbeats against its own.
+    pub(crate) outruns: bool,
 }
 
 impl Reachability {
@@ -224,6 +226,7 @@ impl Heartbeats {
         // Heartbeats from before the peer was first heard do not count as lost.
         peer.came = if peer.heard.is_some() { kept | 1 } else { u64::MAX };
         (peer.heard, peer.number, peer.status) = (Some(now), heartbeat.number, Some(heartbeat.status));
+        peer.outruns = took.is_some_and(|took| took < HEARTBEAT_INTERVAL.times(-2));
         peer.hears = echo.is_some_and(|(left, _)| now - left < DEAF_AFTER);
         let echo =
             echo.map(|(left, held)| Reached { left, came: Span(heartbeat.running.0.saturating_sub(held.0)) });
