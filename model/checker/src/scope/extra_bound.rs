@@ -22,30 +22,30 @@ const fn three(word: &'static str, probe: Option<&'static str>, set: fn(&mut Sco
 
 pub(super) const EXTRA_BOUNDS: &[ExtraBound] = &[
     two("evict", Some("an update of an evicted session is refused"), |it| {
-        two_updates(it).sessions_max = Some(1)
+        two_updates(it).sessions_max = Some(1);
     }),
     two("window", Some("a request waits for the window"), |it| two_updates(it).limits.window = Some(1)),
     two("bytes", Some("a request waits for bytes of the window"), |it| {
-        two_updates(it).limits.window_values = Some(1)
+        two_updates(it).limits.window_values = Some(1);
     }),
     two("busy", Some("a client is told that the server is busy"), |it| {
-        two_updates(it).limits.waiting_max = Some(1)
+        two_updates(it).limits.waiting_max = Some(1);
     }),
     two("client", Some(SLOTS), |it| two_updates(it).one_client = true),
     two("open", Some(SLOTS), |it| two_updates(it).limits.opens = true),
     two("short", Some(SLOTS), |it| {
-        [two_updates(it).message_max, it.part_votes, it.catch_up_max] = [Some(1); 3]
+        [two_updates(it).message_max, it.part_votes, it.catch_up_max] = [Some(1); 3];
     }),
     three("ahead", Some(SLOTS), |it| two_updates(it).limits.slots_ahead_max = Some(1)),
     three("list", Some("an answer has no room for a chosen value"), |it| {
-        renewal(two_updates(it)).limits.list_values = Some(1)
+        renewal(two_updates(it)).limits.list_values = Some(1);
     }),
     three("catchup", Some("chosen values are sent in parts"), |it| {
-        renewal(two_updates(it)).catch_up_max = Some(1)
+        renewal(two_updates(it)).catch_up_max = Some(1);
     }),
     // A lost disk cannot be recovered where one server is a quorum.
     three("quorums", None, |it| {
-        it.quorums = Some((it.founders.unwrap_or(it.servers), 1 + u8::from(it.wipes > 0)))
+        it.quorums = Some((it.founders.unwrap_or(it.servers), 1 + u8::from(it.wipes > 0)));
     }),
     three("cut", None, |it| it.cut = Some([(0, 2); 3])),
     two("drift", Some(LEASES), |it| renewal(it).lease = Some(SHORT_CLOCKS)),

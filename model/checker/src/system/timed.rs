@@ -167,7 +167,7 @@ impl Timed<'_> {
         let server = self.random.pick(&favoured);
         match event {
             Event::Inputs(most, is_meant) => {
-                (0..=self.random.up_to(most - 1)).try_for_each(|_| self.offer(server, is_meant))?
+                (0..=self.random.up_to(most - 1)).try_for_each(|_| self.offer(server, is_meant))?;
             }
             Event::Partition => {
                 let side = 1 << server.0 | u64::from(self.random.one_in(2)) << self.random.below(SERVERS_MAX);
@@ -190,7 +190,7 @@ impl Timed<'_> {
         let spent: Vec<_> = self.state.servers().iter().map(|node| Spent::of(node)).collect();
         let (node, mut inputs) = (self.state.nodes[usize::from(server.0)], Vec::new());
         self.system.inputs(&self.state.ghost, &spent, server, node, &mut |it| {
-            inputs.extend(is_meant(it).then_some(it))
+            inputs.extend(is_meant(it).then_some(it));
         });
         inputs
             .get(self.random.below(inputs.len()))

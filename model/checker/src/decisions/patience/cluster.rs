@@ -223,7 +223,7 @@ impl Cluster {
             match effect {
                 // One sync runs at a time, and the next takes all that has come meanwhile.
                 Effect::Persist(_) if server.durable_at < now + sync => {
-                    server.durable_at = server.durable_at.max(now) + sync
+                    server.durable_at = server.durable_at.max(now) + sync;
                 }
                 Effect::Send { to, message, when: When::Durable } if server.durable_at > now => {
                     add(&mut server.held, server.durable_at, (to, message));
@@ -236,7 +236,7 @@ impl Cluster {
                     server.timers.insert(timer, (due, due));
                 }
                 Effect::Deliver(Delivery::Answer { outcome: Outcome::Opened(_), .. }) => {
-                    server.answers.0 += 1
+                    server.answers.0 += 1;
                 }
                 Effect::Deliver(Delivery::Serve(_)) => server.answers.1 += 1,
                 _ => {}

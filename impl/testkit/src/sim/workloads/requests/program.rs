@@ -124,7 +124,7 @@ impl<T> Program<T> {
                         application.ended(ticket, Answer::Unknown);
                     }
                     Ok(Err(NodeError::Busy)) if self.may_fill_queue => {
-                        application.ended(ticket, Answer::Unknown)
+                        application.ended(ticket, Answer::Unknown);
                     }
                     ended => {
                         self.judge.complain(|| format!("{ended:?} is not a valid response to an update"));
