@@ -145,7 +145,7 @@ fn terms(replica: &Replica<impl Value, impl Rules>, patience: Span) -> u64 {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::testing::{ME, OTHER, THIRD, give, leader, prepare, renew, start, three};
+    use crate::testing::{ME, OTHER, THIRD, give, leader, prepare, renew, start, with_leases};
 
     fn with_syncs(syncs: &[i64]) -> Facts {
         let of = |(server, &sync)| Reachable { server, round_trip: Span::ZERO, sync: Span(sync) };
@@ -155,13 +155,13 @@ mod tests {
     #[test]
     fn a_leader_resigns_if_a_quorum_says_that_its_clock_has_stopped() {
         let resigns =
-            |peers: &[ServerId]| resigns_for_clock(&leader(three()), peers.iter().copied().collect());
+            |peers: &[ServerId]| resigns_for_clock(&leader(with_leases()), peers.iter().copied().collect());
         assert!(resigns(&[OTHER, THIRD]) && !resigns(&[OTHER]));
     }
 
     #[test]
     fn a_leader_has_patience_only_with_a_disk_that_its_quorum_needs() {
-        let verdict = |syncs| decide(&leader(three()), Timer::Renew, &with_syncs(syncs));
+        let verdict = |syncs| decide(&leader(with_leases()), Timer::Renew, &with_syncs(syncs));
         assert_eq!(verdict(&[0, 9_000, 0]), Verdict::Expire);
         assert_eq!(verdict(&[0, 9_000, 5_000]), Verdict::Renew(Span(20_000)));
         assert_eq!(verdict(&[9_000]), Verdict::Expire, "it may be deaf");
@@ -169,7 +169,7 @@ mod tests {
 
     #[test]
     fn slow_disks_put_off_the_election_timeout_for_a_candidate_and_not_for_a_leader() {
-        let (mut replica, view, slow) = (start(three()), View::new(1, OTHER), with_syncs(&[9_000; 3]));
+        let (mut replica, view, slow) = (start(with_leases()), View::new(1, OTHER), with_syncs(&[9_000; 3]));
         give(&mut replica, OTHER, prepare(view, 0));
         assert_ne!(decide(&replica, Timer::Election, &slow), Verdict::Expire);
         assert_eq!(
@@ -182,7 +182,7 @@ mod tests {
 
     #[test]
     fn a_backlog_or_a_full_disk_puts_off_an_election_once_and_a_silent_promise_twice() {
-        let (replica, timeout, long) = (start(three()), three().election_timeout, Span(i64::MAX));
+        let (replica, timeout, long) = (start(with_leases()), with_leases().election_timeout, Span(i64::MAX));
         let times = |facts: &dyn Fn(Span) -> Facts| {
             let after = |overdue| decide(&replica, Timer::Election, &Facts { overdue, ..facts(overdue) });
             (0..9).position(|times| after(timeout.times(times)) == Verdict::Expire)
