@@ -38,7 +38,7 @@ pub(super) fn freeze_due<D: Storage, N: Network, S: StateMachine>(
     for group in groups.hosted_mut() {
         if is_memory_short {
             // A quiet group never fills the interval after which it would do this itself.
-            group.snapshots.release();
+            group.snapshots.release_all();
             if group.keeps_values_for_peers() {
                 group.sending.close(io.journal.storage());
             }

@@ -342,8 +342,14 @@ impl Progress {
         }
     }
 
+    /// Like `release`, when memory is short: the values that compactions have kept go too.
+    pub(in crate::server) fn release_all(&mut self) {
+        self.compacted.clear();
+        self.release();
+    }
+
     /// Lets the handlers drop what the latest snapshot covers.
-    pub(in crate::server) fn release(&mut self) {
+    fn release(&mut self) {
         self.released = self.held_back.take().or(self.released.take());
     }
 
