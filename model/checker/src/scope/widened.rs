@@ -2,6 +2,9 @@
 //!
 //! A mistake at a limit does harm only if there is room behind it, and nobody knows beforehand where.
 //! The narrow scopes stay: they fail first, and single states can still be counted there.
+//!
+//! `quorum+` and `quorums+` let three of their four servers stand. Whom a lagging leader asks depends on names, so they have no
+//! symmetry, and a fourth candidate would exceed the limit of messages.
 
 use std::sync::LazyLock;
 
@@ -50,7 +53,7 @@ fn set(scope: &mut Scope, bound: &str, value: u8) -> Option<()> {
         "updates" => &mut scope.updates,
         "views" => &mut scope.views,
         "views_each" => &mut scope.views_each,
-        "candidates" => scope.candidates.as_mut()?,
+        "candidates" => scope.candidates.insert(value),
         "rounds" => &mut scope.rounds,
         "rounds_together" => scope.rounds_together.as_mut()?,
         "retries" => &mut scope.retries,
