@@ -54,7 +54,7 @@ pub(crate) struct Arguments {
     /// Only these systems
     #[arg(long, value_enum, value_delimiter = ',', value_name = "SYSTEM,…")]
     only: Vec<System>,
-    /// Only these workloads (default: all but `syncs`)
+    /// Only these workloads (default: all but `syncs` and `mixed`)
     #[arg(long, value_enum, value_delimiter = ',', value_name = "WORK,…")]
     work: Vec<Kind>,
     /// Only the workloads with these numbers of clients
@@ -63,6 +63,9 @@ pub(crate) struct Arguments {
     /// How many keys the clients choose from. Beyond 1,000, all are written before each measurement
     #[arg(long, default_value_t = KEYS, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     keys: u64,
+    /// Also measure the servers of this `leasehold` program, such as an earlier release, under the same clients
+    #[arg(long, value_name = "PROGRAM")]
+    baseline: Option<PathBuf>,
     /// Output directory
     #[arg(long, default_value = "target/peers", value_name = "DIR")]
     out: PathBuf,
@@ -85,24 +88,37 @@ impl Arguments {
 
 pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
     let (rounds, duration, warm_up) = arguments.settled();
-    let systems = if arguments.only.is_empty() { System::ALL.to_vec() } else { arguments.only.clone() };
+    let mut systems = if arguments.only.is_empty() { System::ALL.to_vec() } else { arguments.only.clone() };
+    match &arguments.baseline {
+        Some(program) if !program.is_file() => {
+            return Err(Failure::usage(format!(
+                "--baseline: there is no file {}. Give the path of a `leasehold` program",
+                program.display()
+            )));
+        }
+        Some(_) if !systems.iter().any(|it| it.is_baseline()) => systems.push(System::Baseline),
+        None if systems.iter().any(|it| it.is_baseline()) => {
+            return Err(Failure::usage("--only names a baseline: give its program with --baseline"));
+        }
+        _ => {}
+    }
     let works: Vec<Work> = Work::all(duration, warm_up, arguments.keys)
         .into_iter()
         .filter(|work| match arguments.work.as_slice() {
-            [] => work.kind != Kind::Syncs,
+            [] => !matches!(work.kind, Kind::Syncs | Kind::Mixed),
             chosen => chosen.contains(&work.kind),
         })
         .filter(|work| arguments.clients.is_empty() || arguments.clients.contains(&work.clients))
         .collect();
     if works.is_empty() {
         return Err(Failure::usage(
-            "no such workload: updates have 1, 64, 256 or 1024 clients, reads, cold-start and replacement 256, fail-over 16 or 1024, \
+            "no such workload: updates have 1, 64, 256 or 1024 clients, reads, mixed, cold-start and replacement 256, fail-over 16 or 1024, \
              standstill 16, and syncs 1",
         ));
     }
     // Report missing programs before building anything.
     let mut report = Report::new(&systems, rounds, duration)?;
-    let place = Place::prepare(arguments.data.as_deref(), &systems)?;
+    let place = Place::prepare(arguments.data.as_deref(), arguments.baseline.clone(), &systems)?;
     let stop = stop_on_interrupt()?;
     for round in 0..rounds {
         for work in &works {

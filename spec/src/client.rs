@@ -30,7 +30,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
             effects.answer(request, outcome);
             return;
         }
-        if self.waiting.contains_key(&request) {
+        if self.waiting.contains(&request) {
             return;
         }
         if self.waiting.len() >= self.config.waiting_max {
@@ -74,7 +74,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
 
     /// Answers the clients of those waiting requests whose outcome has become known.
     pub(crate) fn answer_waiting(&mut self, effects: &mut Effects<V>) {
-        let answered = |(&request, command): (&_, &_)| Some((request, self.answered(command)?));
+        let answered = |(request, command)| Some((request, self.answered(command)?));
         let answers: Vec<_> = self.waiting.iter().filter_map(answered).collect();
         for (request, outcome) in answers {
             self.waiting.remove(&request);
@@ -112,7 +112,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
         }
         let leads = matches!(self.role, Role::Leading(_));
         if let Some(leader) = self.leader_hint().filter(|_| !leads) {
-            for command in self.waiting.values() {
+            for (_, command) in self.waiting.iter() {
                 effects.send_at_once(leader, Message::Forward(command.clone())); // As in `forward`.
             }
         }
@@ -121,7 +121,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
 
     /// A new leader proposes what its own clients wait for.
     pub(crate) fn take_waiting(&mut self, effects: &mut Effects<V>) {
-        let waiting: alloc::vec::Vec<_> = self.waiting.values().cloned().collect();
+        let waiting: Vec<_> = self.waiting.iter().map(|(_, command)| command.clone()).collect();
         for command in waiting {
             self.enqueue(command, effects);
         }
@@ -147,7 +147,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
 
     /// The server that was taken for the leader is none: the client decides what to do.
     pub(crate) fn on_redirect(&mut self, request: RequestId, view: View, effects: &mut Effects<V>) {
-        if matches!(self.role, Role::Follower) && self.waiting.remove(&request).is_some() {
+        if matches!(self.role, Role::Follower) && self.waiting.remove(&request) {
             effects.answer(request, Outcome::Redirect(view));
         }
     }

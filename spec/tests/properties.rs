@@ -93,7 +93,8 @@ fn any_batch(replica: &Replica<u8>, rng: &mut TestRng) -> Batch<u8> {
     let commands = (0..count).map(command).collect();
     let mut near = |slot: Slot| Slot(slot.0 + below(2) + below(2));
     let (low, high) = (near(history.committed()), near(history.last()));
-    match below(5) {
+    match below(6) {
+        5 => Batch::Read(1000..1000 + count),
         0 => Batch::Submit(commands),
         1 if view.leader != replica.config().me => Batch::Receive(
             (view.leader, incarnation),

@@ -15,7 +15,7 @@ use super::work::{KEYS, Kind, Outcome, PART, QUANTILES, Work};
 use crate::plot::{Axis, Colour, Mark, Plot, Series, Size, number};
 
 const SCHEMA: u32 = 1;
-/// The baseline for comparisons.
+/// What the others are compared with.
 const BASE: System = System::Leasehold;
 const P50: usize = 0;
 const P99: usize = 2;
@@ -46,7 +46,7 @@ struct Row<'a> {
     work: &'a Work,
     system: System,
     outcomes: Vec<&'a Outcome>,
-    /// The factor by which the baseline is better, from figures of the same round.
+    /// The factor by which Leasehold is better, from figures of the same round.
     ratio: Option<f64>,
 }
 
@@ -256,7 +256,7 @@ impl Report {
     }
 }
 
-/// A sentence that lists where the baseline loses to another system.
+/// A sentence that lists where Leasehold loses to another system.
 fn verdict(rows: &[Row<'_>]) -> String {
     let worse: Vec<_> = rows
         .iter()
@@ -288,7 +288,7 @@ impl Row<'_> {
         let figure = self.figure().expect("a row has an outcome");
         let latency = |quantile| match self.work.kind {
             Kind::FailOver | Kind::Standstill | Kind::Syncs => String::new(),
-            Kind::Updates | Kind::ColdStart | Kind::Reads | Kind::Replacement => {
+            Kind::Updates | Kind::Mixed | Kind::ColdStart | Kind::Reads | Kind::Replacement => {
                 self.latency(quantile).map_or(String::new(), |spread| thousands(spread.median))
             }
         };
@@ -344,17 +344,17 @@ fn system_object(system: System, version: &str) -> Value {
 
 fn figure(kind: Kind, outcome: &Outcome) -> f64 {
     match kind {
-        Kind::Updates | Kind::ColdStart | Kind::Reads => outcome.per_second,
+        Kind::Updates | Kind::Mixed | Kind::ColdStart | Kind::Reads => outcome.per_second,
         Kind::FailOver | Kind::Standstill | Kind::Replacement => outcome.longest_pause_ms.unwrap_or(f64::NAN),
         Kind::Syncs => outcome.syncs_per_update.unwrap_or(f64::NAN),
     }
 }
 
-/// The factor by which the baseline is better: higher throughput, or a shorter pause.
+/// The factor by which Leasehold is better: higher throughput, or a shorter pause.
 fn times_as_good(kind: Kind, base: &Outcome, other: &Outcome) -> Option<f64> {
     let (base, other) = (figure(kind, base), figure(kind, other));
     match kind {
-        Kind::Updates | Kind::ColdStart | Kind::Reads => Some(base / other),
+        Kind::Updates | Kind::Mixed | Kind::ColdStart | Kind::Reads => Some(base / other),
         Kind::FailOver | Kind::Standstill | Kind::Replacement => Some(other / base),
         Kind::Syncs => None,
     }

@@ -33,9 +33,14 @@ pub(super) enum System {
     Openraft,
     /// The crate omnipaxos
     Omnipaxos,
+    /// The program of --baseline, like `leasehold`
+    Baseline,
+    /// The program of --baseline, like `leasehold-network`
+    BaselineNetwork,
 }
 
 impl System {
+    /// All but the baselines.
     pub(super) const ALL: [Self; 6] = [
         Self::Leasehold,
         Self::LeaseholdKeys,
@@ -53,18 +58,32 @@ impl System {
             Self::Etcd => "etcd",
             Self::Openraft => "openraft",
             Self::Omnipaxos => "omnipaxos",
+            Self::Baseline => "baseline",
+            Self::BaselineNetwork => "baseline, keys, 1,200 B",
         }
+    }
+
+    pub(super) fn is_baseline(self) -> bool {
+        matches!(self, Self::Baseline | Self::BaselineNetwork)
+    }
+
+    fn is_peer(self) -> bool {
+        matches!(self, Self::Etcd | Self::Openraft | Self::Omnipaxos)
     }
 
     /// Whether its servers and clients authenticate and encrypt their traffic.
     pub(super) fn authenticated(self) -> bool {
-        matches!(self, Self::LeaseholdKeys | Self::LeaseholdNetwork)
+        matches!(self, Self::LeaseholdKeys | Self::LeaseholdNetwork | Self::BaselineNetwork)
     }
 
     /// Describes its log and when that is synced.
     pub(super) fn storage(self) -> &'static str {
         match self {
-            Self::Leasehold | Self::LeaseholdKeys | Self::LeaseholdNetwork => {
+            Self::Leasehold
+            | Self::LeaseholdKeys
+            | Self::LeaseholdNetwork
+            | Self::Baseline
+            | Self::BaselineNetwork => {
                 "its own log in files that are reused or preallocated; one write with O_DSYNC, past the page cache, for all that came in, before every acknowledgement"
             }
             Self::Etcd => {
@@ -81,13 +100,21 @@ impl System {
 
     /// Whether it supports this workload. In omnipaxos a membership change needs a new log, which is left to the user.
     pub(super) fn can(self, kind: Kind) -> bool {
-        (self, kind) != (Self::Omnipaxos, Kind::Replacement)
+        match kind {
+            Kind::Replacement => self != Self::Omnipaxos && !self.is_baseline(),
+            Kind::Mixed => !self.is_peer(),
+            _ => true,
+        }
     }
 
     /// Describes its relevant settings.
     pub(super) fn settings(self) -> String {
         let others = match self {
-            Self::Leasehold | Self::LeaseholdKeys | Self::LeaseholdNetwork => {
+            Self::Leasehold
+            | Self::LeaseholdKeys
+            | Self::LeaseholdNetwork
+            | Self::Baseline
+            | Self::BaselineNetwork => {
                 let NodeConfig { lease_ms, window, .. } = NodeConfig::new(0, PathBuf::new(), Vec::new());
                 return format!(
                     "defaults: lease {lease_ms} ms, window {window}; reads by the leader under its lease; UDP"
@@ -110,6 +137,7 @@ impl System {
             Self::Leasehold | Self::LeaseholdKeys | Self::LeaseholdNetwork => {
                 Ok(env!("CARGO_PKG_VERSION").into())
             }
+            Self::Baseline | Self::BaselineNetwork => Ok("(the program of --baseline)".into()),
             Self::Etcd => etcd_version(),
             Self::Openraft => locked("openraft"),
             Self::Omnipaxos => Ok(format!(
@@ -124,9 +152,11 @@ impl System {
     /// Starts servers with empty data, runs the workload, and stops them.
     pub(super) fn measure(self, work: &Work, place: &Place) -> Result<Outcome, Failure> {
         match self {
-            Self::Leasehold | Self::LeaseholdKeys | Self::LeaseholdNetwork => {
-                ours::measure(work, self, place)
-            }
+            Self::Leasehold
+            | Self::LeaseholdKeys
+            | Self::LeaseholdNetwork
+            | Self::Baseline
+            | Self::BaselineNetwork => ours::measure(work, self, place),
             Self::Etcd => others::measure(Other::Etcd, work, place),
             Self::Openraft => others::measure(Other::Openraft, work, place),
             Self::Omnipaxos => others::measure(Other::Omnipaxos, work, place),
@@ -163,11 +193,16 @@ fn etcd_version() -> Result<String, Failure> {
 pub(super) struct Place {
     data: PathBuf,
     programs: PathBuf,
+    baseline: Option<PathBuf>,
 }
 
 impl Place {
     /// Makes the directory for data, on a disk, and builds what the systems need.
-    pub(super) fn prepare(data: Option<&Path>, systems: &[System]) -> Result<Self, Failure> {
+    pub(super) fn prepare(
+        data: Option<&Path>,
+        baseline: Option<PathBuf>,
+        systems: &[System],
+    ) -> Result<Self, Failure> {
         let failed = |what: &str, error: &dyn std::fmt::Display| Failure::runtime(format!("{what}: {error}"));
         let program = std::env::current_exe().map_err(|error| failed("this program's own path", &error))?;
         // The executable is in a profile directory under cargo's target directory.
@@ -176,12 +211,10 @@ impl Place {
         fs::create_dir_all(&data).map_err(|error| failed(&data.display().to_string(), &error))?;
         refuse_memory(&data)?;
         let programs = built.join("peers-build");
-        if systems.iter().any(|system| {
-            !matches!(system, System::Leasehold | System::LeaseholdKeys | System::LeaseholdNetwork)
-        }) {
+        if systems.iter().any(|system| system.is_peer()) {
             others::build(&programs)?;
         }
-        Ok(Self { data, programs })
+        Ok(Self { data, programs, baseline: baseline.map(|it| Path::new(".").join(it)) })
     }
 
     pub(super) fn data(&self) -> &Path {

@@ -14,6 +14,8 @@ pub(super) const QUANTILES: [(&str, f64); 5] =
 
 /// How many keys are touched by default.
 pub(super) const KEYS: u64 = 1000;
+/// The mixed load begins with none of its keys, and goes on finding new ones.
+const MIXED_KEYS: u64 = 200_000;
 
 /// By then Leasehold and openraft have trimmed their logs, and write over blocks that they wrote before.
 const STEADY_AFTER_BYTES: u64 = 200 << 20;
@@ -47,6 +49,8 @@ pub(super) enum Kind {
     Syncs,
     /// Updates on new servers, before their logs reuse any disk blocks
     ColdStart,
+    /// Three groups, new keys, values of any size up to 512 bytes, a quarter reads, and a watcher; Leasehold only, and not by default
+    Mixed,
 }
 
 impl Kind {
@@ -103,6 +107,7 @@ impl Work {
                 struck_after: Some(Duration::ZERO),
             },
             work(Kind::ColdStart, 256),
+            Self { keys: keys.max(MIXED_KEYS), ..work(Kind::Mixed, 256) },
             // No warm-up, so that syncs and updates are counted from the same moment.
             Self { warm_up: Duration::ZERO, ..work(Kind::Syncs, 1) },
         ]
@@ -110,7 +115,7 @@ impl Work {
 
     /// Whether every key is given a value first. A few keys get theirs during the warm-up, unless they are only read.
     pub(super) fn begins_filled(&self) -> bool {
-        self.kind == Kind::Reads || self.keys > KEYS
+        self.kind == Kind::Reads || self.keys > KEYS && self.kind != Kind::Mixed
     }
 
     /// Brings new servers into their steady state, if this workload asks for that. `run` returns how many updates it made.
@@ -138,6 +143,7 @@ impl Work {
         let what = match self.kind {
             Kind::Updates => "updates",
             Kind::ColdStart => "cold start",
+            Kind::Mixed => "mixed",
             Kind::Reads => "reads",
             Kind::FailOver => "fail-over",
             Kind::Standstill => "leader stands still",

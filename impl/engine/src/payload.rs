@@ -11,6 +11,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 pub struct Payload(pub Arc<[u8]>);
 
 impl spec::Value for Payload {
+    #[inline]
     fn size_bytes(&self) -> usize {
         self.0.len()
     }
@@ -38,6 +39,7 @@ impl Visitor<'_> for Bytes {
         f.write_str("bytes")
     }
 
+    #[inline]
     fn visit_bytes<E>(self, bytes: &[u8]) -> Result<Payload, E> {
         Ok(bytes.into())
     }
@@ -60,6 +62,7 @@ impl From<Vec<u8>> for Payload {
 }
 
 impl From<&[u8]> for Payload {
+    #[inline]
     fn from(bytes: &[u8]) -> Self {
         Self(bytes.into())
     }

@@ -16,6 +16,7 @@ pub(crate) mod feed;
 mod holds;
 mod journal;
 mod leaf;
+mod leaves;
 mod lifetimes;
 mod observation;
 mod placement;
@@ -30,7 +31,6 @@ mod request;
 pub mod router;
 #[doc(hidden)]
 pub mod salvage;
-mod separator;
 mod sharing;
 mod snapshot;
 mod stopwatch;

@@ -262,6 +262,12 @@ impl Generator {
         Ok(Self { workers, load: load.clone(), timeout })
     }
 
+    /// Gives each value a random length, from none to twice the load's.
+    #[doc(hidden)]
+    pub fn vary_sizes(&mut self) {
+        self.workers.iter_mut().for_each(Worker::vary_sizes);
+    }
+
     /// Runs the load until it is over or `stop` is set. `on_begin` is called when the warm-up is over, on this thread.
     ///
     /// # Errors

@@ -269,6 +269,15 @@ impl<N: Network> Socket<N> {
         count(is_sent, datagram, &mut self.counters);
     }
 
+    /// Like [`Self::send`], for a message that is encoded.
+    pub(crate) fn send_counted(&mut self, to: SocketAddr, channel: u16, body: &[u8]) {
+        let is_too_long = body.len() > crate::MESSAGE_BYTES_MAX;
+        self.counters.messages_too_long += u64::from(is_too_long);
+        self.counters.messages_sent += u64::from(!is_too_long);
+        self.outbox.packer(to).note_waiting(self.way.network().waiting(to));
+        self.send_encoded(to, channel, body);
+    }
+
     /// Like [`Self::send`], for a message that was encoded, counted and found short enough.
     pub(crate) fn send_encoded(&mut self, to: SocketAddr, channel: u16, body: &[u8]) {
         let _ = self

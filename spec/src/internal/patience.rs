@@ -1,12 +1,14 @@
 //! How long a server waits for an answer that is known to be slow.
 //!
 //! The configured timeouts suit fast disks and short messages. With each timeout the server reports [`Facts`], and [`decide`] says
-//! whether it has waited long enough. Safety does not rest on this: it only puts off standing for election, or leaving a view.
+//! whether it has waited long enough. Safety does not rest on this: it only puts off standing for election, leaving a view, or
+//! repeating proposals.
 
 use alloc::vec::Vec;
 
 use crate::command::Value;
 use crate::effect::{Effects, Timer};
+use crate::history::Slot;
 use crate::replica::{Replica, Role};
 use crate::rules::{Phase, Rules};
 use crate::time::{LocalTime, Span};
@@ -39,6 +41,8 @@ pub struct Facts {
     pub reachable: Vec<Reachable>,
     /// Where the first copy of a leader's oldest proposal is still arriving.
     pub proposal_arrives_at: ServerSet,
+    /// A leader's first free slot when its retry timer last ran out.
+    pub next_at_retry: Option<Slot>,
     /// If this server's promise is still being sent: for how long none of it has arrived.
     pub promise_silent_for: Option<Span>,
     /// How long calls wait for its state machine.
@@ -72,7 +76,22 @@ pub fn decide(replica: &Replica<impl Value, impl Rules>, timer: Timer, facts: &F
         (Timer::Election, Role::Follower) if !replica.misses_leader() && awaits_leader(replica, facts) => {
             Verdict::PutOff(config.election_timeout, config.election_spread)
         }
+        // Under load some proposals are always open. They are repeated only once the oldest has waited a whole interval.
+        (Timer::Retry, Role::Leading(leading)) => {
+            match leading.proposals.keys().next().zip(facts.next_at_retry) {
+                Some((&oldest, next)) if oldest >= next => Verdict::PutOff(config.retry_interval, Span::ZERO),
+                _ => Verdict::Expire,
+            }
+        }
         _ => Verdict::Expire,
+    }
+}
+
+/// What to report as [`Facts::next_at_retry`] from this timeout on.
+pub fn next_at_retry(replica: &Replica<impl Value, impl Rules>, timer: Timer, facts: &Facts) -> Option<Slot> {
+    match (timer, replica.role()) {
+        (Timer::Retry, Role::Leading(leading)) => Some(leading.next),
+        _ => facts.next_at_retry,
     }
 }
 
@@ -145,11 +164,21 @@ fn terms(replica: &Replica<impl Value, impl Rules>, patience: Span) -> u64 {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::testing::{ME, OTHER, THIRD, give, leader, prepare, renew, start, with_leases};
+    use crate::testing::{ME, OTHER, THIRD, give, leader, open, prepare, renew, start, with_leases};
 
     fn with_syncs(syncs: &[i64]) -> Facts {
         let of = |(server, &sync)| Reachable { server, round_trip: Span::ZERO, sync: Span(sync) };
         Facts { reachable: [ME, OTHER, THIRD].into_iter().zip(syncs).map(of).collect(), ..Facts::default() }
+    }
+
+    #[test]
+    fn the_retry_timer_is_put_off_only_while_no_proposal_has_waited_an_interval() {
+        let mut replica = leader(with_leases());
+        replica.submit(open(1), &mut Effects::new());
+        let repeats = |next_at_retry| {
+            decide(&replica, Timer::Retry, &Facts { next_at_retry, ..Facts::default() }) == Verdict::Expire
+        };
+        assert_eq!([None, Some(Slot(1)), Some(Slot(2))].map(repeats), [true, false, true]);
     }
 
     #[test]

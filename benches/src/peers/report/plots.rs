@@ -66,7 +66,11 @@ fn series(rows: &[&Row<'_>], drawn: Drawn) -> Vec<Series> {
 
 fn colour(system: System) -> Colour {
     match system {
-        System::Leasehold | System::LeaseholdKeys | System::LeaseholdNetwork => Colour::Blue,
+        System::Leasehold
+        | System::LeaseholdKeys
+        | System::LeaseholdNetwork
+        | System::Baseline
+        | System::BaselineNetwork => Colour::Blue,
         System::Etcd => Colour::Orange,
         System::Openraft => Colour::Green,
         System::Omnipaxos => Colour::Violet,

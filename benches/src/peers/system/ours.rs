@@ -1,14 +1,17 @@
 //! Leasehold: its own servers, and the load of `leasehold bench`.
 
-use std::sync::atomic::AtomicBool;
+use std::process::Command;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
 
 use hdrhistogram::Histogram;
+use leasehold::client::feed::{FeedError, Start, Watcher};
 use leasehold::client::{Client, ClientError, Destination, Pending, poll_status};
 use leasehold::exit::Failure;
-use leasehold::load::{self, Load, Measured, Traced};
+use leasehold::load::{Generator, KeyDistribution, Load, Measured, Traced};
 use leasehold::members::{Contact, Contacts};
+use leasehold::pending::wait;
 use leasehold::status::Standing;
 use leasehold::testbed::{LocalServers, free_addresses};
 use spec::{Change, ServerId, ServerSet};
@@ -17,7 +20,6 @@ use super::super::processor;
 use super::super::syncs::Counter;
 use super::super::work::{Kind, Outcome, PART, QUANTILES, Work, fail};
 use super::{Place, SERVERS, System};
-use crate::servers;
 
 /// How long a fresh cluster may take to answer.
 const FIRST_ANSWER_TIMEOUT: Duration = Duration::from_secs(20);
@@ -29,14 +31,35 @@ const FILLED_AT_ONCE: usize = 1000;
 
 /// Measures one workload on three fresh servers.
 pub(super) fn measure(work: &Work, system: System, place: &Place) -> Result<Outcome, Failure> {
-    let datagram_bytes = (system == System::LeaseholdNetwork).then_some(NETWORK_DATAGRAM_BYTES);
-    let settings = datagram_bytes.map_or_else(String::new, |bytes| format!("datagram_bytes = {bytes}\n"));
-    let mut servers = servers::start(SERVERS, system.authenticated(), &settings, place.data())?;
+    let datagram_bytes = matches!(system, System::LeaseholdNetwork | System::BaselineNetwork)
+        .then_some(NETWORK_DATAGRAM_BYTES);
+    let mut settings = datagram_bytes.map_or_else(String::new, |bytes| format!("datagram_bytes = {bytes}\n"));
+    if work.kind == Kind::Mixed {
+        settings += "groups = 3\n";
+    }
+    let mut servers = start(system, &settings, place)?;
     let mut destination = servers.destination()?;
     destination.datagram_bytes = datagram_bytes.unwrap_or(destination.datagram_bytes);
     let run = |work: &Work, on_begin: &mut dyn FnMut()| {
-        load::run(&destination, &load_of(work), FIRST_ANSWER_TIMEOUT, &AtomicBool::new(false), on_begin)
-            .map_err(Failure::runtime)
+        let stop = AtomicBool::new(false);
+        let mut load = Generator::connect(
+            &destination,
+            &load_of(work),
+            KeyDistribution::Uniform,
+            FIRST_ANSWER_TIMEOUT,
+            &stop,
+        )
+        .map_err(Failure::runtime)?;
+        if work.kind != Kind::Mixed {
+            return load.run(&stop, on_begin).map_err(Failure::runtime);
+        }
+        load.vary_sizes();
+        thread::scope(|scope| {
+            let watcher = scope.spawn(|| watch(&destination, &stop));
+            let measured = load.run(&stop, on_begin).map_err(Failure::runtime);
+            stop.store(true, Ordering::Relaxed);
+            watcher.join().expect("a watcher does not panic").and(measured)
+        })
     };
     work.age(|load| run(load, &mut || {}).map(|measured| measured.operations()))?;
     if work.begins_filled() {
@@ -68,6 +91,31 @@ pub(super) fn measure(work: &Work, system: System, place: &Place) -> Result<Outc
         .with_syncs(counter.map(Counter::stop).transpose()?))
 }
 
+fn start(system: System, settings: &str, place: &Place) -> Result<LocalServers, Failure> {
+    let addresses = free_addresses(SERVERS.into()).map_err(Failure::runtime)?;
+    let mut servers =
+        LocalServers::new(place.data(), addresses, system.authenticated(), |_| settings.into())?;
+    let Some(program) = place.baseline.as_ref().filter(|_| system.is_baseline()) else {
+        return servers.start().map(|()| servers);
+    };
+    servers.log_to_files();
+    for server in 0..SERVERS {
+        servers.init(server)?;
+        servers.launch_by(server, Command::new(program))?;
+    }
+    Ok(servers)
+}
+
+/// Follows every change until `stop` is set.
+fn watch(destination: &Destination, stop: &AtomicBool) -> Result<(), Failure> {
+    let client = Client::connect(destination).map_err(Failure::runtime)?;
+    let mut watcher = wait(Watcher::begin(&client, b"", Start::Now, None)).map_err(Failure::runtime)?;
+    while !stop.load(Ordering::Relaxed) {
+        wait(watcher.advance::<FeedError>(&mut |_| Ok(()))).map_err(Failure::runtime)?;
+    }
+    Ok(())
+}
+
 /// Gives every key a value.
 fn fill(destination: &Destination, keys: u64) -> Result<(), ClientError> {
     let store = Client::connect(destination)?.with_timeout(FIRST_ANSWER_TIMEOUT).store();
@@ -82,7 +130,11 @@ fn load_of(work: &Work) -> Load {
     Load {
         clients: work.clients,
         value_bytes: work.value_bytes,
-        read_share: if work.kind == Kind::Reads { 1.0 } else { 0.0 },
+        read_share: match work.kind {
+            Kind::Reads => 1.0,
+            Kind::Mixed => 0.25,
+            _ => 0.0,
+        },
         keys: work.keys,
         warm_up: work.warm_up,
         duration: work.duration,

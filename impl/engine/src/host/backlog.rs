@@ -54,16 +54,23 @@ impl Backlog {
     }
 
     /// Queues a read, unless it waits already: a slow query must not run once for each repetition. Returns false if too many wait.
+    #[inline]
     pub(super) fn push_read(&mut self, after: Slot, reply_to: ReplyTo, query: Payload) -> bool {
         let Entry::Vacant(new) = self.readers.entry(reply_to) else { return true };
         if self.read_bytes >= WAITING_BYTES_MAX {
             return false;
         }
         self.read_bytes += *new.insert(OVERHEAD_BYTES + query.0.len());
-        self.reads.insert(self.reads.partition_point(|(slot, ..)| *slot <= after), (after, reply_to, query));
+        if self.reads.back().is_none_or(|&(slot, ..)| slot <= after) {
+            self.reads.push_back((after, reply_to, query));
+        } else {
+            self.reads
+                .insert(self.reads.partition_point(|(slot, ..)| *slot <= after), (after, reply_to, query));
+        }
         true
     }
 
+    #[inline]
     pub(super) fn end_read(&mut self, reply_to: ReplyTo) {
         self.read_bytes -= self.readers.remove(&reply_to).unwrap_or(0);
     }
@@ -82,6 +89,7 @@ impl Backlog {
         self.since.get_or_insert(now);
     }
 
+    #[inline]
     pub(super) fn is_full(&self) -> bool {
         self.task_bytes >= WAITING_BYTES_MAX
     }

@@ -58,7 +58,7 @@ impl Task {
 pub(super) enum Output {
     Result(RequestId, Option<(Slot, Payload)>),
     /// A query's answer, and the slot that it reflects.
-    Value(ReplyTo, Result<Vec<u8>, Failure>, Slot),
+    Value(ReplyTo, Result<Payload, Failure>, Slot),
     /// With the slot up to which the state is now a peer's.
     Restored(u64),
     /// A state that is to be freed.
@@ -161,7 +161,7 @@ impl<S: StateMachine> Executor<S> {
             self.latest_call.set(Method::Query);
             self.outputs.push(Output::Value(
                 reply_to,
-                caught(|| self.machine.query(&query.0)),
+                caught(|| self.machine.query(&query.0).into()),
                 self.applier.position(),
             ));
             if should_pause() {
@@ -320,7 +320,9 @@ impl<S: StateMachine> Executor<S> {
         if let ReplyTo::Client { .. } = reply_to {
             let (first, last) = (history.base().max(self.unnoted).next(), self.applier.position());
             let log = NotedLog { notes: &self.notes, history, first, last };
-            if let Some(value) = caught(|| self.machine.query_log(&query.0, &log)).transpose() {
+            if let Some(value) =
+                caught(|| self.machine.query_log(&query.0, &log).map(Payload::from)).transpose()
+            {
                 return self.outputs.push(Output::Value(reply_to, value, last));
             }
         }

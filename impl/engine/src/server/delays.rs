@@ -3,7 +3,7 @@
 use leasehold_transport::Network;
 use leasehold_transport::internal::Key;
 use litemap::LiteMap;
-use spec::{LocalTime, Message, Role, ServerId, ServerSet, Span};
+use spec::{LocalTime, Message, Role, ServerId, ServerSet, Slot, Span};
 
 use super::delivery::{self, proposal_key};
 use super::endpoint::Endpoint;
@@ -25,13 +25,14 @@ pub(super) struct Delays {
     pub(super) resumed_at: Option<LocalTime>,
 }
 
-/// A group's long messages.
+/// A group's messages that are not answered yet.
 #[derive(Debug, Default)]
 pub(super) struct InTransit {
     /// The candidate that was last promised something, and the parts of that promise.
     promise: Option<(ServerId, Vec<Key>)>,
     /// A leader's oldest proposal, and the servers that have had a whole copy of it.
     proposal: Option<(Key, ServerSet)>,
+    pub(super) next_at_retry: Option<Slot>,
 }
 
 impl InTransit {

@@ -31,6 +31,7 @@ const DROPPED_BYTES_MAX: usize = 4 << 20;
 #[derive(Debug, Default)]
 pub(super) struct Batches {
     pub(super) commands: Vec<Command<Payload>>,
+    pub(super) reads: Option<std::ops::Range<spec::ReadId>>,
     pub(super) run: Option<((ServerId, Incarnation), Run<Payload>)>,
 }
 

@@ -1,7 +1,6 @@
 //! Local requests: those of the program that embeds the server, and of its front ends.
 
 use leasehold_transport::Network;
-use spec::{Input, LocalTime};
 
 use super::core::Core;
 use crate::clock::Clock;
@@ -80,22 +79,8 @@ pub(super) fn submit_reads(core: &mut Core<impl Clock, impl Storage, impl Networ
         {
             match hint.filter(|_| !leads) {
                 Some(to) => core.io.endpoint.send(to, id, &PeerMessage::Read { number, query }),
-                None => read(core, id, ReplyTo::Local(number), query, now),
+                None => core.batch_read(id, ReplyTo::Local(number), query),
             }
         }
     }
-}
-
-/// `now` must have been read after the request arrived.
-pub(super) fn read(
-    core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
-    id: u16,
-    reply_to: ReplyTo,
-    query: Payload,
-    now: LocalTime,
-) {
-    let Some(read) = core.groups.get_mut(id).map(|group| group.host.await_read(reply_to, query)) else {
-        return;
-    };
-    core.input_at(id, now, Input::Read(read));
 }

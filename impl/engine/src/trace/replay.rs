@@ -332,6 +332,7 @@ impl ServerRun {
                     let (_, message) = self.own.pop_front().filter(|(group, _)| *group == id)?;
                     Input::Receive { from, incarnation, message }
                 }
+                Input::Read(last) => Input::Read(last.checked_add(1)?),
                 last => Series::begun_by(id, last)?.input(command)?,
             });
         }

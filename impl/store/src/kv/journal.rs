@@ -5,6 +5,7 @@
 
 use std::collections::BTreeSet;
 
+use leasehold_transport::internal::append;
 use serde::{Deserialize, Serialize};
 use spec::Slot;
 use spec::shard::{GroupId, Part, TransactionId};
@@ -84,9 +85,10 @@ pub(super) enum Origin {
 /// The notes on the update that is being applied. Between updates it notes nothing.
 #[derive(Clone, Default, Debug)]
 pub(super) struct Journal {
-    notes: Option<Vec<u8>>,
-    /// The latest update's slot and notes, for the server to take.
-    latest: (Slot, Vec<u8>),
+    /// They stay for the server to take, until the next update begins.
+    notes: Vec<u8>,
+    slot: Slot,
+    is_open: bool,
     /// How many bytes of the notes no rollback undoes.
     lasting: usize,
     origin: Origin,
@@ -104,30 +106,31 @@ impl PartialEq for Journal {
 impl Eq for Journal {}
 
 impl Journal {
-    pub(super) fn begin(&mut self, origin: Origin) {
-        let (_, mut notes) = std::mem::take(&mut self.latest);
-        notes.clear();
-        notes.shrink_to(KEPT_BYTES_MAX);
-        *self = Self { notes: Some(notes), origin, ..Self::default() };
+    pub(super) fn begin(&mut self, slot: Slot, origin: Origin) {
+        self.notes.clear();
+        self.notes.shrink_to(KEPT_BYTES_MAX);
+        (self.slot, self.is_open, self.lasting, self.origin) = (slot, true, 0, origin);
     }
 
-    /// Keeps the notes as those of `slot`, and makes no more.
-    pub(super) fn end(self, slot: Slot) -> Self {
-        Self { latest: (slot, self.notes.unwrap_or_default()), ..Self::default() }
+    /// Keeps the notes, and makes no more.
+    pub(super) fn end(&mut self) {
+        self.keep();
+        self.is_open = false;
     }
 
     /// The notes on the latest update, if that was in `slot`. A machine that wraps the store may keep some updates to itself.
     pub(super) fn latest(&self, slot: Slot) -> &[u8] {
-        if self.latest.0 == slot { &self.latest.1 } else { &[] }
+        if self.slot == slot { &self.notes } else { &[] }
     }
 
     pub(super) fn is_empty(&self) -> bool {
-        self.notes.as_ref().is_none_or(Vec::is_empty)
+        self.notes.is_empty()
     }
 
     pub(super) fn push<S: Serialize>(&mut self, note: &Borrowed<'_, S>) {
-        let extended = |notes| postcard::to_extend(note, notes).expect("byte strings always encode");
-        self.notes = self.notes.take().map(extended);
+        if self.is_open {
+            append(&mut self.notes, note);
+        }
     }
 
     /// Adds a note that holds no step.
@@ -137,7 +140,7 @@ impl Journal {
 
     /// None if no notes are being made.
     pub(super) fn origin(&self) -> Option<Origin> {
-        self.notes.as_ref().map(|_| self.origin)
+        self.is_open.then_some(self.origin)
     }
 
     /// Notes that a change has met a key whose time was up.
@@ -147,11 +150,11 @@ impl Journal {
 
     /// Exempts the notes so far from [`Self::roll_back`].
     pub(super) fn keep(&mut self) {
-        self.lasting = self.notes.as_ref().map_or(0, Vec::len);
+        self.lasting = self.notes.len();
     }
 
     pub(super) fn roll_back(&mut self) {
-        self.notes.iter_mut().for_each(|notes| notes.truncate(self.lasting));
+        self.notes.truncate(self.lasting);
     }
 
     /// Notes that `group` is about to carry out its part of a transaction.
@@ -166,7 +169,7 @@ impl Journal {
     }
 
     pub(super) fn arrived(&mut self, key: &[u8]) {
-        if self.notes.is_some() && self.arrived.last().is_none_or(|last| last != key) {
+        if self.is_open && self.arrived.last().is_none_or(|last| last != key) {
             self.arrived.push(key.to_vec());
         }
     }

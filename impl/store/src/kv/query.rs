@@ -26,11 +26,13 @@ const SEARCHED_LEAVES_MAX: usize = if cfg!(test) { 64 } else { 4096 };
 type Page<T> = (Vec<(Vec<u8>, T)>, bool);
 
 impl Store {
-    pub(super) fn answer(&self, question: &Question) -> Reply {
+    /// The encoded reply.
+    pub(super) fn answer(&self, question: &Question) -> Vec<u8> {
         match question {
-            Question::Get { key } => self.sharing.denial([key.as_slice()], false).unwrap_or_else(|| {
-                self.value(key).map_or(Reply::NotFound, |value| Reply::Found(value.to_vec()))
-            }),
+            Question::Get { key } => match (self.sharing.denial([key.as_slice()], false), self.value(key)) {
+                (None, Some(value)) => return Reply::encode_found(value),
+                (denial, _) => denial.unwrap_or(Reply::NotFound),
+            },
             Question::List { prefix, after } => {
                 let of_record = |record: &Record| record.value().to_vec();
                 let page = self.page(prefix, after.as_deref(), usize::MAX, of_record, Vec::len);
@@ -55,6 +57,7 @@ impl Store {
                 self.contents(partitions, after.as_deref(), usize::MAX)
             }
         }
+        .encode()
     }
 
     pub(super) fn inquire(&self, inquiry: &Inquiry) -> Reply {

@@ -1,5 +1,6 @@
 //! The store's replies.
 
+use leasehold_transport::internal::append;
 use serde::{Deserialize, Serialize};
 use spec::Slot;
 use spec::shard::{GroupId, Partition, TransactionId};
@@ -135,12 +136,23 @@ pub struct Entry {
     pub lives_ms: Option<u64>,
 }
 
+/// Enough for the common replies, apart from a value.
+const SHORT_BYTES: usize = 8;
+
 impl Reply {
-    /// Needs only one allocation for the common replies.
     pub(super) fn encode(&self) -> Vec<u8> {
-        const MORE_BYTES: usize = 8; // In addition to the value.
-        let value = if let Self::Found(value) = self { value.len() } else { 0 };
-        postcard::to_extend(self, Vec::with_capacity(value + MORE_BYTES)).expect("byte strings always encode")
+        let mut encoded = Vec::with_capacity(SHORT_BYTES);
+        append(&mut encoded, self);
+        encoded
+    }
+
+    /// Encodes [`Self::Found`] with one copy of the value.
+    pub(super) fn encode_found(value: &[u8]) -> Vec<u8> {
+        const FOUND: u8 = 4;
+        let mut encoded = Vec::with_capacity(SHORT_BYTES + value.len());
+        append(&mut encoded, &(FOUND, value.len()));
+        encoded.extend_from_slice(value);
+        encoded
     }
 
     /// Whether an encoded reply is one of the first four, which say that a change of one key was carried out.

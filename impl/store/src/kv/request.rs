@@ -313,7 +313,8 @@ impl<B: AsRef<[u8]>> Change<B> {
     #[must_use]
     pub fn encode_into(&self, mut buffer: Vec<u8>) -> Vec<u8> {
         buffer.clear();
-        postcard::to_extend(self, buffer).expect("byte strings always encode")
+        leasehold_transport::internal::append(&mut buffer, self);
+        buffer
     }
 
     /// The keys that it may change.

@@ -94,7 +94,7 @@ impl Sharing {
         if self.shard.is_whole() {
             return None;
         }
-        let (shard, mut owners) = (&self.shard, BTreeSet::new());
+        let (shard, mut owner, mut are_apart) = (&self.shard, None, false);
         for key in keys {
             let partition = self.partition(key);
             let admitted =
@@ -102,14 +102,14 @@ impl Sharing {
             if let Err(Denial::Locked(id)) = admitted {
                 return Some(self.locked(id));
             }
-            owners.insert(shard.owner(partition));
+            let own = shard.owner(partition);
+            are_apart |= *owner.get_or_insert(own) != own;
         }
         let shards = shard.initial_groups();
-        match owners.len() {
-            0 => None,
-            1 => (!owners.contains(&shard.group())).then_some(Reply::Elsewhere { shards }),
-            _ => Some(Reply::Apart { shards }),
+        if are_apart {
+            return Some(Reply::Apart { shards });
         }
+        (owner? != shard.group()).then_some(Reply::Elsewhere { shards })
     }
 
     /// The first locked key with `prefix` after `after`, and the reply for it. While a partition moves in or out, all keys count

@@ -15,7 +15,7 @@ use super::control::RollCall;
 use super::dialect::Dialect;
 use super::holds::Holds;
 use super::journal::Journal;
-use super::lifetimes::{Ages, Lifetimes};
+use super::lifetimes::{Ages, End, Lifetimes};
 use super::quota::{OverQuota, Quota};
 use super::recency::Recency;
 use super::record::Record;
@@ -196,7 +196,7 @@ impl Store {
 
     /// Whether a key is gone for clients, and only waits for a tick to remove it.
     pub(super) fn is_expired(&self, record: &Record) -> bool {
-        self.is_strict() && is_expired(record, &self.lifetimes, &self.sharing)
+        self.is_strict() && is_expired(record.key(), record.end(), &self.lifetimes, &self.sharing)
     }
 
     /// A key's record, as clients see it.
@@ -213,9 +213,9 @@ impl Store {
         let (is_strict, mut existed, mut old_bytes) = (self.is_strict(), false, 0);
         let Self { records, lifetimes, sharing, journal, .. } = self;
         records.put(key, value, |old| {
-            existed = old.is_some_and(|old| !(is_strict && is_expired(old, lifetimes, sharing)));
-            old_bytes = old.map_or(0, pair_bytes);
-            let mut end = old.and_then(Record::end);
+            let mut end = old.and_then(|((_, end), _)| end);
+            existed = old.is_some() && !(is_strict && is_expired(key, end, lifetimes, sharing));
+            old_bytes = old.map_or(0, |(_, value)| key.len() + value.len());
             if let Some(over) = end.take_if(|_| !existed) {
                 lifetimes.remove(key, over);
                 journal.expired(key);
@@ -472,9 +472,9 @@ impl Store {
     }
 }
 
-/// Whether a record's time is up. A key that a transaction has locked stays until that ends.
-fn is_expired(record: &Record, lifetimes: &Lifetimes, sharing: &Sharing) -> bool {
-    record.end().is_some_and(|end| lifetimes.left(end) == 0) && !sharing.is_locked(record.key())
+/// Whether a key's time is up. A key that a transaction has locked stays until that ends.
+fn is_expired(key: &[u8], end: Option<End>, lifetimes: &Lifetimes, sharing: &Sharing) -> bool {
+    end.is_some_and(|end| lifetimes.left(end) == 0) && !sharing.is_locked(key)
 }
 
 fn pair_bytes(record: &Record) -> usize {

@@ -57,7 +57,8 @@ impl Received {
     /// The messages, each with its channel and its body.
     pub fn messages(&self) -> impl Iterator<Item = (u16, &[u8])> {
         let whole = self.whole.iter().map(|(channel, range)| (*channel, &self.datagram[range.clone()]));
-        whole.chain(self.completed.iter().map(|(channel, body)| (*channel, body.as_slice())))
+        // A message that this datagram completes was begun in an earlier one.
+        self.completed.iter().map(|(channel, body)| (*channel, body.as_slice())).chain(whole)
     }
 
     /// A buffer large enough for any datagram.

@@ -1,6 +1,6 @@
 //! Three real replicas with a cluster's timers and back-off, under steady load. Any of their disks may take three terms for a sync; or
-//! proposals and promises take many terms to arrive; or round trips are long. The leader may die or go deaf after any term until it has answered,
-//! and a follower may be catching up for ever. Each setting has one timing.
+//! proposals and promises take many terms to arrive; or round trips are long; or each proposal is lost once. The leader may die or go
+//! deaf after any term until it has answered, and a follower may be catching up for ever. Each setting has one timing.
 
 mod cluster;
 
@@ -14,7 +14,14 @@ pub(super) const DECISION: Decision = Decision {
     name: "patience",
     handler: "patience.rs",
     claim: "a connected majority answers, also if its disks or messages are slow",
-    mistakes: &[SYNCS_UNKNOWN, ROUND_TRIPS_UNKNOWN, PROPOSAL_UNKNOWN, PROMISE_UNKNOWN, DEAD_VOTER_COUNTED],
+    mistakes: &[
+        SYNCS_UNKNOWN,
+        ROUND_TRIPS_UNKNOWN,
+        PROPOSAL_UNKNOWN,
+        PROMISE_UNKNOWN,
+        DEAD_VOTER_COUNTED,
+        PROPOSALS_STAY_YOUNG,
+    ],
     explore: explore::<State>,
 };
 
@@ -30,6 +37,8 @@ const DEAD_VOTER_COUNTED: Mistake = Mistake {
     name: "dead-voter-counted",
     instead: "a leader withholds proposals from the only voter that is up",
 };
+const PROPOSALS_STAY_YOUNG: Mistake =
+    Mistake { name: "proposals-stay-young", instead: "a leader takes each proposal for too young to repeat" };
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct State {
@@ -61,7 +70,14 @@ impl World for State {
     })];
 
     fn initial(variant: Variant) -> Vec<Self> {
-        let fast = Setting { syncs: [0; 3], latency: 1, transfer: 0, renewals: 3, is_one_behind: false };
+        let fast = Setting {
+            syncs: [0; 3],
+            latency: 1,
+            transfer: 0,
+            renewals: 3,
+            is_one_behind: false,
+            is_lossy: false,
+        };
         let disks =
             (0..8).map(|slow| Setting { syncs: [0, 1, 2].map(|it| (slow >> it & 1) * 3 * TERM), ..fast });
         let others = [
@@ -69,6 +85,7 @@ impl World for State {
             Setting { latency: TERM, ..fast },
             Setting { latency: TERM / 8, renewals: TERM, ..fast },
             Setting { is_one_behind: true, ..fast },
+            Setting { is_lossy: true, ..fast },
         ];
         let reported = Reported {
             syncs: !variant.is(SYNCS_UNKNOWN),
@@ -76,6 +93,7 @@ impl World for State {
             proposals: !variant.is(PROPOSAL_UNKNOWN),
             promises: !variant.is(PROMISE_UNKNOWN),
             who_votes: !variant.is(DEAD_VOTER_COUNTED),
+            retries: !variant.is(PROPOSALS_STAY_YOUNG),
         };
         disks
             .chain(others)
@@ -120,12 +138,13 @@ impl World for State {
 
 impl Display for State {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
-        let Setting { syncs, latency, transfer, renewals, is_one_behind } = self.cluster.setting;
+        let Setting { syncs, latency, transfer, renewals, is_one_behind, is_lossy } = self.cluster.setting;
         write!(
             f,
             "A term has {TERM} ticks and {renewals} renewals. The three servers' syncs take {syncs:?} ticks.\n\
-             A message takes {latency}, and {transfer} more if it has a value.{}",
-            if is_one_behind { " A follower is catching up." } else { "" }
+             A message takes {latency}, and {transfer} more if it has a value.{}{}",
+            if is_one_behind { " A follower is catching up." } else { "" },
+            if is_lossy { " The first copy of each proposal is lost." } else { "" }
         )
     }
 }

@@ -17,29 +17,28 @@ impl Store {
         let shape = Shape::of(update);
         let origin = if shape == Shape::Transaction { Origin::Update } else { Origin::Prepared };
         let (founded, removed) = (self.sharing.founded.len(), self.sharing.retired.removed.len());
-        self.journal.begin(origin);
+        self.journal.begin(slot, origin);
         let result = self.apply_encoded(slot, update);
-        let mut journal = std::mem::take(&mut self.journal);
         if shape == Shape::Single && Reply::is_done(&result) {
-            journal.add(&Note::Single { lives_ms: self.lives_after_single(update) });
+            self.journal.add(&Note::Single { lives_ms: self.lives_after_single(update) });
         }
-        for key in journal.take_arrived() {
-            journal.add(&self.records.get(&key).map_or(Note::Left(Key(&key)), |record| Note::Arrived {
+        for key in self.journal.take_arrived() {
+            self.journal.add(&self.records.get(&key).map_or(Note::Left(Key(&key)), |record| Note::Arrived {
                 key: Key(&key),
                 value: Key(record.value()),
                 lives_ms: self.lives(record),
             }));
         }
         for group in (self.sharing.shard.initial_groups()..).take(self.sharing.founded.len()).skip(founded) {
-            journal.add(&Note::Regroup(Regroup::Founded(group)));
+            self.journal.add(&Note::Regroup(Regroup::Founded(group)));
         }
         for &(group, last) in self.sharing.retired.removed.iter().skip(removed) {
-            journal.add(&Note::Regroup(Regroup::Removed(group, last)));
+            self.journal.add(&Note::Regroup(Regroup::Removed(group, last)));
         }
-        if !journal.is_empty() && self.sharing.revision(slot) != slot {
-            journal.add(&Note::Revision(self.sharing.revision(slot)));
+        if !self.journal.is_empty() && self.sharing.revision(slot) != slot {
+            self.journal.add(&Note::Revision(self.sharing.revision(slot)));
         }
-        self.journal = journal.end(slot);
+        self.journal.end();
         result
     }
 

@@ -1,11 +1,11 @@
 //! The servers of the model of patience, with their disks, timers and links.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use spec::internal::patience::{self, Facts, Reachable, Verdict};
 use spec::{
     Command, Config, Delivery, Durable, Effect, Effects, Input, LocalTime, Message, Outcome, Paxos, Replica,
-    Role, ServerId, ServerSet, Span, Timer, When,
+    Role, ServerId, ServerSet, Slot, Span, Timer, View, When,
 };
 
 use crate::random::Random;
@@ -24,6 +24,8 @@ pub(super) struct Setting {
     pub(super) renewals: i64,
     /// Whether each leader takes one follower for a server that is catching up.
     pub(super) is_one_behind: bool,
+    /// Whether the first copy of each proposal is lost.
+    pub(super) is_lossy: bool,
 }
 
 /// Which facts the handlers are told.
@@ -34,6 +36,7 @@ pub(super) struct Reported {
     pub(super) proposals: bool,
     pub(super) promises: bool,
     pub(super) who_votes: bool,
+    pub(super) retries: bool,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
@@ -56,6 +59,9 @@ struct Server {
     sent: Vec<(i64, Addressed)>,
     /// The requests and reads that it has answered since it last stood for election.
     answers: (u32, u32),
+    next_at_retry: Option<Slot>,
+    /// The proposals of which a copy was lost.
+    lost: BTreeSet<(ServerId, View, Slot)>,
 }
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
@@ -81,7 +87,7 @@ impl Cluster {
                 LocalTime(0),
                 &mut effects[usize::from(me.0)],
             );
-            let (timers, durable_at, held, sent, answers) = Default::default();
+            let (timers, durable_at, held, sent, answers, next_at_retry, lost) = Default::default();
             Server {
                 replica: replica.expect("the configuration is safe"),
                 timers,
@@ -89,6 +95,8 @@ impl Cluster {
                 held,
                 sent,
                 answers,
+                next_at_retry,
+                lost,
             }
         });
         let mut cluster = Self { setting, fault: None, reported, servers, now: 0, random: Random::new(0, 0) };
@@ -190,12 +198,18 @@ impl Cluster {
             promise_silent_for: promises
                 .map(|it| Span(if in_touch.contains(it.0) { 0 } else { i64::MAX }))
                 .min(),
+            next_at_retry: if reported.retries {
+                self.servers[usize::from(me.0)].next_at_retry
+            } else {
+                Some(Slot::NONE)
+            },
             ..Facts::default()
         }
     }
 
     fn time_out(&mut self, me: ServerId, timer: Timer, armed_for: i64) {
         let (facts, now) = (self.facts(me, armed_for), self.now);
+        self.at(me).next_at_retry = patience::next_at_retry(&self.at(me).replica, timer, &facts);
         match patience::decide(&self.at(me).replica, timer, &facts) {
             Verdict::Expire => self.give(me, Input::Timeout(timer)),
             Verdict::PutOff(after, spread) => {
@@ -248,7 +262,14 @@ impl Cluster {
     }
 
     fn send(&mut self, me: ServerId, (to, message): Addressed) {
-        let Setting { latency, transfer, is_one_behind, .. } = self.setting;
+        let Setting { latency, transfer, is_one_behind, is_lossy, .. } = self.setting;
+        if let Message::Propose { view, slot, .. } = message
+            && is_lossy
+            && to != me
+            && self.at(me).lost.insert((to, view, slot))
+        {
+            return;
+        }
         if is_one_behind && matches!(message, Message::Propose { .. }) {
             let behind = self.in_touch(me).iter().filter(|&it| it != me).take(1).collect();
             let up = if self.reported.who_votes { self.in_touch(me) } else { SERVERS.into_iter().collect() };
