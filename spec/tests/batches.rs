@@ -53,8 +53,15 @@ fn a_batch_longer_than_a_run_of_votes_is_voted_for_whole() {
     let proposals =
         Proposals { view: VIEW, first: Slot(1), committed: Slot::NONE, commands: commands(66_000) };
     let batch = Batch::Receive((VIEW.leader, 0), Run::Propose(proposals));
-    let sent = step_batch(&mut follower, batch, NOW, &mut Effects::new()).unwrap();
-    assert_eq!(sent.run, Run::Accept(Votes { view: VIEW, first: Slot(2), count: u16::MAX }));
+    let mut effects = Effects::new();
+    step_batch(&mut follower, batch, NOW, &mut effects).into_iter().for_each(|sent| sent.list(&mut effects));
+    let (mut written, mut accepted) = (Vec::new(), Vec::new());
+    effects.drain().for_each(|effect| match effect {
+        spec::Effect::Persist(spec::Record::Vote { slot, .. }) => written.push(slot.0),
+        spec::Effect::Send { message: Message::Accept { slot, .. }, .. } => accepted.push(slot.0),
+        _ => {}
+    });
+    assert!(written == accepted && written.into_iter().eq(1..=66_000));
     assert_eq!(follower.history().last(), Slot(66_000));
 }
 

@@ -591,6 +591,16 @@ mod tests {
     }
 
     #[test]
+    fn a_quiet_group_drops_the_values_that_a_compaction_has_kept_only_when_memory_is_short() {
+        let mut progress = Progress::since(Slot(20));
+        progress.compact();
+        progress.release_if_due(Slot(21), 0, SnapshotPolicy::default());
+        assert_eq!(progress.keeps_after(), Slot(20));
+        progress.release_all();
+        assert_eq!(progress.keeps_after(), Slot::LAST);
+    }
+
+    #[test]
     fn servers_take_turns_at_snapshots() {
         let policy = SnapshotPolicy { slots: 90, bytes: 300 };
         let first = |me| policy.first(me, 3);
