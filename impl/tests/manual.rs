@@ -1,6 +1,10 @@
-//! The tables of `docs/reference.md` are the doc comments of the settings and exit codes. `UPDATE_DOCS=1` writes them.
+//! The tables of `docs/reference.md` come from `--help`, and from the doc comments of the settings and exit codes.
+//! `UPDATE_DOCS=1` writes them.
 
+use std::process::Command;
 use std::{env, fs};
+
+use leasehold::config::NodeConfig;
 
 /// A row for each field or variant of `item` to which `label` gives a name.
 fn rows(source: &str, item: &str, label: fn(&str) -> Option<String>) -> String {
@@ -20,21 +24,47 @@ fn rows(source: &str, item: &str, label: fn(&str) -> Option<String>) -> String {
 fn setting(field: &str) -> Option<String> {
     let name = field.strip_prefix("pub ")?.split_once(':')?.0;
     // No file has the first two, and the last is deprecated.
-    (!["base", "resolver", "memory_log"].contains(&name)).then(|| format!("`{name}`"))
+    (!["base", "resolver", "memory_log"].contains(&name)).then(|| format!("`{name}` | {}", default_of(name)))
+}
+
+/// A setting's default, if that is a number or a truth value. The others' comments name theirs.
+fn default_of(name: &str) -> String {
+    let least: NodeConfig = toml::from_str("server = 0\ndata = ''\nservers = []").unwrap();
+    let (fields, start) = (format!("{least:#?}"), format!("    {name}: "));
+    let value = fields.lines().find_map(|line| line.strip_prefix(&start)?.strip_suffix(','));
+    match name {
+        "server" | "data" | "servers" => "required".into(),
+        _ => value
+            .filter(|&it| it == "false" || it.parse::<u64>().is_ok())
+            .map(|it| format!("`{it}`"))
+            .unwrap_or_default(),
+    }
+}
+
+fn commands() -> String {
+    let help = Command::new(env!("CARGO_BIN_EXE_leasehold")).arg("--help").output().unwrap().stdout;
+    let help = String::from_utf8(help).unwrap();
+    let listed =
+        help.split_once("Commands:\n").unwrap().1.lines().map_while(|line| line.trim().split_once(' '));
+    listed
+        .filter(|(name, _)| *name != "help")
+        .map(|(name, about)| format!("| `{name}` | {}. |\n", about.trim()))
+        .collect()
 }
 
 #[test]
-fn the_reference_has_every_setting_and_exit_code() {
+fn the_reference_has_every_command_setting_and_exit_code() {
     let settings = rows(include_str!("../node/src/config.rs"), "struct NodeConfig {", setting)
         + &rows(include_str!("../node/src/config/configuration.rs"), "struct Configuration {", setting);
     let codes = rows(include_str!("../node/src/exit.rs"), "enum Exit {", |variant| {
         Some(variant.split_once(" = ")?.1.trim_end_matches(',').into())
     });
     let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/reference.md");
-    for (name, rows) in [("setting", settings), ("exit code", codes)] {
+    for (name, rows) in [("command", commands()), ("setting", settings), ("exit code", codes)] {
         let page = fs::read_to_string(path).unwrap();
         let [from, to] = ["", "/"].map(|end| page.find(&format!("<!-- {end}{name}s -->")).expect(name));
-        let table = format!("<!-- {name}s -->\n| {name} | meaning |\n| --- | --- |\n{rows}");
+        let columns = if name == "setting" { "default | meaning |\n| --- " } else { "meaning |\n" };
+        let table = format!("<!-- {name}s -->\n| {name} | {columns}| --- | --- |\n{rows}");
         if env::var_os("UPDATE_DOCS").is_some() {
             fs::write(path, [&page[..from], &table, &page[to..]].concat()).unwrap();
         } else {

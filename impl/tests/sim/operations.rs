@@ -71,7 +71,7 @@ fn every_message_is_true_and_every_reader_right_whichever_command_is_interrupted
     println!("| --- | ---: | ---: | ---: | ---: | ---: |");
     for activity in Activity::COMMANDS.into_iter().chain(Activity::OTHERS) {
         let Count { done, failed, killed, paused, resumed, .. } = counts.of(activity);
-        println!("| {activity:?} | {done} | {failed} | {killed} | {paused} | {resumed} |");
+        println!("| {} | {done} | {failed} | {killed} | {paused} | {resumed} |", label(activity));
     }
     if runs >= seeds::MANY {
         assert_tries_everything(&counts);
@@ -96,4 +96,34 @@ fn a_run_follows_from_its_seed() {
     let mut scenario = Scenario::of_seed(1);
     scenario.plan.faults_for = millis(3_000);
     assert_eq!(scenario.run().unwrap(), scenario.run().unwrap(), "event by event, as the trace's hash says");
+}
+
+/// An activity's name in the manual's table.
+fn label(activity: Activity) -> &'static str {
+    match activity {
+        Activity::MembersAdd => "`members add`",
+        Activity::MembersRemove => "`members remove`",
+        Activity::MembersSet => "`members set`",
+        Activity::MembersReplace => "`members replace`",
+        Activity::GroupsAdd => "`groups add`",
+        Activity::GroupsAddAt => "`groups add --at`",
+        Activity::GroupsSpread => "`groups spread`",
+        Activity::GroupsRemove => "`groups remove`",
+        Activity::Export => "`kv export`",
+        Activity::Watch => "`kv watch`",
+        Activity::WatchMoments => "`kv watch --moments`",
+        Activity::Refound => "`refound`",
+        Activity::Write => "write",
+        Activity::Read => "read",
+        Activity::List => "list of keys",
+        Activity::CountKeys => "count of keys",
+        Activity::Move => "move of a partition",
+        Activity::Expiry => "expiry of a key",
+        Activity::Effect => "change that a watch reports",
+        Activity::Moment => "cut that a watch reports",
+        Activity::SwitchedOff => "message `may be switched off`",
+        Activity::NothingChanged => "message `nothing was changed`",
+        Activity::AllWell => "message `all well`",
+        _ => panic!("{activity:?} needs a label"),
+    }
 }
