@@ -84,6 +84,23 @@ peers() {
     cp "$raw/peers/updates.svg" docs/measurements
 }
 
+# OLD names that release's program, if it is built already.
+last-release() {
+    local old=${OLD:-} release
+    if [[ -z $old ]]; then
+        release=$(sed -n 's/^readonly RELEASES=(.* \(.*\))$/\1/p' ci/releases.sh)
+        git archive --prefix "$release/" "$release" | tar --extract --directory "$target"
+        (cd "$target/$release" && cargo build --quiet --locked --release --package leasehold-cli --target-dir target)
+        old=$target/$release/target/release/leasehold-cli
+    fi
+    against() { ci/benches.sh peers --out "$raw/last-release" --json --baseline "$old" --rounds 5 --seconds 2 --warm-up 0.5 "$@"; }
+    {
+        against --only leasehold --work updates,reads,mixed,fail-over
+        against --only leasehold-network,baseline-network --work updates --clients 256
+        against --only leasehold --work updates --clients 256 --keys 1000000
+    } | tee "$raw/last-release.json" | tables last_release --slurp
+}
+
 million-keys() {
     compare million --rounds 3 --seconds 3 --warm-up 1 --work updates --clients 256 --keys 1000000 --only leasehold,openraft,omnipaxos
 }
@@ -138,7 +155,7 @@ simulate() {
 }
 
 simulation() {
-    tables 'header(["groups", "seeds", "simulated minutes", "updates", "reads", "payments", "moves of keys", "groups added; removed",
+    tables 'header(["groups", "seeds", "simulated minutes", "updates", "reads", "payments", "moves of keys", "groups added", "groups removed",
         "longest silence, ms"])' --null-input
     simulate 1000 random::whatever
     simulate 100 random::payments
@@ -151,8 +168,8 @@ elections() {
 }
 
 long-distance() {
-    echo '| link | MB | TCP in Mbit/s: CUBIC; BBR | snapshot | catch-up | export | share of TCP |'
-    echo '| --- | ---: | ---: | ---: | ---: | ---: | ---: |'
+    echo '| link | MB | CUBIC, Mbit/s | BBR, Mbit/s | snapshot | its bytes | catch-up | its bytes | export | its bytes | share of TCP |'
+    echo '| --- | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: |'
     ci/wide.sh
 }
 

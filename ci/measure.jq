@@ -10,9 +10,10 @@ def quantile($part): sort | (.[(length - 1) * $part | floor] + .[(length - 1) * 
 
 # Criterion's rows: one table for each set of setups.
 def cluster:
-    def cell: .mean.point_estimate as $nanos | [($nanos / 1e6 | milliseconds), (.throughput.Elements // empty | "\(. * 1e9 / $nanos | whole)/s")] | join("; ");
+    def cell: .mean.point_estimate as $nanos | (.throughput.Elements // 1) as $count
+        | if $count > 1 then "\($count * 1e9 / $nanos | whole)/s" else $nanos / 1e6 | milliseconds end;
     group_by(.function_id) | map(sort_by(.value_str)) | group_by(map(.value_str)) | sort_by(-length)
-    | map([header(["row", .[0][].value_str]),
+    | map([header(["row", (.[0][].value_str | sub("no keys"; "plain") | sub("keys"; "encrypted"))]),
            (sort_by(.[0] | [(.function_id | split(",")[0]), .throughput.Elements])[] | [.[0].function_id, (.[] | cell)] | row)] | join("\n"))
     | join("\n\n");
 
@@ -26,18 +27,34 @@ def checker:
       ($variants | map(select(.control | not))
        | "`model variants` finds \(map(select(.fell)) | length) of \(length) broken rules. Their searches take \(map(.seconds) | add | whole) s in all.");
 
+def spread(show): "\(quantile(0.5) | show) (\(min | show)–\(max | show))";
+def work: {"cold-start": "cold start", "fail-over": "leader killed", standstill: "leader paused", replacement: "follower replaced"}[.work] // .work;
+# A figure of this result over that of another, round by round.
+def over($other; figure): [.rounds, $other.rounds] | transpose | map((.[0] | figure) / (.[1] | figure)) | spread(decimals(2));
+def like($run; $system): . as $it | first($run.results[] | select([.system, .work, .clients] == [$system, $it.work, $it.clients])) // null;
+
+# A table for each figure.
 def peers:
-    def cell:
-        if .longest_pause_ms then .longest_pause_ms | "\(.median | whole); \(.max | whole) ms"
-        else "\(.ops_per_s | "\(.median | whole)/s (\(.min | whole)–\(.max | whole))"); \(.p99_us.median / 1000 | decimals(1)) ms; \(.processor_us.median | decimals(1)) µs" end
-        + (.leasehold_times_as_fast | if . then " (×\(decimals(2)))" else "" end);
-    def work: {"cold-start": "cold start", "fail-over": "leader killed", standstill: "leader paused", replacement: "follower replaced"}[.work] // .work;
     . as $run
-    | header(["workload", "clients", (.systems[] | {leasehold: "Leasehold", "leasehold-keys": "with keys", "leasehold-network": "keys, 1,200 B"}[.name] // "\(.name) \(.version | split(" ")[0] | rtrimstr(","))")]),
-      (.results[] | select(.system == "leasehold") | . as $ours
-       | [work, (.clients | whole),
-          ($run.systems[].name as $name | $run.results | map(select([.system, .work, .clients] == [$name, $ours.work, $ours.clients]) | cell)[0])]
-       | row);
+    | def name: {leasehold: "Leasehold", "leasehold-keys": "encrypted", "leasehold-network": "encrypted, 1,200 B"}[.name] // "\(.name) \(.version | split(" ")[0] | rtrimstr(","))";
+      def table($title; $systems; cell):
+          header([$title, "clients", ($systems[] | name)]),
+          (.results[] | select(.system == "leasehold") | [work, (.clients | whole), (like($run; $systems[].name) | if . then cell else null end)] | row);
+      if .results[0].longest_pause_ms then table("pause, ms"; .systems; [.rounds[].longest_pause_ms] | spread(whole))
+      else table("operations a second"; .systems; [.rounds[].ops_per_s] | spread(whole)), "",
+           table("Leasehold's rate over theirs"; .systems[1:]; . as $other | like($run; "leasehold") | over($other; .ops_per_s)), "",
+           table("99th percentile, ms"; .systems; [.rounds[].latency_us.p99 / 1000] | spread(decimals(1))), "",
+           table("processor time, µs"; .systems; [.rounds[].processor_us] | spread(decimals(1)))
+      end;
+
+# Runs of `benches peers --baseline`, each with two systems.
+def last_release:
+    header(["over the last release's", "clients", "rate", "processor time", "pause"]),
+    (.[] | . as $run | .results[] | select(.system == $run.systems[0].name) | like($run; $run.systems[1].name) as $old
+     | [work + (if $run.systems[0].authenticated then ", encrypted, 1,200 B" elif $run.keys > 1000 then ", \($run.keys | whole) keys" else "" end),
+        (.clients | whole),
+        if .longest_pause_ms then null, null, over($old; .longest_pause_ms) else over($old; .ops_per_s), over($old; .processor_us), null end]
+     | row);
 
 # A table whose columns are separated by several spaces.
 def aligned_text: split("\n") | map(select(test("\\S")) | [scan("\\S+(?: \\S+)*")]) | header(.[0]), (.[1:][] | row);

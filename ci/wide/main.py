@@ -109,9 +109,9 @@ def compare(program: str, shape: Shape, size: int) -> None:
     with closing(Link(shape)) as link:
         rounds = [one_round(link, program, size) for _ in range(int(os.environ.get("ROUNDS", "3")))]
     of = {name: median(figures[name] for figures in rounds) for name in rounds[0]}
-    ours = [f"{of[name] / of['cubic']:.2f}; {of[name + ' sent']:.2f}" for name in ["snapshot", "catch-up", "export"]]
+    ours = [f"{of[name] / of['cubic']:.2f} | {of[name + ' sent']:.2f}" for name in ["snapshot", "catch-up", "export"]]
     print(
-        f"| {shape} | {size // MB} | {of['cubic']:.1f}; {of['bbr']:.1f} | {' | '.join(ours)} | {of['share']:.2f} |",
+        f"| {shape} | {size // MB} | {of['cubic']:.1f} | {of['bbr']:.1f} | {' | '.join(ours)} | {of['share']:.2f} |",
         flush=True,
     )
 

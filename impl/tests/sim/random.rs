@@ -57,7 +57,7 @@ fn run_all(count: u64, plan: impl Fn(u64) -> Plan + Sync) -> Option<Findings> {
     let groups = if plan(0).shards == 0 { "one" } else { "several" };
     let (runs, minutes) = (all.len(), sum.simulated_ms / 60_000);
     println!(
-        "\n| {groups} | {runs} | {minutes} | {acknowledged} | {reads} | {payments} | {moves} | {founded}; {removed} | {silent_ms} |"
+        "\n| {groups} | {runs} | {minutes} | {acknowledged} | {reads} | {payments} | {moves} | {founded} | {removed} | {silent_ms} |"
     );
     (runs as u64 >= count).then_some(sum)
 }
