@@ -263,7 +263,6 @@ impl Generator {
     }
 
     /// Gives each value a random length, from none to twice the load's.
-    #[doc(hidden)]
     pub fn vary_sizes(&mut self) {
         self.workers.iter_mut().for_each(Worker::vary_sizes);
     }
