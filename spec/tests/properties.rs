@@ -5,7 +5,9 @@
 
 use proptest::prelude::Rng;
 use proptest::test_runner::{Config as Cases, RngAlgorithm, TestCaseError, TestRng, TestRunner};
-use spec::internal::{Batch, Proposals, Run, SendRun, Votes, equals_its_inputs, step_batch};
+use spec::internal::{
+    Batch, Proposals, Run, SendRun, Votes, equals_its_inputs, equals_its_reads, step_batch,
+};
 use spec::{
     Change, Command, Durable, Effects, LocalTime, Membership, Paxos, Replica, ServerId, SessionId, Slot,
     Span, Update, View,
@@ -93,8 +95,7 @@ fn any_batch(replica: &Replica<u8>, rng: &mut TestRng) -> Batch<u8> {
     let commands = (0..count).map(command).collect();
     let mut near = |slot: Slot| Slot(slot.0 + below(2) + below(2));
     let (low, high) = (near(history.committed()), near(history.last()));
-    match below(6) {
-        5 => Batch::Read(1000..1000 + count),
+    match below(5) {
         0 => Batch::Submit(commands),
         1 if view.leader != replica.config().me => Batch::Receive(
             (view.leader, incarnation),
@@ -117,6 +118,7 @@ fn a_batch_equals_its_single_inputs() {
         while let Some(event) = schedule.step() {
             let Event::Input { id, now, .. } = event else { continue };
             let (mut replica, mut own) = (schedule.group.server(id).replica.clone().unwrap(), None);
+            proptest::prop_assert!(equals_its_reads(&replica, 1000..1009, now), "reads at {replica:?}");
             for _ in 0..12 {
                 let batch = own.take().unwrap_or_else(|| any_batch(&replica, &mut rng));
                 proptest::prop_assert!(

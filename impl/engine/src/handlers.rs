@@ -5,7 +5,7 @@
 //! variant is chosen when a server starts.
 
 use spec::internal::{Batch, SendRun, patience};
-use spec::{Config, ConfigError, Durable, Effect, Effects, LocalTime, Span};
+use spec::{Command, Config, ConfigError, Durable, Effect, Effects, LocalTime, Slot, Span};
 
 use crate::payload::Payload;
 use crate::rule_set::RuleSet;
@@ -100,11 +100,12 @@ pub(crate) fn step_batch(
     batch: Batch<Payload>,
     now: LocalTime,
     effects: &mut Effects<Payload>,
+    voted: &mut Vec<(Slot, Command<Payload>)>,
 ) -> Option<SendRun<Payload>> {
     #[cfg(feature = "variants")]
     return spec::internal::under(rules, replica, |replica| {
-        spec::internal::step_batch(replica, batch, now, effects)
+        spec::internal::step_batch_with_votes(replica, batch, now, effects, voted)
     });
     #[cfg(not(feature = "variants"))]
-    spec::internal::step_batch(replica, batch, now, effects)
+    spec::internal::step_batch_with_votes(replica, batch, now, effects, voted)
 }

@@ -115,7 +115,7 @@ pub struct NodeConfig {
     pub snapshot_bytes: u64,
     /// The address of this server's HTTP status page; off by default. Anyone who can reach it can read it.
     pub page: Option<SocketAddr>,
-    /// Whether the page may be served beyond this machine.
+    /// Whether the page may be served beyond this computer.
     #[serde(default)]
     pub page_public: bool,
     /// Host names that the page accepts, besides `localhost` and IP addresses. Refusing others prevents DNS rebinding.
@@ -148,7 +148,7 @@ pub struct NodeConfig {
     /// The `name`, public `key` and `role` of each authorised client: `read-only`, `read-write` or `operator`.
     #[serde(default)]
     pub clients: Vec<ClientKeys>,
-    /// Run without keys: anyone who can reach the servers can read and change everything. On loopback only.
+    /// Run without encryption: anyone who can reach the servers can read and change everything. On loopback only.
     #[serde(default)]
     pub insecure: bool,
     /// Resolves the host names in `servers`; the system resolver, unless the application sets another.

@@ -227,6 +227,13 @@ impl Recorder {
         self.input(group, now, first);
     }
 
+    pub(crate) fn reads(&mut self, group: u16, now: LocalTime, mut reads: std::ops::Range<spec::ReadId>) {
+        let Some(first) = reads.next() else { return };
+        self.note_deeds();
+        reads.for_each(|_| self.frame.extend_from_slice(&NEXT_BARE));
+        self.input(group, now, &Input::Read(first));
+    }
+
     pub(crate) fn input(&mut self, group: u16, now: LocalTime, input: &Input<Payload>) {
         self.note_deeds();
         let is_own = matches!(input, Input::Receive { from, .. } if *from == self.origin.server);

@@ -9,7 +9,7 @@ use std::fmt::Debug;
 
 use litemap::LiteMap;
 use spec::internal::input_kinds::{InputKind, PATIENT_RENEWAL, kind_of};
-use spec::internal::{Batch, patience, step_batch};
+use spec::internal::{Batch, patience, step_batch, step_reads};
 use spec::{
     Command, Delivery, Durable, Effect, Effects, Input, LocalTime, Message, Record, Role, ServerId, Slot,
     Span, Timer, When,
@@ -270,6 +270,12 @@ impl ServerRun {
         self.latest = self.latest + since;
         self.given = Some((id, input.clone()));
         self.is_all_done()?;
+        let reads = match input {
+            Input::Read(first) if !self.further.is_empty() => {
+                Some(first..first.saturating_add(1 + self.further.drain(..).len() as u64))
+            }
+            _ => None,
+        };
         let (now, is_single) = (self.latest, self.further.is_empty());
         let batch = if is_single { None } else { self.take_batch(id, input.clone()) };
         if !is_single && batch.is_none() {
@@ -316,7 +322,10 @@ impl ServerRun {
             batch.map(|batch| step_batch(&mut group.replica, batch, now, &mut self.effects)),
             patient_until,
         ) {
-            (None, None) => group.replica.step(input, now, &mut self.effects),
+            (None, None) => match reads {
+                Some(reads) => step_reads(&mut group.replica, reads, now, &mut self.effects),
+                None => group.replica.step(input, now, &mut self.effects),
+            },
             (None, Some(until)) => patience::renew(&mut group.replica, until - now, now, &mut self.effects),
             (Some(send), _) => send.into_iter().for_each(|send| send.list(&mut self.effects)),
         }
@@ -332,7 +341,6 @@ impl ServerRun {
                     let (_, message) = self.own.pop_front().filter(|(group, _)| *group == id)?;
                     Input::Receive { from, incarnation, message }
                 }
-                Input::Read(last) => Input::Read(last.checked_add(1)?),
                 last => Series::begun_by(id, last)?.input(command)?,
             });
         }
