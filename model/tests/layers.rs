@@ -23,7 +23,7 @@ const TRANSPORT: Package = Package {
     source: concat!(env!("CARGO_MANIFEST_DIR"), "/../impl/transport/src"),
     roots: &["crate"],
     layers: &[
-        &["system"],
+        &["encode", "system"],
         &["datagram", "network"],
         &["secure"],
         &["socket"],
