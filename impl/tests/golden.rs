@@ -21,7 +21,7 @@ use leasehold::wire::{
     Answer, Ask, Edition, Event, Fenced, LogExtent, Request, Response, Settings, SnapshotAsk, SnapshotPiece,
     StateHash,
 };
-use leasehold_engine::internal::{AddedMessage, PeerMessage};
+use leasehold_engine::internal::{AddedMessage, PeerMessage, SyncTimes};
 use leasehold_transport::datagram::{DATAGRAM_BYTES_MIN, Packer, Unpacker};
 use leasehold_transport::{Origin, Sender, decode};
 use spec::shard::{Move, TransactionId};
@@ -687,6 +687,14 @@ fn messages_of_old_are_understood() {
             received.messages().map(|(group, body)| (group, PeerMessage::decode(body))).collect();
         assert_eq!(frames, [(260, Ok(message))]);
     }
+}
+
+#[test]
+fn the_report_of_a_slow_sync_keeps_its_bytes() {
+    let message = AddedMessage::SlowSync(SyncTimes { sync: Span(300), idle_for: Span(2) });
+    let bytes = postcard::to_allocvec(&message.body()).unwrap();
+    assert_eq!(bytes, b"\x7d\x01\xd8\x04\x04");
+    assert_eq!(AddedMessage::decode(&bytes), Some(message));
 }
 
 #[test]

@@ -14,7 +14,7 @@ pub use crate::host::consistency::diverged;
 pub use crate::host::executor::{Taken, frozen_state};
 use crate::host::{Done, chain};
 use crate::payload::Payload;
-pub use crate::peer_message::{AddedMessage, PeerMessage};
+pub use crate::peer_message::{AddedMessage, PeerMessage, SyncTimes};
 pub use crate::prefetch::touch_all;
 use crate::reason::Reason;
 pub use crate::rule_set::{RuleSet, rule_set, rules_of_process};

@@ -87,6 +87,13 @@ fn payments_between_groups_are_whole_whatever_faults_strike_while_keys_move() {
     assert!(sum.founded > 0 && sum.removed > 0, "{sum:?}");
 }
 
+/// In this run a candidate restarts, and the last syncs of the only majority were slow.
+#[needs::long]
+#[test]
+fn a_slow_sync_that_has_ended_does_not_put_off_the_election() {
+    run_store(&Plan::of_seed(91_040).with_shards()).unwrap_or_else(|report| panic!("{report}"));
+}
+
 #[needs::long]
 #[test]
 fn a_run_follows_from_its_seed() {

@@ -6,7 +6,7 @@ use leasehold_engine::rng::Rng;
 use leasehold_node::config::NodeConfig;
 use leasehold_node::node::GROUP;
 use leasehold_testkit::internal::checks::replay;
-use leasehold_testkit::internal::hardware::machine::NEVER;
+use leasehold_testkit::internal::hardware::machine::{Machine, NEVER};
 use leasehold_testkit::internal::hardware::routers::one_of;
 use leasehold_testkit::internal::world::World;
 use spec::{Role, Span, View};
@@ -104,4 +104,39 @@ fn a_leader_whose_clock_stops_is_replaced_though_no_election_timer_runs_out() {
         assert!(world.now < deadline, "{}", world.report("nobody else leads"));
         world.advance(true, false).unwrap();
     }
+}
+
+#[test]
+fn followers_with_idle_disks_do_not_wait_for_a_candidate_that_has_restarted() {
+    let (world, sync) = (&mut calmed(ledger_world(&calm(0).plan)), millis(3_000));
+    world.servers.iter().for_each(|it| it.hardware.borrow_mut().every_sync = Some(sync));
+    world.silence.allow(sync.times(20));
+    world.heal();
+    let first = serve(world, sync.times(30), "after the start").unwrap();
+    world.end(first.leader.0.into(), Fault::Kill, Span::ZERO);
+    world.servers[usize::from(first.leader.0)].starts_at = NEVER;
+    // A later view that both have promised, if nobody attempts a higher one.
+    let common_view = |world: &World| {
+        let states =
+            world.servers.iter().filter_map(|it| Some(it.process.as_ref()?.replica(GROUP)?.durable()));
+        let lowest = states.clone().map(|it| it.promised).min().filter(|&it| it > first);
+        lowest.filter(|_| lowest == states.map(|it| it.attempted.max(it.promised)).max())
+    };
+    while common_view(world).is_none() {
+        world.advance(true, false).unwrap();
+    }
+    let view = common_view(world).unwrap();
+    world.servers[usize::from(view.leader.0)].hardware.borrow_mut().every_sync = None;
+    world.end(view.leader.0.into(), Fault::Kill, Span::ZERO);
+    let durable = |world: &World| world.servers.iter().map(|it| it.hardware.borrow().position).sum::<u64>();
+    let has_stood = |it: &Machine| it.replicas().any(|(_, replica)| replica.durable().attempted > view);
+    let mut last_sync = (durable(world), world.now);
+    while !world.servers.iter().any(has_stood) {
+        if durable(world) != last_sync.0 {
+            last_sync = (durable(world), world.now);
+        }
+        world.advance(true, false).unwrap();
+    }
+    let idle = Span(world.now - last_sync.1);
+    assert!(idle < millis(2_000), "nobody stood for {idle:?} ns after the last sync");
 }

@@ -30,6 +30,8 @@ pub struct Reachable {
     pub round_trip: Span,
     /// How long its last sync took, or its pending one has taken so far if that is longer.
     pub sync: Span,
+    /// For how long it has had no sync pending.
+    pub disk_idle_for: Span,
 }
 
 /// What a server knows when a timer runs out.
@@ -39,6 +41,8 @@ pub struct Facts {
     pub overdue: Span,
     /// Who can answer.
     pub reachable: Vec<Reachable>,
+    /// How old a member's last report about its disk can be.
+    pub report_age_max: Span,
     /// Where the first copy of a leader's oldest proposal is still arriving.
     pub proposal_arrives_at: ServerSet,
     /// A leader's first free slot when its retry timer last ran out.
@@ -67,7 +71,9 @@ pub fn decide(replica: &Replica<impl Value, impl Rules>, timer: Timer, facts: &F
     let config = replica.config();
     match (timer, replica.role()) {
         (Timer::Renew, Role::Leading(leading)) => {
-            let Some(patience) = for_quorum(replica, Phase::Two, facts, true) else { return Verdict::Expire };
+            let Some(patience) = for_quorum(replica, Phase::Two, facts, |_| true) else {
+                return Verdict::Expire;
+            };
             let is_arriving = leading.idle_renewals > 0 && !facts.proposal_arrives_at.is_empty();
             let patience =
                 if is_arriving { config.renew_interval.times(ROUNDS_MAX.cast_signed()) } else { patience };
@@ -131,7 +137,12 @@ fn awaits_leader(replica: &Replica<impl Value, impl Rules>, facts: &Facts) -> bo
     // An election waits for disks. A leader's renewals do not, so a dead one is missed as soon as ever.
     let is_electing = replica.grant().map_or(View::NONE, |grant| grant.view) < promised
         && facts.reachable.iter().any(|it| it.server == promised.leader);
-    for_quorum(replica, Phase::One, facts, is_electing).is_some_and(|patience| waited < patience)
+    // An idle disk holds nothing up, however long its last sync took. The candidate has given up, or cannot win.
+    let holds_up = |it: &Reachable| {
+        is_electing
+            && it.disk_idle_for.min(waited).0 <= facts.report_age_max.0.saturating_add(it.round_trip.0)
+    };
+    for_quorum(replica, Phase::One, facts, holds_up).is_some_and(|patience| waited < patience)
         || facts.promise_silent_for.is_some_and(|silence| silence.min(waited) < timeout.times(SILENT_TIMEOUTS))
         || facts.listens_for.is_some_and(|listened| listened < timeout)
         // Clients would wait for its backlog. All servers may have one, so it lets the others go first only once.
@@ -143,9 +154,10 @@ fn for_quorum(
     replica: &Replica<impl Value, impl Rules>,
     phase: Phase,
     facts: &Facts,
-    syncs: bool,
+    counts_sync: impl Fn(&Reachable) -> bool,
 ) -> Option<Span> {
-    let delay = |it: &Reachable| Span(it.round_trip.0.saturating_add(if syncs { it.sync.0 } else { 0 }));
+    let delay =
+        |it: &Reachable| Span(it.round_trip.0.saturating_add(if counts_sync(it) { it.sync.0 } else { 0 }));
     let mut delays: Vec<_> = facts.reachable.iter().map(|it| (delay(it), it.server)).collect();
     delays.sort_unstable();
     let mut fastest = ServerSet::EMPTY;
@@ -167,7 +179,12 @@ mod tests {
     use crate::testing::{ME, OTHER, THIRD, give, leader, open, prepare, renew, start, with_leases};
 
     fn with_syncs(syncs: &[i64]) -> Facts {
-        let of = |(server, &sync)| Reachable { server, round_trip: Span::ZERO, sync: Span(sync) };
+        let of = |(server, &sync)| Reachable {
+            server,
+            round_trip: Span::ZERO,
+            sync: Span(sync),
+            disk_idle_for: Span::ZERO,
+        };
         Facts { reachable: [ME, OTHER, THIRD].into_iter().zip(syncs).map(of).collect(), ..Facts::default() }
     }
 
@@ -207,6 +224,19 @@ mod tests {
         );
         give(&mut replica, OTHER, renew(view, 1));
         assert_eq!(decide(&replica, Timer::Election, &slow), Verdict::Expire);
+    }
+
+    #[test]
+    fn an_idle_disk_puts_off_an_election_only_while_its_report_may_be_out_of_date() {
+        let mut replica = start(with_leases());
+        give(&mut replica, OTHER, prepare(View::new(1, OTHER), 0));
+        let expires = |(idle, overdue)| {
+            let mut facts =
+                Facts { overdue: Span(overdue), report_age_max: Span(5_000), ..with_syncs(&[9_000; 3]) };
+            facts.reachable.iter_mut().for_each(|it| it.disk_idle_for = Span(idle));
+            decide(&replica, Timer::Election, &facts) == Verdict::Expire
+        };
+        assert_eq!([(6_000, 0), (4_000, 6_000), (6_000, 6_000)].map(expires), [false, false, true]);
     }
 
     #[test]

@@ -10,6 +10,7 @@ use super::endpoint::Endpoint;
 use crate::clock::millis;
 use crate::handlers::Replica;
 use crate::payload::Payload;
+use crate::peer_message::SyncTimes;
 
 /// A peer's word counts until it has missed two heartbeats.
 pub(super) const HEARD_WITHIN: Span = millis(600);
@@ -19,8 +20,8 @@ pub(super) const SCHEDULING: Span = millis(10);
 /// What concerns all groups.
 #[derive(Debug, Default)]
 pub(super) struct Delays {
-    /// The sync time that each peer has last reported, and when.
-    pub(super) slow_syncs: LiteMap<ServerId, (Span, LocalTime)>,
+    /// The sync times that each peer has last reported, and when.
+    pub(super) slow_syncs: LiteMap<ServerId, (SyncTimes, LocalTime)>,
     /// When the disk had room again.
     pub(super) resumed_at: Option<LocalTime>,
 }

@@ -156,13 +156,14 @@ fn share_slow_sync(
     core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
     now: LocalTime,
 ) {
-    let sync = core.io.journal.sync_time(now);
-    let Some(group) = core.groups.first().filter(|it| sync.times(8) > it.replica.config().election_timeout)
+    let times = core.io.journal.sync_times(now);
+    let Some(group) =
+        core.groups.first().filter(|it| times.sync.times(8) > it.replica.config().election_timeout)
     else {
         return;
     };
     for to in core.groups.directory().servers().iter().filter(|&it| it != core.setup.server) {
-        core.io.endpoint.send_added(to, group.id, &AddedMessage::SlowSync(sync));
+        core.io.endpoint.send_added(to, group.id, &AddedMessage::SlowSync(times));
     }
 }
 

@@ -1,6 +1,7 @@
 //! Three real replicas with a cluster's timers and back-off, under steady load. Any of their disks may take three terms for a sync; or
-//! proposals and promises take many terms to arrive; or round trips are long; or each proposal is lost once. The leader may die or go
-//! deaf after any term until it has answered, and a follower may be catching up for ever. Each setting has one timing.
+//! proposals and promises take many terms to arrive; or round trips are long; or each proposal is lost once. After any term until it has
+//! answered, the leader may die, go deaf, or restart as the disks become fast. A follower may be catching up for ever. Each setting has
+//! one timing.
 
 mod cluster;
 
@@ -16,6 +17,7 @@ pub(super) const DECISION: Decision = Decision {
     claim: "a connected majority answers, also if its disks or messages are slow",
     mistakes: &[
         SYNCS_UNKNOWN,
+        IDLE_DISK_AWAITED,
         ROUND_TRIPS_UNKNOWN,
         PROPOSAL_UNKNOWN,
         PROMISE_UNKNOWN,
@@ -27,6 +29,8 @@ pub(super) const DECISION: Decision = Decision {
 
 const SYNCS_UNKNOWN: Mistake =
     Mistake { name: "syncs-unknown", instead: "timeouts do not allow for slow syncs" };
+const IDLE_DISK_AWAITED: Mistake =
+    Mistake { name: "idle-disk-awaited", instead: "a slow sync puts off elections long after it has ended" };
 const ROUND_TRIPS_UNKNOWN: Mistake =
     Mistake { name: "round-trips-unknown", instead: "timeouts do not allow for long round trips" };
 const PROPOSAL_UNKNOWN: Mistake =
@@ -89,6 +93,7 @@ impl World for State {
         ];
         let reported = Reported {
             syncs: !variant.is(SYNCS_UNKNOWN),
+            idle_disks: !variant.is(IDLE_DISK_AWAITED),
             round_trips: !variant.is(ROUND_TRIPS_UNKNOWN),
             proposals: !variant.is(PROPOSAL_UNKNOWN),
             promises: !variant.is(PROMISE_UNKNOWN),
@@ -105,11 +110,9 @@ impl World for State {
         actions.push(Action::Term(self.cluster.roles()));
         if self.cluster.fault.is_none() {
             let leader = self.cluster.highest();
-            actions.extend(
-                leader
-                    .into_iter()
-                    .flat_map(|it| [Action::Fail(it, Fault::Dead), Action::Fail(it, Fault::Deaf)]),
-            );
+            actions.extend(leader.into_iter().flat_map(|it| {
+                [Fault::Dead, Fault::Deaf, Fault::Restart].map(|fault| Action::Fail(it, fault))
+            }));
         }
     }
 
@@ -155,6 +158,9 @@ impl Display for Action {
             Self::Term(roles) => write!(f, "{roles}; a term passes"),
             Self::Fail(server, Fault::Dead) => write!(f, "server {server} dies"),
             Self::Fail(server, Fault::Deaf) => write!(f, "server {server} goes deaf"),
+            Self::Fail(server, Fault::Restart) => {
+                write!(f, "server {server} restarts, and all disks are fast from now on")
+            }
         }
     }
 }

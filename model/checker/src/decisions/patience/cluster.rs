@@ -12,6 +12,8 @@ use crate::random::Random;
 
 /// The lease term, in ticks.
 pub(super) const TERM: i64 = 24;
+/// As in a server with the default lease.
+const REPORT_AGE_MAX: Span = Span(TERM * 12 / 5);
 const SERVERS: [ServerId; 3] = [ServerId(0), ServerId(1), ServerId(2)];
 
 /// Times are in ticks.
@@ -32,6 +34,7 @@ pub(super) struct Setting {
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub(super) struct Reported {
     pub(super) syncs: bool,
+    pub(super) idle_disks: bool,
     pub(super) round_trips: bool,
     pub(super) proposals: bool,
     pub(super) promises: bool,
@@ -43,6 +46,8 @@ pub(super) struct Reported {
 pub(super) enum Fault {
     Dead,
     Deaf,
+    /// At the same time, all disks become fast.
+    Restart,
 }
 
 type Addressed = (ServerId, Message<u8>);
@@ -54,6 +59,7 @@ struct Server {
     timers: BTreeMap<Timer, (i64, i64)>,
     /// When all records so far will be durable.
     durable_at: i64,
+    last_sync: i64,
     /// Messages that wait for the disk, and those on a link, each with the time at which that ends.
     held: Vec<(i64, Addressed)>,
     sent: Vec<(i64, Addressed)>,
@@ -92,6 +98,7 @@ impl Cluster {
                 replica: replica.expect("the configuration is safe"),
                 timers,
                 durable_at,
+                last_sync: setting.syncs[usize::from(me.0)],
                 held,
                 sent,
                 answers,
@@ -132,6 +139,27 @@ impl Cluster {
     pub(super) fn fail(&mut self, server: u8, fault: Fault) {
         self.fault = Some((ServerId(server), fault));
         self.servers.iter_mut().for_each(|it| it.answers = (0, 0));
+        if fault == Fault::Restart {
+            self.make_disks_fast();
+            self.restart(ServerId(server));
+        }
+    }
+
+    fn make_disks_fast(&mut self) {
+        self.setting.syncs = [0; 3];
+        for server in &mut self.servers {
+            server.durable_at = server.durable_at.min(self.now);
+            server.held.iter_mut().for_each(|(until, _)| *until = self.now);
+        }
+    }
+
+    fn restart(&mut self, me: ServerId) {
+        let (mut effects, now, server) = (Effects::new(), LocalTime(self.now), self.at(me));
+        let (config, durable) = (server.replica.config().clone(), server.replica.durable().clone());
+        server.replica =
+            Replica::start(config, Paxos, durable, now, &mut effects).expect("it has started before");
+        (server.timers, server.held, server.last_sync, server.next_at_retry) = Default::default();
+        self.carry_out(me, effects);
     }
 
     pub(super) fn tick(&mut self) {
@@ -167,7 +195,7 @@ impl Cluster {
     }
 
     fn hears(&self, server: ServerId) -> bool {
-        self.fault.is_none_or(|(faulty, _)| faulty != server)
+        self.fault.is_none_or(|(faulty, fault)| faulty != server || fault == Fault::Restart)
     }
 
     fn in_touch(&self, me: ServerId) -> ServerSet {
@@ -175,12 +203,15 @@ impl Cluster {
     }
 
     fn facts(&self, me: ServerId, armed_for: i64) -> Facts {
-        let (Setting { syncs, latency, .. }, reported, in_touch) =
-            (self.setting, self.reported, self.in_touch(me));
-        let reachable = in_touch.iter().map(|server| Reachable {
-            server,
-            round_trip: Span(2 * latency * i64::from(reported.round_trips && server != me)),
-            sync: Span(syncs[usize::from(server.0)] * i64::from(reported.syncs)),
+        let (latency, reported, in_touch) = (self.setting.latency, self.reported, self.in_touch(me));
+        let reachable = in_touch.iter().map(|server| {
+            let Server { last_sync, durable_at, .. } = self.servers[usize::from(server.0)];
+            Reachable {
+                server,
+                round_trip: Span(2 * latency * i64::from(reported.round_trips && server != me)),
+                sync: Span(last_sync * i64::from(reported.syncs)),
+                disk_idle_for: Span((self.now - durable_at).max(0) * i64::from(reported.idle_disks)),
+            }
         });
         let sent = || {
             self.servers[usize::from(me.0)]
@@ -194,6 +225,7 @@ impl Cluster {
         Facts {
             overdue: Span(self.now - armed_for),
             reachable: reachable.collect(),
+            report_age_max: REPORT_AGE_MAX,
             proposal_arrives_at: in_touch.intersection(proposals.map(|it| it.0).collect()),
             promise_silent_for: promises
                 .map(|it| Span(if in_touch.contains(it.0) { 0 } else { i64::MAX }))
@@ -238,6 +270,7 @@ impl Cluster {
                 // One sync runs at a time, and the next takes all that has come meanwhile.
                 Effect::Persist(_) if server.durable_at < now + sync => {
                     server.durable_at = server.durable_at.max(now) + sync;
+                    server.last_sync = sync;
                 }
                 Effect::Send { to, message, when: When::Durable } if server.durable_at > now => {
                     add(&mut server.held, server.durable_at, (to, message));
