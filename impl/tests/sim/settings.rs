@@ -9,7 +9,7 @@ use leasehold_testkit::internal::checks::replay;
 use leasehold_testkit::internal::hardware::machine::{Machine, NEVER};
 use leasehold_testkit::internal::hardware::routers::one_of;
 use leasehold_testkit::internal::world::World;
-use spec::{Role, Span, View};
+use spec::{Config, Role, Span, View};
 
 use super::scripted::{calm, calmed, ledger_world};
 use super::seeds;
@@ -60,6 +60,16 @@ fn serve(world: &mut World, within: Span, when: &str) -> Result<View, String> {
     Err(world.report(&format!("too few answers {when}")))
 }
 
+/// How many syncs `serve` may take. A slot takes up to two. In a narrow window, each update of a client also waits for one of every other
+/// client, and for four of every embedding program.
+fn syncs_to_serve(config: &Config, plan: &Plan) -> i64 {
+    const UPDATES_PER_CLIENT: usize = 8;
+    const UPDATE_BYTES: usize = 40;
+    let queued = usize::from(plan.clients + 4 * plan.servers);
+    let at_once = config.window.min(1 + config.window_bytes / UPDATE_BYTES);
+    i64::try_from(2 * UPDATES_PER_CLIENT * queued / at_once).unwrap().max(60)
+}
+
 fn run(seed: u64) -> Result<(), String> {
     let mut rng = Rng::seeded(seed.rotate_left(24));
     let (servers, clients_think) = (one_of(&mut rng, &[3, 3, 5]), millis(20));
@@ -70,8 +80,8 @@ fn run(seed: u64) -> Result<(), String> {
     let slow = Span(config.election_timeout.0 * one_of(&mut rng, &[1, 3, 6, 12, 12]) / 4);
     let syncs: Vec<_> = world.servers.iter().map(|_| rng.percent(70).then_some(slow)).collect();
     world.servers.iter().zip(&syncs).for_each(|(it, &sync)| it.hardware.borrow_mut().every_sync = sync);
-    // An answer takes up to two syncs, and with a window of one the clients take turns.
-    let within = Span(millis(4_000).0 + 4 * config.grant_term.max(config.election_timeout).0 + 60 * slow.0);
+    let for_syncs = slow.0 * syncs_to_serve(&config, &plan);
+    let within = Span(millis(4_000).0 + 4 * config.grant_term.max(config.election_timeout).0 + for_syncs);
     world.settings = Some(settings);
     world.silence.allow(within);
     world.heal();
