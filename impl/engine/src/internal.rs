@@ -63,8 +63,14 @@ pub fn request_key(group: u16, number: u64) -> Key {
     crate::session::request_key(group, number)
 }
 
-/// Lets a session's request wait for as long as its path needs. Call it before [`Session::poll`].
-pub fn follow_path(session: &mut Session, group: u16, socket: &PacedSocket<impl Network>, now: LocalTime) {
+/// Lets a session's request wait for as long as its path needs, and withdraws those that have ended. Call it before
+/// [`Session::poll`], and after an outcome.
+pub fn follow_path(
+    session: &mut Session,
+    group: u16,
+    socket: &mut PacedSocket<impl Network>,
+    now: LocalTime,
+) {
     session.follow_path(group, socket, now);
 }
 

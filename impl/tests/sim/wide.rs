@@ -167,3 +167,11 @@ fn faults_on_long_distance_links_do_no_more_harm() {
 fn long_values_and_transfers_waste_little_and_cause_no_election() {
     seeds::run(seeds::chosen(6), transfer);
 }
+
+/// In these runs a client had first sent a value of 1 MB to the server that was cut off.
+#[test]
+fn a_server_that_comes_back_is_not_sent_requests_that_another_has_answered() {
+    for seed in [613_062_242, 613_062_357] {
+        transfer(seed).unwrap_or_else(|report| panic!("{report}"));
+    }
+}

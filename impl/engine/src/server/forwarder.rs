@@ -171,7 +171,12 @@ impl Forwarder {
     }
 
     /// Lets requests wait for as long as their paths need.
-    pub(super) fn follow_paths(&mut self, group: u16, socket: &PacedSocket<impl Network>, now: LocalTime) {
+    pub(super) fn follow_paths(
+        &mut self,
+        group: u16,
+        socket: &mut PacedSocket<impl Network>,
+        now: LocalTime,
+    ) {
         self.lanes.iter_mut().for_each(|lane| lane.session.follow_path(group, socket, now));
     }
 

@@ -404,6 +404,26 @@ fn frames_have_the_bytes_that_the_readme_gives() {
 }
 
 #[test]
+fn a_withdrawn_message_is_sent_no_further_and_frees_its_key() {
+    let mut pair = Pair::new(SLOW);
+    pair.transfer(1);
+    pair.arrived.clear();
+    pair.router.borrow_mut().shape.lost_per_mille = 1_000;
+    pair.send(100, Priority::Normal, &text(1_000_000));
+    pair.send(101, Priority::Normal, &text(10_000));
+    pair.run(ms(200));
+    pair.ends[0].withdraw(at(1), Key::of(100_u16));
+    pair.router.borrow_mut().shape = SLOW;
+    let before = pair.offered();
+    pair.run(ms(5_000));
+    pair.send(100, Priority::Normal, "again");
+    pair.run(ms(1_000));
+    assert!(pair.offered() - before < 30_000, "{}", pair.offered() - before);
+    assert_eq!(pair.arrived, [(101, text(10_000)), (100, "again".into())]);
+    assert_eq!(pair.ends[0].path(at(1)).unwrap().queue.bytes(), 0);
+}
+
+#[test]
 fn a_silent_peer_costs_little_and_is_served_soon_after_it_is_back() {
     let mut pair = Pair::new(SLOW);
     pair.transfer(1);

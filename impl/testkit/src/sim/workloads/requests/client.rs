@@ -128,7 +128,7 @@ impl<T> Client<T> {
             self.rest_until = now + 1 + self.rng.up_to(self.thinks).0;
         }
         self.card.set_time(now);
-        follow_path(&mut self.session, GROUP, &self.socket, LocalTime(now));
+        follow_path(&mut self.session, GROUP, &mut self.socket, LocalTime(now));
         while let Some((to, request)) = self.session.poll(LocalTime(now)) {
             if self.is_plain {
                 self.socket.socket_mut().send(to, GROUP, &request);
@@ -196,6 +196,7 @@ impl<T> Client<T> {
         let responses: Vec<Response> = responses.collect();
         for response in responses {
             if let Some(ended) = self.session.on_response(response, LocalTime(now)) {
+                follow_path(&mut self.session, GROUP, &mut self.socket, LocalTime(now));
                 self.on_ended(scene, &ended, application);
                 let thinks = match self.pace {
                     Pace::Usual => self.thinks,
