@@ -24,6 +24,8 @@ pub struct Replay {
     committed: BTreeSet<TransactionId>,
     /// The partitions that have left, as they were then: the disks of their new group may be lost.
     departed: BTreeMap<Partition, (Slot, Pairs)>,
+    /// The revision before each open transaction was prepared. Its slot no longer tells that once a move has raised the revisions.
+    prepared_at: BTreeMap<TransactionId, Slot>,
     /// The last slot of the log, and whether no acknowledged update can be missing from it.
     end: (Slot, bool),
 }
@@ -32,8 +34,8 @@ impl Replay {
     /// An empty group of a store that was founded with `initial_groups` groups.
     #[must_use]
     pub fn new(group: GroupId, initial_groups: u16) -> Self {
-        let (committed, departed, end) = Default::default();
-        Self { store: Store::shard(group, initial_groups), committed, departed, end }
+        let (committed, departed, prepared_at, end) = Default::default();
+        Self { store: Store::shard(group, initial_groups), committed, departed, prepared_at, end }
     }
 
     /// Notes the last slot of the log, and whether no acknowledged update can be missing from it.
@@ -47,6 +49,7 @@ impl Replay {
         let part = sharing.shard.prepared().get(&id)?;
         let leaving = part.moves.iter().filter(|(_, way)| way.from == own && way.to != own);
         let revision = sharing.revision(Slot(part.work.first()?.slot.0.saturating_sub(1)));
+        let revision = self.prepared_at.get(&id).copied().unwrap_or(revision);
         Some((leaving.map(|(&partition, _)| partition).collect(), revision))
     }
 }
@@ -56,6 +59,8 @@ impl StateMachine for Replay {
         let Ok(Change::<&[u8]>::End { id, .. }) = postcard::from_bytes(update) else {
             return self.store.apply(slot, update);
         };
+        let open = self.store.sharing.shard.prepared().keys();
+        self.prepared_at = open.filter_map(|&id| Some((id, self.leaving(id)?.1))).collect();
         let (leaving, before, mut notes) = (self.leaving(id), self.store.records.clone(), Vec::new());
         let result = self.store.apply_with_notes(slot, update, &mut notes);
         let applied = Applied::decode(self.store.sharing.shard.group(), slot, &[], &notes);
@@ -95,7 +100,7 @@ impl StateMachine for Replay {
 /// A group's copy of a partition. Of several, the greatest is the latest.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 struct Holder {
-    /// The group's log is complete, and the partition is not on its way out.
+    /// The group's log is complete, and no move of the partition can have committed.
     is_certain: bool,
     /// The directory names the group, and revisions prove nothing: earlier releases did not carry them with an empty partition.
     is_named: bool,
@@ -209,19 +214,26 @@ fn holders(
         let is_beyond = |id: &TransactionId| id.coordinator == DIRECTORY && id.slot > directory.end.0;
         is_earlier_release && !committed.iter().any(is_beyond)
     });
+    let may_have_committed = |id: &TransactionId| {
+        committed.contains(id) || !groups.get(&id.coordinator).is_some_and(|it| it.end.1)
+    };
     let mut holders = BTreeMap::<Partition, Holder>::new();
     for (&group, replay) in groups {
         let (sharing, (last, is_complete)) = (&replay.store.sharing, replay.end);
         let mut leaving = BTreeMap::new();
-        for (partitions, revision) in sharing.shard.prepared().keys().filter_map(|&id| replay.leaving(id)) {
-            leaving.extend(partitions.into_iter().map(|partition| (partition, revision)));
+        for &id in sharing.shard.prepared().keys() {
+            let Some((partitions, revision)) = replay.leaving(id) else { continue };
+            leaving.extend(partitions.into_iter().map(|partition| (partition, (id, revision))));
         }
         for partition in 0..partitions(initial_groups) {
             let holder = if sharing.shard.owner(partition) == group {
                 Holder {
-                    is_certain: is_complete && !leaving.contains_key(&partition),
+                    is_certain: is_complete
+                        && !leaving.get(&partition).is_some_and(|(id, _)| may_have_committed(id)),
                     is_named: directory.is_some_and(|it| it.store.sharing.shard.owner(partition) == group),
-                    revision: leaving.get(&partition).copied().unwrap_or(sharing.revision(last)),
+                    revision: leaving
+                        .get(&partition)
+                        .map_or(sharing.revision(last), |&(_, revision)| revision),
                     group,
                     has_departed: false,
                 }

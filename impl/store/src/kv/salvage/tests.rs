@@ -12,6 +12,8 @@ struct History {
     lengths: Vec<[usize; 3]>,
 }
 
+type Prepared = (TransactionId, BTreeSet<GroupId>);
+
 fn set(key: &str, value: &str) -> Step {
     Step::new(key, Action::Put { value: value.into(), lifetime: Lifetime::Endless })
 }
@@ -45,8 +47,13 @@ impl History {
         assert!(matches!(reply, Reply::Outcomes(_) | Reply::Revised { .. }), "{reply:?}");
     }
 
-    /// Prepares the parts in turn, commits, and has the coordinator forget it. Revisions travel with any part that has steps.
     fn transact(&mut self, parts: Vec<(GroupId, Prepare)>) {
+        let prepared = self.prepare(parts);
+        self.commit(prepared);
+    }
+
+    /// Prepares the parts in turn. Revisions travel with any part that has steps.
+    fn prepare(&mut self, parts: Vec<(GroupId, Prepare)>) -> Prepared {
         let groups: BTreeSet<_> = parts.iter().map(|(group, _)| *group).collect();
         let (coordinator, mut id, mut highest) = (parts[0].0, None, Slot::NONE);
         for (group, mut part) in parts {
@@ -56,15 +63,24 @@ impl History {
             let Reply::Prepared { revision, .. } = reply else { panic!("{reply:?}") };
             (id, highest) = (id.or(Some(TransactionId { coordinator, slot })), highest.max(revision));
         }
-        let id = id.unwrap();
+        (id.unwrap(), groups)
+    }
+
+    /// The coordinator then forgets the transaction.
+    fn commit(&mut self, (id, groups): Prepared) {
         for group in groups {
             self.apply(group, Change::End { id, commit: true, since: Slot::NONE }.encode());
         }
-        self.apply(coordinator, Change::Forget(vec![id.slot]).encode());
+        self.apply(id.coordinator, Change::Forget(vec![id.slot]).encode());
     }
 
     /// Moves a key's partition, as the router of the earlier release does.
     fn move_key(&mut self, key: &str, from: GroupId, to: GroupId) {
+        let prepared = self.prepare_move(key, from, to);
+        self.commit(prepared);
+    }
+
+    fn prepare_move(&mut self, key: &str, from: GroupId, to: GroupId) -> Prepared {
         let part = || Prepare {
             moves: vec![(partition_of(key.as_bytes(), 1), Move { from, to })],
             ..Prepare::default()
@@ -74,15 +90,23 @@ impl History {
             .map(|it| String::from_utf8_lossy(it).into_owned());
         let content = value.map(|value| (to, Prepare { steps: vec![set(key, &value)], ..part() }));
         let groups = BTreeSet::from([DIRECTORY, from, to]);
-        self.transact(groups.into_iter().map(|group| (group, part())).chain(content).collect());
+        self.prepare(groups.into_iter().map(|group| (group, part())).chain(content).collect())
     }
 
     /// What is salvaged from logs of these lengths.
     fn salvage(&self, lengths: [usize; 3], are_complete: bool) -> String {
+        self.salvage_from([0; 3], lengths, are_complete)
+    }
+
+    /// Likewise, if they begin with snapshots at these slots.
+    fn salvage_from(&self, snapshots: [usize; 3], lengths: [usize; 3], are_complete: bool) -> String {
         let replay = |group: GroupId| {
             let (mut replay, length) = (Replay::new(group, 1), lengths[usize::from(group)]);
             for (slot, update) in (1..).zip(&self.logs[usize::from(group)][..length]) {
                 replay.apply(Slot(slot), update);
+                if slot == snapshots[usize::from(group)] as u64 {
+                    replay = Replay { store: replay.store, ..Replay::new(group, 1) };
+                }
             }
             replay.end_at(Slot(length as u64), are_complete);
             (group, replay)
@@ -161,4 +185,44 @@ fn the_directory_decides_where_an_earlier_release_has_let_revisions_fall() {
     history.write(2, set("k", "new"));
     let [first, _, last] = history.now();
     assert_eq!(history.salvage([first, lagging, last], false), "k=new");
+}
+
+/// While `k` leaves group 1, another move raises that group's revisions above those of group 2. Then `k` is written, and moves on twice.
+/// Also returns how many updates came before the write.
+fn with_overlapping_moves() -> (History, usize) {
+    let mut history = History::new(true);
+    history.write(0, set("k", "old"));
+    history.move_key("k", 0, 1);
+    let leaving = history.prepare_move("k", 1, 2);
+    (0..20).for_each(|_| history.write(0, set("a", "1")));
+    history.move_key("a", 0, 1);
+    history.commit(leaving);
+    let before = history.lengths.len();
+    history.write(2, set("k", "new"));
+    history.move_key("k", 2, 1);
+    history.move_key("k", 1, 0);
+    (history, before)
+}
+
+#[test]
+fn complete_logs_give_the_latest_value_after_overlapping_moves_wherever_their_snapshots_are() {
+    let (history, before) = with_overlapping_moves();
+    for (at, &lengths) in history.lengths.iter().enumerate().skip(before) {
+        for &snapshots in &history.lengths[..=at] {
+            assert_eq!(
+                history.salvage_from(snapshots, lengths, true),
+                "a=1 k=new",
+                "{snapshots:?} {lengths:?}"
+            );
+        }
+    }
+}
+
+#[test]
+fn an_overlapping_move_does_not_make_an_earlier_holder_the_latest_of_incomplete_logs() {
+    let (history, before) = with_overlapping_moves();
+    let [first, ends, last] = history.lengths[before];
+    for second in 1..=ends {
+        assert_eq!(history.salvage([first, second, last], false), "a=1 k=new", "{second}");
+    }
 }
