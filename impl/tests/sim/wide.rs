@@ -175,3 +175,9 @@ fn a_server_that_comes_back_is_not_sent_requests_that_another_has_answered() {
         transfer(seed).unwrap_or_else(|report| panic!("{report}"));
     }
 }
+
+/// In this run slow start overflows a short queue, on a link that reorders.
+#[test]
+fn a_loss_that_is_found_late_takes_back_all_that_slow_start_added_since() {
+    transfer(306).unwrap_or_else(|report| panic!("{report}"));
+}

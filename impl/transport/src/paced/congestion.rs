@@ -164,12 +164,15 @@ impl Congestion {
         self.window = (grown * self.segment).min(ceiling);
     }
 
-    /// Answers a loss, at most once in a round trip.
-    pub(super) fn reduce(&mut self, now: Duration) {
+    /// Answers a loss, at most once in a round trip. The lost datagram left when the window was `window_then`.
+    pub(super) fn reduce(&mut self, window_then: usize, now: Duration) {
         let cwnd = self.window / self.segment;
         let (reduced, w_max) = match &self.phase {
-            // The window has doubled since the lost datagram left, so RFC 9002's half is what the path took.
-            Phase::SlowStart(SlowStart { conservative: None, .. }) => (cwnd / 2.0, cwnd * BETA),
+            // RFC 9002's half takes back one round trip of slow start. On a path that reorders, finding a loss takes up to two.
+            Phase::SlowStart(SlowStart { conservative: None, .. }) => {
+                let doubled = cwnd.min(2.0 * window_then as f64 / self.segment);
+                (doubled / 2.0, doubled * BETA)
+            }
             Phase::Avoidance(cubic) if cwnd < cubic.w_max => (cwnd * BETA, cwnd * (1.0 + BETA) / 2.0),
             _ => (cwnd * BETA, cwnd),
         };

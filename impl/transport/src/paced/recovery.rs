@@ -40,6 +40,7 @@ struct Sent {
     at: Duration,
     bytes: usize,
     cargo: Cargo,
+    window: usize,
     /// Whether enough was in flight to fill a queue. If not, its round trip is the path's own.
     was_loaded: bool,
 }
@@ -192,7 +193,7 @@ impl Recovery {
             self.congestion.spend(bytes);
         }
         let was_loaded = 2 * self.flight_bytes >= window.min(self.congestion.initial_window());
-        self.sent.push_back(Some(Sent { at: now, bytes, cargo, was_loaded }));
+        self.sent.push_back(Some(Sent { at: now, bytes, cargo, window, was_loaded }));
         match cargo {
             Cargo::Urgent => Acknowledge::Sometime,
             Cargo::Parts(_)
@@ -301,7 +302,11 @@ impl Recovery {
                 self.reduction =
                     Some(Reduction { before: self.congestion.clone(), first: number, missing: 0 });
                 self.round_trip.note_loss();
-                if self.is_unanswered() { self.congestion.restart(0) } else { self.congestion.reduce(now) }
+                if self.is_unanswered() {
+                    self.congestion.restart(0)
+                } else {
+                    self.congestion.reduce(sent.window, now)
+                }
             }
             self.reduction.iter_mut().for_each(|it| it.missing += 1);
             if self.lost.len() == LOST_MAX {
