@@ -16,8 +16,12 @@ tables() { jq --raw-output -L ci "include \"measure\"; $1" "${@:2}"; }
 
 build_programs() { cargo build --quiet --locked --release -p leasehold -p benches --bin leasehold --bin benches; }
 
+processors() {
+    echo "$(nproc), $(sed -n 's/^model name\s*: //p' /proc/cpuinfo | sort -u)$(grep -q hypervisor /proc/cpuinfo && echo ', virtual')"
+}
+
 machine() {
-    echo "- Processors: $(nproc), $(sed -n 's/^model name\s*: //p' /proc/cpuinfo | sort -u)$(grep -q hypervisor /proc/cpuinfo && echo ', virtual')"
+    echo "- Processors: $(processors)"
     echo "- Memory: $(awk '/^MemTotal/ { printf "%.0f", $2 / 2^20 }' /proc/meminfo) GiB"
     echo "- System: $(uname -sr | cut -d- -f1), $(findmnt --noheadings --output FSTYPE --target "$target"), $(rustc --version | cut -d' ' -f1,2)"
 }
@@ -65,9 +69,9 @@ cluster() {
     done | tables cluster --slurp
 }
 
+# These are the release's longest searches too, so one run serves both.
 checker() {
-    cargo run --quiet --locked -p model -- check --all --json >"$raw/check.json"
-    cargo run --quiet --locked -p model -- variants --json >"$raw/variants.json"
+    REPORTS=$raw ci/full.sh --release --again check variants >&2
     tables checker --slurp "$raw"/{check,variants}.json
 }
 
@@ -188,9 +192,12 @@ detection() {
     exit_code=$code
 }
 
-# publish NAME PAGE: puts standard input between the page's two markers of that name.
+# publish NAME PAGE: puts standard input between the page's two markers of that name. It names the computer if the page
+# describes another.
 publish() {
-    { cat && printf '\nMeasured at commit %s.\n' "$commit"; } |
+    local computer=
+    [[ $1 == machine ]] || grep -qxF -- "- Processors: $(processors)" docs/measurements.md || computer=" Processors: $(processors)."
+    { cat && printf '\nMeasured at commit %s.%s\n' "$commit" "$computer"; } |
         flock docs sed -i -e "/<!-- $1 -->/,/<!-- \/$1 -->/{//!d}" -e "/<!-- $1 -->/r /dev/stdin" "$2"
 }
 

@@ -12,6 +12,8 @@
 #   ci/model.sh prove           z3 proves every obligation of the machines in spec/proof
 #   ci/model.sh prove --both    cvc5 too, and neither refutes one
 #   ci/model.sh necessity       every guard, invariant and axiom is needed, as model/tables/proof.md says
+#
+# If REPORTS names a directory, `scopes` and `variants` leave check.json and variants.json there.
 # shellcheck disable=SC2016 # the dollars in quotes are jq's
 source "$(dirname "$0")/env.sh"
 need jq
@@ -38,6 +40,8 @@ demand() {
     jq -e "$2" "$report" >/dev/null || fail "model $(jq -r .command "$report") --json: not true that $1 (exit code $code)"
 }
 
+keep_report() { [[ -z ${REPORTS:-} ]] || cp "$report" "$REPORTS/$1"; }
+
 check() {
     scopes "$@"
     [[ ${1:-} == --fast ]] || plain
@@ -49,6 +53,7 @@ scopes() {
     [[ ${1:-} != --fast ]] || all=()
     code=0
     "$model" check "${all[@]}" --json >"$report" || code=$?
+    keep_report check.json
     jq -r '.scopes[] | select('"$GENERATED"' | not) | "\(.name): \(.distinct) state sets, \(.seconds) s"' "$report"
 
     demand "it is the check of the correct rules, in schema 1" '.schema == 1 and .command == "check" and .variant == null'
@@ -98,6 +103,7 @@ stateright() { counts stateright; }
 variants() {
     code=0
     "$model" variants --json >"$report" || code=$?
+    keep_report variants.json
     jq -r '.variants[] | "\(.name): \(.fell // "survives"), \(.steps // "no") steps, \(.distinct) distinct, \(.seconds) s"' "$report"
     demand "it is the table of variants, in schema 1" '.schema == 1 and .command == "variants"'
     demand "every variant breaks the property that it names" \
