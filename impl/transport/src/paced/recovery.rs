@@ -303,9 +303,9 @@ impl Recovery {
                     Some(Reduction { before: self.congestion.clone(), first: number, missing: 0 });
                 self.round_trip.note_loss();
                 if self.is_unanswered() {
-                    self.congestion.restart(0)
+                    self.congestion.restart(0);
                 } else {
-                    self.congestion.reduce(sent.window, now)
+                    self.congestion.reduce(sent.window, now);
                 }
             }
             self.reduction.iter_mut().for_each(|it| it.missing += 1);
