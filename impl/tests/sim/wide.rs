@@ -176,8 +176,16 @@ fn a_server_that_comes_back_is_not_sent_requests_that_another_has_answered() {
     }
 }
 
-/// In this run slow start overflows a short queue, on a link that reorders.
+/// In these runs slow start overflows a short queue, on a path that allows for reordering.
 #[test]
-fn a_loss_that_is_found_late_takes_back_all_that_slow_start_added_since() {
-    transfer(306).unwrap_or_else(|report| panic!("{report}"));
+fn slow_start_does_not_double_again_while_a_loss_is_not_yet_found() {
+    for seed in [306, 727_736_312] {
+        transfer(seed).unwrap_or_else(|report| panic!("{report}"));
+    }
+}
+
+/// In this run two clients share a link, and each sends its second value of 1 MB with the window that the first one left.
+#[test]
+fn the_pacer_does_not_flood_a_link_after_a_pause() {
+    transfer(727_736_430).unwrap_or_else(|report| panic!("{report}"));
 }

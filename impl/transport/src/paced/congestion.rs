@@ -142,10 +142,12 @@ impl Congestion {
     }
 
     /// Grows the window for bytes that were acknowledged, up to datagram `acked`. `next` is the first that is not sent yet.
+    /// The oldest that is still in flight left when the window was `window_then`.
     pub(super) fn grow(
         &mut self,
         bytes: usize,
         (acked, next): (u64, u64),
+        window_then: Option<usize>,
         round_trip: &RoundTrip,
         now: Duration,
     ) {
@@ -156,7 +158,10 @@ impl Congestion {
                 if round_trip.recent().is_some_and(|recent| start.note(recent, acked, next)) {
                     return self.phase = Phase::Avoidance(Cubic::new(cwnd, cwnd, cwnd, now));
                 }
-                cwnd + segments / if start.conservative.is_some() { CONSERVATIVE_DIVISOR } else { 1.0 }
+                let divisor = if start.conservative.is_some() { CONSERVATIVE_DIVISOR } else { 1.0 };
+                // On a path that reorders, finding a loss takes up to two round trips. Slow start must not double in both.
+                let doubled = window_then.map_or(f64::INFINITY, |it| 2.0 * it as f64 / self.segment);
+                (cwnd + segments / divisor).min(doubled.max(cwnd))
             }
         };
         let ceiling =
@@ -164,15 +169,12 @@ impl Congestion {
         self.window = (grown * self.segment).min(ceiling);
     }
 
-    /// Answers a loss, at most once in a round trip. The lost datagram left when the window was `window_then`.
-    pub(super) fn reduce(&mut self, window_then: usize, now: Duration) {
+    /// Answers a loss, at most once in a round trip.
+    pub(super) fn reduce(&mut self, now: Duration) {
         let cwnd = self.window / self.segment;
         let (reduced, w_max) = match &self.phase {
-            // RFC 9002's half takes back one round trip of slow start. On a path that reorders, finding a loss takes up to two.
-            Phase::SlowStart(SlowStart { conservative: None, .. }) => {
-                let doubled = cwnd.min(2.0 * window_then as f64 / self.segment);
-                (doubled / 2.0, doubled * BETA)
-            }
+            // RFC 9002's half takes back what slow start has added since the lost datagram left.
+            Phase::SlowStart(SlowStart { conservative: None, .. }) => (cwnd / 2.0, cwnd * BETA),
             Phase::Avoidance(cubic) if cwnd < cubic.w_max => (cwnd * BETA, cwnd * (1.0 + BETA) / 2.0),
             _ => (cwnd * BETA, cwnd),
         };
@@ -182,9 +184,12 @@ impl Congestion {
     }
 
     /// In bytes a second: somewhat more than a window in each round trip, so that the window is what limits.
-    fn rate(&self, round_trip: &RoundTrip) -> f64 {
+    ///
+    /// Slow start may double the flight, but not the window: after a pause, that is already twice what the path has carried.
+    fn rate(&self, flight_bytes: usize, round_trip: &RoundTrip) -> f64 {
         let doubles = matches!(self.phase, Phase::SlowStart(SlowStart { conservative: None, .. }));
-        self.window / round_trip.smoothed().as_secs_f64() * if doubles { 2.0 } else { 1.25 }
+        let doubled = if doubles { 2.0 * self.window.min(flight_bytes as f64) } else { 0.0 };
+        doubled.max(1.25 * self.window) / round_trip.smoothed().as_secs_f64()
     }
 
     /// About how long so many bytes take at one window in each round trip.
@@ -193,12 +198,17 @@ impl Congestion {
     }
 
     /// When the pacer allows the next datagram; none if it does now.
-    pub(super) fn paced_until(&mut self, round_trip: &RoundTrip, now: Duration) -> Option<Duration> {
+    pub(super) fn paced_until(
+        &mut self,
+        flight_bytes: usize,
+        round_trip: &RoundTrip,
+        now: Duration,
+    ) -> Option<Duration> {
         let (credit, at) = self.credit;
         if credit > 0.0 && at == now {
             return None;
         }
-        let rate = self.rate(round_trip);
+        let rate = self.rate(flight_bytes, round_trip);
         let initial = self.initial_window() as f64;
         let least = if self.window() == self.initial_window() {
             initial

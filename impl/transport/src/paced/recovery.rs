@@ -133,6 +133,10 @@ impl Recovery {
         self.flight_bytes < self.congestion.window()
     }
 
+    pub(super) fn paced_until(&mut self, now: Duration) -> Option<Duration> {
+        self.congestion.paced_until(self.flight_bytes, &self.round_trip, now)
+    }
+
     /// Whether no message was lost lately.
     pub(super) fn is_lossless(&self) -> bool {
         self.next() >= self.lossless_from
@@ -232,7 +236,9 @@ impl Recovery {
             }
         }
         if growth > 0 && self.congestion.window() < 4 * self.peak_bytes {
-            self.congestion.grow(growth, (self.largest_acked, self.next()), &self.round_trip, now);
+            let window_then = self.sent.iter().flatten().next().map(|oldest| oldest.window);
+            let numbers = (self.largest_acked, self.next());
+            self.congestion.grow(growth, numbers, window_then, &self.round_trip, now);
         }
         if is_news {
             self.detect_losses(queue, now);
@@ -305,7 +311,7 @@ impl Recovery {
                 if self.is_unanswered() {
                     self.congestion.restart(0);
                 } else {
-                    self.congestion.reduce(sent.window, now);
+                    self.congestion.reduce(now);
                 }
             }
             self.reduction.iter_mut().for_each(|it| it.missing += 1);

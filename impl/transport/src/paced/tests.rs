@@ -273,6 +273,28 @@ fn the_pacer_spreads_a_window_on_a_short_path_too() {
 }
 
 #[test]
+fn after_a_pause_the_pacer_does_not_double_the_window_of_slow_start() {
+    let mut pair = Pair::new(Shape { mbit: 1_000, ..SLOW });
+    pair.transfer(1);
+    pair.run(ms(200));
+    let before = pair.offered();
+    pair.send(1_000, Priority::Normal, &text(1_000_000));
+    pair.run(ms(SLOW.round_trip_ms / 4));
+    let percent = 100 * (pair.offered() - before) / pair.window();
+    assert!((25..40).contains(&percent), "{percent} % of the window in a quarter of a round trip");
+}
+
+#[test]
+fn slow_start_doubles_the_window_once_while_one_datagram_is_in_flight() {
+    let mut congestion = super::congestion::Congestion::new(1_500);
+    congestion.restart(30_000);
+    for _ in 0..2 {
+        congestion.grow(30_000, (0, 0), Some(30_000), &super::round_trip::RoundTrip::default(), ms(0));
+        assert_eq!(congestion.window(), 60_000);
+    }
+}
+
+#[test]
 fn a_dead_neighbour_gets_few_datagrams_of_any_priority_until_it_is_back() {
     for priority in [Priority::Normal, Priority::Urgent] {
         let mut pair = Pair::new(Shape { round_trip_ms: 1, ..SLOW });
