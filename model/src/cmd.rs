@@ -19,6 +19,7 @@ pub(crate) mod save;
 pub(crate) mod shell;
 pub(crate) mod signals;
 pub(crate) mod simulate;
+mod skip;
 pub(crate) mod system;
 mod text;
 pub(crate) mod tlc;

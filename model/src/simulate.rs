@@ -217,10 +217,12 @@ fn step(
 /// Steps between recoverability checks, each of which runs a whole schedule of its own.
 const RECOVERY_STEPS: usize = 20;
 
-/// The first property, in the order of the table, that a state breaks.
+/// The first property that is checked, in the order of the table, and that a state breaks.
 fn first_broken(system: &System, state: &State, recovers: bool) -> Option<&'static str> {
     let rules = PROPERTIES.iter().enumerate();
-    let mut judged = rules.filter(|(_, rule)| recovers || rule.name != RECOVERABILITY);
+    let mut judged = rules.filter(|&(place, rule)| {
+        system.looked_for() & (1 << place) != 0 && (recovers || rule.name != RECOVERABILITY)
+    });
     judged.find(|&(place, _)| !system.holds(place, state)).map(|(_, rule)| rule.name)
 }
 

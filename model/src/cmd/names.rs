@@ -1,12 +1,11 @@
-//! Scopes, variants and properties by the names that people type.
+//! Scopes and variants by the names that people type.
 
 use model::exit::{Exit, Failure};
 use model::scope::{self, Scope};
-use model::system::properties::{PROPERTIES, RECOVERABILITY, place};
 use model::variants::{self, Description, Variant};
 
 /// The command that lists all scopes and variants.
-const LIST: &str = "model check --list";
+pub(super) const LIST: &str = "model check --list";
 
 /// The scope of that name.
 pub(crate) fn table_scope(name: &str) -> Result<Scope, Failure> {
@@ -66,15 +65,4 @@ fn nearest<'a>(typed: &str, names: impl Iterator<Item = &'a str>) -> Option<&'a 
     };
     let (differences, name) = names.map(|name| (different(name), name)).min()?;
     (differences <= typed.len() / 3 + 1).then_some(name)
-}
-
-/// The properties of these names, as bits. A dash may stand for a space.
-pub(crate) fn property_bits(names: &[String]) -> Result<u64, Failure> {
-    names.iter().try_fold(0, |bits, typed| {
-        let name = typed.trim().to_lowercase().replace(['-', '_'], " ");
-        // The verdicts call it so.
-        let at = place(if name == "progress" { RECOVERABILITY } else { &name });
-        Ok(bits
-            | 1 << at.ok_or_else(|| unknown("property", typed, PROPERTIES.iter().map(|it| it.name), LIST))?)
-    })
 }

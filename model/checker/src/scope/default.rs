@@ -39,6 +39,29 @@ pub(super) const OUT_OF_BOUND: Scope = Scope {
     ..Scope::BASE
 };
 
+/// Four servers whose quorums differ, so that two quorums of one phase need not intersect.
+const FLEXIBLE_LEASE: Scope = Scope {
+    servers: 4,
+    quorums: Some((3, 2)),
+    slots: 0,
+    updates: 0,
+    rounds: 1,
+    lease: Some(ONE_PACE),
+    probes: &[LEASES, "the lease moves to another server"],
+    ..Scope::BASE
+};
+
+/// The same servers with one update, and one round for a leader or its rival.
+const FLEXIBLE_READS: Scope = Scope {
+    slots: 1,
+    updates: 1,
+    candidates: Some(2),
+    begun: true,
+    rounds_together: Some(1),
+    lease: None,
+    ..FLEXIBLE_LEASE
+};
+
 /// The project's central claim, and then a scope for each part of the protocol.
 pub(super) const PROTOCOL: &[Scope] = &[
     Scope {
@@ -253,6 +276,32 @@ pub(super) const PROTOCOL: &[Scope] = &[
         slots: 1,
         probes: &["a view is established", "a new leader proposes what an old one began"],
         ..Scope::BASE
+    },
+    Scope {
+        name: "flexible-lease",
+        purpose: "the lease moves among four servers, of which three elect and two grant",
+        ..FLEXIBLE_LEASE
+    },
+    Scope {
+        name: "flexible-election",
+        purpose: "the lease moves among four servers, of which two elect and three grant",
+        quorums: Some((2, 3)),
+        ..FLEXIBLE_LEASE
+    },
+    Scope {
+        name: "flexible-reads",
+        purpose: "with quorums of three and two, a lease holder serves reads while a rival commits an update",
+        lease: Some(ONE_PACE),
+        still: true,
+        probes: &["a lease read sees an update"],
+        ..FLEXIBLE_READS
+    },
+    Scope {
+        name: "flexible-confirmed",
+        purpose: "with quorums of three and two and no lease, a quorum confirms a read",
+        reads: 1,
+        probes: &["a read is served after a round", "a read is refused"],
+        ..FLEXIBLE_READS
     },
     Scope {
         name: "quorum",

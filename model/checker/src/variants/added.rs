@@ -7,7 +7,7 @@ use super::table::BASE;
 macro_rules! table {
     ($($variant:ident { $($fields:tt)* },)*) => {
         /// One of these variants.
-        #[derive(Clone, Copy, PartialEq, Eq, Debug)]
+        #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
         pub(super) enum Added {
             $($variant,)*
         }

@@ -15,6 +15,7 @@ use model_checker::internal::{given_inputs, is_skipped, note_given};
 use serde::{Deserialize, Serialize};
 
 use crate::cmd::print;
+use crate::cmd::skip::Skipped;
 
 /// How often the parent looks whether it must stop.
 const POLL: Duration = Duration::from_millis(5);
@@ -68,6 +69,7 @@ pub(super) fn serve(method: Method, request: &Request) -> Result<Exit, Failure> 
 pub(super) fn explore(
     method: Method,
     (request, index): (&Request, usize),
+    skipped: &Skipped,
     budget: Option<Duration>,
     progress: &Progress,
 ) -> Option<(Outcome, RecoveryTimes)> {
@@ -78,15 +80,14 @@ pub(super) fn explore(
         return None;
     }
     let gibibytes = |bytes: usize| bytes as f64 / f64::from(1 << 30) / request.threads.max(1) as f64;
-    let (skipped, checked): (Vec<_>, Vec<_>) =
-        PROPERTIES.iter().map(|it| it.name).partition(|it| is_skipped(scope, it));
+    let checked: Vec<_> = PROPERTIES.iter().map(|it| it.name).filter(|it| !is_skipped(scope, it)).collect();
     let mut child = Command::new(std::env::current_exe().ok()?)
         .args(["check", scope.name, "--isolated", "--engine", method.engine.name()])
         .arg(format!("--workers={}", request.workers))
         .args(limit.map(|limit| format!("--time-limit={}", limit.as_secs_f64())))
         .args(request.memory_bytes.map(|bytes| format!("--max-memory={}", gibibytes(bytes))))
         .args((request.reductions == Reductions::OFF).then_some("--no-reductions"))
-        .args(skipped.iter().map(|name| format!("--skip={name}")))
+        .args(skipped.options())
         .stdout(Stdio::piped())
         .spawn()
         .ok()?;

@@ -3,26 +3,57 @@
 use model::scope::generated::{self, Coverage};
 use model::search::Outcome;
 use model::system::liveness::RecoveryTimes;
-use model::system::properties::{PROPERTIES, RECOVERABILITY};
+use model::system::properties::{PROPERTIES, RECOVERABILITY, REFINEMENT};
 use model::tell::report::{self, grouped};
+use model_checker::internal::is_skipped;
 
-/// The verdicts of a check of the table that has passed, in lines of 80 columns.
+const NOT_CHECKED: &str = "not checked, as you asked";
+
+/// The verdicts of a check of the table that has found no violation, in lines of 80 columns.
 pub(super) fn verdicts(outcomes: &[Outcome], worst: &RecoveryTimes) -> String {
-    /// Agreement, lease exclusivity, progress and refinement.
-    const NAMED: usize = 4;
+    let is_asked = |property: &str| outcomes.iter().all(|outcome| !is_skipped(&outcome.scope, property));
     let checked = || outcomes.iter().filter(|outcome| outcome.tests(RECOVERABILITY));
-    format!(
-        "\nSafety:     agreement, lease exclusivity and {} more hold in all {} scopes.\n\
-         Progress:   from every state of {} scopes the servers finish their work,\n            \
+    let progress = format!(
+        "from every state of {} scopes the servers finish their work,\n            \
          and in {} also if one server or link stays down. That takes at\n            \
-         most {:.1} election timeouts, with no latency or back-off.\n\
-         Refinement: every step follows the abstract protocol that spec/PROOF.md proves.\n",
-        PROPERTIES.len() - NAMED,
-        grouped(outcomes.len()),
+         most {:.1} election timeouts, with no latency or back-off",
         grouped(checked().count()),
         grouped(checked().filter(|outcome| outcome.scope.survives_a_fault()).count()),
         worst.by_fault().filter_map(|(_, time)| time).fold(0.0, f64::max),
+    );
+    let refinement = "every step follows the abstract protocol that spec/PROOF.md proves";
+    format!(
+        "\nSafety:     {}.\nProgress:   {}.\nRefinement: {}.\n",
+        safety(is_asked, outcomes.len()),
+        if is_asked(RECOVERABILITY) { &progress } else { NOT_CHECKED },
+        if is_asked(REFINEMENT) { refinement } else { NOT_CHECKED },
     )
+}
+
+/// Names the central properties among those that were checked, and counts the others.
+fn safety(is_asked: impl Fn(&str) -> bool, scopes: usize) -> String {
+    let all = PROPERTIES.iter().map(|property| property.name);
+    let (asked, unasked): (Vec<_>, Vec<_>) =
+        all.filter(|name| ![RECOVERABILITY, REFINEMENT].contains(name)).partition(|name| is_asked(name));
+    let (central, more): (Vec<&str>, Vec<_>) =
+        asked.iter().partition(|name| ["agreement", "lease exclusivity"].contains(name));
+    let subject = match asked[..] {
+        [] => return NOT_CHECKED.into(),
+        [only] => format!("{only} holds"),
+        _ if central.is_empty() || more.len() < 2 => format!("{} hold", asked.join(", ")),
+        _ => format!("{} and {} more hold", central.join(", "), more.len()),
+    };
+    let rest = match unasked.len() {
+        0 => String::new(),
+        1..=3 => format!(".\n            Not checked, as you asked: {}", unasked.join(", ")),
+        many => format!(".\n            {many} other properties were {NOT_CHECKED}"),
+    };
+    format!("{subject} in all {} scopes{rest}", grouped(scopes))
+}
+
+/// A line for each probe that no scope had to reach.
+pub(super) fn skipped_probes(probes: &[&str]) -> String {
+    probes.iter().map(|probe| format!("Skipped:    the probe '{probe}'.\n")).collect()
 }
 
 /// What `check --all` has covered.
