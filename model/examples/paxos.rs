@@ -1,100 +1,124 @@
 //! Paxos with views, leases and a multi-slot history, as a [stateright](https://www.stateright.rs) model.
 //!
 //! ```text
-//! cargo run -p model --example paxos               # check every reachable state
-//! cargo run -p model --example paxos -- bug        # replace one rule, and find the bug
-//! cargo run -p model --example paxos -- explore    # see that bug in stateright's Explorer
+//! cargo run -p model --example paxos               # check every state within the bounds
+//! cargo run -p model --example paxos -- bug        # the same with one rule replaced: `MyRules`, below
+//! cargo run -p model --example paxos -- explore    # see that counterexample in stateright's Explorer
 //! ```
-//!
-//! # The protocol
 //!
 //! Servers agree on one value for each *slot* of a log. A *view* is one server's term as leader, and views are ordered.
 //!
-//! 1. A candidate picks a new view and sends `Prepare`. A server that answers with `Promise` reports its votes, and will vote in no
-//!    lower view. With the promises of a majority, the candidate leads.
-//! 2. The leader sends `Propose` for a slot: with the reported value of the highest view, or else with a client's. A server votes,
-//!    and answers with `Accept`. A value is *chosen* once a majority has voted for it in one view.
-//! 3. The leader sends `Renew`. A server that answers with `Grant` promises nobody else for a while. With the grants of a majority
-//!    the leader holds a *lease*, and may answer reads alone.
+//! 1. A candidate picks a new view and sends `Prepare`. A server that answers with `Promise` reports its votes, and will
+//!    vote in no lower view. With the promises of a majority, the candidate leads.
+//! 2. The leader sends `Propose` for a slot: with the reported value of the highest view, or else with a client's. A
+//!    server votes, and answers with `Accept`. A value is *chosen* once a majority has voted for it in one view.
+//! 3. The leader sends `Renew`. A server that answers with `Grant` promises nobody else for a while. With the grants of
+//!    a majority the leader holds a *lease*, and may answer reads alone.
 //!
-//! None of that is in this file. It is in [`Replica`], the code that the cluster runs. A replica does no I/O: it takes an input and
-//! the time, and returns effects. This file is the world around it, and the two claims about it.
-//!
-//! # The bounds
-//!
-//! There are three servers. Two of them stand for leader, one after the other. Each may propose one value, and ask for the lease
-//! once. So there are two views and two slots. All share one clock, nobody crashes, and the network loses every message that would not
-//! change its receiver. `cargo run -p model -- check` lifts these limits, and needs a far longer model to stay fast.
+//! None of that is in this file. It is in [`Replica`], the code that the cluster runs. A replica does no I/O: it takes
+//! an input and the time, and returns effects. This file is the world around three replicas, and two claims about them.
 
-use std::collections::BTreeSet;
-use std::fmt::{self, Debug};
-use std::hash::{DefaultHasher, Hash, Hasher};
-use std::process::ExitCode;
-use std::sync::Arc;
+use std::collections::{BTreeSet, HashMap, VecDeque};
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher, Hash, Hasher};
+use std::net::{TcpListener, TcpStream};
+use std::sync::{Arc, RwLock};
+use std::{fmt, io, io::Write, process::exit, thread, time::Duration};
 
-use spec::{
-    Command, Config, Durable, Effect, Effects, Grant, Input, LocalTime, Message, Paxos, Record, Replica,
-    Role, Rules, ServerId, SessionId, Slot, Span, Timer, Update, View,
-};
+use spec::*;
 use stateright::{Checker, HasDiscoveries, Model, Property};
 
-const SERVERS: u8 = 3;
-const CANDIDATES: usize = 2;
-const LEASE: Span = Span(1);
-const END_OF_TIME: LocalTime = LocalTime(1);
+/// Each safety decision of [`Replica`] is a method of [`Rules`], and can be replaced.
+#[derive(Clone, Copy, PartialEq, Hash)]
+struct MyRules;
 
-// The state
-
-#[derive(Clone, PartialEq, Hash, Debug)]
-struct State {
-    servers: Vec<Shared<Server>>,
-    network: Vec<Shared<Envelope>>,
-    now: LocalTime,
+impl Rules for MyRules {
+    /// A bug: the server promises a new leader while its grant to the old leader still runs.
+    fn may_promise(&self, promised: View, _: Option<Grant>, view: View, _: LocalTime) -> bool {
+        view >= promised
+    }
 }
 
-#[derive(Clone, PartialEq, Hash, Debug)]
-struct Server {
-    replica: Replica<u8, Protocol>,
-    /// Every vote that it has cast. The replica keeps only the last for each slot.
-    votes: BTreeSet<Vote>,
-    views_attempted: u8,
-    has_proposed: bool,
+pub(crate) trait Protocol: Rules + Copy + PartialEq + Hash + Send + Sync + 'static {
+    /// The real handlers. A test replaces this method, to plant bugs that are in no rule.
+    fn handle(replica: &mut Replica<u8, Self>, input: Input<u8>, now: LocalTime) -> Vec<Effect<u8>> {
+        let mut effects = Effects::new();
+        replica.step(input, now, &mut effects);
+        effects.drain().collect()
+    }
+}
+impl Protocol for Paxos {}
+impl Protocol for MyRules {}
+
+/// How much may happen in one run, at all servers together. A tick of the clock is as long as a lease.
+#[derive(Clone, Copy)]
+pub(crate) struct Bounds {
+    pub(crate) views: u8,
+    pub(crate) values: u8,
+    pub(crate) requests: u8,
+    pub(crate) ticks: i64,
 }
 
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
-struct Vote {
-    slot: Slot,
-    view: View,
-    /// `None` is the no-op with which a new leader fills a gap.
-    value: Option<u8>,
+/// Two values and a lease in one search make millions of states. `cargo run -p model -- check` has that search.
+pub(crate) const SEARCHES: [Bounds; 2] = [
+    Bounds { views: 2, values: 0, requests: 3, ticks: 2 },
+    Bounds { views: 2, values: 2, requests: 0, ticks: 0 },
+];
+
+const VERDICT: &str = "Agreement and lease exclusivity hold in every state of these searches.
+Of 3 servers, server 0 stands for leader first, and then server 0 or 1. Only leaders get values.
+Any message may arrive at any later time, repeatedly or never; a server's own also arrive at once.
+All share one clock, nobody crashes, and no timer fires but that of the lease.";
+
+#[derive(Clone, PartialEq, Hash)]
+pub(crate) struct State<R> {
+    pub(crate) servers: [Shared<Server<R>>; 3],
+    pub(crate) now: LocalTime,
 }
 
-#[derive(Clone, PartialEq, Hash, Debug)]
-struct Envelope {
-    from: ServerId,
-    to: ServerId,
-    message: Message<u8>,
+#[derive(Clone, PartialEq, Hash)]
+pub(crate) struct Server<R> {
+    pub(crate) replica: Replica<u8, R>,
+    /// Every vote that the server has cast. The replica keeps only the last for each slot.
+    pub(crate) votes: BTreeSet<Vote>,
+    /// The network: the delivery of every message that the server has sent. None is ever removed.
+    sent: Vec<Shared<Action>>,
+    views: u8,
+    values: u8,
+    requests: u8,
 }
 
-// The claims
+/// The value `None` is the no-op with which a new leader fills a gap.
+type Vote = (Slot, Option<u8>, View);
 
-impl State {
-    /// The votes that a majority has cast, whether or not any server knows that.
+fn value(command: &Command<u8>) -> Option<u8> {
+    if let Command::Update(update) = command { Some(update.value) } else { None }
+}
+
+#[derive(Clone, PartialEq, Hash)]
+pub(crate) enum Action {
+    Give(ServerId, Input<u8>),
+    Tick,
+}
+
+pub(crate) const CLAIMS: [&str; 2] = ["agreement", "lease exclusivity"];
+
+impl<R: Protocol> State<R> {
+    /// The votes that a quorum has cast, whether or not any server knows that.
     fn chosen(&self) -> Vec<Vote> {
-        let voters = |vote: &Vote| self.servers.iter().filter(|server| server.votes.contains(vote)).count();
-        let votes = self.servers.iter().flat_map(|server| &server.votes);
-        votes.filter(|vote| 2 * voters(vote) > self.servers.len()).copied().collect()
+        let (rules, epoch) = (self.servers[0].replica.rules(), self.servers[0].replica.epoch());
+        let voters = |vote| (0..3).filter(move |&id| self.servers[usize::from(id)].votes.contains(vote));
+        let is_quorum = |voters| rules.is_quorum(&epoch.membership, Phase::Two, voters);
+        let votes: BTreeSet<_> = self.servers.iter().flat_map(|server| &server.votes).collect();
+        votes.into_iter().filter(|&vote| is_quorum(voters(vote).map(ServerId).collect())).copied().collect()
     }
 
-    /// No slot has two chosen values.
+    /// No slot has two chosen values, and a server commits only what is chosen.
     fn agreement(&self) -> bool {
         let chosen = self.chosen();
-        chosen.iter().all(|a| chosen.iter().all(|b| a.slot != b.slot || a.value == b.value))
-    }
-
-    /// At most one server holds a lease.
-    fn lease_exclusivity(&self) -> bool {
-        self.holders(self.now) <= 1
+        let is_chosen = |slot, value| chosen.iter().any(|vote| (vote.0, vote.1) == (slot, value));
+        let mut entries = self.servers.iter().flat_map(|server| server.replica.history().above(Slot::NONE));
+        chosen.iter().all(|a| chosen.iter().all(|b| a.0 != b.0 || a.1 == b.1))
+            && entries.all(|(slot, entry)| !entry.committed || is_chosen(slot, value(&entry.command)))
     }
 
     fn holders(&self, time: LocalTime) -> usize {
@@ -102,237 +126,310 @@ impl State {
     }
 }
 
-// The steps
-
-#[derive(Clone, PartialEq, Debug)]
-enum Action {
-    StandForLeader(ServerId),
-    SubmitValue(ServerId),
-    AskForLease(ServerId),
-    Deliver(Shared<Envelope>),
-    Tick,
+pub(crate) struct World<R> {
+    rules: R,
+    bounds: Bounds,
+    /// Whether `actions` uses its one reduction.
+    reduces: bool,
+    /// The results of `step`, by the hash of its arguments. This is for speed alone.
+    steps: RwLock<HashMap<u64, Stepped<R>>>,
 }
 
-impl Model for Protocol {
-    type State = State;
-    type Action = Action;
+/// A server after an input, and whether it has done nothing but send.
+type Stepped<R> = (Shared<Server<R>>, bool);
 
-    fn init_states(&self) -> Vec<State> {
+impl<R: Protocol> Model for World<R> {
+    type State = State<R>;
+    type Action = Shared<Action>;
+
+    fn init_states(&self) -> Vec<State<R>> {
         let server = |id| {
             // With one clock, a grant need last no longer than the lease.
-            let config =
-                Config { grant_term: LEASE, drift_ppm: 0, ..Config::new(ServerId(id), SERVERS, LEASE) };
-            let replica =
-                Replica::start(config, *self, Durable::default(), LocalTime(0), &mut Effects::new());
-            let replica = replica.expect("the configuration is safe");
-            Shared::new(Server { replica, votes: BTreeSet::new(), views_attempted: 0, has_proposed: false })
+            let config = Config { drift_ppm: 0, ..Config::new(ServerId(id), 3, Span(1)) };
+            let (disk, effects, votes) = (Durable::default(), &mut Effects::new(), BTreeSet::new());
+            let replica = Replica::start(config, self.rules, disk, LocalTime(0), effects).expect("is safe");
+            Shared::new(Server { replica, votes, sent: Vec::new(), views: 0, values: 0, requests: 0 })
         };
-        vec![State { servers: (0..SERVERS).map(server).collect(), network: Vec::new(), now: LocalTime(0) }]
+        vec![State { servers: [0, 1, 2].map(server), now: LocalTime(0) }]
     }
 
-    fn actions(&self, state: &State, actions: &mut Vec<Action>) {
-        let candidates = &state.servers[..CANDIDATES];
-        if let Some(next) = candidates.iter().find(|server| server.views_attempted == 0) {
-            actions.push(Action::StandForLeader(next.replica.config().me));
-        }
-        for server in candidates {
-            let id = server.replica.config().me;
-            if let Role::Leading(leading) = server.replica.role() {
-                if !server.has_proposed {
-                    actions.push(Action::SubmitValue(id));
-                }
-                if leading.lease.requested == 0 {
-                    actions.push(Action::AskForLease(id));
-                }
+    fn actions(&self, state: &State<R>, actions: &mut Vec<Shared<Action>>) {
+        for delivery in state.servers.iter().flat_map(|server| &server.sent) {
+            let Action::Give(id, _) = **delivery else { continue };
+            let before = &state.servers[usize::from(id.0)];
+            match self.step(before, delivery, state.now) {
+                (after, _) if after.hash == before.hash => {}
+                // The reduction: whatever the handlers are, a delivery that only draws answers can go first, because
+                // it changes no replica, and more messages in the network take no action away.
+                (_, true) if self.reduces => return *actions = vec![delivery.clone()],
+                _ => actions.push(delivery.clone()),
             }
         }
-        actions.extend(state.network.iter().cloned().map(Action::Deliver));
-        if state.now < END_OF_TIME {
-            actions.push(Action::Tick);
+        let [first, second, _] = &state.servers;
+        let values = first.values + second.values;
+        for (id, server) in [(0, first), (1, second)] {
+            let mut give = |input| actions.push(Shared::new(Action::Give(ServerId(id), input)));
+            let leads = matches!(server.replica.role(), Role::Leading(_));
+            if first.views + second.views < self.bounds.views && (id == 0 || first.views > 0) {
+                give(Input::Campaign);
+            }
+            if leads && values < self.bounds.values {
+                // Each value has a client of its own. Sessions matter only once a value is applied.
+                let update = Update { session: SessionId(Slot(values.into())), sequence: 1, value: values };
+                give(Input::Submit(Command::Update(update)));
+            }
+            if leads && first.requests + second.requests < self.bounds.requests {
+                give(Input::Timeout(Timer::Renew));
+            }
         }
+        actions.extend((state.now.0 < self.bounds.ticks).then(|| Shared::new(Action::Tick)));
     }
 
-    fn next_state(&self, state: &State, action: Action) -> Option<State> {
+    fn next_state(&self, state: &State<R>, action: Shared<Action>) -> Option<State<R>> {
         let mut next = state.clone();
-        match action {
-            Action::StandForLeader(id) => next.step(id, Input::Campaign),
-            Action::SubmitValue(id) => {
-                // Each leader's client submits that server's number. Sessions matter only once a value is applied.
-                let update = Update { session: SessionId(Slot(id.0.into())), sequence: 1, value: id.0 };
-                next.step(id, Input::Submit(Command::Update(update)));
-            }
-            Action::AskForLease(id) => next.step(id, Input::Timeout(Timer::Renew)),
-            Action::Deliver(sent) => next.step(sent.to, sent.input()),
-            Action::Tick => next.now = next.now + LEASE,
-        }
-        Some(next)
-    }
-
-    /// A leader that hears of a higher view while it holds the lease attempts another view by itself.
-    fn within_boundary(&self, state: &State) -> bool {
-        state.servers.iter().all(|server| server.views_attempted <= 1)
+        let Action::Give(id, _) = *action else { return Some(State { now: state.now + Span(1), ..next }) };
+        let server = &mut next.servers[usize::from(id.0)];
+        *server = self.step(server, &action, state.now).0;
+        // A lease holder that hears of a higher view attempts another view by itself.
+        (next.servers.iter().map(|server| server.views).sum::<u8>() <= self.bounds.views).then_some(next)
     }
 
     fn properties(&self) -> Vec<Property<Self>> {
         vec![
-            Property::always("agreement", |_, state: &State| state.agreement()),
-            Property::always("lease exclusivity", |_, state: &State| state.lease_exclusivity()),
-            // Both would also hold if nothing ever happened. These show that something does.
-            Property::sometimes("two views choose values in two slots", |_, state: &State| {
+            Property::always(CLAIMS[0], |_, state: &State<R>| state.agreement()),
+            Property::always(CLAIMS[1], |_, state: &State<R>| state.holders(state.now) <= 1),
+            // Both would also hold if nothing ever happened. This shows that something does.
+            Property::sometimes("the lease moves, or two views fill two slots", |_, state: &State<R>| {
                 let chosen = state.chosen();
-                chosen.iter().any(|a| chosen.iter().any(|b| a.slot != b.slot && a.view != b.view))
-            }),
-            Property::sometimes("one lease has ended, and another server holds one", |_, state: &State| {
-                state.holders(LocalTime(0)) == 2 && state.holders(state.now) == 1
+                (state.holders(LocalTime(0)) == 2 && state.holders(state.now) == 1)
+                    || chosen.iter().any(|a| chosen.iter().any(|b| a.0 != b.0 && a.2 != b.2))
             }),
         ]
     }
 }
 
-impl State {
-    /// Gives one input to a server's real handlers, and carries out their effects.
-    fn step(&mut self, id: ServerId, input: Input<u8>) {
-        let mut server = Server::clone(&self.servers[usize::from(id.0)]);
-        server.has_proposed |= matches!(input, Input::Submit(_));
-        let (mut inputs, mut effects) = (vec![input], Effects::new());
-        while let Some(input) = inputs.pop() {
-            server.replica.step(input, self.now, &mut effects);
-            for effect in effects.drain() {
+impl<R: Protocol> World<R> {
+    pub(crate) fn new(rules: R, bounds: Bounds, reduces: bool) -> Self {
+        Self { rules, bounds, reduces, steps: RwLock::default() }
+    }
+
+    /// Has stateright's checker visit every state, or stop at a violation.
+    pub(crate) fn search(self) -> impl Checker<Self> {
+        let threads = thread::available_parallelism().map_or(1, usize::from);
+        self.checker().threads(threads).finish_when(HasDiscoveries::AnyFailures).spawn_bfs().join()
+    }
+
+    /// Gives one input to a server's handlers, and carries out their effects.
+    fn step(&self, was: &Shared<Server<R>>, action: &Shared<Action>, now: LocalTime) -> Stepped<R> {
+        let key = was.hash ^ action.hash.rotate_left(1) ^ now.0.cast_unsigned();
+        if let Some(known) = self.steps.read().expect("no panic").get(&key) {
+            return known.clone();
+        }
+        let Action::Give(me, input) = Action::clone(action) else { unreachable!("no server gets a tick") };
+        let mut server = Server::clone(was);
+        server.values += u8::from(matches!(input, Input::Submit(_)));
+        server.requests += u8::from(input == Input::Timeout(Timer::Renew));
+        let mut inputs = VecDeque::from([input]);
+        while let Some(input) = inputs.pop_front() {
+            for effect in R::handle(&mut server.replica, input, now) {
                 match effect {
-                    Effect::Send { to, message, .. } if to == id => {
-                        inputs.push(Input::Receive { from: id, incarnation: 0, message });
+                    Effect::Send { to, message, .. } => {
+                        let input = Input::Receive { from: me, incarnation: 0, message };
+                        let new = Shared::new(Action::Give(to, input.clone()));
+                        if let Err(place) = server.sent.binary_search_by_key(&new.hash, |sent| sent.hash) {
+                            server.sent.insert(place, new);
+                            inputs.extend((to == me).then_some(input));
+                        }
                     }
-                    Effect::Send { to, message, .. } => self.send(Envelope { from: id, to, message }),
                     Effect::Persist(Record::Vote { view, slot, command }) => {
-                        let value =
-                            if let Command::Update(update) = command { Some(update.value) } else { None };
-                        server.votes.insert(Vote { slot, view, value });
+                        server.votes.insert((slot, value(&command), view));
                     }
-                    Effect::Persist(Record::Attempt(_)) => server.views_attempted += 1,
+                    Effect::Persist(Record::Attempt(_)) => server.views += 1,
                     // Nobody crashes, so no disk is needed. Timers are actions, and no client waits for its answer.
                     _ => {}
                 }
             }
         }
-        self.servers[usize::from(id.0)] = Shared::new(server);
-        self.network.retain(|sent| sent.to != id || sent.can_change_one_of(&self.servers));
+        let only_sent = Server { sent: was.sent.clone(), ..server.clone() } == **was;
+        self.steps.write().expect("no panic").entry(key).or_insert((Shared::new(server), only_sent)).clone()
     }
 }
 
-// The network
-
-impl State {
-    /// The network is a set. Any message in it may arrive next, so they can be late and out of order, and one that never arrives is lost.
-    fn send(&mut self, envelope: Envelope) {
-        let sent = Shared::new(envelope);
-        if let Err(place) = self.network.binary_search_by_key(&sent.hash, |other| other.hash)
-            && sent.can_change_one_of(&self.servers)
-        {
-            self.network.insert(place, sent);
-        }
-    }
-}
-
-impl Envelope {
-    fn input(&self) -> Input<u8> {
-        Input::Receive { from: self.from, incarnation: 0, message: self.message.clone() }
-    }
-
-    /// A message is lost as soon as it would leave its receiver as it is, even with every grant over. The real handler decides that, so
-    /// a stale or repeated message still arrives where a wrong rule would act on it. Without this, the states are far too many.
-    fn can_change_one_of(&self, servers: &[Shared<Server>]) -> bool {
-        let before = &servers[usize::from(self.to.0)].replica;
-        let mut after = before.clone();
-        after.step(self.input(), END_OF_TIME, &mut Effects::new());
-        after != *before
-    }
-}
-
-// The bug
-
-/// The rules that the servers follow. Each safety decision of [`Replica`] is a method of [`Rules`], and can be replaced.
-#[derive(Clone, Copy, PartialEq, Hash, Debug)]
-enum Protocol {
-    Correct,
-    /// A server promises a new leader while its grant to the old one still runs.
-    IgnoresGrants,
-}
-
-impl Rules for Protocol {
-    fn may_promise(&self, promised: View, grant: Option<Grant>, view: View, now: LocalTime) -> bool {
-        match self {
-            Self::Correct => Paxos.may_promise(promised, grant, view, now),
-            Self::IgnoresGrants => view >= promised,
-        }
-    }
-}
-
-// Running it
-
-fn main() -> ExitCode {
+fn main() {
     let arguments: Vec<_> = std::env::args().skip(1).collect();
-    match arguments.iter().map(String::as_str).collect::<Vec<_>>()[..] {
-        [] => check(Protocol::Correct),
-        ["bug"] => check(Protocol::IgnoresGrants),
-        ["explore"] => explore("127.0.0.1:3000"),
-        ["explore", address] => explore(address),
-        _ => {
-            eprintln!("usage: paxos [bug | explore [ADDRESS]]");
-            ExitCode::from(2)
+    let (found, address) = match arguments.iter().map(String::as_str).collect::<Vec<_>>()[..] {
+        [] => exit(check(Paxos).map_or(0, |_| 10)),
+        ["bug"] => exit(check(MyRules).map_or(0, |_| 10)),
+        ["explore"] => (check(MyRules), "127.0.0.1:3000"),
+        ["explore", address] => (check(MyRules), address),
+        _ => fail(2, "usage: paxos [bug | explore [ADDRESS]]"),
+    };
+    if let Some(Err(error)) = found.map(|found| explore(found, address)) {
+        fail(1, &format!("cannot listen on {address}: {error}. Name another address after `explore`"));
+    }
+}
+
+fn fail(code: i32, message: &str) -> ! {
+    eprintln!("{message}");
+    exit(code)
+}
+
+fn check<R: Protocol>(rules: R) -> Option<Counterexample<R>> {
+    let mut is_vacuous = false;
+    for bounds @ Bounds { views, values, requests, ticks } in SEARCHES {
+        println!("Searching {views} views, {values} values, {requests} lease requests and {ticks} ticks …");
+        let (checker, world) = (World::new(rules, bounds, true).search(), World::new(rules, bounds, false));
+        for claim in CLAIMS {
+            if let Some(path) = checker.discovery(claim) {
+                return Some(Counterexample { world, claim, run: path.into_actions() }.shortened_and_told());
+            }
+        }
+        println!("  no violation in {} states", checker.unique_state_count());
+        is_vacuous |= checker.discoveries().is_empty();
+    }
+    println!("{VERDICT}");
+    is_vacuous
+        .then(|| fail(12, "That may be vacuous: the lease never moves, or two views never fill two slots."))
+}
+
+// The model ends here. What follows shows a counterexample.
+
+struct Counterexample<R> {
+    world: World<R>,
+    claim: &'static str,
+    run: Vec<Shared<Action>>,
+}
+
+impl<R: Protocol> Counterexample<R> {
+    fn is_violated(&self, state: &State<R>) -> bool {
+        !(self.world.property(self.claim).condition)(&self.world, state)
+    }
+
+    /// The first state of a run that violates the claim, if the run is possible so far.
+    fn violation(&self, run: &[Shared<Action>]) -> Option<State<R>> {
+        let mut states = run.iter().scan(self.world.init_states().remove(0), |state, action| {
+            *state = self.world.next_steps(state).into_iter().find(|step| step.0 == *action)?.1;
+            Some(state.clone())
+        });
+        states.find(|state| self.is_violated(state))
+    }
+
+    /// Leaves out each step that the violation does not need, and prints the others.
+    fn shortened_and_told(mut self) -> Self {
+        let without = |run: &[Shared<Action>], at| [&run[..at], &run[at + 1..]].concat();
+        let is_needless = |found: &Self, at| found.violation(&without(&found.run, at)).is_some();
+        while let Some(at) = (0..self.run.len()).rfind(|&at| is_needless(&self, at)) {
+            self.run.remove(at);
+        }
+        println!("This run violates {}:", self.claim);
+        (1..).zip(&self.run).for_each(|(number, action)| println!("{number:3}. {}", **action));
+        self.violation(&self.run).inspect(|state| print!("{state:?}"));
+        self
+    }
+}
+
+/// The world as the Explorer gets it. That page says "Safety holds" of every state off the one run that its own search
+/// has found. So its search is kept to our run, and a step to another violation is named, but cannot be taken.
+impl<R: Protocol> Model for Counterexample<R> {
+    /// With the number of steps taken, as long as they are those of the run.
+    type State = (Option<usize>, State<R>);
+    type Action = (String, Option<Self::State>);
+
+    fn init_states(&self) -> Vec<Self::State> {
+        vec![(Some(0), self.world.init_states().remove(0))]
+    }
+    fn actions(&self, (taken, state): &Self::State, actions: &mut Vec<Self::Action>) {
+        for (action, next) in self.world.next_steps(state) {
+            let taken = taken.filter(|&taken| self.run.get(taken) == Some(&action)).map(|taken| taken + 1);
+            let note = self.is_violated(&next).then(|| format!(" (then {} is violated)", self.claim));
+            let next = (taken.is_some() || note.is_none()).then_some((taken, next));
+            actions.push((action.to_string() + &note.unwrap_or_default(), next));
+        }
+    }
+    fn next_state(&self, _: &Self::State, (_, next): Self::Action) -> Option<Self::State> {
+        next
+    }
+    fn within_boundary(&self, (taken, _): &Self::State) -> bool {
+        taken.is_some()
+    }
+    fn properties(&self) -> Vec<Property<Self>> {
+        vec![Property::always(self.claim, |found: &Self, (_, state)| !found.is_violated(state))]
+    }
+    fn format_action(&self, (words, _): &Self::Action) -> String {
+        words.clone()
+    }
+    fn format_step(&self, _: &Self::State, (_, next): Self::Action) -> Option<String> {
+        next.map(|(_, state)| format!("{state:?}"))
+    }
+}
+
+fn explore<R: Protocol>(found: Counterexample<R>, address: &str) -> io::Result<()> {
+    let address = TcpListener::bind(address)?.local_addr()?;
+    let ask = move |request: &str| {
+        let mut connection = TcpStream::connect(address).ok()?;
+        write!(connection, "{request} HTTP/1.0\r\n\r\n").and_then(|()| io::read_to_string(connection)).ok()
+    };
+    // The Explorer's search starts only when it is asked to. Its status then has the way to the violation.
+    let link = move || {
+        thread::sleep(Duration::from_millis(50));
+        let status = ask("POST /.runtocompletion").and(ask("GET /.status"))?;
+        let run = status.split('"').find(|text| text.starts_with("0/"))?;
+        Some(format!("See that run at http://{address}/#/steps/{run} until you press Ctrl-C."))
+    };
+    thread::spawn(move || std::iter::repeat_with(link).flatten().take(1).for_each(|link| println!("{link}")));
+    found.checker().serve(address);
+    Ok(())
+}
+
+impl fmt::Display for Action {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self::Give(id, input) = self else { return write!(f, "The clock ticks") };
+        match input {
+            Input::Campaign => write!(f, "Server {id} stands for leader"),
+            Input::Submit(command) => write!(f, "A client gives value {command} to server {id}"),
+            Input::Receive { from, message, .. } => write!(f, "Server {id} gets {from}'s {}", words(message)),
+            _ => write!(f, "Server {id} asks for the lease"),
         }
     }
 }
 
-fn search(protocol: Protocol) -> impl Checker<Protocol> {
-    // One thread finds the same short run each time.
-    let threads = if protocol == Protocol::Correct { 2 } else { 1 };
-    protocol.checker().threads(threads).finish_when(HasDiscoveries::AnyFailures).spawn_bfs().join()
+fn words(message: &Message<u8>) -> String {
+    match message {
+        Message::Prepare { view, .. } => format!("Prepare: view {view}"),
+        Message::Promise { view, reports, .. } => format!("Promise: view {view}, votes {}", reports.len()),
+        Message::Propose { view, slot, command, .. } => {
+            format!("Propose: view {view}, slot {slot} = {command}")
+        }
+        Message::Commit { first, commands } => format!("Commit: slot {first} on, values {}", commands.len()),
+        Message::CatchUp { first, .. } => format!("CatchUp: slot {first} on"),
+        other => format!("{other:?}").replace(':', "").replace(" {", ":").replace(" }", "").replace('_', " "),
+    }
 }
 
-fn check(protocol: Protocol) -> ExitCode {
-    println!("Checking {SERVERS} servers with {CANDIDATES} views, {CANDIDATES} slots and a lease …");
-    let checker = search(protocol);
-    for claim in ["agreement", "lease exclusivity"] {
-        if let Some(run) = checker.discovery(claim) {
-            println!("This run violates {claim}:");
-            (1..).zip(run.into_actions()).for_each(|(number, action)| println!("{number:3}. {action:?}"));
-            return ExitCode::from(10);
+impl<R: Protocol> fmt::Debug for State<R> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        for (slot, value, view) in self.chosen() {
+            let value = value.map_or("no-op".into(), |value| value.to_string());
+            writeln!(f, "Chosen for slot {slot} in view {view}: {value}")?;
         }
-    }
-    checker.assert_properties();
-    println!(
-        "Agreement and lease exclusivity hold in all {} reachable states.",
-        checker.unique_state_count()
-    );
-    ExitCode::SUCCESS
-}
-
-fn explore(address: &str) -> ExitCode {
-    let protocol = Protocol::IgnoresGrants;
-    let run = search(protocol).assert_any_discovery("lease exclusivity");
-    match std::net::TcpListener::bind(address).and_then(|free| free.local_addr()) {
-        Ok(address) => {
-            println!("Two servers hold a lease at http://{address}/#/steps/{}", run.encode(&protocol));
-            println!("Click 'Run to completion' there for stateright's verdicts. Ctrl-C ends the server.");
-            protocol.checker().serve(address);
+        for (id, Server { replica, .. }) in self.servers.iter().map(|server| &**server).enumerate() {
+            let lease = if replica.holds_lease(self.now) { " HOLDS A LEASE" } else { "" };
+            writeln!(f, "Server {id}{lease}: {replica:?}")?;
         }
-        Err(error) => eprintln!("cannot listen on {address}: {error}. Name another address after `explore`"),
+        writeln!(f, "The time is {}. A history lists slot=value@view, with ! if committed.", self.now.0)
     }
-    ExitCode::FAILURE
 }
 
 /// A value that many states share, and that is hashed only once. This is for speed alone.
 #[derive(Clone, PartialEq)]
-struct Shared<T> {
+pub(crate) struct Shared<T> {
     hash: u64,
     value: Arc<T>,
 }
 
 impl<T: Hash> Shared<T> {
     fn new(value: T) -> Self {
-        let mut hasher = DefaultHasher::new();
-        value.hash(&mut hasher);
-        Self { hash: hasher.finish(), value: Arc::new(value) }
+        Self { hash: BuildHasherDefault::<DefaultHasher>::new().hash_one(&value), value: Arc::new(value) }
     }
 }
 
@@ -346,12 +443,5 @@ impl<T> std::ops::Deref for Shared<T> {
     type Target = T;
     fn deref(&self) -> &T {
         &self.value
-    }
-}
-
-/// On one line, also in the Explorer.
-impl<T: Debug> Debug for Shared<T> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{:?}", self.value)
     }
 }
