@@ -300,6 +300,7 @@ pub(super) const PROTOCOL: &[Scope] = &[
         name: "flexible-confirmed",
         purpose: "with quorums of three and two and no lease, a quorum confirms a read",
         reads: 1,
+        rounds_together: Some(0),
         probes: &["a read is served after a round", "a read is refused"],
         ..FLEXIBLE_READS
     },

@@ -45,6 +45,7 @@ use crate::machine;
 use crate::scope::{Clocks, Scope};
 use crate::state::{Node, Peer};
 use crate::step::{Input, Local};
+use crate::system::properties::{REFINEMENT, bit};
 use crate::system::quorums::disjoint_quorums;
 use abstraction::Step;
 use act::{Act, Taken, When};
@@ -102,6 +103,8 @@ pub struct Machine {
     guards: Guards,
     /// Whether the members can change.
     changes: bool,
+    /// Whether the machine judges nothing. Handlers that have left it can reach states for which it has no terms.
+    is_skipped: bool,
 }
 
 /// A local transition in terms of the machine.
@@ -125,6 +128,7 @@ impl Machine {
             faulty_clock: scope.out_of_bound.map(|clock| clock.server),
             guards: Guards::new(scope),
             changes: scope.changes().next().is_some(),
+            is_skipped: scope.limits.skipped & bit(REFINEMENT) != 0,
         }
     }
 
@@ -146,6 +150,9 @@ impl Machine {
 
     /// Maps a step at one server to actions of the machine, and checks them against that server's knowledge.
     pub fn local(&self, was: &Node, input: Input, local: &Local) -> Meaning {
+        if self.is_skipped {
+            return Meaning { acts: Vec::new(), asks: Vec::new(), refused: None };
+        }
         let step = self.step(was, input, local);
         let acts = step.acts();
         let refused = self.judge(&step, &acts).err();
@@ -181,8 +188,10 @@ impl Machine {
         input: Input,
         local: &Local,
     ) -> impl Iterator<Item = &'static str> + use<> {
-        let step = self.step(was, input, local);
-        self.faults(&step).into_iter().map(Fault::name).chain(step.claims().map(|_| "claim"))
+        let taken = |step: Step<'_>| {
+            self.faults(&step).into_iter().map(Fault::name).chain(step.claims().map(|_| "claim"))
+        };
+        (!self.is_skipped).then(|| taken(self.step(was, input, local))).into_iter().flatten()
     }
 
     /// Whether a server's own clock is the faulty one, and it therefore doubts all others.

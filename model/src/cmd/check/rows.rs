@@ -16,6 +16,9 @@ use crate::cmd::progress::columns;
 const KEY: &str = "A scope is a small cluster with bounds, such as 3 servers, 2 views and 2 slots.\n\
                    Every state that it can reach is checked, many at a time as one state set.\n\n";
 
+/// The topic of the scopes that a check without refinement adds.
+const HARM: &str = "In place of refinement: longer runs to harm";
+
 /// What has a row.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Layout {
@@ -54,11 +57,16 @@ pub(super) struct Rows {
 }
 
 impl Rows {
-    pub(super) fn new(layout: Layout, method: Method, scopes: &[Scope]) -> Self {
+    pub(super) fn new(
+        layout: Layout,
+        method: Method,
+        scopes: &[Scope],
+        harm_scopes: &[&'static Scope],
+    ) -> Self {
         let mut topics = BTreeMap::new();
         if layout != Layout::Scopes {
             let written = scope::topics().map(|(topic, scopes)| (topic, scopes.collect()));
-            for (topic, scopes) in written.chain(generated::topics()) {
+            for (topic, scopes) in written.chain(generated::topics()).chain([(HARM, harm_scopes.to_vec())]) {
                 topics.extend(scopes.into_iter().map(|scope| (scope.name, topic)));
             }
         }
