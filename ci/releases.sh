@@ -11,7 +11,7 @@
 # The parts are `programs`, `commands`, `files` and `keys`. PROGRAMS=DIRECTORY has its `leasehold`, `model` and `benches`, if they are built.
 source "$(dirname "$0")/env.sh"
 
-readonly RELEASES=(4d49e32 06474b6 e29b85a 56a154b f578dc5)
+readonly RELEASES=(4d49e32 06474b6 e29b85a 56a154b f578dc5 27fee3b)
 readonly LAST_RELEASE=${RELEASES[-1]} REDIS_PY_VERSION=8.2.1
 directory=$(realpath -m "${CARGO_TARGET_DIR:-target}/releases")
 mkdir -p "$directory"
@@ -99,6 +99,8 @@ record_programs() {
     record_paths "$json" "$of_compat" cluster
     rm -r "$json"
     git rm --quiet -r {impl,impl/compat,model}"/tests/golden/$LAST_RELEASE/programs"
+    # The part `keys` compiles these tests, so they must name the new modules first.
+    sed -i "s/$LAST_RELEASE/$release/" impl/tests/releases/programs.rs impl/compat/tests/main.rs model/tests/releases.rs
 }
 
 # record_paths JSON_DIRECTORY TO CRATE...

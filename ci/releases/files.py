@@ -39,6 +39,15 @@ updates = 3
 lease = true
 limits = { window = 1, window_values = 1, list_values = 1, slots_ahead_max = 1, waiting_max = 1, backoff = true, timers = true, repeats = true }
 """
+SCOPE_WITH_SESSION = """\
+servers = 3
+quorums = [2, 2]
+slots = 1
+views = 2
+updates = 2
+lease = true
+limits = { opens = true, slow_rounds = 1 }
+"""
 QUOTA_BYTES = 123_456_789
 
 
@@ -119,6 +128,8 @@ def write_counterexamples(program, to):
     save("scope", "--scope", "scope.toml", "--variant", VARIANTS[0])
     (to / "limits.toml").write_text(SCOPE_WITH_LIMITS)
     save("limits", "--scope", "limits.toml", "--variant", VARIANTS[0])
+    (to / "session.toml").write_text(SCOPE_WITH_SESSION)
+    save("session", "--scope", "session.toml", "--variant", VARIANTS[0])
 
 
 if __name__ == "__main__":

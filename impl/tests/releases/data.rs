@@ -193,6 +193,14 @@ fn a_released_trace_is_replayed_to_its_end() {
     recorded::each("trace").for_each(|path| assert_same_verdict(&path));
 }
 
+#[test]
+fn the_trace_of_27fee3b_has_format_11() {
+    let files = fs::read_dir(recorded::directory("27fee3b").join("trace")).unwrap();
+    let files = files.map(|entry| fs::read(entry.unwrap().path()).unwrap());
+    let formats: BTreeSet<_> = files.filter_map(|bytes| Some(bytes.strip_prefix(b"LEASTRC")?[0])).collect();
+    assert_eq!(formats, [11].into());
+}
+
 /// Asserts the verdict on what simulated servers of a release wrote while a rule gave an answer that it no longer gives. Returns a
 /// copy that claims to have the next format.
 fn replay_and_relabel(release: &str, rule: &str) -> Installation {

@@ -34,20 +34,13 @@ impl Installation {
 
     /// Keeps the data of server 0, which has stopped, as a release's record.
     pub(super) fn record_data(&self, to: &Path) {
-        const BLOCK_BYTES: usize = 4096;
+        self.record_data_of(&["0"], to);
+    }
+
+    /// The same for these servers.
+    pub(super) fn record_data_of(&self, servers: &[&str], to: &Path) {
         fs::create_dir(to).expect("a record is written once");
-        fs::create_dir(to.join("0")).unwrap();
-        let names =
-            fs::read_dir(self.path("0")).unwrap().map(|it| it.unwrap().file_name().into_string().unwrap());
-        for name in names.filter(|name| name != "lock" && !name.ends_with(".unfinished")) {
-            let mut bytes = fs::read(self.path("0").join(&name)).unwrap();
-            if name.ends_with(".log") {
-                // Without most of the zeros with which a segment is allocated in advance.
-                let written = bytes.iter().rposition(|&byte| byte != 0).unwrap();
-                bytes.truncate((written + BLOCK_BYTES).next_multiple_of(BLOCK_BYTES));
-            }
-            fs::write(to.join("0").join(name), bytes).unwrap();
-        }
+        servers.iter().for_each(|server| record_directory(&self.path(server), &to.join(server)));
     }
 
     /// `leasehold LINE`, whatever the environment of the tests.
@@ -80,6 +73,21 @@ impl Installation {
             stdout_of(&mut self.command("init --config 0.toml"));
         }
         self.start(0)
+    }
+}
+
+fn record_directory(from: &Path, to: &Path) {
+    const BLOCK_BYTES: usize = 4096;
+    fs::create_dir(to).unwrap();
+    let names = fs::read_dir(from).unwrap().map(|entry| entry.unwrap().file_name().into_string().unwrap());
+    for name in names.filter(|name| name != "lock" && !name.ends_with(".unfinished")) {
+        let mut bytes = fs::read(from.join(&name)).unwrap();
+        if name.ends_with(".log") {
+            // Without most of the zeros with which a segment is allocated in advance.
+            let written = bytes.iter().rposition(|&byte| byte != 0).unwrap();
+            bytes.truncate((written + BLOCK_BYTES).next_multiple_of(BLOCK_BYTES));
+        }
+        fs::write(to.join(name), bytes).unwrap();
     }
 }
 

@@ -21,8 +21,18 @@ fn every_setting_of_e29b85a_takes_effect() {
 /// f578dc5 has the same settings.
 #[test]
 fn every_setting_of_56a154b_takes_effect() {
-    let directory = recorded::directory("56a154b");
-    assert_settings_of_e29b85a(&directory);
+    assert_settings_of_56a154b(&recorded::directory("56a154b"));
+}
+
+#[test]
+fn every_setting_of_27fee3b_takes_effect() {
+    let directory = recorded::directory("27fee3b");
+    assert_settings_of_56a154b(&directory);
+    assert!(!Configuration::load(&directory.join("settings.toml")).unwrap().udp_offload);
+}
+
+fn assert_settings_of_56a154b(directory: &Path) {
+    assert_settings_of_e29b85a(directory);
     let configuration = Configuration::load(&directory.join("settings.toml")).unwrap();
     assert_eq!(configuration.redis_order, RedisOrder::Key);
     assert_eq!(configuration.redis_sentinel_port.map(u16::from), Some(26379));
@@ -39,6 +49,7 @@ fn the_older_loader_names_each_setting_that_it_ignores() {
     for key in ["redis_order", "redis_sentinel_port"] {
         assert!(said.contains(&format!("settings.toml: `NodeConfig::load` ignores `{key}`. Use")), "{said}");
     }
+    assert!(warnings("27fee3b").contains("ignores `udp_offload`"));
     assert!(!warnings("e29b85a").contains("redis"));
 }
 

@@ -34,6 +34,9 @@ fn released_counterexamples_still_break_their_properties() {
             assert_replayed(&here, &path, read(&path)["property"].as_str().expect("it names a property"));
         }
     }
+    for path in recorded::since("27fee3b", "session.json") {
+        assert_replayed(&here, &path, read(&path)["property"].as_str().expect("it names a property"));
+    }
     for path in recorded::since("56a154b", "deaf-candidate-hears.json") {
         assert_replayed(&here, &path, "recoverability");
     }
@@ -49,7 +52,8 @@ fn counterexamples_of_the_first_release_still_break_their_properties() {
 #[test]
 fn a_released_scope_file_has_the_bounds_that_it_had() {
     let here = scratch("scope");
-    for path in recorded::each("scope.toml").chain(recorded::since("e29b85a", "limits.toml")) {
+    let scopes = recorded::each("scope.toml").chain(recorded::since("e29b85a", "limits.toml"));
+    for path in scopes.chain(recorded::since("27fee3b", "session.toml")) {
         report(
             command(&here, "check --json --variant thesis-quorum-half --save now.json --scope").arg(&path),
             10,

@@ -44,11 +44,15 @@ fn the_reports_keep_their_keys() {
         ("check, violated", &format!("check evicted {broken}"), 10),
         ("check --engine plain", "check evicted --engine plain --json", 0),
         ("check --engine stateright", "check evicted --engine stateright --json", 0),
+        ("check --engine stateright-sets", "check evicted --engine stateright-sets --json", 0),
         #[cfg(feature = "distributed")]
         ("check --processes", "check evicted --processes 2 --json", 0),
         ("replay", "replay saved.json --json", 10),
         ("simulate", "simulate --scope evicted --seed 1 --walks 20 --json", 0),
         ("simulate, violated", &format!("simulate --scope evicted --seed 1 --walks 5000 {broken}"), 10),
+        ("simulate --timed", "simulate --timed --seed 1 --walks 2 --json", 0),
+        ("decisions", "decisions --json", 0),
+        ("decisions, violated", "decisions --variant heir-is-witness --json", 10),
         ("variants", "variants evicted-session-applied --json", 0),
         ("groups", "groups --json", 0),
         ("groups, violated", "groups --variant commits-early --json", 10),
@@ -57,6 +61,16 @@ fn the_reports_keep_their_keys() {
     ] {
         facts.note_json(source, &report(&mut command(&here, line), code));
     }
+    let mut reach = command(&here, "check lease --json --reach");
+    facts.note_json("check --reach", &report(reach.arg("a lease is acquired"), 0));
+    // Within a state, the keys are the handlers' private fields.
+    let mut trace = report(&mut command(&here, "replay saved.json --itf"), 10);
+    for state in trace["states"].as_array_mut().expect("it has states") {
+        for variable in ["servers", "network", "ghost"] {
+            state.get_mut(variable).expect("a state has every variable").take();
+        }
+    }
+    facts.note_json("replay --itf", &trace);
     // `ci/distributed.sh short` runs this test with the feature.
     facts.assert_kept_where("reports.txt", |line| {
         cfg!(feature = "distributed") || !line.starts_with("check --processes")
