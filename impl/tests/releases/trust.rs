@@ -1,5 +1,6 @@
-//! What a server stores about the state of its state machine: the file `trust`, and the notes of a state that it has inherited from a
-//! peer. No command runs such a server, so with `RECORD_RELEASE` set the tests write the data through the library.
+//! What a server stores about the state of its state machine: the file `trust`, and the notes of a state that it has
+//! inherited from a peer. No command runs such a server, so with `RECORD_RELEASE` set the tests write the data through
+//! the library.
 
 use std::fs;
 use std::net::{SocketAddr, UdpSocket};
@@ -162,7 +163,8 @@ fn inherited_notes(here: &Installation) -> usize {
     log.windows(INHERITED_NOTE.len()).filter(|bytes| *bytes == INHERITED_NOTE).count()
 }
 
-/// Server 0 joins late, and gets its state from server 1. It goes on saying so, because server 2 has stopped and cannot agree.
+/// Server 0 joins late, and gets its state from server 1. It goes on saying so, because server 2 has stopped and cannot
+/// agree.
 fn record_heir(to: &Path, groups: u16) {
     let (here, addresses) = (Installation::empty(), free_addresses(3).unwrap());
     let start = |server| start(config(&here, server, &addresses, groups), Journal::default()).unwrap();
