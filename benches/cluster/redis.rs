@@ -11,9 +11,10 @@ use leasehold_node::exit::Failure;
 use leasehold_testbed::testbed::free_addresses;
 
 use crate::floor::{LEASE_READ, Row, UPDATE};
+use crate::options::Options;
 use crate::servers::{Cluster, Setup, TIMEOUT, or_exit};
 
-const SETUP: Setup = Setup { servers: 3, has_keys: false };
+const DEFAULT_SERVERS: u8 = 3;
 /// So many clients read the same keys.
 const READERS: usize = 32;
 const READ_KEYS: usize = 8;
@@ -25,7 +26,10 @@ struct Exchange {
     reply: Vec<u8>,
 }
 
-pub(crate) fn across_groups(group: &mut BenchmarkGroup<'_, WallTime>) {
+pub(crate) fn across_groups(group: &mut BenchmarkGroup<'_, WallTime>, options: &Options) {
+    let setup = Setup { servers: options.servers.unwrap_or(DEFAULT_SERVERS), has_keys: false };
+    let size =
+        if setup.servers == DEFAULT_SERVERS { String::new() } else { format!(", {} servers", setup.servers) };
     let loads = [
         ("MGET, 32 clients", READERS, READERS, mget(), LEASE_READ),
         ("pipeline of SETs", 1, PIPELINE_SETS, sets(PIPELINE_SETS), UPDATE),
@@ -34,8 +38,9 @@ pub(crate) fn across_groups(group: &mut BenchmarkGroup<'_, WallTime>) {
         group.throughput(Throughput::Elements(commands as u64));
         for (groups, label) in [(1, "1 group"), (3, "3 groups")] {
             let (mut started, mut row) = (None, Row::default());
-            group.bench_function(BenchmarkId::new(name, label), |bencher| {
-                let (_, connections) = started.get_or_insert_with(|| or_exit(start(groups, clients)));
+            group.bench_function(BenchmarkId::new(name, format!("{label}{size}")), |bencher| {
+                let (_, connections) =
+                    started.get_or_insert_with(|| or_exit(start(setup, &options.toml(&[]), groups, clients)));
                 bencher.iter_custom(|iterations| {
                     row.add(
                         iterations,
@@ -69,10 +74,16 @@ fn sets(count: usize) -> Exchange {
 }
 
 /// Starts servers with so many groups, connects the clients to all of them, and writes the keys that are read.
-fn start(groups: u16, clients: usize) -> Result<(Cluster, Vec<TcpStream>), Failure> {
-    let addresses = free_addresses(SETUP.servers.into()).map_err(Failure::runtime)?;
-    let settings = |server| format!("groups = {groups}\nredis = \"{}\"\n", addresses[usize::from(server)]);
-    let cluster = Cluster::start_each(SETUP, settings)?;
+fn start(
+    setup: Setup,
+    shared: &str,
+    groups: u16,
+    clients: usize,
+) -> Result<(Cluster, Vec<TcpStream>), Failure> {
+    let addresses = free_addresses(setup.servers.into()).map_err(Failure::runtime)?;
+    let settings =
+        |server| format!("{shared}groups = {groups}\nredis = \"{}\"\n", addresses[usize::from(server)]);
+    let cluster = Cluster::start_each(setup, settings)?;
     let connections: io::Result<Vec<_>> = addresses.iter().cycle().take(clients).map(connect).collect();
     let mut connections = connections.map_err(Failure::runtime)?;
     time(&mut connections[..1], &sets(READ_KEYS), 1).map_err(Failure::runtime)?;

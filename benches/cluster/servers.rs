@@ -12,7 +12,7 @@ use leasehold_node::exit::{Exit, Failure};
 use leasehold_store::client::{Destination, poll_status};
 use leasehold_testbed::testbed::{LocalServers, free_addresses};
 
-use crate::{disk, program};
+use crate::{disk, program, reference};
 
 /// How long the servers may leave a client unanswered before the bench fails.
 pub(crate) const TIMEOUT: Duration = Duration::from_secs(20);
@@ -51,9 +51,8 @@ impl Cluster {
 
     /// The same, with each server's own settings.
     pub(crate) fn start_each(setup: Setup, settings: impl Fn(u8) -> String) -> Result<Self, Failure> {
-        static HANDLER: Once = Once::new();
         let (within, _) = (disk::directory(), program::path()?);
-        HANDLER.call_once(|| ctrlc::set_handler(on_interrupt).expect("no other handler is set"));
+        handle_interrupts();
         let addresses = free_addresses(setup.servers.into()).map_err(Failure::runtime)?;
         let destination = {
             let mut running = running();
@@ -122,14 +121,21 @@ pub(crate) fn or_exit<T>(result: Result<T, Failure>) -> T {
         if let Some(mut servers) = running.take() {
             failure = servers.keep_for(failure);
         }
+        *reference::running() = None;
         eprintln!("\nerror: {failure}");
         process::exit(failure.exit as i32)
     })
 }
 
+/// From now on, Ctrl-C kills the servers and removes their data.
+pub(crate) fn handle_interrupts() {
+    static HANDLER: Once = Once::new();
+    HANDLER.call_once(|| ctrlc::set_handler(on_interrupt).expect("no other handler is set"));
+}
+
 fn on_interrupt() {
-    // The lock is held to the end, so that the main thread starts no more servers.
-    let mut running = running();
-    *running = None;
+    // The locks are held to the end, so that the main thread starts no more servers.
+    let (mut running, mut reference) = (running(), reference::running());
+    (*running, *reference) = (None, None);
     process::exit(Exit::Interrupted as i32);
 }
