@@ -1,4 +1,5 @@
 //! The example `own_io`, as real processes that are killed, and whose logs are torn and damaged.
+//! With a filter, `cargo test` builds no examples, so run `cargo build -p spec --examples` first.
 
 use std::fs::{self, File};
 use std::io::Write;
