@@ -3,7 +3,7 @@
 //! All messages in flight are dropped, pending writes complete, and the scope's bounds are lifted. The same handlers then run under a
 //! timed *schedule* (`schedule.rs`): one for each lasting fault ([`Network`]), without load and with it. A schedule succeeds when it
 //! reaches the goal (`goal.rs`). It fails if it violates safety (`safety.rs`), or is still short of the goal at its deadline; it is
-//! then run again and told as a [`Lasso`].
+//! then run again and told as a [`Lasso`], which is shortened if it does harm (`harm.rs`).
 //!
 //! Schedules from different states soon run into each other, so each thread keeps the moments that led to success (`runner.rs`).
 //!
@@ -11,6 +11,7 @@
 
 mod cache;
 mod goal;
+mod harm;
 mod lasso;
 mod network;
 mod reason;
@@ -56,6 +57,8 @@ pub struct Liveness {
     faults: Vec<Network>,
     /// Whether a schedule may stand for another that has the same events.
     has_shortcuts: bool,
+    /// The properties that schedules are not judged by.
+    skipped: Vec<&'static str>,
     summaries: Memo<u64>,
     /// The steps of the schedules that were told.
     told: Memo<Local>,
@@ -86,6 +89,7 @@ impl Liveness {
             scope,
             faults,
             has_shortcuts: true,
+            skipped: Vec::new(),
             summaries: Memo::default(),
             told: Memo::default(),
             runners: Mutex::default(),
@@ -98,6 +102,11 @@ impl Liveness {
     #[must_use]
     pub fn without_shortcuts(self) -> Self {
         Self { has_shortcuts: false, ..self }
+    }
+
+    /// Judges no schedule by these safety properties. A panic ends a schedule all the same.
+    pub(crate) fn skipping(self, skipped: Vec<&'static str>) -> Self {
+        Self { skipped, ..self }
     }
 
     /// A hash of all that a schedule reads of a server.
@@ -121,7 +130,7 @@ impl Liveness {
     pub fn lasso(&self, servers: &[NodeRef], chosen: &BTreeMap<Slot, Choice>) -> Option<Lasso> {
         self.with_runner(|runner| {
             let failure = runner.check(self, servers, chosen).err()?;
-            Some(runner.tell(self, servers, failure))
+            Some(runner.tell(self, servers, chosen, failure))
         })
     }
 
@@ -131,7 +140,8 @@ impl Liveness {
         let Lasso { way_in, cycle, .. } = lasso.unwrap_or_else(|| {
             let conditions = Conditions::of(amiss.network, false);
             self.with_runner(|runner| {
-                runner.tell(self, servers, Failure { conditions, reason: Reason::Stuck(amiss.stuck) })
+                let failure = Failure { conditions, reason: Reason::Stuck(amiss.stuck) };
+                runner.tell(self, servers, &BTreeMap::new(), failure)
             })
         });
         way_in.into_iter().chain(cycle.into_iter().flat_map(|cycle| cycle.events)).collect()
@@ -156,6 +166,11 @@ impl Liveness {
     pub(crate) fn free_schedules(&self) {
         lock(&self.runners).clear();
         self.bytes.store(0, Ordering::Relaxed);
+    }
+
+    /// Whether schedules are judged by this safety property.
+    fn checks(&self, property: &str) -> bool {
+        !self.skipped.contains(&property)
     }
 
     /// The clock units within which a schedule must reach its goal.

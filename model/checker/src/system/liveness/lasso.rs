@@ -9,6 +9,7 @@ use foldhash::HashMap;
 use spec::{ServerId, ServerSet};
 
 use super::goal::{Set, each};
+use super::harm::Shortener;
 use super::schedule::{Conditions, Given, Progress, Schedule};
 use super::servers::{Servers, StateId};
 use super::{Liveness, Network, Reason};
@@ -42,13 +43,13 @@ pub struct Lasso {
     /// Whether requests and snapshots go on.
     pub load: bool,
     pub reason: Reason,
-    /// What happens once.
+    /// What happens once. Of a run that violates safety, only what that takes: other messages are lost, and timers fire at any time.
     pub way_in: Vec<Happened>,
     /// What happens from then on, again and again. `None` if the run ends with its harm, or is only too slow.
     pub cycle: Option<Cycle>,
     /// The servers that were to get their work done.
     pub asked: ServerSet,
-    /// Each server that runs, when it was last found short of the goal.
+    /// Each server that runs, when it was last found short of the goal. In a run that violates safety, every server before the last event.
     pub servers: Vec<NodeRef>,
 }
 
@@ -108,6 +109,13 @@ impl Recording {
         Self { given, turn, asked, states }
     }
 
+    /// Keeps only what a violation of safety takes, if there is one. Returns why the schedule fails.
+    pub(super) fn shorten(&mut self, mut shortener: Shortener<'_>, reason: Reason) -> Reason {
+        let Some(harm) = shortener.shorten(&self.given, reason) else { return reason };
+        (self.given, self.turn, self.states) = (harm.given, None, harm.before);
+        harm.reason
+    }
+
     pub(super) fn lasso(self, liveness: &Liveness, servers: &Servers, failure: Failure) -> Lasso {
         let node = |state| liveness.stepper.intern(servers.node(state).clone());
         let between = |(after, up_to): Turn| {
@@ -116,9 +124,9 @@ impl Recording {
                 let local = liveness
                     .told
                     .get(node(state), input.code(), || liveness.stepper.step(node(state), input).0);
-                let shows = matches!(input, Input::Deliver(_))
-                    || !local.effects.is_empty()
-                    || local.has_panicked(&node(state));
+                let shows = matches!(failure.reason, Reason::Unsafe(_) | Reason::Panic(..))
+                    || matches!(input, Input::Deliver(_))
+                    || !local.effects.is_empty();
                 shows.then_some(Happened { time, server, input, local })
             });
             happened.collect()

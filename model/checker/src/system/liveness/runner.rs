@@ -15,6 +15,7 @@ use spec::{ServerId, Slot};
 
 use super::cache::{Cache, mix};
 use super::goal::Verdict;
+use super::harm::{Shortener, armed};
 use super::lasso::{Failure, Lasso, Recording};
 use super::safety::Settled;
 use super::schedule::{Conditions, LOAD_ACTED, Progress, Running, Schedule, Tables, link};
@@ -318,14 +319,20 @@ impl Runner {
     }
 
     /// Runs a schedule that has failed once more, and keeps its events.
-    pub(super) fn tell(&mut self, liveness: &Liveness, nodes: &[NodeRef], failure: Failure) -> Lasso {
+    pub(super) fn tell(
+        &mut self,
+        liveness: &Liveness,
+        nodes: &[NodeRef],
+        chosen: &BTreeMap<Slot, Choice>,
+        mut failure: Failure,
+    ) -> Lasso {
         let starts = starts(&self.known(liveness, nodes));
         let schedule = Schedule::new(liveness, &mut self.tables, &starts[..nodes.len()], failure.conditions);
-        Recording::of(schedule, liveness.deadline(failure.conditions.network)).lasso(
-            liveness,
-            &self.tables.servers,
-            failure,
-        )
+        let mut recording = Recording::of(schedule, liveness.deadline(failure.conditions.network));
+        let starts = starts.iter().zip(nodes).map(|(start, node)| (start.state, armed(node))).collect();
+        let shortener = Shortener { liveness, servers: &mut self.tables.servers, starts, chosen };
+        failure.reason = recording.shorten(shortener, failure.reason);
+        recording.lasso(liveness, &self.tables.servers, failure)
     }
 }
 

@@ -7,24 +7,32 @@ use std::collections::BTreeMap;
 
 use spec::Slot;
 
+use super::Liveness;
 use super::cache::Cache;
 use crate::scope::Scope;
 use crate::state::{Choice, Facts, FactsRef, Node};
 use crate::system::applied::{at_most_once, prefixes};
+
+pub(super) const AGREEMENT: &str = "agreement";
 
 /// The pairs of servers that one thread has found safe.
 #[derive(Default)]
 pub(super) struct Pairs(Cache<(), { 1 << 20 }>);
 
 impl Pairs {
-    /// A property that two different servers violate together, if any.
+    /// A checked property that two different servers violate together, if any.
     #[inline]
-    pub(super) fn violated(&mut self, one: FactsRef, other: FactsRef) -> Option<&'static str> {
+    pub(super) fn violated(
+        &mut self,
+        liveness: &Liveness,
+        one: FactsRef,
+        other: FactsRef,
+    ) -> Option<&'static str> {
         let key = (one.0.index as u64) << 32 | other.0.index as u64;
         if self.0.get(key).is_some() {
             return None;
         }
-        let violated = violated(one, other);
+        let violated = violated(one, other, |property| liveness.checks(property));
         if violated.is_none() {
             self.0.insert(key, ());
         }
@@ -36,20 +44,27 @@ impl Pairs {
     }
 }
 
-fn violated(one: FactsRef, other: FactsRef) -> Option<&'static str> {
+/// The first of the properties that are asked for which two different servers violate together.
+pub(super) fn violated(
+    one: FactsRef,
+    other: FactsRef,
+    is_asked: impl Fn(&str) -> bool,
+) -> Option<&'static str> {
     let differs =
         |(slot, value): &(Slot, Choice)| other.committed.iter().any(|(at, held)| at == slot && held != value);
     // The other server may have answered a client from any slot that it has applied.
     let is_stale =
         |reader: &Facts, other: &Facts| reader.readable.is_some_and(|slot| slot < other.applied_to);
     let verdicts = [
-        ("agreement", one.committed.iter().any(differs)),
+        (AGREEMENT, one.committed.iter().any(differs)),
         ("prefixes", !prefixes(&[one, other])),
         ("at most once", !at_most_once(&[one, other])),
         ("lease exclusivity", one.holder && other.holder),
         ("reads", is_stale(&one, &other) || is_stale(&other, &one)),
     ];
-    verdicts.into_iter().find_map(|(property, is_violated)| is_violated.then_some(property))
+    verdicts
+        .into_iter()
+        .find_map(|(property, is_violated)| (is_violated && is_asked(property)).then_some(property))
 }
 
 /// What the servers have committed when they have settled.

@@ -385,7 +385,7 @@ impl<'a> Schedule<'a> {
         let counts =
             |server: ServerId| self.conditions.network != Network::Deaf(server) || facts(server).holder;
         let mut others = each(self.present & !bit(server)).filter(|&other| counts(server) && counts(other));
-        let violated = others.find_map(|other| pairs.violated(facts(server), facts(other)));
+        let violated = others.find_map(|other| pairs.violated(self.liveness, facts(server), facts(other)));
         violated.map_or(Ok(()), |property| Err(Reason::Unsafe(property)))
     }
 

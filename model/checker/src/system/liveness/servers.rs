@@ -121,10 +121,12 @@ impl Servers {
         }
         let is_pre_vote =
             matches!(input, Input::Deliver(sent) if matches!(sent.message, Message::PreVote { .. }));
-        let uncovered = events.contains(&Event::Uncovered).then_some(Reason::Unsafe("covered by the disk"));
+        let harm = |is_done: bool, property| {
+            (is_done && liveness.checks(property)).then_some(Reason::Unsafe(property))
+        };
+        let uncovered = harm(events.contains(&Event::Uncovered), "covered by the disk");
         let asked = (input, answers::submitted(&liveness.scope, input));
-        let dropped =
-            answers::drops_client((was, &node), asked, &effects).then_some(Reason::Unsafe("answers"));
+        let dropped = harm(answers::drops_client((was, &node), asked, &effects), "answers");
         let first = self.sent.len();
         let edge = Edge {
             to: from,
