@@ -17,6 +17,19 @@ pub struct Worker {
     verdicts: HashMap<[u32; SERVERS_MAX + 1], u64>,
 }
 
+impl Worker {
+    /// Like [`System::broken_by_facts`], from the cache.
+    #[inline]
+    pub(super) fn broken_by_facts(&mut self, system: &System, state: &State) -> u64 {
+        let mut key = [0; SERVERS_MAX + 1];
+        for (place, node) in key.iter_mut().zip(&state.nodes) {
+            *place = index(node.facts.0.index);
+        }
+        key[SERVERS_MAX] = index(state.ghost.0.index);
+        *self.verdicts.entry(key).or_insert_with(|| system.broken_by_facts(state))
+    }
+}
+
 impl Space for System {
     type State = State;
     type Action = Action;
@@ -54,13 +67,7 @@ impl Space for System {
     }
 
     fn judge(&self, worker: &mut Worker, state: &State) -> u64 {
-        let mut key = [0; SERVERS_MAX + 1];
-        for (place, node) in key.iter_mut().zip(&state.nodes) {
-            *place = index(node.facts.0.index);
-        }
-        key[SERVERS_MAX] = index(state.ghost.0.index);
-        let by_facts = worker.verdicts.entry(key).or_insert_with(|| self.broken_by_facts(state));
-        *by_facts | self.broken_by_more(state)
+        worker.broken_by_facts(self, state) | self.broken_by_more(state)
     }
 
     fn width(&self, state: &State) -> usize {
