@@ -89,6 +89,30 @@ fn a_bound_without_effect_is_refused_with_its_line() {
         ("views=1; views_each=2", "line 2: views_each has no effect"),
         ("still=true", "line 1: still has no effect"),
         ("patient=true; recovery=false", "line 1: patient has no effect"),
+        ("like='lease-restart'; crashes=2", "line 2: crashes = 2 is never reached"),
+        ("crashes=1; crashes_together=4", "line 2: crashes_together = 4 is never reached"),
+        ("rounds_together=1; rounds=2", "line 2: rounds = 2 is never reached"),
+        ("rounds=1; rounds_together=3", "line 2: rounds_together = 3 is never reached"),
+        ("rounds=1; limits={slow_rounds=2}", "line 2: limits.slow_rounds = 2 is never reached"),
+        ("views_each=3", "line 1: views_each = 3 is never reached"),
+        ("resigns=3", "line 1: resigns = 3 is never reached"),
+        ("slots=3", "line 1: slots = 3 is never reached"),
+        ("slots=1; updates=3", "line 2: updates = 3 is never reached"),
+        ("compactions=3", "line 1: compactions = 3 is never reached"),
+        ("lease=true; crashes=1; restart_lease=CLOCKS", "line 3: restart_lease has no effect while"),
+        ("views=1; begun=true; candidates=2", "line 3: candidates has no effect"),
+        ("servers=1; views=1; catch_up_max=1", "line 3: catch_up_max has no effect with one server"),
+        ("servers=1; views=1; message_max=1", "line 3: message_max has no effect with one server"),
+        ("servers=1; views=1; limits={list_values=1}", "line 3: limits.list_values has no effect"),
+        ("servers=1; views=1; limits={backoff=true}", "line 3: limits.backoff has no effect"),
+        ("views=1; recovery=false; part_votes=1", "line 3: part_votes has no effect"),
+        ("slots=1; updates=3; recovery=false; limits={window=2}", "line 4: limits.window has no effect"),
+        (
+            "like='forwarding'; slots=0; updates=0; forward=false; limits={opens=true}",
+            "line 5: limits.opens has no effect",
+        ),
+        ("limits={repeats=true}", "line 1: limits.repeats has no effect"),
+        ("recovery=false; limits={load=true}", "line 2: limits.load has no effect"),
         ("\u{feff}slots=1\r\n\r\nreads=1\r\n", "line 3: reads has no effect"),
     ];
     for (text, told) in table {
@@ -125,6 +149,7 @@ fn short_forms_stand_for_full_ones() {
     assert_eq!(read("like='three-parts'; cut=[]")["cut"], Value::Null);
     assert_eq!(read("\u{feff}like='duel'\r\nlease=true\r\n"), read("like='duel'; lease=true"));
     assert_eq!(read("like='lease-restart'; crashes=0")["crashes_together"], 1, "it is only inherited");
+    assert_eq!(read("like='lease-restart'; crashes=2; crashes_together=2")["crashes"], 2);
 }
 
 #[test]

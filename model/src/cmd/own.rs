@@ -58,7 +58,8 @@ fn parse(text: &str) -> Result<Scope, String> {
         .filter(is_short)
         .fold(text.into(), |text: String, key| without(&text, key));
     toml::from_str::<Scope>(&plain).map_err(|error| error.to_string())?;
-    let keys: Vec<_> = given.keys().cloned().collect();
+    let limits = given.get("limits").and_then(Value::as_object).into_iter().flat_map(Map::keys);
+    let keys: Vec<_> = given.keys().cloned().chain(limits.map(|key| format!("limits.{key}"))).collect();
     let scope = overridden(&base, given).and_then(|scope| {
         vacuity::check_first(&scope)?;
         scope.validate()?;
@@ -135,7 +136,7 @@ fn at_its_line(text: &str, what: &str) -> String {
     let table = DeTable::parse(text).ok();
     let table = table.as_ref().map(toml::Spanned::get_ref);
     let key = |word: &str| Some(table?.get_key_value(word)?.0.span().start);
-    let named = what.split([' ', ':']).find_map(key);
+    let named = what.split([' ', ':', '.']).find_map(key);
     let line = named.map(|start| text[..start].matches('\n').count() + 1);
     line.map_or_else(|| what.to_string(), |line| format!("line {line}: {what}"))
 }

@@ -11,6 +11,7 @@ use super::allowed::{Allowed, may_commit};
 const ROUNDS_TO_STALL: u8 = 7;
 
 const LEASE: &str = "without leases: add lease = true";
+const PEERS: &str = "with one server: set servers to at least 2";
 
 /// Whether a bound has no effect, and why. The reason begins with the bound's key, and ends with the remedy.
 type Finding = (bool, String);
@@ -24,14 +25,17 @@ pub(super) fn check_first(scope: &Scope) -> Result<(), String> {
     if idle { Err(why) } else { Ok(()) }
 }
 
-/// Checks that every bound of a valid scope can take effect. `is_given` says whether the file itself has a key.
+/// Checks that every bound of a valid scope can take effect. `is_given` says whether the file itself has a key, such as `crashes` or
+/// `limits.load`.
 ///
 /// # Errors
 /// The first bound that cannot, with the reason and the remedy.
 pub(super) fn check(scope: &Scope, is_given: impl Fn(&str) -> bool) -> Result<(), String> {
     let allowed = Allowed::by(scope);
     // A count or a qualifier that is merely inherited claims nothing once its feature is switched off.
-    let given = qualifiers(scope, &allowed).into_iter();
+    let given = [qualifiers(scope, &allowed), counts(scope, &allowed), switches(scope, &allowed)]
+        .into_iter()
+        .flatten();
     let given = given.filter(|(_, why)| why.split(' ').next().is_some_and(&is_given));
     let findings = [leaders(scope, &allowed), features(scope, &allowed), limits(scope)];
     findings.into_iter().flatten().chain(given).find(|(idle, _)| *idle).map_or(Ok(()), |(_, why)| Err(why))
@@ -76,7 +80,6 @@ fn leaders(scope: &Scope, allowed: &Allowed) -> Vec<Finding> {
 fn features(scope: &Scope, allowed: &Allowed) -> Vec<Finding> {
     const UPDATES: &str = "without an update: set updates and slots to at least 1";
     const VALUES: &str = "while nothing is proposed: set updates and slots to at least 1";
-    const PEERS: &str = "with one server: set servers to at least 2";
     const NEXT_VIEW: &str =
         "since its leader would need a view in the next epoch: set views_each to at least 2";
     const SLOT: &str = "without a slot to be chosen in: set slots to at least 1";
@@ -96,6 +99,7 @@ fn features(scope: &Scope, allowed: &Allowed) -> Vec<Finding> {
         needs("lease", leases, has_term, "with a term of 0: set lease_term to at least 1"),
         needs("reads", scope.reads > 0, scope.rounds > 0, "without a round that confirms the leader: set rounds to at least 1"),
         needs("restart_lease", scope.restart_lease.is_some(), allowed.crashes || scope.disks_fail(), "without a restart: set crashes to at least 1"),
+        needs("restart_lease", scope.restart_lease.is_some(), scope.restart_lease != scope.lease, "while it equals lease: choose other terms"),
         needs("out_of_bound", doubts.is_some(), leases, LEASE),
         needs("out_of_bound", doubts.is_some(), peers, PEERS),
         needs("out_of_bound", doubts.is_some(), doubts > Some(0), "unless leaders doubt that clock: set doubts to at least 1"),
@@ -152,10 +156,123 @@ fn limits(scope: &Scope) -> Vec<Finding> {
     table.into_iter().filter_map(finding).collect()
 }
 
+/// Whether a leader can prepare a higher view without an election: it does when its epoch ends, or when it stalls.
+fn stands_unasked(allowed: &Allowed) -> bool {
+    allowed.changes || (allowed.updates && allowed.rounds >= ROUNDS_TO_STALL)
+}
+
+/// The most views that a run can have. Pre-votes that are under way when the last view is attempted can start more.
+fn views_max(scope: &Scope, allowed: &Allowed) -> usize {
+    if stands_unasked(allowed) || scope.pre_votes {
+        usize::from(scope.servers) * usize::from(scope.views_each)
+    } else {
+        scope.views.into()
+    }
+}
+
+/// A count that other bounds keep every run from reaching promises more than is explored.
+fn counts(scope: &Scope, allowed: &Allowed) -> Vec<Finding> {
+    let (views, slots, limits) = (views_max(scope, allowed), usize::from(scope.slots), &scope.limits);
+    let requests = usize::from(scope.updates) + usize::from(scope.retries);
+    // Otherwise a request can wait, be refused, or be proposed again in another slot.
+    let is_proposed_once = !(scope.forward || allowed.changes || scope.disks_fail());
+    let has_room =
+        [limits.window, limits.window_values, limits.slots_ahead_max, limits.waiting_max] == [None; 4];
+    let is_proposed_at_once = is_proposed_once && has_room && scope.sessions_max.is_none();
+    // A read asks for a round without the timer, which is all that `rounds_together` counts.
+    let rounds = scope.rounds_together.filter(|_| scope.reads == 0);
+    let table = [
+        ("crashes", scope.crashes, scope.crashes_together.map(usize::from), "crashes_together"),
+        (
+            "crashes_together",
+            scope.crashes_together.unwrap_or(0),
+            Some(usize::from(scope.servers) * usize::from(scope.crashes)),
+            "crashes",
+        ),
+        ("rounds", scope.rounds, rounds.map(usize::from), "rounds_together"),
+        (
+            "rounds_together",
+            scope.rounds_together.unwrap_or(0),
+            Some(views * usize::from(scope.rounds)),
+            "rounds or views",
+        ),
+        ("limits.slow_rounds", limits.slow_rounds.unwrap_or(0), Some(scope.rounds.into()), "rounds"),
+        ("views_each", scope.views_each, Some(views), "views"),
+        ("resigns", scope.resigns, Some(views), "views"),
+        ("slots", scope.slots, is_proposed_once.then_some(requests), "updates"),
+        ("updates", scope.updates, is_proposed_at_once.then_some(slots * views), "slots"),
+        // A restart can lose a snapshot, which is then taken again.
+        (
+            "compactions",
+            scope.compactions,
+            (!scope.disks_fail() && !(scope.flush && allowed.crashes)).then_some(slots),
+            "slots",
+        ),
+    ];
+    let finding = |(key, count, most, remedy): (&str, u8, Option<usize>, &str)| {
+        let most = most?;
+        Some((
+            usize::from(count) > most,
+            format!(
+                "{key} = {count} is never reached, since other bounds allow only {most}: lower it, or raise {remedy}"
+            ),
+        ))
+    };
+    table.into_iter().filter_map(finding).collect()
+}
+
+/// Switches and limits that only some runs consult. Those that turn a reduction off are never refused: they promise no further run.
+fn switches(scope: &Scope, allowed: &Allowed) -> Vec<Finding> {
+    let (limits, peers) = (&scope.limits, scope.servers > 1);
+    // The check of progress goes on beyond the bounds, with more elections and requests.
+    let reports_votes = views_max(scope, allowed) > 1 || scope.disks_fail() || scope.recovery;
+    let fills = |key, limit: Option<u8>| {
+        let can_fill = limit.is_some_and(|limit| limit <= scope.slots) || scope.recovery;
+        needs(key, limit.is_some(), can_fill, "with fewer slots than fill it: lower it, or raise slots")
+    };
+    vec![
+        needs(
+            "candidates",
+            scope.candidates > Some(1),
+            !scope.begun || scope.views > 1,
+            "once the first leader has used the only view: set views to at least 2",
+        ),
+        needs("catch_up_max", scope.catch_up_max.is_some(), peers, PEERS),
+        needs("message_max", scope.message_max.is_some(), peers, PEERS),
+        needs(
+            "part_votes",
+            scope.part_votes.is_some(),
+            reports_votes,
+            "without a second view, whose promises report votes: set views to at least 2",
+        ),
+        fills("limits.window", limits.window),
+        fills("limits.window_values", limits.window_values),
+        fills("limits.slots_ahead_max", limits.slots_ahead_max),
+        needs("limits.list_values", limits.list_values.is_some(), peers, PEERS),
+        needs(
+            "limits.opens",
+            limits.opens,
+            allowed.updates,
+            "without an update to stand for: set updates and slots to at least 1",
+        ),
+        needs("limits.backoff", limits.backoff, peers, PEERS),
+        needs(
+            "limits.repeats",
+            limits.repeats,
+            limits.timers,
+            "unless the timers fire: add timers = true to the limits",
+        ),
+        needs(
+            "limits.load",
+            limits.load,
+            scope.recovery,
+            "unless recoverability is checked: add recovery = true",
+        ),
+    ]
+}
+
 fn qualifiers(scope: &Scope, allowed: &Allowed) -> Vec<Finding> {
     let candidates = scope.candidates.unwrap_or(scope.servers);
-    // A leader prepares a higher view without an election when its epoch ends, or when it stalls.
-    let stands_unasked = allowed.changes || (allowed.updates && allowed.rounds >= ROUNDS_TO_STALL);
     let views = u16::from(candidates) * u16::from(scope.views_each);
     vec![
         needs(
@@ -197,7 +314,7 @@ fn qualifiers(scope: &Scope, allowed: &Allowed) -> Vec<Finding> {
         needs(
             "views_each",
             scope.views_each > 1,
-            scope.views > 1 || stands_unasked,
+            scope.views > 1 || stands_unasked(allowed),
             "with one view: set views to at least 2",
         ),
         needs(
