@@ -1,10 +1,13 @@
 //! Saves counterexamples to the requested path, or else to the user's cache, since they are reproducible. The current directory
 //! is left alone.
 
+use std::fs::File;
+use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 use model::exit::{Exit, Failure};
-use model::tell::saved::Saved;
+use model::tell::saved::{Error, Saved};
+use serde_json::Value;
 
 pub(crate) enum Place {
     /// This file for the first, and files beside it for the others.
@@ -52,19 +55,56 @@ impl Place {
     }
 
     /// Saves a counterexample and returns its path. Reports a failure on standard error.
+    ///
+    /// No other run is lost. In a directory the new one gets a name that is free. A file that was asked for gets the new run, and what
+    /// it held is moved aside.
     pub(crate) fn save(&self, saved: &Saved, first: bool) -> Option<PathBuf> {
+        let run = serde_json::to_value(saved).expect("it has string keys only");
         let file = match self {
-            Self::File(path) if first => path.clone(),
-            _ => self.directory().join(saved.file_name()),
+            Self::File(path) if first => move_aside(path, &run).map(|()| path.clone()),
+            _ => claim(&self.directory().join(saved.file_name()), Some(&run)),
         };
-        match saved.write(&file) {
-            Ok(()) => Some(file),
-            Err(error) => {
-                eprintln!("model: the counterexample could not be saved: {error}");
-                None
-            }
-        }
+        let written = file
+            .map_err(|error| Error::Io(self.directory().into(), error))
+            .and_then(|file| saved.write(&file).map(|()| file));
+        written.inspect_err(|error| eprintln!("model: the counterexample could not be saved: {error}")).ok()
     }
+}
+
+/// The JSON in a file.
+fn held(path: &Path) -> Option<Value> {
+    serde_json::from_slice(&std::fs::read(path).ok()?).ok()
+}
+
+/// The first of `NAME.json`, `NAME-2.json`, … that holds this run already, or that can be created. It is created empty, so that
+/// no other process takes it.
+fn claim(path: &Path, run: Option<&Value>) -> std::io::Result<PathBuf> {
+    std::fs::create_dir_all(path.parent().unwrap_or(path))?;
+    let (mut file, mut number) = (path.to_owned(), 1);
+    loop {
+        match File::create_new(&file) {
+            Err(error) if error.kind() != ErrorKind::AlreadyExists => return Err(error),
+            Err(_) if run.is_none() || held(&file).as_ref() != run => number += 1,
+            _ => return Ok(file),
+        }
+        let mut name = path.file_stem().unwrap_or_default().to_owned();
+        name.push(format!("-{number}.json"));
+        file.set_file_name(name);
+    }
+}
+
+/// Gives a file another name and says so, unless it is empty or holds this run.
+fn move_aside(path: &Path, run: &Value) -> std::io::Result<()> {
+    if !path.metadata().is_ok_and(|found| found.is_file() && found.len() > 0) {
+        return Ok(());
+    }
+    let former = held(path);
+    if former.as_ref() != Some(run) {
+        let kept = claim(&path.with_extension("old.json"), former.as_ref())?;
+        std::fs::rename(path, &kept)?;
+        eprintln!("model: {} gets the new run; what it held is now in {}", path.display(), kept.display());
+    }
+    Ok(())
 }
 
 fn cannot_write(path: &Path, error: &std::io::Error) -> Failure {
