@@ -41,7 +41,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
         let (scopes, variants) = (scopes.collect::<Vec<_>>(), variants.collect::<Vec<_>>());
         print(&format!("{}\n", json!({"ok": holds, "scopes": scopes, "variants": variants})))?;
     } else {
-        let mut text = String::from("With the correct rules:\n");
+        let mut text = String::from("With this build's rules:\n");
         for (name, Found { states, fallen }) in &scopes {
             let verdict = match &fallen[..] {
                 [] => "every property holds".into(),
