@@ -17,5 +17,6 @@ pub mod saved;
 pub mod standing;
 pub mod tour;
 pub mod trials;
+mod violations;
 pub mod why;
 pub mod words;

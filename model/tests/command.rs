@@ -302,7 +302,12 @@ pub(crate) struct Explorer {
 
 impl Explorer {
     pub(crate) fn start(arguments: &[&str]) -> Self {
+        Self::start_in(Path::new("."), arguments)
+    }
+
+    pub(crate) fn start_in(directory: &Path, arguments: &[&str]) -> Self {
         let mut explore = command(&[&["explore", "--address", "127.0.0.1:0"], arguments].concat());
+        explore.current_dir(directory);
         let mut process = KillOnDrop(explore.stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap());
         let lines = BufReader::new(process.0.stdout.take().unwrap()).lines();
         Self {
@@ -311,9 +316,13 @@ impl Explorer {
         }
     }
 
-    pub(crate) fn ask(&self, method: &str, url: &str) -> String {
+    pub(crate) fn connect(&self) -> TcpStream {
         let address = self.links[0].split('/').nth(2).expect("a link has an address");
-        let mut stream = TcpStream::connect(address).expect("it listens once the links are printed");
+        TcpStream::connect(address).expect("it listens once the links are printed")
+    }
+
+    pub(crate) fn ask(&self, method: &str, url: &str) -> String {
+        let mut stream = self.connect();
         write!(stream, "{method} {url} HTTP/1.0\r\n\r\n").unwrap();
         let mut answer = String::new();
         stream.read_to_string(&mut answer).expect("it answers");

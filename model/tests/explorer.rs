@@ -1,6 +1,8 @@
 //! What stateright's Explorer shows of a run is enough to understand it.
 
 use std::collections::{HashMap, HashSet};
+use std::io::Write;
+use std::time::Duration;
 
 use model::scope::{self, Reductions};
 use model::simulate::{Plan, walk, wide};
@@ -10,7 +12,7 @@ use model::tell::words;
 use model::variants::Variant;
 use serde_json::Value;
 
-use crate::command::Explorer;
+use crate::command::{Explorer, directory};
 
 fn steps(explorer: &Explorer, path: &str) -> Vec<Value> {
     explorer.json(&format!("/.states/{path}")).as_array().unwrap().clone()
@@ -62,6 +64,38 @@ fn states_read_alike_only_if_they_are_equal_and_a_step_beyond_the_bounds_says_so
     assert!(reasons.contains("server 0 asks for the lease (leads beyond the scope's bounds)"), "{reasons:?}");
     assert!(reasons.iter().any(|it| it.ends_with("(changes nothing)")), "{reasons:?}");
     assert!(!explorer.ask("GET", "/stateright").contains("ignored by model"));
+}
+
+#[test]
+fn every_connection_is_answered_while_others_are_silent_or_send_nonsense() {
+    let explorer = Explorer::start(&["forwarding"]);
+    let _silent = [(); 8].map(|()| explorer.connect());
+    let good = ("GET /app.css HTTP/1.1\r\nHost: localhost\r\n\r\n", "HTTP/1.1 200 ");
+    let requests = [good; 16].into_iter().chain([("nonsense\r\n", "HTTP/1.1 400 ")]);
+    let connections: Vec<_> = requests.map(|request| (explorer.connect(), request)).collect();
+    connections.iter().for_each(|(stream, (request, _))| write!(&*stream, "{request}").unwrap());
+    for (stream, (_, status)) in &connections {
+        stream.set_read_timeout(Some(Duration::from_secs(20))).unwrap();
+        assert!(std::io::read_to_string(stream).expect("it answers, and closes").starts_with(status));
+    }
+}
+
+#[test]
+fn no_file_of_the_current_directory_is_served() {
+    let folder = directory("foreign/ui");
+    let files = [
+        ("index.htm", "/stateright"),
+        ("app.js", "/app.js"),
+        ("app.css", "/app.css"),
+        ("other", "/ui/other"),
+    ];
+    files.iter().for_each(|(file, _)| std::fs::write(folder.join(file), "a foreign file").unwrap());
+    let explorer = Explorer::start_in(&directory("foreign"), &["forwarding"]);
+    for (_, url) in files {
+        assert!(!explorer.ask("GET", url).contains("a foreign file"), "{url}");
+    }
+    assert!(explorer.ask("GET", "/app.js").contains("function Status"));
+    assert_eq!(explorer.json("/ui/other")["error"], "there is no such page");
 }
 
 #[test]

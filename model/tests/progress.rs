@@ -128,7 +128,7 @@ fn harm_beyond_the_bounds_of_a_scope_is_called_by_its_name() {
     let (found, lasso) = stuck(&scope, variants::named("failed-write-reported-done").unwrap().variant);
     assert_eq!(lasso.reason, Reason::Unsafe("covered by the disk"));
     assert!(
-        why::reason(&found).contains(", then 'covered by the disk' is violated.\nThe run:"),
+        why::reason(&found).contains(", then 'covered by the disk' is violated: server "),
         "{}",
         why::reason(&found)
     );

@@ -5,10 +5,14 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use model::exit::{Exit, Failure};
+use model::scope::Scope;
+use model::system::properties::PROPERTIES;
 use model::tell::explore::server::{Pages, World};
 use model::tell::explore::{self, Error};
 use model::tell::saved::Saved;
+use model_checker::internal::{is_skipped, skip_properties};
 
+use super::names::property_bits;
 use super::{Rules, print, reductions, scope_named};
 
 /// The command line of `model explore`.
@@ -22,6 +26,9 @@ pub(crate) struct Arguments {
     /// Open the page at a counterexample that `check` or `simulate` saved
     #[arg(long, value_name = "FILE", conflicts_with_all = ["scope", "variant", "no_reductions"])]
     path: Option<PathBuf>,
+    /// Judge by all properties but these, such as refinement; a saved run also keeps those that its check skipped
+    #[arg(long, value_name = "PROPERTY", value_delimiter = ',')]
+    skip: Vec<String>,
     /// Write a self-contained page that works offline
     #[arg(long, value_name = "FILE", conflicts_with = "address")]
     export: Option<PathBuf>,
@@ -34,7 +41,7 @@ pub(crate) struct Arguments {
 }
 
 pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
-    let world = || arguments.path.as_ref().map_or_else(|| named(arguments), |path| saved(path));
+    let world = || arguments.path.as_ref().map_or_else(|| named(arguments), |path| saved(path, arguments));
     if let Some(file) = &arguments.export {
         return export(&world()?, file);
     }
@@ -46,8 +53,22 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
         "stateright's Explorer:  http://{address}{explorer}\nLeasehold's own page:   http://{address}{own}\n"
     ))?;
     eprintln!("Open a link in a browser; Ctrl-C ends the server.");
+    leave_foreign_files()?;
     pages.serve(listener).map_err(failure)?;
     Ok(Exit::Done)
+}
+
+/// Changes to a directory without a folder `ui`, whose files stateright would serve in place of its own.
+fn leave_foreign_files() -> Result<(), Failure> {
+    let own = std::env::current_exe().unwrap_or_default();
+    let mut directories = [Path::new("/")].into_iter().chain(own.ancestors().skip(1));
+    if directories.any(|path| !path.join("ui").exists() && std::env::set_current_dir(path).is_ok()) {
+        return Ok(());
+    }
+    Err(Failure::new(
+        Exit::Runtime,
+        "stateright would serve the files in /ui in place of its own; rename that folder",
+    ))
 }
 
 fn export(world: &World, file: &Path) -> Result<Exit, Failure> {
@@ -68,18 +89,30 @@ fn export(world: &World, file: &Path) -> Result<Exit, Failure> {
 fn named(arguments: &Arguments) -> Result<World, Failure> {
     let rules = Rules::named(arguments.variant.as_deref())?;
     let default = rules.0.map_or("agreement", |description| description.scope);
-    let scope =
+    let mut scope =
         rules.scope(&scope_named(arguments.scope.as_deref().unwrap_or(default))?, arguments.no_reductions);
-    if let Some(property) = rules.0.and_then(|description| description.falls) {
+    skip(&mut scope, arguments)?;
+    if let Some(property) =
+        rules.0.and_then(|description| description.falls).filter(|falls| !is_skipped(&scope, falls))
+    {
         eprintln!("Searching {} for a state that breaks '{property}' …", scope.name);
     }
     Ok(World::new(&scope, rules.variant(), reductions(arguments.no_reductions)))
 }
 
 /// The scope and the run of a file.
-fn saved(path: &Path) -> Result<World, Failure> {
-    let saved = Saved::read(path)?;
+fn saved(path: &Path, arguments: &Arguments) -> Result<World, Failure> {
+    let mut saved = Saved::read(path)?;
+    skip(&mut saved.scope.bounds, arguments)?;
     World::saved(&saved).map_err(|what| Failure::new(Exit::Runtime, format!("{}: {what}", path.display())))
+}
+
+/// Adds the properties of `--skip` to those that a scope skips.
+fn skip(scope: &mut Scope, arguments: &Arguments) -> Result<(), Failure> {
+    let skipped = PROPERTIES.iter().map(|property| property.name).filter(|name| is_skipped(scope, name));
+    let names: Vec<_> = skipped.map(String::from).chain(arguments.skip.iter().cloned()).collect();
+    skip_properties(scope, property_bits(&names)?);
+    Ok(())
 }
 
 fn failure(error: Error) -> Failure {

@@ -7,12 +7,14 @@ use std::path::PathBuf;
 use clap::Args;
 use model::exit::{Exit, Failure};
 use model::system::System;
+use model::system::properties::{PROPERTIES, place};
 use model::tell::act::Act;
 use model::tell::difference::{self, Change};
 use model::tell::replay::{Replay, replay, violated};
 use model::tell::saved::{EVERY_PROPERTY, Saved};
 use model::tell::{diagram, itf, notation, report, why, words};
 use model::variants::Variant;
+use model_checker::internal::is_skipped;
 use serde_json::{Value, json};
 
 use super::{print, variant_described};
@@ -22,7 +24,7 @@ Examples:
   model check --variant grant-forgotten --save found.json
   model replay found.json                  every step, and what it changes
   model replay found.json --step           one step at a time
-  model replay found.json --correct        with the correct rules
+  model replay found.json --correct        with this build's rules in place of the variant
   model replay found.json --svg >found.svg
   model replay found.json --itf            every state as data
 
@@ -42,7 +44,7 @@ pub(crate) struct Arguments {
     /// Replay with this variant instead of the saved one
     #[arg(long, value_name = "NAME", conflicts_with = "correct")]
     variant: Option<String>,
-    /// Replay with the correct rules
+    /// Replay with this build's rules, without the saved variant
     #[arg(long)]
     correct: bool,
     /// Print one JSON object
@@ -120,7 +122,7 @@ fn enter() -> bool {
 fn heading(system: &System, saved: &Saved) -> String {
     let rules = match system.followed() {
         Some(description) => format!("variant {}: {}", description.name, description.deviation),
-        None => "the correct rules".into(),
+        None => "this build's rules".into(),
     };
     format!(
         "'{}' in scope {} ({})\nby {rules}, {} steps",
@@ -168,14 +170,25 @@ fn violation(system: &System, saved: &Saved, replayed: &Replay) -> Option<(usize
     Some((place, property, why::why(system, property, &replayed.run[..=place])))
 }
 
+fn skipped(system: &System) -> Vec<&'static str> {
+    PROPERTIES.iter().map(|property| property.name).filter(|name| is_skipped(&system.scope, name)).collect()
+}
+
 fn conclusion(system: &System, saved: &Saved, replayed: &Replay) -> String {
     let (subject, still, now) = match &*saved.property {
-        EVERY_PROPERTY => ("Every property".into(), "", ""),
+        EVERY_PROPERTY if skipped(system).is_empty() => ("Every property".into(), "", ""),
+        EVERY_PROPERTY => ("Every property that is not skipped".into(), "", ""),
         property => (format!("'{property}'"), " still", " now"),
     };
-    if let Some((place, property, reason)) = violation(system, saved, replayed) {
-        let reason = report::sentence(&reason);
-        return format!("It{still} fails: '{property}' does not hold after step {place}.\n{reason}");
+    if let Some((step, property, reason)) = violation(system, saved, replayed) {
+        let is_ahead = place(property).is_some_and(|at| system.holds(at, &replayed.run[step].0));
+        let how = if is_ahead { "is violated in a run that goes on" } else { "does not hold" };
+        let when = match (step, is_ahead) {
+            (0, true) => "from the initial state".into(),
+            (0, false) => "in the initial state".into(),
+            _ => format!("after step {step}"),
+        };
+        return format!("It{still} fails: '{property}' {how} {when}.\n{}", report::sentence(&reason));
     }
     if let Some(refused) = &replayed.refused {
         return format!("The run is impossible under these rules: {refused}\n{subject} holds up to there.");
@@ -203,6 +216,7 @@ fn as_json(system: &System, saved: &Saved, replayed: &Replay) -> Value {
         "scope": saved.scope.name,
         "variant": system.followed().map(|description| description.name),
         "property": saved.property,
+        "skipped": skipped(system),
         "fails_after_step": replayed.violated,
         "why": violation(system, saved, replayed).map(|(.., why)| why),
         "refused": replayed.refused.as_ref().map(ToString::to_string),

@@ -1,4 +1,4 @@
-//! A path as a sequence diagram in SVG: servers as lifelines, messages as arrows, crashes, disk writes and clock ticks
+//! A path as a sequence diagram in SVG: servers as lifelines, messages as arrows, crashes, disk writes, chosen values and clock ticks
 //! as marks, a lease as a bar on its holder's lifeline, and each grant that it rests on as a hatched one. It paints its own background,
 //! because the Explorer's page is dark.
 
@@ -7,21 +7,24 @@ mod lasso;
 use std::collections::HashMap;
 use std::fmt::Write;
 
-use spec::{Effect, ServerId};
+use spec::{Effect, ServerId, Slot};
 
+use crate::state::Choice;
 use crate::step::Input;
-use crate::system::properties::{PROPERTIES, RECOVERABILITY, REFINEMENT};
+use crate::system::properties::{RECOVERABILITY, REFINEMENT};
 use crate::system::{Action, System};
 use crate::tell::act::Act;
 use crate::tell::html::escaped;
 use crate::tell::standing::granted;
 use crate::tell::why::Steps;
-use crate::tell::words;
+use crate::tell::{violations, words};
 
 const LANE_WIDTH_MAX: usize = 300;
 /// The width of all lanes together. More than three servers get narrower lanes, so that the picture fits a window.
 const LANES_WIDTH_MAX: usize = 900;
 const ROW_HEIGHT: usize = 34;
+/// What a row grows by for each value that is chosen in it.
+const CHOSEN_HEIGHT: usize = 22;
 const LEFT_MARGIN: usize = 70;
 const TOP_MARGIN: usize = 70;
 const RIGHT_MARGIN: usize = 40;
@@ -41,6 +44,7 @@ const FAINT: Colour = Colour { class: "faint", shade: "#6b7487" };
 const LEASE: Colour = Colour { class: "lease", shade: "#2e9e6b" };
 const CRASH: Colour = Colour { class: "crash", shade: "#c8362f" };
 const DISK: Colour = Colour { class: "disk", shade: "#7a4fc4" };
+const CHOSEN: Colour = Colour { class: "chosen", shade: "#1d4fbf" };
 const TIME: Colour = Colour { class: "time", shade: "#8f6108" };
 
 /// Draws a path as a standalone picture.
@@ -51,7 +55,6 @@ pub fn svg(system: &System, path: &Steps) -> String {
 /// Draws a path for a page with several diagrams: `id` distinguishes them, and `title` is for screen readers.
 pub fn titled(system: &System, path: &Steps, id: &str, title: &str) -> String {
     let mut drawing = Drawing::new(id, system.servers().collect(), path.len());
-    drawing.bars(path);
     let mut sent_in = HashMap::new();
     for (row, pair) in path.windows(2).enumerate() {
         let ((before, Some(action)), row) = (&pair[0], row + 1) else { break };
@@ -71,17 +74,22 @@ pub fn titled(system: &System, path: &Steps, id: &str, title: &str) -> String {
                 if writes(input, &local.effects) {
                     drawing.disk(server, row);
                 }
+                for (&slot, &value) in &pair[1].0.ghost.chosen {
+                    drawing.chosen((server, row), (slot, value), before.ghost.chosen.get(&slot).copied());
+                }
                 for message in &local.sent {
                     sent_in.entry(message.0.index).or_insert(row);
                 }
             }
         }
     }
+    drawing.bars(path);
     let broken = broken(system, path);
-    if let Some(lasso) =
-        path.last().filter(|_| broken == [RECOVERABILITY]).and_then(|(last, _)| system.lasso(last))
+    if let Some((last, _)) = path.last()
+        && broken.iter().any(|&name| name == RECOVERABILITY || violations::is_ahead(system, name, last))
+        && let Some(lasso) = system.lasso(last)
     {
-        drawing.lasso(&system.scope, &lasso);
+        drawing.lasso(system, &last.ghost, &lasso);
     }
     if !broken.is_empty() {
         let words = format!("broken here: {}", broken.join(", "));
@@ -90,11 +98,13 @@ pub fn titled(system: &System, path: &Steps, id: &str, title: &str) -> String {
     drawing.finish(title, &described(system, path))
 }
 
-/// The properties that the last state breaks. Refinement is omitted if others are broken too.
+/// The properties that the last state breaks. Refinement is omitted if others are broken too, and after harm so is whatever would follow.
 fn broken(system: &System, path: &Steps) -> Vec<&'static str> {
     let Some((last, _)) = path.last() else { return Vec::new() };
-    let broken = PROPERTIES.iter().enumerate().filter(|&(at, _)| !system.holds(at, last));
-    let mut names: Vec<_> = broken.map(|(_, property)| property.name).collect();
+    let mut names = violations::of(system, last);
+    if violations::is_unsafe(system, last) {
+        names.retain(|&name| name != RECOVERABILITY && !violations::is_ahead(system, name, last));
+    }
     if names.len() > 1 {
         names.retain(|&name| name != REFINEMENT);
     }
@@ -122,6 +132,8 @@ struct Drawing {
     labels: String,
     lane_width: usize,
     width: usize,
+    /// The row of each mark of a chosen value.
+    chosen: Vec<usize>,
     /// The top and the bottom of a cycle.
     cycle: Option<(usize, usize)>,
 }
@@ -138,6 +150,7 @@ impl Drawing {
             labels: String::new(),
             lane_width,
             width,
+            chosen: Vec::new(),
             cycle: None,
         }
     }
@@ -147,7 +160,9 @@ impl Drawing {
     }
 
     fn y(&self, row: usize) -> usize {
-        TOP_MARGIN + row * ROW_HEIGHT
+        TOP_MARGIN
+            + row * ROW_HEIGHT
+            + self.chosen.iter().filter(|&&above| above < row).count() * CHOSEN_HEIGHT
     }
 
     fn mark(&mut self, element: std::fmt::Arguments<'_>) {
@@ -188,8 +203,9 @@ impl Drawing {
         .expect("writing to a string does not fail");
     }
 
-    /// Leases and grants, as bars on the lifelines.
+    /// Leases and grants, as bars on the lifelines, below the other marks.
     fn bars(&mut self, path: &Steps) {
+        let above = std::mem::take(&mut self.marks);
         for server in self.servers.clone() {
             let node = |row: usize| path[row].0.nodes[usize::from(server.0)];
             for (first, end) in stretches(path.len(), |row| node(row).holder) {
@@ -205,10 +221,11 @@ impl Drawing {
                 }
             }
         }
+        self.marks += &above;
     }
 
     fn bar(&self, server: ServerId, first: usize, end: usize) -> String {
-        let (x, y, height) = (self.x(server) - 5, self.y(first), (end - first) * ROW_HEIGHT);
+        let (x, y, height) = (self.x(server) - 5, self.y(first), self.y(end) - self.y(first));
         format!("rect x='{x}' y='{y}' width='10' height='{height}'")
     }
 
@@ -229,6 +246,24 @@ impl Drawing {
         let (x, y) = (self.x(server), self.y(row));
         self.drawn(CRASH, "4", &format!("path d='M {} {} l 14 14 m 0 -14 l -14 14'", x - 7, y - 7));
         self.label(x + 14, y - 4, CRASH, words);
+    }
+
+    /// Marks the vote that chooses a value, unless that is the `former` one. The rows below move down, so they are drawn later.
+    fn chosen(
+        &mut self,
+        (server, row): (ServerId, usize),
+        (slot, value): (Slot, Choice),
+        former: Option<Choice>,
+    ) {
+        let (colour, conflict) = match former {
+            Some(former) if former == value => return,
+            Some(former) => (CRASH, format!(", where {former:?} was chosen before")),
+            None => (CHOSEN, String::new()),
+        };
+        self.chosen.push(row);
+        let (x, y) = (self.x(server) + 22, self.y(row + 1) - ROW_HEIGHT + 4);
+        self.filled(colour, &format!("path d='M {x} {} l 7 7 l -7 7 l -7 -7 z'", y - 7));
+        self.label(x + 12, y + 5, colour, &format!("{value:?} is chosen in slot {slot}{conflict}"));
     }
 
     /// A disk write: a small square beside the lifeline.

@@ -1,6 +1,7 @@
 //! `explore`: two pages on which a person steps through a scope. One [`server`] serves stateright's Explorer and our own [`page`].
 
 mod explorer;
+mod http;
 pub mod meant;
 pub mod page;
 pub mod server;
@@ -15,13 +16,13 @@ use crate::paxos_model::{Holds, Narrator, PaxosModel, always};
 use crate::scope::{Reductions, Scope};
 use crate::search::{self, Progress, Request};
 use crate::state::State;
-use crate::system::properties::PROPERTIES;
+use crate::system::properties::{PROPERTIES, place};
 use crate::system::{Action, System};
 use crate::tell::act::Act;
 use crate::tell::replay::{Run, replay};
 use crate::tell::saved::Saved;
 use crate::tell::why::Steps;
-use crate::tell::{diagram, words};
+use crate::tell::{diagram, violations, words};
 use crate::variants::Variant;
 pub use explorer::Behind;
 
@@ -126,7 +127,8 @@ pub fn counterexample(
     property: &str,
     system: &System,
 ) -> Result<Run, Error> {
-    let request = Request { reductions, ..Request::new(vec![scope.clone()], variant, 1) };
+    let only = place(property).map(|at| PROPERTIES[at].name);
+    let request = Request { reductions, only, ..Request::new(vec![scope.clone()], variant, 1) };
     let mut outcomes = search::run(&request, &Progress::new(1)).into_iter();
     let mut verdicts = outcomes.next().into_iter().flat_map(|outcome| outcome.verdicts);
     let verdict = verdicts.find(|verdict| verdict.name == property);
@@ -144,7 +146,5 @@ pub fn listen(address: SocketAddr) -> Result<TcpListener, Error> {
 
 /// The properties that the last state of a run breaks.
 fn broken(system: &System, run: &Steps) -> Vec<&'static str> {
-    let Some((state, _)) = run.last() else { return Vec::new() };
-    let looked_for = (0..PROPERTIES.len()).filter(|&at| system.looked_for() & (1 << at) != 0);
-    looked_for.filter(|&at| !system.holds(at, state)).map(|at| PROPERTIES[at].name).collect()
+    run.last().map(|(state, _)| violations::of(system, state)).unwrap_or_default()
 }

@@ -5,28 +5,63 @@ mod value;
 
 use serde_json::{Value, json};
 
-use crate::state::{Node, State};
+use crate::state::{Ghost, Node, State, ones};
 use crate::system::System;
-use crate::tell::why::Steps;
-use crate::tell::words;
+use crate::system::properties::{PROPERTIES, Seen};
+use crate::tell::report::sentence;
+use crate::tell::why::{Steps, why};
+use crate::tell::{violations, words};
 
-/// A run with its states. Each has `servers`, `network` and `ghost`, and under `#meta` the step that led to it.
+/// A run with its states. Each has `servers`, `network` and `ghost`, and under `#meta` the step that led to it. The trace's own `#meta`
+/// names what the last state violates, and says why; for a failure of progress that includes the cycle, in words.
+///
+/// Apart from `index`, all that is under a `#meta` is a string, because the crate `itf` reads nothing else there.
 pub fn trace(system: &System, run: &Steps) -> Value {
     let states = run.iter().enumerate().map(|(index, (state, _))| {
-        let step = index.checked_sub(1).and_then(|before| run[before].1);
+        let mut meta = json!({ "index": index });
+        if let Some(action) = index.checked_sub(1).and_then(|before| run[before].1) {
+            meta["action"] = words::act_in(&system.scope, &action.into()).into();
+        }
         let network: Vec<_> = system.in_flight(state).iter().map(|it| value::of(&**it)).collect();
         json!({
-            "#meta": { "index": index, "action": step.map(|it| words::act_in(&system.scope, &it.into())) },
+            "#meta": meta,
             "servers": state.servers().iter().map(|it| server(it)).collect::<Value>(),
             "network": { "#set": network },
-            "ghost": value::of(&*state.ghost),
+            "ghost": value::of(&judged(system, &state.ghost)),
         })
     });
-    json!({
-        "#meta": { "format": "ITF", "source": system.scope.name, "description": system.scope.bounds() },
-        "vars": ["servers", "network", "ghost"],
-        "states": states.collect::<Value>(),
-    })
+    let mut meta =
+        json!({ "format": "ITF", "source": system.scope.name, "description": system.scope.bounds() });
+    let violated = run.last().map(|(last, _)| violations::of(system, last)).unwrap_or_default();
+    let reasons = violated.iter().map(|property| sentence(&why(system, property, run)));
+    for (key, text) in [
+        ("skipped", violations::skipped(&system.scope).join(", ")),
+        ("violated", violated.join(", ")),
+        ("why", reasons.collect::<Vec<_>>().join("\n")),
+    ] {
+        if !text.is_empty() {
+            meta[key] = text.into();
+        }
+    }
+    json!({ "#meta": meta, "vars": ["servers", "network", "ghost"], "states": states.collect::<Value>() })
+}
+
+/// The observer's state, without its notes on properties that are skipped.
+fn judged(system: &System, ghost: &Ghost) -> Ghost {
+    let (observer, skipped) = (system.observer(), violations::skipped(&system.scope));
+    let is_judged = |&note: &u16| {
+        let ghost = &Ghost { broken: note, ..Ghost::default() };
+        let seen = Seen {
+            epoch: &observer.last_epoch(ghost),
+            rules: observer.rules(),
+            servers: &[],
+            ghost,
+            liveness: None,
+        };
+        PROPERTIES.iter().all(|property| !skipped.contains(&property.name) || (property.holds)(&seen))
+    };
+    let notes = ones(ghost.broken.into()).map(|at| 1 << at);
+    Ghost { broken: notes.filter(is_judged).sum(), ..ghost.clone() }
 }
 
 fn server(node: &Node) -> Value {

@@ -13,14 +13,24 @@ use crate::tell::words::{self, the_servers};
 /// The most events that are listed of the way in, and of the cycle.
 const EVENTS_MAX: usize = 36;
 
+/// The heading of the events that lead to a violation of safety.
+pub(super) const UNBOUNDED: &str = "Pending writes complete, and the run goes on without the scope's bounds";
+
 /// A first line that says what goes wrong, and then each part under a heading. The lines of a part are indented.
-pub(super) fn told(scope: &Scope, lasso: &Lasso) -> String {
+/// `harm` says what is wrong at the end of a run that violates safety.
+pub(super) fn told(scope: &Scope, lasso: &Lasso, harm: Option<String>) -> String {
+    if violates_safety(lasso) {
+        let harm = harm.map_or_else(String::new, |harm| format!(": {harm}"));
+        let events = events(scope, &lasso.way_in).join("\n  ");
+        return format!(
+            "if the run goes on as below, then {}{harm}.\n{UNBOUNDED}:\n  {events}",
+            lasso.reason
+        );
+    }
     let is_harm = matches!(
         lasso.reason,
-        Reason::Unsafe(_)
-            | Reason::Endless(_)
+        Reason::Endless(_)
             | Reason::Grows(_)
-            | Reason::Panic(..)
             | Reason::Flood
             | Reason::Stuck(Stuck::Lost(_) | Stuck::LaggingCandidate(_))
     );
@@ -47,6 +57,11 @@ pub(super) fn told(scope: &Scope, lasso: &Lasso) -> String {
         part("What the servers wait for", asked.map(|node| waiting(scope, node, &lasso.servers)).collect());
     }
     lines.join("\n")
+}
+
+/// Whether a run ends with a violation of safety. It then has only the events that this takes, and no lasting fault.
+pub(super) fn violates_safety(lasso: &Lasso) -> bool {
+    matches!(lasso.reason, Reason::Unsafe(_) | Reason::Panic(..))
 }
 
 pub(super) fn lasting_faults(scope: &Scope, lasso: &Lasso) -> Vec<String> {
@@ -76,13 +91,13 @@ pub(super) fn heading(cycle: &Cycle) -> String {
 }
 
 /// An entry in a list of events.
-pub(super) enum Shown<'a> {
+enum Shown<'a> {
     Event(&'a Happened),
     LeftOut(usize),
 }
 
 /// Each different event once, and of many only the first of each kind. Of a list that is still long, the middle is left out.
-pub(super) fn shown<'a>(scope: &Scope, events: &'a [Happened]) -> Vec<Shown<'a>> {
+fn shown<'a>(scope: &Scope, events: &'a [Happened]) -> Vec<Shown<'a>> {
     let mut seen = HashSet::new();
     let mut told: Vec<_> = events
         .iter()
@@ -91,9 +106,7 @@ pub(super) fn shown<'a>(scope: &Scope, events: &'a [Happened]) -> Vec<Shown<'a>>
         .collect();
     if told.len() > EVENTS_MAX {
         let mut kinds = HashSet::new();
-        told.retain(|(it, line)| {
-            kinds.insert((it.server, line.replace(|letter: char| letter.is_ascii_digit(), "")))
-        });
+        told.retain(|(happened, _)| kinds.insert(kind(scope, happened)));
     }
     let mut lines: Vec<_> = told.into_iter().map(|(it, _)| Shown::Event(it)).collect();
     if lines.len() > EVENTS_MAX + 1 {
@@ -101,6 +114,11 @@ pub(super) fn shown<'a>(scope: &Scope, events: &'a [Happened]) -> Vec<Shown<'a>>
         lines.splice(left_out.clone(), [Shown::LeftOut(left_out.len())]);
     }
     lines
+}
+
+/// What events have in common that differ only in their numbers.
+pub(super) fn kind(scope: &Scope, happened: &Happened) -> (ServerId, String) {
+    (happened.server, event(scope, happened).replace(|letter: char| letter.is_ascii_digit(), ""))
 }
 
 fn events(scope: &Scope, events: &[Happened]) -> Vec<String> {
@@ -130,7 +148,9 @@ fn event(scope: &Scope, &Happened { server, input, local, .. }: &Happened) -> St
     // Disks keep up in a schedule, so it makes no difference which messages wait for one.
     let effects = words::effects(&local.effects)
         .into_iter()
-        .map(|effect| effect.replace(" without waiting for its disk", ""));
+        .map(|effect| effect.replace(" without waiting for its disk", ""))
+        // The new requests of a schedule have no session, so that the state machine does not grow.
+        .map(|effect| effect.replace("the client: NoSession", "the client"));
     [does].into_iter().chain(effects).collect::<Vec<_>>().join(", ")
 }
 

@@ -4,6 +4,8 @@ use spec::{ServerId, View};
 
 use crate::scope::Scope;
 use crate::system::System;
+use crate::system::properties::PROPERTIES;
+use crate::tell::violations;
 use crate::tell::words::new_members;
 
 /// The key that is printed with a run. It explains only what occurs in `text`, the run in words.
@@ -55,7 +57,22 @@ pub fn setting(scope: &Scope) -> Vec<String> {
             "View 3/1.0 is view 1.0 of the epoch that began with the membership change in slot 3.".into(),
         );
     }
+    notes.extend(unchecked(scope));
     notes
+}
+
+/// Which properties are skipped, if any are. It names the shorter list.
+pub(super) fn unchecked(scope: &Scope) -> Option<String> {
+    let skipped = violations::skipped(scope);
+    let checked: Vec<_> =
+        PROPERTIES.iter().map(|property| property.name).filter(|name| !skipped.contains(name)).collect();
+    match skipped.len() {
+        0 => None,
+        count if count > checked.len() && !checked.is_empty() => {
+            Some(format!("The run is judged only by: {}.", checked.join(", ")))
+        }
+        _ => Some(format!("The run is not judged by: {}.", skipped.join(", "))),
+    }
 }
 
 /// Why an empty log is not at slot 0, if it is not.

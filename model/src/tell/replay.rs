@@ -3,11 +3,14 @@
 
 use std::fmt;
 
+use model_checker::internal::harm_ahead;
+
 use crate::state::State;
-use crate::system::properties::PROPERTIES;
+use crate::system::properties::{PROPERTIES, RECOVERABILITY, place};
 use crate::system::{Action, System};
 use crate::tell::act::Act;
 use crate::tell::saved::{EVERY_PROPERTY, Saved};
+use crate::tell::violations::{self, is_ahead};
 use crate::tell::words;
 
 /// A run: states, each with the action taken from it.
@@ -17,7 +20,8 @@ pub type Run = Vec<(State, Option<Action>)>;
 pub struct Replay {
     /// The prefix that could be replayed.
     pub run: Run,
-    /// The first state of the run, counted from 0, in which the property does not hold.
+    /// The first state of the run, counted from 0, in which the property does not hold. If only the check of progress sees
+    /// it violated, the last state.
     pub violated: Option<usize>,
     /// The first action that was not possible, if not all were.
     pub refused: Option<Refused>,
@@ -58,15 +62,27 @@ pub fn replay(system: &System, saved: &Saved) -> Replay {
         state = next;
     }
     run.push((state, None));
-    let violated = run.iter().position(|(state, _)| violated(system, saved, state).is_some());
+    // Harm that the check of progress foresees is told at the end, so that it hides none in the run itself.
+    let is_violated =
+        |state| violated(system, saved, state).is_some_and(|name| !is_ahead(system, name, state));
+    let last = run.len() - 1;
+    let violated = run.iter().position(|(state, _)| is_violated(state));
+    let violated = violated.or_else(|| self::violated(system, saved, &run[last].0).map(|_| last));
     Replay { run, violated, refused }
 }
 
-/// The property of `saved` that a state breaks, if any.
+/// The property of `saved` that a state breaks, if any, or that the check of progress sees broken when it goes on from there.
 pub fn violated(system: &System, saved: &Saved, state: &State) -> Option<&'static str> {
-    let is_asked = |name| saved.property == name || saved.property == EVERY_PROPERTY;
-    let mut names = PROPERTIES.iter().map(|property| property.name).enumerate();
-    names.find_map(|(at, name)| (is_asked(name) && !system.holds(at, state)).then_some(name))
+    let Some(at) = place(&saved.property) else {
+        let names = violations::of(system, state);
+        return names.first().copied().filter(|_| saved.property == EVERY_PROPERTY);
+    };
+    let name = PROPERTIES[at].name;
+    match system.holds(at, state) {
+        true => is_ahead(system, name, state).then_some(name),
+        false if name == RECOVERABILITY => harm_ahead(system, state).or(Some(name)),
+        false => Some(name),
+    }
 }
 
 /// Performs one action, if the model offers it in this state.

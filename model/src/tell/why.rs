@@ -10,10 +10,11 @@ use spec::{Delivery, Effect, Message, Phase, Role, ServerId, ServerSet, Slot, Vi
 use crate::search::Counterexample;
 use crate::state::{Broken, Choice, Node, State, letter, members};
 use crate::step::{Event, Input, Local, durability};
+use crate::system::liveness::{Happened, Lasso, Reason};
 use crate::system::properties::{ANSWERS, BATCHES, NO_PANIC, place};
 use crate::system::{Action, System};
 use crate::tell::words::{self, the_servers};
-use crate::tell::{lasso, refusal};
+use crate::tell::{lasso, refusal, violations};
 
 /// A run: states, each with the action taken from it.
 pub type Steps = [(State, Option<Action>)];
@@ -22,6 +23,7 @@ pub type Steps = [(State, Option<Action>)];
 pub fn why(system: &System, property: &str, run: &Steps) -> String {
     let Some((last, _)) = run.last() else { return String::new() };
     let known = match property {
+        _ if violations::is_ahead(system, property, last) => run_ahead(system, last),
         "agreement" => two_chosen(system, run),
         "validity" => nobody_submitted(system, run),
         "one value per view" => proposed_twice(system, run),
@@ -39,7 +41,7 @@ pub fn why(system: &System, property: &str, run: &Steps) -> String {
         BATCHES => unequal_batch(system, last),
         "checkpoints" => lost_by_checkpoint(system, last),
         "refinement" => refused(system, run),
-        "recoverability" => system.lasso(last).map(|found| lasso::told(&system.scope, &found)),
+        "recoverability" => run_ahead(system, last),
         _ => None,
     };
     known.unwrap_or_else(|| format!("'{property}' does not hold after the last step"))
@@ -48,6 +50,68 @@ pub fn why(system: &System, property: &str, run: &Steps) -> String {
 /// Like `why`, for a counterexample.
 pub fn reason(found: &Counterexample) -> String {
     why(&found.system, found.property, &found.path)
+}
+
+/// How the check of progress goes on from a state, and fails.
+fn run_ahead(system: &System, state: &State) -> Option<String> {
+    let found = system.lasso(state)?;
+    Some(lasso::told(&system.scope, &found, harm(state, &found)))
+}
+
+/// What is wrong after the last event of a run that violates safety, and that began in `state`.
+fn harm(state: &State, found: &Lasso) -> Option<String> {
+    let (Reason::Unsafe(property), &Happened { server, input, local, .. }) =
+        (found.reason, found.way_in.last()?)
+    else {
+        return None;
+    };
+    let mut end = *state;
+    found.servers.iter().for_each(|&node| end.nodes[usize::from(node.replica.config().me.0)] = node);
+    let was = std::mem::replace(&mut end.nodes[usize::from(server.0)], local.node);
+    match property {
+        "agreement" => learnt_apart(&end),
+        "prefixes" => applied_apart(&end),
+        "at most once" => applied_twice(&end),
+        "lease exclusivity" => Some(two_holders(&end)),
+        "reads" => lagging_reader(&end),
+        "covered by the disk" => {
+            let (message, lacks) = durability::uncovered(&was, input, local, false)?;
+            Some(format!("server {server} sends {}, but {lacks}", words::message(&message)))
+        }
+        ANSWERS => Some(left_waiting(&was, local, "the last event")),
+        _ => None,
+    }
+}
+
+/// A committed value that differs from the chosen one, or from another server's.
+fn learnt_apart(state: &State) -> Option<String> {
+    let committed = || {
+        let servers = state.servers().iter();
+        servers.flat_map(|node| {
+            node.facts.committed.iter().map(|&(slot, value)| (node.replica.config().me, slot, value))
+        })
+    };
+    committed().find_map(|(server, slot, value)| {
+        let chosen = state.ghost.chosen.get(&slot).filter(|&&chosen| chosen != value);
+        let other = committed().find(|&(_, at, held)| at == slot && held != value);
+        let contrast = match (chosen, other) {
+            (Some(chosen), _) => format!("{chosen:?} was chosen there"),
+            (None, Some((other, _, held))) => format!("server {other} considers {held:?} chosen there"),
+            (None, None) => return None,
+        };
+        Some(format!("server {server} considers {value:?} chosen in slot {slot}, but {contrast}"))
+    })
+}
+
+fn lagging_reader(state: &State) -> Option<String> {
+    let ahead = state.servers().iter().max_by_key(|node| node.facts.applied_to)?;
+    let slot = ahead.facts.applied_to;
+    let reader = state.servers().iter().find(|node| node.readable.is_some_and(|readable| readable < slot))?;
+    Some(format!(
+        "{}, but server {} has applied slot {slot} already, and may have shown it to a client",
+        would_read(state, reader),
+        ahead.replica.config().me
+    ))
 }
 
 fn refused(system: &System, run: &[(State, Option<Action>)]) -> Option<String> {
@@ -328,17 +392,21 @@ fn surprised(system: &System, run: &Steps) -> Option<String> {
     ))
 }
 
+fn would_read(state: &State, node: &Node) -> String {
+    let me = node.replica.config().me;
+    let lease = if node.holder { belief(state, me) } else { "no lease".into() };
+    format!(
+        "server {me} holds {lease} and would serve a read with slots up to {} applied",
+        node.replica.applied()
+    )
+}
+
 fn stale_read(system: &System, run: &Steps) -> Option<String> {
     let state = &run.last()?.0;
     let visible = state.ghost.visible;
     let stale = state.nodes.iter().find(|node| node.readable.is_some_and(|slot| slot < visible));
     if let Some(node) = stale {
-        let me = node.replica.config().me;
-        let lease = if node.holder { belief(state, me) } else { "no lease".into() };
-        return Some(format!(
-            "server {me} holds {lease} and would serve a read with slots up to {} applied, but a client has seen slot {visible} already",
-            node.replica.applied()
-        ));
+        return Some(format!("{}, but a client has seen slot {visible} already", would_read(state, node)));
     }
     steps(system, run).rev().find_map(|(number, before, server, local)| {
         // A read that is served at once began in this very step.
@@ -355,20 +423,21 @@ fn unanswered(system: &System, run: &Steps) -> Option<String> {
     let property = place(ANSWERS)?;
     let (number, before, server, local) =
         steps(system, run).find(|(number, ..)| !system.holds(property, &run[*number].0))?;
-    if before.nodes[usize::from(server.0)].readable.is_some()
-        && local.node.holder
-        && local.node.readable.is_none()
-    {
-        return Some(format!(
-            "the vote of step {number} makes reads wait at server {server}, so a stream of votes can starve them"
-        ));
+    Some(left_waiting(&before.nodes[usize::from(server.0)], local, &format!("step {number}")))
+}
+
+/// How a step leaves a client without an answer.
+fn left_waiting(was: &Node, local: &Local, step: &str) -> String {
+    let server = was.replica.config().me;
+    if was.readable.is_some() && local.node.holder && local.node.readable.is_none() {
+        return format!(
+            "the vote of {step} makes reads wait at server {server}, so a stream of votes can starve them"
+        );
     }
     let refusals = local.effects.iter().filter(|it| matches!(it, Effect::Deliver(Delivery::Refuse { .. })));
     let ended = local.events.iter().filter(|event| **event == Event::Refused);
     let what = if ended.count() > refusals.count() { "read" } else { "request" };
-    Some(format!(
-        "in step {number} server {server} forgets a {what} without an answer, so its client waits in vain"
-    ))
+    format!("in {step} server {server} forgets a {what} without an answer, so its client waits in vain")
 }
 
 fn unseated(run: &Steps) -> Option<String> {

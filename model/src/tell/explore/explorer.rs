@@ -12,6 +12,7 @@ use std::sync::{Arc, Once, OnceLock};
 use std::thread;
 use std::time::Duration;
 
+use model_checker::internal::is_skipped;
 use serde_json::{Value, json};
 use stateright::Model;
 
@@ -24,7 +25,7 @@ use crate::tell::html::escaped;
 use crate::tell::replay::Run;
 use crate::tell::report::sentence;
 use crate::tell::why::{Steps, why};
-use crate::tell::{itf, notation};
+use crate::tell::{itf, notation, violations};
 use crate::variants::Description;
 
 /// The memory that *Run to completion* may take.
@@ -137,7 +138,7 @@ impl Behind {
     fn status(&self, judge: &System, mut view: Value) -> Value {
         let Completion { started, progress, outcome, .. } = &*self.completion;
         let (outcome, counters) = (outcome.get(), &progress.searches[0]);
-        let variant = judge.followed().map_or("correct rules", |variant| variant.name);
+        let variant = judge.followed().map_or("this build's rules", |variant| variant.name);
         view["model"] = format!("PaxosModel ({variant}, scope {})", judge.scope.name).into();
         view["done"] = outcome.is_some_and(Outcome::complete).into();
         view["recent_path"] = match outcome.and_then(|outcome| outcome.incomplete) {
@@ -163,8 +164,16 @@ impl Behind {
         }
         // The search of a variant ends at its violation, and so says nothing of the other properties.
         if listed.is_empty() || judge.followed().is_none_or(|variant| variant.falls.is_none()) {
-            let tested = PROPERTIES.iter().filter(|property| can_fail(property.name, &judge.scope));
-            let open: Vec<_> = tested.filter(|property| is_new(&listed, property.name)).collect();
+            let tested = PROPERTIES.iter().filter(|property| {
+                can_fail(property.name, &judge.scope) && !is_skipped(&judge.scope, property.name)
+            });
+            // Harm ends the check of progress, which then has no verdict.
+            let has_verdict = |name| {
+                outcome.is_none_or(|outcome| outcome.verdicts.iter().any(|verdict| verdict.name == name))
+            };
+            let open: Vec<_> = tested
+                .filter(|property| is_new(&listed, property.name) && has_verdict(property.name))
+                .collect();
             listed.extend(open.into_iter().map(|property| json!(["Always", property.name, null])));
         }
         view["properties"] = listed.into();
@@ -237,7 +246,9 @@ fn explained(system: &System, broken: &[&str], run: &Steps, svg: &str) -> String
     for name in broken {
         let why = escaped(&sentence(&why(system, name, run)));
         let (first, rest) = why.split_once('\n').unwrap_or((&why, ""));
-        above += &paragraph(&format!("⚠️ Broken in this state: <b>{name}</b>. {first}"));
+        let is_ahead = run.last().is_some_and(|(last, _)| violations::is_ahead(system, name, last));
+        let place = if is_ahead { "in a run from this state" } else { "in this state" };
+        above += &paragraph(&format!("⚠️ Broken {place}: <b>{name}</b>. {first}"));
         below += &paragraph(rest);
     }
     let scope = notation::as_started(system);

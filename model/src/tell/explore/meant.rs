@@ -1,4 +1,4 @@
-//! Finds the rule that would have refused a step, by replaying a variant's run under the correct rules.
+//! Finds the rule that would have refused a step, by replaying a variant's run without the variant.
 
 use pulldown_cmark::{Event, Parser};
 use serde_json::{Value, json};
@@ -14,7 +14,7 @@ use crate::variants::rules::Branch;
 
 const RULES: &str = spec::sources::RULES;
 
-/// The steps at which the correct rules differ in this run, and how far it gets under them.
+/// The steps at which this build's rules differ from the variant in this run, and how far it gets under them.
 pub(super) fn meant((system, run): (&System, &Steps), meant: &System) -> Value {
     let mut state = meant.initial_state();
     let mut differ: Vec<Value> = Vec::new();
@@ -41,7 +41,7 @@ pub(super) fn meant((system, run): (&System, &Steps), meant: &System) -> Value {
                 );
             }
         }
-        // A step that has no effect under the correct rules leaves the state unchanged.
+        // A step that has no effect without the variant leaves the state unchanged.
         state = meant.next_state(&state, same).unwrap_or(state);
     }
     json!({ "differ": differ, "ends": null })
@@ -54,7 +54,7 @@ fn difference(here: &[Branch], meant: &[Branch]) -> Option<Value> {
         .then(|| json!({ "rule": meant.0, "here": here.1, "meant": meant.1, "reason": reason(meant.0) }))
 }
 
-/// A step's effects under the correct rules, if they differ although no rule's outcome does. The variant then mishandles the
+/// A step's effects without the variant, if they differ although no rule's outcome does. The variant then mishandles the
 /// handlers' output.
 fn otherwise(
     (system, before, input): (&System, &State, Input),

@@ -73,7 +73,7 @@ const nothing = (story, why) => {
 
 const judge = (broken, otherwise) => {
   const seen = broken.filter((one) => one.seen), proof = broken.filter((one) => !one.seen);
-  const reason = ({ name, why, says }) => {
+  const reason = ({ name, why, says, ahead }) => {
     // Of a lasso the first line says what goes wrong. Its parts follow, each a heading with indented lines.
     const [first, ...parts] = why.split(/\n(?! )/);
     const part = (text) => {
@@ -81,13 +81,13 @@ const judge = (broken, otherwise) => {
       return make("details", { open: !heading.startsWith("The way in") }, make("summary", {}, heading.replace(/:$/, "")),
         make("ul", {}, ...lines.map((line) => make("li", {}, line.trim()))));
     };
-    return make("div", {}, make("p", {}, make("strong", {}, `Broken here: ${name}. `), first, " ", make("span", { className: "faint" }, `What must hold: ${says}`)),
+    return make("div", {}, make("p", {}, make("strong", {}, `Broken ${ahead ? "in a run from here" : "here"}: ${name}. `), first, " ", make("span", { className: "faint" }, `What must hold: ${says}`)),
       ...parts.map(part));
   };
   element("verdict").className = seen.length ? "broken" : "";
   element("verdict").hidden = !broken.length && !otherwise;
   element("verdict").replaceChildren(...(seen.length ? seen.map(reason) : [make("p", {}, otherwise)]),
-    ...proof.map(({ why }) => make("p", { className: "faint" }, `The first wrong step: ${why.charAt(0).toLowerCase()}${why.slice(1)}`)));
+    ...proof.map(({ why }) => make("p", { className: "faint" }, `The first step outside the proof: ${why.charAt(0).toLowerCase()}${why.slice(1)}`)));
 };
 
 const render = () => {
@@ -95,10 +95,11 @@ const render = () => {
   const { about } = place, asks = guide();
   // A question comes before its answer.
   const steps = asks ? place.steps.slice(0, place.at) : place.steps;
-  element("story").textContent = about.story ? capital(about.story) : "The correct rules";
-  element("source").textContent = about.story ? `${here.variant} · seen in: ${about.source}${about.harmless ? ` · harmless: ${about.harmless}` : ""}` : `${here.scope}: ${about.purpose}`;
+  element("story").textContent = about.story ? capital(about.story) : "This build's rules";
+  element("source").textContent = about.story ? `${here.variant} · seen in: ${about.source}${about.harmless ? ` · harmless: ${about.harmless}` : ""}` : `Scope ${about.scope}: ${about.purpose || about.bounds}`;
   document.title = `${element("story").textContent} – Leasehold`;
-  judge(place.broken, place.at === 0 ? "Nothing has happened yet." : "Nothing is broken in this state.");
+  const sound = place.broken.length ? "Only refinement is broken in this state." : about.unchecked ? `Nothing that is checked is broken in this state. ${about.unchecked}` : "Nothing is broken in this state.";
+  judge(place.broken, place.at === 0 ? "Nothing has happened yet." : sound);
   element("where").textContent = asks ? `${count(place.at, "step")} so far` : `${place.at} of ${count(steps.length, "step")}`;
   element("back").disabled = place.at === 0;
   element("forward").disabled = place.at === place.steps.length;
@@ -149,7 +150,7 @@ const row = ({ kind, server, words, more, wrong }, at) => {
   const item = make("li", { className: at > place.at ? "ahead" : "" }, make("button", { onclick: () => walk(at) },
     at ? `${at}. ${words}` : capital(words),
     forgotten ? make("small", { className: "mark" }, "its grant is forgotten") : null,
-    wrong ? make("small", { className: "mark" }, "the first wrong step") : null,
+    wrong ? make("small", { className: "mark" }, "the first step outside the proof") : null,
     ...more.filter((line) => current || chooses(line)).map((line) => make("small", { className: chooses(line) ? "chosen" : "" }, line))));
   if (current) item.setAttribute("aria-current", "step");
   return item;
@@ -262,9 +263,9 @@ const compare = async () => {
     if (from !== here) return;
     const told = differ.map(({ step, words, rule, here: is, meant, reason, does }) => make("li", {}, `Step ${step}, ${words}: `, ...(rule
       ? ["the rule ", make("code", {}, rule), " answers ", make("b", {}, `‘${meant}’`), ` and not ‘${is}’. `, make("span", { className: "faint" }, reason)]
-      : ["under the correct rules, ", make("b", {}, does.length ? `it ${does.join(", ")}` : "nothing comes of it"), `. What differs here: ${place.about.rule}.`])));
+      : ["under this build's rules, ", make("b", {}, does.length ? `it ${does.join(", ")}` : "nothing comes of it"), `. What differs here: ${place.about.rule}.`])));
     answer.replaceChildren(
-      make("p", {}, differ.length ? "Under the correct rules:" : ends ? "" : "None: under the correct rules, every step up to here is possible and has the same result."),
+      make("p", {}, differ.length ? "Under this build's rules:" : ends ? "" : "None: under this build's rules, every step up to here is possible and has the same result."),
       make("ul", {}, ...told),
       ends ? make("p", {}, `So step ${ends.step} cannot happen any more: ${ends.words}.`) : "");
   } catch (error) { answer.replaceChildren(make("p", {}, `That cannot be answered: ${error.message}.`)); }

@@ -1,29 +1,26 @@
 //! The HTTP server: our page at `/`, and a proxy to stateright's Explorer.
 
 use std::collections::HashMap;
-use std::net::{SocketAddr, TcpListener};
-use std::str::FromStr;
+use std::net::TcpListener;
 use std::sync::{Arc, Mutex, OnceLock};
 
+use model_checker::internal::{harm_ahead, is_skipped};
 use serde_json::{Value, json};
-use tiny_http::{Header, Request, Response, Server};
 
 use crate::scope::{self, Reductions, Scope};
 use crate::search::{self, onward::onward};
 use crate::system::System;
-use crate::system::properties::PROPERTIES;
+use crate::system::properties::{PROPERTIES, RECOVERABILITY};
+use crate::tell::explore::http::{self, Request, Response};
 use crate::tell::explore::meant::meant;
 use crate::tell::explore::walk::{Walk, link};
 use crate::tell::explore::{Behind, Error, counterexample, page, table};
-use crate::tell::notation;
 use crate::tell::replay::{Run, replay};
 use crate::tell::saved::Saved;
+use crate::tell::{notation, violations};
 use crate::variants::{self, Variant};
 
-/// Requests handled concurrently, so that a search does not block the pages.
-const WORKERS: usize = 4;
-
-/// The name of the correct rules in URLs.
+/// The name of this build's rules in URLs.
 const CORRECT: &str = "correct";
 /// The name of a saved counterexample's scope in URLs.
 const SAVED: &str = "saved";
@@ -41,7 +38,7 @@ pub struct World {
     reductions: Reductions,
     /// The real handlers and the property checks.
     pub system: System,
-    /// Like `system`, under the correct rules.
+    /// Like `system`, without the variant.
     meant: OnceLock<System>,
     /// The counterexample in link format; empty if there is none.
     opened: OnceLock<String>,
@@ -69,10 +66,23 @@ impl World {
     /// # Errors
     /// If the run can no longer be replayed.
     pub fn saved(saved: &Saved) -> Result<Self, String> {
-        let world = Self::new(&saved.scope(), saved.variant()?, saved.reductions);
-        let replayed = replay(&world.system, saved);
+        // Leaked: the pages are served until the process ends.
+        let mut scope = Scope { name: saved.scope.name.clone().leak(), ..saved.scope() };
+        let mut world = Self::new(&scope, saved.variant()?, saved.reductions);
+        let mut replayed = replay(&world.system, saved);
         if let Some(refused) = replayed.refused {
             return Err(format!("the run is no longer possible: {refused}"));
+        }
+        // The check of progress would announce harm at steps before the one that does it.
+        let ends_in_harm =
+            replayed.run.last().is_some_and(|(last, _)| violations::is_unsafe(&world.system, last));
+        if ends_in_harm
+            && saved.property != RECOVERABILITY
+            && replayed.run.iter().any(|(state, _)| harm_ahead(&world.system, state).is_some())
+        {
+            violations::skip(&mut scope, [RECOVERABILITY]);
+            world = Self::new(&scope, saved.variant()?, saved.reductions);
+            replayed = replay(&world.system, saved);
         }
         let opened = OnceLock::from(link(&world.system, &replayed.run));
         Ok(Self { opened, name: (world.name.0, SAVED.into()), ..world })
@@ -105,7 +115,7 @@ impl World {
         Ok(walk.run(walk.steps()))
     }
 
-    /// The number of steps before the run first diverges from the correct rules.
+    /// The number of steps before the run first diverges from this build's rules.
     ///
     /// # Errors
     /// If the variant survives.
@@ -114,12 +124,12 @@ impl World {
         Ok(told["differ"][0]["step"].as_u64().map_or(0, |step| usize::try_from(step).unwrap_or(1) - 1))
     }
 
-    /// The property that the variant must violate.
+    /// The property that the variant must violate, unless that is skipped.
     fn falls(&self) -> Option<&'static str> {
-        self.system.followed()?.falls
+        self.system.followed()?.falls.filter(|property| !is_skipped(&self.scope, property))
     }
 
-    /// This scope under the correct rules. Dead messages are kept, since the variant's run may deliver one.
+    /// This scope without the variant. Dead messages are kept, since the variant's run may deliver one.
     fn meant(&self) -> &System {
         self.meant.get_or_init(|| {
             let reductions = self.system.variant.reductions(self.reductions);
@@ -152,7 +162,9 @@ impl World {
             "rule": description.map(|variant| variant.rule),
             "falls": description.and_then(|variant| variant.falls),
             "harmless": description.and_then(|variant| variant.harmless),
+            "scope": self.scope.name,
             "purpose": self.scope.purpose,
+            "unchecked": notation::unchecked(&self.scope),
             "bounds": self.system.scope.bounds(),
             "setting": notation::setting(&self.system.scope),
             "properties": looked_for.map(told).collect::<Vec<_>>(),
@@ -198,6 +210,8 @@ type Refusal = (u16, String);
 pub struct Pages {
     reductions: Reductions,
     worlds: Mutex<HashMap<(String, String), Arc<World>>>,
+    /// Held during a search, which takes all cores and much memory.
+    searching: Mutex<()>,
     /// The world named on the command line.
     first: (String, String),
 }
@@ -209,6 +223,7 @@ impl Pages {
         Self {
             reductions: first.reductions,
             worlds: Mutex::new(HashMap::from([(name.clone(), Arc::new(first))])),
+            searching: Mutex::default(),
             first: name,
         }
     }
@@ -263,49 +278,41 @@ impl Pages {
 
     /// Serves the pages until the process ends.
     ///
+    /// stateright prefers files in `./ui` to those of its own page, so the current directory should have no such folder.
+    ///
     /// # Errors
     /// If the listener cannot be served.
+    #[expect(clippy::needless_pass_by_value, reason = "the signature is released")]
     pub fn serve(&self, listener: TcpListener) -> Result<(), Error> {
-        let address = listener.local_addr().unwrap_or(SocketAddr::from(([127, 0, 0, 1], 0)));
-        let server = Server::from_listener(listener, None)
-            .map_err(|error| Error::Address(address, std::io::Error::other(error)))?;
-        std::thread::scope(|workers| {
-            for _ in 0..WORKERS {
-                workers.spawn(|| server.incoming_requests().for_each(|request| self.answer(request)));
-            }
-        });
+        let address = listener.local_addr().unwrap_or(([127, 0, 0, 1], 0).into());
+        listener.set_nonblocking(false).map_err(|error| Error::Address(address, error))?;
+        http::serve(&listener, &|request| self.answer(request));
         Ok(())
     }
 
-    fn answer(&self, request: Request) {
-        let answered = self.body(&request);
-        let (status, kind, body) = match answered {
+    fn answer(&self, request: &Request) -> Response {
+        match self.body(request) {
             Ok((kind, body)) => (200, kind, body),
             Err((status, what)) => (status, JSON, json!({ "error": what }).to_string().into()),
-        };
-        let mut response = Response::from_data(body).with_status_code(status);
-        if !kind.is_empty() {
-            response.add_header(Header::from_str(&format!("Content-Type: {kind}")).expect("it is a header"));
         }
-        // Ignore errors: the browser may have disconnected.
-        let _ = request.respond(response);
     }
 
     fn body(&self, request: &Request) -> Result<(&'static str, Vec<u8>), Refusal> {
-        let asked = Asked(request.url());
+        let asked = Asked(&request.url);
+        // stateright's page requests resources by its own paths; the Referer identifies the world.
+        let theirs = |kind, method| Ok((kind, self.behind(&Asked(&request.referer), method, asked.path())?));
         let answer = match asked.path() {
             "/" => return Ok((HTML, page::live(&self.first).into())),
             "/open" => self.open(&asked)?,
             "/place" => self.place(&asked)?,
             "/find" => self.find(&asked)?,
             "/meant" => self.refused(&asked)?,
-            "/stateright" => return self.behind(&asked, request, "/"),
-            _ => {
-                // stateright's page requests resources by its own paths; the Referer identifies the world.
-                let from = request.headers().iter().find(|header| header.field.equiv("Referer"));
-                let from = from.map_or("", |header| header.value.as_str());
-                return self.behind(&Asked(from), request, request.url());
-            }
+            "/stateright" => return Ok((HTML, self.behind(&asked, "GET", "/")?)),
+            "/app.css" => return theirs("text/css; charset=utf-8", "GET"),
+            "/app.js" | "/knockout-3.5.0.js" => return theirs("text/javascript; charset=utf-8", "GET"),
+            "/.runtocompletion" if request.method == "POST" => return theirs("text/plain", "POST"),
+            path if path == "/.status" || is_path_of_states(path) => return theirs(JSON, "GET"),
+            _ => return Err((404, "there is no such page".into())),
         };
         Ok((JSON, answer.to_string().into()))
     }
@@ -337,6 +344,7 @@ impl Pages {
         let property = property
             .filter(|&at: &usize| at < PROPERTIES.len() && world.system.looked_for() & (1 << at) != 0);
         let property = property.ok_or((404, "that property is not checked here".to_string()))?;
+        let _alone = self.searching.lock();
         let found = onward(&world.system, walk.state(at), property);
         let run = found.path.map(|path| link(&world.system, &path));
         Ok(
@@ -352,20 +360,21 @@ impl Pages {
     }
 
     /// Proxies a request to stateright's Explorer.
-    fn behind(
-        &self,
-        asked: &Asked<'_>,
-        request: &Request,
-        url: &str,
-    ) -> Result<(&'static str, Vec<u8>), Refusal> {
+    fn behind(&self, asked: &Asked<'_>, method: &str, path: &str) -> Result<Vec<u8>, Refusal> {
         let world = self.world(asked)?;
         let behind = world.stateright().map_err(|error| (502, error.to_string()))?;
-        match behind.ask(&world.system, request.method().as_str(), url) {
-            Ok((200, body)) => Ok(("", body)),
+        match behind.ask(&world.system, method, path) {
+            Ok((200, body)) => Ok(body),
             Ok((status, body)) => Err((status, String::from_utf8_lossy(&body).into())),
             Err(error) => Err((502, format!("stateright's Explorer: {error}"))),
         }
     }
+}
+
+/// Whether a path asks stateright for the steps that are possible after a run.
+fn is_path_of_states(path: &str) -> bool {
+    path.strip_prefix("/.states")
+        .is_some_and(|run| run.chars().all(|letter| letter == '/' || letter.is_ascii_digit()))
 }
 
 const JSON: &str = "application/json";

@@ -8,6 +8,7 @@ use std::hash::Hash;
 use std::sync::Mutex;
 use std::sync::atomic::AtomicBool;
 
+use model_checker::internal::is_skipped;
 use serde_json::{Value, json};
 use spec::{ServerId, View};
 
@@ -117,7 +118,8 @@ impl Seen {
             together.iter_mut().zip(state.messages.bits()).for_each(|(all, more)| *all |= more);
         }
         self.verdicts.entry((facts, ghost)).or_insert_with(|| {
-            let judged = (0..PROPERTIES.len()).filter(|&at| judges(PROPERTIES[at].name));
+            let judged = (0..PROPERTIES.len())
+                .filter(|&at| judges(PROPERTIES[at].name) && !is_skipped(&system.scope, PROPERTIES[at].name));
             judged.filter(|&at| !system.holds(at, state)).map(|at| 1 << at).sum()
         });
     }

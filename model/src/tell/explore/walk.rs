@@ -1,5 +1,6 @@
 //! An interactive run: its encoding in links, and the page data for each position in it.
 
+use model_checker::internal::is_skipped;
 use serde_json::{Value, json};
 use spec::ServerId;
 
@@ -12,9 +13,9 @@ use crate::tell::act::Act;
 use crate::tell::explore::broken;
 use crate::tell::replay::Run;
 use crate::tell::report::sentence;
-use crate::tell::standing;
 use crate::tell::why::{Steps, why};
 use crate::tell::words;
+use crate::tell::{standing, violations};
 
 /// A transition between states.
 #[derive(Clone, Copy)]
@@ -121,13 +122,16 @@ impl<'a> Walk<'a> {
         let mut names = broken(self.system, &run);
         names.sort_by_key(|&name| name == REFINEMENT);
         let says = |name| PROPERTIES.iter().find(|property| property.name == name).map(|found| found.says);
+        // A variant leaves the proof on its way to the harm that it is known for.
         let falls = self.system.followed().and_then(|variant| variant.falls);
+        let shows_refinement = falls.map_or(names.len() == 1, |falls| falls == REFINEMENT);
         let told = |name| {
             json!({
                 "name": name,
                 "says": says(name),
                 "why": sentence(&why(self.system, name, &run)),
-                "seen": name != REFINEMENT || falls == Some(REFINEMENT),
+                "seen": name != REFINEMENT || shows_refinement,
+                "ahead": violations::is_ahead(self.system, name, self.state(at)),
             })
         };
         names.into_iter().map(told).collect()
@@ -163,7 +167,8 @@ impl<'a> Walk<'a> {
                 }
                 step["words"] = words.into();
                 let refines = |state: &State| state.ghost.stands(Broken::NotRefined);
-                step["wrong"] = (refines(before) && !refines(after)).into();
+                let is_judged = !is_skipped(&self.system.scope, REFINEMENT);
+                step["wrong"] = (is_judged && refines(before) && !refines(after)).into();
                 step["more"] = lines.collect::<Vec<_>>().into();
                 step
             }
