@@ -140,7 +140,7 @@ explorer() (
         shows "Broken here: $property. " "our page does not say that $property is broken"
         if [[ $variant == lowest-view ]]; then
             ask '["#lanes .vote", "#lanes .chosen", "#steps .mark", "#key .lease[hidden]"].every((mark) => document.querySelector(mark))'
-            [[ $told == true ]] || fail "$variant: votes, chosen values or the first wrong step are not marked, or the key has leases"
+            [[ $told == true ]] || fail "$variant: votes, chosen values or the first step outside the proof are not marked, or the key has leases"
         fi
         look "$variant" 1300 light
         ask 'document.getElementById("where").textContent' && all=$told
@@ -151,7 +151,7 @@ explorer() (
         ask 'document.getElementById("forward").click()'
         shows "Broken here: $property. " "there is no way forward"
         ask 'document.getElementById("meant").click()'
-        await '/(Step \d+|None: )/.test(document.getElementById("answer").innerText)' "$variant: no word on the correct rules"
+        await '/(Step \d+|None: )/.test(document.getElementById("answer").innerText)' "$variant: no word on this build's rules"
         ask 'document.querySelector("#steps button").click()'
         shows 'Nothing has happened yet' "the beginning cannot be selected"
         ask 'document.querySelectorAll(".next button").length > 0 && document.querySelector(".next button").click()'
@@ -232,10 +232,10 @@ explorer() (
     fits five-servers
     leave
 
-    # Under the correct rules, stateright's page ends with the properties shown as holding.
+    # Without a variant, stateright's page ends with the properties shown as holding.
     serve members-lease
     open "$theirs_link"
-    await '/Searching: +Always agreement/.test(document.body.innerText)' "stateright's page lists no properties"
+    await '/No verdict yet: +Always agreement/.test(document.body.innerText)' "stateright's page lists no properties"
     honest 'before the search'
     ask 'document.querySelector("nav button").click()'
     await '/Safety holds: +Always lease exclusivity/.test(document.body.innerText)' "stateright's page gives no verdict"

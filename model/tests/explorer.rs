@@ -64,6 +64,7 @@ fn states_read_alike_only_if_they_are_equal_and_a_step_beyond_the_bounds_says_so
     assert!(reasons.contains("server 0 asks for the lease (leads beyond the scope's bounds)"), "{reasons:?}");
     assert!(reasons.iter().any(|it| it.ends_with("(changes nothing)")), "{reasons:?}");
     assert!(!explorer.ask("GET", "/stateright").contains("ignored by model"));
+    assert!(explorer.ask("GET", "/app.js").contains("No verdict yet"));
 }
 
 #[test]

@@ -68,7 +68,18 @@ pub fn titled(system: &System, path: &Steps, id: &str, title: &str) -> String {
                         let sent = sent_in.get(&(message.0.index)).copied().unwrap_or(row);
                         drawing.arrow((message.from, sent), (server, row), &words::envelope(&message));
                     }
-                    Input::Crash(_) => drawing.crash(server, row, &words::at_server(&Act::from(*action))),
+                    Input::Crash(_) => {
+                        drawing.crash(server, row, &words::at_server(&Act::from(*action)));
+                        let was = granted(&before.nodes[usize::from(server.0)]);
+                        if was.is_some() && was != granted(&local.node) {
+                            drawing.label(
+                                drawing.x(server) + 14,
+                                drawing.y(row) + 13,
+                                CRASH,
+                                "its grant is forgotten",
+                            );
+                        }
+                    }
                     _ => drawing.event(server, row, &words::at_server_in(&system.scope, &Act::from(*action))),
                 }
                 if writes(input, &local.effects) {
@@ -215,10 +226,6 @@ impl Drawing {
             for (first, end) in stretches(path.len(), |row| granted(&node(row)).is_some()) {
                 let shape = self.bar(server, first, end);
                 self.hatched(&shape);
-                let ends_with = end.checked_sub(1).and_then(|last| path[last].1);
-                if let Some(Action::At(_, Input::Crash(_))) = ends_with.filter(|_| end < path.len()) {
-                    self.label(self.x(server) + 14, self.y(end) + 13, CRASH, "its grant is forgotten");
-                }
             }
         }
         self.marks += &above;

@@ -76,7 +76,10 @@ fn lease(node: &Node) -> Vec<String> {
     }
     if let (Some(to), Some(grant)) = (granted(node), replica.grant()) {
         let rest = words::remaining(grant.until - NOW);
-        said.push(format!("Has granted server {to} a lease: elects nobody else {rest}"));
+        // Round 0 is the grant that a restart assumes.
+        let how =
+            if grant.round == 0 { "Assumes since its restart that it has granted" } else { "Has granted" };
+        said.push(format!("{how} server {to} a lease; the grant runs {rest}"));
     }
     if node.readable.is_some() {
         said.push("May answer reads alone".into());

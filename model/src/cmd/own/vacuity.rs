@@ -181,6 +181,8 @@ fn counts(scope: &Scope, allowed: &Allowed) -> Vec<Finding> {
     let is_proposed_at_once = is_proposed_once && has_room && scope.sessions_max.is_none();
     // A read asks for a round without the timer, which is all that `rounds_together` counts.
     let rounds = scope.rounds_together.filter(|_| scope.reads == 0);
+    // A snapshot that is lost can be taken again.
+    let can_lose_snapshot = scope.disks_fail() || (scope.flush && allowed.crashes);
     let table = [
         ("crashes", scope.crashes, scope.crashes_together.map(usize::from), "crashes_together"),
         (
@@ -201,13 +203,7 @@ fn counts(scope: &Scope, allowed: &Allowed) -> Vec<Finding> {
         ("resigns", scope.resigns, Some(views), "views"),
         ("slots", scope.slots, is_proposed_once.then_some(requests), "updates"),
         ("updates", scope.updates, is_proposed_at_once.then_some(slots * views), "slots"),
-        // A restart can lose a snapshot, which is then taken again.
-        (
-            "compactions",
-            scope.compactions,
-            (!scope.disks_fail() && !(scope.flush && allowed.crashes)).then_some(slots),
-            "slots",
-        ),
+        ("compactions", scope.compactions, (!can_lose_snapshot).then_some(slots), "slots"),
     ];
     let finding = |(key, count, most, remedy): (&str, u8, Option<usize>, &str)| {
         let most = most?;

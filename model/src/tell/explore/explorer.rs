@@ -48,6 +48,9 @@ a.is-ignored:after { content: none }
 /// The Explorer says this of every action without a next state. Each is given its true reason instead.
 const IGNORED: (&str, &str) = ("Action ignored by model", "The search does not follow this step");
 
+/// The Explorer says this of every property without a verdict, also while no search runs.
+const SEARCHING: (&str, &str) = ("🔎 Searching: ", "No verdict yet: ");
+
 /// The run for a stateright path: the index of the initial state, then each action's index among those offered. As in the
 /// Explorer, an action that the model ignores leaves the state unchanged; an invalid path shows no steps on the page.
 fn run_of(system: &System, path: &str) -> Run {
@@ -119,6 +122,9 @@ impl Behind {
                 .replace(LAYOUT.0, LAYOUT.1)
                 .replace(IGNORED.0, IGNORED.1)
                 .into(),
+            (Err(_), _) if url == "/app.js" => {
+                String::from_utf8_lossy(&body).replace(SEARCHING.0, SEARCHING.1).into()
+            }
             (Err(_), _) => body,
         };
         Ok((status, body))

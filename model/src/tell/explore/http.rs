@@ -65,7 +65,7 @@ fn read(input: &mut impl BufRead) -> std::io::Result<Option<Request>> {
         let line = line?;
         match line.split_once(':') {
             Some((name, value)) if name.eq_ignore_ascii_case("referer") => {
-                request.referer = value.trim().into()
+                request.referer = value.trim().into();
             }
             Some(_) => {}
             None => return Ok(line.is_empty().then_some(request)),

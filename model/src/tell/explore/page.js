@@ -146,7 +146,7 @@ const chooses = (line) => line.includes(" is chosen in slot ");
 // A step of the run. What it chooses is always shown; its other results only at the current step.
 const row = ({ kind, server, words, more, wrong }, at) => {
   const current = at === place.at;
-  const forgotten = at > 0 && kind === "crash" && place.bars[at - 1].grant[server] != null && place.bars[at].grant[server] == null;
+  const forgotten = at > 0 && kind === "crash" && place.bars[at - 1].grant[server] != null && place.bars[at].grant[server] !== place.bars[at - 1].grant[server];
   const item = make("li", { className: at > place.at ? "ahead" : "" }, make("button", { onclick: () => walk(at) },
     at ? `${at}. ${words}` : capital(words),
     forgotten ? make("small", { className: "mark" }, "its grant is forgotten") : null,
@@ -228,7 +228,7 @@ const card = ({ is, idle }, server) => {
   return make("section", { className: "card" }, make("h3", {}, `Server ${server}`),
     make("ul", {}, ...is.map((line) => make("li", {}, line))),
     make("div", { className: "next" }, ...next.map(offer)),
-    idle ? make("p", { className: "faint" }, `${count(idle, "more message")} on the way would change nothing now.`) : null);
+    idle ? make("p", { className: "faint" }, `${count(idle, "more message")} on the way would change nothing now, or lead beyond the bounds.`) : null);
 };
 
 const clocks = () => {

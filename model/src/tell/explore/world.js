@@ -134,7 +134,7 @@ const world = (table) => {
     if (code >= TICK) {
       const fast = Array.from({ length: servers }, (_, server) => server).filter((server) => (code >> server) & 1);
       const listed = [fast.slice(0, -1).join(", "), ...fast.slice(-1)].filter((part) => part !== "").join(" and ");
-      return { kind: "time", words: fast.length ? `time passes: fast clock at ${listed}` : "time passes: every clock is slow" };
+      return { kind: "time", words: fast.length ? `time passes: fast clock at ${listed}` : "time passes: no clock is fast" };
     }
     if (code >= OTHER) return { kind: inputs[code - OTHER][0], server, words: inputs[code - OTHER][1] };
     return { kind: "deliver", server, from: messages[code][0], words: texts[messages[code][2]] };
