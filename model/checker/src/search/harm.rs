@@ -7,7 +7,7 @@ use crate::search::engine::{self, End, Found, Limits, Progress, Space};
 use crate::search::reduced::Options;
 use crate::search::space::Worker;
 use crate::state::State;
-use crate::system::properties::{RECOVERABILITY, REFINEMENT, bit};
+use crate::system::properties::{RECOVERABILITY, bit};
 use crate::system::{Action, System};
 
 /// Replaces the run to a state whose schedule does harm. A shortest run within the scope is preferred, if the plain search soon finds
@@ -21,27 +21,22 @@ pub(super) fn refile(system: &System, found: &mut Found<System>, limits: &Limits
     // A variant that must break progress does so by any failure of a schedule.
     let Some((at, harm)) = harmful.filter(|_| system.ends_with() != progress) else { return wanted };
     let (_, run) = found.broken.remove(at);
-    let known = found.broken.iter().fold(0, |bits, (property, _)| bits | 1 << property);
-    if known & harm == 0 {
-        let properties = wanted & !(known | progress | bit(REFINEMENT));
+    let property = harm.trailing_zeros();
+    if found.broken.iter().all(|&(known, _)| known != property) {
         let memory_bytes = Some(Options::default().plain_bytes_max);
-        let limits = Limits { threads: 1, memory_bytes, until_broken: properties, ..*limits };
-        let within = match found.end {
-            End::Exhausted => Vec::new(),
-            _ => {
-                engine::search_until(&Safety { system, properties }, &limits, true, &Progress::default())
-                    .broken
-            }
-        };
-        found.broken.extend(if within.is_empty() { vec![(harm.trailing_zeros(), run)] } else { within });
+        let limits = Limits { threads: 1, memory_bytes, until_broken: harm, ..*limits };
+        let search = || engine::search(&Safety { system, harm }, &limits, &Progress::default()).broken.pop();
+        let within = (found.end != End::Exhausted).then(search).flatten();
+        found.broken.push(within.unwrap_or((property, run)));
     }
     wanted & !progress
 }
 
-/// A system of which only these properties of the servers' facts are judged.
+/// A system of which only one safety property is judged.
 struct Safety<'a> {
     system: &'a System,
-    properties: u64,
+    /// That property, as a bit.
+    harm: u64,
 }
 
 impl Space for Safety<'_> {
@@ -70,7 +65,7 @@ impl Space for Safety<'_> {
     }
 
     fn judge(&self, worker: &mut Worker, state: &State) -> u64 {
-        worker.broken_by_facts(self.system, state) & self.properties
+        worker.broken_by_facts(self.system, state) & self.harm
     }
 
     fn width(&self, state: &State) -> usize {
