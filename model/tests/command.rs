@@ -632,10 +632,11 @@ fn a_scope_of_ones_own_differs_from_another_by_what_its_file_says() {
         let arguments = ["check", name, "--time-limit", "0.001", "--json"];
         json(&arguments, Exit::Incomplete)["scopes"][0]["bounds"].take()
     };
-    std::fs::write(&file, "like = \"lease-restart\"\ncrashes = 2\nquorums = [3, 1]\n")
+    std::fs::write(&file, "like = \"lease-restart\"\ncrashes = 2\ncrashes_together = 2\nquorums = [3, 1]\n")
         .expect("it is writable");
     let mut expected = bounds("lease-restart");
     (expected["crashes"], expected["quorums"]) = (json!(2), json!([3, 1]));
+    expected["crashes_together"] = json!(2);
     assert_eq!(bounds(text(&file)), expected);
 }
 
