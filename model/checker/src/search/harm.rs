@@ -4,11 +4,13 @@
 //! whether the servers would have recovered.
 
 use crate::search::engine::{self, End, Found, Limits, Progress, Space};
-use crate::search::reduced::Options;
 use crate::search::space::Worker;
 use crate::state::State;
 use crate::system::properties::{RECOVERABILITY, bit};
 use crate::system::{Action, System};
+
+/// The memory of the search for a run within the scope. It is little, because the schedule tells the harm too.
+const PLAIN_BYTES_MAX: usize = 24 << 20;
 
 /// Replaces the run to a state whose schedule does harm. A shortest run within the scope is preferred, if the plain search soon finds
 /// one. Otherwise the run stays, and the schedule is its end. Returns the properties that have a verdict, as bits.
@@ -23,8 +25,8 @@ pub(super) fn refile(system: &System, found: &mut Found<System>, limits: &Limits
     let (_, run) = found.broken.remove(at);
     let property = harm.trailing_zeros();
     if found.broken.iter().all(|&(known, _)| known != property) {
-        let memory_bytes = Some(Options::default().plain_bytes_max);
-        let limits = Limits { threads: 1, memory_bytes, until_broken: harm, ..*limits };
+        let limits =
+            Limits { threads: 1, memory_bytes: Some(PLAIN_BYTES_MAX), until_broken: harm, ..*limits };
         let search = || engine::search(&Safety { system, harm }, &limits, &Progress::default()).broken.pop();
         let within = (found.end != End::Exhausted).then(search).flatten();
         found.broken.push(within.unwrap_or((property, run)));
