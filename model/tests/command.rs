@@ -302,7 +302,12 @@ pub(crate) struct Explorer {
 
 impl Explorer {
     pub(crate) fn start(arguments: &[&str]) -> Self {
+        Self::start_in(Path::new("."), arguments)
+    }
+
+    pub(crate) fn start_in(directory: &Path, arguments: &[&str]) -> Self {
         let mut explore = command(&[&["explore", "--address", "127.0.0.1:0"], arguments].concat());
+        explore.current_dir(directory);
         let mut process = KillOnDrop(explore.stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap());
         let lines = BufReader::new(process.0.stdout.take().unwrap()).lines();
         Self {
@@ -311,9 +316,13 @@ impl Explorer {
         }
     }
 
-    pub(crate) fn ask(&self, method: &str, url: &str) -> String {
+    pub(crate) fn connect(&self) -> TcpStream {
         let address = self.links[0].split('/').nth(2).expect("a link has an address");
-        let mut stream = TcpStream::connect(address).expect("it listens once the links are printed");
+        TcpStream::connect(address).expect("it listens once the links are printed")
+    }
+
+    pub(crate) fn ask(&self, method: &str, url: &str) -> String {
+        let mut stream = self.connect();
         write!(stream, "{method} {url} HTTP/1.0\r\n\r\n").unwrap();
         let mut answer = String::new();
         stream.read_to_string(&mut answer).expect("it answers");
@@ -623,10 +632,11 @@ fn a_scope_of_ones_own_differs_from_another_by_what_its_file_says() {
         let arguments = ["check", name, "--time-limit", "0.001", "--json"];
         json(&arguments, Exit::Incomplete)["scopes"][0]["bounds"].take()
     };
-    std::fs::write(&file, "like = \"lease-restart\"\ncrashes = 2\nquorums = [3, 1]\n")
+    std::fs::write(&file, "like = \"lease-restart\"\ncrashes = 2\ncrashes_together = 2\nquorums = [3, 1]\n")
         .expect("it is writable");
     let mut expected = bounds("lease-restart");
     (expected["crashes"], expected["quorums"]) = (json!(2), json!([3, 1]));
+    expected["crashes_together"] = json!(2);
     assert_eq!(bounds(text(&file)), expected);
 }
 

@@ -12,6 +12,7 @@ use std::sync::{Arc, Once, OnceLock};
 use std::thread;
 use std::time::Duration;
 
+use model_checker::internal::is_skipped;
 use serde_json::{Value, json};
 use stateright::Model;
 
@@ -24,7 +25,7 @@ use crate::tell::html::escaped;
 use crate::tell::replay::Run;
 use crate::tell::report::sentence;
 use crate::tell::why::{Steps, why};
-use crate::tell::{itf, notation};
+use crate::tell::{itf, notation, violations};
 use crate::variants::Description;
 
 /// The memory that *Run to completion* may take.
@@ -46,6 +47,9 @@ a.is-ignored:after { content: none }
 
 /// The Explorer says this of every action without a next state. Each is given its true reason instead.
 const IGNORED: (&str, &str) = ("Action ignored by model", "The search does not follow this step");
+
+/// The Explorer says this of every property without a verdict, also while no search runs.
+const SEARCHING: (&str, &str) = ("🔎 Searching: ", "No verdict yet: ");
 
 /// The run for a stateright path: the index of the initial state, then each action's index among those offered. As in the
 /// Explorer, an action that the model ignores leaves the state unchanged; an invalid path shows no steps on the page.
@@ -118,6 +122,9 @@ impl Behind {
                 .replace(LAYOUT.0, LAYOUT.1)
                 .replace(IGNORED.0, IGNORED.1)
                 .into(),
+            (Err(_), _) if url == "/app.js" => {
+                String::from_utf8_lossy(&body).replace(SEARCHING.0, SEARCHING.1).into()
+            }
             (Err(_), _) => body,
         };
         Ok((status, body))
@@ -137,7 +144,7 @@ impl Behind {
     fn status(&self, judge: &System, mut view: Value) -> Value {
         let Completion { started, progress, outcome, .. } = &*self.completion;
         let (outcome, counters) = (outcome.get(), &progress.searches[0]);
-        let variant = judge.followed().map_or("correct rules", |variant| variant.name);
+        let variant = judge.followed().map_or("this build's rules", |variant| variant.name);
         view["model"] = format!("PaxosModel ({variant}, scope {})", judge.scope.name).into();
         view["done"] = outcome.is_some_and(Outcome::complete).into();
         view["recent_path"] = match outcome.and_then(|outcome| outcome.incomplete) {
@@ -163,8 +170,16 @@ impl Behind {
         }
         // The search of a variant ends at its violation, and so says nothing of the other properties.
         if listed.is_empty() || judge.followed().is_none_or(|variant| variant.falls.is_none()) {
-            let tested = PROPERTIES.iter().filter(|property| can_fail(property.name, &judge.scope));
-            let open: Vec<_> = tested.filter(|property| is_new(&listed, property.name)).collect();
+            let tested = PROPERTIES.iter().filter(|property| {
+                can_fail(property.name, &judge.scope) && !is_skipped(&judge.scope, property.name)
+            });
+            // Harm ends the check of progress, which then has no verdict.
+            let has_verdict = |name| {
+                outcome.is_none_or(|outcome| outcome.verdicts.iter().any(|verdict| verdict.name == name))
+            };
+            let open: Vec<_> = tested
+                .filter(|property| is_new(&listed, property.name) && has_verdict(property.name))
+                .collect();
             listed.extend(open.into_iter().map(|property| json!(["Always", property.name, null])));
         }
         view["properties"] = listed.into();
@@ -237,7 +252,9 @@ fn explained(system: &System, broken: &[&str], run: &Steps, svg: &str) -> String
     for name in broken {
         let why = escaped(&sentence(&why(system, name, run)));
         let (first, rest) = why.split_once('\n').unwrap_or((&why, ""));
-        above += &paragraph(&format!("⚠️ Broken in this state: <b>{name}</b>. {first}"));
+        let is_ahead = run.last().is_some_and(|(last, _)| violations::is_ahead(system, name, last));
+        let place = if is_ahead { "in a run from this state" } else { "in this state" };
+        above += &paragraph(&format!("⚠️ Broken {place}: <b>{name}</b>. {first}"));
         below += &paragraph(rest);
     }
     let scope = notation::as_started(system);
