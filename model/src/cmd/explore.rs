@@ -10,9 +10,9 @@ use model::system::properties::PROPERTIES;
 use model::tell::explore::server::{Pages, World};
 use model::tell::explore::{self, Error};
 use model::tell::saved::Saved;
-use model_checker::internal::{is_skipped, skip_properties};
+use model_checker::internal::is_skipped;
 
-use super::names::property_bits;
+use super::skip::Skipped;
 use super::{Rules, print, reductions, scope_named};
 
 /// The command line of `model explore`.
@@ -111,7 +111,7 @@ fn saved(path: &Path, arguments: &Arguments) -> Result<World, Failure> {
 fn skip(scope: &mut Scope, arguments: &Arguments) -> Result<(), Failure> {
     let skipped = PROPERTIES.iter().map(|property| property.name).filter(|name| is_skipped(scope, name));
     let names: Vec<_> = skipped.map(String::from).chain(arguments.skip.iter().cloned()).collect();
-    skip_properties(scope, property_bits(&names)?);
+    *scope = Skipped::named(&[], &names)?.leave_out_of(scope.clone());
     Ok(())
 }
 
