@@ -8,6 +8,8 @@
 #   ci/model.sh check --fast    without the plain search, the scopes that take long, and those that only variants have
 #   ci/model.sh stateright      stateright's search has the table's counts too
 #   ci/model.sh oracles         all searches find every variant, and the reduced one covers the states of the plain one
+#   ci/model.sh one-file        the model in one file finds every variant that fits its bounds
+#   ci/model.sh unrefined       a check without refinement passes, and finds the variants as model/tests/skip.txt says
 #   ci/model.sh examples        the examples of `model` and `spec` do what they say
 #   ci/model.sh prove           z3 proves every obligation of the machines in spec/proof
 #   ci/model.sh prove --both    cvc5 too, and neither refutes one
@@ -127,6 +129,15 @@ variants() {
     ((code == 0)) || fail "model check of the scopes of variants ended with exit code $code"
 }
 
+unrefined() {
+    code=0
+    "$model" check --skip refinement --json >"$report" || code=$?
+    demand "all is well" '.ok == true and .complete == true and .skipped == ["refinement"]'
+    demand "it has the scopes in place of refinement" 'any(.scopes[]; .name == "rival-renews")'
+    demand "it has the decisions and the timed runs" '(.decisions | length) > 0 and .sampled.walks > 0'
+    cargo test --quiet --locked -p model --test all skip:: -- --ignored
+}
+
 prove() {
     need_solver z3
     solver=z3
@@ -165,7 +176,8 @@ case ${1:-} in
         example model ask 0 'that are chosen: true'
         example spec own_io 0 '[10, 20, 30]'
         ;;
-    check | scopes | variants | plain | stateright | prove)
+    one-file) cargo test --locked -p model -p model-checker --test one_file -- --ignored --nocapture ;;
+    check | scopes | variants | unrefined | plain | stateright | prove)
         report=$(mktemp)
         trap 'rm -f "$report"' EXIT
         # These two only count again what `scopes` has checked with the assertions of a debug build.
@@ -177,5 +189,5 @@ case ${1:-} in
         need_solver z3
         cargo test --quiet --locked -p model --test all proof::every_guard -- --ignored
         ;;
-    *) fail "usage: ci/model.sh scopes | variants | plain | check [--fast] | stateright | oracles | examples | prove [--both] | necessity" ;;
+    *) fail "usage: ci/model.sh scopes | variants | plain | check [--fast] | stateright | oracles | one-file | unrefined | examples | prove [--both] | necessity" ;;
 esac

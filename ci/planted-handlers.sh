@@ -4,6 +4,7 @@
 #
 # A bug is a patch in ci/planted-handlers/. Its first line says what is wrong, and the one that begins with `Complaint:` has a regular
 # expression for what the check must say. `Check:` gives the check arguments, and `Exit:` another exit code: 0 for a change that is safe.
+# `Harm:` names a scope that `check --skip refinement` adds, and that must find the bug without refinement.
 #
 # ci/planted-handlers.sh NAME...: only these.
 source "$(dirname "$0")/env.sh"
@@ -19,6 +20,8 @@ mkdir -p "$work/sources"
 # With new times, so that nothing is kept that was built with a patch.
 git ls-files -z | tar --create --null --files-from - | tar --extract --touch --directory "$work/sources"
 
+check() (cd "$work/sources" && cargo run --quiet --locked -p model --target-dir "$work/target" -- check "$@" --save "$work/runs" 2>&1)
+
 missed=()
 for name in "${names[@]}"; do
     patch=ci/planted-handlers/$name.patch log=$work/$name.log code=0
@@ -26,7 +29,12 @@ for name in "${names[@]}"; do
     read -ra arguments <<<"$(sed -n 's/^Check: //p' "$patch")"
     expected=$(sed -n 's/^Exit: //p' "$patch")
     patch --quiet --directory "$work/sources" --strip 1 <"$patch"
-    (cd "$work/sources" && cargo run --quiet --locked -p model --target-dir "$work/target" -- check "${arguments[@]}" --save "$work/runs") >"$log" 2>&1 || code=$?
+    check "${arguments[@]}" >"$log" || code=$?
+    harm=$(sed -n 's/^Harm: //p' "$patch")
+    if [[ -n $harm ]]; then
+        check "$harm" --skip refinement >"$work/$name.harm.log" || true
+        grep -q BROKEN "$work/$name.harm.log" || missed+=("$work/$name.harm.log")
+    fi
     patch --quiet --reverse --directory "$work/sources" --strip 1 <"$patch"
     if [[ $code =~ ^(${expected:-$VIOLATED|$STUCK})$ ]] && grep -qE "$(sed -n 's/^Complaint: //p' "$patch")" "$log"; then
         echo "$name: exit code $code$(grep -m 1 BROKEN "$log" | sed 's/ .*BROKEN//')"

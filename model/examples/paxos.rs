@@ -17,6 +17,7 @@
 //!
 //! None of that is in this file. It is in [`Replica`], the code that the cluster runs. A replica does no I/O: it takes
 //! an input and the time, and returns effects. This file is the world around three replicas, and two claims about them.
+//! It needs only `spec` and `stateright`, so a copy in a crate of your own can check your rules.
 
 use std::collections::{BTreeSet, HashMap, VecDeque};
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher, Hash, Hasher};
@@ -365,6 +366,7 @@ impl<R: Protocol> Model for Counterexample<R> {
 
 fn explore<R: Protocol>(found: Counterexample<R>, address: &str) -> io::Result<()> {
     let address = TcpListener::bind(address)?.local_addr()?;
+    std::env::set_current_dir("/")?; // stateright would serve the files of a folder `ui` in this directory.
     let ask = move |request: &str| {
         let mut connection = TcpStream::connect(address).ok()?;
         write!(connection, "{request} HTTP/1.0\r\n\r\n").and_then(|()| io::read_to_string(connection)).ok()

@@ -18,7 +18,7 @@ pub(crate) fn table_scope(name: &str) -> Result<Scope, Failure> {
 pub(crate) struct Rules(pub(crate) Option<&'static Description>);
 
 impl Rules {
-    /// The variant of that name; the correct rules if none is named.
+    /// The variant of that name; this build's rules if none is named.
     pub(crate) fn named(name: Option<&str>) -> Result<Self, Failure> {
         name.map(variant_described).transpose().map(Self)
     }

@@ -4,7 +4,9 @@
 use spec::ServerId;
 
 use super::default::FIVE;
-use super::features::{DAMAGED_DISKS, FIVE_SERVERS, LATE_DISKS, LEASES, LOST_DISKS, MEMBERS, SLOTS, SNAPSHOTS};
+use super::features::{
+    DAMAGED_DISKS, FIVE_SERVERS, LATE_DISKS, LEASES, LOST_DISKS, MEMBERS, SLOTS, SNAPSHOTS,
+};
 use super::{Clocks, Limits, ONE_PACE, OutOfBound, Scope};
 
 /// Scopes of variants and of `check --all`.
@@ -22,6 +24,9 @@ const BORROWED: [&str; 12] = [
     "lost-disk-alone",
     "shrink-rival-lease",
 ];
+
+/// Terms that a clock's leap or a shorter term can cut short.
+const TWO_TICKS: Clocks = Clocks { lease_term: 2, grant_term: 2, ..ONE_PACE };
 
 /// A leader, and a rival that hears of it only through the other servers.
 const RIVAL: Scope =
@@ -79,7 +84,8 @@ pub(super) const SCOPES: &[Scope] = &[
     Scope {
         name: "rival-epoch-doubt",
         purpose: "a clock exceeds the drift bound after a change of members",
-        out_of_bound: Some(OutOfBound { server: ServerId(2), doubts: 2 }),
+        lease: Some(TWO_TICKS),
+        out_of_bound: Some(OutOfBound { server: ServerId(2), doubts: 1 }),
         ..NEXT_EPOCH
     },
     Scope {
@@ -87,7 +93,7 @@ pub(super) const SCOPES: &[Scope] = &[
         purpose: "a grantor loses its disk and returns with shorter terms, while own messages are late",
         cut: None,
         rounds_together: None,
-        lease: Some(Clocks { lease_term: 2, grant_term: 2, ..ONE_PACE }),
+        lease: Some(TWO_TICKS),
         restart_lease: Some(ONE_PACE),
         wipes: 1,
         own_late: true,
