@@ -169,10 +169,26 @@ example() {
     tail -n 1 <<<"$said"
 }
 
+# stateright's page says "Safety holds" of a state unless it is given the way there, so the last state of the link must have that way.
+example_explorer() {
+    local link run
+    need curl
+    coproc server { exec cargo run --quiet --locked -p model --example paxos -- explore 127.0.0.1:0; }
+    # shellcheck disable=SC2064,SC2154 # coproc sets it
+    trap "kill $server_PID" EXIT
+    read -r link <&"${server[0]}"
+    link=$(grep -o 'http://[^ ]*' <<<"$link")
+    run=${link#*/steps/}
+    curl --silent --fail --noproxy '*' "${link%%/#*}/.states/${run%/*}" |
+        jq -e --arg run "$run" --argjson last "${run##*/}" '.[$last] | .state != null and .properties == [["Always", "lease exclusivity", $run]]' ||
+        fail "the Explorer of the example paxos does not show the violation at $link"
+}
+
 case ${1:-} in
     examples)
         example model paxos 0 'Agreement and lease exclusivity hold'
         example model paxos 10 'violates lease exclusivity' bug
+        example_explorer
         example model ask 0 'that are chosen: true'
         example spec own_io 0 '[10, 20, 30]'
         ;;

@@ -259,8 +259,8 @@ impl<R: Protocol> World<R> {
 fn main() {
     let arguments: Vec<_> = std::env::args().skip(1).collect();
     let (found, address) = match arguments.iter().map(String::as_str).collect::<Vec<_>>()[..] {
-        [] => exit(check(Paxos).map_or(0, |_| 10)),
-        ["bug"] => exit(check(MyRules).map_or(0, |_| 10)),
+        [] => exit(check(Paxos).map_or(0, Counterexample::tell)),
+        ["bug"] => exit(check(MyRules).map_or(0, Counterexample::tell)),
         ["explore"] => (check(MyRules), "127.0.0.1:3000"),
         ["explore", address] => (check(MyRules), address),
         _ => fail(2, "usage: paxos [bug | explore [ADDRESS]]"),
@@ -278,14 +278,14 @@ fn fail(code: i32, message: &str) -> ! {
 fn check<R: Protocol>(rules: R) -> Option<Counterexample<R>> {
     let mut is_vacuous = false;
     for bounds @ Bounds { views, values, requests, ticks } in SEARCHES {
-        println!("Searching {views} views, {values} values, {requests} lease requests and {ticks} ticks …");
+        eprintln!("Searching {views} views, {values} values, {requests} lease requests and {ticks} ticks …");
         let (checker, world) = (World::new(rules, bounds, true).search(), World::new(rules, bounds, false));
         for claim in CLAIMS {
             if let Some(path) = checker.discovery(claim) {
-                return Some(Counterexample { world, claim, run: path.into_actions() }.shortened_and_told());
+                return Some(Counterexample { world, claim, run: path.into_actions() }.shortened());
             }
         }
-        println!("  no violation in {} states", checker.unique_state_count());
+        eprintln!("  no violation in {} states", checker.unique_state_count());
         is_vacuous |= checker.discoveries().is_empty();
     }
     println!("{VERDICT}");
@@ -315,17 +315,22 @@ impl<R: Protocol> Counterexample<R> {
         states.find(|state| self.is_violated(state))
     }
 
-    /// Leaves out each step that the violation does not need, and prints the others.
-    fn shortened_and_told(mut self) -> Self {
+    /// Leaves out each step that the violation does not need.
+    fn shortened(mut self) -> Self {
         let without = |run: &[Shared<Action>], at| [&run[..at], &run[at + 1..]].concat();
         let is_needless = |found: &Self, at| found.violation(&without(&found.run, at)).is_some();
         while let Some(at) = (0..self.run.len()).rfind(|&at| is_needless(&self, at)) {
             self.run.remove(at);
         }
+        self
+    }
+
+    /// Prints the run and its last state. Returns the exit code.
+    fn tell(self) -> i32 {
         println!("This run violates {}:", self.claim);
         (1..).zip(&self.run).for_each(|(number, action)| println!("{number:3}. {}", **action));
         self.violation(&self.run).inspect(|state| print!("{state:?}"));
-        self
+        10
     }
 }
 
