@@ -27,7 +27,7 @@ ci/timeouts.sh
 readonly HIDDEN_MAX=133
 hidden=$(($(git grep 'doc(hidden)' -- '*.rs' | wc -l) - $(git grep '^pub mod internal;' -- '*.rs' | wc -l)))
 ((hidden <= HIDDEN_MAX)) || fail "a new hidden item belongs to its crate's module \`internal\`"
-! git grep -n '#\[test\]' -- model/src model/checker || fail "these tests never run (model/Cargo.toml): they belong to model/tests"
+! git grep -n '#\[test\]' -- model/src model/checker/src || fail "these tests never run (model/Cargo.toml): they belong to model/tests"
 # Up to its tests, no other file asks which system it is built for.
 asking=$(git ls-files -z -- '*.rs' ':!*system.rs' ':!*tests*' |
     xargs -0 awk '/cfg\(test\)/ { nextfile } /cfg.*(target_os|unix|windows|leasehold_portable)/ { print FILENAME ":" FNR }')
