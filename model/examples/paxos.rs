@@ -53,7 +53,7 @@ impl Protocol for MyRules {}
 /// How much may happen in one run, at all servers together. A tick of the clock is as long as a lease.
 #[derive(Clone, Copy)]
 pub(crate) struct Bounds {
-    pub(crate) views: u8,
+    pub(crate) views: usize,
     pub(crate) values: u8,
     pub(crate) requests: u8,
     pub(crate) ticks: i64,
@@ -83,7 +83,7 @@ pub(crate) struct Server<R> {
     pub(crate) votes: BTreeSet<Vote>,
     /// The network: the delivery of every message that the server has sent. None is ever removed.
     sent: Vec<Shared<Action>>,
-    views: u8,
+    views: BTreeSet<View>,
     values: u8,
     requests: u8,
 }
@@ -147,9 +147,9 @@ impl<R: Protocol> Model for World<R> {
         let server = |id| {
             // With one clock, a grant need last no longer than the lease.
             let config = Config { drift_ppm: 0, ..Config::new(ServerId(id), 3, Span(1)) };
-            let (disk, effects, votes) = (Durable::default(), &mut Effects::new(), BTreeSet::new());
-            let replica = Replica::start(config, self.rules, disk, LocalTime(0), effects).expect("is safe");
-            Shared::new(Server { replica, votes, sent: Vec::new(), views: 0, values: 0, requests: 0 })
+            let (disk, (votes, sent, views)) = (Durable::default(), Default::default());
+            let replica = Replica::start(config, self.rules, disk, LocalTime(0), &mut Effects::new());
+            Shared::new(Server { replica: replica.unwrap(), votes, sent, views, values: 0, requests: 0 })
         };
         vec![State { servers: [0, 1, 2].map(server), now: LocalTime(0) }]
     }
@@ -167,11 +167,11 @@ impl<R: Protocol> Model for World<R> {
             }
         }
         let [first, second, _] = &state.servers;
-        let values = first.values + second.values;
+        let (views, values) = (first.views.len() + second.views.len(), first.values + second.values);
         for (id, server) in [(0, first), (1, second)] {
             let mut give = |input| actions.push(Shared::new(Action::Give(ServerId(id), input)));
             let leads = matches!(server.replica.role(), Role::Leading(_));
-            if first.views + second.views < self.bounds.views && (id == 0 || first.views > 0) {
+            if views < self.bounds.views && (id == 0 || views > 0) {
                 give(Input::Campaign);
             }
             if leads && values < self.bounds.values {
@@ -192,7 +192,8 @@ impl<R: Protocol> Model for World<R> {
         let server = &mut next.servers[usize::from(id.0)];
         *server = self.step(server, &action, state.now).0;
         // A lease holder that hears of a higher view attempts another view by itself.
-        (next.servers.iter().map(|server| server.views).sum::<u8>() <= self.bounds.views).then_some(next)
+        let views: usize = next.servers.iter().map(|server| server.views.len()).sum();
+        (views <= self.bounds.views).then_some(next)
     }
 
     fn properties(&self) -> Vec<Property<Self>> {
@@ -245,7 +246,7 @@ impl<R: Protocol> World<R> {
                     Effect::Persist(Record::Vote { view, slot, command }) => {
                         server.votes.insert((slot, value(&command), view));
                     }
-                    Effect::Persist(Record::Attempt(_)) => server.views += 1,
+                    Effect::Persist(Record::Attempt(view)) => _ = server.views.insert(view),
                     // Nobody crashes, so no disk is needed. Timers are actions, and no client waits for its answer.
                     _ => {}
                 }

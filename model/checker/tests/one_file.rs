@@ -20,7 +20,30 @@ use spec::{Effect, Effects, Input, LocalTime, Replica};
 use stateright::{Checker, Model};
 
 /// The variants that the model finds.
-const FOUND: &[&str] = &[];
+const FOUND: &[&str] = &[
+    "thesis-quorum-half",
+    "quorums-of-n",
+    "voter-counted-twice",
+    "minority-vote-ignored",
+    "new-update-in-reported-slot",
+    "accepts-below-promise",
+    "promise-off-by-one",
+    "committed-forgotten",
+    "thesis-bare-decided-range",
+    "thesis-view-from-clock",
+    "failed-write-reported-done",
+    "rejection-rolls-back",
+    "thesis-promise-despite-lease",
+    "release-with-renewal",
+    "view-taken-up-again",
+    "grants-of-other-rounds",
+    "grants-uncounted",
+    "lease-from-ack",
+    "thesis-request-sent-again",
+    "lease-held-at-its-end",
+    "minority-unreported",
+    "late-prepare-asserted",
+];
 
 impl Protocol for RuleSet {
     fn handle(replica: &mut Replica<u8, Self>, input: Input<u8>, now: LocalTime) -> Vec<Effect<u8>> {
@@ -41,10 +64,11 @@ fn finds(variant: &Description, bounds: Bounds) -> bool {
 /// it has found none when its memory is full: some variants forbid its reductions.
 fn has_counterexample(variant: &'static Description, bounds: Bounds) -> Option<bool> {
     const MEMORY_BYTES: usize = 48 << 20;
+    let views = bounds.views.try_into().unwrap();
     let scope = Scope {
         candidates: Some(2),
-        views: bounds.views,
-        views_each: bounds.views,
+        views,
+        views_each: views,
         slots: bounds.values,
         updates: bounds.values,
         rounds: bounds.requests,
@@ -52,6 +76,9 @@ fn has_counterexample(variant: &'static Description, bounds: Bounds) -> Option<b
         lease: (bounds.requests > 0).then_some(ONE_PACE),
         ..Scope::custom()
     };
+    if variant.variant.scope(&scope) != scope {
+        return Some(false); // The variant brings drifting clocks of its own, and those are beyond the bounds.
+    }
     let mut scope = variants::apply(Some(variant), &scope);
     let claims = ["agreement", "learnt is chosen", "lease exclusivity", NO_PANIC];
     skip_properties(&mut scope, !claims.map(|claim| 1 << place(claim).unwrap()).iter().sum::<u64>());
@@ -67,7 +94,10 @@ fn has_counterexample(variant: &'static Description, bounds: Bounds) -> Option<b
 fn the_one_file_model_finds_the_listed_variants() {
     for name in FOUND {
         let variant = variants::find(name).unwrap();
-        assert!(SEARCHES.into_iter().any(|bounds| finds(variant, bounds)), "{name} survives");
+        let [leases, values] = SEARCHES;
+        let likeliest_first =
+            if variant.falls == Some("lease exclusivity") { [leases, values] } else { [values, leases] };
+        assert!(likeliest_first.into_iter().any(|bounds| finds(variant, bounds)), "{name} survives");
     }
 }
 
