@@ -154,7 +154,7 @@ pub enum Unreadable {
         "it is in format {0}, and this program reads formats {FORMAT_OLDEST} to {FORMAT}: use the version that wrote it"
     )]
     Format(u8),
-    /// The file was written by another release, whose handlers may behave differently.
+    /// Never returned, and kept for released programs. A file's format says how its handlers behaved, whichever release wrote it.
     #[error("it was written by leasehold {0}, whose handlers may differ: verify it with that version")]
     Version(String),
     /// The file is from a different cluster than the previous files.

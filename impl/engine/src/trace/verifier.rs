@@ -7,7 +7,7 @@ use litemap::LiteMap;
 use spec::ServerId;
 use spec::internal::input_kinds::InputKind;
 
-use super::files::{FORMAT, Frames};
+use super::files::Frames;
 use super::judge::{Fault, Judge};
 use super::replay::{Disk, ServerRun, words};
 use super::rules::RulesOf;
@@ -66,9 +66,6 @@ impl Verifier {
         let mut frames = Frames::new(file)?;
         let Some(mut body) = frames.next_body()? else { return Ok(()) };
         let Some((origin, number)) = frames.entry::<(Origin, u64)>(&mut body)? else { return Ok(()) };
-        if origin.version != env!("CARGO_PKG_VERSION") && frames.format() == FORMAT {
-            return Err(Unreadable::Version(origin.version));
-        }
         let expected = *self.cluster.get_or_insert(origin.cluster);
         if origin.cluster != expected {
             return Err(Unreadable::Cluster { found: origin.cluster, expected });
