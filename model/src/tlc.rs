@@ -162,7 +162,8 @@ pub fn constants(scope: &Scope, variant: Variant, reductions: Reductions) -> Vec
 
 /// Whether the module has a property: all but those that compare whole runs, or steps, with something else, and that on waiting clients.
 pub fn has_property(name: &str) -> bool {
-    ![RECOVERABILITY, "refinement", "answers", "no panic", "batches", "checkpoints"].contains(&name)
+    ![RECOVERABILITY, "refinement", "answers", "no panic", "batches", "checkpoints", "grants released"]
+        .contains(&name)
 }
 
 /// A property's name in the module: `one value per view` is `OneValuePerView`.

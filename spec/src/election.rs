@@ -14,7 +14,7 @@ use crate::message::Message;
 use crate::participation::Cause;
 use crate::replica::{Replica, Role};
 use crate::report::{Reported, Slots};
-use crate::rules::{Choice, Departure, Phase, Promised, Promises, Rules};
+use crate::rules::{Choice, Phase, Promised, Promises, Rules};
 use crate::time::{LocalTime, Span};
 use crate::view::{ServerId, ServerSet, View};
 
@@ -41,7 +41,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
             if preparing.view >= self.seen {
                 return self.campaign(now, effects);
             }
-            self.step_down(effects);
+            self.give_way(now, effects);
         }
         self.ask_for_pre_votes(effects);
     }
@@ -172,6 +172,7 @@ impl<V: Value, R: Rules> Replica<V, R> {
         self.take_over(promises, &mut leading, effects);
         self.role = Role::Leading(leading);
         self.backoff = 0;
+        self.carry_over_to_view(now);
         self.send_proposals(effects);
         if let Some((committed, ahead)) = furthest {
             self.reconcile(ahead, committed, effects);
@@ -244,22 +245,9 @@ impl<V: Value, R: Rules> Replica<V, R> {
     pub(crate) fn on_higher_promise(&mut self, view: View, now: LocalTime, effects: &mut Effects<V>) {
         self.seen = self.seen.max(view);
         match &self.role {
-            Role::Preparing(preparing) if preparing.view < view => self.step_down(effects),
+            Role::Preparing(preparing) if preparing.view < view => self.give_way(now, effects),
             Role::Leading(leading) if leading.view < view => self.depart(now, effects),
             _ => {}
-        }
-    }
-
-    /// A leader heard of a higher promise: quit, or answer with a higher view of its own.
-    fn depart(&mut self, now: LocalTime, effects: &mut Effects<V>) {
-        let quiet = self.quiet_until.is_some_and(|until| now < until);
-        match self.rules.departure(self.is_granted(now), quiet) {
-            Departure::Stay => {}
-            Departure::StepDown => self.step_down(effects),
-            Departure::PrepareHigher => {
-                self.quiet_until = Some(now + self.config.renew_interval);
-                self.prepare(Cause::Election, effects);
-            }
         }
     }
 }

@@ -394,15 +394,37 @@ pub trait Rules {
 
     /// What does a leader do when it hears that a server has promised a higher view?
     ///
-    /// Without a lease it steps down. With one, a minority must not unseat it: such stability is the subject of the
-    /// thesis. So it prepares a higher view of its own, at most once per renewal interval (`quiet`: it has just done
-    /// so). In Figure 5.6 of the thesis it always steps down.
-    fn departure(&self, lease: bool, quiet: bool) -> Departure {
-        match (lease, quiet) {
+    /// While a quorum's grants keep that quorum `bound` to the leader, a minority must not unseat it: such stability is
+    /// the subject of the thesis. So it prepares a higher view of its own, at most once per renewal interval (`quiet`:
+    /// it has just done so). Otherwise it steps down, as it always does in Figure 5.6 of the thesis.
+    fn departure(&self, bound: bool, quiet: bool) -> Departure {
+        match (bound, quiet) {
             (false, _) => Departure::StepDown,
             (true, false) => Departure::PrepareHigher,
             (true, true) => Departure::Stay,
         }
+    }
+
+    /// Is a leader's quorum still bound to it after it has moved to a higher view, which has no lease yet?
+    ///
+    /// Yes. A grant binds to a server, whichever view that server leads (J4). Otherwise a second refusal would unseat the leader
+    /// that the first has moved. Safety does not rest on it.
+    fn grants_bind_across_views(&self) -> bool {
+        true
+    }
+
+    /// Is a leader's quorum still bound to it while doubts about clocks leave it without a lease?
+    ///
+    /// Yes. The grantors know nothing of the doubts, and would elect nobody in its place. Safety does not rest on it.
+    fn grants_bind_despite_doubts(&self) -> bool {
+        true
+    }
+
+    /// Does a server that steps down for a higher view release the grants that it has asked for?
+    ///
+    /// Yes. They would shut its rival out for a whole term, in which nobody leads. Safety does not rest on it.
+    fn releases_when_giving_way(&self) -> bool {
+        true
     }
 
     // Epochs: changes of the members.

@@ -13,7 +13,9 @@
 (*   lead         what it is doing as a leader, see Closed, Preparing and  *)
 (*                Proposing                                                *)
 (*   quiet        how long it puts up with refusals, having prepared a     *)
-(*                higher view under its lease                              *)
+(*                higher view of its own                                   *)
+(*   bound        how long a quorum's grants bind that quorum to it; -1    *)
+(*                if it has had none since it last followed                *)
 (*   applied      appliedSeq                                               *)
 (*   machine      the state machine: the updates applied, with their slots *)
 (*   waiting      updates whose clients wait for this server's answer      *)
@@ -119,24 +121,31 @@ Campaign(n) ==
 OnElectionTimeout(n) == Then(Step(n, AskForEpoch(n)), Campaign)
 
 \* CLOSED, Figure 5.6.
-StepDown(n) == [n EXCEPT !.lead = Closed]
+StepDown(n) == [n EXCEPT !.lead = Closed, !.bound = -1]
 
 ReleaseAll(n, view) == ForEach(Members(n.epoch), LAMBDA to : SendAtOnce(Release(n.me, to, view)))
 
 \* 4.3.2: 'unless the leaseholder forsake its lease'.
 Resign(n) == Step(StepDown(n), ReleaseAll(n, n.lead.view))
 
+\* Steps down for a rival, and takes its grants out of the rival's way.
+GiveWay(n) ==
+    Step(StepDown(n), IF n.grant.until > 0 /\ Leader(n.grant.view) = n.me THEN ReleaseAll(n, n.grant.view) ELSE << >>)
+
+\* A view that follows one with grants gets a renewal interval for its own.
+CarryOver(n) == IF n.bound < 0 THEN n ELSE [n EXCEPT !.bound = Max(@, RenewInterval), !.quiet = RenewInterval]
+
 \* A leader heard of a higher promise.
 Depart(n) ==
-    LET answer == Departure(IsGranted(n), n.quiet > 0)
+    LET answer == Departure(IsGranted(n) \/ n.bound > 0, n.quiet > 0)
     IN  CASE answer = "stay"           -> Done(n)
-          [] answer = "step down"      -> Done(StepDown(n))
+          [] answer = "step down"      -> GiveWay(n)
           [] answer = "prepare higher" -> StartPrepare([n EXCEPT !.quiet = RenewInterval], NextViewOf(n), FALSE)
 
 \* This server's own acceptor promised a view.
 OnHigherPromise(n, view) ==
     LET heard == [n EXCEPT !.seen = Max(@, view)]
-    IN  IF IsPreparing(n) /\ n.lead.view < view THEN Done(StepDown(heard))
+    IN  IF IsPreparing(n) /\ n.lead.view < view THEN GiveWay(heard)
         ELSE IF IsLeading(n) /\ n.lead.view < view THEN Depart(heard)
         ELSE Done(heard)
 
@@ -342,7 +351,7 @@ Establish(n, promises) ==
         lead      == Proposing(n.lead.view, reported, committed, n.lead.stalled)
         ahead     == Greatest({promises[s].committed : s \in DOMAIN promises})
         source    == Greatest({s \in DOMAIN promises : promises[s].committed = ahead})
-    IN  Then(Then(Then(Then(Finish([n EXCEPT !.lead = lead], committed + 1, reported, promises),
+    IN  Then(Then(Then(Then(Finish([CarryOver(n) EXCEPT !.lead = lead], committed + 1, reported, promises),
              LAMBDA p : SendProposals(p, 1)),
              LAMBDA p : Reconcile(p, source, ahead)),
              LAMBDA p : TakeWaiting(p, p.waiting)),
@@ -450,6 +459,7 @@ OnGrant(n, m) ==
         last    == Greatest({i \in DOMAIN rounds : MakesLease(n.epoch, rounds[i].grants)})
         counted == IF last = 0 THEN [n EXCEPT !.lead.rounds = rounds]
                    ELSE [n EXCEPT !.lead.until = Max(@, LeaseEnd(rounds[last].sent)),
+                                  !.bound = IF LeaseTerm > 0 THEN Max(@, LeaseEnd(rounds[last].sent)) ELSE @,
                                   !.lead.confirmed = Max(@, rounds[last].number),
                                   !.lead.rounds = SubSeq(rounds, last + 1, Len(rounds))]
     IN  IF ~IsLeading(n) THEN Done(n)
@@ -483,7 +493,7 @@ Fresh(me, durable, elections, requests, crashes) ==
      disk |-> IF Flush THEN durable ELSE << >>, unwritten |-> << >>, held |-> << >>,
      grant |-> GrantAfterRestart(durable.promised, durable.grantTerm), epoch |-> 0,
      seen |-> Max(durable.promised, durable.attempted),
-     lead |-> Closed, quiet |-> 0,
+     lead |-> Closed, quiet |-> 0, bound |-> -1,
      applied |-> Sessions, machine |-> << >>, waiting |-> {},
      elections |-> elections, requests |-> requests, crashes |-> crashes]
 
@@ -502,6 +512,7 @@ Advance(n, step) ==
     [n EXCEPT
         !.grant.until = Max(@ - step, 0),
         !.quiet = Max(@ - step, 0),
+        !.bound = IF @ < 0 THEN @ ELSE Max(@ - step, 0),
         !.lead = IF ~IsLeading(n) THEN @
                  ELSE [@ EXCEPT
                      !.until = IF @ >= 0 /\ HoldsLease(Max(@ - step, 0)) THEN Max(@ - step, 0) ELSE -1,
@@ -511,6 +522,7 @@ Advance(n, step) ==
 IsTimed(n) ==
     \/ n.grant.until > 0
     \/ n.quiet > 0
+    \/ n.bound > 0
     \/ IsLeading(n) /\ (HoldsLease(n.lead.until) \/ n.lead.rounds # << >>)
 
 -----------------------------------------------------------------------------

@@ -68,9 +68,11 @@ Surprises(n, c) ==
                  THEN {n.lead.proposals[slot].value} ELSE {}
     IN  Holds(n) /\ n.lead.view > c[2] /\ known # {c[3]}
 
-\* Whether a leader with a valid lease gave its view up, and still has a vote.
+\* Whether a server with a bound quorum gave its view up, and still has a vote.  Without a lease it may, if
+\* it records that a rival has got through.
 Unseated(before, after) ==
-    Holds(before) /\ after.lead.state = "CLOSED" /\ after.me \in Members(after.epoch)
+    /\ Holds(before) \/ (before.bound > 0 /\ after.durable = before.durable)
+    /\ after.lead.state = "CLOSED" /\ after.me \in Members(after.epoch)
 
 \* The highest slot that a read under a lease could show now.
 Exposed(servers) ==
@@ -317,7 +319,7 @@ OldViewsUnderALease == "old views under a lease" \notin broken
 \* A read under the lease sees what was acknowledged, or read, before it began.
 Reads == ~StaleRead(server, visible)
 
-\* A leader with a valid lease leaves its view only for a higher one of its own, or of its own will.
+\* A leader with a bound quorum leaves its view only for a higher one of its own, or of its own will.
 StableLeader == "stable leader" \notin broken
 
 =============================================================================

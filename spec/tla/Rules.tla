@@ -108,10 +108,10 @@ MayServeRead(applied, known) == applied >= known
 \* An update is applied if it is its session's next.
 Admits(appliedUpdates, update) == update \notin appliedUpdates
 
-\* With a valid lease a leader answers a higher promise by a higher view of its own, at most
+\* With a bound quorum a leader answers a higher promise by a higher view of its own, at most
 \* once a renewal interval; without one it quits (Figure 5.6).
-Departure(lease, quiet) ==
-    IF ~lease THEN "step down" ELSE IF quiet THEN "stay" ELSE "prepare higher"
+Departure(bound, quiet) ==
+    IF ~bound THEN "step down" ELSE IF quiet THEN "stay" ELSE "prepare higher"
 
 \* At the boundary of the handlers: whether a message that should wait for the disk does.
 WaitsForDisk(message) == TRUE

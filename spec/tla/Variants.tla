@@ -86,6 +86,6 @@ HoldsLeaseAtItsEnd(until) == until >= 0
 TermFitsWithoutDrift(term) == term <= GrantTerm
 
 \* thesis-refusal-quits
-Quits(lease, quiet) == "step down"
+Quits(bound, quiet) == "step down"
 
 =============================================================================

@@ -10,6 +10,7 @@
 pub mod deeds;
 #[doc(hidden)]
 pub mod files;
+mod format_11;
 mod format_6;
 #[doc(hidden)]
 pub mod judge;

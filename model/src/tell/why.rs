@@ -36,6 +36,7 @@ pub fn why(system: &System, property: &str, run: &Steps) -> String {
         "old views under a lease" => surprised(system, run),
         "reads" => stale_read(system, run),
         "stable leader" => unseated(run),
+        "grants released" => kept_grants(run),
         "answers" => unanswered(system, run),
         NO_PANIC => panicked(system, run),
         BATCHES => unequal_batch(system, last),
@@ -444,9 +445,26 @@ fn unseated(run: &Steps) -> Option<String> {
     let broken_in = run.iter().position(|(state, _)| !state.ghost.stands(Broken::LeaderUnseated))?;
     let (before, action) = run.get(broken_in.checked_sub(1)?)?;
     let Some(Action::At(server, _)) = action else { return None };
+    let (at, step) = (usize::from(server.0), words::action((*action)?));
+    if !matches!(run[broken_in].0.nodes[at].replica.role(), Role::Follower) {
+        return Some(format!(
+            "server {server} loses track of how long its quorum is bound to it, so a refusal could unseat it: {step}"
+        ));
+    }
+    let had = match before.nodes[at].holder {
+        true => format!("held {}", belief(before, *server)),
+        false => "still had a quorum that its grants bound to it".into(),
+    };
     Some(format!(
-        "server {server} held {}, and left its view without preparing a higher one of its own: {}",
-        belief(before, *server),
-        words::action((*action)?)
+        "server {server} {had}, and left its view without preparing a higher one of its own: {step}"
+    ))
+}
+
+fn kept_grants(run: &Steps) -> Option<String> {
+    let [.., (_, Some(Action::At(server, _))), (last, _)] = run else { return None };
+    let grant = last.nodes[usize::from(server.0)].replica.grant()?;
+    Some(format!(
+        "server {server} has stepped down without a Release, so the grants of view {} shut its rival out until they run out",
+        grant.view
     ))
 }

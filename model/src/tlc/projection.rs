@@ -68,6 +68,7 @@ impl Projection {
             ("seen", view(replica.seen())),
             ("lead", self.lead(replica)),
             ("quiet", replica.quiet_until().map_or(Value::Number(0), time)),
+            ("bound", spec::internal::bound_until(replica).map_or(Value::Number(-1), time)),
             ("applied", slot(replica.applied())),
             (
                 "machine",

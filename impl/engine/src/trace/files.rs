@@ -10,11 +10,11 @@ use std::sync::{Arc, Mutex};
 use serde::de::DeserializeOwned;
 use thiserror::Error;
 
-use super::{Origin, shorten};
+use super::{Origin, format_11, shorten};
 
 /// The format's version. Version and magic number are read before anything else.
-pub(super) const FORMAT: u8 = 11;
-/// The oldest format that is read. All since have the same bytes, and [other handlers](super::rules).
+pub(super) const FORMAT: u8 = 12;
+/// The oldest format that is read. Each has [other handlers](super::rules), and 12 has a [longer state](format_11).
 const FORMAT_OLDEST: u8 = 6;
 const MAGIC: [u8; 7] = *b"LEASTRC";
 /// Length and checksum of a frame.
@@ -228,7 +228,10 @@ impl<'a> Frames<'a> {
         if body.is_empty() {
             return Ok(None);
         }
-        let (entry, rest) = shorten::read(body).map_err(|_| Unreadable::Damaged(self.at))?;
+        let is_origin =
+            body.as_ptr() == self.file.as_ptr().wrapping_add(MAGIC.len() + 1 + FRAME_HEADER_BYTES);
+        let read = if self.format() > 11 || is_origin { shorten::read } else { format_11::read };
+        let (entry, rest) = read(body).map_err(|_| Unreadable::Damaged(self.at))?;
         *body = rest;
         Ok(Some(entry))
     }

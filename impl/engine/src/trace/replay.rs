@@ -247,7 +247,10 @@ impl ServerRun {
     fn adopt(&mut self, state: State<'_>, judge: &mut Judge) -> Result<(), Fault> {
         let State { group: id, replica, timers, logged } = state;
         let replica = self.rules.adopt(&replica);
-        if let Some(group) = self.groups.get(&id) {
+        if let Some(group) = self.groups.get_mut(&id) {
+            if self.rules.format <= 11 {
+                spec::internal::forget_bound(&mut group.replica);
+            }
             if group.replica == replica {
                 return Ok(());
             }

@@ -1,7 +1,7 @@
 //! The rules under which a trace is replayed: those that the handlers followed in the release that wrote its format.
 //!
 //! The format rises whenever the handlers' behaviour changes. Formats 6 to 9 have the same encoding: 06474b6 wrote 6, e29b85a wrote 7,
-//! and 56a154b wrote 8. So have 10, which f578dc5 wrote, and 11.
+//! and 56a154b wrote 8. So have 10, which f578dc5 wrote, and 11, which 27fee3b wrote.
 
 use serde::{Deserialize, Serialize};
 use spec::{Config, Paxos, Rules, Slot, Span, View};
@@ -87,6 +87,18 @@ impl Rules for RulesOf {
 
     fn renewals_per_term(&self, config: &Config) -> u64 {
         if self.format <= 10 { 3 } else { Paxos.renewals_per_term(config) }
+    }
+
+    fn grants_bind_across_views(&self) -> bool {
+        self.format > 11 && Paxos.grants_bind_across_views()
+    }
+
+    fn grants_bind_despite_doubts(&self) -> bool {
+        self.format > 11 && Paxos.grants_bind_despite_doubts()
+    }
+
+    fn releases_when_giving_way(&self) -> bool {
+        self.format > 11 && Paxos.releases_when_giving_way()
     }
 }
 

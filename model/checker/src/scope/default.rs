@@ -230,6 +230,21 @@ pub(super) const PROTOCOL: &[Scope] = &[
         ..Scope::BASE
     },
     Scope {
+        name: "unrest-doubts",
+        purpose: "a lease holder begins to doubt a clock, is rejected, and remains leader",
+        slots: 0,
+        updates: 0,
+        views: 3,
+        views_each: 2,
+        candidates: Some(2),
+        rounds: 2,
+        rounds_together: Some(1),
+        lease: Some(Clocks { lease_term: 4, grant_term: 4, slow: 2, fast: 2 }),
+        out_of_bound: Some(OutOfBound { server: ServerId(1), doubts: 1 }),
+        probes: &[VIEWS, "a lease is acquired", "a leader with a lease prepares a higher view"],
+        ..Scope::BASE
+    },
+    Scope {
         name: "asked-for",
         purpose: "followers learn from heartbeats that they lag, and catch up",
         views: 1,

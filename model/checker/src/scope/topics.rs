@@ -38,6 +38,7 @@ const TOPICS: &[(&str, &[&str])] = &[
             "slow-answers",
             "stable",
             "unrest",
+            "unrest-doubts",
             "lease-pre-votes",
             "lease-reconfigured",
             "out-of-bound",

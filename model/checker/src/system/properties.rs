@@ -7,7 +7,9 @@
 use spec::{Epoch, Phase, Rules, ServerId};
 
 use crate::scope::Scope;
-use crate::state::{Broken, CHECKPOINT_LOSES, Choice, FactsRef, Ghost, NodeRef, PANICKED, UNANSWERED};
+use crate::state::{
+    Broken, CHECKPOINT_LOSES, Choice, FactsRef, GRANTS_KEPT, Ghost, NodeRef, PANICKED, UNANSWERED,
+};
 use crate::system::applied::{at_most_once, prefixes};
 use crate::system::liveness::Liveness;
 use crate::system::quorums::is_quorum;
@@ -93,7 +95,8 @@ pub const PROPERTIES: &[Property] = &[
     },
     Property {
         name: "stable leader",
-        says: "A leader with a valid lease leaves its view only to prepare a higher one of its own, or when it crashes, resigns, stalls, or enters an epoch in which it has no vote or must recover.",
+        says: "Until the term of its last lease is over, no refusal makes a leader a follower, however often its view or its doubts change. \
+               It may crash, resign, time out, lose its vote, or, without a lease, learn that a rival has got through.",
         holds: |seen| seen.ghost.stands(Broken::LeaderUnseated),
     },
     Property {
@@ -124,6 +127,11 @@ pub const PROPERTIES: &[Property] = &[
         name: "checkpoints",
         says: "The records that a server keeps when it trims its log replay to the durable state that it had.",
         holds: |seen| seen.ghost.broken & CHECKPOINT_LOSES == 0,
+    },
+    Property {
+        name: "grants released",
+        says: "A server that steps down because it was refused sends a Release, if its grant to itself still runs.",
+        holds: |seen| seen.ghost.broken & GRANTS_KEPT == 0,
     },
 ];
 
@@ -171,7 +179,7 @@ pub fn can_fail(property: &str, scope: &Scope) -> bool {
         "agreement" | "validity" | "one value per view" | "learnt is chosen" => values,
         "prefixes" | "at most once" | "acknowledged survives" => updates,
         BATCHES => values,
-        "lease exclusivity" => leases && two_leaders,
+        "lease exclusivity" | "grants released" => leases && two_leaders,
         "old views under a lease" => leases && values && scope.views > 1,
         "reads" => updates && (leases || scope.reads > 0),
         "stable leader" => leases,

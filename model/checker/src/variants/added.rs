@@ -24,6 +24,14 @@ const WAITED: Description = Description {
     ..BASE
 };
 
+/// Defaults for the mistakes of earlier releases that left a group without a leader for a term.
+const UNSTABLE: Description = Description {
+    source: "found by the proof",
+    falls: Some("stable leader"),
+    refused: "(safe: it is about stability)",
+    ..BASE
+};
+
 table![
     DeafCandidateHears {
         name: "deaf-candidate-hears",
@@ -222,5 +230,27 @@ table![
         falls: Some("checkpoints"),
         refused: "(not in the machine, whose servers trim no log)",
         ..BASE
+    },
+    SecondRefusalUnseats {
+        name: "second-refusal-unseats",
+        deviation: "a lease holder that has moved to a higher view steps down if it is refused before that view's first grants",
+        rule: "grants_bind_across_views",
+        scope: "unrest",
+        ..UNSTABLE
+    },
+    DoubtUnseats {
+        name: "doubt-unseats",
+        deviation: "a leader whose doubts about a clock have ended its lease steps down at the first refusal",
+        rule: "grants_bind_despite_doubts",
+        scope: "unrest-doubts",
+        ..UNSTABLE
+    },
+    GrantsKept {
+        name: "grants-kept",
+        deviation: "a new leader that steps down for a rival releases no grants, so they shut the rival out for a term",
+        rule: "releases_when_giving_way",
+        scope: "unrest",
+        falls: Some("grants released"),
+        ..UNSTABLE
     },
 ];

@@ -1,0 +1,78 @@
+//! When a leader that is refused stays, and when it gives way. `proof/stability.machine` proves that a timely quorum keeps its leader.
+//!
+//! A lease says that the leader may serve reads, so it ends with the view and with each change of doubts. The grants behind the lease
+//! outlast both, and keep their quorum from electing anybody else. For that long the quorum is *bound* to the leader.
+
+use crate::command::Value;
+use crate::config::Config;
+use crate::effect::Effects;
+use crate::participation::Cause;
+use crate::replica::{Replica, Role};
+use crate::rules::{Departure, Rules};
+use crate::time::{LocalTime, Span};
+
+impl<V: Value, R: Rules> Replica<V, R> {
+    /// Whether this server leads, and takes a quorum to be bound to it at `now`. Safety does not rest on the answer.
+    pub(crate) fn has_bound_quorum(&self, now: LocalTime) -> bool {
+        let Role::Leading(leading) = &self.role else { return false };
+        let binds_without_lease = || match leading.lease.confirmed {
+            0 => self.rules.grants_bind_across_views(),
+            _ => self.rules.grants_bind_despite_doubts(),
+        };
+        self.is_granted(now) || (Some(now) < self.bound_until && binds_without_lease())
+    }
+
+    /// A view is established. If this server's last view had grants, the new view gets one renewal interval for its own, and for its
+    /// first proposals. No refusal ends the view meanwhile.
+    pub(crate) fn carry_over_to_view(&mut self, now: LocalTime) {
+        if self.bound_until.is_some() && self.rules.grants_bind_across_views() {
+            self.await_grants(now);
+            self.quiet_until = Some(now + self.config.renew_interval);
+        }
+    }
+
+    /// The leader has given up its open lease requests. Its quorum counts as bound until a new request can have been answered.
+    pub(crate) fn await_grants(&mut self, now: LocalTime) {
+        self.bound_until = self.bound_until.max(Some(now + self.config.renew_interval));
+    }
+
+    /// A leader heard of a higher promise: quit, or answer with a higher view of its own.
+    pub(crate) fn depart(&mut self, now: LocalTime, effects: &mut Effects<V>) {
+        let quiet = self.quiet_until.is_some_and(|until| now < until);
+        match self.rules.departure(self.has_bound_quorum(now), quiet) {
+            Departure::Stay => {}
+            Departure::StepDown => self.give_way(now, effects),
+            Departure::PrepareHigher => {
+                self.quiet_until = Some(now + self.config.renew_interval);
+                self.prepare(Cause::Election, effects);
+            }
+        }
+    }
+
+    /// Steps down for a rival that may still need promises. This server's grant to itself shows which view's grants are in the way.
+    pub(crate) fn give_way(&mut self, now: LocalTime, effects: &mut Effects<V>) {
+        self.step_down(effects);
+        if let Some(own) = self.grant.filter(|it| it.view.leader == self.config.me && now < it.until)
+            && self.rules.releases_when_giving_way()
+        {
+            self.release(own.view, effects);
+        }
+    }
+}
+
+/// Until when a server takes a quorum to be bound to it, if a quorum has granted it a lease since it last followed.
+pub fn bound_until<V, R>(replica: &Replica<V, R>) -> Option<LocalTime> {
+    replica.bound_until
+}
+
+/// Forgets [`bound_until`], to compare a server with one of a release that did not keep that time.
+pub fn forget_bound<V, R>(replica: &mut Replica<V, R>) {
+    replica.bound_until = None;
+}
+
+/// A quorum is *timely* while a round trip, a wait for the disk and a timer's lateness together stay below this limit. The two terms
+/// are the axioms `round-fits` and `view-change-fits` of the proof. `None` without leases, where any rival can unseat a leader.
+pub fn timely_limit(config: &Config) -> Option<Span> {
+    let (term, renewal) = (config.lease_term.min(config.election_timeout), config.renew_interval);
+    (term > Span::ZERO).then(|| renewal.min(Span((term.0 - renewal.0) / 2)))
+}
