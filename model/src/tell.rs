@@ -15,6 +15,7 @@ pub mod replay;
 pub mod report;
 pub mod saved;
 pub mod standing;
+pub(crate) mod timely;
 pub mod tour;
 pub mod trials;
 mod violations;

@@ -9,4 +9,5 @@ pub const MACHINES: &[(&str, &str)] = &[
     ("spec/proof/leasehold.machine", include_str!("../proof/leasehold.machine")),
     ("spec/proof/recover.machine", include_str!("../proof/recover.machine")),
     ("spec/proof/clocks.machine", include_str!("../proof/clocks.machine")),
+    ("spec/proof/stability.machine", include_str!("../proof/stability.machine")),
 ];

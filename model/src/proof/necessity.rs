@@ -1,5 +1,5 @@
 //! Every guard, every invariant and every axiom is necessary: without it, an obligation that holds with it has a
-//! counterexample in a finite instance. And every action can happen.
+//! counterexample in a finite instance. And every action can happen, except those that are declared with `never`.
 //!
 //! Such an instance satisfies all remaining parts, so none of them makes up for the dropped one. A guard is needed only by its
 //! own action. An invariant is needed by the proofs that name it; if no other proof does, it is a claim. An action whose guards
@@ -137,11 +137,16 @@ fn can_happen(machine: &Machine, action: usize, solver: &Solver, stop: &AtomicBo
     Ok(false)
 }
 
+/// Whether an action is declared with `never`, which gives it a property of the same name.
+fn must_never_happen(machine: &Machine, action: &str) -> bool {
+    machine.properties.iter().any(|property| property.name == action)
+}
+
 /// Necessity results for every part of some machines.
 pub struct Necessity<'a> {
     /// Each machine, with its guards, its invariants and its axioms.
     pub machines: Vec<(&'a Machine, Vec<Need>)>,
-    /// The actions that can never happen: the machine and the action.
+    /// The actions that should be possible and are not, or are declared with `never` and are possible: the machine and the action.
     pub idle: Vec<(&'a str, &'a str)>,
 }
 
@@ -162,7 +167,7 @@ impl<'a> Necessity<'a> {
             let actions: Vec<_> = (0..machine.actions.len()).collect();
             let happen = parallel(&actions, workers, |&action| can_happen(machine, action, solver, stop));
             for (action, happens) in machine.actions.iter().zip(happen) {
-                if !happens? {
+                if happens? == must_never_happen(machine, &action.name) {
                     all.idle.push((&machine.name, &action.name));
                 }
             }
@@ -172,6 +177,16 @@ impl<'a> Necessity<'a> {
 
     fn all(&self) -> impl Iterator<Item = (&'a Machine, &Need)> {
         self.machines.iter().flat_map(|(machine, needs)| needs.iter().map(|need| (*machine, need)))
+    }
+
+    /// The actions that are declared with `never`: the machine and the action.
+    fn never(&self) -> Vec<(&'a str, &'a str)> {
+        let actions = self
+            .machines
+            .iter()
+            .flat_map(|&(machine, _)| machine.actions.iter().map(move |it| (machine, it)));
+        let never = actions.filter(|(machine, action)| must_never_happen(machine, &action.name));
+        never.map(|(machine, action)| (machine.name.as_str(), action.name.as_str())).collect()
     }
 
     /// The command's exit code.
@@ -199,16 +214,29 @@ impl<'a> Necessity<'a> {
         }
         let needless = self.all().filter(|(_, need)| !need.is_needed()).map(|(_, need)| need.name.as_str());
         let needless: Vec<_> = needless.collect();
-        let idle: Vec<_> = self.idle.iter().map(|(machine, action)| format!("{machine} {action}")).collect();
+        let never = self.never();
+        let (possible, idle): (Vec<_>, Vec<_>) = self.idle.iter().copied().partition(|it| never.contains(it));
         let needed = match &needless[..] {
             [] => "Every guard, every invariant and every axiom is needed".into(),
             some => format!("No small counterexample was found without {}", some.join(", ")),
         };
         let happens = match &idle[..] {
-            [] => "every action can happen".into(),
-            some => format!("these actions are enabled in no small instance: {}", some.join(", ")),
+            [] if never.is_empty() => "every action can happen".into(),
+            [] => "every action can happen that is meant to".into(),
+            some => format!("these actions are enabled in no small instance: {}", names(some).join(", ")),
         };
-        format!("{table}\n\n{needed}, and {happens}.\n")
+        let forbidden = match (&never[..], &possible[..]) {
+            ([], _) => String::new(),
+            (all, []) => format!(
+                "These must never happen, and no small instance enables them: {}.\n",
+                names(all).join(", ")
+            ),
+            (_, some) => format!(
+                "These must never happen, but a small instance enables them: {}.\n",
+                names(some).join(", ")
+            ),
+        };
+        format!("{table}\n\n{needed}, and {happens}.\n{forbidden}")
     }
 
     pub fn json(&self) -> Value {
@@ -225,7 +253,12 @@ impl<'a> Necessity<'a> {
             "command": "prove",
             "ok": self.exit() == Exit::Done,
             "necessary": self.all().map(need).collect::<Vec<_>>(),
-            "idle": self.idle.iter().map(|(machine, action)| format!("{machine} {action}")).collect::<Vec<_>>(),
+            "idle": names(&self.idle),
+        "never": names(&self.never()),
         })
     }
+}
+
+fn names(actions: &[(&str, &str)]) -> Vec<String> {
+    actions.iter().map(|(machine, action)| format!("{machine} {action}")).collect()
 }

@@ -11,6 +11,8 @@
 //! (action NAME ((VARIABLE SORT) ...) "which handler does this"
 //!   (guard NAME "rule or handler that it stands for" TERM) ...
 //!   (set STATE ((VARIABLE SORT) ...) TERM) ...)       ; over the state before
+//! (never NAME ((VARIABLE SORT) ...) "what it would be" ; an action, and the property that its guards never all hold
+//!   (by INVARIANT ...) GUARD-OR-SET ...)
 //! (invariant NAME "doc" (by INVARIANT ...) TERM)      ; every action keeps it, if it and those after `by` held before
 //! (property NAME "doc" (by INVARIANT ...) TERM)       ; follows from axioms and the invariants after `by`
 //! (lemma NAME "doc" TERM)                             ; follows from axioms
@@ -18,7 +20,9 @@
 //!
 //! Terms use SMT-LIB syntax. Names must be declared before use, except after `by`. An empty `by` can be omitted.
 
-use super::ast::{Action, Declared, Definition, Machine, Set, Sort, Statement, Symbol};
+use super::ast::{
+    Action, Declared, Definition, Machine, Node, Operator, Quantifier, Set, Sort, Statement, Symbol, Term,
+};
 use super::sexpr::{self, Form, Position, Unread, Wrong};
 use super::terms::{Names, identifier, sort_named};
 
@@ -75,6 +79,12 @@ impl Machine {
             ("axiom", [name, doc, term]) => self.axiom(name, doc, term),
             ("initially", [name, term]) => self.beginning(name, term),
             ("action", [name, parameters, doc, rest @ ..]) => self.add_action(name, parameters, doc, rest),
+            ("never", [name, parameters, doc, rest @ ..]) => {
+                let body = &rest[usize::from(rest.first().is_some_and(is_by))..];
+                self.add_action(name, parameters, doc, body)?;
+                self.properties.extend(self.actions.last().map(|action| never_enabled(action, form.at)));
+                Ok(())
+            }
             ("invariant" | "property" | "lemma", [name, doc, term])
             | ("invariant" | "property", [name, doc, _, term]) => self.goal(kind, name, doc, term),
             _ => Err((form.at, shape(kind))),
@@ -217,10 +227,13 @@ impl Machine {
 
     /// Resolves the `by` list of an invariant or property, once all invariants are known.
     fn form_by(&mut self, form: &Form) -> Result<(), Unread> {
-        let Some([kind, name, _, by, _]) = form.list() else { return Ok(()) };
-        if !matches!(kind.atom(), Some("invariant" | "property")) {
-            return Ok(());
-        }
+        let (kind, name, by) = match form.list() {
+            Some([kind, name, _, by, _]) if matches!(kind.atom(), Some("invariant" | "property")) => {
+                (kind, name, by)
+            }
+            Some([kind, name, _, _, by, ..]) if kind.atom() == Some("never") && is_by(by) => (kind, name, by),
+            _ => return Ok(()),
+        };
         let wrong = |at| (at, "write (by INVARIANT ...) here, or leave it out".to_string());
         let (word, names) = by.list().and_then(<[Form]>::split_first).ok_or_else(|| wrong(by.at))?;
         if word.atom() != Some("by") {
@@ -231,7 +244,7 @@ impl Machine {
             found.ok_or_else(|| (form.at, "no such invariant; 'by' names invariants".to_string()))
         };
         let by: Vec<_> = names.iter().map(invariant).collect::<Result<_, _>>()?;
-        let all = if kind.atom() == Some("property") { &mut self.properties } else { &mut self.invariants };
+        let all = if kind.atom() == Some("invariant") { &mut self.invariants } else { &mut self.properties };
         let stated = all.iter_mut().find(|it| Some(it.name.as_str()) == name.atom());
         stated.into_iter().for_each(|stated| stated.by.clone_from(&by));
         Ok(())
@@ -286,6 +299,22 @@ impl Names<'_> {
     }
 }
 
+fn is_by(form: &Form) -> bool {
+    form.list().and_then(<[Form]>::first).and_then(Form::atom) == Some("by")
+}
+
+/// The property that no arguments satisfy all guards of an action. Only such a property shares its name with an action.
+fn never_enabled(action: &Action, at: Position) -> Statement {
+    let formula = |node: Node| Term { node, sort: Sort::Bool, at };
+    let guards = action.guards.iter().map(|guard| guard.term.clone());
+    let enabled = guards.reduce(|all, next| formula(Node::Operation(Operator::And, vec![all, next])));
+    let mut term = formula(enabled.map_or(Node::Truth(false), |it| Node::Operation(Operator::Not, vec![it])));
+    if !action.parameters.is_empty() {
+        term = formula(Node::Quantified(Quantifier::All, action.parameters.clone(), Box::new(term)));
+    }
+    Statement { name: action.name.clone(), doc: format!("never: {}", action.doc), term, by: Vec::new() }
+}
+
 fn fresh(name: &Form, others: &[Statement]) -> Result<(), Unread> {
     match others.iter().find(|other| Some(other.name.as_str()) == name.atom()) {
         None => Ok(()),
@@ -304,13 +333,14 @@ fn shape(kind: &str) -> String {
         "axiom" => "(axiom NAME \"doc\" TERM)",
         "initially" => "(initially NAME TERM)",
         "action" => "(action NAME ((VARIABLE SORT) ...) \"doc\" GUARD-OR-SET ...)",
+        "never" => "(never NAME ((VARIABLE SORT) ...) \"doc\" (by INVARIANT ...) GUARD-OR-SET ...)",
         "invariant" => "(invariant NAME \"doc\" (by INVARIANT ...) TERM)",
         "property" => "(property NAME \"doc\" (by INVARIANT ...) TERM)",
         "lemma" => "(lemma NAME \"doc\" TERM)",
         _ => {
             return format!(
                 "unknown form '{kind}'; expected machine, sort, function, state, define, axiom, initially, \
-                 action, invariant, property or lemma"
+                 action, never, invariant, property or lemma"
             );
         }
     };

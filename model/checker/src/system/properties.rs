@@ -94,7 +94,7 @@ pub const PROPERTIES: &[Property] = &[
         holds: reads,
     },
     Property {
-        name: "stable leader",
+        name: STABLE_LEADER,
         says: "Until the term of its last lease is over, no refusal makes a leader a follower, however often its view or its doubts change. \
                It may crash, resign, time out, lose its vote, or, without a lease, learn that a rival has got through.",
         holds: |seen| seen.ghost.stands(Broken::LeaderUnseated),
@@ -137,6 +137,9 @@ pub const PROPERTIES: &[Property] = &[
 
 /// The property that the handlers do not panic.
 pub const NO_PANIC: &str = "no panic";
+
+/// The property that a minority unseats no leader.
+pub const STABLE_LEADER: &str = "stable leader";
 
 /// The property that a batch equals its single inputs.
 pub const BATCHES: &str = "batches";
@@ -182,7 +185,7 @@ pub fn can_fail(property: &str, scope: &Scope) -> bool {
         "lease exclusivity" | "grants released" => leases && two_leaders,
         "old views under a lease" => leases && values && scope.views > 1,
         "reads" => updates && (leases || scope.reads > 0),
-        "stable leader" => leases,
+        STABLE_LEADER => leases,
         ANSWERS => values || scope.reads > 0,
         RECOVERABILITY => scope.recovery,
         _ => true,

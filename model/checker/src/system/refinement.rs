@@ -74,7 +74,7 @@ pub fn recovery_file() -> &'static machine::ast::Machine {
     FILE.get_or_init(|| named("recover"))
 }
 
-fn named(name: &str) -> machine::ast::Machine {
+pub(crate) fn named(name: &str) -> machine::ast::Machine {
     let machines = machine::machines().expect("the files are well-formed");
     machines.into_iter().find(|machine| machine.name == name).expect("it is one")
 }

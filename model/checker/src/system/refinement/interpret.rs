@@ -49,7 +49,7 @@ impl Value {
         }
     }
 
-    fn number(self) -> i64 {
+    pub(crate) fn number(self) -> i64 {
         match self {
             Self::Number(number) => number,
             _ => panic!("{self:?} is no number"),
@@ -75,7 +75,7 @@ pub trait World {
 }
 
 /// Visits all assignments to variables of these sorts, until `visit` returns false. Returns false if it was stopped.
-fn each(
+pub(crate) fn each(
     world: &(impl World + ?Sized),
     sorts: &[Sort],
     environment: &mut Vec<Value>,
