@@ -3,7 +3,7 @@
 #
 #   ci/random.sh schedules    schedules of the handlers (five seeds from SEED=1)
 #   ci/random.sh walks        walks of the model (WALKS=5000 from SEED=1), of which those with broken rules must fail
-#   ci/random.sh seeds TEST   whole clusters under faults (SEEDS=1000 from SEED=0): random, wide, router, operations, merged, machines, runs, settings or scripted
+#   ci/random.sh seeds TEST   whole clusters under faults (SEEDS=1000 from SEED=0): random, wide, router, operations, merged, machines, runs, settings, stability or scripted
 #   ci/random.sh kit          correct state machines pass the test kit (KIT_SEEDS=200), and so does the manual's
 #   ci/random.sh found        whole clusters whose servers have one thing wrong, which so many seeds must find
 source "$(dirname "$0")/env.sh"
@@ -41,7 +41,7 @@ walks() {
 seeds() {
     local shard=${SHARD:-0/1} all=${SEEDS:-1000}
     local first=$((all * ${shard%/*} / ${shard#*/})) end=$((all * (${shard%/*} + 1) / ${shard#*/}))
-    [[ -f impl/tests/sim/${1:-}.rs ]] || fail "name the test: random, wide, router, operations, merged, machines, runs, settings or scripted"
+    [[ -f impl/tests/sim/${1:-}.rs ]] || fail "name the test: random, wide, router, operations, merged, machines, runs, settings, stability or scripted"
     SEED=$((${SEED:-0} + first)) SEEDS=$((end - first)) cargo test -p leasehold --release --locked --test all -- "sim::$1::"
 }
 

@@ -76,3 +76,75 @@ pub fn timely_limit(config: &Config) -> Option<Span> {
     let (term, renewal) = (config.lease_term.min(config.election_timeout), config.renew_interval);
     (term > Span::ZERO).then(|| renewal.min(Span((term.0 - renewal.0) / 2)))
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::testing::{ME, MINE, NOW, OTHER, THIRD, fire, give, give_at, leader, open, sent, with_leases};
+    use crate::{Message, ServerId, Slot, Snapshot, Timer, View};
+
+    fn doubt(replica: &mut Replica<u8>, servers: &[ServerId]) {
+        replica.doubt(servers.iter().copied().collect(), NOW, &mut Effects::new());
+    }
+
+    /// A leader that has grants until time 8, and no lease because it doubts their clocks.
+    fn bound_without_lease() -> Replica<u8> {
+        let mut replica = leader(with_leases());
+        doubt(&mut replica, &[OTHER, THIRD]);
+        give(&mut replica, ME, Message::Renew { view: MINE, round: 1, term: Span(8), committed: Slot::NONE });
+        for from in [ME, OTHER] {
+            give(&mut replica, from, Message::Grant { view: MINE, round: 1, committed: Slot::NONE });
+        }
+        assert!(!replica.holds_lease(NOW));
+        replica
+    }
+
+    fn refuse(replica: &mut Replica<u8>, view: View, at: i64) {
+        give_at(
+            replica,
+            THIRD,
+            Message::Reject { view, promised: View::new(view.number, THIRD) },
+            LocalTime(at),
+        );
+    }
+
+    #[test]
+    fn doubted_grants_keep_a_refused_leader_for_their_term_and_no_longer() {
+        let follows = [7, 8].map(|at| {
+            let mut replica = bound_without_lease();
+            refuse(&mut replica, MINE, at);
+            replica.role() == &Role::Follower
+        });
+        assert_eq!(follows, [false, true]);
+    }
+
+    #[test]
+    fn a_snapshot_over_a_proposal_unseats_no_leader_with_a_bound_quorum() {
+        let mut replica = bound_without_lease();
+        replica.submit(open(1), &mut Effects::new());
+        replica.install(Snapshot { slot: Slot(1), ..Snapshot::default() }, NOW, &mut Effects::new());
+        assert!(matches!(replica.role(), Role::Preparing(_)));
+    }
+
+    #[test]
+    fn requests_that_changing_doubts_drop_make_no_leader_resign_but_unanswered_ones_do() {
+        let mut replica = bound_without_lease();
+        [OTHER, THIRD].repeat(5).into_iter().for_each(|server| doubt(&mut replica, &[server]));
+        let resigns = |_: &_| {
+            fire(&mut replica, Timer::Renew, NOW);
+            replica.role() == &Role::Follower
+        };
+        assert_eq!((1..10).find(resigns), Some(5), "a term has four renewals");
+    }
+
+    #[test]
+    fn a_candidate_that_gives_up_releases_the_grants_of_its_former_view() {
+        let mut replica = bound_without_lease();
+        refuse(&mut replica, MINE, 0);
+        refuse(&mut replica, View::new(2, ME), 0);
+        assert!(
+            sent(&fire(&mut replica, Timer::Election, NOW))
+                .contains(&(OTHER, Message::Release { view: MINE }))
+        );
+    }
+}

@@ -74,7 +74,7 @@ pub struct NodeConfig {
     /// The address to bind, if it is not this server's in `servers`. For a host name, the default is all IPv4 addresses.
     pub listen: Option<SocketAddr>,
     /// The leader's lease, in milliseconds; 0 switches leases off, and every read asks a quorum. Fail-over takes
-    /// about one term, which should be at least four round trips.
+    /// about one term. A round trip, two syncs and 10 ms should fit in a third of the term.
     #[serde(default = "default_lease_ms")]
     pub lease_ms: u32,
     /// The lease renewal interval, in milliseconds; a third of the lease by default, and in effect at least a 90th. Without leases it can only be raised, and

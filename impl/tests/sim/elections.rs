@@ -18,7 +18,7 @@ use spec::{Role, Span};
 /// A part of a promise holds one such value, and takes three datagrams.
 const VALUE_BYTES: usize = 4_000;
 
-fn replica(world: &World, server: usize) -> Option<&Replica> {
+pub(super) fn replica(world: &World, server: usize) -> Option<&Replica> {
     world.servers[server].process.as_ref()?.replica(GROUP)
 }
 

@@ -5,6 +5,7 @@ use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand};
+use leasehold_engine::clock::to_millis;
 use leasehold_node::config::{Configuration, NodeConfig, SecurityError, Warning};
 use leasehold_node::exit::{Exit, Failure, print};
 use leasehold_node::frontend::page::PageError;
@@ -12,6 +13,7 @@ use leasehold_node::memory_log;
 use leasehold_node::node::{Node, StartError};
 use serde_json::json;
 use spec::ConfigError;
+use spec::internal::timely_limit;
 
 use super::JSON_SCHEMA;
 
@@ -65,11 +67,17 @@ pub(crate) fn run(action: &Action) -> Result<Exit, Failure> {
         .chain(not_durable)
         .map(|warning| format!("{}: {}", place(file, &text, warning.key), warning.reason))
         .collect();
+    let timely_ms = config.protocol().ok().as_ref().and_then(timely_limit).map(|it| to_millis(it).floor());
     if *as_json {
-        let object = json!({"schema": JSON_SCHEMA, "command": "config check", "warnings": warnings});
+        let object = json!({"schema": JSON_SCHEMA, "command": "config check", "warnings": warnings, "timely_ms": timely_ms});
         print(&object)?;
     } else {
         warnings.iter().for_each(|warning| eprintln!("warning: {warning}"));
+        if let Some(limit) = timely_ms {
+            eprintln!(
+                "note: a leader stays while a quorum's round trip, two syncs and 10 ms take less than {limit} ms in all"
+            );
+        }
         eprintln!("{}: a node can start with it", file.display());
     }
     Ok(Exit::Done)

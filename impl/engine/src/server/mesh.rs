@@ -4,17 +4,14 @@ use std::collections::BTreeMap;
 
 use spec::{Config, LocalTime, ServerId, ServerSet, Span};
 
-use crate::clock::{NANOS_PER_MILLI, to_millis};
+use super::delays::HEARD_WITHIN;
+use super::timeliness::{Round, Timeliness};
+use crate::peer_message::SyncTimes;
 use crate::telemetry::SILENT_AFTER;
 use crate::telemetry::paths::Paths;
 
 /// A path counts as broken after so many heartbeats. Until then, this server may just be the last to notice a stop or a start.
 const BROKEN_HEARTBEATS: u32 = 4;
-/// A lease is renewed after a third of its term. It outlasts one lost renewal only if a round trip takes less than another third.
-const ROUND_TRIPS_MIN: i64 = 3;
-const ROUND_TRIPS_ADVISED: i64 = 4;
-/// The round trip must be too long at so many heartbeats in a row.
-const SLOW_HEARTBEATS: u32 = 12;
 
 #[derive(Debug, Default)]
 pub(super) struct Mesh {
@@ -23,9 +20,7 @@ pub(super) struct Mesh {
     all: Paths,
     /// For how many heartbeats each path has been broken.
     broken: BTreeMap<(ServerId, ServerId), u32>,
-    slow_heartbeats: u32,
-    /// The term that was last advised.
-    advised: Span,
+    timeliness: Timeliness,
 }
 
 impl Mesh {
@@ -51,27 +46,20 @@ impl Mesh {
         self.broken.iter().filter(|(_, heartbeats)| **heartbeats >= BROKEN_HEARTBEATS).map(|(&ends, _)| ends)
     }
 
-    /// An alarm, if the timers are too short for the path to one of the `voters`. Called at each heartbeat.
-    pub(super) fn check_timers(&mut self, config: &Config, voters: ServerSet) -> Option<String> {
+    /// An alarm, if the timers are too short for this disk and the path to one of the `voters`. Called at each heartbeat.
+    pub(super) fn check_timers(
+        &mut self,
+        config: &Config,
+        voters: ServerSet,
+        disk: SyncTimes,
+    ) -> Option<String> {
         let own = self.all.incoming.iter().filter(|it| {
             it.to == config.me && it.is_heard && voters.contains(it.from) && voters.contains(it.to)
         });
         let farthest = own.filter_map(|path| Some((path.round_trip?, path.from))).max();
-        let too_far = farthest
-            .filter(|(took, _)| took.times(ROUND_TRIPS_MIN) > config.election_timeout.max(self.advised));
-        self.slow_heartbeats = too_far.map_or(0, |_| self.slow_heartbeats + 1);
-        let (took, peer) = too_far.filter(|_| self.slow_heartbeats >= SLOW_HEARTBEATS)?;
-        self.advised = took.times(ROUND_TRIPS_ADVISED);
-        let (setting, value) = if config.lease_term > Span::ZERO {
-            ("lease_ms", self.advised.0)
-        } else {
-            ("renew_ms", self.advised.0 / 3)
-        };
-        Some(format!(
-            "a round trip to server {peer} takes {:.0} ms, so one lost datagram can cost a leader its lease or its place. Set `{setting} = {}` on all servers",
-            to_millis(took),
-            (value / NANOS_PER_MILLI).unsigned_abs().next_multiple_of(50)
-        ))
+        // The last sync of an idle disk says nothing about its next.
+        let sync = if disk.idle_for < HEARD_WITHIN { disk.sync } else { Span::ZERO };
+        self.timeliness.check(config, farthest.map(|(round_trip, peer)| Round { peer, round_trip, sync }))
     }
 }
 
@@ -104,17 +92,13 @@ mod tests {
     }
 
     #[test]
-    fn a_short_lease_is_told_once_with_a_value_that_is_then_accepted() {
-        let alarms = |config: Config| {
-            let mut mesh = Mesh::default();
-            mesh.on_heartbeat(ServerId(0), &paths(0, [(1, true), (2, true)], 200), LocalTime(0));
-            (0..100).filter_map(|_| mesh.check_timers(&config, config.founders().voters)).collect::<Vec<_>>()
+    fn the_alarm_about_timers_counts_the_round_trip_and_the_syncs_of_a_busy_disk() {
+        let alarms = |(round_trip, sync, idle_for)| {
+            let (mut mesh, config) = (Mesh::default(), Config::new(ServerId(0), 3, millis(250)));
+            mesh.on_heartbeat(ServerId(0), &paths(0, [(1, true), (2, true)], round_trip), LocalTime(0));
+            let disk = SyncTimes { sync: millis(sync), idle_for: millis(idle_for) };
+            (0..100).filter_map(|_| mesh.check_timers(&config, config.founders().voters, disk)).count()
         };
-        let of = |ms| Config::new(ServerId(0), 3, millis(ms));
-        assert!(matches!(&alarms(of(250))[..], [it] if it.contains("`lease_ms = 800`")));
-        assert!(
-            matches!(&alarms(Config { lease_term: Span::ZERO, ..of(250) })[..], [it] if it.contains("`renew_ms = 300`"))
-        );
-        assert!(alarms(of(800)).is_empty());
+        assert_eq!([(1, 1, 0), (200, 1, 0), (1, 100, 0), (1, 100, 5_000)].map(alarms), [0, 1, 1, 0]);
     }
 }

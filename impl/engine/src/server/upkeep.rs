@@ -182,8 +182,9 @@ fn share_paths(core: &mut Core<impl Clock, impl Storage, impl Network, impl Stat
         .map(|it| it.replica.epoch().membership.voters)
         .filter(|it| it.contains(core.setup.server));
     let voters = voters.fold(ServerSet::EMPTY, ServerSet::union);
+    let disk = core.io.journal.sync_times(now);
     core.alarms
-        .extend(core.groups.first().and_then(|it| core.mesh.check_timers(it.replica.config(), voters)));
+        .extend(core.groups.first().and_then(|it| core.mesh.check_timers(it.replica.config(), voters, disk)));
     core.alarms.extend(core.io.endpoint.take_alarm());
 }
 

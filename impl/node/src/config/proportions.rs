@@ -78,6 +78,14 @@ impl NodeConfig {
                 lease / 3
             ),
         );
+        warn(
+            lease == 0 || renew >= lease.min(LEASE_MS_MIN) / 3,
+            "renew_ms",
+            format!(
+                "a leader is sure to stay only if each renewal is answered before the next: renew at a third of the lease, {} ms",
+                lease / 3
+            ),
+        );
         let drift = self.drift_ppm;
         warn(
             lease == 0 || drift >= QUARTZ_PPM,
@@ -139,7 +147,7 @@ mod tests {
     #[test]
     fn each_unwise_setting_is_named_and_the_defaults_are_not() {
         type Change = fn(&mut NodeConfig);
-        let table: [(Change, &[&str]); 17] = [
+        let table: [(Change, &[&str]); 19] = [
             (|_| {}, &[]),
             (|it| it.lease_ms = 0, &[]),
             (|it| it.servers[2] = it.servers[0].clone(), &["servers"]),
@@ -150,6 +158,8 @@ mod tests {
             (|it| it.lease_ms = 5_001, &["lease_ms"]),
             (|it| (it.lease_ms, it.renew_ms) = (600, Some(301)), &["renew_ms"]),
             (|it| (it.lease_ms, it.renew_ms) = (600, Some(300)), &[]),
+            (|it| it.renew_ms = Some(32), &["renew_ms"]),
+            (|it| it.renew_ms = Some(33), &[]),
             (|it| it.drift_ppm = 199, &["drift_ppm"]),
             (|it| it.drift_ppm = 100_001, &["drift_ppm"]),
             (|it| (it.phase1_quorum, it.phase2_quorum) = (Some(3), Some(1)), &["phase1_quorum"]),
