@@ -23,6 +23,7 @@ fn calm(seed: u64, servers: u8) -> World {
         shards: 0,
         phase2_quorum: None,
         clients: 3,
+        reads_percent: 50,
         clients_think: millis(100),
         lease_ms: LEASE_MS_DEFAULT,
         election_ms: LEASE_MS_DEFAULT,
