@@ -1,3 +1,3 @@
 //! What only the `model` command needs. No release promises any of it.
 
-pub use crate::tell::timely::{step, story};
+pub use crate::tell::sampled::{step, story};

@@ -49,7 +49,7 @@ const CHECKER: Package = Package {
         &["state"],
         &["step"],
         &["system"],
-        &["paxos_model", "stability"],
+        &["paxos_model", "sampled"],
         &["search"],
         &["ask", "deprecated", "internal"],
         &["lib"],

@@ -10,12 +10,17 @@ use super::Input;
 
 /// A call of the handlers.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub struct Call {
-    pub scope: &'static str,
-    pub server: ServerId,
-    pub role: &'static str,
-    /// `None` for the first start. For a batch, its first input.
-    pub input: Option<Input>,
+pub enum Call {
+    /// A step of a server in a scope.
+    Step {
+        scope: &'static str,
+        server: ServerId,
+        role: &'static str,
+        /// `None` for the first start. For a batch, its first input.
+        input: Option<Input>,
+    },
+    /// Some calls in another part of the check, which this names.
+    In(&'static str),
 }
 
 /// How many calls a thread has begun, and the one that it is in.
@@ -49,6 +54,11 @@ pub(crate) fn guarded<T>(call: Call, work: impl FnOnce() -> T) -> Result<T, Stri
     let result = panic::catch_unwind(AssertUnwindSafe(work));
     set_running(None);
     result.map_err(|_| PANIC.take())
+}
+
+/// The same for work that belongs to no scope.
+pub(crate) fn guarded_in<T>(part: &'static str, work: impl FnOnce() -> T) -> Result<T, String> {
+    guarded(Call::In(part), work)
 }
 
 fn set_running(call: Option<Call>) {

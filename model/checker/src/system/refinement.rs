@@ -75,8 +75,9 @@ pub fn recovery_file() -> &'static machine::ast::Machine {
 }
 
 pub(crate) fn named(name: &str) -> machine::ast::Machine {
-    let machines = machine::machines().expect("the files are well-formed");
-    machines.into_iter().find(|machine| machine.name == name).expect("it is one")
+    let path = format!("spec/proof/{name}.machine");
+    let (file, text) = machine::SOURCES.iter().find(|(file, _)| *file == path).expect("it is one");
+    machine::read::read(file, text).expect("the files are well-formed")
 }
 
 /// The actions that the handlers can take: those of the first machine, then those that the machine for lost disks adds.

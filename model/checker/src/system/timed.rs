@@ -1,6 +1,8 @@
 //! Timed runs: samples of scopes that are far too large to exhaust. Messages take time and timers fire when they are due, so a run
 //! fills many slots between its faults. Each step is one of the model's, and is judged like those of a search.
 
+mod scope;
+
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
@@ -10,50 +12,14 @@ use super::memory::Memory;
 use super::properties::{self, BATCHES, RECOVERABILITY, bit};
 use super::{Action, System};
 use crate::random::Random;
-use crate::scope::{CLOCKS, Clocks, OutOfBound, SERVERS_MAX, Scope};
+use crate::scope::SERVERS_MAX;
 use crate::state::{MessageRef, Spent, State, ones};
 use crate::step::Input;
 use crate::step::timers::TIMERS;
+pub use scope::timed_scope;
 
 /// Time passes in instants, of which so many make a clock unit. A message takes one or two.
 const INSTANTS: i64 = 4;
-
-/// Draws a run's scope from the widest bounds.
-pub fn timed_scope(bounds: &Scope, random: &mut Random) -> Scope {
-    let servers = random.pick(&[3, 3, 4, 5, 5]);
-    let mut scope =
-        Scope { servers, every_message: true, change: None, other_change: None, ..bounds.clone() };
-    if random.one_in(2) {
-        let mut members = || {
-            let voters = 2 + random.up_to(servers - 2);
-            let first = random.up_to(servers - voters);
-            Some((first, first + voters - 1))
-        };
-        (scope.change, scope.other_change) = (members(), members());
-        (scope.founders, scope.learners) = (Some(random.pick(&[3, servers])), random.one_in(2));
-    } else if random.one_in(4) {
-        scope.quorums = Some(random.pick(&[(2, servers - 1), (servers - 1, 2)]));
-    }
-    // Longer steps make fewer renewals, which would use up the room for messages.
-    scope.lease = (!random.one_in(3)).then_some(Clocks { slow: 4, fast: 6, ..CLOCKS });
-    let server = ServerId(random.up_to(servers - 1));
-    scope.out_of_bound = bounds
-        .out_of_bound
-        .filter(|_| scope.lease.is_some() && random.one_in(6))
-        .map(|it| OutOfBound { server, ..it });
-    (scope.wipes, scope.damages) = random.pick(&[(0, 0), (0, 0), (0, 0), (bounds.wipes, 0), (0, 1)]);
-    [scope.flush, scope.pre_votes, scope.recovery] = [3, 3, 3].map(|odds| random.one_in(odds));
-    (scope.one_client, scope.limits.opens) =
-        random.pick(&[(false, false), (false, false), (true, false), (false, true)]);
-    let mut small = |odds| random.one_in(odds).then(|| 1 + random.up_to(3));
-    [scope.part_votes, scope.catch_up_max, scope.sessions_max] = [2, 3, 8].map(&mut small);
-    let limits = &mut scope.limits;
-    [limits.window, limits.window_values, limits.list_values, limits.waiting_max] =
-        [5, 5, 3, 8].map(&mut small);
-    limits.slow_rounds = small(6).map(|it| 4 * it);
-    (limits.timers, limits.repeats, limits.backoff) = (true, true, true);
-    scope
-}
 
 /// States, each with the action taken from it.
 type Path = Vec<(State, Option<Action>)>;
@@ -76,6 +42,9 @@ pub fn timed_run(system: &System, mut random: Random) -> (Path, Option<&'static 
         keeps_cut_messages: random.one_in(3),
         random,
     };
+    if system.scope.begun {
+        run.timers.extend([Timer::Renew, Timer::Retry].map(|timer| ((ServerId(0), timer), 0)));
+    }
     let violated = run.run().break_value();
     run.path.push((run.state, None));
     (run.path, violated)

@@ -7,8 +7,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use spec::internal::bound_until;
 use spec::{Input, Leading, LocalTime, Message, Role, ServerId, ServerSet, Slot, Timer, View};
 
-use super::cluster::{Cluster, Event, Step};
 use super::structure::Structure;
+use crate::sampled::cluster::Cluster;
+use crate::sampled::event::{Event, Step};
 use crate::scope;
 use crate::system::refinement::interpret::Value::{self, Element, Number, Truth};
 

@@ -2,7 +2,8 @@
 
 use spec::{Command, Input, LocalTime, ServerId};
 
-use super::cluster::{Cluster, Event};
+use crate::sampled::cluster::Cluster;
+use crate::sampled::event::Event;
 
 /// Gives the leader its first lease at time 0, while only the timely servers are connected. The theorem says nothing of elections.
 ///

@@ -3,82 +3,51 @@
 use std::collections::BTreeMap;
 
 use spec::{
-    Config, Durable, Effect, Effects, Input, LocalTime, Message, Record, Replica, ServerId, Snapshot, Timer,
-    When,
+    Config, Durable, Effect, Effects, Input, LocalTime, Message, Record, Replica, Role, ServerId, Snapshot,
+    Timer, When,
 };
 
-use super::setting::{Setting, up_to};
+use super::event::{Event, Step, continues};
+use super::setting::{Setting, TERM, up_to};
 use crate::random::Random;
 use crate::scope::Value;
+use crate::step::timers::TIMERS;
+use crate::step::twin;
 use crate::variants::rule_set::RuleSet;
 use crate::variants::rules::Recording;
 
 /// No run needs a tenth of so many events.
 const EVENTS_MAX: u64 = 1_000_000;
+/// A twin is made anew after about so many steps.
+const TWIN_STEPS: usize = 16;
+/// The longest that a link or a disk takes once the faults are over.
+const CALM_LAG: i64 = 4;
 const MILLION: i64 = 1_000_000;
-
-/// Something that happens at one server.
-#[derive(Clone, Debug)]
-pub enum Event {
-    /// The handlers get an input.
-    Input(Input<Value>),
-    /// The disk has written everything.
-    Flush,
-    /// The server takes a snapshot, and compacts its log.
-    Compact,
-    /// The server crashes, loses what it has not written, and restarts.
-    Restart,
-    /// The server loses its disk, and starts to recover.
-    Wipe,
-    /// The server's clock jumps ahead by a grant term.
-    Leap,
-    /// Until this time no message gets out of the server, or else none gets in. Each is lost, or waits until then.
-    Cut { outwards: bool, until: i64 },
-}
-
-/// An event, and what the handlers did about it.
-pub struct Step {
-    /// On the leader's clock.
-    pub at: i64,
-    pub server: ServerId,
-    pub event: Event,
-    pub effects: Vec<Effect<Value>>,
-}
-
-impl Step {
-    /// Whether the server attempts a view.
-    pub fn attempts(&self) -> bool {
-        self.effects.iter().any(|effect| matches!(effect, Effect::Persist(Record::Attempt(_))))
-    }
-
-    pub(super) fn sent(&self) -> impl Iterator<Item = &Message<Value>> {
-        self.effects
-            .iter()
-            .filter_map(|it| if let Effect::Send { message, .. } = it { Some(message) } else { None })
-    }
-}
 
 /// An event's time, and its number.
 type Due = (i64, u64);
 
 struct Server {
     replica: Replica<Value, Recording>,
+    /// Gets the same inputs.
+    twin: Option<Replica<Value, Recording>>,
     disk: Durable<Value>,
     unwritten: Vec<Record<Value>>,
     held: Vec<(ServerId, Message<Value>)>,
     snapshot: Snapshot,
-    timers: BTreeMap<Timer, Due>,
-    /// What its clock shows at time 0, and how many millionths that clock gains on the leader's.
+    timers: [Due; TIMERS.len()],
+    /// What its clock shows at time 0, and how many millionths that clock gains.
     offset: i64,
     drift: i64,
     /// Inwards and outwards.
     cut_until: [i64; 2],
+    /// How long all messages of the present step take to get here, if they travel together.
+    delay: i64,
 }
 
 pub(super) struct Cluster<'a> {
     pub(super) setting: &'a Setting,
     pub(super) random: Random,
-    /// On the leader's clock.
     pub(super) now: i64,
     /// Whether disks, timers and links that are not cut take no time, and nothing is lost.
     pub(super) is_instant: bool,
@@ -87,15 +56,20 @@ pub(super) struct Cluster<'a> {
     events: u64,
     /// The longest delay of links and disks that are not timely.
     lag: i64,
+    /// The odds against the loss of a message there.
+    loses_one_in: usize,
+    /// Whether a batch has differed from its single inputs.
+    pub(super) has_unequal_batch: bool,
 }
 
 impl<'a> Cluster<'a> {
     /// New servers, two grant terms before time 0.
     pub(super) fn new(setting: &'a Setting, rules: RuleSet, mut random: Random) -> Self {
         let (config, now) = (&setting.config, -2 * setting.config.grant_term.0);
-        let lag = random.pick(&[1, setting.delay / 2, setting.delay, config.lease_term.0]);
+        let (lag, loses_one_in) = (setting.lag, random.pick(&[5, 10, 100]));
         let server = |me: ServerId| {
-            let (own, effects) = (Config { me, ..config.clone() }, &mut Effects::new());
+            let (own, effects) =
+                (Config { me, joins: me.0 >= config.servers, ..config.clone() }, &mut Effects::new());
             let replica = Replica::start(own, Recording(rules), Durable::default(), LocalTime(now), effects);
             let drift_max = if me == setting.leader() { 0 } else { i64::from(config.drift_ppm) };
             Server {
@@ -104,14 +78,46 @@ impl<'a> Cluster<'a> {
                 unwritten: Vec::new(),
                 held: Vec::new(),
                 snapshot: Snapshot::default(),
-                timers: BTreeMap::new(),
+                timers: Default::default(),
+                twin: None,
+                delay: 0,
                 offset: random.time_up_to(drift_max),
                 drift: up_to(2 * drift_max, &mut random) - drift_max,
                 cut_until: [now; 2],
             }
         };
         let servers = setting.servers().map(server).collect();
-        Self { setting, random, now, is_instant: true, servers, queue: BTreeMap::new(), events: 0, lag }
+        Self {
+            setting,
+            random,
+            now,
+            is_instant: true,
+            servers,
+            queue: BTreeMap::new(),
+            events: 0,
+            lag,
+            loses_one_in,
+            has_unequal_batch: false,
+        }
+    }
+
+    /// Starts all servers at time 0, with their timers.
+    pub(super) fn start(&mut self) {
+        (self.now, self.is_instant) = (0, false);
+        self.setting.servers().for_each(|server| _ = self.schedule(0, server, Event::Restart));
+    }
+
+    /// From now on links and disks are fast, and only a cut link loses messages.
+    pub(super) fn calm_down(&mut self) {
+        (self.lag, self.loses_one_in) = (CALM_LAG, usize::MAX);
+    }
+
+    /// Any server, but mostly one that takes itself for the leader.
+    pub(super) fn likely_leader(&mut self) -> ServerId {
+        let leaders =
+            self.setting.servers().filter(|&it| matches!(self.replica(it).role(), Role::Leading(_)));
+        let favoured: Vec<_> = leaders.flat_map(|it| [it; 8]).chain(self.setting.servers()).collect();
+        self.random.pick(&favoured)
     }
 
     pub(super) fn replica(&self, server: ServerId) -> &Replica<Value, Recording> {
@@ -122,7 +128,7 @@ impl<'a> Cluster<'a> {
         self.replica(self.setting.leader())
     }
 
-    /// What a server's clock shows when the leader's shows `time`.
+    /// What a server's clock shows at a time of the run.
     pub(super) fn clock(&self, server: ServerId, time: i64) -> LocalTime {
         let Server { offset, drift, .. } = self.servers[usize::from(server.0)];
         LocalTime(offset + time + time * drift / MILLION)
@@ -144,7 +150,7 @@ impl<'a> Cluster<'a> {
         for server in &mut self.servers {
             server
                 .timers
-                .values_mut()
+                .iter_mut()
                 .map(|(at, _)| at)
                 .chain(&mut server.cut_until)
                 .for_each(|at| *at += span);
@@ -163,13 +169,11 @@ impl<'a> Cluster<'a> {
     pub(super) fn step(&mut self) -> Option<Step> {
         let ((at, _), (id, event)) = self.queue.pop_first()?;
         self.now = at;
-        let (now, mut effects) = (self.clock(id, at), Effects::new());
+        let (now, event) = (self.clock(id, at), self.gather(id, event));
+        let mut effects = self.give(id, &event, now);
         let server = &mut self.servers[usize::from(id.0)];
         match &event {
-            Event::Input(input) => server.replica.step(input.clone(), now, &mut effects),
-            Event::Compact => {
-                server.replica.step(Input::Install(server.replica.snapshot()), now, &mut effects)
-            }
+            Event::Input(_) | Event::Batch(_) | Event::Compact => {}
             Event::Leap => server.offset += self.setting.config.grant_term.0,
             Event::Cut { outwards, until } => server.cut_until[usize::from(*outwards)] = *until,
             Event::Flush => {
@@ -178,12 +182,14 @@ impl<'a> Cluster<'a> {
                     .into_iter()
                     .for_each(|(to, message)| self.send(id, to, message));
             }
-            Event::Restart | Event::Wipe => {
-                if matches!(event, Event::Wipe) {
+            Event::Restart | Event::Wipe | Event::Damage { .. } => {
+                if let Event::Damage { snapshot } = event {
+                    server.disk.apply(Record::Lacks { up_to: server.disk.history.last(), snapshot });
+                } else if matches!(event, Event::Wipe) {
                     server.disk = Durable::from_iter([Record::Recovering(server.disk.incarnation + 1)]);
                 }
-                (server.unwritten, server.held) = (Vec::new(), Vec::new());
-                server.timers.values().for_each(|due| _ = self.queue.remove(due));
+                (server.unwritten, server.held, server.twin) = (Vec::new(), Vec::new(), None);
+                server.timers.iter().for_each(|due| _ = self.queue.remove(due));
                 let (config, rules) = (server.replica.config().clone(), *server.replica.rules());
                 server.replica = Replica::start(config, rules, server.disk.clone(), now, &mut effects)
                     .expect("the setting is valid");
@@ -192,6 +198,37 @@ impl<'a> Cluster<'a> {
         let effects: Vec<_> = effects.drain().collect();
         effects.iter().for_each(|effect| self.carry_out(id, effect.clone()));
         Some(Step { at, server: id, event, effects })
+    }
+
+    /// In a run with batches, adds the inputs that have arrived with this event and continue it.
+    fn gather(&mut self, id: ServerId, event: Event) -> Event {
+        if !self.setting.batches {
+            return event;
+        }
+        self.servers.iter_mut().for_each(|it| it.delay = up_to(self.lag, &mut self.random));
+        let Event::Input(first) = event else { return event };
+        let mut inputs = vec![first];
+        while let Some((&due, (_, Event::Input(next)))) =
+            self.queue.iter().take_while(|(due, _)| due.0 == self.now).find(|(_, it)| it.0 == id)
+            && continues(&inputs[inputs.len() - 1], next)
+        {
+            inputs.push(next.clone());
+            self.queue.remove(&due);
+        }
+        if inputs.len() == 1 { Event::Input(inputs.remove(0)) } else { Event::Batch(inputs) }
+    }
+
+    /// Gives an event to a server's handlers, and to those of its twin.
+    fn give(&mut self, id: ServerId, event: &Event, now: LocalTime) -> Effects<Value> {
+        let Server { replica, twin, .. } = &mut self.servers[usize::from(id.0)];
+        if self.random.one_in(TWIN_STEPS) {
+            twin::demand(twin.take().is_none_or(|twin| twin == *replica));
+        }
+        self.has_unequal_batch |= event.is_unequal_batch(replica, now);
+        let expected = event.give(twin.get_or_insert_with(|| twin::of(replica)), now);
+        let effects = event.give(replica, now);
+        twin::demand(effects == expected);
+        effects
     }
 
     fn carry_out(&mut self, id: ServerId, effect: Effect<Value>) {
@@ -216,14 +253,14 @@ impl<'a> Cluster<'a> {
             }
             Effect::Send { to, message, .. } => self.send(id, to, message),
             Effect::Arm { timer, after, spread } => {
-                let running = server.timers.get(&timer).filter(|due| self.queue.contains_key(due));
-                if timer == Timer::CatchUp && running.is_some() {
+                let running = server.timers[timer as usize];
+                if timer == Timer::CatchUp && self.queue.contains_key(&running) {
                     return;
                 }
-                running.into_iter().for_each(|due| _ = self.queue.remove(due));
+                self.queue.remove(&running);
                 let at = self.within(self.setting.lateness) + after.0 + self.random.time_up_to(spread.0);
                 let due = self.schedule(at, id, Event::Input(Input::Timeout(timer)));
-                self.servers[usize::from(id.0)].timers.insert(timer, due);
+                self.servers[usize::from(id.0)].timers[timer as usize] = due;
             }
             Effect::Fetch { from, .. } => {
                 let (at, snapshot) =
@@ -243,19 +280,20 @@ impl<'a> Cluster<'a> {
         let Setting { timely, delay, config, .. } = self.setting;
         let [sender, receiver] = [from, to].map(|it| &self.servers[usize::from(it.0)]);
         let cut_for = (sender.cut_until[1].max(receiver.cut_until[0]) - self.now).max(0);
+        let together = self.setting.batches.then_some(self.now + receiver.delay);
         let event = Event::Input(Input::Receive { from, incarnation: sender.disk.incarnation, message });
         if self.random.one_in(20) {
-            let late_copy = self.now + cut_for + self.random.time_up_to(2 * config.lease_term.0);
+            let late_copy = self.now + cut_for + self.random.time_up_to(2 * TERM.0);
             self.schedule(late_copy, to, event.clone());
         }
         let at = if timely.contains(from) && timely.contains(to) && [from, to].contains(&config.me) {
             self.within(*delay)
-        } else if from == to || (self.is_instant && cut_for == 0) {
+        } else if (from == to && !self.setting.own_late) || (self.is_instant && cut_for == 0) {
             self.now
-        } else if self.random.one_in(if cut_for > 0 { 2 } else { 10 }) {
+        } else if self.random.one_in(if cut_for > 0 { 2 } else { self.loses_one_in }) {
             return;
         } else {
-            self.within(self.lag) + cut_for
+            together.unwrap_or_else(|| self.within(self.lag)) + cut_for
         };
         self.schedule(at, to, event);
     }

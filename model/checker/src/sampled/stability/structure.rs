@@ -4,8 +4,8 @@ use std::sync::LazyLock;
 
 use spec::View;
 
-use super::setting::Setting;
 use crate::machine::ast::{Machine, Sort, Statement};
+use crate::sampled::setting::Setting;
 use crate::system::refinement::interpret::{Value, World, each};
 use crate::system::refinement::named;
 

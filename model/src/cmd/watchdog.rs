@@ -38,7 +38,11 @@ fn endless_call(looks: usize) -> Call {
     }
 }
 
-fn told(Call { scope, server, role, input }: Call) -> String {
+fn told(call: Call) -> String {
+    let (scope, server, role, input) = match call {
+        Call::Step { scope, server, role, input } => (scope, server, role, input),
+        Call::In(part) => return format!("a handler has not returned in {part}"),
+    };
     let step =
         input.map_or_else(|| format!("server {server} starts"), |it| words::action(Action::At(server, it)));
     format!("a handler has not returned from this step of a {role} in scope {scope}: {step}")

@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 
 use spec::{Delivery, Effect, Input, LocalTime, Message, Outcome, RequestId, Role, ServerSet, View};
 
-use super::cluster::{Cluster, Event, Step};
-use super::setting::Setting;
+use crate::sampled::cluster::Cluster;
+use crate::sampled::event::{Event, Step};
+use crate::sampled::setting::Setting;
 
 pub(super) struct Claims {
     first: View,

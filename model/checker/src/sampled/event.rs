@@ -1,0 +1,113 @@
+//! What happens in a run, and how it reaches the handlers.
+
+use std::ops::Range;
+
+use spec::internal::{Batch, equals_its_inputs, equals_its_reads, step_batch, step_reads};
+use spec::{Delivery, Effect, Effects, Input, LocalTime, Message, ReadId, Record, Replica, ServerId};
+
+use crate::scope::Value;
+use crate::variants::rules::Recording;
+
+/// Something that happens at one server.
+#[derive(Clone, Debug)]
+pub enum Event {
+    /// The handlers get an input.
+    Input(Input<Value>),
+    /// The handlers get several inputs in one step.
+    Batch(Vec<Input<Value>>),
+    /// The disk has written everything.
+    Flush,
+    /// The server takes a snapshot, and compacts its log.
+    Compact,
+    /// The server crashes, loses what it has not written, and restarts.
+    Restart,
+    /// The server loses its disk, and starts to recover.
+    Wipe,
+    /// The server restarts without its open votes, and perhaps without its snapshot.
+    Damage { snapshot: bool },
+    /// The server's clock jumps ahead by a grant term.
+    Leap,
+    /// Until this time no message gets out of the server, or else none gets in. Each is lost, or waits until then.
+    Cut { outwards: bool, until: i64 },
+}
+
+impl Event {
+    /// The inputs that it brings.
+    pub fn inputs(&self) -> &[Input<Value>] {
+        match self {
+            Self::Input(input) => std::slice::from_ref(input),
+            Self::Batch(inputs) => inputs,
+            _ => &[],
+        }
+    }
+
+    /// Calls the handlers, if the event is for them.
+    pub(super) fn give(&self, replica: &mut Replica<Value, Recording>, now: LocalTime) -> Effects<Value> {
+        let mut effects = Effects::new();
+        match self {
+            Self::Input(input) => replica.step(input.clone(), now, &mut effects),
+            Self::Compact => replica.step(Input::Install(replica.snapshot()), now, &mut effects),
+            Self::Batch(inputs) => match batch(inputs) {
+                Ok(batch) => step_batch(replica, batch, now, &mut effects)
+                    .into_iter()
+                    .for_each(|it| it.list(&mut effects)),
+                Err(reads) => step_reads(replica, reads, now, &mut effects),
+            },
+            _ => {}
+        }
+        effects
+    }
+
+    /// Whether it is a batch that this server would take otherwise than its single inputs.
+    pub(super) fn is_unequal_batch(&self, replica: &Replica<Value, Recording>, now: LocalTime) -> bool {
+        let Self::Batch(inputs) = self else { return false };
+        match batch(inputs) {
+            Ok(batch) => !equals_its_inputs(replica, batch, now),
+            Err(reads) => !equals_its_reads(replica, reads, now),
+        }
+    }
+}
+
+/// Whether an input can follow another in a batch.
+pub(super) fn continues(last: &Input<Value>, next: &Input<Value>) -> bool {
+    match (last, next) {
+        (Input::Read(last), Input::Read(next)) => last + 1 == *next,
+        _ => Batch::of(vec![last.clone(), next.clone()]).is_some(),
+    }
+}
+
+/// The batch of these inputs, or else their reads.
+fn batch(inputs: &[Input<Value>]) -> Result<Batch<Value>, Range<ReadId>> {
+    match *inputs {
+        [Input::Read(first), .., Input::Read(last)] => Err(first..last + 1),
+        _ => Ok(Batch::of(inputs.iter().cloned()).expect("each input continues the one before")),
+    }
+}
+
+/// An event, and what the handlers did about it.
+pub struct Step {
+    /// The time of the run.
+    pub at: i64,
+    pub server: ServerId,
+    pub event: Event,
+    pub effects: Vec<Effect<Value>>,
+}
+
+impl Step {
+    /// Whether the server attempts a view.
+    pub fn attempts(&self) -> bool {
+        self.effects.iter().any(|effect| matches!(effect, Effect::Persist(Record::Attempt(_))))
+    }
+
+    pub(super) fn delivered(&self) -> impl Iterator<Item = &Delivery<Value>> {
+        self.effects
+            .iter()
+            .filter_map(|it| if let Effect::Deliver(delivery) = it { Some(delivery) } else { None })
+    }
+
+    pub(super) fn sent(&self) -> impl Iterator<Item = &Message<Value>> {
+        self.effects
+            .iter()
+            .filter_map(|it| if let Effect::Send { message, .. } = it { Some(message) } else { None })
+    }
+}

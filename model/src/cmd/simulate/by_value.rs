@@ -1,0 +1,112 @@
+//! `model simulate --long` and `--timely-quorum`. Their replicas run by value and intern nothing, so they need no processes.
+
+use std::ops::Range;
+
+use model::exit::Exit;
+use model::internal::{step, story};
+use model::tell::report::grouped;
+use model::variants::Description;
+use model_checker::internal::sampled::{Event, Kind, Run};
+use model_checker::internal::{Random, RuleSet};
+use serde_json::{Value, json};
+
+use super::Sampled;
+use crate::cmd::program;
+use crate::cmd::skip::Skipped;
+
+/// Which runs to take.
+pub(super) struct Runs<'a> {
+    pub(super) kind: Kind,
+    pub(super) seed: u64,
+    pub(super) numbers: Range<u64>,
+    pub(super) variant: Option<&'static Description>,
+    pub(super) skipped: &'a Skipped,
+}
+
+impl Runs<'_> {
+    /// Takes the runs until one fails, or until `stop` gives the exit code to end with.
+    pub(super) fn sample(&self, stop: impl Fn() -> Option<Exit>) -> Sampled {
+        let rules = self.variant.map(RuleSet::from).unwrap_or_default();
+        let skipped: Vec<_> = self.skipped.names().collect();
+        let (mut runs, mut steps, mut batches, mut view_changes) = (0, 0, 0, 0);
+        let (mut stopped, mut failure) = (None, None);
+        for number in self.numbers.clone() {
+            stopped = stop();
+            if stopped.is_some() || failure.is_some() {
+                break;
+            }
+            let run = Run::take(self.kind, rules, Random::new(self.seed, number), &skipped);
+            (runs, steps) = (runs + 1, steps + run.steps.len());
+            batches += run.steps.iter().filter(|it| matches!(it.event, Event::Batch(_))).count();
+            view_changes +=
+                run.steps.iter().filter(|it| run.setting.timely.contains(it.server) && it.attempts()).count();
+            failure = self.failure(number, &run);
+        }
+        let passed = if self.variant.is_some() { Exit::Survived } else { Exit::Done };
+        let (exit, text) = match (&failure, self.kind) {
+            (Some((text, _)), _) => (Exit::Violated, text.clone()),
+            _ if stopped == Some(Exit::Incomplete) => (
+                Exit::Incomplete,
+                format!(
+                    "\nINCOMPLETE: the sampling of {} was stopped after {} runs.\n",
+                    self.option(),
+                    grouped(runs)
+                ),
+            ),
+            (None, Kind::Long) => {
+                (passed, format!("{} long runs with many clients, {} steps", grouped(runs), grouped(steps)))
+            }
+            (None, Kind::TimelyQuorum) => (
+                passed,
+                format!(
+                    "{} runs in which rivals must not unseat a leader, {} steps",
+                    grouped(runs),
+                    grouped(steps)
+                ),
+            ),
+        };
+        let json = json!({
+            "schema": 1,
+            "command": "simulate",
+            "ok": exit == Exit::Done,
+            "complete": exit != Exit::Incomplete,
+            "variant": self.variant.map(|it| it.name),
+            "skipped": self.skipped.names().collect::<Vec<_>>(),
+            "seed": self.seed,
+            "first": self.numbers.start,
+            "walks": runs,
+            "steps": steps,
+            "batches": batches,
+            "view_changes": view_changes,
+            "failure": failure.map(|(_, json)| json),
+        });
+        Sampled { exit, text, json }
+    }
+
+    /// The option that asks for these runs.
+    pub(super) fn option(&self) -> &'static str {
+        if self.kind == Kind::Long { "--long" } else { "--timely-quorum" }
+    }
+
+    /// A run that has failed, as text and as JSON.
+    fn failure(&self, number: u64, run: &Run) -> Option<(String, Value)> {
+        let (property, why) = run.fault.as_ref()?;
+        let options =
+            self.variant.map(|it| format!("--variant={}", it.name)).into_iter().chain(self.skipped.options());
+        let text = format!(
+            "\n'{property}' is violated in sampled run {number}.\n{}\nWhy: {why}.\n\n\
+             The whole run:  {} simulate {} --seed={} --first={number} --walks=1 {}--json\n",
+            story(run),
+            program(),
+            self.option(),
+            self.seed,
+            options.map(|option| option + " ").collect::<String>()
+        );
+        let steps: Vec<_> =
+            run.steps.iter().map(|it| format!("at {}: {}", it.at, step(it).join("; "))).collect();
+        Some((
+            text,
+            json!({"walk": number, "property": property, "steps": steps.len(), "counterexample": steps, "why": why}),
+        ))
+    }
+}
