@@ -77,7 +77,8 @@ scopes() {
         '[.scopes[] | select(.engine == "stateright-sets") | .name] == ["paxos-lease", "agreement", "lease"]'
     demand "the models of the decisions hold" '(.decisions | length) > 0 and all(.decisions[]; .counterexample == null)'
     demand "timed runs were sampled, and none failed" '.sampled.walks > 0 and .sampled.failure == null'
-    demand "a timely quorum kept its leader through changes of view" '.sampled.timely_quorum | .view_changes > .walks and .ok'
+    demand "a timely quorum kept its leader through changes of view" '.sampled_timely_quorum | .view_changes > .walks and .ok'
+    demand "long runs were sampled, with batches" '.sampled_long | .batches > .walks and .ok'
     demand "the scopes give every input of model/tables/inputs.md" "$(listed_inputs) - .inputs == []"
     demand "all is well" '.ok == true and all(.scopes[]; .ok != false)'
     # How many sets are expanded depends a little on the order of the search. In stateright's order they are about a sixth more.

@@ -7,6 +7,7 @@
 #
 # ci/planted.sh NAME...: only these.
 # ci/planted.sh --check: only whether the patches, and those of ci/planted-handlers.sh, still apply. If one does not, make its change by hand and save `git diff` anew.
+# ci/planted.sh --compile: whether the crates that each of those patches changes still compile with it.
 source "$(dirname "$0")/env.sh"
 
 if [[ ${1:-} == --check ]]; then
@@ -18,7 +19,9 @@ fi
 
 need patch
 mapfile -t patches < <(printf '%s\n' ci/planted/*.patch | in_shard)
-if (($#)); then
+if [[ ${1:-} == --compile ]]; then
+    patches=(ci/planted/*.patch ci/planted-handlers/*.patch)
+elif (($#)); then
     patches=()
     for name in "$@"; do
         [[ -f ci/planted/$name.patch ]] || fail "there is no ci/planted/$name.patch"
@@ -31,6 +34,20 @@ rm -rf "$work/sources"
 mkdir -p "$work/sources"
 # With new times, so that nothing is kept that was built with a patch.
 git ls-files -z | tar --create --null --files-from - | tar --extract --touch --directory "$work/sources"
+
+if [[ ${1:-} == --compile ]]; then
+    cd "$work/sources"
+    for patch in "${patches[@]}"; do
+        patch --quiet --strip 1 <"$patch"
+        for crate in $(sed -n 's,^+++ b/\(.*\)/src/.*,\1,p' "$patch" | sort -u); do
+            cargo check --quiet --locked --manifest-path "$crate/Cargo.toml" --target-dir "$work/target" 2>"$work/compile.log" ||
+                fail "$patch no longer compiles:"$'\n'"$(cat "$work/compile.log")"
+        done
+        patch --quiet --reverse --strip 1 <"$patch"
+    done
+    echo "all ${#patches[@]} planted patches compile"
+    exit
+fi
 
 echo '| bug | first seed that finds it | what the simulation says |'
 echo '| --- | ---: | --- |'

@@ -43,7 +43,7 @@ const CHECKER: Package = Package {
     source: concat!(env!("CARGO_MANIFEST_DIR"), "/checker/src"),
     roots: &["crate"],
     layers: &[
-        &["random"],
+        &["random", "sort"],
         &["decisions", "machine", "scope"],
         &["variants"],
         &["state"],

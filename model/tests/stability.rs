@@ -8,7 +8,7 @@ use model::machine::read::read;
 use model::proof::necessity::Necessity;
 use model::proof::solver::{Kind, Solver};
 
-fn model(line: &str) -> (Option<i32>, String) {
+pub(crate) fn model(line: &str) -> (Option<i32>, String) {
     let output = Command::new(env!("CARGO_BIN_EXE_model")).args(line.split_whitespace()).output().unwrap();
     (output.status.code(), String::from_utf8([output.stdout, output.stderr].concat()).unwrap())
 }

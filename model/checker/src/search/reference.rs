@@ -1,4 +1,5 @@
-//! stateright's own breadth-first checker on [`PaxosModel`]: the reference for the project's searches.
+//! stateright's own breadth-first checker on [`PaxosModel`]: the reference for the project's searches. It keeps its own table of
+//! visited states, so it is an independent opinion on the search, though not on the model.
 //!
 //! Three of its habits would give wrong reports, so the model is wrapped:
 //!

@@ -95,6 +95,8 @@ pub type Verdict = Result<(), Refused>;
 /// The refinement checker for one scope.
 pub struct Machine {
     clocks: Option<Clocks>,
+    /// The longest lease term, before a restart or after one.
+    term_max: u8,
     sessions: u64,
     flush: bool,
     highest_slot: u64,
@@ -122,6 +124,13 @@ impl Machine {
     pub fn new(scope: &Scope) -> Self {
         Self {
             clocks: scope.lease,
+            term_max: scope
+                .lease
+                .iter()
+                .chain(&scope.restart_lease)
+                .map(|it| it.lease_term)
+                .max()
+                .unwrap_or(0),
             sessions: scope.sessions(),
             flush: scope.flush,
             highest_slot: scope.highest_slot(),

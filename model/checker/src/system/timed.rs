@@ -35,13 +35,14 @@ pub fn timed_run(system: &System, mut random: Random) -> (Path, Option<&'static 
         state: system.initial_state(),
         path: Vec::new(),
         now: 0,
-        timers: system.servers().map(|it| ((it, Timer::Election), random.time_up_to(INSTANTS))).collect(),
+        timers: BTreeMap::new(),
         flying: BTreeMap::new(),
         cut_until: Default::default(),
         loses_one_in: random.pick(&[5, 15, 50, 1000]),
         keeps_cut_messages: random.one_in(3),
         random,
     };
+    run.timers.extend(system.servers().map(|it| ((it, Timer::Election), run.random.time_up_to(INSTANTS))));
     if system.scope.begun {
         run.timers.extend([Timer::Renew, Timer::Retry].map(|timer| ((ServerId(0), timer), 0)));
     }

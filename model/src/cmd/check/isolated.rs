@@ -11,14 +11,14 @@ use model::search::{self, Method, Outcome, Progress, Request, Verdict};
 use model::system::branch_coverage::{actions, branches};
 use model::system::liveness::RecoveryTimes;
 use model::system::properties::PROPERTIES;
-use model_checker::internal::{given_inputs, is_skipped, note_given};
+use model_checker::internal::{AT_STAKE, given_inputs, is_skipped, note_given};
 use serde::{Deserialize, Serialize};
 
 use crate::cmd::print;
 use crate::cmd::skip::Skipped;
 
 /// How often the parent looks whether it must stop.
-const POLL: Duration = Duration::from_millis(5);
+const POLL: Duration = Duration::from_millis(1);
 
 /// An outcome without a violation, as the child prints it. It is far smaller than the buffer of a pipe.
 #[derive(Serialize, Deserialize)]
@@ -29,7 +29,7 @@ struct Report {
     peak_bytes: usize,
     incomplete: Option<String>,
     probes: Vec<(String, bool)>,
-    /// In the order of [`branches`], and then of [`actions`].
+    /// In the order of [`branches`], [`actions`] and [`AT_STAKE`].
     exercised: Vec<bool>,
     inputs: Vec<(String, String)>,
     times: RecoveryTimes,
@@ -53,6 +53,7 @@ pub(super) fn serve(method: Method, request: &Request) -> Result<Exit, Failure> 
             probes: outcome.probes.iter().map(|&(name, reached)| (name.into(), reached)).collect(),
             exercised: branches()
                 .chain(actions())
+                .chain(AT_STAKE)
                 .map(|branch| outcome.exercised.contains(&branch))
                 .collect(),
             inputs: given_inputs().into_iter().map(|(kind, role)| (kind.into(), role.into())).collect(),
@@ -107,7 +108,7 @@ pub(super) fn explore(
     let mut scope = scope.clone();
     (scope.limits.distinct_servers, scope.limits.distinct_updates) = report.distinct_names;
     progress.searches[index].distinct.store(report.distinct, Ordering::Relaxed);
-    let exercised = branches().chain(actions()).zip(report.exercised);
+    let exercised = branches().chain(actions()).chain(AT_STAKE).zip(report.exercised);
     let outcome = Outcome {
         scope,
         transitions: report.transitions,

@@ -16,6 +16,9 @@ use crate::cmd::progress::columns;
 const KEY: &str = "A scope is a small cluster with bounds, such as 3 servers, 2 views and 2 slots.\n\
                    Every state that it can reach is checked, many at a time as one state set.\n\n";
 
+const STATERIGHTS_SHARE: &str =
+    "  stateright supplied the queue and the paths; we formed and judged the sets.\n";
+
 /// The topic of the scopes that a check without refinement adds.
 const HARM: &str = "In place of refinement: longer runs to harm";
 
@@ -133,7 +136,7 @@ impl Rows {
             return own;
         };
         format!(
-            "{own}  stateright's checker reached the same {} states as our plain search.\n",
+            "{own}  As an independent opinion, stateright's checker reached {} single states,\n  exactly as many as our own search.\n",
             grouped(states)
         )
     }
@@ -144,6 +147,7 @@ impl Group {
         let Self { topic, scopes, passed, mut lines, .. } = self;
         if layout == Layout::ScopesByTopic && self.by_stateright > 0 && passed > 0 {
             lines += "  stateright's checker exhausted this scope.\n";
+            lines += STATERIGHTS_SHARE;
         }
         match layout {
             _ if passed == 0 && lines.is_empty() => lines,
@@ -165,7 +169,9 @@ impl Group {
                         "stateright's checker exhausted {some} of these scopes, and our own search the rest"
                     ),
                 };
-                let verdict = format!("  {who}:\n  agreement and lease exclusivity hold in every state.\n");
+                let share = if self.by_stateright > 0 { STATERIGHTS_SHARE } else { "" };
+                let verdict =
+                    format!("  {who}:\n  agreement and lease exclusivity hold in every state.\n{share}");
                 row + if is_central && passed == scopes && !self.skips_claim { &verdict } else { &lines }
             }
         }

@@ -5,7 +5,7 @@ use model::search::Outcome;
 use model::system::liveness::RecoveryTimes;
 use model::system::properties::{PROPERTIES, RECOVERABILITY, REFINEMENT};
 use model::tell::report::{self, grouped};
-use model_checker::internal::is_skipped;
+use model_checker::internal::{AT_STAKE, is_skipped};
 
 const NOT_CHECKED: &str = "not checked, as you asked";
 
@@ -14,41 +14,48 @@ pub(super) fn verdicts(outcomes: &[Outcome], worst: &RecoveryTimes) -> String {
     let is_asked = |property: &str| outcomes.iter().all(|outcome| !is_skipped(&outcome.scope, property));
     let checked = || outcomes.iter().filter(|outcome| outcome.tests(RECOVERABILITY));
     let progress = format!(
-        "from every state of {} scopes the servers finish their work,\n            \
-         and in {} also if one server or link stays down. That takes at\n            \
-         most {:.1} election timeouts, with no latency or back-off",
+        "from every state of {} scopes, one run with working timers finishes\n            \
+         the work; in {} also while one server or link stays down. The\n            \
+         slowest took {:.1} election timeouts, with no latency or back-off",
         grouped(checked().count()),
         grouped(checked().filter(|outcome| outcome.scope.survives_a_fault()).count()),
         worst.by_fault().filter_map(|(_, time)| time).fold(0.0, f64::max),
     );
-    let refinement = "every step follows the abstract protocol that spec/PROOF.md proves";
+    let refinement =
+        "every step in the scopes follows the abstract protocol that\n            spec/PROOF.md proves safe";
     format!(
         "\nSafety:     {}.\nProgress:   {}.\nRefinement: {}.\n",
-        safety(is_asked, outcomes.len()),
+        safety(is_asked, outcomes),
         if is_asked(RECOVERABILITY) { &progress } else { NOT_CHECKED },
         if is_asked(REFINEMENT) { refinement } else { NOT_CHECKED },
     )
 }
 
-/// Names the central properties among those that were checked, and counts the others.
-fn safety(is_asked: impl Fn(&str) -> bool, scopes: usize) -> String {
+/// Counts the properties that were checked, and says of each central one in how many scopes it was at stake.
+fn safety(is_asked: impl Fn(&str) -> bool, outcomes: &[Outcome]) -> String {
     let all = PROPERTIES.iter().map(|property| property.name);
     let (asked, unasked): (Vec<_>, Vec<_>) =
         all.filter(|name| ![RECOVERABILITY, REFINEMENT].contains(name)).partition(|name| is_asked(name));
-    let (central, more): (Vec<&str>, Vec<_>) =
-        asked.iter().partition(|name| ["agreement", "lease exclusivity"].contains(name));
     let subject = match asked[..] {
         [] => return NOT_CHECKED.into(),
-        [only] => format!("{only} holds"),
-        _ if central.is_empty() || more.len() < 2 => format!("{} hold", asked.join(", ")),
-        _ => format!("{} and {} more hold", central.join(", "), more.len()),
+        [_] | [_, _] => asked.join(" or "),
+        _ => format!("any of {} properties", asked.len()),
     };
+    let mut stakes = String::new();
+    for (stake, place) in
+        AT_STAKE.into_iter().zip(["two values compete for a slot", "two servers get a lease"])
+    {
+        let count = outcomes.iter().filter(|it| it.exercised.contains(&stake) && it.tests(stake.1)).count();
+        if is_asked(stake.1) {
+            stakes += &format!(";\n            {} could fail in {}, where {place}", stake.1, grouped(count));
+        }
+    }
     let rest = match unasked.len() {
         0 => String::new(),
         1..=3 => format!(".\n            Not checked, as you asked: {}", unasked.join(", ")),
         many => format!(".\n            {many} other properties were {NOT_CHECKED}"),
     };
-    format!("{subject} in all {} scopes{rest}", grouped(scopes))
+    format!("no state of the {} scopes violates {subject}{stakes}{rest}", grouped(outcomes.len()))
 }
 
 /// A line for each probe that no scope had to reach.

@@ -1,7 +1,5 @@
 //! Judges a run by what `spec/PROOF.md` promises its users. It knows neither the machine nor the leader's bookkeeping.
 
-use std::collections::BTreeMap;
-
 use spec::{Delivery, Effect, Input, LocalTime, Message, Outcome, RequestId, Role, ServerSet, View};
 
 use crate::sampled::cluster::Cluster;
@@ -15,13 +13,13 @@ pub(super) struct Claims {
     /// Until when a change of view or of doubts excuses the lack of a lease.
     excused_until: i64,
     /// When each unanswered update was given to the leader.
-    waiting: BTreeMap<RequestId, i64>,
+    waiting: Vec<(RequestId, i64)>,
 }
 
 impl Claims {
     pub(super) fn new(cluster: &Cluster<'_>) -> Self {
         let (first, doubted) = (cluster.leader().durable().attempted, ServerSet::EMPTY);
-        Self { first, has_changed_view: false, doubted, excused_until: -1, waiting: BTreeMap::new() }
+        Self { first, has_changed_view: false, doubted, excused_until: -1, waiting: Vec::new() }
     }
 
     fn needs_lease(&self, at: i64) -> bool {
@@ -37,7 +35,7 @@ impl Claims {
             ));
         }
         let allowed = if self.has_changed_view { 6 * delay + 4 * sync } else { 2 * delay + sync };
-        match self.waiting.values().find(|&since| at > since + allowed) {
+        match self.waiting.iter().map(|&(_, since)| since).find(|since| at > since + allowed) {
             Some(since) => {
                 Err(format!("the update of time {since} has no answer after the {allowed} that it may take"))
             }
@@ -88,7 +86,7 @@ impl Claims {
         }
         for effect in &step.effects {
             if let Effect::Deliver(Delivery::Answer { request, outcome: Outcome::Opened(_) }) = effect {
-                self.waiting.remove(request);
+                self.waiting.retain(|(other, _)| other != request);
             }
         }
         Ok(())

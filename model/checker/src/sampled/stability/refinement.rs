@@ -2,7 +2,7 @@
 //!
 //! The actions that never happen need no mapping. A server that takes one differs from the machine afterwards.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::HashMap;
 
 use spec::internal::bound_until;
 use spec::{Input, Leading, LocalTime, Message, Role, ServerId, ServerSet, Slot, Timer, View};
@@ -14,7 +14,7 @@ use crate::scope;
 use crate::system::refinement::interpret::Value::{self, Element, Number, Truth};
 
 /// What a message of the leader asks for.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
 enum Asks {
     Promise,
     Grant(u64),
@@ -33,7 +33,7 @@ fn asks(message: &Message<scope::Value>) -> Option<(View, Asks)> {
 pub(super) struct Refinement<'a> {
     machine: Structure<'a>,
     /// The request that each message of the leader belongs to.
-    requests: BTreeMap<(View, Asks), Value>,
+    requests: HashMap<(View, Asks), Value>,
     /// The requests that may lack a quorum of answers, with their messages.
     open: Vec<(Value, Vec<Asks>)>,
     doubted: ServerSet,
@@ -45,7 +45,7 @@ impl<'a> Refinement<'a> {
         let (setting, leader) = (cluster.setting, cluster.leader());
         let (view, term) = (leader.durable().attempted, setting.config.lease_term.0);
         let machine = Structure::new(setting);
-        let mut it = Self { machine, requests: BTreeMap::new(), open: Vec::new(), doubted: ServerSet::EMPTY };
+        let mut it = Self { machine, requests: HashMap::new(), open: Vec::new(), doubted: ServerSet::EMPTY };
         let past = [Asks::Promise, Asks::Grant(1)].map(|asked| it.request(view, asked, vec![asked]));
         let (first, machine) = (it.machine.view(view), &mut it.machine);
         let mut set = |names: &[&str], arguments: &[Value], value: Value| {
@@ -130,8 +130,7 @@ impl<'a> Refinement<'a> {
     /// Takes the actions in which the leader asks something new, or must do so.
     fn follow_requests(&mut self, step: &Step, cluster: &Cluster<'_>) -> Result<(), String> {
         let (leader, view) = (cluster.leader(), cluster.leader().durable().attempted);
-        let new: BTreeSet<_> =
-            step.sent().filter_map(asks).filter(|it| !self.requests.contains_key(it)).collect();
+        let new: Vec<_> = step.sent().filter_map(asks).filter(|it| !self.requests.contains_key(it)).collect();
         let such = |is: fn(&Asks) -> bool| new.iter().map(|&(_, asked)| asked).filter(is).collect::<Vec<_>>();
         let (rounds, slots) =
             (such(|it| matches!(it, Asks::Grant(_))), such(|it| matches!(it, Asks::Vote(_))));

@@ -452,7 +452,7 @@ impl<'a> Judge<'a> {
         case.number("now", [], (until - NOW).0 - 1);
         case.number("at", [view(of), round], (asked.min(NOW) - NOW).0);
         // A server that restarted with a shorter term has asked for no more than that.
-        let term = self.machine.clocks.map_or(0, |clocks| clocks.lease_term.into());
+        let term = self.machine.term_max.into();
         case.number("term", [view(of)], self.step.is.replica.config().lease_term.0.min(term));
         self.machine.guards.judge(case)
     }

@@ -1,0 +1,110 @@
+//! What the default check and `--all` do beside their scopes: sampled runs, and the models of the small handlers.
+//!
+//! Timed runs and small models come before the scopes, because they fail soonest. The other runs come last: a scope tells the same bug
+//! by a shorter run, which the Explorer can show.
+
+use std::sync::atomic::AtomicBool;
+use std::thread;
+
+use model::exit::{Exit, Failure};
+use model::search::Request;
+use model::system::properties::STABLE_LEADER;
+use model_checker::internal::sampled::Kind;
+use serde_json::Value;
+
+use crate::cmd::decisions::Verdicts;
+use crate::cmd::save::Place;
+use crate::cmd::simulate::{self, Sampled};
+use crate::cmd::skip::Skipped;
+
+/// How many runs of each kind the default check samples.
+const TIMED_RUNS: u64 = 500;
+const LONG_RUNS: u64 = 200;
+const TIMELY_RUNS: u64 = 200;
+/// `--all` samples so many times as many.
+const ALL_FACTOR: u64 = 20;
+
+/// The parts that have run so far.
+pub(super) struct Beside<'a> {
+    request: &'a Request,
+    skipped: &'a Skipped,
+    stop: &'a AtomicBool,
+    factor: u64,
+    /// Each with its key in the JSON report.
+    sampled: Vec<(&'static str, Sampled)>,
+    decisions: Option<Verdicts>,
+}
+
+impl<'a> Beside<'a> {
+    pub(super) fn new(request: &'a Request, skipped: &'a Skipped, stop: &'a AtomicBool, all: bool) -> Self {
+        Self {
+            request,
+            skipped,
+            stop,
+            factor: if all { ALL_FACTOR } else { 1 },
+            sampled: Vec::new(),
+            decisions: None,
+        }
+    }
+
+    pub(super) fn sample_timed(&mut self, place: &Place) -> Result<(), Failure> {
+        let sampled =
+            simulate::sample(self.factor * TIMED_RUNS, self.request, self.skipped, self.stop, place)?;
+        self.sampled.push(("sampled", sampled));
+        Ok(())
+    }
+
+    pub(super) fn explore_small_models(&mut self) {
+        self.decisions = Some(Verdicts::explore());
+    }
+
+    pub(super) fn sample_by_value(&mut self) {
+        let &mut Self { request, skipped, stop, factor, .. } = self;
+        let sample =
+            |kind: Kind, runs: u64| simulate::sample_by_value(kind, factor * runs, request, skipped, stop);
+        let timely = || {
+            skipped.names().all(|name| name != STABLE_LEADER).then(|| sample(Kind::TimelyQuorum, TIMELY_RUNS))
+        };
+        thread::scope(|threads| {
+            let second = (request.threads > 1).then(|| threads.spawn(timely));
+            self.sampled.push(("sampled_long", sample(Kind::Long, LONG_RUNS)));
+            let timely = second.map_or_else(timely, |it| it.join().expect("a run catches its panics"));
+            self.sampled.extend(timely.map(|it| ("sampled_timely_quorum", it)));
+        });
+    }
+
+    /// The exit code of the whole check, given that of its scopes. A violation goes before a limit that was reached.
+    pub(super) fn exit(&self, of_scopes: Exit) -> Exit {
+        let own = self.sampled.iter().map(|(_, it)| it.exit).chain(self.decisions.iter().map(Verdicts::exit));
+        let failed = own.chain([of_scopes]).filter(|&it| it != Exit::Done);
+        failed.min_by_key(|&it| it as u8).unwrap_or(Exit::Done)
+    }
+
+    pub(super) fn has_found_fault(&self) -> bool {
+        !matches!(self.exit(Exit::Done), Exit::Done | Exit::Incomplete)
+    }
+
+    /// What has failed or was stopped; empty if nothing.
+    pub(super) fn failures(&self) -> String {
+        let failed =
+            self.sampled.iter().filter(|(_, it)| it.exit != Exit::Done).map(|(_, it)| it.text.clone());
+        failed.chain(self.decisions.iter().map(Verdicts::failures)).collect()
+    }
+
+    /// The lines of the verdict, if all has passed.
+    pub(super) fn summary(&self) -> String {
+        let runs = self.sampled.iter().map(|(_, it)| it.text.clone());
+        let runs: String = runs.map(|it| format!("            {it}\n")).collect();
+        let head = if runs.is_empty() {
+            ""
+        } else {
+            "Sampled:    no violation in these random runs; others may have one:\n"
+        };
+        self.decisions.iter().map(Verdicts::summary).collect::<String>() + head + &runs
+    }
+
+    pub(super) fn add_to(&self, report: &mut Value) {
+        self.sampled.iter().for_each(|(key, it)| report[key] = it.json.clone());
+        self.decisions.iter().for_each(|it| report["decisions"] = it.json());
+    }
+}
