@@ -683,6 +683,14 @@ pub trait Rules {
         true
     }
 
+    /// Does a recovering server ask for the next slots soon after chosen values have arrived?
+    ///
+    /// Yes. If it was removed meanwhile, nobody reports to it, and it learns of its removal only by such values. Each list of them
+    /// would otherwise cost its longest back-off. Safety does not rest on it.
+    fn asks_after_values(&self) -> bool {
+        true
+    }
+
     /// Does a recovering server ask for the next piece of a report, given whether this piece has ended its epoch?
     ///
     /// Only if it has not. The recovery then begins anew, and nobody is asked to tell before the new voters have noted (K2).

@@ -89,6 +89,10 @@ impl Rules for RulesOf {
         if self.format <= 10 { 3 } else { Paxos.renewals_per_term(config) }
     }
 
+    fn asks_after_values(&self) -> bool {
+        self.format > 11 && Paxos.asks_after_values()
+    }
+
     fn grants_bind_across_views(&self) -> bool {
         self.format > 11 && Paxos.grants_bind_across_views()
     }

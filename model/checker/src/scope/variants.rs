@@ -289,6 +289,20 @@ pub const VARIANT_SCOPES: &[Scope] = &[
         ..RECOVERS
     },
     Scope {
+        name: "lost-removed",
+        purpose: "a server loses its disk and is removed, and must learn that from many short answers",
+        change: Some((0, 0)),
+        slots: 1,
+        updates: 5,
+        views_each: 2,
+        candidates: Some(1),
+        begun: true,
+        cut: Some([(0, 2), (1, 2), (1, 2)]),
+        wipes: 1,
+        limits: Limits { list_values: Some(1), ..RECOVERS.limits },
+        ..RECOVERS
+    },
+    Scope {
         name: "changed-late",
         purpose: "a leader changes the members in its fourth view, and work must complete despite a \
                   permanent fault",

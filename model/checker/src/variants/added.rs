@@ -253,4 +253,12 @@ table![
         falls: Some("grants released"),
         ..UNSTABLE
     },
+    BackoffDespiteValues {
+        name: "backoff-despite-values",
+        deviation: "a server that is removed while it recovers waits for its longest back-off after each list of chosen values",
+        source: "found by a sampled run",
+        rule: "asks_after_values",
+        scope: "lost-removed",
+        ..WAITED
+    },
 ];

@@ -32,7 +32,8 @@ pub fn timed_scope(bounds: &Scope, random: &mut Random) -> Scope {
     scope.recovery =
         random.one_in(3) && scope.promises_progress() && scope.message_max.is_none() && scope.damages < 2;
     [scope.one_fault, scope.limits.load] = [4, 4].map(|odds| scope.recovery && random.one_in(odds));
-    scope.patient = scope.lease.is_none() && random.one_in(RARELY);
+    // That allows five election timeouts, and a server that is no member asks for only one list of values in each.
+    scope.patient = scope.lease.is_none() && random.one_in(RARELY) && scope.change.is_none();
     scope.limits.twins = true;
     scope
 }
