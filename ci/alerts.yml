@@ -52,6 +52,20 @@ tests:
           - exp_labels: {job: one, severity: critical}
             exp_annotations: {summary: no server answers}
 
+  - name: one of two clusters vanishes from service discovery
+    interval: 10s
+    input_series:
+      - {series: 'up{job="one",instance="a"}', values: 1 stale}
+      - {series: 'leasehold_verdict{job="one",instance="a",health="well",text="all well"}', values: 1 stale}
+      - {series: 'up{job="two",instance="b"}', values: 1x60}
+      - {series: 'leasehold_verdict{job="two",instance="b",health="well",text="all well"}', values: 1x60}
+    alert_rule_test:
+      - alertname: LeaseholdNoAnswer
+        eval_time: 9m
+        exp_alerts:
+          - exp_labels: {job: one, severity: critical}
+            exp_annotations: {summary: no server answers}
+
   - name: nothing is scraped
     alert_rule_test:
       - alertname: LeaseholdNoAnswer

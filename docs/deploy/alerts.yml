@@ -11,9 +11,11 @@ groups:
         annotations:
           summary: '{{ with printf "leasehold_verdict{job=%q,health=%q}" $labels.job "waiting" | query }}{{ . | sortByLabel "text" | first | label "text" }}{{ end }}'
       # A job counts as a cluster if its name starts with "leasehold", or if it reported a verdict in the last week.
+      # The series `up` ends when the servers leave service discovery, so a cluster that you retire alerts for that week.
       - alert: LeaseholdNoAnswer
         expr: >
-          (max by (job) (up) == 0 and on (job) (up{job=~"leasehold.*"} or last_over_time(leasehold_verdict[7d])))
+          (group by (job) (last_over_time(up{job=~"leasehold.*"}[7d]) or last_over_time(leasehold_verdict[7d]))
+          unless on (job) up == 1)
           or on () absent(leasehold_verdict)
         for: 30s
         labels: {severity: critical}
