@@ -24,3 +24,18 @@ fn all_is_not_well_until_every_voter_has_caught_up() {
     cluster.launch(2);
     wait_until("it has caught up", || says("all well"));
 }
+
+#[needs::long]
+#[test]
+fn status_names_a_voter_that_has_missed_a_new_member() {
+    let mut cluster = Cluster::of(3).spares(1).keys().start();
+    put(&cluster.client(), 0);
+    cluster.kill(0);
+    cluster.assert_says("members replace 2 3", 0, &[]);
+    (1..3).for_each(|server| cluster.kill(server));
+    cluster.launch(0);
+    let status = || cluster.run("status --timeout-ms 500").stdout;
+    wait_until("the cause is named", || {
+        status().contains("server 0 has missed that server 3 became a member")
+    });
+}

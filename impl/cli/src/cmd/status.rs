@@ -3,6 +3,7 @@
 mod group;
 mod paths;
 
+use std::collections::BTreeSet;
 use std::io::{self, ErrorKind, IsTerminal, Write};
 use std::sync::mpsc::RecvTimeoutError;
 use std::time::Duration;
@@ -159,7 +160,16 @@ impl Look {
                  add them to `servers` and `server_keys` there, and restart it"
             )
         });
-        let warnings = cut_off.chain(send_error).chain(blocked).chain(ids).chain(numbers).collect();
+        let mut missed: BTreeSet<_> = groups.iter().flat_map(|group| group.missed_members(&paths)).collect();
+        missed.retain(|&(old, _)| groups.first().is_none_or(|first| !first.cut_off.contains(old)));
+        let missed = missed.into_iter().map(|(old, new)| {
+            format!(
+                "server {old} has missed that server {new} became a member, and does not reach it. Unless the file of server {old} lists \
+                 server {new}, add it to `servers` and `server_keys` there, and restart server {old}"
+            )
+        });
+        let warnings =
+            cut_off.chain(missed).chain(send_error).chain(blocked).chain(ids).chain(numbers).collect();
         // A group that nobody answers for may have any server.
         let are_known = !groups.is_empty() && groups.iter().all(|group| group.membership().is_some());
         let servers = (0..).zip(heard).map(|(place, (address, status))| {

@@ -116,6 +116,15 @@ impl Group {
         self.membership().into_iter().flat_map(Membership::members).collect()
     }
 
+    /// Each voter whose log lacks a newer member, with that member, if the member does not hear the voter.
+    pub(super) fn missed_members(&self, paths: &Paths) -> Vec<(ServerId, ServerId)> {
+        let has_missed = |&(old, new): &(ServerId, ServerId)| {
+            let lacks_new = |status: &Status| status.membership.members().all(|it| it != new);
+            self.statuses.iter().any(|it| it.server == old.0 && it.votes() && lacks_new(it))
+        };
+        paths.broken(self.servers()).map(|path| (path.from, path.to)).filter(has_missed).collect()
+    }
+
     fn leader(&self) -> Option<u8> {
         let leaders = self.statuses.iter().filter(|status| status.role == Standing::Leading);
         leaders.max_by_key(|status| status.view).map(|status| status.server)
