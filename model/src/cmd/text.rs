@@ -1,17 +1,29 @@
 //! Files that people write, as their editors save them.
 
+use std::fs::File;
+use std::io::Read;
 use std::path::Path;
 
 use model::exit::{Exit, Failure};
 
+const FILE_BYTES_MAX: u64 = 1 << 20;
 /// Editors on Windows begin a file with it.
 const BYTE_ORDER_MARK: char = '\u{feff}';
 
 /// The text of a file in UTF-8. Another encoding is refused by name.
 pub(super) fn read_text(path: &Path) -> Result<String, Failure> {
     let name = path.display();
-    let bytes = std::fs::read(path)
+    let mut bytes = Vec::new();
+    File::open(path)
+        .and_then(|file| file.take(FILE_BYTES_MAX + 1).read_to_end(&mut bytes))
         .map_err(|error| Failure::new(Exit::Runtime, format!("cannot read {name}: {error}")))?;
+    if bytes.len() as u64 > FILE_BYTES_MAX {
+        let limit = FILE_BYTES_MAX >> 20;
+        return Err(Failure::new(
+            Exit::Usage,
+            format!("{name} is longer than the limit of {limit} MiB. Is it the right file?"),
+        ));
+    }
     let refuse = |cause: &str| Failure::new(Exit::Usage, format!("{name}: {cause}: save it as UTF-8"));
     if let [0xFF, 0xFE, ..] | [0xFE, 0xFF, ..] | [0, 1..=0x7F, ..] | [1..=0x7F, 0, ..] = bytes[..] {
         return Err(refuse("the file is in UTF-16"));

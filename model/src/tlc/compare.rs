@@ -1,13 +1,15 @@
 //! Counts distinct projected states, and compares them with TLC's dump.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet, VecDeque};
-use std::io::BufRead;
+use std::io::{BufRead, Read};
 
 use super::projection::{OBSERVED, Projection};
 use super::value::{Value, read_state};
 use crate::state::State;
 use crate::system::System;
 use crate::system::memory::Memory;
+
+const STATE_BYTES_MAX: u64 = 1 << 20;
 
 /// A projected state: indices into the lists of projected servers, messages and ghosts.
 type Key = (Vec<usize>, Vec<usize>, usize);
@@ -73,11 +75,19 @@ impl Projected {
         let mut difference = Difference::default();
         let mut seen = HashSet::new();
         let (mut text, mut begun) = (String::new(), 1);
-        for (number, line) in (1..).zip(dump.lines()) {
+        let mut dump = dump.take(STATE_BYTES_MAX);
+        for number in 1.. {
+            let Some(line) = dump.by_ref().lines().next() else { break };
+            if dump.limit() == 0 {
+                return Err(format!(
+                    "the state at line {begun} is longer than the limit of {STATE_BYTES_MAX} bytes. Is this a dump of TLC?"
+                ));
+            }
             let line = line.map_err(|error| format!("line {number}: {error}"))?;
             if line.starts_with(STATE) {
                 self.look_up(&text, begun, &mut seen, &mut difference)?;
                 text.clear();
+                dump.set_limit(STATE_BYTES_MAX);
                 begun = number;
             } else {
                 text += &line;
