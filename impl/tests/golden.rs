@@ -24,6 +24,7 @@ use leasehold::wire::{
 use leasehold_engine::internal::{AddedMessage, PeerMessage, SyncTimes};
 use leasehold_transport::datagram::{DATAGRAM_BYTES_MIN, Packer, Unpacker};
 use leasehold_transport::{Origin, Sender, decode};
+use spec::internal::fencing::{LogReport, Mark};
 use spec::shard::{Move, TransactionId};
 use spec::{
     Command, Config, DiskLoss, Durable, Effects, Epoch, LocalTime, Membership, Message, Paxos, Record,
@@ -687,6 +688,19 @@ fn messages_of_old_are_understood() {
             received.messages().map(|(group, body)| (group, PeerMessage::decode(body))).collect();
         assert_eq!(frames, [(260, Ok(message))]);
     }
+}
+
+#[test]
+fn the_report_on_two_logs_keeps_its_bytes() {
+    let message = AddedMessage::LogReport(LogReport {
+        extent: LogExtent { start: 3, began: 4, durable: 5 },
+        writer: Some(6),
+        expected: Mark { incarnation: 7, record: 8, writer: Some(9) },
+        confirmed: Mark { incarnation: 10, record: 11, writer: None },
+    });
+    let bytes = postcard::to_allocvec(&message.body()).unwrap();
+    assert_eq!(bytes, [125, 2, 3, 4, 5, 1, 6, 7, 8, 1, 9, 10, 11, 0]);
+    assert_eq!(AddedMessage::decode(&bytes), Some(message));
 }
 
 #[test]

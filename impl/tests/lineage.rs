@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use crate::support::{Cluster, Run, assert_there, leasehold, put, stdout_of, wait_for, wait_until};
+use crate::support::{Cluster, Run, Tally, assert_there, leasehold, put, stdout_of, wait_for, wait_until};
 use leasehold::status::Status;
 
 #[test]
@@ -71,4 +71,12 @@ fn refound_refuses_a_disk_of_an_earlier_cluster_and_counts_no_disk_that_replaces
         }
         assert!(refound(&new).contains("warning: too few disks"), "{command}: {}", refound(&new));
     }
+}
+
+#[test]
+fn a_cluster_whose_clients_never_use_the_first_group_gets_a_lineage() {
+    let mut cluster = Cluster::of(1).groups(2).in_process().prepare();
+    cluster.launch_machine(0, |_| Tally::default());
+    cluster.client().in_group(1).propose(Vec::new()).wait().unwrap();
+    wait_until("there is a lineage", || cluster.data(0).join("lineage").exists());
 }

@@ -88,12 +88,25 @@ fn a_server_serves_and_stops_in_order_if_its_log_cannot_be_written() {
     }
 }
 
-#[test]
-fn a_server_does_not_wait_for_the_reader_of_its_log_and_says_what_was_lost() {
+fn full_pipe() -> (io::PipeReader, io::PipeWriter) {
     let (reader, mut writer) = io::pipe().unwrap();
     fcntl_setfl(&writer, OFlags::NONBLOCK).unwrap();
     while writer.write(&[b'\n'; 4096]).is_ok() {}
     fcntl_setfl(&writer, OFlags::empty()).unwrap();
+    (reader, writer)
+}
+
+#[test]
+fn a_server_exits_with_its_code_although_standard_error_is_blocked() {
+    let (here, (_reader, writer)) = (Installation::new(), full_pipe());
+    fs::remove_dir_all(here.path("data")).unwrap();
+    let mut node = Running(here.command("node --config 0.toml").stderr(writer).spawn().unwrap());
+    assert_eq!(wait_for("it ends", || node.0.try_wait().unwrap()).code(), Some(22));
+}
+
+#[test]
+fn a_server_does_not_wait_for_the_reader_of_its_log_and_says_what_was_lost() {
+    let (reader, writer) = full_pipe();
     let here = Installation::new();
     let node = here.start(writer);
     let mut lines = BufReader::new(reader).lines().map(Result::unwrap);

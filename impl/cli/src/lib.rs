@@ -8,6 +8,7 @@ use std::io::{self, Write};
 use std::process::ExitCode;
 
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
+use leasehold_engine::internal::write_last_line;
 use leasehold_node::exit::{Exit, Failure};
 
 pub use crate::cmd::signals::respect_nohup;
@@ -91,6 +92,7 @@ pub fn run(name: &'static str) -> ExitCode {
     let definition = || Cli::command().name(name).mut_subcommands(with_options_anywhere);
     let matches = cmd::variables::choose(definition()).get_matches();
     let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.format(&mut definition()).exit());
+    let is_server = matches!(cli.command, Command::Node(_));
     let ended = match cli.command {
         Command::Demo(arguments) => cmd::demo::run(&arguments),
         Command::Init(arguments) => cmd::init::run(&arguments),
@@ -118,7 +120,10 @@ pub fn run(name: &'static str) -> ExitCode {
         Err(Failure { exit, message }) => {
             let kind = if exit == Exit::Interrupted { "interrupted" } else { "error" };
             // If nobody can be told, the exit code still says it.
-            let _ = writeln!(io::stderr(), "{kind}: {message}");
+            match is_server {
+                true => write_last_line(&format!("{kind}: {message}")),
+                false => _ = writeln!(io::stderr(), "{kind}: {message}"),
+            }
             exit.into()
         }
     }

@@ -13,6 +13,7 @@ use std::path::{Path, PathBuf};
 use leasehold_engine::clock::millis;
 use leasehold_engine::names::{Address, Resolver};
 use leasehold_engine::server::SnapshotPolicy;
+use leasehold_engine::storage::wal::LogOptions;
 use leasehold_engine::wire::Settings;
 use leasehold_store::client::Destination;
 use leasehold_store::kv::GROUPS_MAX;
@@ -314,6 +315,13 @@ impl NodeConfig {
         }
     }
 
+    /// A start reads a whole segment, and the records of one more than it needs. So segments shrink with the interval of snapshots.
+    pub(crate) fn log_options(&self) -> LogOptions {
+        let usual = LogOptions::default();
+        let segment_bytes = self.snapshot_bytes.clamp(2 * usual.zero_fill_bytes, usual.segment_bytes);
+        LogOptions { segment_bytes: segment_bytes.next_multiple_of(usual.zero_fill_bytes), ..usual }
+    }
+
     /// When snapshots are taken.
     #[must_use]
     pub fn snapshots(&self) -> SnapshotPolicy {
@@ -349,7 +357,8 @@ impl NodeConfig {
 
     fn read(path: &Path) -> Result<Configuration, LoadError> {
         let text = text::read(path).map_err(|source| LoadError::Read { path: path.to_owned(), source })?;
-        let unparsed = |source| LoadError::Parse { path: path.to_owned(), source: Box::new(source) };
+        let unparsed =
+            |source| LoadError::Parse { path: path.to_owned(), source: Box::new(text::shorten(source)) };
         let mut configuration =
             Configuration::parse(&text).map_err(|error| unparsed(text::explain(error, &text)))?;
         let config = &mut configuration.base;
@@ -359,6 +368,7 @@ impl NodeConfig {
         }
         let directory = path.parent().unwrap_or(Path::new(""));
         for (key, path) in config.paths() {
+            text::refuse_long(key, path).map_err(unparsed)?;
             text::refuse_unexpanded(key, path, directory).map_err(unparsed)?;
             *path = directory.join(&path);
         }

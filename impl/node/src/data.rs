@@ -209,7 +209,7 @@ mod tests {
             assert!(matches!(open(&config), Err(LogError::NotBegun { .. })));
             init(&config).unwrap();
             open(&config).unwrap();
-            fs::remove_file(segment).unwrap();
+            fs::remove_file(segment).and_then(|()| fs::write(config.data.join("lock"), "")).unwrap();
         }
     }
 

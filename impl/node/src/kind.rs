@@ -7,11 +7,10 @@
 mod evidence;
 
 use std::any::TypeId;
-use std::fs;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::Path;
 
-use leasehold_engine::internal::{read_log, write_note};
+use leasehold_engine::internal::{read_log, read_note, write_note};
 use leasehold_engine::reason::Reason;
 use leasehold_engine::state_machine::StateMachine;
 use leasehold_engine::storage::wal::{Identity, LogError};
@@ -53,7 +52,7 @@ impl Kind {
 
     /// The kind that a directory's file names. A damaged file counts as none.
     pub(crate) fn noted(dir: &Path) -> Option<Self> {
-        let text = fs::read_to_string(dir.join(FILE)).ok()?;
+        let text = read_note(&dir.join(FILE)).ok()?;
         Self::ALL.into_iter().find(|kind| kind.word() == text.trim())
     }
 

@@ -47,6 +47,15 @@ impl Limits {
             .unwrap_or(usize::MAX)
     }
 
+    /// The limit that is too low for the smallest default quota beside a log of so many bytes, and what that limit should be.
+    pub(crate) fn shortfall(self, log_bytes: u64) -> Option<(u64, u64)> {
+        let needed = log_bytes.saturating_add(MEMORY_PER_BYTE * QUOTA_MIN);
+        let address_space = needed.saturating_add(RESERVED_ADDRESS_SPACE - RESERVED);
+        [(self.resident, needed), (self.address_space, address_space)]
+            .into_iter()
+            .find(|(limit, needed)| limit < needed)
+    }
+
     /// The largest quota that fits.
     pub(crate) fn affordable_quota(self) -> u64 {
         let free = self
@@ -74,5 +83,13 @@ mod tests {
         let budget = |resident, address_space| Limits { resident, address_space }.client_budget() >> 20;
         assert_eq!([64, 256, 65_536].map(|resident| budget(resident * MIB, u64::MAX)), [16, 32, 128]);
         assert_eq!(budget(u64::MAX, 640 * MIB), 32);
+    }
+
+    #[test]
+    fn a_memory_limit_must_hold_the_log_and_the_smallest_quota() {
+        let needed =
+            |resident, address_space| Some(Limits { resident, address_space }.shortfall(RESERVED)?.1 / MIB);
+        assert_eq!([128, 319, 320].map(|limit| needed(limit * MIB, u64::MAX)), [Some(320), Some(320), None]);
+        assert_eq!(needed(u64::MAX, 640 * MIB), Some(704));
     }
 }

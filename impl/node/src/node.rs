@@ -222,7 +222,7 @@ impl Node {
         let program = if layer.is_some() { Program::Merged } else { Program::of(&*first, machine_type) };
         let refusal = |found| program.reason(&config.data, found);
         let (kind, notes_kind) = (program.kind(), program.check(&config.data, identity).map_err(refusal)?);
-        let (mut log, opened) = Log::open(&config.data, identity)?;
+        let (mut log, opened) = Log::open_with(&config.data, identity, config.log_options())?;
         wal::check_settings(&config.data, config.settings(), &opened.records)?;
         let setup = setup(config, &opened);
         let unbound = |source| StartError::Bind { address: bind, source };

@@ -91,7 +91,18 @@ fn a_server_that_recovers_without_room_costs_its_source_neither_disk_nor_memory(
 #[test]
 fn the_majority_goes_on_whichever_fault_the_leader_or_a_follower_keeps() {
     use Lasting::*;
-    for fault in [Deaf, Mute, Slow(DELAY), Full, SmallDisk, Restarting, DeafWhileFetching, RolledBack] {
+    for fault in [
+        Deaf,
+        Mute,
+        Slow(DELAY),
+        Full,
+        SmallDisk,
+        Restarting,
+        DeafWhileFetching,
+        RolledBack,
+        RolledBackAndRestarted(2),
+        LeftOver,
+    ] {
         for is_leader in [true, false] {
             let mut world = loaded(3, 1);
             let server = if is_leader { world.leader.unwrap() } else { follower(&world) };
@@ -140,4 +151,16 @@ fn a_deaf_server_that_repeats_its_requests_does_not_grow_the_log_of_the_others()
     world.servers[deaf].process.as_mut().unwrap().propose(0, Vec::new().into(), done);
     let [sooner, later] = [6_000, 9_000].map(|ms| slots_at(&mut world, ms));
     assert!(before < sooner && sooner == later, "{before:?}, {sooner:?}, {later:?}");
+}
+
+#[test]
+fn a_leftover_server_gives_no_values_to_a_new_cluster_whenever_it_starts() {
+    for starts_at in (50..1_500).step_by(97) {
+        let mut world = calm(5_000);
+        world.leave_over(2);
+        world.servers[2].starts_at = millis(starts_at).0;
+        world.servers[..2].iter_mut().for_each(|server| server.starts_at = 0);
+        run_until(&mut world, 4_000);
+        assert!(world.findings.acknowledged > 0 && world.servers[2].process.is_none(), "at {starts_at} ms");
+    }
 }

@@ -89,6 +89,7 @@ fn every_probe_is_reached_by_its_plan() {
             Probe::PowerFailsEverywhere => power_fails_everywhere(AMPLE_BYTES),
             Probe::CrashWhileSavingSpace => power_fails_everywhere(1_000),
             Probe::RolledBackDiskRefused => follower_keeps(Lasting::RolledBack),
+            Probe::LeftoverServerStops => follower_keeps(Lasting::LeftOver),
             Probe::FetchWithoutRoom => follower_keeps(Lasting::RecoveringWithoutRoom(DELAY)),
             Probe::ValuesKeptForPeer => follower_keeps(Lasting::DeafWhileFetching),
             Probe::FullDiskFreesItself => follower_keeps(Lasting::SmallDisk),

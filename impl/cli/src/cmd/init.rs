@@ -14,7 +14,7 @@ const EXAMPLES: &str = "\
 Examples:
   leasehold init --config 0.toml && leasehold node --config 0.toml    a new server of the key-value store
 
-Run it once for each new server. A directory that already has a log is left unchanged (exit code 1).
+Run it once for each new server. A directory that a server has used is left unchanged (exit code 1).
 Never use it on a server that lost its data, which would forget its promises: use `leasehold recover`.";
 
 #[derive(Args, Debug)]

@@ -1,12 +1,13 @@
 //! A node's logging to standard error, as text or as JSON lines.
 
+use std::backtrace::{Backtrace, BacktraceStatus};
 use std::io::{self, IsTerminal, Write};
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::{env, fmt};
+use std::{env, fmt, panic, thread};
 
 use clap::{Args, ValueEnum};
+use leasehold_engine::internal::{write_if_ready, write_last_line};
 use leasehold_node::node::Notice;
-use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use tracing::field::Field;
 use tracing::{info, warn};
 use tracing_subscriber::filter::LevelFilter;
@@ -36,6 +37,7 @@ enum Format {
 impl Logging {
     /// Starts logging to standard error in the requested format.
     pub(crate) fn start(&self) {
+        panic::set_hook(Box::new(report_panic));
         let plain = env::var_os("NO_COLOR").is_some_and(|value| !value.is_empty());
         let level = self.log_level.or_else(|| level_in(&env::var("RUST_LOG").ok()?));
         let builder = tracing_subscriber::fmt()
@@ -49,6 +51,16 @@ impl Logging {
             Format::Json => builder.json().flatten_event(true).init(),
         }
     }
+}
+
+/// Says what the standard hook would, which waits for a reader without limit.
+fn report_panic(panic: &panic::PanicHookInfo<'_>) {
+    let backtrace = Some(Backtrace::capture()).filter(|it| it.status() == BacktraceStatus::Captured);
+    let backtrace = backtrace.map(|it| format!("\nstack backtrace:\n{it}")).unwrap_or_default();
+    write_last_line(&format!(
+        "thread '{}' {panic}{backtrace}",
+        thread::current().name().unwrap_or("<unnamed>")
+    ));
 }
 
 /// This program's level in a list such as `info,hyper=warn`. The variable is shared with other programs, so whatever else it holds
@@ -72,10 +84,7 @@ struct LossyStderr;
 
 impl Write for LossyStderr {
     fn write(&mut self, line: &[u8]) -> io::Result<usize> {
-        let mut stderr = io::stderr().lock();
-        let mut asked = [PollFd::new(&stderr, PollFlags::OUT)];
-        let is_full = poll(&mut asked, Some(&Timespec::default())) == Ok(0);
-        if is_full || stderr.write_all(line).is_err() {
+        if !write_if_ready(line) {
             LOST_LINES.fetch_add(1, Ordering::Relaxed);
         }
         Ok(line.len())

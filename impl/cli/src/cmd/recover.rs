@@ -62,7 +62,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
         Some(aside) => {
             eprintln!("server {server}: moved the old data in {directory} to {}", aside.display());
         }
-        None => eprintln!("server {server}: nothing was left in {directory}"),
+        None => eprintln!("server {server}: no log was left in {directory}"),
     }
     eprintln!(
         "server {server}: reinitialised {directory} as incarnation {incarnation}. Start the server with the program that \

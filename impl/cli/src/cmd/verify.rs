@@ -1,14 +1,19 @@
 //! `leasehold verify`: checks from their `trace` files that servers did what their handlers specified.
 
 use std::fs;
+use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
 use clap::Args;
+use leasehold_engine::internal::read_file;
 use leasehold_engine::trace::{Unreadable, Verdict, Verifier, Violation};
 use leasehold_node::exit::{Exit, Failure, print};
 use serde_json::{Value, json};
 
 use super::JSON_SCHEMA;
+
+/// A server begins a new file after 48 MiB, but each file begins with the protocol's state, which grows with the store.
+const FILE_BYTES_MAX: u64 = 8 << 30;
 
 const EXAMPLES: &str = "\
 Examples:
@@ -42,7 +47,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
     let mut damaged = Vec::new();
     for path in files(&arguments.dirs)? {
         let unread = |error: &dyn std::fmt::Display| format!("{}: {error}", path.display());
-        let file = fs::read(&path).map_err(|error| Failure::runtime(unread(&error)))?;
+        let file = read(&path).map_err(|error| Failure::runtime(unread(&error)))?;
         match verifier.read(&path.to_string_lossy(), &file) {
             Ok(()) => {}
             Err(error @ Unreadable::Damaged(_)) => damaged.push(unread(&error)),
@@ -63,6 +68,16 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit, Failure> {
         if arguments.json { object(&verdict, &damaged, exit).to_string() } else { text(&verdict, &damaged) };
     print(&text)?;
     Ok(exit)
+}
+
+/// A whole trace, or only the beginning of a file that is no trace.
+fn read(path: &Path) -> io::Result<Vec<u8>> {
+    let mut start = Vec::new();
+    fs::File::open(path)?.take(8).read_to_end(&mut start)?;
+    match Verifier::default().read("", &start) {
+        Err(Unreadable::NoTrace) => Ok(start),
+        _ => read_file(path, FILE_BYTES_MAX),
+    }
 }
 
 /// The trace files in these directories, in order for each server.

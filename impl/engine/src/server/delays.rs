@@ -3,6 +3,7 @@
 use leasehold_transport::Network;
 use leasehold_transport::internal::Key;
 use litemap::LiteMap;
+use spec::internal::patience::Forwarded;
 use spec::{LocalTime, Message, Role, ServerId, ServerSet, Slot, Span};
 
 use super::delivery::{self, proposal_key};
@@ -34,6 +35,7 @@ pub(super) struct InTransit {
     /// A leader's oldest proposal, and the servers that have had a whole copy of it.
     proposal: Option<(Key, ServerSet)>,
     pub(super) next_at_retry: Option<Slot>,
+    pub(super) forwarded: Option<Forwarded>,
 }
 
 impl InTransit {

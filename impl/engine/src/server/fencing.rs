@@ -1,11 +1,12 @@
 //! This server's side of [fencing](spec::internal::fencing): it reports its log's extent, and stops if a peer rejects that.
 
-use spec::internal::fencing::concerns;
+use spec::internal::fencing::{OwnLog, Starts, concerns};
 use spec::{LocalTime, ServerId, Span};
 use thiserror::Error;
 
 use crate::clock::millis;
 use crate::generation::Generation;
+use crate::storage::{Storage, StorageError};
 use crate::wire::{Fenced, LogExtent};
 
 /// Interval between reports of the log's extent.
@@ -41,9 +42,9 @@ pub enum FencedOff {
         /// The generation.
         own: Generation,
     },
-    /// The log has fewer records than it once had.
+    /// The log lacks records that it once had.
     #[error(
-        "this server started with {began} log records, but had told server {by} that {held} were durable: an old backup \
+        "this server had told server {by} that {held} log records were durable, but can show at most {began} of those: an old backup \
          was restored, or the disk lost synced writes. Promises and votes may be missing, so this server must not vote, \
          and stops. Run `leasehold recover --config FILE --force`"
     )]
@@ -52,7 +53,7 @@ pub enum FencedOff {
         by: ServerId,
         /// The number of records previously reported as durable.
         held: u64,
-        /// The number of records at this start.
+        /// The number of records at the start that followed the loss.
         began: u64,
     },
 }
@@ -60,25 +61,32 @@ pub enum FencedOff {
 /// This server's start as reported to its peers, and their verdict on it.
 #[derive(Debug)]
 pub(super) struct OwnStart {
-    generation: Generation,
-    /// How many records its log began with.
-    began: u64,
-    /// The number of durable records in the last report.
-    durable: u64,
-    /// A random id for this start.
-    number: u64,
+    log: OwnLog,
+    /// Whether the stored starts include this one.
+    is_stored: bool,
     /// When the next report is due.
     next: LocalTime,
     verdict: Option<FencedOff>,
 }
 
 impl OwnStart {
-    pub(super) fn new(generation: Generation, began: u64, number: u64, next: LocalTime) -> Self {
-        Self { generation, began, durable: began, number, next, verdict: None }
+    pub(super) fn new(
+        generation: Generation,
+        began: u64,
+        number: u64,
+        starts: Starts,
+        next: LocalTime,
+    ) -> Self {
+        let extent = LogExtent { start: number, began, durable: began };
+        Self { log: OwnLog { generation, extent, starts }, is_stored: false, next, verdict: None }
+    }
+
+    pub(super) fn log(&self) -> &OwnLog {
+        &self.log
     }
 
     pub(super) fn generation(&self) -> Generation {
-        self.generation
+        self.log.generation
     }
 
     /// When the next report is due.
@@ -86,24 +94,39 @@ impl OwnStart {
         self.next
     }
 
-    /// The extent to report, if a report is due. `durable_records` counts from this start.
-    pub(super) fn tell(&mut self, durable_records: u64, now: LocalTime) -> Option<LogExtent> {
+    /// Whether a report is due. `durable_records` counts from this start. The first call precedes the first sync, and stores the start.
+    pub(super) fn begin_report(
+        &mut self,
+        durable_records: u64,
+        storage: &mut impl Storage,
+        now: LocalTime,
+    ) -> Result<bool, StorageError> {
         if now < self.next {
-            return None;
+            return Ok(false);
         }
-        (self.next, self.durable) = (now + TELL_EVERY, self.began + durable_records);
-        Some(self.extent())
+        self.log.extent.durable = self.log.extent.began + durable_records;
+        if !self.is_stored {
+            let starts = self.log.starts.with(self.log.extent);
+            match storage.note_starts(&starts.0) {
+                Ok(()) => (self.log.starts, self.is_stored) = (starts, true),
+                // A full server must write records to free any room. Meanwhile they pass for the previous start's.
+                Err(StorageError::Full(_)) => {}
+                Err(error) => return Err(error),
+            }
+        }
+        self.next = now + TELL_EVERY;
+        Ok(true)
     }
 
-    /// The extent last reported.
-    pub(super) fn extent(&self) -> LogExtent {
-        LogExtent { start: self.number, began: self.began, durable: self.durable }
+    /// Has this server stop, because its log has only `began` of the records that a peer expects.
+    pub(super) fn on_lack(&mut self, by: ServerId, held: u64, began: u64) {
+        self.verdict.get_or_insert(FencedOff::RolledBack { by, held, began });
     }
 
     /// Handles a peer's notice that this server is fenced off.
     pub(super) fn on_fenced(&mut self, by: ServerId, fenced: Fenced) {
-        let (own, began) = (self.generation, self.began);
-        if concerns(fenced, own, self.extent()) {
+        let (own, began) = (self.log.generation, self.log.extent.began);
+        if concerns(fenced, own, self.log.extent) {
             self.verdict = Some(match fenced {
                 Fenced::NewerGeneration(later) => FencedOff::NewerGeneration { by, later, own },
                 Fenced::RolledBack { held, .. } => FencedOff::RolledBack { by, held, began },

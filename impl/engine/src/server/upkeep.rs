@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 
 use leasehold_transport::Network;
 use spec::internal::patience;
-use spec::{Input, LocalTime, ServerId, ServerSet};
+use spec::{Command, Input, LocalTime, ServerId, ServerSet};
 use tokio::sync::oneshot::{self, error::TryRecvError};
 
 use super::core::Core;
@@ -207,12 +207,37 @@ pub(super) fn observe(core: &mut Core<impl Clock, impl Storage, impl Network, im
     core.telemetry.note_drops(core.io.endpoint.drops(), now);
 }
 
+/// Shows the groups' logs to the handler of the lineage.
+pub(super) fn show_logs(core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>) {
+    let (Some(Group { replica, .. }), lineage) = (core.groups.first(), &mut core.peers.lineage) else {
+        return;
+    };
+    lineage.on_log(replica.durable());
+    if !lineage.is_settled() {
+        lineage.set_members(core.setup.server, &replica.epoch().membership);
+        core.groups.hosted().for_each(|group| lineage.on_any_log(group.replica.durable()));
+    }
+}
+
+/// Opens a session in the first group, if the cluster would get no lineage otherwise.
+pub(super) fn seek_lineage(core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>) {
+    let Some(first) = core.groups.first().filter(|it| !core.peers.lineage.is_settled() && it.leads()) else {
+        return;
+    };
+    let is_needed =
+        core.groups.hosted().skip(1).any(|it| core.peers.lineage.needs_session(it.replica.durable()));
+    if is_needed && first.replica.waiting().next().is_none() {
+        let (id, nonce) = (first.id, core.io.rng().next_u64());
+        core.submit(id, Command::Open { nonce });
+    }
+}
+
 /// Stores the cluster's lineage once it is known. Fails if this server turns out to be of another cluster.
 pub(super) fn tend_lineage(
     core: &mut Core<impl Clock, impl Storage, impl Network, impl StateMachine>,
 ) -> Result<(), StorageError> {
+    show_logs(core);
     let Some(Group { replica, .. }) = core.groups.first() else { return Ok(()) };
-    core.peers.lineage.on_log(replica.durable());
     if let Some(lineage) = core.peers.unstored_lineage() {
         match core.io.journal.storage().note_lineage(lineage) {
             // Without room it is found again at the next start.

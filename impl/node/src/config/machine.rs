@@ -10,6 +10,7 @@ use rustix::fs::{Access, access};
 
 use super::{NodeConfig, Warning};
 use crate::descriptors::{self, Connections};
+use crate::memory::Limits;
 use crate::system::{self, RAISE_BUFFERS};
 
 /// Room for two of the longest messages.
@@ -26,10 +27,17 @@ impl NodeConfig {
         let buffer = buffer.or_else(|| self.small_send_buffer(send_buffer_bytes().ok()?));
         let data =
             system::file_system(nearest_existing(&self.data)).ok().and_then(|name| self.copy_on_write(&name));
-        [self.unreachable(), buffer, data, self.few_descriptors(), self.trace.as_deref().and_then(unwritable)]
-            .into_iter()
-            .flatten()
-            .collect()
+        [
+            self.unreachable(),
+            buffer,
+            data,
+            self.little_memory(),
+            self.few_descriptors(),
+            self.trace.as_deref().and_then(unwritable),
+        ]
+        .into_iter()
+        .flatten()
+        .collect()
     }
 
     /// A server is heard only from its own address, so it speaks one family even if its socket has both.
@@ -62,6 +70,20 @@ impl NodeConfig {
             format!("{bound} is a loopback address, which cannot reach {other}: leave `listen` out")
         };
         Some(Warning { key: "listen", reason })
+    }
+
+    /// A start needs most: two intervals of log, the rest of the oldest segment, and the segment that is being read.
+    fn little_memory(&self) -> Option<Warning> {
+        let log_bytes =
+            self.snapshot_bytes.saturating_add(self.log_options().segment_bytes).saturating_mul(2);
+        let (limit, needed) = Limits::of_this_process().shortfall(log_bytes)?;
+        let reason = format!(
+            "this process may use {} MiB of memory, but with a full log a server can need {} MiB to start, and might be killed. \
+             Give it more memory, or lower `snapshot_bytes`: the log takes up to four times that",
+            limit >> 20,
+            needed.div_ceil(1 << 20)
+        );
+        Some(Warning { key: "snapshot_bytes", reason })
     }
 
     fn few_descriptors(&self) -> Option<Warning> {

@@ -3,13 +3,18 @@
 use std::io;
 use std::path::{Component, Path};
 
+use leasehold_engine::internal::{TEXT_BYTES_MAX, excerpt, read_file};
 use serde::de::Error as _;
+
+/// A parser's error is shortened from this length on. The list of all settings fits.
+const ERROR_BYTES_MAX: usize = 1200;
+const PATH_BYTES_MAX: usize = 4096;
 
 /// The text of a file, which TOML requires to be UTF-8.
 pub(super) fn read(path: &Path) -> io::Result<String> {
     let refuse =
         |cause: String| io::Error::new(io::ErrorKind::InvalidData, format!("{cause}: save it as UTF-8"));
-    let bytes = std::fs::read(path)?;
+    let bytes = read_file(path, TEXT_BYTES_MAX)?;
     if let [0xFF, 0xFE, ..] | [0xFE, 0xFF, ..] | [0, 1..=0x7F, ..] | [1..=0x7F, 0, ..] = bytes[..] {
         return Err(refuse("the file is in UTF-16".into()));
     }
@@ -18,6 +23,18 @@ pub(super) fn read(path: &Path) -> io::Result<String> {
         let line = before.split(|&byte| byte == b'\n').count();
         refuse(format!("line {line} is in another encoding, such as Latin-1"))
     })
+}
+
+/// Shortens what an error quotes of a long line or value.
+pub(super) fn shorten(error: toml::de::Error) -> toml::de::Error {
+    let said = error.to_string();
+    if said.len() <= ERROR_BYTES_MAX {
+        return error;
+    }
+    // The first line has the place. The three after it show the file's line.
+    let (place, rest) = said.split_once('\n').unwrap_or((&said, ""));
+    let cause = rest.splitn(4, '\n').last().unwrap_or_default().trim_end().replace('\n', " ");
+    toml::de::Error::custom(format!("{}\n{}", excerpt(place), excerpt(&cause)).trim_end())
 }
 
 /// Adds to a parser's error the first character in its line that looks like another one, or like none.
@@ -44,6 +61,16 @@ fn look_alike(letter: char) -> Option<&'static str> {
         _ if letter.is_whitespace() && !letter.is_ascii() => "a space that is not ASCII's",
         _ => return None,
     })
+}
+
+/// Refuses a path that no system opens, because later messages would quote all of it.
+pub(super) fn refuse_long(key: &str, path: &Path) -> Result<(), toml::de::Error> {
+    match path.as_os_str().len() {
+        ..=PATH_BYTES_MAX => Ok(()),
+        bytes => Err(toml::de::Error::custom(format!(
+            "`{key}` has {bytes} bytes, and the limit for a path is {PATH_BYTES_MAX}"
+        ))),
+    }
 }
 
 /// Refuses a path that begins with `~` or a variable. Only a shell expands those, and a service's home is not its operator's.

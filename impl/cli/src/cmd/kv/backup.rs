@@ -8,8 +8,9 @@
 //!
 //! The checksum is of all lines before the last, each ended by a line feed. A plain export has only the lines in the middle.
 
-use std::io::BufRead;
+use std::io::{self, BufRead, Read, Write};
 
+use leasehold_engine::internal::excerpt;
 use leasehold_node::exit::Failure;
 use serde::{Deserialize, Serialize};
 use spec::Slot;
@@ -19,6 +20,8 @@ use super::text::{self, Pair};
 /// The format that this release writes, and the latest that it reads.
 const FORMAT: u32 = 1;
 const BYTE_ORDER_MARK: &[u8] = b"\xef\xbb\xbf";
+/// A pair has less than 1 MiB, and JSON writes a byte as at most six.
+const LINE_BYTES_MAX: u64 = 8 << 20;
 
 /// The first line.
 #[derive(Serialize, Deserialize)]
@@ -75,6 +78,19 @@ fn json(line: &impl Serialize) -> Vec<u8> {
     serde_json::to_vec(line).expect("numbers and strings always encode")
 }
 
+/// Copies a stream, but only until it has a line that [`read`] refuses, even if the stream is in UTF-16.
+pub(super) fn copy(mut input: impl BufRead, mut output: impl Write) -> io::Result<()> {
+    let mut line = Vec::new();
+    while input.by_ref().take(4 * LINE_BYTES_MAX).read_until(b'\n', &mut line)? > 0 {
+        output.write_all(&line)?;
+        if !line.ends_with(b"\n") {
+            break;
+        }
+        line.clear();
+    }
+    output.flush()
+}
+
 /// Reads a backup or a plain export, and gives `each` the pairs after the first `skip` lines, with their line numbers. Returns a
 /// backup's highest revision. Only the result says whether the input was whole.
 pub(super) fn read(
@@ -88,11 +104,17 @@ pub(super) fn read(
     for number in 1.. {
         bytes.clear();
         let unread = |error| Failure::runtime(format!("line {number}: {error}"));
-        if input.read_until(b'\n', &mut bytes).map_err(unread)? == 0 {
+        if input.by_ref().take(LINE_BYTES_MAX + 1).read_until(b'\n', &mut bytes).map_err(unread)? == 0 {
             break;
         }
         lines = number;
         let bad = |reason: &str| Failure::usage(format!("line {number}: {reason}"));
+        if bytes.len() as u64 > LINE_BYTES_MAX {
+            return Err(bad(&format!(
+                "it is longer than the limit of {} MiB. An import has one JSON object per line, as `jq --compact-output '.[]'` makes of an array",
+                LINE_BYTES_MAX >> 20
+            )));
+        }
         let line = bytes.strip_prefix(BYTE_ORDER_MARK).filter(|_| number == 1).unwrap_or(&bytes).trim_ascii();
         if line.is_empty() {
             continue;
@@ -147,14 +169,22 @@ pub(super) fn read(
 }
 
 fn parse_header(line: &[u8]) -> Result<Header, String> {
-    let damaged =
-        |error| format!("the backup's first line is damaged or cut short ({error}): use another copy");
-    let object: serde_json::Value = serde_json::from_slice(line).map_err(damaged)?;
-    match object["backup"].as_u64() {
-        Some(format) if format > FORMAT.into() => Err(format!(
+    #[derive(Deserialize)]
+    struct Version {
+        backup: u64,
+    }
+
+    let damaged = |error: serde_json::Error| {
+        format!(
+            "the backup's first line is damaged or cut short ({}): use another copy",
+            excerpt(&error.to_string())
+        )
+    };
+    match serde_json::from_slice(line).map_err(damaged)? {
+        Version { backup: format } if format > FORMAT.into() => Err(format!(
             "this backup has format {format}: import it with the release that wrote it, or a later one"
         )),
-        _ => serde_json::from_value(object).map_err(damaged),
+        _ => serde_json::from_slice(line).map_err(damaged),
     }
 }
 

@@ -79,7 +79,7 @@ fn sentence(message: String) -> String {
 
 /// The input as a file that can be read twice.
 fn open(path: &Path) -> Result<File, Failure> {
-    let mut input: Box<dyn Read> = if path == Path::new("-") {
+    let input: Box<dyn Read> = if path == Path::new("-") {
         Box::new(io::stdin().lock())
     } else {
         let failed = |error| Failure::runtime(format!("{}: {error}", path.display()));
@@ -96,7 +96,8 @@ fn open(path: &Path) -> Result<File, Failure> {
         }
         Box::new(file)
     };
-    let copied = tempfile::tempfile().and_then(|mut copy| io::copy(&mut input, &mut copy).map(|_| copy));
+    let copied = tempfile::tempfile()
+        .and_then(|copy| backup::copy(BufReader::new(input), io::BufWriter::new(&copy)).map(|()| copy));
     copied.map_err(|error| {
         Failure::runtime(format!(
             "cannot copy the input to {}, to check it first: {error}. Name a file, or another directory in TMPDIR",

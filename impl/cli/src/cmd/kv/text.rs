@@ -2,6 +2,7 @@
 
 use std::fmt::{self, Write};
 
+use leasehold_engine::internal::excerpt;
 pub(super) use leasehold_store::client::feed::Pair;
 use serde::de::{Deserialize, Deserializer, MapAccess, Visitor};
 use serde_json::{Map, Value};
@@ -101,6 +102,38 @@ pub(super) fn pair(key: &[u8], value: &[u8], ttl_ms: Option<u64>) -> Value {
     object.into()
 }
 
+/// More fields than a pair can have. Further ones are not kept, since the line is refused anyway.
+const FIELDS_MAX: usize = 64;
+
+/// A string or a number. An array or object is refused unread, because it would take many times the memory of its text.
+struct Flat(Value);
+
+impl<'de> Deserialize<'de> for Flat {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        deserializer.deserialize_any(Self(Value::Null)).map(Self)
+    }
+}
+
+impl Visitor<'_> for Flat {
+    type Value = Value;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("a string, or a whole number for `ttl_ms`")
+    }
+
+    fn visit_str<E>(self, text: &str) -> Result<Value, E> {
+        Ok(text.into())
+    }
+
+    fn visit_u64<E>(self, number: u64) -> Result<Value, E> {
+        Ok(number.into())
+    }
+
+    fn visit_i64<E>(self, number: i64) -> Result<Value, E> {
+        Ok(number.into())
+    }
+}
+
 /// A JSON object, and the first field that it has twice. A [`Map`] alone would keep the last value and say nothing.
 #[derive(Default)]
 struct Fields {
@@ -122,10 +155,10 @@ impl<'de> Visitor<'de> for Fields {
     }
 
     fn visit_map<A: MapAccess<'de>>(mut self, mut fields: A) -> Result<Self, A::Error> {
-        while let Some((name, value)) = fields.next_entry::<String, Value>()? {
+        while let Some((name, Flat(value))) = fields.next_entry::<String, Flat>()? {
             if self.object.contains_key(&name) {
                 self.repeated.get_or_insert(name);
-            } else {
+            } else if self.object.len() < FIELDS_MAX {
                 self.object.insert(name, value);
             }
         }
@@ -135,17 +168,23 @@ impl<'de> Visitor<'de> for Fields {
 
 /// Reads a line of an export.
 pub(super) fn parse_pair(line: &[u8]) -> Result<Pair, String> {
-    let Fields { mut object, repeated } =
-        serde_json::from_slice(line).map_err(|error| format!("not a JSON object in UTF-8: {error}"))?;
+    let Fields { mut object, repeated } = serde_json::from_slice(line).map_err(|error| {
+        let what = if error.is_data() && line.starts_with(b"{") {
+            "a key and a value"
+        } else {
+            "a JSON object in UTF-8"
+        };
+        format!("not {what}: {}", excerpt(&error.to_string()))
+    })?;
     if let Some(name) = repeated {
-        return Err(format!("`{}` is given twice", escaped(name.as_bytes())));
+        return Err(format!("`{}` is given twice", excerpt(&escaped(name.as_bytes()))));
     }
     let (key, value) = (take(&mut object, "key")?, take(&mut object, "value")?);
     let ttl_ms = match object.remove("ttl_ms") {
         None => None,
         Some(ttl_ms) => Some(ttl_ms.as_u64().ok_or("`ttl_ms` is not a number of milliseconds")?),
     };
-    match object.keys().next().map(|name| escaped(name.as_bytes())) {
+    match object.keys().next().map(|name| excerpt(&escaped(name.as_bytes()))) {
         None => Ok((key, value, ttl_ms)),
         Some(unknown) => Err(format!(
             "`{unknown}` is unknown; a line has `key` and `value`, or `key_hex` and `value_hex`, and maybe `ttl_ms`"

@@ -12,7 +12,7 @@ use super::format::{Position, SegmentHeader};
 use super::replay::Replay;
 use super::segment::{self, Segment, path_of, segments_in, sync_directory};
 use super::snapshots::snapshots_in;
-use super::{file, lineage, lock, replay};
+use super::{directory, file, lineage, lock, replay};
 use crate::storage::identity::Identity;
 
 /// Implements [`Log::create`](super::Log::create). `prepare` writes what must be there before a server can start.
@@ -31,10 +31,18 @@ pub(super) fn create(
             return Err(LogError::Begun { path: dir.to_owned(), found });
         }
     }
+    if let Some(found) = sign_of_use(dir).filter(|_| incarnation == 0) {
+        return Err(LogError::Begun { path: dir.to_owned(), found });
+    }
     lineage::forget(dir)?;
     prepare()?;
     let header = SegmentHeader { identity, incarnation, segment: 1, start: Position::default() };
     Segment::create(dir, &header).map(drop)
+}
+
+/// In a directory without a log: a file which shows that a server has run there. An interrupted `create` leaves only the first segment.
+pub(super) fn sign_of_use(dir: &Path) -> Option<PathBuf> {
+    directory::own_files(dir).ok()?.into_iter().find(|path| *path != path_of(dir, 1))
 }
 
 /// Whether at most a part of the first segment's header was ever written.

@@ -85,20 +85,15 @@ pub enum LogError {
         damage: Damage,
     },
     /// There is no log.
-    #[error(
-        "data directory {}: holds no log. Nothing was changed. If this server never ran, `leasehold init --config FILE` \
-         initialises it. If it did, its promises and votes are missing, and it must not vote as if it were new: is the \
-         disk mounted, and is `data` right in the configuration? If the log is lost for good, `leasehold recover \
-         --config FILE` creates a new one", path.display()
-    )]
+    #[error("data directory {}: holds no log. Nothing was changed. {}", path.display(), without_log(path))]
     NotBegun {
         /// The directory.
         path: PathBuf,
     },
-    /// A log already exists where one was to be created.
+    /// A log, or what remains of one, exists where a log was to be created.
     #[error(
-        "data directory {}: holds a log already, or part of one ({}). Nothing was changed. Start the server; a new \
-         server needs its own directory", path.display(), found.display()
+        "data directory {}: holds a log already, or what remains of one ({}). Nothing was changed. Start the server or, if \
+         its log is lost, run `leasehold recover`. A new server needs its own directory", path.display(), found.display()
     )]
     Begun {
         /// The directory.
@@ -147,7 +142,7 @@ pub enum LogError {
         pid: Option<u32>,
     },
     /// A system call failed.
-    #[error("{}{}: cannot {operation}: {source}", path.display(), behind(*offset))]
+    #[error("{}{}: cannot {operation}: {source}{}", path.display(), behind(*offset), remedy(source))]
     Disk {
         /// The file or directory.
         path: PathBuf,
@@ -228,6 +223,25 @@ impl LogError {
             }
             _ => Self::Disk { path: path.to_owned(), offset, operation, source },
         }
+    }
+}
+
+/// The remedy for a missing log. It looks at the directory, because a released variant can get no field for what is left there.
+fn without_log(dir: &Path) -> String {
+    let cause = match super::begin::sign_of_use(dir) {
+        Some(file) => format!("{} shows that this server has run, so its promises and votes are missing.", file.display()),
+        None => "If this server never ran, `leasehold init --config FILE` initialises it. If it did, its promises and votes are \
+                 missing, and it must not vote as if it were new: is the disk mounted, and is `data` right in the configuration?".into(),
+    };
+    format!("{cause} If the log is lost for good, `leasehold recover --config FILE` creates a new one")
+}
+
+fn remedy(error: &io::Error) -> &'static str {
+    match error.kind() {
+        io::ErrorKind::PermissionDenied => {
+            ". Run this as the server's user, who must own the data directory and its files (`chown -R`)"
+        }
+        _ => "",
     }
 }
 

@@ -58,8 +58,9 @@ impl Examination {
 /// Reads as much as possible of the log in `dir`, whichever server owns it.
 ///
 /// # Errors
-/// If the directory cannot be read.
+/// If the directory cannot be read, or a permission is lacking for one of its files.
 pub fn examine(dir: &Path) -> Result<Examination, LogError> {
+    super::directory::check_access(dir)?;
     let mut examination = examine_between_trims(dir)?;
     for _ in 1..READS_MAX {
         let is_whole =

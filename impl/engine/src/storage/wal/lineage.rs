@@ -4,6 +4,7 @@ use std::fs;
 use std::io::ErrorKind;
 use std::path::Path;
 
+use super::directory::read_note;
 use super::error::LogError;
 use super::settings;
 
@@ -18,7 +19,7 @@ fn text(lineage: u64) -> String {
 /// The stored lineage. A missing or damaged file gives none, and the server learns it again.
 #[must_use]
 pub fn read(dir: &Path) -> Option<u64> {
-    let found = fs::read_to_string(dir.join(FILE)).ok()?;
+    let found = read_note(&dir.join(FILE)).ok()?;
     u64::from_str_radix(found.get(..16)?, 16).ok().filter(|&lineage| text(lineage) == found)
 }
 
@@ -29,7 +30,7 @@ pub(super) fn note(dir: &Path, lineage: u64) -> Result<(), LogError> {
 /// A file that cannot be read counts as empty, and so as damaged.
 pub(super) fn read_trust(dir: &Path) -> Option<String> {
     let path = dir.join(TRUST_FILE);
-    path.exists().then(|| fs::read_to_string(path).unwrap_or_default())
+    path.exists().then(|| read_note(&path).unwrap_or_default())
 }
 
 /// Removes the files that an earlier log may have left behind.
@@ -56,7 +57,7 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         note(dir.path(), 7).unwrap();
         assert_eq!(read(dir.path()), Some(7));
-        Log::create(dir.path(), Identity { cluster: 1, server: 0 }, 0).unwrap();
+        Log::create(dir.path(), Identity { cluster: 1, server: 0 }, 1).unwrap();
         assert_eq!(read(dir.path()), None);
         fs::write(dir.path().join(FILE), text(7).replacen('0', "1", 1)).unwrap();
         assert_eq!(read(dir.path()), None);

@@ -3,8 +3,9 @@
 //! The lock is on the directory itself, which nobody removes for being stale. A file in it is locked too: earlier releases look only
 //! at that, and NFS shows other machines only the locks on files.
 
-use std::fs::{self, File, OpenOptions};
-use std::io::{self, ErrorKind, Write};
+use std::fs::{File, OpenOptions};
+use std::io::{self, ErrorKind};
+use std::os::unix::fs::FileExt;
 use std::path::Path;
 use std::thread::sleep;
 use std::time::Duration;
@@ -12,10 +13,11 @@ use std::time::Duration;
 use rustix::fs::{FlockOperation, flock};
 use rustix::io::Errno;
 
+use super::directory::read_note;
 use super::error::LogError;
 
-/// The lock file's name. The file stays when the lock is released; its presence means nothing.
-const NAME: &str = "lock";
+/// The lock file's name. The file stays when the lock is released; it is empty until a log has been opened.
+pub(super) const NAME: &str = "lock";
 /// Attempts to take the lock. A process that only [looks](look) holds it briefly, as does a child of the last holder that has not
 /// yet called `exec`.
 const TRIES: u32 = 5;
@@ -31,8 +33,18 @@ pub struct Holder {
 /// Holds a directory's lock until it is dropped.
 #[derive(Debug)]
 pub(super) struct Lock {
-    _file: Option<File>,
+    file: Option<File>,
     _directory: File,
+}
+
+impl Lock {
+    /// Writes this process' id into the file, if there is room.
+    pub(super) fn sign(&self) {
+        let line = format!("{}\n", std::process::id());
+        if let Some(file) = &self.file {
+            let _ = file.set_len(0).and_then(|()| file.write_all_at(line.as_bytes(), 0));
+        }
+    }
 }
 
 /// Takes the directory's lock. That needs no room on the disk, because a full server has to start before it can free any.
@@ -51,15 +63,19 @@ pub(super) fn take(dir: &Path) -> Result<Lock, LogError> {
     let is_full =
         |error: &io::Error| matches!(error.kind(), ErrorKind::StorageFull | ErrorKind::QuotaExceeded);
     // Not truncated yet: it may name the holder.
-    let mut file = match OpenOptions::new().create(true).truncate(false).write(true).open(&path) {
+    let file = match OpenOptions::new().create(true).truncate(false).write(true).open(&path) {
         Err(error) if is_full(&error) && locked.is_ok() => {
-            return Ok(Lock { _file: None, _directory: directory });
+            return Ok(Lock { file: None, _directory: directory });
         }
         opened => opened.map_err(LogError::disk(&path, 0, "open the lock file"))?,
     };
     lock(&file, FlockOperation::NonBlockingLockExclusive).map_err(refusal)?;
-    let _ = file.set_len(0).and_then(|()| writeln!(file, "{}", std::process::id())); // Only messages use it.
-    Ok(Lock { _file: Some(file), _directory: directory })
+    let names_another = file.metadata().is_ok_and(|it| it.len() > 0);
+    let lock = Lock { file: Some(file), _directory: directory };
+    if names_another {
+        lock.sign();
+    }
+    Ok(lock)
 }
 
 /// The process that has the directory open, if any. Changes nothing, and takes shared locks only briefly.
@@ -89,11 +105,13 @@ fn lock(file: &File, how: FlockOperation) -> Result<(), Errno> {
 
 /// The pid of the lock's holder, which may have exited, or not have written its pid yet.
 fn holder(dir: &Path) -> Option<u32> {
-    fs::read_to_string(dir.join(NAME)).ok()?.trim().parse().ok()
+    read_note(&dir.join(NAME)).ok()?.trim().parse().ok()
 }
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
+
     use super::*;
 
     fn assert_held(dir: &Path) {
@@ -126,6 +144,6 @@ mod tests {
     fn the_lock_is_taken_although_its_file_takes_no_byte() {
         let dir = tempfile::tempdir().unwrap();
         std::os::unix::fs::symlink("/dev/full", dir.path().join(NAME)).unwrap();
-        take(dir.path()).unwrap();
+        take(dir.path()).unwrap().sign();
     }
 }

@@ -5,8 +5,9 @@ use std::path::Path;
 use spec::{Record, Slot};
 
 use super::backup::head;
+use super::directory::own_files;
 use super::error::LogError;
-use super::snapshots::{self, DataDir, snapshot_path};
+use super::snapshots::{self, DataDir};
 use super::{Log, begin, file, lineage, settings};
 use crate::settings::Settings;
 use crate::state_machine::Frozen;
@@ -45,7 +46,7 @@ impl Seed {
             });
             if written.is_err() {
                 // They would stand in the way of another attempt.
-                slots.iter().for_each(|&(group, slot)| _ = file::remove(&snapshot_path(dir, group, slot)));
+                own_files(dir).iter().flatten().for_each(|path| _ = file::remove(path));
             }
             written
         })?;

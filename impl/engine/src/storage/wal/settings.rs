@@ -6,7 +6,6 @@
 //! The file is written before the first record that [depends on settings](Settings::affect), and so before any vote is sent. Until
 //! then, a misconfigured server can still be corrected.
 
-use std::fs;
 use std::io::ErrorKind;
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
@@ -14,6 +13,7 @@ use std::path::{Path, PathBuf};
 use spec::Record;
 use thiserror::Error;
 
+use super::directory::read_note;
 use super::error::LogError;
 use super::file::{self, DataFile};
 use super::segment::sync_directory;
@@ -84,11 +84,10 @@ pub fn noted(dir: &Path) -> Result<Option<Settings>, SettingsError> {
 
 /// Reads and parses a file; none if it does not exist.
 fn read<T>(path: &Path, parse: impl Fn(&str) -> Option<T>) -> Result<Option<T>, SettingsError> {
-    match fs::read(path) {
-        Ok(bytes) => {
-            let said = str::from_utf8(&bytes).ok().and_then(parse);
-            said.map(Some).ok_or_else(|| SettingsError::Damaged(path.to_owned()))
-        }
+    let damaged = || SettingsError::Damaged(path.to_owned());
+    match read_note(path) {
+        Ok(text) => parse(&text).map(Some).ok_or_else(damaged),
+        Err(error) if error.kind() == ErrorKind::InvalidData => Err(damaged()),
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
         Err(error) => Err(LogError::disk(path, 0, "read the file")(error).into()),
     }
@@ -105,7 +104,7 @@ pub(super) fn note(dir: &Path, settings: Settings) -> Result<(), LogError> {
 /// If the disk fails or is full.
 pub fn write(dir: &Path, name: &str, text: &str) -> Result<(), LogError> {
     let (path, beside) = (dir.join(name), dir.join(name).with_extension("new"));
-    if fs::read(&path).is_ok_and(|there| there == text.as_bytes()) {
+    if read_note(&path).is_ok_and(|there| there == text) {
         return sync_directory(dir); // Its writer may have died before syncing the directory.
     }
     let file = DataFile::create(beside.clone()).map_err(LogError::room(&beside, 0, "create the file"))?;
@@ -117,6 +116,8 @@ pub fn write(dir: &Path, name: &str, text: &str) -> Result<(), LogError> {
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
+
     use spec::Slot;
 
     use super::*;

@@ -1,11 +1,11 @@
 //! The listener's certificate: read from its files at the start, and again on request.
 
-use std::fs;
 use std::io;
 use std::path::Path;
 use std::sync::{Arc, PoisonError, RwLock};
 use std::time::Duration;
 
+use leasehold_engine::internal::{TEXT_BYTES_MAX, read_file};
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::rustls::pki_types::pem::{self, PemObject};
 use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer, UnixTime};
@@ -196,8 +196,18 @@ fn read_key(path: &Path) -> Result<PrivateKeyDer<'static>, RedisError> {
 
 /// A file's bytes, without the byte order mark that some editors add.
 fn read(path: &Path) -> Result<Vec<u8>, RedisError> {
-    let bytes = fs::read(path)
+    let bytes = read_file(path, TEXT_BYTES_MAX)
         .map_err(|error| RedisError::File { path: path.into(), source: pem::Error::Io(error) })?;
+    // The parser would quote all of such a line.
+    if bytes
+        .split(|&byte| matches!(byte, b'\n' | b'\r'))
+        .any(|line| line.len() > 100 && line.starts_with(b"-----BEGIN"))
+    {
+        return Err(unusable(
+            path,
+            "its `BEGIN` line is too long for PEM. Were its line breaks lost?".into(),
+        ));
+    }
     Ok(bytes.strip_prefix("\u{FEFF}".as_bytes()).unwrap_or(&bytes).to_vec())
 }
 
@@ -217,6 +227,8 @@ fn between(earlier: UnixTime, later: UnixTime) -> String {
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
+
     use super::*;
 
     /// What OpenSSL 3.0 makes with `x509 -req` and no extensions.

@@ -23,6 +23,8 @@ probes! {
     PowerFailsEverywhere,
     /// A server starts from an old copy of its disk, and its peers make it stop.
     RolledBackDiskRefused,
+    /// A server starts from a disk of an earlier cluster, and stops.
+    LeftoverServerStops,
     /// A recovering server has room for its log, but not for the snapshot that it needs.
     FetchWithoutRoom,
     /// A healthy server keeps more than two intervals of values for a peer that does not finish its fetch.

@@ -44,8 +44,8 @@ const CLOGGED_MAX: Span = millis(300);
 /// A sent datagram: time, destination and bytes.
 pub(crate) type Sent = (i64, SocketAddr, Vec<u8>);
 
-/// A copy of a disk: its records, its position and its snapshots.
-pub(crate) struct DiskImage(Vec<(u16, Record<Payload>)>, u64, Files);
+/// A copy of a disk: its records, its position, its snapshots and its starts.
+pub(crate) struct DiskImage(Vec<(u16, Record<Payload>)>, u64, Files, Vec<(u64, u64)>);
 
 /// The parts of a computer that outlive its processes. All times of the world are in nanoseconds.
 #[derive(Debug)]
@@ -72,6 +72,7 @@ pub struct Hardware {
     pub space: DiskSpace,
     /// The settings that its data was created with.
     pub(crate) settings: Option<Settings>,
+    pub(super) starts: Vec<(u64, u64)>,
     pub(crate) lineage: Option<u64>,
     pub(super) trust: Option<String>,
     /// The sync in flight: its number of records and its completion time.
@@ -140,6 +141,7 @@ impl Hardware {
             slow_syncs: None,
             every_sync: None,
             settings: None,
+            starts: Vec::new(),
             lineage: None,
             trust: None,
             syncing: None,
@@ -315,12 +317,18 @@ impl Hardware {
     }
 
     pub(crate) fn image(&self) -> DiskImage {
-        DiskImage(self.durable.clone(), self.position, self.snapshots.kept.clone())
+        DiskImage(self.durable.clone(), self.position, self.snapshots.kept.clone(), self.starts.clone())
     }
 
     /// Puts an earlier copy of the disk back. The server must be down.
     pub(crate) fn roll_back(&mut self, image: DiskImage) {
-        DiskImage(self.durable, self.position, self.snapshots.kept) = image;
+        DiskImage(self.durable, self.position, self.snapshots.kept, self.starts) = image;
+    }
+
+    /// Makes these records of the first group durable. The server must be down.
+    pub(crate) fn add_records(&mut self, records: impl IntoIterator<Item = Record<Payload>>) {
+        self.written.extend(records.into_iter().map(|record| (0, record)));
+        self.keep(self.written.len());
     }
 
     /// Drops the records that precede every group's second newest snapshot record, and older snapshots. While space is saved, the
@@ -354,6 +362,7 @@ impl Hardware {
         self.durable.clear();
         self.snapshots.clear();
         (self.settings, self.lineage, self.trust) = (None, None, None);
+        self.starts.clear();
         self.position = 0;
         self.incarnation += 1;
     }

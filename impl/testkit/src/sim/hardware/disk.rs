@@ -44,6 +44,14 @@ impl Storage for SimDisk {
         self.note(|hardware| hardware.lineage = Some(lineage))
     }
 
+    fn starts(&self) -> Vec<(u64, u64)> {
+        self.0.borrow().starts.clone()
+    }
+
+    fn note_starts(&mut self, starts: &[(u64, u64)]) -> Result<(), StorageError> {
+        self.note(|hardware| hardware.starts = starts.into())
+    }
+
     fn trust(&self) -> Option<String> {
         self.0.borrow().trust.clone()
     }

@@ -42,6 +42,8 @@ pub struct Machine {
     pub(crate) boots: u64,
     /// Whether its disk is an old copy, on which it must not take part.
     pub(crate) is_rolled_back: bool,
+    /// Whether its disk is of an earlier cluster.
+    pub(crate) is_left_over: bool,
     /// Whether it has a fault that never ends, so that the fault budget does not count on it.
     pub(crate) is_faulty: bool,
     /// Whether it went down with damaged snapshots. Only its next start finds out which votes are lost with them.
@@ -89,6 +91,7 @@ impl Machine {
             of_founded: BTreeMap::new(),
             boots: 0,
             is_rolled_back: false,
+            is_left_over: false,
             is_faulty: false,
             may_lack_snapshots: false,
             needed_groups: 1,

@@ -6,7 +6,7 @@
 use leasehold_engine::clock::millis;
 use leasehold_engine::server::SnapshotPolicy;
 use leasehold_node::node::GROUP;
-use spec::Span;
+use spec::{Command, Record, Slot, Span, View};
 
 use super::workload::Pace;
 use super::{REST_WITHIN, World};
@@ -33,6 +33,11 @@ const RESTARTS_MAX: Span = millis(800);
 const CUT_OFF_FOR: Span = millis(2_600);
 /// The age of the copy that a disk is rolled back to. By then its peers have been told of later records.
 const COPY_AGE: Span = millis(3_500);
+/// How long each unnoticed start of a rolled-back server lasts.
+const UNNOTICED_FOR: Span = millis(100);
+/// The lineage of an earlier cluster, and how many slots it is ahead.
+const EARLIER_LINEAGE: u64 = 0x0EA2_11E2_0000_0001;
+const EARLIER_AHEAD: u64 = 50;
 
 /// A fault that does not end.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -52,6 +57,10 @@ pub enum Lasting {
     DeafWhileFetching,
     /// An earlier copy of its disk is put back.
     RolledBack,
+    /// The same, but the server is cut off until it has restarted so often, and its log has outgrown the lost one.
+    RolledBackAndRestarted(u8),
+    /// It gets a disk of an earlier cluster with the same id.
+    LeftOver,
 }
 
 /// A server with a lasting fault.
@@ -63,6 +72,8 @@ struct Faulty {
     /// The size of a snapshot of all groups.
     state: u64,
     copy: Option<DiskImage>,
+    /// The length of the log that was rolled back.
+    lost_position: u64,
     was_full: bool,
 }
 
@@ -110,7 +121,12 @@ impl World {
             let is_noticed = self.plan.spares == 0 && !self.layout.is_operated && self.is_healthy(index, 0);
             faults.extend(is_noticed.then_some(RolledBack));
         }
-        faults[self.any(faults.len())]
+        match faults[self.any(faults.len())] {
+            RolledBack => {
+                [RolledBack, RolledBackAndRestarted(1), RolledBackAndRestarted(3), LeftOver][self.any(4)]
+            }
+            fault => fault,
+        }
     }
 
     /// Runs the phase in a healed world, and heals it again.
@@ -163,7 +179,8 @@ impl World {
         let states =
             self.servers.iter().filter_map(|server| server.hardware.borrow().snapshots.state_bytes());
         let state = states.max().unwrap_or(0);
-        let mut faulty = Faulty { index, fault, next: self.now, state, copy: None, was_full: false };
+        let mut faulty =
+            Faulty { index, fault, next: self.now, state, copy: None, lost_position: 0, was_full: false };
         let hardware = std::rc::Rc::clone(&self.servers[index].hardware);
         self.servers[index].is_faulty = true;
         match fault {
@@ -184,7 +201,8 @@ impl World {
                 self.spoil_links(index, None, None);
                 faulty.next += CUT_OFF_FOR.0;
             }
-            Lasting::RolledBack => {
+            Lasting::LeftOver => faulty.next += COPY_AGE.0,
+            Lasting::RolledBack | Lasting::RolledBackAndRestarted(_) => {
                 faulty.copy = Some(hardware.borrow().image());
                 faulty.next += COPY_AGE.0;
             }
@@ -198,6 +216,28 @@ impl World {
         for other in self.addresses.iter().copied().chain(self.workload.clients()).filter(|&it| it != one) {
             self.links.lasting.extend([((other, one), inward), ((one, other), outward)]);
         }
+    }
+
+    fn mend_links(&mut self, index: usize) {
+        let one = self.addresses[index];
+        self.links.lasting.retain(|&(from, to), _| from != one && to != one);
+    }
+
+    /// Restarts a server on a disk of an earlier cluster, which has chosen other values for more slots.
+    pub fn leave_over(&mut self, index: usize) {
+        let replica = self.servers[index].process.as_ref().and_then(|process| process.replica(GROUP));
+        let slots = 1..=replica.map_or(0, |it| it.history().last().0) + EARLIER_AHEAD;
+        self.replace_disk(index);
+        let server = &mut self.servers[index];
+        (server.is_left_over, server.is_faulty, server.starts_at) = (true, true, self.now);
+        let mut hardware = server.hardware.borrow_mut();
+        let command = Command::Open { nonce: EARLIER_LINEAGE };
+        let recovered =
+            Record::Recovered { promised: View::NONE, attempted: View::NONE, grant_term: Span::ZERO };
+        let recovery = [Record::Recovering(hardware.incarnation), recovered];
+        hardware.add_records(recovery);
+        hardware.add_records(slots.map(|slot| Record::Learnt { slot: Slot(slot), command: command.clone() }));
+        hardware.lineage = Some(EARLIER_LINEAGE);
     }
 
     /// Does what a fault does after it has begun.
@@ -222,12 +262,33 @@ impl World {
                 self.spoil_links(index, None, Some(Span::ZERO));
                 faulty.next = i64::MAX;
             }
-            Lasting::DeafWhileFetching => {
-                let one = self.addresses[index];
-                self.links.lasting.retain(|&(from, to), _| from != one && to != one);
+            Lasting::DeafWhileFetching => self.mend_links(index),
+            Lasting::LeftOver => {
+                self.leave_over(index);
+                faulty.next = i64::MAX;
             }
-            Lasting::RolledBack => {
+            Lasting::RolledBackAndRestarted(times @ 1..) if faulty.copy.is_none() => {
+                self.servers[index].hardware.borrow_mut().crash(Fault::Kill);
+                self.go_down(index, Span::ZERO);
+                // They stand for records written with peers that know nothing of the loss, which would break agreement.
+                let lacking = self.servers[index].hardware.borrow().position..=faulty.lost_position;
+                self.servers[index]
+                    .hardware
+                    .borrow_mut()
+                    .add_records(lacking.map(|_| Record::Committed(Slot::NONE)));
+                (faulty.fault, faulty.next) =
+                    (Lasting::RolledBackAndRestarted(times - 1), self.now + UNNOTICED_FOR.0);
+                if times == 1 {
+                    self.mend_links(index);
+                }
+            }
+            Lasting::RolledBack | Lasting::RolledBackAndRestarted(_) => {
                 let Some(copy) = faulty.copy.take() else { return };
+                if faulty.fault != Lasting::RolledBack {
+                    self.spoil_links(index, None, None);
+                }
+                faulty.lost_position = self.servers[index].hardware.borrow().position;
+                faulty.next = self.now + UNNOTICED_FOR.0;
                 self.servers[index].hardware.borrow_mut().crash(Fault::PowerFailure);
                 self.go_down(index, Span::ZERO);
                 let server = &mut self.servers[index];
@@ -250,16 +311,19 @@ impl World {
         );
         let lacks_room = process.disk_lacking() > 0 && !status.disk_full && status.recovery.is_some();
         self.judge.reach_if(lacks_room, Probe::FetchWithoutRoom);
-        if server.is_rolled_back && self.now > server.starts_at + SILENCE_MAX.0 {
-            self.judge.complain(|| format!("server {index} keeps running on a disk that was rolled back"));
+        if (server.is_rolled_back || server.is_left_over) && self.now > server.starts_at + SILENCE_MAX.0 {
+            self.judge.complain(|| {
+                format!("server {index} keeps running on a disk that was rolled back or left over")
+            });
         }
     }
 
     fn end_lasting(&mut self) {
         self.workload.set_pace(Pace::Usual, self.now);
         for index in 0..self.servers.len() {
-            if std::mem::take(&mut self.servers[index].is_rolled_back) {
+            if self.servers[index].is_rolled_back || self.servers[index].is_left_over {
                 self.replace_disk(index);
+                (self.servers[index].is_rolled_back, self.servers[index].is_left_over) = (false, false);
             }
             self.servers[index].is_faulty = false;
             let mut hardware = self.servers[index].hardware.borrow_mut();

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use spec::internal::patience::{self, Facts, Reachable, Verdict};
+use spec::internal::patience::{self, Facts, Forwarded, Reachable, Verdict};
 use spec::{
     Command, Config, Delivery, Durable, Effect, Effects, Input, LocalTime, Message, Outcome, Paxos, Replica,
     Role, ServerId, ServerSet, Slot, Span, Timer, View, When,
@@ -28,6 +28,8 @@ pub(super) struct Setting {
     pub(super) is_one_behind: bool,
     /// Whether the first copy of each proposal is lost.
     pub(super) is_lossy: bool,
+    /// Whether requests reach a follower, and the first two copies that it forwards are lost.
+    pub(super) is_forwarded: bool,
 }
 
 /// Which facts the handlers are told.
@@ -40,6 +42,7 @@ pub(super) struct Reported {
     pub(super) promises: bool,
     pub(super) who_votes: bool,
     pub(super) retries: bool,
+    pub(super) skipped: bool,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
@@ -66,6 +69,9 @@ struct Server {
     /// The requests and reads that it has answered since it last stood for election.
     answers: (u32, u32),
     next_at_retry: Option<Slot>,
+    forwarded: Option<Forwarded>,
+    /// How often each request was forwarded, by its nonce.
+    copies: BTreeMap<u64, u32>,
     /// The proposals of which a copy was lost.
     lost: BTreeSet<(ServerId, View, Slot)>,
 }
@@ -103,6 +109,8 @@ impl Cluster {
                 sent,
                 answers,
                 next_at_retry,
+                forwarded: None,
+                copies: BTreeMap::new(),
                 lost,
             }
         });
@@ -184,7 +192,8 @@ impl Cluster {
                 && replica.waiting().count() < 2
                 && self.hears(me)
             {
-                self.give(me, Input::Submit(Command::Open { nonce: now.unsigned_abs() }));
+                let follower = self.in_touch(me).iter().find(|&it| it != me && self.setting.is_forwarded);
+                self.give(follower.unwrap_or(me), Input::Submit(Command::Open { nonce: now.unsigned_abs() }));
                 self.give(me, Input::Read(now.unsigned_abs()));
             }
         }
@@ -200,6 +209,12 @@ impl Cluster {
 
     fn in_touch(&self, me: ServerId) -> ServerSet {
         SERVERS.into_iter().filter(|&it| it == me || self.hears(it) && self.hears(me)).collect()
+    }
+
+    fn skipped(&self, me: ServerId) -> ServerSet {
+        let behind = self.in_touch(me).iter().filter(|&it| it != me).take(self.setting.is_one_behind.into());
+        let up = if self.reported.who_votes { self.in_touch(me) } else { SERVERS.into_iter().collect() };
+        patience::skipped(&self.servers[usize::from(me.0)].replica, behind.collect(), up)
     }
 
     fn facts(&self, me: ServerId, armed_for: i64) -> Facts {
@@ -225,6 +240,8 @@ impl Cluster {
         Facts {
             overdue: Span(self.now - armed_for),
             reachable: reachable.collect(),
+            skipped: if reported.skipped { self.skipped(me) } else { ServerSet::EMPTY },
+            forwarded: self.servers[usize::from(me.0)].forwarded,
             report_age_max: REPORT_AGE_MAX,
             proposal_arrives_at: in_touch.intersection(proposals.map(|it| it.0).collect()),
             promise_silent_for: promises
@@ -242,6 +259,7 @@ impl Cluster {
     fn time_out(&mut self, me: ServerId, timer: Timer, armed_for: i64) {
         let (facts, now) = (self.facts(me, armed_for), self.now);
         self.at(me).next_at_retry = patience::next_at_retry(&self.at(me).replica, timer, &facts);
+        self.at(me).forwarded = patience::forwarded(&self.at(me).replica, timer, &facts);
         match patience::decide(&self.at(me).replica, timer, &facts) {
             Verdict::Expire => self.give(me, Input::Timeout(timer)),
             Verdict::PutOff(after, spread) => {
@@ -283,7 +301,8 @@ impl Cluster {
                     server.timers.insert(timer, (due, due));
                 }
                 Effect::Deliver(Delivery::Answer { outcome: Outcome::Opened(_), .. }) => {
-                    server.answers.0 += 1;
+                    let leader = server.replica.leader_hint().filter(|_| self.setting.is_forwarded);
+                    self.at(leader.unwrap_or(me)).answers.0 += 1;
                 }
                 Effect::Deliver(Delivery::Serve(_)) => server.answers.1 += 1,
                 _ => {}
@@ -295,7 +314,7 @@ impl Cluster {
     }
 
     fn send(&mut self, me: ServerId, (to, message): Addressed) {
-        let Setting { latency, transfer, is_one_behind, is_lossy, .. } = self.setting;
+        let Setting { latency, transfer, is_forwarded, is_lossy, .. } = self.setting;
         if let Message::Propose { view, slot, .. } = message
             && is_lossy
             && to != me
@@ -303,12 +322,14 @@ impl Cluster {
         {
             return;
         }
-        if is_one_behind && matches!(message, Message::Propose { .. }) {
-            let behind = self.in_touch(me).iter().filter(|&it| it != me).take(1).collect();
-            let up = if self.reported.who_votes { self.in_touch(me) } else { SERVERS.into_iter().collect() };
-            if patience::skipped(&self.at(me).replica, behind, up).contains(to) {
-                return;
-            }
+        if let Message::Forward(Command::Open { nonce }) = message
+            && is_forwarded
+            && *self.at(me).copies.entry(nonce).and_modify(|it| *it += 1).or_insert(1) <= 2
+        {
+            return;
+        }
+        if matches!(message, Message::Propose { .. }) && self.skipped(me).contains(to) {
+            return;
         }
         let arrives =
             self.now + if to == me { 0 } else { latency + transfer * i64::from(has_value(&message)) };

@@ -90,6 +90,14 @@ impl Storage for SteppedLog {
         self.log.lineage()
     }
 
+    fn starts(&self) -> Vec<(u64, u64)> {
+        self.log.starts()
+    }
+
+    fn note_starts(&mut self, starts: &[(u64, u64)]) -> Result<(), StorageError> {
+        self.log.note_starts(starts)
+    }
+
     fn note_lineage(&mut self, lineage: u64) -> Result<(), StorageError> {
         self.log.note_lineage(lineage)
     }
