@@ -83,6 +83,9 @@ impl Serialize for Address {
     }
 }
 
+/// The longest name that DNS has.
+const NAME_BYTES_MAX: usize = 255;
+
 impl FromStr for Address {
     type Err = NotAnAddress;
 
@@ -97,7 +100,7 @@ impl FromStr for Address {
             };
             // A name that ends in a number is a mistyped IP address.
             let ends_in_number = host.rsplit('.').next().is_some_and(|last| last.parse::<u64>().is_ok());
-            host.split('.').all(is_label) && !ends_in_number
+            host.split('.').all(is_label) && !ends_in_number && host.len() <= NAME_BYTES_MAX
         };
         let named = |(host, port): (&str, &str)| {
             let port = port.parse().ok().filter(|_| is_name(host))?;
